@@ -53,6 +53,7 @@ const TABLE: readonly Line[] = [
   },
   { rooms: [room("addon", "free", "node:fs", "node:module", "node:path", "node:util")] },
   { rooms: [room("storage", "free", "node:crypto", "node:fs", "node:path", "node:util")] },
+  { rooms: [room("archive", "free", "node:*", "@aws-sdk/client-s3", "@aws-sdk/lib-storage")] },
   { rooms: [room("raft/core", "pure")] },
   { rooms: [room("raft/host", "deterministic")] },
   { rooms: [room("routing", "pure")] },

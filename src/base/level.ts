@@ -55,6 +55,8 @@ export const Level = {
   itemTallies: 5,
   /** Servers with several cores, whose nodes must not have copies of the same group. */
   cores: 5,
+  /** Continuous backup, and the clocks in all messages between groups on which its moments rest. */
+  archive: 5,
 } as const;
 
 /** The highest level that this release can run. */

@@ -201,6 +201,23 @@ export interface Failover {
   readonly completed_at: string;
 }
 
+export interface Archive {
+  readonly enabled: boolean;
+  /** The folder, or s3://BUCKET/PREFIX. Empty while continuous backup is off. */
+  readonly target: string;
+  /** Empty for AWS, and for a folder. */
+  readonly s3_endpoint: string;
+  /** The path of the key on the nodes. Empty if the files are not encrypted. */
+  readonly key_file: string;
+  readonly keep_seconds: number;
+  /** The moments that can be restored, oldest first. Between two windows is a gap. */
+  readonly windows: readonly { readonly from: string; readonly to: string }[];
+  /** The age of the oldest change that the archive may lack. */
+  readonly lag_ms: number;
+  readonly behind: boolean;
+  readonly problems: readonly string[];
+}
+
 export interface Balancer {
   readonly enabled: boolean;
   readonly node: string;
@@ -309,6 +326,8 @@ export class ManagerCalls extends Calls {
   readonly failoverStatus = this.call<[], FailoverStatus>("GET /failover/status");
   /** The latest failovers, the newest first. */
   readonly failoverHistory = this.call<[], Failover[]>("GET /failover/history");
+  /** Continuous backup, and the moments that it can restore. */
+  readonly getArchive = this.call<[], Archive>("GET /archive");
   /** What the balancer does, and what it waits for. */
   readonly balancer = this.call<[], Balancer>("GET /balancer");
   /** Who is calling. */

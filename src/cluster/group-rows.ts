@@ -24,12 +24,14 @@ export class GroupRow<T> extends StoredFormat<T> {
     return typeof row === "string" ? this.decode(row) : undefined;
   }
 
-  /** Resolves with true when the row is committed, or with false if this node cannot write it now, or has lost its leadership. */
-  write(evaluator: Evaluator, value: T): Promise<boolean> {
+  /** Resolves with true when the row is committed, or with false if this node cannot write it now, or has lost its leadership. undefined deletes it. */
+  write(evaluator: Evaluator, value: T | undefined): Promise<boolean> {
     return new Promise((resolve) => {
       evaluator.whenFree(() => {
         if (!evaluator.available || evaluator.congested) return resolve(false);
-        evaluator.beginLatest().put(this.key, this.encode(value));
+        const session = evaluator.beginLatest();
+        if (value === undefined) session.delete(this.key);
+        else session.put(this.key, this.encode(value));
         const sequence = evaluator.finish();
         if (sequence <= 0) return resolve(false);
         evaluator.waitFor(sequence, { released: () => resolve(true), lost: () => resolve(false) });

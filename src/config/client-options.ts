@@ -1,5 +1,14 @@
 // The options of commands that talk to a running cluster.
-import { addressKind, bytesKind, integerKind, secretKind } from "./option-kinds";
+import {
+  addressKind,
+  fileKind,
+  httpUrlKind,
+  secondsKind,
+  textKind,
+  bytesKind,
+  integerKind,
+  secretKind,
+} from "./option-kinds";
 import { option, optional, secretFileOption } from "./option-table";
 import { tlsOptions } from "./tls-options";
 
@@ -18,6 +27,40 @@ export const clientOptions = {
     "show, compare or transfer only this Raft group",
     "all groups",
   ),
+};
+
+const archivePlace = {
+  s3Endpoint: optional(httpUrlKind, "an S3 server other than AWS's"),
+  keyFile: optional(fileKind, "the key that encrypts the archive"),
+};
+
+export const archiveOptions = {
+  keep: optional(secondsKind(1, 3650 * 86_400), "how far back a restore can go", "7d"),
+  maxWaiting: optional(
+    bytesKind(1024 * 1024, Number.MAX_SAFE_INTEGER),
+    "how much of each shard's log waits on the disks for a store that is away",
+    "1GiB",
+  ),
+  ...archivePlace,
+  ...clusterOptions,
+};
+
+export const restoreOptions = {
+  at: optional(textKind("TIME"), 'the moment, such as "2026-12-28 14:03:07", "10 minutes ago" or latest'),
+  before: optional(
+    textKind("ENTRY"),
+    "the moment before an entry of the audit log: its id, its action, or FLUSHALL",
+  ),
+  dir: optional(textKind("DIR"), "the new data directory", "restored"),
+  keys: optional(textKind("PATTERN"), "bring only these Redis keys back, such as 'user:*'"),
+  table: optional(textKind("NAME"), "bring only this table back"),
+  as: optional(textKind("NAME"), "give that table another name"),
+  into: optional(
+    textKind("ADDRESS"),
+    "the live cluster: redis://user:password@host:port for keys, or http://user:password@host:port for a table",
+  ),
+  ...archivePlace,
+  ...clusterOptions,
 };
 
 /** The same for commands that move keys. */

@@ -3,7 +3,7 @@ import { closeSync, fsyncSync, openSync, readdirSync, renameSync, rmSync, writeF
 import { dirname } from "node:path";
 
 /** Some file systems cannot sync a folder, and a folder that may only be written cannot be opened. Nothing more can be done there. */
-const CANNOT_SYNC_FOLDER = ["EINVAL", "ENOTSUP", "EACCES"];
+export const CANNOT_SYNC_FOLDER = ["EINVAL", "ENOTSUP", "EACCES"];
 
 export function syncFile(path: string): void {
   const descriptor = openSync(path, "r");

@@ -8,7 +8,7 @@ export { badOption, unknownName } from "./sources";
 export type { GivenValue } from "./sources";
 export { loadOptions } from "./option-values";
 export type { ConfigSources } from "./option-values";
-export { clientOptions, clusterOptions, jobOptions } from "./client-options";
+export { archiveOptions, restoreOptions, clientOptions, clusterOptions, jobOptions } from "./client-options";
 export { localClusterOptions } from "./local-cluster-options";
 export {
   accessKeyOptions,
@@ -32,7 +32,7 @@ export type { MirrorUrl } from "./mirror-url";
 export { DEFAULT_METRICS_PORT, routerOptions } from "./router-options";
 export type { RouterConfig } from "./router-options";
 export { decodeText, utf8Of, wideEncodingOf } from "./file-text";
-export { namesIn, publishFile, replaceFile, syncFile, syncFolder } from "./durable-files";
+export { CANNOT_SYNC_FOLDER, namesIn, publishFile, replaceFile, syncFile, syncFolder } from "./durable-files";
 export { OPTIONS_BY_REDIS_NAME, whyNoCounterpart } from "./redis-names";
 export { packageVersion } from "./package-version";
 export { ioThreadsOf } from "./io-threads";

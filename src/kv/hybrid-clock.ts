@@ -78,6 +78,14 @@ export class HybridClock {
     }
   }
 
+  /**
+   * For the clock in a message of another group. It puts this group's next entries after those on which the message rests, which a restore to a
+   * moment needs (cluster/archive/README.md). A wrong time is not taken over.
+   */
+  follow(time: { readonly ms: number; readonly counter: number } | undefined): void {
+    if (time !== undefined && !this.wouldLeap(time.ms)) this.observe(time.ms, time.counter);
+  }
+
   /** The later era wins. The time of the earlier one is carried over unless it is far ahead, so only a wrong time ever goes back. */
   private observeOtherEra(ms: number, counter: number): void {
     const earlierMs = timeInEra(Math.min(ms, this.ms));

@@ -8,13 +8,13 @@
 //
 // Each part is built on those below it. A lower part reaches a higher one through `above`, once the node has started.
 import type { TableCommand } from "../access/index";
-import { snapshotLog, timeLog } from "../cluster/index";
+import { archiveHoldOf, snapshotLog, timeLog } from "../cluster/index";
 import { Database, UNMEASURED_DISK } from "../database/index";
 import type { DatabaseOptions, DiskSpace, GroupState, LiveSettings, Protocol } from "../database/index";
 import type { ForwardingTransport } from "../dispatch/index";
 import { NodeHost } from "../raft/host/index";
 import { LeaderWaits, NodeReceipts, Operations, PeerCalls, Receiver } from "../dispatch/index";
-import { assert } from "../base/index";
+import { BasaltError, assert } from "../base/index";
 import { AllKeysLock } from "../transactions/index";
 import { Cluster } from "./cluster/cluster";
 import { NO_NETWORK } from "./cluster/links";
@@ -105,6 +105,9 @@ function newHost(options: NodeOptions, above: Above): NodeHost {
       takesEntries: (group) => above.cluster?.space.takesEntries(group) ?? true,
       takesSnapshot: (node) => above.cluster?.space.takesSnapshot(node) ?? true,
     },
+    // Clients need the room more than the archive does.
+    holdOf: (group) =>
+      above.node?.monitor?.isShort === true ? undefined : archiveHoldOf(disk.storage, group),
     failed: (error) => above.node?.storageFailed(error),
     ...tuning?.host,
   });
@@ -184,7 +187,19 @@ function newDispatch(
 function newCluster(
   shards: NodeShards,
   shared: Dispatch & { readonly diskSpace: DiskSpace },
-  { config, logger, clock, scheduler, processNumber, processor, disk, network, tuning, tracer }: NodeOptions,
+  {
+    config,
+    logger,
+    clock,
+    scheduler,
+    processNumber,
+    processor,
+    disk,
+    network,
+    tuning,
+    tracer,
+    openArchive = noArchive,
+  }: NodeOptions,
   above: Above,
 ): Cluster | undefined {
   if (network === undefined) return undefined;
@@ -210,10 +225,16 @@ function newCluster(
     traffic: () => above.node!.traffic,
     spread: (index) => above.node!.spread(index),
     balancerTuning: tuning?.balancer,
+    openArchive,
+    archiveLimits: tuning?.archive,
     transactions: shards.transactions.router,
     ...shared,
     failed: (error) => above.node?.fail(error),
   });
+}
+
+function noArchive(): Promise<never> {
+  return Promise.reject(new BasaltError("ARCHIVE_STORE", "This node can reach no archive."));
 }
 
 function newDatabase(

@@ -1,6 +1,8 @@
 // Everything that a node gets from outside.
+import type { OpenArchive } from "../archive/index";
 import type { Clock, Scheduler, SeededRandom, Tracer } from "../base/index";
 import type {
+  ArchiveLimits,
   BalancerTuning,
   ClusterStart,
   NodeLevel,
@@ -33,6 +35,8 @@ export interface NodeOptions {
   /** The memory for cached rows of all groups. */
   readonly hotRowsBytes: number;
   readonly users?: Pick<DatabaseOptions, "userFile" | "configuredUsers">;
+  /** Without it, the node can reach no archive. */
+  readonly openArchive?: OpenArchive;
   readonly tuning?: NodeTuning;
 }
 
@@ -56,6 +60,7 @@ export interface NodeTuning {
   readonly host?: Pick<NodeHostOptions, "compaction" | "snapshotLimits" | "snapshotEvent" | "maxLogBytes">;
   readonly evaluator?: ShardGroupsOptions["evaluatorOptions"];
   readonly balancer?: BalancerTuning;
+  readonly archive?: ArchiveLimits;
   readonly maxStandIns?: number;
   readonly moves?: { readonly chunkBytes: number; readonly moveBytes: number } | undefined;
   /** How long a client's transaction on ordered keys may live. All nodes need the same value. */

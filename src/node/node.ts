@@ -1,5 +1,7 @@
 // The life of an assembled node. Its owner calls `start`, opens the ports for clients, calls `listen`, and at last `stop`.
 import {
+  ARCHIVE_SETTING,
+  BEHIND_MS,
   BalancerSettings,
   TroubleKind,
   completeRestoring,
@@ -125,10 +127,16 @@ export class Node {
     return this.cluster ?? this.lone;
   }
 
-  /** Whether the manager has left jobs unfinished, or has turned the balancer on. */
+  /** The same, if it has been built. */
+  get builtControl(): Cluster | undefined {
+    return this.cluster ?? this.lone;
+  }
+
+  /** Whether the manager has left jobs unfinished, or has turned the balancer on, or whether there is an archive. */
   private get hasControlWork(): boolean {
     const { disk, scheduler } = this.options;
     const settings = new BalancerSettings({ ...disk, scheduler, evaluator: this.shards.first.evaluator });
+    if (ARCHIVE_SETTING.read(disk.storage) !== undefined) return true;
     return settings.read().mode === "on" || !readJobs(disk.storage).jobs.every(isFinished);
   }
 
@@ -142,8 +150,9 @@ export class Node {
   /** For the report of this node. Only its control plane asks. cluster/health/problems.ts shows them to the operator. */
   get troubles(): readonly Trouble[] {
     const { host, times } = this.shards;
-    const cluster = (this.cluster ?? this.lone)!;
+    const cluster = this.builtControl!;
     const damage = this.options.disk.damage?.();
+    const archiveLagMs = cluster.archiving.keeper?.lagMs ?? 0;
     const each = (kind: TroubleKind, values: readonly number[]): Trouble[] =>
       values.map((value) => ({ kind, value }));
     const unless0 = (kind: TroubleKind, value: number): Trouble[] => each(kind, value === 0 ? [] : [value]);
@@ -153,6 +162,7 @@ export class Node {
       ...each(TroubleKind.timeAhead, times.groupsAhead),
       ...each(TroubleKind.relayed, cluster.links.relayedNodes),
       ...each(TroubleKind.unreachable, cluster.unreachableNodes),
+      ...each(TroubleKind.archiveBehind, archiveLagMs > BEHIND_MS ? [Math.ceil(archiveLagMs / 1000)] : []),
       ...unless0(TroubleKind.crashes, this.crashes.ofLoop),
       ...(damage === undefined ? [] : each(TroubleKind[damage], [0])),
     ];
@@ -174,7 +184,7 @@ export class Node {
   storageFailed(error: Error): void {
     this.storageFailure = error;
     this.isStopping = true;
-    (this.cluster ?? this.lone)?.halt();
+    this.builtControl?.halt();
     this.crashes.halt();
     this.access.audit.stop();
     for (const protocol of this.database.protocols) protocol.stop?.();
@@ -197,7 +207,7 @@ export class Node {
     this.access.audit.stop();
     this.monitor?.stop();
     this.shards.stop();
-    await (cluster ?? this.lone)?.stop();
+    await this.builtControl?.stop();
     // The end of this turn may still request rows. Storage must stay open until then; closing it drops the requests.
     await new Promise<void>((resolve) => scheduler.atTurnEnd("send", resolve));
     this.crashes.clear();

@@ -4,6 +4,7 @@ import { randomInt } from "node:crypto";
 import type { Server } from "node:net";
 import { availableParallelism, loadavg } from "node:os";
 import * as path from "node:path";
+import { openArchive } from "../archive/index";
 import { loadAddon } from "../addon/index";
 import { SeededRandom, coreOf } from "../base/index";
 import type { Clock, Scheduler, Tracer } from "../base/index";
@@ -12,7 +13,7 @@ import type { AskToJoin } from "../cluster/index";
 import { mirrorUrlOf, packageVersion } from "../config/index";
 import type { ServerConfig } from "../config/index";
 import { assembleNode } from "../node/index";
-import type { DiskReading, NodeDisk } from "../node/index";
+import type { DiskReading, NodeDisk, NodeTuning } from "../node/index";
 import type { Logger, Metrics } from "../observability/index";
 import type { FullNode } from "../protocols/index";
 import { allProtocols } from "../protocols/index";
@@ -83,6 +84,7 @@ interface Surroundings {
   readonly scheduler: Scheduler;
   readonly tracer: Tracer | undefined;
   readonly askCores: AskCores | undefined;
+  readonly tuning: NodeTuning;
 }
 
 /** Tests pass `openStorage` to replace RocksDB. */
@@ -91,6 +93,7 @@ export async function startServer(
   logger: Logger,
   openStorage: OpenStorage = openNativeStorage,
   askCores?: AskCores,
+  tuning: NodeTuning = {},
 ): Promise<RunningNode> {
   const config = { ...given, maxClients: clientsThatFit(given, logger) };
   const tracer = await loadTracer(config, logger);
@@ -99,6 +102,7 @@ export async function startServer(
     logger,
     tracer,
     askCores,
+    tuning,
     clock: new SystemClock(),
     scheduler: new EventLoopScheduler(),
   };
@@ -273,6 +277,7 @@ async function openNode(
       network: await loadNetwork(withPeers, disk.start, clock, logger),
       hotRowsBytes,
       users,
+      openArchive,
     };
     return assembleNode(machine, protocols);
   } catch (error) {

@@ -78,7 +78,7 @@ export type { RowRange } from "./row-kinds";
 export { MAX_ROW_KEY_BYTES, mayBeRowKey, rowBound } from "./row-limits";
 export { EXPIRING_ITEM, EXPIRY_KINDS, LAST_EXPIRY_MS, itemExpiryOf } from "./tallies";
 export type { Expiring, ExpiringPage, ExpiringRequest, RowCount, Tally, TallyName } from "./tallies";
-export { ABSENT_LENGTH, NOT_IN_MEMORY_LENGTH, notInMemory } from "./types";
+export { ABSENT_LENGTH, EntryKind, NOT_IN_MEMORY_LENGTH, notInMemory } from "./types";
 export type {
   AppliedRecord,
   CountRequest,
@@ -94,6 +94,7 @@ export type {
   Snapshot,
   Storage,
   StorageListener,
+  StoredEntry,
 } from "./types";
 export {
   INLINE_STRING_MAX_BYTES,

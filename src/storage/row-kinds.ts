@@ -89,6 +89,8 @@ export const MetaField = {
   failovers: 0x31,
   restore: 0x32,
   eras: 0x33,
+  archive: 0x38,
+  archiveChain: 0x39,
   shardFacts: 0x40,
   readOnlyGroups: 0x41,
 } as const;

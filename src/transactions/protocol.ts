@@ -109,6 +109,8 @@ export interface CommitRequest {
   readonly attempt: Attempt;
   /** The commit time. Only if the transaction stamps rows. */
   readonly time?: HlcTime | undefined;
+  /** Not below the log entry of any prepare. Earlier releases leave it out. */
+  readonly clock?: HlcTime;
 }
 
 /** A group has refused, or the client is gone before the first prepare. Ends the attempt in this group. */
@@ -124,6 +126,8 @@ export interface FinishRequest {
   readonly isCommitted: boolean;
   /** The commit time. Only if the transaction stamps rows. */
   readonly time?: HlcTime | undefined;
+  /** Not below the log entry of the home's decision. Earlier releases leave it out. */
+  readonly clock?: HlcTime;
 }
 
 /** From the home, to learn whether a group has prepared. If it has not, it never will: it raises its floor first. */
@@ -192,8 +196,9 @@ export type TransactionAnswer =
   | {
       readonly kind: "outcome";
       readonly outcome: "committed" | "aborted" | "undecided" | "unknown";
-      /** With `committed`: the commit time, if there is one, and the home's commit index. */
+      /** With `committed`: the commit time, if there is one, and the home's commit index and clock. */
       readonly time?: HlcTime | undefined;
+      readonly clock?: HlcTime;
       readonly index?: number;
     }
   /** This node does not lead the group, and has done nothing. */

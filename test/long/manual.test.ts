@@ -14,6 +14,7 @@ test.each([
   ["cluster.md", "All 3 groups have a leader."],
   ["resharding.md", "Job 7 is done"],
   ["backup.md", "backup.rdb has"],
+  ["undo.md", "Restored 3 shards"],
   ["scaling.md", "Node 5 is drained."],
   ["security.md", "Node 1 leads"],
   ["manager.md", "Key 2 signs"],

@@ -70,6 +70,12 @@ function rowOf(lane: Lane, id = ""): ByteString {
 const idOfRow = (row: ByteString): string => bytesOf(row.slice(-8)).toString("hex");
 const idAt = (ms: number, counter = 0): string => idOfRow(versionBytes(Math.max(0, Math.floor(ms)), counter));
 
+/** undefined for any other row. */
+export function auditEntryOf(key: ByteString, value: ByteString): StoredEntry | undefined {
+  if (!LANES.some((lane) => key.startsWith(rowOf(lane)))) return undefined;
+  return { ...(decodeJsonRow(value, "An audit entry") as AuditEntry), id: idOfRow(key) };
+}
+
 export interface Appended {
   readonly entries: readonly (readonly [Lane, AuditEntry])[];
   readonly retentionMs: number;
@@ -139,10 +145,7 @@ export const readAuditPage: Operation<
     if (lower >= upper) return { entries: [], next: null };
     const { keys, values, next } = yield* loaded(() => rows.scan(lower, upper, { ...PAGE, reverse: true }));
     const entries = keys
-      .map((key, at) => ({
-        ...(decodeJsonRow(values[at]!, "An audit entry") as AuditEntry),
-        id: idOfRow(key),
-      }))
+      .map((key, at) => auditEntryOf(key, values[at]!)!)
       .filter((entry) => matches(entry, filter));
     return {
       entries: entries.slice(0, limit),

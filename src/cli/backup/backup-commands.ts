@@ -1,11 +1,13 @@
 // `basalt backup` and `basalt restore`: their arguments, help and output.
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { timeInEra } from "../../base/index";
-import { badOption, clusterOptions } from "../../config/index";
+import { badOption, clusterOptions, restoreOptions } from "../../config/index";
 import { withCluster } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
 import { ProgressLine } from "../progress-line";
 import { subcommand } from "../subcommand";
-import type { Described, Subcommand } from "../subcommand";
+import type { Outcome } from "../subcommand";
 import { duration, size, timeText } from "../texts";
 import { bytesOf, checkedManifest, chunksOf } from "./backup-files";
 import type { Manifest } from "./backup-files";
@@ -13,42 +15,71 @@ import { restoreBackup } from "./restore-backup";
 import { RestoreClient } from "./restore-client";
 import { takeBackup } from "./take-backup";
 
-export const BACKUP = folderCommand(
-  {
-    usage: "DIR [OPTIONS]",
-    description: `Writes all data of a running cluster, as of one moment, to a new or empty folder: Redis keys, tables, ordered keys, users,
-access keys, settings, functions and scripts. Clients go on meanwhile.`,
-  },
-  async ({ admin: client, address }, folder, progress) => {
-    const written = (bytes: number): void => progress.show(undefined, () => `${size(bytes)} written`);
-    const manifest = await takeBackup({ client, address, folder, written });
-    return `Wrote ${describe(manifest)} to ${folder} in ${duration(progress.seconds)}.`;
-  },
-);
+const EPILOGUE = "A node that runs alone needs --grpc-port for this.";
+const OF_ARCHIVES = ["dir", "keys", "table", "as", "into", "s3Endpoint", "keyFile"] as const;
 
-export const RESTORE = folderCommand(
-  {
-    usage: "DIR [--check] [OPTIONS]",
-    description: `Loads a backup into a running, empty cluster with any number of nodes and shards. It reads the whole backup first, and
-refuses a damaged one. If it is interrupted, run it again.`,
-    switches: { "--check": "only read the backup; this needs no cluster" },
+export const BACKUP = subcommand({
+  usage: "DIR [OPTIONS]",
+  description: `Writes all data of a running cluster, as of one moment, to a new or empty folder: Redis keys, tables, ordered keys, users,
+access keys, settings, functions and scripts. Clients go on meanwhile.`,
+  epilogue: EPILOGUE,
+  options: clusterOptions,
+  argument: "DIR",
+  run: (call, folder) =>
+    withProgress(call, async ({ admin: client, address }, progress) => {
+      const written = (bytes: number): void => progress.show(undefined, () => `${size(bytes)} written`);
+      const manifest = await takeBackup({ client, address, folder, written });
+      return `Wrote ${describe(manifest)} to ${folder} in ${duration(progress.seconds)}.`;
+    }),
+});
+
+export const RESTORE = subcommand({
+  usage: `DIR [--check] [OPTIONS]
+       basalt restore FROM (--at TIME | --before ENTRY) [--dir DIR]
+       basalt restore FROM (--at TIME | --before ENTRY) (--keys PATTERN | --table NAME) --into ADDRESS`,
+  description: `Loads a backup into a running, empty cluster with any number of nodes and shards. It reads the whole backup first, and
+refuses a damaged one. If it is interrupted, run it again. ${EPILOGUE}
+
+With --at or --before, FROM is the archive of \`basalt archive\`: s3://BUCKET/PREFIX or a folder. The command builds a new data
+directory with that moment of all shards, and needs no cluster. With --into, it brings only some keys or one table back into a
+live cluster. They replace keys and items of the same name, and all others stay.`,
+  options: restoreOptions,
+  switches: {
+    "--check": "only read the backup; this needs no cluster",
+    "--keep-expired": "with --keys: keys that have expired since come back, too, without a time to live",
   },
-  async ({ admin, address, call }, folder, progress) => {
-    const manifest = await checkedManifest(folder, (bytes, all) =>
-      progress.show(bytes / all, () => `${size(bytes)} checked`),
-    );
-    if (call.switches.has("--check"))
-      return `${folder} is complete and intact. It has ${describe(manifest)}.`;
-    progress.restart();
-    const shards = await restoreBackup({
-      client: new RestoreClient(admin, address),
-      manifest,
-      chunksOf: (file) => chunksOf(folder, file),
-      sent: (bytes) => progress.show(bytes / bytesOf(manifest), () => `${size(bytes)} restored`),
-    });
-    return `Restored ${describe(manifest)} into ${shardsText(shards)} in ${duration(progress.seconds)}.`;
+  argument: "DIR",
+  async run(call, from) {
+    const { options, switches } = call;
+    if ((options.at ?? options.before) !== undefined) {
+      if (switches.has("--check")) throw badOption(`To check an archive, run: basalt archive verify ${from}`);
+      return (await import("../archive/restore-moment.js")).restoreMoment(call, from).catch(explainFolder);
+    }
+    const isArchive = from.startsWith("s3://") || existsSync(join(from, "window"));
+    if (isArchive || switches.has("--keep-expired") || OF_ARCHIVES.some((key) => options[key] !== undefined))
+      throw badOption("A restore from an archive needs its moment. Give --at or --before.");
+    return withProgress(call, (cluster, progress) => restoreFolder(cluster, from, progress));
   },
-);
+});
+
+async function restoreFolder(
+  { admin, address, call }: ClusterClient,
+  folder: string,
+  progress: ProgressLine,
+): Promise<string> {
+  const manifest = await checkedManifest(folder, (bytes, all) =>
+    progress.show(bytes / all, () => `${size(bytes)} checked`),
+  );
+  if (call.switches.has("--check")) return `${folder} is complete and intact. It has ${describe(manifest)}.`;
+  progress.restart();
+  const shards = await restoreBackup({
+    client: new RestoreClient(admin, address),
+    manifest,
+    chunksOf: (file) => chunksOf(folder, file),
+    sent: (bytes) => progress.show(bytes / bytesOf(manifest), () => `${size(bytes)} restored`),
+  });
+  return `Restored ${describe(manifest)} into ${shardsText(shards)} in ${duration(progress.seconds)}.`;
+}
 
 function describe(manifest: Manifest): string {
   return `the data of ${timeText(timeInEra(manifest.clockMs))} (${size(bytesOf(manifest))}, ${shardsText(manifest.shards.length)})`;
@@ -59,23 +90,16 @@ function shardsText(count: number): string {
 }
 
 /** `run` resolves with the last sentence. */
-function folderCommand(
-  help: Omit<Described<typeof clusterOptions>, "options">,
-  run: (cluster: ClusterClient, folder: string, progress: ProgressLine) => Promise<string>,
-): Subcommand {
+function withProgress(
+  call: ClusterClient["call"],
+  run: (cluster: ClusterClient, progress: ProgressLine) => Promise<string>,
+): Promise<Outcome> {
   const ifOlder = (): string =>
     "Backups need this release on all nodes. Upgrade them, and run: basalt upgrade finish";
-  return subcommand({
-    ...help,
-    epilogue: "A node that runs alone needs --grpc-port for this.",
-    options: clusterOptions,
-    argument: "DIR",
-    run: (call, folder) =>
-      withCluster(call, { ifOlder }, async (cluster) => {
-        const progress = new ProgressLine(call);
-        progress.postpone();
-        progress.say(await run(cluster, folder, progress).catch(explainFolder));
-      }),
+  return withCluster(call, { ifOlder }, async (cluster) => {
+    const progress = new ProgressLine(call);
+    progress.postpone();
+    progress.say(await run(cluster, progress).catch(explainFolder));
   });
 }
 

@@ -9,7 +9,7 @@ import { count, duration } from "../texts";
 import type { Output } from "../progress-line";
 import { checkExport } from "./export-check";
 import { exportAt, itemsOf } from "./export-files";
-import type { Export, ExportLine } from "./export-files";
+import type { ExportLine } from "./export-files";
 import { descriptionOfKey, keyOfDescription, keyText, parseKey } from "./table-key";
 import type { KeyDescription, TableKey } from "./table-key";
 
@@ -37,8 +37,7 @@ const MAX_TRIES = 50;
 export async function importTable(path: string, target: TableTarget, output: Output): Promise<boolean> {
   const given = target.key === undefined ? undefined : parseKey(target.key);
   const found = exportAt(path);
-  // If nobody answers the first call, the endpoint is probably wrong.
-  const existing = await keyOfTable(target, isPassingRefusal);
+  const existing = await keyOfTable(target, false);
   const key = existing ?? given;
   if (key === undefined) {
     const advice =
@@ -49,23 +48,7 @@ export async function importTable(path: string, target: TableTarget, output: Out
   const total = await checkExport(found, key, progress);
   if (existing === undefined) await createTable(target, key);
   progress.restart();
-  let [stored, refused] = [0, 0];
-  const refuse = ({ place }: ExportLine, why: string): void => {
-    refused++;
-    progress.say(`${place}: ${why}`);
-  };
-  const batches = batchesOf(found, key);
-  const load = async (): Promise<void> => {
-    for await (const batch of batches) {
-      const added = await store(target, batch, refuse);
-      stored += added;
-      progress.show((stored + refused) / total, () => `${count(stored)} of ${count(total)} items`);
-    }
-  };
-  // A failure in one loop closes the generator, which ends the others.
-  const failure = (await Promise.allSettled(Array.from({ length: target.connections }, load))).find(
-    (each) => each.status === "rejected",
-  );
+  const { stored, refused, failure } = await storeItems(target, itemsOf(found, key), total, progress);
   const others = refused === 0 ? "" : ` ${count(refused)} were refused.`;
   progress.say(
     `Imported ${count(stored)} of ${count(total)} items into ${target.table} in ${duration(progress.seconds)}.${others}`,
@@ -75,16 +58,56 @@ export async function importTable(path: string, target: TableTarget, output: Out
   return refused === 0;
 }
 
+/** `failure` has ended the work early. */
+export async function storeItems(
+  target: TableTarget,
+  items: AsyncIterable<ExportLine>,
+  total: number | undefined,
+  progress: ProgressLine,
+): Promise<{
+  readonly stored: number;
+  readonly refused: number;
+  readonly failure: PromiseRejectedResult | undefined;
+}> {
+  let [stored, refused] = [0, 0];
+  const refuse = ({ place }: ExportLine, why: string): void => {
+    refused++;
+    progress.say(`${place}: ${why}`);
+  };
+  const batches = batchesOf(items);
+  const ofTotal = total === undefined ? "" : ` of ${count(total)}`;
+  const load = async (): Promise<void> => {
+    for await (const batch of batches) {
+      const added = await store(target, batch, refuse);
+      stored += added;
+      progress.show(total && (stored + refused) / total, () => `${count(stored)}${ofTotal} items`);
+    }
+  };
+  // A failure in one loop closes the generator, which ends the others.
+  const outcomes = await Promise.allSettled(Array.from({ length: target.connections }, load));
+  return { stored, refused, failure: outcomes.find((each) => each.status === "rejected") };
+}
+
+/** undefined if the table does not exist. If nobody answers the first call, the endpoint is probably wrong: then `mayWait` is false. */
+export async function describeTable<Description extends KeyDescription>(
+  target: TableTarget,
+  mayWait = true,
+): Promise<Description | undefined> {
+  const mayPass = mayWait ? isPassing : isPassingRefusal;
+  try {
+    return (await call<{ Table: Description }>(target, "DescribeTable", { TableName: target.table }, mayPass))
+      .Table;
+  } catch (error) {
+    if (error instanceof Refusal && error.type === "ResourceNotFoundException") return undefined;
+    throw error;
+  }
+}
+
 /** undefined if the table does not exist. Throws BasaltError BAD_OPTION if --key names another key. */
-async function keyOfTable(target: TableTarget, mayPass = isPassing): Promise<TableKey | undefined> {
-  const request = { TableName: target.table };
-  const reply = await call<{ Table: KeyDescription }>(target, "DescribeTable", request, mayPass).catch(
-    (error: unknown) => {
-      if (!(error instanceof Refusal) || error.type !== "ResourceNotFoundException") throw error;
-    },
-  );
-  if (reply === undefined) return undefined;
-  const key = keyOfDescription(reply.Table);
+async function keyOfTable(target: TableTarget, mayWait = true): Promise<TableKey | undefined> {
+  const description = await describeTable(target, mayWait);
+  if (description === undefined) return undefined;
+  const key = keyOfDescription(description);
   if (target.key === undefined || target.key === keyText(key)) return key;
   throw badOption(
     `The table ${target.table} has the key ${keyText(key)}, and not ${target.key}. Leave out --key, or name another table. Nothing was changed.`,
@@ -100,10 +123,10 @@ async function createTable(target: TableTarget, key: TableKey): Promise<void> {
   });
 }
 
-async function* batchesOf(found: Export, key: TableKey): AsyncGenerator<readonly ExportLine[]> {
+async function* batchesOf(items: AsyncIterable<ExportLine>): AsyncGenerator<readonly ExportLine[]> {
   let batch: ExportLine[] = [];
   let bytes = 0;
-  for await (const line of itemsOf(found, key)) {
+  for await (const line of items) {
     bytes += Buffer.byteLength(JSON.stringify(line.item));
     if (batch.push(line) < BATCH.items && bytes < BATCH.bytes) continue;
     yield batch;
@@ -121,7 +144,7 @@ function isPassing(error: unknown): boolean {
   return isPassingRefusal(error) || (error instanceof BasaltError && error.code === "UNREACHABLE");
 }
 
-async function call<Reply>(
+export async function call<Reply>(
   { client }: TableTarget,
   action: string,
   request: object,

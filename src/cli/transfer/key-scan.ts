@@ -5,6 +5,7 @@ import { PAYLOAD_END_BYTES, RdbInput, payloadType, readLibraries } from "../../r
 import type { KeyRecord } from "../../rdb/index";
 import { ReplyError } from "../../resp/index";
 import type { Reply } from "../../resp/index";
+import type { Refusal } from "./key-loader";
 import { shownAddress } from "./redis-address";
 import type { RedisAddress } from "./redis-address";
 import { RedisConnection } from "./redis-connection";
@@ -40,7 +41,11 @@ export async function databasesOf(connection: RedisConnection): Promise<UsedData
 /** The names of the keys in the selected database. A name may come twice. */
 export async function* keyPages(
   connection: RedisConnection,
-  { type, count = KEYS_A_PAGE }: { readonly type?: string; readonly count?: number } = {},
+  {
+    type,
+    match,
+    count = KEYS_A_PAGE,
+  }: { readonly type?: string; readonly match?: ByteString | undefined; readonly count?: number } = {},
 ): AsyncGenerator<ByteString[], void, void> {
   let cursor = "0";
   do {
@@ -50,6 +55,7 @@ export async function* keyPages(
       "COUNT",
       count,
       ...(type === undefined ? [] : ["TYPE", type]),
+      ...(match === undefined ? [] : ["MATCH", match]),
     );
     if (!Array.isArray(page))
       throw new BasaltError("REFUSED", `${shownAddress(connection.address)} has no SCAN.`);
@@ -57,6 +63,34 @@ export async function* keyPages(
     cursor = next;
     if (names.length > 0) yield names;
   } while (cursor !== "0");
+}
+
+/** All keys of all databases, or those that match. `load` hears of those that the server does not hand out. */
+export async function* allKeys(
+  address: RedisAddress,
+  load: { refuse(refusal: Refusal): void },
+  match?: ByteString,
+): AsyncGenerator<KeyRecord, void, void> {
+  const scanner = await RedisConnection.open(address);
+  let fetcher: KeyFetcher | undefined;
+  try {
+    fetcher = await KeyFetcher.open(address);
+    for (const { database } of await databasesOf(scanner)) {
+      if (database !== 0) await scanner.demand("SELECT", database);
+      for await (const names of keyPages(scanner, { match })) {
+        let at = 0;
+        for await (const key of fetcher.fetch(database, names)) {
+          const name = names[at++]!;
+          if (key instanceof ReplyError)
+            load.refuse({ database, name, error: `Redis answers: ${key.message}` });
+          else if (key !== undefined) yield key;
+        }
+      }
+    }
+  } finally {
+    scanner.close();
+    fetcher?.close();
+  }
 }
 
 /** What a server says about a key: its value, that it has none, or an error. */

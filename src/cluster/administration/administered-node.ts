@@ -1,6 +1,7 @@
 // The parts of a node on which the operations of administration work.
 import type { Audit, UserChange } from "../../access/index";
 import type { Answer } from "../../peers/index";
+import type { ArchiveAdministration } from "../archive/archive-administration";
 import type { Backups } from "../backups/backups";
 import type { BalancerAdministration } from "../balancer/balancer-administration";
 import type { Distribution } from "../catalog/distribution";
@@ -17,6 +18,7 @@ import type { ReplicaDigests } from "./replica-digests";
 export interface AdministeredNode {
   readonly audit?: Audit;
   readonly administration: GroupAdministration;
+  readonly archive: ArchiveAdministration;
   readonly backups: Backups;
   readonly balancer: BalancerAdministration;
   readonly replicas: ReplicaDigests;

@@ -1,6 +1,7 @@
 // The operations of administration. README.md in this folder says what follows from an entry, and how to add one.
 import type { Right, UserChange } from "../../access/index";
 import type { Answer } from "../../peers/index";
+import type { StartArchiveRequest } from "../archive/archive-administration";
 import type { Backups } from "../backups/backups";
 import type { Drain } from "../balancer/balancer-administration";
 import {
@@ -169,6 +170,14 @@ export const OPERATIONS = {
     audit: ({ kind }) => [`user.${String(kind)}`],
     run: ({ storeUser }, change: UserChange) => storeUser(change),
   },
+
+  // Continuous backup. Starting it makes the nodes send all data to any place, so no role may do that.
+  archiveStatus: { right: "view", run: ({ archive }) => archive.status() },
+  startArchive: {
+    audit: ({ target }) => ["archive.start", target],
+    run: ({ archive }, request: StartArchiveRequest) => archive.start(request),
+  },
+  stopArchive: { audit: () => ["archive.stop"], run: ({ archive }) => archive.stop() },
 
   // Backups.
   beginBackup: {

@@ -16,7 +16,8 @@ const Kind = { head: "\x01", group: "\x02", route: "\x03", change: "\x04", order
 export const HEAD_KEY = CATALOG + Kind.head;
 /** All rows of the catalog. Those of changes lie between the others. */
 export const CATALOG_ROWS = { lower: HEAD_KEY, upper: prefixEnd(CATALOG + Kind.orderedRoute)! };
-export const CHANGE_ROWS_END = prefixEnd(CATALOG + Kind.change)!;
+export const ALL_CHANGE_ROWS = CATALOG + Kind.change;
+export const CHANGE_ROWS_END = prefixEnd(ALL_CHANGE_ROWS)!;
 
 /** A key with its new value; undefined deletes the row. */
 export type RowChange = readonly [key: ByteString, value: ByteString | undefined];

@@ -93,6 +93,12 @@ const SHORT: Wording = {
   verbs: ["is short of disk space", "are short of disk space"],
   nextStep: "Delete data or old checkpoints, or enlarge the disk.",
 };
+const ARCHIVE_BEHIND: Problem = {
+  state: "degraded",
+  text: "the continuous backup is behind",
+  nextStep: "The latest changes cannot be restored. To see why, run: basalt archive status",
+};
+
 const TROUBLES: readonly (Wording & { readonly kind: TroubleKind })[] = [
   {
     kind: TroubleKind.wrongClock,
@@ -210,6 +216,10 @@ function nodeProblems({ nodes }: Judged, down: readonly number[]): Problem[] {
       SHORT,
     ),
     ...TROUBLES.flatMap((wording) => about("node", withTrouble(wording.kind), wording)),
+    ...up
+      .flatMap(({ troubles }) => troubles.filter(({ kind }) => kind === TroubleKind.archiveBehind))
+      .slice(0, 1)
+      .map(() => ARCHIVE_BEHIND),
   ];
 }
 

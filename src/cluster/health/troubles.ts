@@ -18,6 +18,8 @@ export enum TroubleKind {
   repairing = 7,
   /** The node has damaged data, and no other nodes can replace it now. */
   unrepairable = 8,
+  /** `value`: by how many seconds the archive is behind. Only the leader of group 1 knows it. */
+  archiveBehind = 9,
 }
 
 export interface Trouble {

@@ -8,6 +8,7 @@ import type { Answer } from "../../peers/index";
 import { FIRST_GROUP, KeySet } from "../../routing/index";
 import type { Catalog } from "../../routing/index";
 import { BELOW_LEVEL, refused } from "../administration/refusals";
+import type { ArchiveStatus } from "../archive/archive-administration";
 import type { BalancerStatus } from "../balancer/balancer-administration";
 import type { Balancing } from "../balancer/balancing";
 import type { Surveyed } from "../balancer/survey";
@@ -165,6 +166,11 @@ export class Management {
 
   async balancer(): Promise<Managed<BalancerStatus>> {
     const reached = await this.read("getBalancer", {});
+    return typeof reached === "string" ? "noLeader" : reached.output;
+  }
+
+  async archive(): Promise<Managed<ArchiveStatus>> {
+    const reached = await this.calls.askLeader(FIRST_GROUP, "archiveStatus", {}, CHANGE_MS);
     return typeof reached === "string" ? "noLeader" : reached.output;
   }
 

@@ -67,7 +67,10 @@ export type Ask = <Name extends CallName>(
 
 export type Envelope = {
   [Name in CallName]: { readonly group: number; readonly name: Name; readonly request: RequestOf<Name> };
-}[CallName];
+}[CallName] & {
+  /** Of the group that asks. Earlier releases leave it out. */
+  readonly clock?: HlcTime | undefined;
+};
 
 /** Tells all nodes of a new owner, ahead of the catalog. */
 export interface MovedKeys {

@@ -1,12 +1,13 @@
 // The moves of one node: it serves their requests for the groups that it leads, and brings its own to other leaders.
+import { Layout } from "../../base/index";
 import type { CallHandler, PeerCalls, PeerService } from "../../dispatch/index";
-import type { Evaluator } from "../../kv/index";
+import type { Evaluator, HlcTime } from "../../kv/index";
 import { KeySet } from "../../routing/index";
 import type { BackupCalls } from "../backups/backup-calls";
 import type { RoutePlacement } from "../catalog/route-placement";
 import type { Surroundings } from "../surroundings";
 import { CALL_FORMAT, MOVED_FORMAT, decodeMessage, encodeMessage } from "./move-messages";
-import type { AnswerOf, Ask, CallName, Envelope, MovedKeys } from "./move-messages";
+import type { AnswerOf, Ask, CallName, Envelope, RequestOf, MovedKeys } from "./move-messages";
 import { MoveStatistics } from "./move-scope";
 import type { MoveScope } from "./move-scope";
 import { MoveSource } from "./move-source";
@@ -19,13 +20,21 @@ import type { CacheState } from "./wiper";
 
 type MoveCall = { readonly head: Envelope; readonly body: Buffer };
 
-export const MOVE_SERVICE: PeerService<MoveCall, unknown> = {
+/** `clock` is that of the answering group. Earlier releases leave it out. */
+type MoveReply = { readonly answer: unknown; readonly clock?: HlcTime | undefined };
+
+const CLOCK = Layout.of({ ms: Layout.u48, counter: Layout.u16 });
+
+export const MOVE_SERVICE: PeerService<MoveCall, MoveReply> = {
   name: "moves",
   codec: {
     encodeInput: ({ head, body }) => encodeMessage(CALL_FORMAT, head, body),
     decodeInput: (bytes) => decodeMessage(CALL_FORMAT, bytes) as MoveCall,
-    encodeOutput: (answer) => encodeMessage(CALL_FORMAT, answer),
-    decodeOutput: (bytes) => decodeMessage(CALL_FORMAT, bytes).head,
+    encodeOutput: ({ answer, clock }) => encodeMessage(CALL_FORMAT, answer, clock && CLOCK.toMessage(clock)),
+    decodeOutput(bytes) {
+      const { head, body } = decodeMessage(CALL_FORMAT, bytes);
+      return { answer: head, clock: CLOCK.ofMessage(body) };
+    },
   },
 };
 
@@ -82,7 +91,8 @@ export class NodeMoves {
   leads(group: number, evaluator: Evaluator): void {
     if (this.isStopped) return;
     const { scheduler, storage, logger, state, placement, chunkBytes = CHUNK_BYTES } = this.options;
-    const { throttle, statistics, ask, announce } = this;
+    const { throttle, statistics, announce } = this;
+    const ask: Ask = (...call) => this.askFor(evaluator, ...call);
     const before = this.led.get(group);
     before?.scope.tenure.end();
     for (const [other, { scope }] of this.led) if (!scope.tenure.evaluator.leads) this.led.delete(other);
@@ -106,22 +116,34 @@ export class NodeMoves {
     for (const { scope } of this.led.values()) scope.tenure.end();
   }
 
-  readonly ask: Ask = async (group, name, request, body = NOTHING) => {
+  /** For the work of group 1. */
+  readonly ask: Ask = (...call) => this.askFor(this.options.placement.all[0]!.evaluator, ...call);
+
+  /** The clocks of both groups follow each other, so their logs agree on the order of the steps. */
+  private async askFor<Name extends CallName>(
+    asker: Evaluator | undefined,
+    group: number,
+    name: Name,
+    request: RequestOf<Name>,
+    body: Buffer = NOTHING,
+  ): Promise<AnswerOf<Name>> {
     const { placement, network } = this.options;
     const site = placement.all.find((each) => each.group === group);
     if (site === undefined || this.isStopped) return null;
     const reached = await network.calls.ask(site.leader, {
       service: MOVE_SERVICE,
       // The name decides the types of the request and its answer.
-      input: { head: { group, name, request } as Envelope, body },
+      input: { head: { group, name, request, clock: asker?.hlc.read() } as Envelope, body },
       here: ({ head }) => this.answer(head, body),
       whileLeading: site,
       timeoutMs: SLOW_CALLS.includes(name) ? undefined : TIMEOUT_MS,
     });
-    return (typeof reached === "string" ? null : reached.output) as AnswerOf<typeof name>;
-  };
+    if (typeof reached === "string") return null;
+    asker?.hlc.follow(reached.output.clock);
+    return reached.output.answer as AnswerOf<Name>;
+  }
 
-  readonly serve: CallHandler<MoveCall, unknown> = ({ head, body }, done) =>
+  readonly serve: CallHandler<MoveCall, MoveReply> = ({ head, body }, done) =>
     void this.answer(head, body).then(done);
 
   /** Takes a broadcast. Returns false if it is not about a move. */
@@ -136,16 +158,18 @@ export class NodeMoves {
     this.options.network.broadcast(encodeMessage(MOVED_FORMAT, moved));
   };
 
-  private async answer(envelope: Envelope, body: Buffer): Promise<unknown> {
+  private async answer(envelope: Envelope, body: Buffer): Promise<MoveReply> {
     const group = this.led.get(envelope.group);
-    if (group === undefined || group.scope.tenure.isOver) return null;
+    if (group === undefined || group.scope.tenure.isOver) return { answer: null };
+    const { hlc } = group.scope.tenure.evaluator;
+    hlc.follow(envelope.clock);
     // Keys leave only after a request. A leader may have got them without taking a chunk.
     const { cache, scope } = group;
     if (envelope.name !== "chunk")
       cache.keys = cache.keys.union(scope.tenure.evaluator.ownership.row?.owned ?? KeySet.EMPTY);
     const answer = await group.scope.tenure.settle(answerOf(group, envelope, body, this.backups));
     if (!group.scope.tenure.isOver) group.wiper.start();
-    return answer ?? null;
+    return { answer: answer ?? null, clock: hlc.read() };
   }
 }
 

@@ -28,6 +28,8 @@ export interface ShardAdministrationOptions extends Needs<"replicas" | "catalog"
   readonly jobs: Pick<Jobs, "submit" | "list" | "uses">;
   readonly placement: Pick<PlacementUpkeep, "choice">;
   readonly removal: Pick<RemovalChecks, "needOf">;
+  /** Resolves with true when the archive has all logs so far, or if there is none. */
+  readonly isArchived?: () => Promise<boolean>;
   readonly level: { readonly promised: number; readonly current: number };
   readonly storage: Pick<Storage, "scan">;
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -154,6 +156,11 @@ export class ShardAdministration {
     const isPossible = typeof removeGroup(catalog.routes.catalog, id) !== "string";
     const need = isPossible ? await this.lastingNeedOf(id) : "none";
     if (need !== "none") return refused("FAILED_PRECONDITION", `Group ${id} ${NEED_TEXTS[need]}`);
+    if (isPossible && (await this.options.isArchived?.()) === false)
+      return refused(
+        "FAILED_PRECONDITION",
+        `The archive lacks the end of group ${id}'s log. See: basalt archive status`,
+      );
     const { version } = catalog.routes.catalog;
     const outcome = await catalog.writer.change(version, (present) =>
       isNeeded() ? "needed" : removeGroup(present, id),

@@ -1,6 +1,9 @@
 // The parts of a node that only a cluster needs. A node that has always been alone, and whose gRPC port is closed, has none.
 import type { BasaltError, ByteString, Tracer } from "../../base/index";
 import {
+  ARCHIVE_SERVICE,
+  ArchiveAdministration,
+  Archiving,
   Backups,
   Balancing,
   CONTROL_SERVICE,
@@ -40,6 +43,8 @@ import { Forwarder } from "../../dispatch/index";
 import type { LeaderWaits } from "../../dispatch/index";
 import type {
   AdministeredNode,
+  ArchivingOptions,
+  GroupTimes,
   BalancerTuning,
   ManagementOptions,
   NodeMoves,
@@ -73,7 +78,8 @@ export interface ClusterOptions
     Pick<ReporterOptions, "processor" | "commandCounts" | "troubles">,
     Pick<ManagementOptions, "traffic" | "spread">,
     Pick<StoreUserOptions, "access">,
-    Pick<AdministeredNode, "times"> {
+    Pick<ArchivingOptions, "openArchive" | "archiveLimits"> {
+  readonly times: GroupTimes;
   readonly diskSpace: DiskSpace & ReportedDisk;
   readonly moves: NodeMoves;
   readonly newLock: () => AllKeysLock;
@@ -100,6 +106,7 @@ export class Cluster {
   readonly jobs: Jobs;
   readonly balancing: Balancing;
   readonly management: Management;
+  readonly archiving: Archiving;
   private readonly backups: Backups;
   private readonly network: ClusterNetwork;
   /** Parts that work from time to time. */
@@ -165,12 +172,17 @@ export class Cluster {
       },
       shards: { add: (id, nodes) => shards.found(id, nodes), remove: (id) => shards.removeEmptied(id) },
     }));
+    const archiveScope = { ...shared, clusterId: (): string => this.network.clusterId };
+    const archiving = (this.archiving = new Archiving(archiveScope));
+    const archive = new ArchiveAdministration(archiveScope, archiving);
+    options.receiver.offer(ARCHIVE_SERVICE, archiving.serve);
     const removal = new RemovalChecks(shared);
     options.receiver.offer(REMOVAL_SERVICE, removal.serve);
     const shards: ShardAdministration = new ShardAdministration({
       ...shared,
       jobs,
       removal,
+      isArchived: () => archive.hasAllSoFar(),
       placement: placed.upkeep,
     });
     options.receiver.offer(MOVE_SERVICE, options.moves.serve);
@@ -190,6 +202,7 @@ export class Cluster {
       storeUser: (change) => storeUser(shared, change),
       shardChanges: new ShardChanges({ ...shared, jobs, shards, replicaControl: placed.control }),
       audit: options.audit,
+      archive,
       backups: this.backups,
       balancer: balancing.administration,
       upgrades: new Upgrade({ ...shared, peers: peerLevels, membership }),
@@ -235,6 +248,7 @@ export class Cluster {
       balancing,
       this.reporter,
       jobs,
+      archiving,
       options.receiver.receipts,
     ];
     const { leaderWaits, processNumber } = options;

@@ -8,6 +8,7 @@ import type { ServiceMethod } from "../../proto/index";
 const SCHEMAS = join(__dirname, "../../../../src/proto");
 const ADMIN_SCHEMAS = [
   "raft-admin",
+  "archive",
   "backups",
   "balancer",
   "basalt-admin",

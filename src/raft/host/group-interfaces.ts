@@ -2,7 +2,7 @@
 import type { Clock } from "../../base/index";
 import type { Storage } from "../../storage/index";
 import type { Entry, Message, NodeId, RaftStatus, RandomSource } from "../core/index";
-import type { CompactionLimits } from "./log/compaction";
+import type { CompactionLimits, LogHold } from "./log/compaction";
 import type { LogBatches } from "./log/log-batches";
 import type { IncomingSnapshots } from "./snapshots/incoming-snapshots";
 import type { OutgoingScope } from "./snapshots/outgoing-snapshots";
@@ -130,6 +130,7 @@ export interface GroupSurroundings {
   readonly timing: GroupTiming;
   readonly tickMs: number;
   readonly compaction: CompactionLimits;
+  readonly holdOf?: ((group: number) => LogHold | undefined) | undefined;
   /** Queues a message to another member. `mayWait`: the message is for a spare follower. */
   send(group: number, message: Message, mayWait: boolean): void;
   readonly snapshots: SnapshotSurroundings;

@@ -11,7 +11,7 @@ import type { ConfChange, ConfState, Message, NodeId, ProgressStatus, Snapshot }
 import { ApplyWork } from "./log/apply-work";
 import { mayAwaitBusyLeader } from "./leadership/busy-signs";
 import { Candidacy } from "./leadership/candidacy";
-import { compactionIndex, isWorthCompacting } from "./log/compaction";
+import { compactionIndex, isWorthCompacting, unheldIndex } from "./log/compaction";
 import type { StoredConfiguration } from "./configuration-record";
 import { coreSettings } from "./core-settings";
 import { ElectionCounter } from "./leadership/election-counter";
@@ -291,12 +291,13 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
     const { heldIndex } = this.outgoing;
     const others = hasOthers ? { progress: this.progress, heldIndex } : undefined;
     const { sizes } = this.log;
-    const index = compactionIndex(
+    const unneeded = compactionIndex(
       Math.min(this.persistedIndex, this.applyWork.appliedIndex),
       limits,
       sizes,
       others,
     );
+    const index = Math.min(unneeded, unheldIndex(this.surroundings.holdOf?.(this.id), sizes));
     if (!isWorthCompacting(this.log.firstIndex(), index, limits, sizes)) return;
     const term = this.log.term(index);
     assert(typeof term === "number", "the log still has the entry up to which it is compacted");

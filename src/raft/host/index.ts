@@ -1,4 +1,5 @@
 // Public interface of raft/host/: the Raft groups of a node, and the host that drives them.
+export { encodeConfiguration } from "./configuration-record";
 export { RaftGroup } from "./group";
 export type { ConfChangeOutcome } from "./group";
 export type { DiskRoom, GroupHandle, GroupListener, GroupReport } from "./group-interfaces";
@@ -6,6 +7,7 @@ export { decodeClusterRecord, encodeClusterRecord } from "./identity/cluster-rec
 export type { ClusterRecord } from "./identity/cluster-record";
 export { Founding } from "./identity/founding";
 export type { Introduction } from "./identity/founding";
+export type { LogHold } from "./log/compaction";
 export type { GroupMessage, PeerBatch, PeerTransport } from "./messages/transport";
 export { NodeHost } from "./node-host";
 export type { NodeHostOptions } from "./node-host";

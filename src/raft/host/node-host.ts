@@ -9,7 +9,7 @@ import type { Clock, Scheduler } from "../../base/index";
 import type { Storage, StorageListener } from "../../storage/index";
 import type { NodeId, RandomSource } from "../core/index";
 import { DEFAULT_COMPACTION } from "./log/compaction";
-import type { CompactionLimits } from "./log/compaction";
+import type { CompactionLimits, LogHold } from "./log/compaction";
 import { encodeConfiguration } from "./configuration-record";
 import type { StoredConfiguration } from "./configuration-record";
 import { RaftGroup } from "./group";
@@ -40,6 +40,8 @@ export interface NodeHostOptions {
   readonly random: RandomSource;
   readonly transport: PeerTransport;
   readonly compaction?: Partial<CompactionLimits>;
+  /** Asked before each compaction of a group's log. */
+  readonly holdOf?: (group: number) => LogHold | undefined;
   readonly snapshotLimits?: Partial<SnapshotLimits>;
   /** Hears how transfers of snapshots begin and end. */
   readonly snapshotEvent?: (event: SnapshotEvent) => void;
@@ -135,6 +137,7 @@ export class NodeHost implements StorageListener {
       timing: DEFAULT_TIMING,
       tickMs: TICK_MS,
       compaction: { ...DEFAULT_COMPACTION, ...options.compaction },
+      holdOf: options.holdOf,
       snapshots: {
         limits,
         budget: this.budget,

@@ -1,8 +1,9 @@
 // Prometheus metrics of a node as a member of its cluster: elections, lag, connections, forwarded commands, placement and moves.
 import type { ClusterView } from "../../database/index";
 import type { NodeLinks } from "../../peers/index";
+import { timesOf } from "../../archive/index";
 import { problemsOf } from "../../cluster/index";
-import type { Balancing, Job, Jobs, MoveStatistics } from "../../cluster/index";
+import type { Archiving, Balancing, Job, Jobs, MoveStatistics } from "../../cluster/index";
 import { byLabel, countsBy } from "../../observability/index";
 import type { Metrics, Series } from "../../observability/index";
 import type { RaftGroup } from "../../raft/host/index";
@@ -162,6 +163,29 @@ export function addBalancerMetrics(
       "Changes that the balancer has started on this node",
       () => byLabel("cause", statistics()?.stepsTotal ?? {}),
     ],
+  });
+}
+
+/** `archiving` returns undefined on a lone node that has not needed its control plane. */
+export function addArchiveMetrics(metrics: Metrics, archiving: () => Archiving | undefined): void {
+  const window = () => timesOf(archiving()?.keeper?.spans ?? []).at(-1);
+  const total = (name: keyof Archiving["statistics"]) => (): number => archiving()?.statistics[name] ?? 0;
+  metrics.add("basalt_archive_", {
+    window_start_seconds: [
+      "The first moment of the newest window that can be restored; 0 except on the leader of shard 1",
+      () => (window()?.fromMs ?? 0) / 1000,
+    ],
+    window_end_seconds: ["Its last moment", () => (window()?.toMs ?? 0) / 1000],
+    lag_seconds: [
+      "Age of the oldest change that the archive may lack; 0 except on that leader",
+      () => (archiving()?.keeper?.lagMs ?? 0) / 1000,
+    ],
+    segments_total: ["Pieces of logs that this node has uploaded", total("segmentsTotal")],
+    bases_total: ["Copies of shards that it has uploaded", total("basesTotal")],
+    bytes_total: ["The size of both", total("bytesTotal")],
+    pruned_total: ["Old files that it has deleted", total("prunedTotal")],
+    failures_total: ["Steps that have failed, and were tried again", total("failuresTotal")],
+    gaps_total: ["Times that a log could not wait for the store", total("gapsTotal")],
   });
 }
 

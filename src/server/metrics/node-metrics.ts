@@ -8,7 +8,13 @@ import type { RaftGroup } from "../../raft/host/index";
 import type { ApiPorts } from "../api-ports/api-ports";
 import type { TableScrubber } from "../disks/table-scrubber";
 import type { CatalogMirror } from "../mirror/catalog-mirror";
-import { addBalancerMetrics, addClusterMetrics, addElectionMetrics, addMoveMetrics } from "./cluster-metrics";
+import {
+  addArchiveMetrics,
+  addBalancerMetrics,
+  addClusterMetrics,
+  addElectionMetrics,
+  addMoveMetrics,
+} from "./cluster-metrics";
 import { addRedisMetrics } from "./redis-metrics";
 
 /** The parts of the process that lie outside of its node. */
@@ -31,6 +37,7 @@ export function nodeMetrics(node: FullNode, { apis, mirror, scrubber }: Measured
     addBalancerMetrics(metrics, () => cluster.balancing);
     addMoveMetrics(metrics, cluster.jobs, shards.moves.statistics);
   }
+  addArchiveMetrics(metrics, () => node.builtControl?.archiving);
   const scrubbed = scrubber.statistics;
   metrics.add("basalt_", {
     clock_error_seconds: [

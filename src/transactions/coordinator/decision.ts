@@ -5,7 +5,7 @@
 //   an answer is lost ─────▶ ask the home until it knows ──▶ committed, refused or unknown
 import { SLOT_COUNT } from "../../base/index";
 import type { Scheduler } from "../../base/index";
-import { laterIfAny } from "../../kv/index";
+import { FIRST_TIME, laterIfAny, laterTime } from "../../kv/index";
 import type { RowRoutes } from "../../routing/index";
 import { encodeEffects, locksAllKeys } from "../effects";
 import type { Effect } from "../effects";
@@ -50,6 +50,8 @@ export class Decision {
   private unanswered: number;
   /** The latest time in the answers. When all have come, it is the commit time. */
   private time: HlcTime | undefined;
+  /** The latest clock in the answers. */
+  private clock = FIRST_TIME;
   private index = 0;
   private locksAll = false;
 
@@ -86,6 +88,7 @@ export class Decision {
     if (this.phase === "decided") return;
     if (outcome.kind === "done") {
       this.time = laterIfAny(this.time, outcome.time);
+      this.clock = laterTime(this.clock, outcome.clock);
       if (group === this.home) this.index = outcome.index ?? 0;
       if (--this.unanswered === 0) this.committed();
     } else if (outcome.kind !== "unanswered" && !(locksAll && this.mayBeRemoved(group))) {
@@ -112,6 +115,7 @@ export class Decision {
       if (this.phase === "decided") return;
       if (answer.kind === "outcome" && answer.outcome === "committed") {
         this.time = answer.time;
+        this.clock = answer.clock ?? this.clock;
         this.index = answer.index ?? 0;
         return this.committed();
       }
@@ -131,17 +135,17 @@ export class Decision {
     this.phase = "decided";
     this.listener.committed(this.index);
     this.tellHome(1);
-    const { attempt, scope, time } = this;
+    const { attempt, scope, time, clock } = this;
     if (this.locksAll || !scope.endsEarly()) return;
     // Their locks end a commit sooner. If this is lost, the home tells them.
     for (const group of this.participants.slice(1))
-      scope.send(group, { kind: "commit", attempt, time }, () => undefined);
+      scope.send(group, { kind: "commit", attempt, time, clock }, () => undefined);
   }
 
   /** If no message arrives, the home asks the others. But then it has to remember the outcome for a minute. */
   private tellHome(tries: number): void {
-    const { attempt, scope, time } = this;
-    scope.send(this.home, { kind: "commit", attempt, time }, ({ kind }) => {
+    const { attempt, scope, time, clock } = this;
+    scope.send(this.home, { kind: "commit", attempt, time, clock }, ({ kind }) => {
       if (kind !== "done" && this.isRemembered && tries < MAX_TRIES)
         scope.scheduler.after(RETRY_MS, () => this.tellHome(tries + 1));
     });

@@ -100,6 +100,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     const notLeader = (): void => done({ kind: "notLeader" });
     if (request.kind === "optimisticRead") return serveOptimisticRead(writes, this.owns, request, done);
     const { attempt } = request;
+    if (request.kind === "commit" || request.kind === "finish") this.evaluator.hlc.follow(request.clock);
     switch (request.kind) {
       case "read":
         return this.reads.read(request, done);
@@ -285,11 +286,17 @@ export class Participant implements TransactionParticipant, GroupTransactions {
   private tellOutcome({ attempt, isRemembered = false }: OutcomeRequest, done: Answer): void {
     const { evaluator, records, writes } = this;
     const tell = (sequence: number, outcome: "aborted" | "unknown"): void =>
-      writes.answerAfter(sequence, () => ({ kind: "outcome", outcome }), done);
+      writes.answerAfter(sequence, () => ({ ...this.done(), kind: "outcome", outcome }), done);
     const tellCommitted = (sequence: number, time: HlcTime | undefined): void =>
       writes.answerAfter(
         sequence,
-        () => ({ kind: "outcome", outcome: "committed", time, index: evaluator.committedIndex }),
+        () => ({
+          ...this.done(),
+          kind: "outcome",
+          outcome: "committed",
+          time,
+          index: evaluator.committedIndex,
+        }),
         done,
       );
     const committed = records.committed.get(nameOf(attempt));

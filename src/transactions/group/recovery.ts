@@ -116,9 +116,10 @@ export class Recovery {
 
   private tellOthers(transaction: CommittedTransaction): void {
     const { attempt, unfinished, time } = transaction;
+    const clock = this.writes.evaluator.hlc.read();
     this.forgetIfKnown(transaction);
     for (const group of [...unfinished]) {
-      this.request(group, { kind: "finish", attempt, isCommitted: true, time }, ({ kind }) => {
+      this.request(group, { kind: "finish", attempt, isCommitted: true, time, clock }, ({ kind }) => {
         if (kind === "done" && unfinished.delete(group)) this.forgetIfKnown(transaction);
       });
     }
@@ -205,7 +206,12 @@ export class Recovery {
     // A coordinator names `NO_GROUP` for keys that are changing hands. Nobody prepares in its name.
     if (group === NO_GROUP || options.isRemoved?.(group) === true) return done(answerOfRemoved(request));
     const node = options.leaderOf(group);
-    if (node !== 0) options.transport.request(node, group, request, done);
+    if (node === 0) return;
+    options.transport.request(node, group, request, (outcome) => {
+      if (outcome.kind === "done" || outcome.kind === "outcome")
+        this.writes.evaluator.hlc.follow(outcome.clock);
+      done(outcome);
+    });
   }
 }
 

@@ -122,6 +122,7 @@ export const MOVES: Simulator = {
       movesKeys: true,
       hasTables: seed % 3 === 0,
       takesBackups: seed % 4 === 2,
+      archives: seed % 4 === 0,
       hasBalancer: seed % 5 === 4,
       ...sabotageOf(MOVE_CANARIES, canary),
     };
@@ -139,6 +140,7 @@ export const REPLICAS: Simulator = {
       movesReplicas: true,
       movesKeys: seed % 2 === 0,
       takesBackups: seed % 4 === 2,
+      archives: seed % 4 === 0,
       hasBalancer: seed % 6 === 4,
       hasTables: seed % 5 === 0,
       ...(isShort(seed) ? { isShort: true } : { mainMs: 15_000 }),

@@ -132,4 +132,8 @@ export const MOVE_CANARIES: readonly ShardCanary[] = [
       Object.assign(options, { newLock: () => lock, ask: askLate });
     },
   },
+  {
+    name: "the clocks of groups do not follow one another, so a moment of the archive cuts through a transaction",
+    sabotage: inEvaluators(({ hlc }) => (hlc.follow = () => undefined)),
+  },
 ];

@@ -26,7 +26,7 @@ export class ScriptedCluster {
       moves["answer"] = (envelope, body) => {
         this.sent.push([envelope, body]);
         return this.held.has(envelope.name) || this.isHeld(body)
-          ? Promise.resolve(null)
+          ? Promise.resolve({ answer: null })
           : answer(envelope, body);
       };
     };

@@ -49,6 +49,7 @@ const OTHER_ROWS = [
     MetaField.balancer,
     MetaField.failovers,
     MetaField.eras,
+    MetaField.archiveChain,
     MetaField.author,
     MetaField.user,
     MetaField.settings,
@@ -89,6 +90,7 @@ export class ShardEnding {
     world.replicaOperator?.calm();
     world.balancer?.calm();
     world.backups?.calm();
+    world.archive?.calm();
     world.crowds?.calm();
     world.subscribers.calm();
     world.exporter.calm();
@@ -105,6 +107,7 @@ export class ShardEnding {
       world.bank.hasEnded &&
       world.tables?.hasEnded !== false &&
       world.backups?.hasEnded !== false &&
+      world.archive?.hasEnded !== false &&
       world.clients.allAnswered &&
       world.clients.areGone &&
       this.isIdle &&

@@ -30,6 +30,7 @@ import { Crowds } from "./crowds";
 import { Exporter } from "./exporter";
 import { GlobalOrder } from "./global-order";
 import { Resharder } from "./resharder";
+import { ShardArchive } from "./shard-archive";
 import { ShardBackups } from "./shard-backups";
 import { EAGER_BALANCER, EAGER_LIMITS, ShardBalancer } from "./shard-balancer";
 import { ShardBank } from "./shard-bank";
@@ -58,6 +59,8 @@ export interface ShardOptions {
   readonly hasBalancer?: boolean;
   /** Backups are taken, and one is restored after the run. Needs `movesKeys`. */
   readonly takesBackups?: boolean;
+  /** The cluster has a continuous backup, of which some moments are restored after the run. Needs `movesKeys`. */
+  readonly archives?: boolean;
   /** A test drives the run. Its network loses nothing, its clocks are right, and its limits are wide. */
   readonly isScripted?: boolean;
   /** By default, the seed decides. A scripted run uses the model of the network. */
@@ -115,6 +118,7 @@ export class ShardWorld extends SimulatedCluster {
   readonly tables: ShardTables | undefined;
   readonly balancer: ShardBalancer | undefined;
   readonly backups: ShardBackups | undefined;
+  readonly archive: ShardArchive | undefined;
   readonly crowds: Crowds | undefined;
   private readonly shortcuts = new ShortcutCounts();
   private readonly network: Network;
@@ -126,7 +130,13 @@ export class ShardWorld extends SimulatedCluster {
   constructor(private readonly options: ShardOptions) {
     super(new SeededRandom(options.seed));
     const { agenda, random } = this;
-    const { isScripted = false, isShort = false, hasBalancer = false, takesBackups = false } = options;
+    const {
+      isScripted = false,
+      isShort = false,
+      hasBalancer = false,
+      takesBackups = false,
+      archives = false,
+    } = options;
     const newRecords = (group: number): GroupRecords => ({
       checks: new GroupChecks(group),
       proposals: new Proposals(),
@@ -144,10 +154,11 @@ export class ShardWorld extends SimulatedCluster {
       isScripted ? FAIR_WEATHER : randomWeather(random),
       () => undefined,
     );
-    this.bank = new ShardBank(this, random.fork(), { isNeeded: takesBackups, isSmall: isShort });
+    this.bank = new ShardBank(this, random.fork(), { isNeeded: takesBackups || archives, isSmall: isShort });
     this.balancer = hasBalancer ? new ShardBalancer() : undefined;
     this.resharder =
       options.movesKeys === true ? new Resharder(this, random.fork(), isShort, hasBalancer) : undefined;
+    this.archive = archives ? new ShardArchive(this, random.fork()) : undefined;
     const surroundings = this.surroundings(limits);
     const ids = options.movesReplicas === true ? PLACED_NODES : NODES;
     const placing = options.movesReplicas === true && { replicas: FIRST_FACTOR };
@@ -232,6 +243,7 @@ export class ShardWorld extends SimulatedCluster {
       counters: undefined,
       transactionLifeMs: this.bank.transactionLifeMs,
       moves: this.resharder?.limits,
+      archive: this.archive,
       balancer: this.balancer && EAGER_BALANCER,
       sharding: this.sharding(limits),
       sabotage: (process) => {
@@ -240,6 +252,7 @@ export class ShardWorld extends SimulatedCluster {
         this.shortcuts.watch(process);
         this.bank.watch(process);
         this.balancer?.watch(process);
+        this.archive?.watch(process);
         this.shortenMemory(process);
         if (this.resharder !== undefined) this.resharder.watch(process);
         else if (this.options.movesReplicas !== true) useOffers(process);
@@ -373,11 +386,13 @@ export class ShardWorld extends SimulatedCluster {
       this.bank.start();
       this.tables?.start();
       this.backups?.start();
+      this.archive?.start();
       this.compareEvery(COMPARE_MS);
       await this.runFor(mainMs);
       if (isShort) await this.awaitMoves(LONGEST_SHORT_MS - mainMs);
       await new ShardEnding(this).run();
       await this.backups?.restoreOne(() => this.emptyCluster());
+      await this.archive?.restoreSome();
     } catch (error) {
       throw error instanceof SimulationFailure ? error : failureOf(seed, this, error);
     }
@@ -434,6 +449,7 @@ export class ShardWorld extends SimulatedCluster {
       ...this.resharder?.figures,
       ...this.balancer?.figures,
       ...this.backups?.figures,
+      ...this.archive?.figures,
       "added groups": this.processes[0]!.shards.routes.catalog.groups.length - FIRST_GROUPS.length,
       "keys in added groups": SHARD_KEYS.filter((key) => ADDED_GROUPS.includes(this.groupOf(key))).length,
       terms: sum(checks.map(({ raft }) => raft.leaders.size)),

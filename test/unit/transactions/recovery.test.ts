@@ -118,7 +118,7 @@ test("a new leader of the home remembers that a transaction was committed until 
   });
   talk(groups);
   expect(values(groups)).toEqual(["1", "1"]);
-  expect(groups.answerTo(HOME, { kind: "outcome", attempt })).toEqual({
+  expect(groups.answerTo(HOME, { kind: "outcome", attempt })).toMatchObject({
     kind: "outcome",
     outcome: "unknown",
   });

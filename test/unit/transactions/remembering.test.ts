@@ -73,7 +73,7 @@ test("an attempt that the home does not know is aborted, and its late prepare is
 
 test("a coordinator whose prepares did not ask to be remembered hears unknown", () => {
   const groups = new Groups(2);
-  expect(groups.answerTo(HOME, { kind: "outcome", attempt })).toEqual({
+  expect(groups.answerTo(HOME, { kind: "outcome", attempt })).toMatchObject({
     kind: "outcome",
     outcome: "unknown",
   });

@@ -10,6 +10,7 @@ import { accessOf, managerRoute } from "./manager-route";
 import type { ManagerRoute } from "./manager-route";
 import { afterChange, change, managementOf, stateOf, valueOf } from "./manager-scope";
 import {
+  ARCHIVE,
   BALANCER,
   CATALOG,
   CLUSTER_HEALTH,
@@ -138,6 +139,25 @@ export const CLUSTER_ROUTES: readonly ManagerRoute[] = [
       },
     }),
   ),
+  managerRoute("getArchive", "GET /archive", {
+    ...accessOf("archiveStatus"),
+    summary: "Continuous backup, and the moments that it can restore",
+    reply: ARCHIVE,
+    async handle(scope) {
+      const status = valueOf(await managementOf(scope).archive());
+      return {
+        enabled: status.isOn,
+        target: status.target,
+        s3_endpoint: status.endpoint,
+        key_file: status.keyFile,
+        keep_seconds: Math.round(status.keepMs / 1000),
+        windows: status.windows.map(({ fromMs, toMs }) => ({ from: timeOf(fromMs), to: timeOf(toMs) })),
+        lag_ms: status.lagMs,
+        behind: status.isBehind,
+        problems: [...status.problems],
+      };
+    },
+  }),
   managerRoute("getBalancer", "GET /balancer", {
     ...accessOf("getBalancer"),
     summary: "What the balancer does, and what it waits for",

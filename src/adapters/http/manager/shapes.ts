@@ -170,6 +170,20 @@ export const FAILOVER_STATUS = named("FailoverStatus", {
   rebuilding_shards: list(ID),
 });
 
+export const ARCHIVE = named("Archive", {
+  enabled: flag(),
+  target: text({ description: "The folder, or s3://BUCKET/PREFIX. Empty while continuous backup is off." }),
+  s3_endpoint: text({ description: "Empty for AWS, and for a folder." }),
+  key_file: text({ description: "The path of the key on the nodes. Empty if the files are not encrypted." }),
+  keep_seconds: integer(),
+  windows: list(object({ from: TIME, to: TIME }), {
+    description: "The moments that can be restored, oldest first. Between two windows is a gap.",
+  }),
+  lag_ms: integer({ description: "The age of the oldest change that the archive may lack." }),
+  behind: flag(),
+  problems: list(text()),
+});
+
 export const BALANCER = named("Balancer", {
   enabled: flag(),
   node: ID,

@@ -4,11 +4,10 @@ import { BasaltError } from "../../../base/index";
 import { ReplyError } from "../../../resp/index";
 import { DumpLoad, checkDump, keptIn, piecesOf } from "../dump-reading";
 import type { TargetOptions } from "../key-loader";
-import { KeyFetcher, databasesOf, keyPages } from "../key-scan";
+import { KeyFetcher, allKeys } from "../key-scan";
 import type { ProgressLine } from "../../progress-line";
 import { shownAddress } from "../redis-address";
 import type { RedisAddress } from "../redis-address";
-import { RedisConnection } from "../redis-connection";
 import { Feed, receiveDumps } from "./feed";
 import { SourceServers } from "./source-servers";
 import type { SourceOptions } from "./source-servers";
@@ -64,28 +63,10 @@ async function copyDumps(servers: SourceServers, load: DumpLoad, progress: Progr
 }
 
 async function copyKeys(address: RedisAddress, load: DumpLoad, progress: ProgressLine): Promise<void> {
-  const scanner = await RedisConnection.open(address);
-  let fetcher: KeyFetcher | undefined;
-  try {
-    fetcher = await KeyFetcher.open(address);
-    for (const { database } of await databasesOf(scanner)) {
-      if (database !== 0) await scanner.demand("SELECT", database);
-      for await (const names of keyPages(scanner)) {
-        let at = 0;
-        for await (const key of fetcher.fetch(database, names)) {
-          const name = names[at++]!;
-          if (key instanceof ReplyError)
-            load.refuse({ database, name, error: `Redis answers: ${key.message}` });
-          else if (key !== undefined) await load.add({ kind: "key", key });
-        }
-      }
-    }
-    const libraries = await fetcher.libraries();
-    if (libraries instanceof ReplyError)
-      progress.say(`Warning: no functions are copied from ${shownAddress(address)}: ${libraries.message}`);
-    else for (const code of libraries) await load.add({ kind: "function", code });
-  } finally {
-    scanner.close();
-    fetcher?.close();
-  }
+  for await (const key of allKeys(address, load)) await load.add({ kind: "key", key });
+  const fetcher = await KeyFetcher.open(address);
+  const libraries = await fetcher.libraries().finally(() => fetcher.close());
+  if (libraries instanceof ReplyError)
+    progress.say(`Warning: no functions are copied from ${shownAddress(address)}: ${libraries.message}`);
+  else for (const code of libraries) await load.add({ kind: "function", code });
 }

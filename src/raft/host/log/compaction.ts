@@ -56,6 +56,19 @@ export function compactionIndex(
   return Math.min(atMost, Math.max(needed, atLeast));
 }
 
+/** A reader of the log still needs the entries after `index`. They are kept while they have at most `maxBytes`. */
+export interface LogHold {
+  readonly index: LogIndex;
+  readonly maxBytes: number;
+}
+
+/** The last entry that may go despite the hold. */
+export function unheldIndex(hold: LogHold | undefined, sizes: LogSizes): LogIndex {
+  return hold === undefined
+    ? Number.POSITIVE_INFINITY
+    : Math.max(hold.index, sizes.indexBefore(hold.maxBytes));
+}
+
 /** Whether it pays to remove the entries from `first` to `last`. */
 export function isWorthCompacting(
   first: LogIndex,

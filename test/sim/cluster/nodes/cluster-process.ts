@@ -6,7 +6,9 @@ import type { Connection } from "../../../../src/adapters/redis/connection/conne
 import { StandIn } from "../../../../src/adapters/redis/forwarding/stand-in";
 import type { CommandSpec, RedisServer } from "../../../../src/adapters/redis/index";
 import type { StandIns } from "../../../../src/adapters/redis/forwarding/stand-ins";
+import type { OpenArchive } from "../../../../src/archive/index";
 import type {
+  ArchiveLimits,
   ClusterStart,
   OpenGroup,
   RoutePlacement,
@@ -80,6 +82,7 @@ export interface ClusterSurroundings {
   readonly counters: Counters | undefined;
   readonly transactionLifeMs?: number | undefined;
   readonly moves?: NodeTuning["moves"];
+  readonly archive?: { readonly limits: ArchiveLimits; openFor(life: ProcessLife): OpenArchive } | undefined;
   /** Without it, the balancer is off. */
   readonly balancer?: NodeTuning["balancer"];
   /** Undefined if group 1 owns all keys. */
@@ -172,6 +175,7 @@ export class ClusterProcess implements Replica {
             ),
         },
         hotRowsBytes: limits.hotRowsBytes,
+        ...(surroundings.archive && { openArchive: surroundings.archive.openFor(life) }),
         tuning: this.tuning(random),
       },
       protocols,
@@ -209,6 +213,7 @@ export class ClusterProcess implements Replica {
       maxStandIns,
       transactionLifeMs,
       moves: surroundings.moves,
+      ...(surroundings.archive && { archive: surroundings.archive.limits }),
       opened: (group) => this.watch(group, random.fork()),
       keylessGroup: counters && SECOND_GROUP,
     };

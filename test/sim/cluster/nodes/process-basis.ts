@@ -26,7 +26,13 @@ export class ProcessBasis {
   ran: () => void = () => undefined;
 
   constructor(
-    { nodeId, disk, clock, pace, timersLateMs }: ClusterNode,
+    {
+      nodeId,
+      disk,
+      clock,
+      pace,
+      timersLateMs,
+    }: Pick<ClusterNode, "nodeId" | "disk" | "clock" | "pace" | "timersLateMs">,
     random: SeededRandom,
     { agenda, limits, replication, turnMs }: BasisSurroundings,
   ) {

@@ -1,0 +1,177 @@
+// The files of an archive. Each is a series of frames that are checked, and encrypted if there is a key. README.md has the format.
+//
+// AES-GCM does both jobs. Without a key, it only authenticates the frames, which is the fastest strong checksum that Node has.
+import { createCipheriv, createDecipheriv, createHmac } from "node:crypto";
+import { BasaltError, Layout, errorText } from "../base/index";
+import type { ObjectStore } from "./stores/object-store";
+
+export interface Encryption {
+  readonly key: Buffer;
+  readonly randomBytes: (length: number) => Buffer;
+}
+
+type Frames = Iterable<Buffer> | AsyncIterable<Buffer>;
+
+const MAGIC = "BASALTAR";
+const FORMAT = 1;
+const KEY_ID_BYTES = 8;
+const SALT_BYTES = 16;
+const HEAD = Layout.of({
+  magic: Layout.bytes(MAGIC.length),
+  format: Layout.u8,
+  keyId: Layout.bytes(KEY_ID_BYTES),
+  salt: Layout.bytes(SALT_BYTES),
+});
+const HEAD_BYTES = MAGIC.length + 1 + KEY_ID_BYTES + SALT_BYTES;
+const NO_KEY_ID = "\0".repeat(KEY_ID_BYTES);
+const NO_SALT = "\0".repeat(SALT_BYTES);
+const LENGTH_BYTES = 4;
+const TAG_BYTES = 16;
+/** More than the largest log entry. A damaged length must not take all memory. */
+const MAX_FRAME_BYTES = 32 * 1024 * 1024;
+/** It ends a file, so a file that is cut between two frames is noticed. */
+const LAST_FRAME = Buffer.alloc(0);
+const CIPHER = "aes-256-gcm";
+
+/** Failures of the store are BasaltErrors ARCHIVE_STORE. Reading can also fail with ARCHIVE_MISSING, ARCHIVE_DAMAGED and ARCHIVE_KEY. */
+export class ArchiveFiles {
+  private readonly keyId: string;
+
+  /** `target` names the archive in errors. */
+  constructor(
+    private readonly store: ObjectStore,
+    readonly target: string,
+    private readonly encryption?: Encryption,
+  ) {
+    this.keyId = encryption === undefined ? NO_KEY_ID : this.keyOf("id").toString("latin1", 0, KEY_ID_BYTES);
+  }
+
+  /** No frame may be empty. `bytes` is their approximate size. */
+  async write(name: string, frames: Frames, bytes: number): Promise<void> {
+    await this.store.put(name, this.sealed(name, frames), bytes).catch(this.failure("written", name));
+  }
+
+  /** A frame is handed out only after its check. */
+  async *read(name: string): AsyncGenerator<Buffer, void, void> {
+    const failed = this.failure("read", name);
+    const pieces = (await this.store.get(name).catch(failed))?.[Symbol.asyncIterator]();
+    if (pieces === undefined) throw new BasaltError("ARCHIVE_MISSING", `${this.pathOf(name)} is missing.`);
+    let rest: Buffer = Buffer.alloc(0);
+    const take = async (length: number): Promise<Buffer> => {
+      const parts = [rest];
+      for (let bytes = rest.length; bytes < length; bytes += parts.at(-1)!.length) {
+        const piece = await pieces.next().catch(failed);
+        if (piece.done === true) throw this.damaged(name, "it ends too early");
+        parts.push(piece.value);
+      }
+      const all = parts.length === 1 ? rest : Buffer.concat(parts);
+      rest = all.subarray(length);
+      return all.subarray(0, length);
+    };
+    try {
+      const key = this.keyOfHead(name, await take(HEAD_BYTES));
+      for (let number = 0; ; number++) {
+        const length = (await take(LENGTH_BYTES)).readUInt32BE();
+        const frame =
+          length > MAX_FRAME_BYTES ? undefined : this.opened(key, number, await take(length + TAG_BYTES));
+        if (frame === undefined) throw this.damaged(name, "a checksum is wrong");
+        if (length === 0) return;
+        yield frame;
+      }
+    } finally {
+      await pieces.return?.();
+    }
+  }
+
+  /** As `ObjectStore.list`. */
+  async *list(folder: string, after = ""): AsyncGenerator<string, void, void> {
+    try {
+      yield* this.store.list(folder, after);
+    } catch (error) {
+      this.failure("listed", folder)(error);
+    }
+  }
+
+  delete(name: string): Promise<void> {
+    return this.store.delete(name).catch(this.failure("deleted", name));
+  }
+
+  close(): void {
+    this.store.close();
+  }
+
+  pathOf(name: string): string {
+    return `${this.target.replace(/\/+$/, "")}/${name}`;
+  }
+
+  damaged(name: string, problem: string): BasaltError {
+    return new BasaltError("ARCHIVE_DAMAGED", `${this.pathOf(name)} is damaged: ${problem}.`);
+  }
+
+  private async *sealed(name: string, frames: Frames): AsyncGenerator<Buffer> {
+    const salt = this.encryption?.randomBytes(SALT_BYTES).toString("latin1") ?? NO_SALT;
+    yield HEAD.toMessage({ magic: MAGIC, format: FORMAT, keyId: this.keyId, salt });
+    const key = this.keyOf(salt + name);
+    let number = 0;
+    for await (const frame of frames) yield* this.sealedFrame(key, number++, frame);
+    yield Buffer.concat(this.sealedFrame(key, number, LAST_FRAME));
+  }
+
+  private sealedFrame(key: Buffer, number: number, frame: Buffer): readonly Buffer[] {
+    const cipher = createCipheriv(CIPHER, key, nonceOf(number));
+    if (this.encryption === undefined) cipher.setAAD(frame);
+    const content = this.encryption === undefined ? frame : cipher.update(frame);
+    cipher.final();
+    return [Layout.u32.toMessage(frame.length), content, cipher.getAuthTag()];
+  }
+
+  /** undefined if the tag does not fit. */
+  private opened(key: Buffer, number: number, sealed: Buffer): Buffer | undefined {
+    const content = sealed.subarray(0, -TAG_BYTES);
+    const decipher = createDecipheriv(CIPHER, key, nonceOf(number)).setAuthTag(sealed.subarray(-TAG_BYTES));
+    if (this.encryption === undefined) decipher.setAAD(content);
+    const frame = this.encryption === undefined ? content : decipher.update(content);
+    try {
+      decipher.final();
+      return frame;
+    } catch {
+      return undefined;
+    }
+  }
+
+  private keyOfHead(name: string, bytes: Buffer): Buffer {
+    const { magic, format, keyId, salt } = HEAD.ofMessage(bytes)!;
+    if (magic !== MAGIC) throw this.damaged(name, "it is no file of an archive");
+    if (format !== FORMAT)
+      throw this.damaged(name, `it has format ${format}, which may be from a later release`);
+    if (keyId === this.keyId) return this.keyOf(salt + name);
+    const problem =
+      this.encryption === undefined
+        ? "is encrypted. Give its key with --key-file"
+        : keyId === NO_KEY_ID
+          ? "is not encrypted. Leave out --key-file"
+          : "was encrypted with another key";
+    throw new BasaltError("ARCHIVE_KEY", `${this.pathOf(name)} ${problem}.`);
+  }
+
+  /** The name is part of a file's key, so no file can stand in for another. */
+  private keyOf(purpose: string): Buffer {
+    return createHmac("sha256", this.encryption?.key ?? "")
+      .update(purpose, "latin1")
+      .digest();
+  }
+
+  private failure(verb: string, name: string): (cause: unknown) => never {
+    return (cause) => {
+      // The source of the frames has failed, not the store.
+      if (cause instanceof BasaltError) throw cause;
+      const { code, name: kind } = cause as NodeJS.ErrnoException;
+      const reason = errorText(cause).replace(/\.$/, "") || (code ?? kind);
+      throw new BasaltError("ARCHIVE_STORE", `${this.pathOf(name)} cannot be ${verb}: ${reason}.`, { cause });
+    };
+  }
+}
+
+function nonceOf(frame: number): Buffer {
+  return Layout.u64.format(0, 0, 0, 0).toMessage(frame);
+}

@@ -1,0 +1,73 @@
+// A base is a snapshot of a shard as one file: its description, and then the bytes of its tables.
+import { BasaltError } from "../base/index";
+import { decodeSnapshotDescription, encodeSnapshotDescription } from "../storage/index";
+import type { SnapshotDescription, Storage } from "../storage/index";
+import type { ArchiveFiles } from "./archive-files";
+import { fileName } from "./file-names";
+
+type Snapshots = Storage["groupSnapshots"];
+
+const FRAME_BYTES = 1024 * 1024;
+
+/** Uploads an exported snapshot, and returns its size. `check` throws a BasaltError once the storage must be left alone. */
+export async function writeBase(
+  files: ArchiveFiles,
+  snapshots: Snapshots,
+  description: SnapshotDescription,
+  check: () => void,
+): Promise<number> {
+  const { id, group, applied } = description;
+  async function* frames(): AsyncGenerator<Buffer> {
+    yield encodeSnapshotDescription(description);
+    for (const [file, { bytes }] of description.files.entries()) {
+      for (let offset = 0; offset < bytes; offset += FRAME_BYTES) {
+        check();
+        const chunk = await outcomeOf<Uint8Array>((done) =>
+          snapshots.readChunk(id, file, offset, FRAME_BYTES, done),
+        );
+        yield Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
+      }
+    }
+  }
+  const size = description.files.reduce((sum, { bytes }) => sum + bytes, 0);
+  await files.write(
+    fileName(group, "bases", { first: 1, last: applied.index, lastMs: applied.hlcMs }),
+    frames(),
+    size,
+  );
+  return size;
+}
+
+/** Hands a base to the storage, which checks it. `GroupSnapshots.restore` can follow. */
+export async function receiveBase(
+  files: ArchiveFiles,
+  name: string,
+  snapshots: Snapshots,
+  received: (bytes: number) => void,
+): Promise<SnapshotDescription> {
+  let description: SnapshotDescription | undefined;
+  let [file, offset] = [0, 0];
+  for await (const frame of files.read(name)) {
+    if (description === undefined) {
+      const first = (description = decodeSnapshotDescription(frame));
+      await outcomeOf((done) => snapshots.receive(first, done));
+      continue;
+    }
+    const { id, files: tables } = description;
+    while (offset === tables[file]?.bytes) [file, offset] = [file + 1, 0];
+    await outcomeOf((done) => snapshots.writeChunk(id, file, offset, frame, done));
+    offset += frame.length;
+    received(frame.length);
+  }
+  if (description === undefined) throw files.damaged(name, "it is empty");
+  const { id } = description;
+  await outcomeOf((done) => snapshots.verify(id, done));
+  return description;
+}
+
+/** The result of a call of `GroupSnapshots`, as a promise. */
+export function outcomeOf<T>(call: (done: (result: T | BasaltError) => void) => unknown): Promise<T> {
+  return new Promise((resolve, reject) =>
+    call((result) => (result instanceof BasaltError ? reject(result) : resolve(result))),
+  );
+}

@@ -1,0 +1,99 @@
+// `basalt restore FROM --at TIME`: builds a data directory with one moment of an archive. With --into, that directory is only temporary.
+import { mkdir, mkdtemp, readdir, rename, rm, rmdir } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { existingWindow } from "../../archive/index";
+import type { ArchiveFiles } from "../../archive/index";
+import { timeInEra } from "../../base/index";
+import { restoreDirectory } from "../../cluster/index";
+import { badOption, syncFolder } from "../../config/index";
+import { openNativeStorage } from "../../storage/index";
+import { LOST_AND_FOUND } from "../folder-files";
+import { ProgressLine } from "../progress-line";
+import { duration, size } from "../texts";
+import { placeOf, withArchive } from "./archive-command";
+import { momentAt, momentBeforeEntry } from "./moments";
+import type { FoundMoment } from "./moments";
+import { partOf } from "./partial-restore";
+import type { RestoreCall } from "./partial-restore";
+
+interface Source extends FoundMoment {
+  readonly files: ArchiveFiles;
+  readonly level: number;
+}
+
+const DEFAULT_DIRECTORY = "restored";
+/** The directory is built in this subfolder, so no node can start on half of it. */
+const INCOMPLETE = "incomplete";
+
+/** Returns whether everything is back. */
+export async function restoreMoment(call: RestoreCall, from: string): Promise<boolean> {
+  const { at, before, dir } = call.options;
+  const nowMs = Date.now();
+  if (at !== undefined && before !== undefined) throw badOption("Give either --at or --before.");
+  const part = partOf(call);
+  if (part !== undefined && dir !== undefined)
+    throw badOption("--into needs no --dir. Its temporary directory lies in TMPDIR.");
+  const progress = new ProgressLine(call);
+  return withArchive(placeOf(from, call.options), async (files) => {
+    const { spans, level } = await existingWindow(files);
+    const found =
+      at === undefined ? await momentBeforeEntry(before!, files, spans) : momentAt(at, spans, nowMs);
+    const source = { ...found, files, level };
+    if (part === undefined) return restoreWhole(source, dir ?? DEFAULT_DIRECTORY, progress);
+    await part.check();
+    const directory = await mkdtemp(join(tmpdir(), "basalt-restore-"));
+    try {
+      await build(source, directory, true, progress);
+      return await part.copy(directory, timeInEra(found.moment.ms), progress);
+    } finally {
+      await rm(directory, { recursive: true, force: true });
+    }
+  });
+}
+
+async function restoreWhole(source: Source, directory: string, progress: ProgressLine): Promise<true> {
+  const isNew = (await mkdir(directory, { recursive: true })) !== undefined;
+  if ((await readdir(directory)).some((name) => name !== LOST_AND_FOUND && name !== INCOMPLETE))
+    throw badOption(`${directory} is not empty. Choose a new folder with --dir.`);
+  const incomplete = join(directory, INCOMPLETE);
+  await rm(incomplete, { recursive: true, force: true });
+  const shards = await build(source, incomplete, false, progress).catch(async (error: unknown) => {
+    await rm(isNew ? directory : incomplete, { recursive: true, force: true });
+    throw error;
+  });
+  // A node refuses data without a log. So the log comes last.
+  const names = (await readdir(incomplete)).sort(
+    (one, other) => Number(one === "log") - Number(other === "log"),
+  );
+  for (const name of names) await rename(join(incomplete, name), join(directory, name));
+  await rmdir(incomplete);
+  for (const folder of [directory, join(directory, "..")]) syncFolder(folder);
+  const what = shards === 1 ? "1 shard" : `${shards} shards`;
+  progress.say(
+    `Restored ${what} in ${duration(progress.seconds)}. Start a node with: basalt serve --data-dir ${directory}`,
+  );
+  return true;
+}
+
+/** Returns the number of shards. */
+async function build(
+  source: Source,
+  directory: string,
+  isScratch: boolean,
+  progress: ProgressLine,
+): Promise<number> {
+  progress.say(`Restoring the moment ${source.text}.`);
+  progress.postpone();
+  let total = 0;
+  const read = (bytes: number): void => {
+    total += bytes;
+    progress.show(undefined, () => `${size(total)} read`);
+  };
+  const storage = openNativeStorage({ directory, nodeId: 1 });
+  try {
+    return await restoreDirectory({ ...source, storage, isScratch, read });
+  } finally {
+    await storage.close();
+  }
+}

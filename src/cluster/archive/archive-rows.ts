@@ -1,0 +1,66 @@
+// The replicated state of continuous backup: its setting in group 1, and in each group how far the archive has its log.
+import { Layout } from "../../base/index";
+import type { LaidOut } from "../../base/index";
+import type { LogHold } from "../../raft/host/index";
+import { MetaField, metaKey } from "../../storage/index";
+import type { Storage } from "../../storage/index";
+import { GroupRow } from "../group-rows";
+
+const { u48, u64 } = Layout;
+const TEXT = Layout.utf8(Layout.u16);
+
+const SETTING = Layout.of({
+  /** A copy of the data that begins another cluster must not write into this archive. */
+  cluster: TEXT,
+  /** A timestamp. It also tells this run from earlier ones. */
+  startedMs: u48,
+  keepMs: u48,
+  /** For each group. */
+  maxWaitingBytes: u64,
+  target: TEXT,
+  endpoint: TEXT,
+  keyFile: TEXT,
+});
+export type ArchiveSetting = LaidOut<typeof SETTING>;
+export const SETTING_ROW = new GroupRow(
+  metaKey(MetaField.archive),
+  SETTING.format(1),
+  "The setting of the archive",
+);
+
+/** A chain is a base and the segments that follow it without a hole. */
+const CHAIN = Layout.of({
+  /** As in the setting. */
+  startedMs: u48,
+  /** The segments reach this entry. */
+  lastIndex: u64,
+  /** The first moment that the chain can restore; 0 while it lacks its base. */
+  fromMs: u48,
+  /** The time and size of the newest base, and the size of the segments with data since then. */
+  baseMs: u48,
+  baseBytes: u64,
+  logBytes: u64,
+});
+export type Chain = LaidOut<typeof CHAIN>;
+export const CHAIN_ROW = new GroupRow(
+  metaKey(MetaField.archiveChain),
+  CHAIN.format(1),
+  "The progress of the archive",
+);
+
+export function chainOf(
+  storage: Pick<Storage, "get">,
+  group: number,
+  { startedMs }: ArchiveSetting,
+): Chain | undefined {
+  const chain = CHAIN_ROW.read(storage, group);
+  return chain?.startedMs === startedMs ? chain : undefined;
+}
+
+/** Every replica keeps the entries that the archive lacks, because any of them may become the leader. */
+export function archiveHoldOf(storage: Pick<Storage, "get">, group: number): LogHold | undefined {
+  const setting = SETTING_ROW.read(storage);
+  return (
+    setting && { index: chainOf(storage, group, setting)?.lastIndex ?? 0, maxBytes: setting.maxWaitingBytes }
+  );
+}

@@ -1,0 +1,144 @@
+// Finds the last moment before the change that an audit entry records. It needs only the archived log of group 1.
+//
+// The entry is made after the change, so its time is too late. But these changes also write a certain row of group 1. With several groups that
+// is the end of a transaction, and the moment must precede its prepare. Otherwise the restored node would commit it.
+//
+//   log of group 1     … SET a ─── prepare ─── end, with the row of databases ─── audit entry "database.flush_all"
+//                               ▲ the moment
+import { auditEntryOf } from "../../access/index";
+import type { StoredEntry as AuditEntry } from "../../access/index";
+import { filesOf, momentOf, pagesOf } from "../../archive/index";
+import type { ArchiveFiles, Moment, ShardFile } from "../../archive/index";
+import { ERA_MS, eraOf } from "../../base/index";
+import type { ByteString } from "../../base/index";
+import { PREPARED_RECORD, isLater } from "../../kv/index";
+import { FIRST_GROUP } from "../../routing/index";
+import {
+  MetaField,
+  OperationReader,
+  OperationTag,
+  PAYLOAD_HEADER_BYTES,
+  Space,
+  metaKey,
+  readPayloadHeader,
+} from "../../storage/index";
+
+interface Change {
+  readonly index: number;
+  readonly moment: Moment;
+  readonly key: ByteString;
+  /** undefined for a deletion. */
+  readonly value: ByteString | undefined;
+}
+
+/** By the first word of the action. */
+const CHANGED_ROWS: Readonly<Record<string, ByteString | undefined>> = {
+  database: metaKey(MetaField.databases),
+  table: metaKey(MetaField.table),
+  user: metaKey(MetaField.user),
+  config: metaKey(MetaField.settings),
+};
+const PREPARED = String.fromCharCode(Space.transaction, PREPARED_RECORD);
+const SEARCHED_SPACES: readonly number[] = [Space.meta, Space.groupRow, Space.transaction];
+/** A command may wait for locks and leaders before its entry is made. */
+const SEARCH_MS = 60_000;
+const ENTRY_ID = /^[0-9a-f]{16}$/;
+
+/** `wanted` is the id of an entry, or an action, of which the last success counts. undefined if the archive has no such entry. */
+export async function momentBefore(
+  files: ArchiveFiles,
+  wanted: string,
+): Promise<{ readonly entry: AuditEntry; readonly moment: Moment } | undefined> {
+  const segments: ShardFile[] = [];
+  for await (const file of filesOf(files, FIRST_GROUP, "segments")) segments.push(file);
+  const found = await findEntry(files, segments, wanted);
+  if (found === undefined) return undefined;
+  const { entry, stored } = found;
+  const ms = eraOf(stored.moment.ms) * ERA_MS + entry.timeMs;
+  const row = entry.error === "" || entry.error === "UNKNOWN" ? CHANGED_ROWS[entry.resource] : undefined;
+  const start =
+    row === undefined ? undefined : await lastStart(changesIn(files, near(segments, ms)), row, stored);
+  return { entry, moment: previous(start ?? { ms, counter: 0 }) };
+}
+
+async function findEntry(
+  files: ArchiveFiles,
+  segments: readonly ShardFile[],
+  wanted: string,
+): Promise<{ readonly entry: AuditEntry; readonly stored: Change } | undefined> {
+  // An id begins with the time at which the entry was stored.
+  const candidates = ENTRY_ID.test(wanted) ? near(segments, parseInt(wanted.slice(0, 12), 16)) : segments;
+  for (const segment of candidates.toReversed()) {
+    let found;
+    for await (const stored of changesIn(files, [segment])) {
+      const entry = stored.value === undefined ? undefined : auditEntryOf(stored.key, stored.value);
+      if (entry?.id === wanted || (entry?.action === wanted && entry.error === "")) found = { entry, stored };
+    }
+    if (found !== undefined) return found;
+  }
+  return undefined;
+}
+
+function near(segments: readonly ShardFile[], ms: number): readonly ShardFile[] {
+  const end = segments.findIndex(({ lastMs }) => lastMs > ms + SEARCH_MS / 10);
+  return segments.slice(0, end < 0 ? undefined : end + 1).filter(({ lastMs }) => lastMs >= ms - SEARCH_MS);
+}
+
+/** The time of the log entry with which the last change of these rows began, before the audit entry was stored. */
+async function lastStart(
+  changes: AsyncIterable<Change>,
+  rows: ByteString,
+  audit: Change,
+): Promise<Moment | undefined> {
+  const prepared = new Map<ByteString, Moment>();
+  let entry = { index: 0, start: audit.moment, changesRows: false };
+  let found: Moment | undefined;
+  const endEntry = (): void =>
+    void (entry.changesRows && !isLater(entry.start, audit.moment) && (found = entry.start));
+  for await (const { index, moment, key, value } of changes) {
+    if (index > entry.index) {
+      endEntry();
+      entry = { index, start: moment, changesRows: false };
+    }
+    entry.changesRows ||= key.startsWith(rows);
+    if (!key.startsWith(PREPARED)) continue;
+    const began = prepared.get(key);
+    if (value !== undefined) prepared.set(key, moment);
+    else if (prepared.delete(key) && isLater(entry.start, began!)) entry.start = began!;
+  }
+  endEntry();
+  return found;
+}
+
+/** The operations on rows that belong to no key. */
+async function* changesIn(files: ArchiveFiles, segments: readonly ShardFile[]): AsyncGenerator<Change> {
+  let lastIndex = 0;
+  for (const segment of segments) {
+    for await (const page of pagesOf(files, segment)) {
+      for (const entry of page) {
+        const moment = momentOf(entry);
+        if (moment === undefined || entry.index <= lastIndex) continue;
+        const { index, payload: bytes } = entry;
+        const payload = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+        const reader = new OperationReader(
+          payload,
+          PAYLOAD_HEADER_BYTES,
+          payload.length,
+          readPayloadHeader(payload).operationCount,
+        );
+        while (reader.next()) {
+          const { tag, keyStart, keyEnd, valueStart, valueEnd } = reader;
+          if (!SEARCHED_SPACES.includes(payload[keyStart]!)) continue;
+          const value =
+            tag === OperationTag.put ? payload.toString("latin1", valueStart, valueEnd) : undefined;
+          yield { index, moment, key: payload.toString("latin1", keyStart, keyEnd), value };
+        }
+        lastIndex = index;
+      }
+    }
+  }
+}
+
+function previous({ ms, counter }: Moment): Moment {
+  return counter > 0 ? { ms, counter: counter - 1 } : { ms: ms - 1, counter: 0xffff };
+}

@@ -1,0 +1,240 @@
+// Continuous backup, to a store that is slow, loses answers and is away at times. After the run, the archive must be intact. Then random
+// moments of its window are restored, each into a lone node, whose bank must be as it was at one moment.
+import type { Entry } from "../../../src/adapters/grpc/ordered/index";
+import { ArchiveFiles, verify } from "../../../src/archive/index";
+import type { ArchiveWindow, OpenArchive } from "../../../src/archive/index";
+import { SeededRandom, assert } from "../../../src/base/index";
+import type { Scheduler } from "../../../src/base/index";
+import { clusterStart, restoreDirectory } from "../../../src/cluster/index";
+import type { ArchiveAdministration, ArchiveStatus } from "../../../src/cluster/index";
+import { assembleNode } from "../../../src/node/index";
+import { createLogger } from "../../../src/observability/index";
+import type { Answer } from "../../../src/peers/index";
+import { allProtocols } from "../../../src/protocols/index";
+import { OutputBlockPool } from "../../../src/resp/index";
+import { serverConfigWith } from "../../support/server-config";
+import { Agenda } from "../cluster/agenda";
+import type { ClusterProcess } from "../cluster/nodes/cluster-process";
+import { NodeClock } from "../cluster/nodes/node-clock";
+import { ProcessBasis } from "../cluster/nodes/process-basis";
+import { SIMULATED_PROCESS } from "../node-limits";
+import { MemoryDisk } from "../storage/memory-disk";
+import { MemoryObjects } from "../storage/memory-objects";
+import { MAX_CLOCK_ERROR_MS } from "./shard-ending";
+import type { ShardWorld } from "./shard-world";
+
+const SILENT = createLogger("silent");
+const TARGET = "/archive";
+const MOMENTS = 6;
+const SAMPLE_MS = 50;
+const ASK_MS = 6000;
+const RECOVERY_MS = 60_000;
+const FAST_DISK = { writeMs: 0.05, syncMs: 0.3, applyMs: 0.05, loadMs: 0.1, slowMs: 0 };
+
+export class ShardArchive {
+  readonly limits;
+  hasEnded = true;
+  private readonly objects = new Map<string, Buffer>();
+  private readonly statistics: ClusterProcess["cluster"]["archiving"]["statistics"][] = [];
+  /** The transfers that had been acknowledged when no group's clock was beyond `ms`. */
+  private readonly samples: { readonly ms: number; readonly acknowledged: number }[] = [];
+  private awayUntilMs = 0;
+  private isCalm = false;
+  private restored = 0;
+
+  constructor(
+    private readonly world: ShardWorld,
+    private readonly random: SeededRandom,
+  ) {
+    this.limits = {
+      segmentBytes: random.pick([2000, 50_000]),
+      minLogBytesPerBase: random.pick([5000, 1 << 30]),
+    };
+  }
+
+  get figures(): Readonly<Record<string, number>> {
+    const total = (name: keyof (typeof this.statistics)[number]) =>
+      this.statistics.reduce((sum, each) => sum + each[name], 0);
+    return {
+      "restored moments": this.restored,
+      "bases of archives": total("basesTotal"),
+      "gaps of archives": total("gapsTotal"),
+      "pruned files": total("prunedTotal"),
+    };
+  }
+
+  /** A dead process hears nothing more of the store. */
+  readonly openFor =
+    (life: Scheduler): OpenArchive =>
+    () => {
+      const { random, world } = this;
+      const arrives = async (): Promise<void> => {
+        await new Promise<void>((resolve) => life.after(random.pick([1, 1, 10, 80]), resolve));
+        if (this.isCalm) return;
+        if (random.chance(0.003)) this.awayUntilMs = world.agenda.nowMs + random.between(100, 2500);
+        if (world.agenda.nowMs < this.awayUntilMs || random.chance(0.02))
+          throw new Error("the store is away");
+      };
+      return Promise.resolve(new ArchiveFiles(new MemoryObjects(this.objects, arrives), TARGET));
+    };
+
+  watch({ cluster }: ClusterProcess): void {
+    this.statistics.push(cluster.archiving.statistics);
+  }
+
+  start(): void {
+    const { world, random } = this;
+    const limits = {
+      keepMs: random.pick([30_000, 3_600_000, 3_600_000]),
+      maxWaitingBytes: random.pick([3000, 1 << 30, 1 << 30]),
+    };
+    this.hasEnded = false;
+    world.agenda.begin(async () => {
+      await this.ask((archive) => archive.start({ target: TARGET, endpoint: "", keyFile: "", ...limits }));
+      while (!this.isCalm || !world.operator.jobsHaveEnded) {
+        this.sample();
+        await this.pause(SAMPLE_MS);
+      }
+      const isCurrent = ({ windows, lagMs }: ArchiveStatus) => windows.length > 0 && lagMs < 5000;
+      while (!isCurrent(await this.ask((archive) => archive.status()))) await this.pause(10 * SAMPLE_MS);
+      await this.ask((archive) => archive.stop());
+      this.hasEnded = true;
+    });
+  }
+
+  /** Only a leader with a lease knows that its clock is beyond all committed entries. */
+  private sample(): void {
+    const { processes, bank } = this.world;
+    const leaders = processes
+      .flatMap(({ replicas }) => replicas)
+      .filter(({ evaluator }) => evaluator.available && evaluator.isCurrent);
+    const groups = processes.flatMap(({ placement }) => placement.all);
+    if (!groups.every(({ group }) => leaders.some((leader) => leader.group.id === group))) return;
+    const ms = Math.max(this.samples.at(-1)?.ms ?? 0, ...leaders.map(({ evaluator }) => evaluator.hlc.ms));
+    this.samples.push({ ms, acknowledged: bank.ledger.committed.length });
+  }
+
+  calm(): void {
+    this.isCalm = true;
+  }
+
+  async restoreSome(): Promise<void> {
+    const files = new ArchiveFiles(new MemoryObjects(this.objects), TARGET);
+    const { window, problems } = await verify(files, () => undefined);
+    assert(problems.length === 0, `the archive is intact: ${problems.join(" ")}`);
+    // Most of the window lies after the last client.
+    const busy = this.samples.filter(({ acknowledged }) => acknowledged < this.samples.at(-1)!.acknowledged);
+    const wanted = busy.map(({ ms }) => ms - this.random.between(0, SAMPLE_MS));
+    const possible = wanted.filter((ms) =>
+      window.spans.some(({ fromMs, toMs }) => fromMs <= ms && ms <= toMs),
+    );
+    const chosen = Array.from({ length: Math.min(MOMENTS, possible.length) }, () =>
+      this.random.pick(possible),
+    );
+    for (const ms of [...chosen, window.spans.at(-1)!.toMs]) {
+      const acknowledged = this.samples.findLast((sample) => sample.ms <= ms)?.acknowledged ?? 0;
+      this.world.note(`the moment ${ms} is restored`);
+      this.world.bank.ledger.checkRestored(await this.bankAt(files, window, ms), acknowledged);
+      this.restored++;
+    }
+  }
+
+  /** Builds the directory, starts a node on it, and reads all ordered keys. */
+  private async bankAt(
+    files: ArchiveFiles,
+    { level, spans }: ArchiveWindow,
+    ms: number,
+  ): Promise<readonly Entry[]> {
+    const [agenda, random] = [new Agenda(), new SeededRandom(ms)];
+    const machine = {
+      nodeId: 1,
+      disk: new MemoryDisk(),
+      clock: new NodeClock(agenda, random),
+      pace: FAST_DISK,
+      timersLateMs: 1,
+    };
+    machine.clock.offsetMs = this.world.agenda.nowMs + 3 * MAX_CLOCK_ERROR_MS;
+    const newProcess = () =>
+      new ProcessBasis(machine, random, {
+        agenda,
+        limits: { inMemory: 1 },
+        replication: { snapshotFileBytes: 10_000 },
+        turnMs: 0.1,
+      });
+    let entries: readonly Entry[] | undefined;
+    agenda.begin(async () => {
+      const span = spans.find(({ fromMs, toMs }) => fromMs <= ms && ms <= toMs)!;
+      const builder = newProcess();
+      await restoreDirectory({
+        files,
+        storage: builder.storage,
+        level,
+        span,
+        moment: { ms, counter: 0xffff },
+        isScratch: false,
+        read: () => undefined,
+      });
+      builder.life.die();
+      builder.storage.crash(random, { kind: "powerLoss" });
+
+      const { storage, level: nodeLevel, life: scheduler } = newProcess();
+      const parts = { config: serverConfigWith(), logger: SILENT, clock: machine.clock, scheduler };
+      const loadAskToJoin = () => Promise.reject(new Error("a restored node joins no cluster"));
+      const start = await clusterStart(parts.config, { ...parts, storage, level: nodeLevel, loadAskToJoin });
+      const node = assembleNode(
+        {
+          ...parts,
+          random,
+          processNumber: 1,
+          disk: { storage, level: nodeLevel, start },
+          network: undefined,
+          hotRowsBytes: 1 << 20,
+        },
+        allProtocols({ ...SIMULATED_PROCESS, pool: new OutputBlockPool() }),
+      );
+      await node.start();
+      await node.listen({ plain: undefined, tls: undefined });
+      const scan = (): void =>
+        void node.ordered.keys.scan(
+          { start: "", end: "", limit: 1000, at: 0n, reverse: false },
+          machine.clock.monotonicMs() + ASK_MS,
+          (result) => {
+            if (result.kind === "done") entries = result.value;
+            else scheduler.after(SAMPLE_MS, scan);
+          },
+        );
+      scheduler.after(0, scan);
+    });
+    const tick = (): void => void agenda.after(SAMPLE_MS, tick);
+    tick();
+    await agenda.repeat(
+      () => assert(agenda.advance() && agenda.nowMs < RECOVERY_MS, "a restored node serves all its keys"),
+      () => entries !== undefined,
+    );
+    return entries!;
+  }
+
+  /** Repeats a call on the leader of group 1 until it is answered. */
+  private async ask(
+    call: (archive: ArchiveAdministration) => Promise<Answer<ArchiveStatus>>,
+  ): Promise<ArchiveStatus> {
+    const { agenda } = this.world;
+    for (;;) {
+      const leader = this.world.processes.find(
+        ({ evaluator, failure }) => evaluator.available && failure === undefined,
+      );
+      const answer = await new Promise<Answer<ArchiveStatus> | undefined>((resolve) => {
+        agenda.after(leader === undefined ? 0 : ASK_MS, () => resolve(undefined));
+        const serve = async () =>
+          resolve(await call(leader!.cluster["network"]["options"].administered.archive));
+        leader?.life.post(0, () => agenda.begin(serve), "clients");
+      });
+      if (answer !== undefined && "value" in answer) return answer.value;
+      await this.pause(SAMPLE_MS);
+    }
+  }
+
+  private pause(ms: number): Promise<void> {
+    return new Promise((resolve) => void this.world.agenda.after(ms, resolve));
+  }
+}
