@@ -58,6 +58,7 @@ const TABLE: readonly Line[] = [
   { rooms: [room("raft/host", "deterministic")] },
   { rooms: [room("routing", "pure")] },
   { rooms: [room("kv", "deterministic")] },
+  { rooms: [room("json", "free", "node:buffer", "re2js")] },
   { rooms: [room("transactions", "deterministic")] },
   { rooms: [room("dispatch", "deterministic")] },
   { rooms: [room("access", "deterministic", "node:crypto", "jose")] },

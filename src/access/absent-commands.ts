@@ -2,6 +2,7 @@
 // a Redis server can be loaded unchanged. A common example is "+psync +replconf +ping" for replicas.
 //
 // Once a command is in the command table, its entry here has no effect.
+import { Level } from "../base/index";
 
 /** The names of commands by their categories. */
 const NAMES: Readonly<Record<string, string>> = {
@@ -21,15 +22,23 @@ const NAMES: Readonly<Record<string, string>> = {
 /** Commands that nodes below `Level.currentCommands` do not know. Such a node cannot read a user whose rules name one. */
 const CURRENT = String.raw`hp?expire(?:at|time)?|hp?ttl|hpersist|hgetdel|hgetex|hsetex|msetex|cluster\|slot-stats`;
 
+/** The categories of the commands that Redis has in modules. */
+export const MODULE_CATEGORIES: readonly string[] = ["json", "bloom", "cuckoo", "cms", "topk", "tdigest"];
+
+/** These commands have a dot in their names. Nodes below `Level.documents` know neither them nor their categories. */
+const OF_MODULES = String.raw`[a-z]+\.[\w|]+|@(?:${MODULE_CATEGORIES.join("|")})`;
+
 /** Commands of Basalt that Redis 7.0 does not have. */
 export const LATER_COMMANDS = new RegExp(
-  String.raw`^(?:client\|(?:setinfo|no-touch)|cluster\|myshardid|waitaof|sentinel.*|${CURRENT})$`,
+  String.raw`^(?:client\|(?:setinfo|no-touch)|cluster\|myshardid|waitaof|sentinel.*|${CURRENT}|${OF_MODULES})$`,
 );
 
-/** The rules without those that name a command which older nodes do not know. Its categories then decide about it. */
-export function withoutCurrentCommands(rules: string): string {
+/** The rules without those that name a command which the nodes of a level do not know. Its categories then decide about it. */
+export function rulesOfLevel(rules: string, level: number): string {
+  if (level >= Level.documents) return rules;
+  const unknown = level < Level.currentCommands ? `${CURRENT}|${OF_MODULES}` : OF_MODULES;
   return rules.replace(
-    new RegExp(String.raw`(?:^| |(?<=\())[+-](?:${CURRENT})(?:\|[^ )]*)?(?=[ )]|$)`, "gi"),
+    new RegExp(String.raw`(?:^| |(?<=\())[+-](?:${unknown})(?:\|[^ )]*)?(?=[ )]|$)`, "gi"),
     "",
   );
 }

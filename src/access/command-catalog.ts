@@ -1,11 +1,12 @@
 // All commands that the rules of a user can name, with their categories. Pure.
-import { ABSENT_COMMANDS, LATER_COMMANDS } from "./absent-commands";
+import { ABSENT_COMMANDS, LATER_COMMANDS, MODULE_CATEGORIES } from "./absent-commands";
 
 /** In the order in which Redis lists them. */
 export const CATEGORIES: readonly string[] = [
   ...["keyspace", "read", "write", "set", "sortedset", "list", "hash", "string", "bitmap", "hyperloglog"],
   ...["geo", "stream", "pubsub", "admin", "fast", "slow", "blocking", "dangerous", "connection"],
   ...["transaction", "scripting"],
+  ...MODULE_CATEGORIES,
 ];
 
 /** A command or subcommand of the command table. */

@@ -6,6 +6,7 @@
 // The rules themselves are not kept. `describe` finds short ones with the same result, with the algorithm of Redis 7.0, so
 // that ACL LIST replies the same.
 import type { ByteString } from "../base/index";
+import { MODULE_CATEGORIES } from "./absent-commands";
 import { CATEGORIES } from "./command-catalog";
 import type { CommandCatalog, RuledCommand } from "./command-catalog";
 
@@ -81,6 +82,15 @@ export class CommandRights {
       rules.push(`${sign}@${best}`);
       described.setCategory(best, !this.includesLater);
       left.setCategory(best, this.includesLater);
+    }
+    for (const category of MODULE_CATEGORIES) {
+      const commands = this.catalog.inCategory(category)!;
+      const isAllowed = commands.every(({ index }) => this.allowed[index] === 1);
+      const isUniform = isAllowed || commands.every(({ index }) => this.allowed[index] === 0);
+      if (!isUniform || commands.every(({ index }) => this.allowed[index] === described.allowed[index]))
+        continue;
+      rules.push(`${isAllowed ? "+" : "-"}@${category}`);
+      described.setCategory(category, isAllowed);
     }
     for (const command of this.catalog.commands) {
       this.describeOne(command, described, rules);

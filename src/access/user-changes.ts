@@ -8,7 +8,7 @@ import { encodeUser, storeUsers, storedUser } from "./user-rows";
 import type { UserChanges } from "./user-rows";
 import type { RefusedRule, UserRules } from "./user-rules";
 import type { Users } from "./users";
-import { withoutCurrentCommands } from "./absent-commands";
+import { rulesOfLevel } from "./absent-commands";
 
 export interface UserChange {
   readonly kind: "create" | "update" | "delete";
@@ -25,9 +25,12 @@ export function ruleAboveLevel(
   rules: readonly ByteString[],
   level: Pick<ClusterLevel, "use">,
 ): RefusedRule | undefined {
-  const rule = rules.find((each) => withoutCurrentCommands(each) !== each);
-  if (rule === undefined || level.use(Level.currentCommands)) return undefined;
-  return { rule, reason: `This command needs cluster level ${Level.currentCommands} to be named in a rule` };
+  for (const needed of [Level.documents, Level.currentCommands]) {
+    const rule = rules.find((each) => rulesOfLevel(each, needed - 1) !== each);
+    if (rule !== undefined && !level.use(needed))
+      return { rule, reason: `This command needs cluster level ${needed} to be named in a rule` };
+  }
+  return undefined;
 }
 
 export function* changeUser(

@@ -5,7 +5,7 @@
 // default user. The first change stores all of them.
 //
 // README.md in src/storage describes the formats.
-import { BasaltError, Level, assert, prefixEnd } from "../base/index";
+import { BasaltError, assert, prefixEnd } from "../base/index";
 import type { ByteString, ClusterLevel } from "../base/index";
 import { allReady, eachPage, loaded } from "../kv/index";
 import type { Session, Steps } from "../kv/index";
@@ -16,7 +16,7 @@ import type { CommandCatalog } from "./command-catalog";
 import { ROLES } from "./roles";
 import { RULE_UNKNOWN } from "./selector";
 import { UserRules, joinSelectors, wordsOf } from "./user-rules";
-import { withoutCurrentCommands } from "./absent-commands";
+import { rulesOfLevel } from "./absent-commands";
 
 export const USERS_VERSION = metaKey(MetaField.user);
 /** The user's name follows. */
@@ -166,8 +166,7 @@ export function* storeUsers(
   for (const row of keyRows) session.delete(row);
   const rows = new Map(previous === "" ? [...unstored(), ...changed] : changed);
   // The description of rules may name commands that nobody has asked for.
-  if (level.current < Level.currentCommands)
-    for (const [name, row] of rows) rows.set(name, row && withoutCurrentCommands(row));
+  for (const [name, row] of rows) rows.set(name, row && rulesOfLevel(row, level.current));
   for (const [name, row] of rows) {
     if (row === undefined) session.delete(USER_PREFIX + name);
     else session.put(USER_PREFIX + name, row);

@@ -57,6 +57,8 @@ export const Level = {
   cores: 5,
   /** Continuous backup, and the clocks in all messages between groups on which its moments rest. */
   archive: 5,
+  /** JSON documents, filters and sketches, and users whose rules name the commands of modules. */
+  documents: 5,
 } as const;
 
 /** The highest level that this release can run. */

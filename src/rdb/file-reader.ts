@@ -16,9 +16,10 @@ import type { ByteString } from "../base/index";
 import { CRC64_BYTES, Crc64 } from "./crc64";
 import { RdbCutShort, RdbUnknownValue, damaged, unsupported } from "./errors";
 import { FIRST_VALKEY_VERSION, Opcode, expiryOf, typeIn } from "./format";
+import { readModuleType, skipModule } from "./module-values";
 import { payloadEnd } from "./payload";
 import { RdbInput } from "./rdb-input";
-import { skipModule, skipValue } from "./value-end";
+import { skipValue } from "./value-end";
 
 export type RdbRecord =
   | { readonly kind: "key"; readonly key: KeyRecord }
@@ -43,7 +44,6 @@ export interface KeyRecord {
 const HEAD = /^(?:REDIS(\d{4})|VALKEY(\d{3}))$/;
 export const HEAD_BYTES = 9;
 const MODULE_CLASS_BYTES = 4;
-const MODULE_LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 const NO_PAYLOAD = Buffer.alloc(0);
 /** From this version on, a file ends with a checksum. */
 const FIRST_VERSION_WITH_CHECKSUM = 5;
@@ -150,7 +150,7 @@ export class RdbFileReader {
       case Opcode.oldFunction:
         throw unsupported("A function of a release candidate of Redis 7.0");
       case Opcode.moduleAuxiliary: {
-        const name = moduleName(input.length64());
+        const { name } = readModuleType(input);
         skipModule(input);
         return { kind: "module", name };
       }
@@ -193,11 +193,4 @@ export class RdbFileReader {
     }
     this.hasEnded = true;
   }
-}
-
-/** The id of a module's type is nine letters of six bits, and ten bits for its version. */
-function moduleName(id: bigint): string {
-  return Array.from({ length: 9 }, (_, at) => MODULE_LETTERS[Number((id >> BigInt(58 - 6 * at)) & 63n)]).join(
-    "",
-  );
 }

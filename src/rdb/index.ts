@@ -17,6 +17,19 @@ export {
   writeStreamPart,
   writeStreamState,
 } from "./stream-writer";
+export {
+  JSON_MODULE,
+  SKETCH_MODULE_PREFIX,
+  beginModuleString,
+  jsonModuleText,
+  moduleNameAt,
+  nextModuleString,
+  readModuleType,
+  writeModuleValue,
+} from "./module-values";
+export type { ByteRange } from "./rdb-input";
+export { damaged } from "./errors";
+export { skipValue } from "./value-end";
 export { PAYLOAD_END_BYTES, hasChecksum, payloadEnd, payloadType } from "./payload";
 export { HEAD_BYTES, RdbFileReader, dumpVersion } from "./file-reader";
 export type { KeyRecord, RdbRecord } from "./file-reader";

@@ -1,13 +1,13 @@
 // Finds the end of a value without decoding it. So a value can be passed on as it is.
 import { unsupported } from "./errors";
 import { RdbType, kindOf } from "./format";
+import { skipModule } from "./module-values";
 import type { RdbInput } from "./rdb-input";
 
 /** The bytes of an entry's or consumer's id: milliseconds u64 ‖ sequence u64. */
 const STREAM_ID_BYTES = 16;
 /** A time is stored in 8 bytes. */
 const TIME_BYTES = 8;
-const MODULE_END = 0;
 /** The tags of the elements of an array. */
 const ArrayTag = { string: 0, integer: 1, double: 2, shortString: 3 } as const;
 
@@ -121,17 +121,4 @@ function skipArray(input: RdbInput): void {
 
 function skipLengths(input: RdbInput, count: number): void {
   for (let left = count; left > 0; left--) input.length();
-}
-
-/** The data of a module: parts of four kinds, each behind its number, and a zero. */
-export function skipModule(input: RdbInput): void {
-  for (;;) {
-    const kind = input.length();
-    if (kind === MODULE_END) return;
-    if (kind === 1 || kind === 2) input.length64();
-    else if (kind === 3) input.skip(4);
-    else if (kind === 4) input.skip(8);
-    else if (kind === 5) input.skipString();
-    else throw unsupported(`The part ${kind} of a module's data`);
-  }
 }

@@ -222,6 +222,15 @@ export class ReplyWriter {
     bytes[at + length + 1] = LINE_FEED;
   }
 
+  /** The same, with square brackets around the bytes. */
+  bulkViewedInBrackets(source: ViewedBytes, start: number, end: number): void {
+    this.head(DOLLAR, end - start + 2);
+    this.raw("[");
+    const at = this.reserve(end - start);
+    copyWords(source, start, end - start, this.block!, at);
+    this.raw("]\r\n");
+  }
+
   /** The null reply of a command that returns a bulk string: "$-1", or "_" in RESP3. */
   null(): void {
     this.noValue(DOLLAR);

@@ -25,7 +25,20 @@ import type { ByteString } from "../base/index";
 import { getU32String } from "./keys";
 
 export const VALUE_HEADER_FORMAT = 1;
-export const ValueType = { string: 1, hash: 2, list: 3, set: 4, sortedSet: 5, stream: 6 } as const;
+export const ValueType = {
+  string: 1,
+  hash: 2,
+  list: 3,
+  set: 4,
+  sortedSet: 5,
+  stream: 6,
+  json: 7,
+  bloom: 8,
+  cuckoo: 9,
+  countMin: 10,
+  topK: 11,
+  tDigest: 12,
+} as const;
 /**
  * inline: the string's bytes follow the header. chunked: they are in elements of 64 KiB each. elements: a collection with
  * rows of its own. packed: a small collection, whose elements follow the header (packed-strings.ts). The last two are

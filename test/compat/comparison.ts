@@ -251,7 +251,7 @@ function expiriesAgree(redis: TypedReply, basalt: TypedReply, unitsPerSecond: nu
 }
 
 function helloOf(reply: TypedReply): string {
-  const volatileFields = /^\$"(version|id)" /;
+  const volatileFields = /^\$"(version|id|modules)" /;
   return [reply.type, ...linesOf(reply).map((line) => volatileFields.exec(line)?.[0] ?? line)].join(" ");
 }
 

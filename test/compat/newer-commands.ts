@@ -7,7 +7,7 @@ const DOCUMENTED = documentation();
 
 /** Full names, such as "client|setinfo". */
 export const ADDED_COMMANDS: readonly string[] = new CommandTable(ALL_COMMANDS).everyCommand
-  .filter(({ name }) => parseFloat(DOCUMENTED.get(name)!.since) > 7 || name.startsWith("sentinel"))
+  .filter(({ name }) => parseFloat(DOCUMENTED.get(name)!.since) > 7 || /^sentinel|\./.test(name))
   .map(({ name }) => name);
 
 /** These have further options. */

@@ -265,7 +265,9 @@ test("a client that changes its state or sends wrong commands gets the same repl
           const frames = mutes ? [] : await client.taken();
           const shown = frames
             .filter((frame) => !/^\+"\d+\.\d+ \[/.test(frame))
-            .map((frame) => frame.replace(/\$"7\.\d+\.\d+"/, "VERSION").replace(/\$"id" :\d+/, "ID"));
+            .map((frame) => frame.replace(/\$"7\.\d+\.\d+"/, "VERSION").replace(/\$"id" :\d+/, "ID"))
+            // Basalt lists its built-in modules, and their categories follow those of Redis.
+            .map((frame) => frame.replace(/(?<=\$"(modules|scripting)").*/, ""));
           answer.push(`${command} -> ${inSharedWords(shown.join(" "))}`);
         }
         client.close();

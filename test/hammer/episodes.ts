@@ -1,7 +1,11 @@
 // The things that clients do, one after the other: single commands, pipelines, transactions, subscriptions, slow
 // reading, disconnecting in the middle of a command, and writes to their own keys.
 import { setTimeout as sleep } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
 import { ReplyError } from "../../src/resp/index";
+import type { Reply } from "../../src/resp/index";
+import { REFUSED, runOnDocument } from "../sim/reference/json-model";
+import { jsonCommand } from "../sim/workload/document-workload";
 import type { GeneratedCommand, KeySpace } from "./commands/command-generator";
 import type { CommandFilter, HammerClient } from "./hammer-client";
 import { outcomeOf, shortened } from "./journal";
@@ -14,6 +18,7 @@ const EPISODES: readonly (readonly [weight: number, episode: Episode])[] = [
   [20, pipeline],
   [15, transaction],
   [20, writeOwnKeys],
+  [5, modelledDocument],
   [5, subscription],
   [5, slowReading],
   [3, goingAway],
@@ -77,6 +82,44 @@ async function writeOwnKeys(client: HammerClient): Promise<void> {
     const writtenBy = `${commands.map(shortened).join("; ")} -> ${replies.slice(1).map(outcomeOf).join(", ")}`;
     ownKeys.learn(keys, replies.slice(-questions.length), writtenBy);
   }
+}
+
+/** Random commands on a new document must agree with a plain model. They form a transaction, because other clients delete keys. */
+async function modelledDocument(client: HammerClient): Promise<void> {
+  const { random, workshop } = client;
+  const key = `modelled:${client.number}`;
+  const value = (): string => "v".repeat(random.pick([1, 1, 1000, 5000]));
+  const commands = [
+    ...Array.from({ length: random.between(1, 30) }, () => jsonCommand(random, key, value)),
+    ["JSON.GET", key, "$"],
+  ];
+  const { replies, isCutShort } = await client.ask([
+    ["RESET"],
+    ["MULTI"],
+    ["DEL", key],
+    ...commands,
+    ["EXEC"],
+  ]);
+  const results = replies.at(-1);
+  if (isCutShort || !Array.isArray(results)) return;
+  let text: string | undefined;
+  for (const [at, words] of commands.entries()) {
+    const expected = runOnDocument(text, words);
+    const reply = results[at + 1]!;
+    if (!isDeepStrictEqual(asModelReply(reply), expected.reply))
+      return workshop.alarm.raise(
+        `${commands
+          .slice(0, at + 1)
+          .map(shortened)
+          .join("; ")} was answered with ${outcomeOf(reply)}, unlike in the model.`,
+      );
+    ({ text } = expected);
+  }
+}
+
+function asModelReply(reply: Reply): unknown {
+  if (Array.isArray(reply)) return reply.map(asModelReply);
+  return reply instanceof ReplyError ? REFUSED : Buffer.isBuffer(reply) ? reply.toString("latin1") : reply;
 }
 
 async function subscription(client: HammerClient): Promise<void> {

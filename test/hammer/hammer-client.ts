@@ -12,7 +12,7 @@ import type { Payloads, Word } from "./commands/payloads";
 import type { ServerFacts } from "./server/server-facts";
 import type { ServerUnderTest } from "./server/server-under-test";
 import type { Suspicion } from "./suspicion";
-import { requestOf } from "./commands/surroundings";
+import { preparationOf, requestOf } from "./commands/surroundings";
 import { WireConnection } from "./wire-connection";
 import type { Answer } from "./wire-connection";
 
@@ -112,7 +112,10 @@ export class HammerClient {
   async tryOption(command: DocumentedCommand, option: Argument | undefined): Promise<boolean> {
     const { generator } = this.workshop;
     const sender = await this.connected();
-    return this.run(generator.write(command, this.random, sender, generator.sharedKeys, option));
+    const generated = generator.write(command, this.random, sender, generator.sharedKeys, option);
+    const preparation = preparationOf(generated);
+    if (preparation.length > 0) await this.ask(preparation);
+    return this.run(generated);
   }
 
   async ask(commands: readonly (readonly Word[])[]): Promise<Answer> {

@@ -3,6 +3,7 @@
 import { assert } from "../../src/base/index";
 import type { SeededRandom } from "../../src/base/index";
 import * as treeEditor from "../../src/adapters/redis/commands/collections/counted-tree/tree-editor";
+import * as references from "../../src/adapters/redis/commands/json/references";
 import * as listEnds from "../../src/adapters/redis/commands/lists/list-ends";
 import * as partedRows from "../../src/adapters/redis/commands/sorted-sets/parted-rows";
 import * as expiredFields from "../../src/kv/hash-fields/expired-fields";
@@ -15,6 +16,7 @@ const USUAL = [
   treeEditor.NODE_MAX_CHILDREN,
   listEnds.END_MAX_ELEMENTS,
 ] as const;
+const DOCUMENT_LIMITS = [references.PACKED_DOCUMENT_BYTES, references.PART_TEXT_BYTES] as const;
 const FIELDS_EXPIRED = expiredFields.FIELDS_EXPIRED_BY_COMMAND;
 /** These belong to the format. They can only change because each run begins without data. */
 const LONG = [namedRows.SHORT_NAME_MAX_BYTES, partedRows.PART_BYTES] as const;
@@ -33,6 +35,13 @@ export function limitCollections(random: SeededRandom): void {
   set(treeEditor, "LEAF_MAX_ELEMENTS", leaf);
   set(treeEditor, "NODE_MAX_CHILDREN", children);
   set(listEnds, "END_MAX_ELEMENTS", ends);
+  limitDocuments(packed === 2);
+}
+
+/** With `areTiny`, nearly every array and object of a JSON document gets rows of its own. */
+export function limitDocuments(areTiny: boolean): void {
+  set(references, "PACKED_DOCUMENT_BYTES", areTiny ? 24 : DOCUMENT_LIMITS[0]);
+  set(references, "PART_TEXT_BYTES", areTiny ? 8 : DOCUMENT_LIMITS[1]);
 }
 
 function set(module: object, name: string, value: number): void {

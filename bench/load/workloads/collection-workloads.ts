@@ -18,8 +18,9 @@ import {
   VALUE,
   arrayBytes,
 } from "./request-template";
-import type { ExpectedReply, RequestPart } from "./request-template";
-import type { Preload, WeightedRequest, WorkloadForm } from "./workload";
+import type { RequestPart } from "./request-template";
+import { only } from "./workload";
+import type { Preload, WorkloadForm } from "./workload";
 
 const ELEMENT_BYTES = 10;
 const ONE_SCORE = "1234567890";
@@ -27,10 +28,6 @@ const ONE_SCORE = "1234567890";
 /** Names such as `element-07`, with ELEMENT_BYTES bytes each. */
 function elements(count: number): string[] {
   return Array.from({ length: count }, (_, at) => `element-${String(at).padStart(2, "0")}`);
-}
-
-function only(reply: ExpectedReply, ...parts: readonly RequestPart[]): readonly WeightedRequest[] {
-  return [{ parts, reply, weight: 1 }];
 }
 
 function tenTimes(...parts: readonly RequestPart[]): RequestPart[] {

@@ -28,6 +28,10 @@ export const SORTED_SET = Symbol("sorted set");
 export const SMALL_SORTED_SET = Symbol("small sorted set");
 /** The key of a visitor whose requests are counted, chosen by the key source. */
 export const VISITOR = Symbol("visitor");
+/** The key of a JSON document, chosen by the key source. */
+export const DOCUMENT = Symbol("document");
+/** The key of a JSON document with rows of its own, chosen by the key source. */
+export const LARGE_DOCUMENT = Symbol("large document");
 /** A score of sixteen digits, chosen by the key source. */
 export const SCORE = Symbol("score");
 /** The name of an element that no earlier request has used, in this load or in another. */
@@ -48,6 +52,8 @@ const PREFIXES = {
   [SORTED_SET]: "zst:",
   [SMALL_SORTED_SET]: "zsm:",
   [VISITOR]: "vis:",
+  [DOCUMENT]: "doc:",
+  [LARGE_DOCUMENT]: "big:",
   [SCORE]: "1000",
   [NEW_ELEMENT]: "new:",
 } as const;

@@ -8,6 +8,11 @@ export interface WeightedRequest {
   readonly weight: number;
 }
 
+/** The requests of a load that has only one. */
+export function only(reply: ExpectedReply, ...parts: readonly RequestPart[]): readonly WeightedRequest[] {
+  return [{ parts, reply, weight: 1 }];
+}
+
 export interface Preload {
   readonly requests: readonly WeightedRequest[];
   /** How many keys, or elements of one key, each request writes. */

@@ -5,6 +5,7 @@
 // one, and an HSET always changes an existing field. Therefore the size of every reply is known.
 import { churnWorkload } from "./churn-workload";
 import { collectionPreloads, collectionWorkloads } from "./collection-workloads";
+import { documentPreloads, documentWorkloads } from "./document-workloads";
 import { COUNTER, COUNTER_START, HASH, KEY, KEY_IN_SLOT, VALUE } from "./request-template";
 import type { RequestPart } from "./request-template";
 import { scriptPreloads, scriptWorkloads } from "./script-workloads";
@@ -34,6 +35,7 @@ export const preloads = {
   },
   ...collectionPreloads,
   ...scriptPreloads,
+  ...documentPreloads,
 } as const satisfies Record<string, Preload>;
 
 export type PreloadName = keyof typeof preloads;
@@ -87,6 +89,7 @@ export const workloads = {
   },
   ...collectionWorkloads,
   ...scriptWorkloads,
+  ...documentWorkloads,
 } as const satisfies Record<string, Workload>;
 
 export type WorkloadName = keyof typeof workloads;

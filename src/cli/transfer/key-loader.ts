@@ -2,7 +2,7 @@
 // again. So a lost connection or a change of leaders only delays the work.
 import { BasaltError } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import { RdbType, kindOf } from "../../rdb/index";
+import { JSON_MODULE, RdbType, SKETCH_MODULE_PREFIX, kindOf, moduleNameAt } from "../../rdb/index";
 import type { KeyRecord } from "../../rdb/index";
 import { ReplyError } from "../../resp/index";
 import type { Reply } from "../../resp/index";
@@ -73,10 +73,10 @@ export class KeyLoader {
 
   /** Resolves when there is room for another key. */
   async load(key: KeyRecord): Promise<void> {
-    const { name, expiryMs, payload, type } = key;
+    const { name, expiryMs, payload } = key;
     const database = this.options.databases.targetOf(key.database);
     const missing = await this.missingDatabase(database);
-    const error = missing === undefined ? whyNoType(type) : noDatabase(missing);
+    const error = missing === undefined ? whyNoType(key) : noDatabase(missing);
     if (error !== undefined) return this.options.refused({ database: key.database, name, error });
     if (payload.length > (this.options.maxPayloadBytes ?? MAX_PAYLOAD_BYTES))
       return this.loadLarge({ ...key, database });
@@ -249,12 +249,13 @@ export function libraryName(code: ByteString): string {
   return `the library of functions ${/name=(\S+)/.exec(code)?.[1] ?? ""}`;
 }
 
-function whyNoType(type: number): string | undefined {
+function whyNoType({ type, payload }: KeyRecord): string | undefined {
   if (kindOf(type) !== undefined) return undefined;
   if (type === RdbType.array) return "it is an array, which Basalt does not have";
-  return type === RdbType.module
-    ? "it belongs to a module, such as JSON or a vector set"
-    : "its type is unknown";
+  if (type !== RdbType.module) return "its type is unknown";
+  const name = moduleNameAt(payload);
+  const isKnown = name === JSON_MODULE.name || name.startsWith(SKETCH_MODULE_PREFIX);
+  return isKnown ? undefined : `it belongs to a module whose type ${name} Basalt cannot read`;
 }
 
 function refusedData({ message }: ReplyError): BasaltError {

@@ -130,6 +130,74 @@ const OF_USERS: Readonly<Record<string, Maker>> = {
   "acl|setuser:username": () => "user:0",
 };
 
+/** Each kind of value is at a path. The long array has rows of its own. */
+export const DOCUMENTS = [100, 10_000].map((length) =>
+  JSON.stringify({
+    a: [1, "x", { a: [] }],
+    n: 1,
+    s: "x",
+    t: true,
+    o: { n: 2.5, a: [...Array(length).keys()] },
+  }),
+);
+const jsonValue = oneOf("1", "2.5", '"x"', "null", "true", "[1,[2]]", '{"a":[],"n":null}', ...DOCUMENTS);
+const fraction = oneOf("0.01", "0.25", "0.5");
+
+/** By group and name, for documents, filters and sketches. */
+const OF_MODULES: Readonly<Record<string, Maker>> = {
+  "json path": oneOf(
+    "$",
+    ".",
+    "$.a",
+    ".a",
+    "$..a",
+    "$.*",
+    "$.n",
+    "$.s",
+    "$.t",
+    "$.o.a[-3:]",
+    "$.a[?(@ =~ 'x')]",
+  ),
+  "json value": (context) =>
+    context.random.chance(0.05) ? context.payloads.value(context.random, false) : jsonValue(context),
+  "json indent": () => " ",
+  "json newline": () => "\n",
+  "json space": () => " ",
+  "bf capacity": between(1, 100_000),
+  "bf error": fraction,
+  "bf expansion": between(0, 4),
+  "bf iterator": between(0, 3),
+  "cf bucketsize": between(1, 8),
+  "cf capacity": between(1, 100_000),
+  "cf expansion": between(0, 4),
+  "cf iterator": between(0, 3),
+  "cf maxiterations": between(1, 50),
+  // The same size as the next two give, so that sketches can be merged.
+  "cms width": () => "200",
+  "cms depth": () => "2",
+  "cms error": () => "0.01",
+  "cms probability": () => "0.25",
+  "cms increment": between(0, 100),
+  "cms weight": between(0, 2),
+  "topk topk": between(1, 50),
+  "topk width": between(1, 100),
+  "topk depth": between(1, 8),
+  "topk decay": fraction,
+  "topk increment": between(1, 100),
+  "tdigest compression": between(1, 500),
+  "tdigest quantile": fraction,
+  "tdigest low": () => "0.1",
+  "tdigest high": fraction,
+  "tdigest rank": between(0, 20),
+};
+
+/** The first chunk of a filter: its type, the format, and its facts. */
+function firstChunk(type: number, ...facts: readonly number[]): Maker {
+  const bytes = Buffer.alloc(2 + 8 * facts.length, Buffer.of(type, 1));
+  facts.forEach((fact, at) => bytes.writeDoubleBE(fact, 2 + 8 * at));
+  return () => bytes.toString("latin1");
+}
+
 function fromHex(hex: string): string {
   return Buffer.from(hex, "hex").toString("latin1");
 }
@@ -140,6 +208,11 @@ const BY_NAME: Readonly<Record<string, Maker>> = {
   ...OF_SETS,
   ...OF_SCRIPTS,
   ...OF_USERS,
+  "bf.loadchunk:data": firstChunk(8, 0.01, 2, 100, 160, 8, 0),
+  "cf.loadchunk:data": firstChunk(9, 64, 2, 20, 1, 1, 0, 0),
+  "json.numincrby:value": between(-5, 5),
+  "json.nummultby:value": oneOf("-1", "0.5"),
+  "json.strappend:value": () => '"y"',
   bit: between(0, 1),
   category: ({ facts, random }) => random.pick(facts.categories),
   categoryname: ({ facts, random }) => random.pick(facts.categories),
@@ -180,7 +253,7 @@ const BY_NAME: Readonly<Record<string, Maker>> = {
   // DUMP of a string.
   "restore:serialized-value": () => fromHex("000576616c75650a0081f6c138c1aa9b6e"),
   "restore:ttl": between(0, 100_000),
-  "scan:type": oneOf("string", "hash", "list", "set", "zset", "stream"),
+  "scan:type": oneOf("string", "hash", "list", "set", "zset", "stream", "ReJSON-RL"),
   seconds: between(1, 1000),
   shardchannel: oneOf(...CHANNELS),
   section: oneOf("server", "clients", "memory", "stats", "keyspace", "all"),
@@ -218,7 +291,10 @@ export function valueOf(argument: Argument, context: ValueContext): Word {
   }
   // In seconds.
   if (argument.name === "timeout" && argument.type === "double") return `0.0${context.random.between(1, 9)}`;
-  const named = BY_NAME[`${command.name}:${argument.name}`] ?? BY_NAME[argument.name];
+  const named =
+    BY_NAME[`${command.name}:${argument.name}`] ??
+    OF_MODULES[`${command.group} ${argument.name}`] ??
+    BY_NAME[argument.name];
   if (named !== undefined) return named(context);
   if (argument.type === "string" && SHORT_GROUPS.has(command.group)) return shortWord(context);
   return (BY_TYPE[argument.type] ?? shortWord)(context);

@@ -1,4 +1,5 @@
 // Commands that only make sense beside others, and arguments that Redis's documentation leaves out.
+import { DOCUMENTS } from "./argument-values";
 import type { GeneratedCommand } from "./command-generator";
 import type { Word } from "./payloads";
 
@@ -60,4 +61,21 @@ export function requestOf(generated: GeneratedCommand, turn: number): Request {
 /** Whether a command can stand between others, in a pipeline or in MULTI. */
 export function standsAlone({ command }: GeneratedCommand): boolean {
   return SURROUNDINGS[command.name] === undefined;
+}
+
+const CREATORS: Readonly<Record<string, (key: string) => string[]>> = {
+  json: (key) => ["JSON.SET", key, "$", DOCUMENTS[0]!],
+  bf: (key) => ["BF.ADD", key, "item"],
+  cf: (key) => ["CF.ADD", key, "item"],
+  cms: (key) => ["CMS.INITBYDIM", key, "200", "2"],
+  topk: (key) => ["TOPK.RESERVE", key, "5"],
+  tdigest: (key) => ["TDIGEST.CREATE", key],
+};
+
+/** The commands of documents and sketches need keys that exist, and those that create one need a free key. */
+export function preparationOf({ command, keys }: GeneratedCommand): string[][] {
+  const create = CREATORS[command.group];
+  if (create === undefined) return [];
+  const needsFreeKey = /reserve|initby|create/.test(command.name);
+  return keys.slice(0, 4).flatMap((key) => [["DEL", key], ...(needsFreeKey ? [] : [create(key)])]);
 }

@@ -5,6 +5,7 @@
 // key removes it for good. A history in which an expired key comes back therefore fails the check.
 import type { Operation } from "../checks/history";
 import { runOnCollection } from "./collections";
+import { runOnDocuments } from "./documents";
 import { dumpOf } from "./dump";
 import { runOnHash } from "./hashes";
 import { popFirst, runOnList } from "./lists";
@@ -190,6 +191,7 @@ function run(draft: Draft, words: readonly string[], seen?: string): string {
       return OK;
     default:
       return (
+        runOnDocuments(draft, words) ??
         runOnUnkeyed(draft, words, seen) ??
         runOnHash(draft, words) ??
         runOnList(draft, words) ??

@@ -14,10 +14,10 @@ export interface StringValue {
 
 /**
  * A collection of named elements: the fields of a hash with their values, the members of a sorted set with their scores, or
- * those of a set with empty strings.
+ * those of a set with empty strings. documents.ts has the other three.
  */
 export interface NamedElements {
-  readonly type: "hash" | "set" | "zset";
+  readonly type: "hash" | "set" | "zset" | "ReJSON-RL" | "MBbloom--" | "CMSk-TYPE";
   readonly fields: ReadonlyMap<string, string>;
   /** When fields of a hash expire. The others are absent here. */
   readonly times?: ReadonlyMap<string, number>;

@@ -149,4 +149,28 @@ export const REPLICAS: Simulator = {
   },
 };
 
-export const SIMULATORS: readonly Simulator[] = [ONE_NODE, CLUSTER, SHARDS, TABLES, MOVES, REPLICAS];
+/** The sharded cluster, with JSON documents, filters and sketches. Keys move, and every second run takes backups. */
+export const DOCUMENTS: Simulator = {
+  name: "documents",
+  canaries: [],
+  async run(seed) {
+    const options = {
+      seed,
+      hasDocuments: true,
+      isShort: isShort(seed),
+      movesKeys: true,
+      takesBackups: seed % 2 === 0,
+    };
+    return (await new ShardWorld(options).run()).figures;
+  },
+};
+
+export const SIMULATORS: readonly Simulator[] = [
+  ONE_NODE,
+  CLUSTER,
+  SHARDS,
+  TABLES,
+  MOVES,
+  REPLICAS,
+  DOCUMENTS,
+];

@@ -2,7 +2,17 @@
 // So it must show one moment, with every write that was acknowledged before.
 import { assert } from "../../../src/base/index";
 import type { SeededRandom } from "../../../src/base/index";
-import { RdbFileReader, RdbInput, elementPages, kindOf } from "../../../src/rdb/index";
+import {
+  JSON_MODULE,
+  RdbFileReader,
+  RdbInput,
+  RdbType,
+  elementPages,
+  kindOf,
+  moduleNameAt,
+  nextModuleString,
+  readModuleType,
+} from "../../../src/rdb/index";
 import type { KeyRecord } from "../../../src/rdb/index";
 import type { ClusterHistory } from "../cluster/clients/cluster-history";
 import type { SimulatedCluster } from "../cluster/simulated-cluster";
@@ -83,6 +93,11 @@ function elementsOf({ type, payload }: KeyRecord): readonly string[] {
   const kind = kindOf(type);
   if (kind === "string") return [input.string()];
   if (kind === "stream") return [kind];
+  if (type === RdbType.module) {
+    if (moduleNameAt(payload) !== JSON_MODULE.name) return ["sketch"];
+    readModuleType(input);
+    return [`:${nextModuleString(input)}`];
+  }
   const elements = [...elementPages(input, type)].flatMap(({ strings, scores, expiries }) => {
     if (kind === "list") return strings;
     if (kind === "hash")

@@ -25,6 +25,7 @@ import type { NodeLimits } from "../node-limits";
 import { Proposals } from "../checks/proposals";
 import { FIRST_FACTOR, PLACED_NODES, ReplicaOperator } from "../replicas/replica-operator";
 import { SimulationFailure } from "../simulation-failure";
+import { withDocuments } from "../workload/document-workload";
 import { AccessChecks } from "./access-checks";
 import { Crowds } from "./crowds";
 import { Exporter } from "./exporter";
@@ -35,7 +36,7 @@ import { ShardBackups } from "./shard-backups";
 import { EAGER_BALANCER, EAGER_LIMITS, ShardBalancer } from "./shard-balancer";
 import { ShardBank } from "./shard-bank";
 import { MAX_CLOCK_ERROR_MS, ShardEnding } from "./shard-ending";
-import { ADDED_GROUPS, FIRST_GROUPS, MOST_GROUPS, SHARD_KEYS } from "./shard-keys";
+import { ADDED_GROUPS, FIRST_GROUPS, HASHES, MOST_GROUPS, SETS, SHARD_KEYS, SORTED_SETS } from "./shard-keys";
 import { ShardOperator, useOffers } from "./shard-operator";
 import { ShardTables } from "./shard-tables";
 import { SHARD_PIPELINES, ShardWorkload } from "./shard-workload";
@@ -51,6 +52,8 @@ export interface ShardOptions {
   readonly isShort?: boolean;
   /** Further clients use a DynamoDB table. */
   readonly hasTables?: boolean;
+  /** Half of the commands concern JSON documents, filters and sketches. */
+  readonly hasDocuments?: boolean;
   /** Keys move between groups all the time. Otherwise new groups only get empty slots, as below the cluster level of moves. */
   readonly movesKeys?: boolean;
   /** Five nodes keep three copies of each group, and these move. */
@@ -184,7 +187,10 @@ export class ShardWorld extends SimulatedCluster {
       thinkMs: isShort ? 120 : random.pick([40, 100]),
       latencyMs: random.pick([0.3, 2]),
       patienceMs: random.pick([600, 2500]),
-      workload: this.workload,
+      workload:
+        options.hasDocuments === true
+          ? withDocuments(this.workload, HASHES, SETS, SORTED_SETS)
+          : this.workload,
       oneByOne: true,
       pipelined: SHARD_PIPELINES,
       movesKeys: options.movesKeys,

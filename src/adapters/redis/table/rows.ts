@@ -120,6 +120,8 @@ const GROUP_CATEGORIES: Readonly<Record<string, string>> = {
   generic: "keyspace",
   "sorted-set": "sortedset",
   transactions: "transaction",
+  bf: "bloom",
+  cf: "cuckoo",
 };
 
 /** Completes rows. `group` is the one that COMMAND DOCS shows. */

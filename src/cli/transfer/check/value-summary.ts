@@ -3,15 +3,23 @@
 import { createHash } from "node:crypto";
 import type { Hash } from "node:crypto";
 import type { ByteString } from "../../../base/index";
+import { JsonError, parseJson, withoutPauses } from "../../../json/index";
 import {
+  JSON_MODULE,
   LzfDecoder,
   PAYLOAD_END_BYTES,
   RdbInput,
+  RdbType,
+  SKETCH_MODULE_PREFIX,
   StreamReader,
   elementPages,
+  jsonModuleText,
   kindOf,
+  moduleNameAt,
+  nextModuleString,
+  readModuleType,
 } from "../../../rdb/index";
-import type { KeyRecord, ValueKind } from "../../../rdb/index";
+import type { ByteRange, KeyRecord } from "../../../rdb/index";
 import { deferredField, realField } from "../changes/deferred-expiry";
 
 const DIGEST_BYTES = 32;
@@ -19,7 +27,8 @@ const DIGEST_BYTES = 32;
 const HYPERLOGLOG = { magic: "HYLL", cacheStart: 8, cacheEnd: 16 } as const;
 
 export interface ValueSummary {
-  readonly kind: ValueKind;
+  /** For the value of a module, the name of its type. */
+  readonly kind: string;
   /** Bytes of a string, or elements. */
   readonly size: number;
   readonly content: string;
@@ -35,7 +44,8 @@ export function summaryOf(
 ): ValueSummary | undefined {
   const input = new RdbInput(payload, 1, payload.length - PAYLOAD_END_BYTES);
   const kind = kindOf(type);
-  if (kind === undefined) return undefined;
+  if (kind === undefined)
+    return type === RdbType.module ? moduleSummary(input, moduleNameAt(payload)) : undefined;
   if (kind === "string") return stringSummary(input);
   if (kind === "stream") return streamSummary(input, type);
   if (kind === "list") return listSummary(input, type);
@@ -55,14 +65,36 @@ export function summaryOf(
 }
 
 function stringSummary(input: RdbInput): ValueSummary {
-  const blob = input.blob();
-  if (blob instanceof LzfDecoder) blob.decode(Infinity);
-  const bytes = blob instanceof LzfDecoder ? blob.target : blob.bytes.subarray(blob.start, blob.end);
+  const bytes = bytesIn(input.blob());
   const { magic, cacheStart, cacheEnd } = HYPERLOGLOG;
   const hash = createHash("sha256");
   if (bytes.toString("latin1", 0, magic.length) !== magic) hash.update(bytes);
   else hash.update(bytes.subarray(0, cacheStart)).update(bytes.subarray(cacheEnd));
   return { kind: "string", size: bytes.length, content: hash.digest("hex"), details: "" };
+}
+
+function bytesIn(blob: ByteRange | LzfDecoder): Buffer {
+  if (blob instanceof LzfDecoder) blob.decode(Infinity);
+  return blob instanceof LzfDecoder ? blob.target : blob.bytes.subarray(blob.start, blob.end);
+}
+
+/** Servers write the numbers and escapes of a document in different ways, so its canonical text is compared. */
+function moduleSummary(input: RdbInput, kind: string): ValueSummary | undefined {
+  const hash = createHash("sha256");
+  if (kind === JSON_MODULE.name) {
+    const text = bytesIn(jsonModuleText(input));
+    try {
+      hash.update(withoutPauses(parseJson(text)).text, "latin1");
+    } catch (error) {
+      // Basalt has refused this document, so it is reported as missing.
+      if (!(error instanceof JsonError)) throw error;
+    }
+  } else if (kind.startsWith(SKETCH_MODULE_PREFIX)) {
+    readModuleType(input);
+    for (let part = nextModuleString(input); part !== undefined; part = nextModuleString(input))
+      feed(hash, [part]);
+  } else return undefined;
+  return { kind, size: 0, content: hash.digest("hex"), details: "" };
 }
 
 function listSummary(input: RdbInput, type: number): ValueSummary {

@@ -18,6 +18,7 @@ import {
 import { REDIS_VERSION } from "../../redis-version";
 import { isMaster } from "../cluster/replication";
 import { writeReply } from "../nested-replies";
+import { MODULE_LIST } from "../server/modules";
 import { isPrintable } from "./connection-commands";
 import type { DenialContext } from "../../clients/denials";
 
@@ -115,7 +116,7 @@ export function hello(context: LoginContext): Steps | void {
     id: connection.id,
     mode: server.settings.clusterMode ? "cluster" : "standalone",
     role: isMaster(server) ? "master" : "slave",
-    modules: [],
+    modules: MODULE_LIST,
   });
 }
 

@@ -24,7 +24,8 @@ export function keysOf(
     const key = userKeyOfHeader(page.keys[i]!);
     if (glob !== undefined && !glob.matches(key)) continue;
     const header = decodeValueHeader(page.values[i]!);
-    if (isLive(reader, header) && (type === undefined || typeName(header.type) === type)) keys.push(key);
+    if (isLive(reader, header) && (type === undefined || typeName(header.type).toLowerCase() === type))
+      keys.push(key);
   }
   return keys;
 }

@@ -1,6 +1,14 @@
-// Checks the checksum at the end of a serialized value.
+// Checks and unpacks a serialized value, in steps.
 import type { Steps } from "../../../../kv/index";
-import { CRC64_BYTES, Crc64, PAYLOAD_END_BYTES, hasChecksum } from "../../../../rdb/index";
+import {
+  CRC64_BYTES,
+  Crc64,
+  LzfDecoder,
+  PAYLOAD_END_BYTES,
+  damaged,
+  hasChecksum,
+} from "../../../../rdb/index";
+import type { ByteRange } from "../../../../rdb/index";
 import type { Arguments } from "../../../../resp/index";
 import { STEP_BYTES } from "../pace";
 
@@ -16,4 +24,14 @@ export function* isIntact(args: Arguments, at: number): Steps<boolean> {
     sum.add(buffer, from, Math.min(summed, from + STEP_BYTES));
   }
   return hasChecksum(sum, buffer, end);
+}
+
+/** The bytes of a string that may be compressed. Throws the errors of rdb/. */
+export function* unpacked(blob: ByteRange | LzfDecoder): Steps<ByteRange> {
+  if (!(blob instanceof LzfDecoder)) return blob;
+  while (!blob.isComplete) {
+    if (!blob.decode(STEP_BYTES)) throw damaged("a compressed string cannot be decompressed");
+    if (!blob.isComplete) yield "pause";
+  }
+  return { bytes: blob.target, start: 0, end: blob.target.length };
 }

@@ -2,7 +2,7 @@
 import { BasaltError } from "../../../../base/index";
 import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
-import { PAYLOAD_END_BYTES, RdbInput, payloadType } from "../../../../rdb/index";
+import { PAYLOAD_END_BYTES, RdbInput, RdbType, moduleNameAt, payloadType } from "../../../../rdb/index";
 import type { Arguments } from "../../../../resp/index";
 import { ValueEncoding, ValueType, withKeyExpiry } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
@@ -23,6 +23,7 @@ import { nameRefusal } from "../collections/long-names";
 import { fieldTimeRefusal } from "../hashes/field-expiry";
 import { NotificationClass, notify, tellsEvents } from "../key-events";
 import { expiryTime } from "../keys/expiry-time";
+import { levelRefusal } from "../level";
 import { STEP_BYTES } from "../pace";
 import { elementsOf } from "../strings/string-values";
 import type { RestoreTarget, RestoredValue } from "../types/type-definition";
@@ -95,6 +96,7 @@ export function* restore(context: DataContext): Steps {
     prefix: elementsOf(database, key, version),
     maxResultBytes: server.settings.maxResultBytes,
     nameRefusal: (bytes: number) => nameRefusal(context, bytes),
+    levelRefusal: (level: number, feature: string) => levelRefusal(context, level, feature),
     timeRefusal: () => fieldTimeRefusal(context),
   };
   const value = yield* restored(target, args);
@@ -126,7 +128,8 @@ function* restored(target: RestoreTarget, args: Arguments): Steps<RestoredValue 
   const input = new RdbInput(args.buffer, start + 1, args.end(3) - PAYLOAD_END_BYTES);
   try {
     const rdbType = payloadType(args.buffer, start, args.end(3));
-    const type = ALL_TYPES.find((each) => each.canRestore(rdbType));
+    const module = rdbType === RdbType.module ? moduleNameAt(args.buffer, start + 1) : undefined;
+    const type = ALL_TYPES.find((each) => each.canRestore(rdbType, module));
     return type === undefined ? ERR_BAD_DATA : yield* type.restore(target, input, rdbType);
   } catch (error) {
     if (!(error instanceof BasaltError) || !error.code.startsWith("RDB_")) throw error;

@@ -14,6 +14,7 @@ import {
   serverLines,
   storageLines,
 } from "./info-state";
+import { moduleLines } from "./modules";
 
 export interface KeyspaceFigures {
   readonly database: number;
@@ -64,7 +65,7 @@ export function infoText(
     ["Stats", () => statisticsLines(server)],
     ["Replication", () => replicationLines(server, runId(server))],
     ["CPU", cpuLines],
-    ["Modules", () => []],
+    ["Modules", moduleLines],
     ["Commandstats", () => commandLines(commands)],
     ["Errorstats", () => errorLines(server)],
     ["Latencystats", () => latencyLines(server, commands)],

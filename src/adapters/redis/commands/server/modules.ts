@@ -1,13 +1,30 @@
-// MODULE. Basalt has no modules, but graphical tools ask for their list when they connect.
+// MODULE. Basalt loads no modules, but it has the commands of some. Clients look for their names before they use these commands.
 import { Tips, local } from "../../table/rows";
 import type { Row } from "../../table/rows";
 import { container, unknownTo } from "../introspection/containers";
 import type { DataContext } from "../../table/data-context";
+import { writeReply } from "../nested-replies";
+
+/** `ver` is the version of the module whose commands Basalt has: 20609 means 2.6.9. */
+const MODULES: readonly { readonly name: string; readonly ver: number }[] = [
+  { name: "ReJSON", ver: 20609 },
+  { name: "bf", ver: 20612 },
+];
+
+/** For MODULE LIST and HELLO. */
+export const MODULE_LIST = MODULES.map((module) => ({ ...module, path: "", args: [] }));
+
+/** The section Modules of INFO. */
+export function moduleLines(): readonly string[] {
+  return MODULES.map(
+    ({ name, ver }) => `module:name=${name},ver=${ver},api=1,filters=0,usedby=[],using=[],options=[]`,
+  );
+}
 
 const REASON = "Basalt cannot load the modules of Redis";
 
 export const MODULE: Row<DataContext> = container(
   "module",
-  [local("list", 2, ["admin", "noscript"], ({ reply }) => reply.array(0), Tips.unordered)],
+  [local("list", 2, ["admin", "noscript"], ({ reply }) => writeReply(reply, MODULE_LIST), Tips.unordered)],
   local("module", -2, [], unknownTo("module", { load: REASON, loadex: REASON, unload: REASON })),
 );

@@ -3,12 +3,11 @@ import { INLINE_STRING_MAX_BYTES, ValueEncoding, ValueType } from "../../../../s
 import type { ValueHeader } from "../../../../storage/index";
 import { bigIntegerOf } from "../../../../resp/index";
 import { bytesOf } from "../../../../base/index";
-import { LzfDecoder, RdbType, kindOf } from "../../../../rdb/index";
+import { RdbType, kindOf } from "../../../../rdb/index";
 import type { RdbInput } from "../../../../rdb/index";
 import type { Steps } from "../../../../kv/index";
-import { ERR_BAD_DATA } from "../../errors";
+import { unpacked } from "../serialization/intact-payload";
 import type { RestoreTarget, RestoredValue, TypeDefinition } from "../types/type-definition";
-import { STEP_BYTES } from "../pace";
 import { putChunks } from "./long-strings";
 import { STRING_COMMANDS } from "./table";
 import { STRING_DOCUMENTATION } from "./documentation";
@@ -54,15 +53,7 @@ export const STRING_TYPE: TypeDefinition = {
 
 function* restoredString({ session, prefix }: RestoreTarget, input: RdbInput): Steps<RestoredValue | string> {
   const type = ValueType.string;
-  const blob = input.blob();
-  if (blob instanceof LzfDecoder) {
-    while (!blob.isComplete) {
-      if (!blob.decode(STEP_BYTES)) return ERR_BAD_DATA;
-      if (!blob.isComplete) yield "pause";
-    }
-  }
-  const { bytes, start, end } =
-    blob instanceof LzfDecoder ? { bytes: blob.target, start: 0, end: blob.target.length } : blob;
+  const { bytes, start, end } = yield* unpacked(input.blob());
   const length = end - start;
   if (length <= INLINE_STRING_MAX_BYTES) {
     return { type, encoding: ValueEncoding.inline, length, rest: bytes.toString("latin1", start, end) };

@@ -33,7 +33,8 @@ export interface TypeDefinition {
    * again and again, so that the output does not have to hold the whole value.
    */
   serialize(value: LiveHash, output: RdbOutput, flush: () => void): Steps;
-  canRestore(rdbType: number): boolean;
+  /** `module` is the name of the type if the value belongs to a module. */
+  canRestore(rdbType: number, module: string | undefined): boolean;
   /**
    * For RESTORE: reads the value behind the byte of its type, and puts its rows. They belong to an incarnation that no header names
    * yet. Returns an error reply if the value is damaged or exceeds a limit. Errors of the decoder are thrown.
@@ -61,6 +62,8 @@ export interface RestoreTarget {
   readonly maxResultBytes: number;
   /** The error for a field or member of this length; undefined if it may be stored. */
   readonly nameRefusal: (bytes: number) => string | undefined;
+  /** The error if the cluster has not reached the level that a feature needs. */
+  readonly levelRefusal: (level: number, feature: string) => string | undefined;
   /** The error for a field that expires; undefined if it may be stored. */
   readonly timeRefusal: () => string | undefined;
 }

@@ -2,6 +2,14 @@
 import { ValueType, hasFieldTimes, withoutFieldTimes } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import { assert } from "../../../../base/index";
+import { JSON_TYPE } from "../json/json-type";
+import {
+  BLOOM_TYPE,
+  COUNT_MIN_TYPE,
+  CUCKOO_TYPE,
+  TOP_K_TYPE,
+  T_DIGEST_TYPE,
+} from "../probabilistic/sketch-types";
 import { STRING_TYPE } from "../strings/string-type";
 import { HASH_TYPE } from "../hashes/hash-type";
 import { LIST_TYPE } from "../lists/list-type";
@@ -17,6 +25,12 @@ const TYPES: Readonly<Record<(typeof ValueType)[keyof typeof ValueType], TypeDef
   [ValueType.set]: SET_TYPE,
   [ValueType.sortedSet]: SORTED_SET_TYPE,
   [ValueType.stream]: STREAM_TYPE,
+  [ValueType.json]: JSON_TYPE,
+  [ValueType.bloom]: BLOOM_TYPE,
+  [ValueType.cuckoo]: CUCKOO_TYPE,
+  [ValueType.countMin]: COUNT_MIN_TYPE,
+  [ValueType.topK]: TOP_K_TYPE,
+  [ValueType.tDigest]: T_DIGEST_TYPE,
 };
 const BY_NUMBER: Readonly<Partial<Record<number, TypeDefinition>>> = TYPES;
 

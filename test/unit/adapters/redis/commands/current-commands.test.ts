@@ -1,6 +1,6 @@
 // The commands and options that are newer than Debian's redis-server, apart from those for fields that expire.
 // test/long/current-servers.test.ts compares them with Redis 8 and Valkey 9.
-import { withoutCurrentCommands } from "../../../../../src/access/absent-commands";
+import { rulesOfLevel } from "../../../../../src/access/absent-commands";
 import { Level } from "../../../../../src/base/index";
 import type { Reply } from "../../../../../src/resp/index";
 import { MetaField, metaKey } from "../../../../../src/storage/index";
@@ -57,18 +57,18 @@ test("CLIENT KILL with MAXAGE spares younger clients", () => {
   expect(ask(node.connect(), "CLIENT KILL MAXAGE 11; CLIENT KILL MAXAGE 10")).toEqual([0, 1]);
 });
 
-test("CLUSTER SLOT-STATS counts live keys, and MODULE LIST is empty", () => {
+test("CLUSTER SLOT-STATS counts live keys", () => {
   const node = new RedisNode();
   const client = node.connect();
   ask(client, "MSET {foo}a 1 {foo}b 1 bar 1; SET {bar}gone 1 PX 5");
   node.advance(5);
   const slot = (number: number, keys: number): Reply => [number, ["key-count", keys]];
   expect(
-    ask(
-      client,
-      "CLUSTER SLOT-STATS ORDERBY KEY-COUNT LIMIT 3; CLUSTER SLOT-STATS SLOTSRANGE 5060 5061; MODULE LIST",
-    ),
-  ).toEqual([[slot(12_182, 2), slot(5061, 1), slot(0, 0)], [slot(5060, 0), slot(5061, 1)], []]);
+    ask(client, "CLUSTER SLOT-STATS ORDERBY KEY-COUNT LIMIT 3; CLUSTER SLOT-STATS SLOTSRANGE 5060 5061"),
+  ).toEqual([
+    [slot(12_182, 2), slot(5061, 1), slot(0, 0)],
+    [slot(5060, 0), slot(5061, 1)],
+  ]);
 });
 
 test("below its level, a cluster stores no rule that older nodes cannot read", () => {
@@ -90,5 +90,5 @@ test("below its level, a cluster stores no rule that older nodes cannot read", (
     expect.stringContaining("needs cluster level 4"),
     "",
   ]);
-  expect(withoutCurrentCommands("~-httl +hget -httl (~a +msetex) +hexpire|k")).toBe("~-httl +hget (~a)");
+  expect(rulesOfLevel("~-httl +hget -httl (~a +msetex) +hexpire|k", 3)).toBe("~-httl +hget (~a)");
 });

@@ -1,0 +1,84 @@
+// The definition of JSON documents, for the commands that work on all types. A serialized document is its text, as the modules of Redis
+// and Valkey write it.
+import { Level, bytesOf } from "../../../../base/index";
+import type { ByteString } from "../../../../base/index";
+import { JsonError, isContainer, parseJson, withoutPauses } from "../../../../json/index";
+import type { Steps } from "../../../../kv/index";
+import {
+  JSON_MODULE,
+  RdbType,
+  beginModuleString,
+  jsonModuleText,
+  writeModuleValue,
+} from "../../../../rdb/index";
+import type { RdbInput } from "../../../../rdb/index";
+import { ValueEncoding } from "../../../../storage/index";
+import { LEAF_MAX_BYTES } from "../collections/counted-tree/tree-editor";
+import { decodeRoot } from "../collections/counted-tree/tree-nodes";
+import { replyOfRefusal } from "../refusals";
+import { unpacked } from "../serialization/intact-payload";
+import type { RestoreTarget, RestoredValue, TypeDefinition } from "../types/type-definition";
+import { JSON_DOCUMENTATION } from "./documentation";
+import { decodeHead, textBytesOf, treeRootOf } from "./references";
+import { StoredDocument } from "./stored-document";
+import { JSON_COMMANDS } from "./table";
+
+export const JSON_TYPE: TypeDefinition = {
+  name: JSON_MODULE.name,
+  commands: JSON_COMMANDS,
+  documentation: JSON_DOCUMENTATION,
+  rdbType: () => RdbType.module,
+  canRestore: (_, module) => module === JSON_MODULE.name,
+  restore: restoredDocument,
+  encodingName: () => "raw",
+  rowKinds: (_, { header }) => [{ prefix: "", count: Math.ceil(header.length / LEAF_MAX_BYTES) }],
+
+  isValidHeader(header) {
+    const { root } = decodeHead(header);
+    if (header.length !== textBytesOf(root)) return false;
+    if (header.encoding === ValueEncoding.packed) return isCanonical(root);
+    if (isContainer(root)) decodeRoot(treeRootOf(root));
+    return header.encoding === ValueEncoding.elements;
+  },
+
+  digest(reader, value, digest) {
+    const document = new StoredDocument(reader, value);
+    return document.eachPiece(document.root, (piece) => void digest.addBytes(piece));
+  },
+
+  *serialize(value, output, flush) {
+    const document = new StoredDocument(value.reader, value);
+    yield* writeModuleValue(output, JSON_MODULE, function* () {
+      beginModuleString(output, value.header.length);
+      yield* document.eachPiece(document.root, (piece) => {
+        output.raw(piece);
+        flush();
+      });
+    });
+  },
+};
+
+function isCanonical(text: ByteString): boolean {
+  try {
+    return withoutPauses(parseJson(bytesOf(text))).text === text;
+  } catch (error) {
+    if (error instanceof JsonError) return false;
+    throw error;
+  }
+}
+
+function* restoredDocument(
+  { session, prefix, levelRefusal }: RestoreTarget,
+  input: RdbInput,
+): Steps<RestoredValue | string> {
+  const { bytes, start, end } = yield* unpacked(jsonModuleText(input));
+  const document = new StoredDocument(session, { database: 0, key: "", header: null });
+  try {
+    yield* document.setRoot((yield* parseJson(bytes, start, end)).text);
+  } catch (error) {
+    return replyOfRefusal(error);
+  }
+  const refusal = levelRefusal(Level.documents, "A JSON document");
+  if (refusal === undefined) yield* document.putRows(session, prefix);
+  return refusal ?? document.head;
+}

@@ -1,0 +1,90 @@
+// The definitions of filters and sketches, for the commands that work on all types. A serialized one has its facts, and then its chunks.
+import { Level } from "../../../../base/index";
+import type { ByteString } from "../../../../base/index";
+import {
+  RdbType,
+  SKETCH_MODULE_PREFIX,
+  beginModuleString,
+  nextModuleString,
+  readModuleType,
+  writeModuleValue,
+} from "../../../../rdb/index";
+import { ValueEncoding } from "../../../../storage/index";
+import { ERR_BAD_DATA } from "../../errors";
+import type { DataCommand } from "../../table/data-context";
+import { Pace } from "../pace";
+import type { TypeDefinition } from "../types/type-definition";
+import { BLOOM, BLOOM_COMMANDS } from "./bloom";
+import { checkedFacts, chunkOfPage, eachRowPage, rowsOfChunk } from "./chunks";
+import { COUNT_MIN, COUNT_MIN_COMMANDS } from "./count-min";
+import { CUCKOO, CUCKOO_COMMANDS } from "./cuckoo";
+import { SKETCH_DOCUMENTATION } from "./documentation";
+import { PAGE_BYTES, headOfSketch } from "./paged-value";
+import type { SketchKind } from "./paged-value";
+import { T_DIGEST, T_DIGEST_COMMANDS } from "./t-digest";
+import { TOP_K, TOP_K_COMMANDS } from "./top-k";
+
+const SERIALIZED_VERSION = 1;
+
+function typeOf<Name extends string>(
+  kind: SketchKind<Name>,
+  commands: readonly DataCommand[],
+): TypeDefinition {
+  const module = { name: SKETCH_MODULE_PREFIX + kind.letters, version: SERIALIZED_VERSION };
+  return {
+    name: kind.name,
+    commands,
+    documentation: SKETCH_DOCUMENTATION.filter(([name]) => commands.some((command) => command.name === name)),
+    rdbType: () => RdbType.module,
+    canRestore: (_, name) => name === module.name,
+    encodingName: () => "raw",
+    // Pages count even if they have no row.
+    rowKinds: (_, { header }) => [{ prefix: "", count: Math.ceil(header.length / PAGE_BYTES) }],
+    isValidHeader: ({ encoding, rest }) =>
+      encoding === ValueEncoding.elements && checkedFacts(kind, rest) !== undefined,
+
+    digest(reader, value, digest) {
+      digest.addInOrder(value.header.rest);
+      return eachRowPage(reader, value, (page) => void digest.addBytes(chunkOfPage(page)));
+    },
+
+    serialize: (value, output, flush) =>
+      writeModuleValue(output, module, function* () {
+        const write = (part: ByteString): void => {
+          beginModuleString(output, part.length);
+          output.raw(part);
+          flush();
+        };
+        write(value.header.rest);
+        // DUMP may serialize a value twice, and pages need not end at the same rows each time. So each row is a chunk.
+        yield* eachRowPage(value.reader, value, ({ keys, values }) =>
+          keys.forEach((key, at) =>
+            write(chunkOfPage({ keys: [key], values: [values[at]!], next: undefined })),
+          ),
+        );
+      }),
+
+    *restore({ session, prefix, levelRefusal }, input) {
+      const { version } = readModuleType(input);
+      const facts =
+        version === SERIALIZED_VERSION ? checkedFacts(kind, nextModuleString(input) ?? "") : undefined;
+      if (facts === undefined) return ERR_BAD_DATA;
+      const error = levelRefusal(Level.documents, "A filter or sketch");
+      if (error !== undefined) return error;
+      const pace = new Pace();
+      for (let chunk = nextModuleString(input); chunk !== undefined; chunk = nextModuleString(input)) {
+        const rows = rowsOfChunk(kind, facts, chunk);
+        if (rows === undefined) return ERR_BAD_DATA;
+        for (const [subKey, row] of rows) session.put(prefix + subKey, row);
+        if (pace.isSpentByItem(chunk.length, 1 + rows.length)) yield "stage";
+      }
+      return headOfSketch(kind, facts);
+    },
+  };
+}
+
+export const BLOOM_TYPE = typeOf(BLOOM, BLOOM_COMMANDS);
+export const CUCKOO_TYPE = typeOf(CUCKOO, CUCKOO_COMMANDS);
+export const COUNT_MIN_TYPE = typeOf(COUNT_MIN, COUNT_MIN_COMMANDS);
+export const TOP_K_TYPE = typeOf(TOP_K, TOP_K_COMMANDS);
+export const T_DIGEST_TYPE = typeOf(T_DIGEST, T_DIGEST_COMMANDS);

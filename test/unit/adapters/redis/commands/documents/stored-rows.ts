@@ -1,0 +1,37 @@
+// Reads the rows of a key for the tests of this folder. This file holds no test.
+import type { ByteString } from "../../../../../../src/base/index";
+import type { Reply } from "../../../../../../src/resp/index";
+import {
+  decodeValueHeader,
+  elementPrefix,
+  headerKey,
+  versionBytes,
+} from "../../../../../../src/storage/index";
+import type { ValueHeader } from "../../../../../../src/storage/index";
+import type { CommandClient, RedisNode } from "../../redis-node";
+
+/** Runs commands that are separated by "; ". */
+export function ask(client: CommandClient, lines: string): Reply[] {
+  return lines.split("; ").map((line) => client.call(...line.split(" ")));
+}
+
+/** The rows are listed by the ends of their keys. */
+export function storedRows(
+  node: RedisNode,
+  key: string,
+): { header: ValueHeader; rows: Map<ByteString, ByteString> } {
+  const header = decodeValueHeader(node.page(headerKey(0, key)).values[0]!);
+  const prefix = elementPrefix(0, key, versionBytes(header.versionMs, header.versionCounter));
+  const { keys, values } = node.page(prefix);
+  return { header, rows: new Map(keys.map((each, at) => [each.slice(prefix.length), values[at]!])) };
+}
+
+/** The sizes of the rows of a key, except its header, that `change` writes or deletes. */
+export function changedRows(node: RedisNode, key: string, change: () => void): number[] {
+  const before = storedRows(node, key).rows;
+  change();
+  const after = storedRows(node, key).rows;
+  return [...new Set([...before.keys(), ...after.keys()])]
+    .filter((each) => before.get(each) !== after.get(each))
+    .map((each) => after.get(each)?.length ?? 0);
+}
