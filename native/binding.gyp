@@ -1,5 +1,6 @@
 # Builds two addons from the same objects: `basalt`, and `basalt_test` with the fault file system. `node-gyp build basalt`
-# builds only the first. The C++ tests link the two libraries, too (test/Makefile). Nothing is downloaded: README.md says
+# builds only the first. `basalt_search` is a third addon, which only a node with a search index loads.
+# The C++ tests link the two libraries, too (test/Makefile). Nothing is downloaded: README.md says
 # where Node's headers come from.
 {
   'target_defaults': {
@@ -15,13 +16,15 @@
       # Only Node calls the entry point, so the linker would not take it from the library.
       '-Wl,--undefined=napi_register_module_v1',
     ],
-    'libraries': ['-lrocksdb', '-llua5.1', '-llua5.1-cjson', '-llua5.1-bitop'],
+    'target_conditions': [
+      ['_target_name != "basalt_search"', {'libraries': ['-lrocksdb', '-llua5.1', '-llua5.1-cjson', '-llua5.1-bitop']}],
+    ],
   },
   'targets': [
     {
       'target_name': 'basalt_common',
       'type': 'static_library',
-      'sources': ['<!@(./list-units $(ls -d src/*/ | grep -v src/faults/))'],
+      'sources': ['<!@(./list-units $(ls -d src/*/ | grep -v -e src/faults/ -e src/search/))'],
     },
     {
       'target_name': 'basalt_faults',
@@ -37,6 +40,12 @@
       'target_name': 'basalt_test',
       'dependencies': ['basalt_common', 'basalt_faults'],
       'sources': ['src/addon/engine-object-faults.cc'],
+    },
+    {
+      'target_name': 'basalt_search',
+      'sources': ['<!@(./list-units src/search/)'],
+      'cflags': ['-isystem', '../../node_modules/usearch/include'],
+      'libraries': ['-lsqlite3', '-lstemmer'],
     },
   ],
 }

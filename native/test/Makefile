@@ -12,7 +12,7 @@ FLAGS := -std=c++20 -Wall -Wextra -Werror -fno-rtti -MMD -MP -I../src -I.
 SOURCES := $(wildcard *.cc harness/*.cc)
 ifdef SANITIZE
 FLAGS += -O1 -g1 -D_FILE_OFFSET_BITS=64 -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
-SOURCES += $(filter-out ../src/addon/%,$(wildcard ../src/*/*.cc))
+SOURCES += $(filter-out ../src/addon/% ../src/search/%,$(wildcard ../src/*/*.cc))
 else ifdef RACES
 FLAGS += -O1 -g1 -fsanitize=thread
 SOURCES := io-threads-test.cc harness/harness.cc harness/socket-clients.cc $(wildcard ../src/sockets/*.cc)

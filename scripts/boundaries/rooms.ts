@@ -60,6 +60,9 @@ const TABLE: readonly Line[] = [
   { rooms: [room("kv", "deterministic")] },
   { rooms: [room("json", "free", "node:buffer", "re2js")] },
   { rooms: [room("transactions", "deterministic")] },
+  {
+    rooms: [room("search", "free", "node:crypto", "node:fs", "node:os", "node:path", "node:worker_threads")],
+  },
   { rooms: [room("dispatch", "deterministic")] },
   { rooms: [room("access", "deterministic", "node:crypto", "jose")] },
   { rooms: [room("database", "deterministic", "node:crypto", "node:v8")] },

@@ -5,7 +5,7 @@
 // Nothing is published, so the main package bundles all of its dependencies:
 //
 //    package.json, scripts/basalt, build/src/…
-//    node_modules/@basalt-db/server-linux-x64-gnu/   basalt.linux-x64-gnu.node, lib/, licenses/
+//    node_modules/@basalt-db/server-linux-x64-gnu/   basalt.linux-x64-gnu.node, basalt_search.linux-x64-gnu.node, lib/, licenses/
 //    node_modules/pino, …
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -26,8 +26,9 @@ const ROOT = join(__dirname, "..", "..", "..");
 const OUTPUT = join(ROOT, "build", "release");
 const PLATFORM = `linux-${process.arch}-gnu`;
 const ADDON = `basalt.${PLATFORM}.node`;
+const SEARCH_ADDON = `basalt_search.${PLATFORM}.node`;
 /** Dependencies with which a clone or a source package compiles itself. */
-const BUILD_TOOLS = ["node-addon-api", "node-api-headers", "node-gyp", "typescript", "esbuild"];
+const BUILD_TOOLS = ["node-addon-api", "node-api-headers", "node-gyp", "typescript", "esbuild", "usearch"];
 /** These are part of the console's bundle. */
 const BUNDLED = ["@fontsource-variable/geist", "preact", "uplot"];
 const FILES = [
@@ -70,11 +71,15 @@ function makePlatformPackage(work: string, source: Manifest): string {
   run(work, napi, "artifacts");
 
   const folder = join(work, "npm", PLATFORM);
-  for (const path of [...neededLibraries(run(work, "ldd", built)), allocatorLibrary()])
-    bundleLibrary(path, folder);
+  const builtSearch = join(ROOT, "native", "build", "Release", "basalt_search.node");
+  cpSync(builtSearch, join(folder, SEARCH_ADDON));
+  run(folder, "patchelf", "--force-rpath", "--set-rpath", "$ORIGIN/lib", SEARCH_ADDON);
+  const needed = [built, builtSearch].flatMap((addon) => neededLibraries(run(work, "ldd", addon)));
+  for (const path of new Set([...needed, allocatorLibrary()])) bundleLibrary(path, folder);
+  cpSync(join(ROOT, "node_modules", "usearch", "LICENSE"), join(folder, "licenses", "usearch"));
   cpSync(join(ROOT, "LICENSE"), join(folder, "LICENSE"));
   const manifest = readManifest(folder);
-  writeManifest(folder, { ...manifest, files: [...manifest.files, "lib", "licenses"] });
+  writeManifest(folder, { ...manifest, files: [...manifest.files, SEARCH_ADDON, "lib", "licenses"] });
   return folder;
 }
 

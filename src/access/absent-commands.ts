@@ -23,7 +23,15 @@ const NAMES: Readonly<Record<string, string>> = {
 const CURRENT = String.raw`hp?expire(?:at|time)?|hp?ttl|hpersist|hgetdel|hgetex|hsetex|msetex|cluster\|slot-stats`;
 
 /** The categories of the commands that Redis has in modules. */
-export const MODULE_CATEGORIES: readonly string[] = ["json", "bloom", "cuckoo", "cms", "topk", "tdigest"];
+export const MODULE_CATEGORIES: readonly string[] = [
+  "json",
+  "bloom",
+  "cuckoo",
+  "cms",
+  "topk",
+  "tdigest",
+  "search",
+];
 
 /** These commands have a dot in their names. Nodes below `Level.documents` know neither them nor their categories. */
 const OF_MODULES = String.raw`[a-z]+\.[\w|]+|@(?:${MODULE_CATEGORIES.join("|")})`;

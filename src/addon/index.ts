@@ -16,3 +16,5 @@ export { ScriptRequest } from "./native-scripts";
 export type { NativeScriptState } from "./native-scripts";
 export { SocketEventKind, SocketSetLimit } from "./native-socket-set";
 export type { NativeSocketSet } from "./native-socket-set";
+export { searchAddon } from "./native-search";
+export type { NativeDatabase, NativeVectors, SqlValue } from "./native-search";

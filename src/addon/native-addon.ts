@@ -203,29 +203,31 @@ export interface NativeAddon {
 const ROOT = join(__dirname, "..", "..", "..");
 
 /** The addon of the platform package that a release brings along, or else the output of node-gyp. */
-function defaultPath(): string {
+export function addonPath(name: string): string {
   const platform = `${process.platform}-${process.arch}-gnu`;
-  const released = join(ROOT, "node_modules", "@basalt-db", `server-${platform}`, `basalt.${platform}.node`);
-  return existsSync(released) ? released : join(ROOT, "native", "build", "Release", "basalt.node");
+  const released = join(ROOT, "node_modules", "@basalt-db", `server-${platform}`, `${name}.${platform}.node`);
+  return existsSync(released) ? released : join(ROOT, "native", "build", "Release", `${name}.node`);
 }
 
 /** Throws BasaltError ADDON_MISSING. */
-export function loadAddon(path: string = defaultPath()): NativeAddon {
+export function loadAddon(path: string = addonPath("basalt")): NativeAddon {
+  return loadAddonFile(path, "storage", "librocksdb-dev") as NativeAddon;
+}
+
+export function loadAddonFile(path: string, purpose: string, systemPackage: string): unknown {
+  const missing = (what: string, cause?: unknown): BasaltError =>
+    new BasaltError(
+      "ADDON_MISSING",
+      `The ${purpose} addon is not usable (${what}). Install a release package that was made for this system. ` +
+        `A clone or a source package builds the addon at its start, with a C++ compiler and the system package ${systemPackage}.`,
+      { cause },
+    );
   if (!existsSync(path)) throw missing(`there is no file ${path}`);
   try {
-    return createRequire(__filename)(path) as NativeAddon;
+    return createRequire(__filename)(path);
   } catch (error) {
     throw missing(`it cannot be loaded: ${errorText(error)}`, error);
   }
-}
-
-function missing(what: string, cause?: unknown): BasaltError {
-  return new BasaltError(
-    "ADDON_MISSING",
-    `The storage addon is not usable (${what}). Install a release package that was made for this system. ` +
-      "A clone or a source package builds the addon at its start, with a C++ compiler and the system package librocksdb-dev.",
-    { cause },
-  );
 }
 
 /**

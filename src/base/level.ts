@@ -59,6 +59,8 @@ export const Level = {
   archive: 5,
   /** JSON documents, filters and sketches, and users whose rules name the commands of modules. */
   documents: 5,
+  /** Search indexes. */
+  search: 5,
 } as const;
 
 /** The highest level that this release can run. */

@@ -112,6 +112,8 @@ export class Evaluator implements GroupListener {
   busy = false;
   /** Set by the evictor while it falls behind. */
   isOverfull = false;
+  /** The same for a search index. */
+  isIndexBehind = false;
   /** Set by an adapter that publishes events about keys. */
   events: KeyEvents | undefined;
   /** Called when commands may be evaluated again: in a new term, or after a failed handover. */
@@ -122,6 +124,8 @@ export class Evaluator implements GroupListener {
   beforeSeal: ((batch: RowWriter) => void) | undefined;
   /** Receives the committed entries while keys move to another group. */
   onEntries: ((entries: readonly CommittedEntry[]) => void) | undefined;
+  /** The same while the group has a search index. */
+  onIndexedEntries: ((entries: readonly CommittedEntry[]) => void) | undefined;
   readonly statistics: EvaluatorStatistics;
 
   constructor(
@@ -326,14 +330,15 @@ export class Evaluator implements GroupListener {
   /** True if adapters must stop reading commands until `whenRelieved` calls back. */
   get congested(): boolean {
     // The evictor waits for a long write, so that must not wait for the evictor.
-    return this.memory.isCongested(this) || (this.isOverfull && !this.busy);
+    return this.memory.isCongested(this) || ((this.isOverfull || this.isIndexBehind) && !this.busy);
   }
 
   whenRelieved(resume: () => void): void {
     if (this.relieved.length === 0) this.statistics.congestionsTotal++;
     this.relieved.push(resume);
-    // Otherwise the evictor relieves the group.
-    if (!this.isOverfull || this.memory.isCongested(this)) this.memory.awaitRelief(this);
+    // Otherwise the evictor or the index relieves the group.
+    if (!(this.isOverfull || this.isIndexBehind) || this.memory.isCongested(this))
+      this.memory.awaitRelief(this);
   }
 
   /** Calls `resume` when the present long write has ended. Another one may have begun by then. */
@@ -478,6 +483,7 @@ export class Evaluator implements GroupListener {
   entriesCommitted(entries: readonly (CommittedEntry & { readonly term: number })[]): void {
     this.keyChanges.add(entries);
     this.onEntries?.(entries);
+    this.onIndexedEntries?.(entries);
     if (this.doubt?.isOpen === true) this.doubt.entriesCommitted(entries);
   }
 

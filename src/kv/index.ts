@@ -43,7 +43,7 @@ export type { LockRequest, LockedKey } from "./locks/key-locks";
 export type { Markers } from "./rows/marker-runs";
 export { scanName } from "./rows/scan";
 export { FIRST_TIME, isLater, laterIfAny, laterTime, nextTime } from "./hlc-time";
-export { OWNERSHIP_ROW, parseWithKeySets } from "./ownership/ownership-row";
+export { OWNERSHIP_ROW, hiddenKeysOf, parseWithKeySets } from "./ownership/ownership-row";
 export type { Incoming, Outgoing, OwnershipRow } from "./ownership/ownership-row";
 export { OwnedView } from "./long/owned-view";
 export type { ReadView } from "./long/owned-view";

@@ -6,7 +6,7 @@ import type { ProtocolMaker } from "../node/index";
 /** The parts of the Redis server that concern the process and its files. */
 export interface RedisProcess extends Pick<
   RedisServerOptions,
-  "pool" | "version" | "cores" | "dataDirectory" | "shutdown" | "allocator"
+  "pool" | "version" | "cores" | "dataDirectory" | "shutdown" | "allocator" | "searchDirectory"
 > {
   /** For simulators: replaces the commands. */
   readonly commands?: (all: readonly CommandSpec[]) => readonly CommandSpec[];
@@ -28,6 +28,7 @@ export function redisProtocol(given: RedisProcess): ProtocolMaker<RedisServer> {
           socketLayer: config.socketLayer,
           maxStandIns: tuning?.maxStandIns,
           setActiveExpiry: (active) => void (shards.groups.expires = active),
+          warn: (facts, text) => logger.warn(facts, text),
           scriptLog: (level, text) => logger[SCRIPT_LOG_LEVELS[level]!]({ source: "script" }, text),
         }),
     };

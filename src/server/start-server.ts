@@ -261,6 +261,7 @@ async function openNode(
       cores: surroundings.askCores && coresForRedis(config, surroundings.askCores),
       version: packageVersion(),
       dataDirectory: path.resolve((config.core?.server ?? config).dataDir),
+      searchDirectory: path.resolve(dataDir, "search"),
       allocator: loadAddon().allocator,
       shutdown,
     });

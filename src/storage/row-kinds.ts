@@ -81,6 +81,7 @@ export const MetaField = {
   level: 13,
   settings: 14,
   table: 15,
+  indexes: 16,
   ownedKeys: 0x20,
   job: 0x21,
   replicationFactor: 0x28,
@@ -102,7 +103,7 @@ export function metaKey(field: number): ByteString {
 /** The prefixes of the rows that belong to no key, but to the user. Backups include them. */
 export const USER_ROWS = {
   /** Every group has a copy, so commands find them in the group of their keys. */
-  inEveryGroup: [MetaField.library, MetaField.script, MetaField.table].map(metaKey),
+  inEveryGroup: [MetaField.library, MetaField.script, MetaField.table, MetaField.indexes].map(metaKey),
   inFirstGroup: [MetaField.user, MetaField.settings].map(metaKey),
 } as const;
 

@@ -7,7 +7,7 @@ import type { Word } from "./commands/payloads";
 import type { ServerUnderTest } from "./server/server-under-test";
 import type { Answer, WireConnection } from "./wire-connection";
 
-const NO_LEADER = /^(TRYAGAIN|UNKNOWN) /;
+const NO_LEADER = /^(TRYAGAIN|UNKNOWN) (?!The index is being built)/;
 const SYSTEM_ERROR = /\bE[A-Z]{4,}: /;
 const EXIT_TAKES_MS = 1000;
 

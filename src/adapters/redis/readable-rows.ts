@@ -13,10 +13,13 @@ import {
 } from "../../storage/index";
 import { decodeLibrary } from "./scripting/function-libraries";
 import { isValidHeader } from "./commands/types/value-types";
+import { DICTIONARIES_ROW, INDEX_LIST_ROW, checkIndexList, decodeDictionaries } from "./search/index-list";
 
 const LIBRARIES_VERSION = metaKey(MetaField.library);
 
 export function isReadableRow(key: ByteString, value: ByteString): boolean {
+  if (key === INDEX_LIST_ROW) checkIndexList(value);
+  if (key === DICTIONARIES_ROW) decodeDictionaries(value);
   if (key === LIBRARIES_VERSION) return value.startsWith("\x01") && value.length === 1 + VERSION_BYTES;
   if (key.startsWith(LIBRARIES_VERSION)) decodeLibrary(key.slice(LIBRARIES_VERSION.length), value);
   if (key.charCodeAt(0) === Space.element) return elementPrefixLength(key) > 0;

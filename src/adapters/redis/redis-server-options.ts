@@ -17,4 +17,8 @@ export interface RedisServerOptions extends Program {
   readonly socketLayer?: SocketLayerName;
   /** Receives the messages of redis.log in scripts. Default: they are dropped. */
   readonly scriptLog?: ScriptLog;
+  /** Hears of problems in background work. */
+  readonly warn?: (facts: object, text: string) => void;
+  /** For the files of search indexes. Without it, they lie in memory and use no threads, as a simulation needs it. */
+  readonly searchDirectory?: string;
 }

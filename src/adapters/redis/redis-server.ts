@@ -36,6 +36,8 @@ import { SwitchMessages } from "./cluster/switch-messages";
 import { Topology } from "./cluster/topology";
 import { StandIns } from "./forwarding/stand-ins";
 import { isReadableRow } from "./readable-rows";
+import { SearchLoader } from "./search/search-loader";
+import { SEARCH_SERVICE } from "./search/search-messages";
 import type { CommandTable } from "./table/command-table";
 import { HotKeys } from "./connection/spanning/hot-keys";
 import type { Connection } from "./connection/connection";
@@ -112,6 +114,7 @@ export class RedisServer implements ConnectionServer, Protocol {
   readonly isReadableRow = isReadableRow;
   readonly accounting: CommandAccounting;
   readonly scripts: ScriptEngine;
+  readonly search: SearchLoader;
   readonly checkpoints: Checkpoints;
   readonly diskSpace: DiskSpace;
   /** For COMMAND DOCS. Created at the first request. */
@@ -228,6 +231,13 @@ export class RedisServer implements ConnectionServer, Protocol {
       coordinator: this.coordinator,
       isStopped: () => database.isStopped,
     });
+    this.search = new SearchLoader({
+      ...options,
+      calls: forwarder?.nodes.calls,
+      directory: options.searchDirectory,
+      warn: options.warn ?? (() => undefined),
+      isStopped: () => database.isStopped,
+    });
     for (const { evaluator } of this.placement.all) if (evaluator !== undefined) this.serve(evaluator);
     const clusterId = options.storage.incarnation.toString(16);
     const alone = new LoneNode(options.nodeId, clusterId, options.evaluator, () => ({
@@ -272,6 +282,7 @@ export class RedisServer implements ConnectionServer, Protocol {
     receiver.commands = new StandIns(this.clientList, receipts, this.program.maxStandIns);
     receiver.offer(VIEW_SERVICE, this.viewService.serve);
     receiver.offer(CHANGE_SERVICE, this.changeFeeds.serve);
+    receiver.offer(SEARCH_SERVICE, this.search.serve);
     services.set(SHARED_SERVICE, new SharedService(this.clientList, receipts));
   }
 
@@ -305,6 +316,7 @@ export class RedisServer implements ConnectionServer, Protocol {
     this.rates.sample(this.statistics, this.clock.monotonicMs());
     if (this.ticks++ % TICKS_PER_MEMORY_SAMPLE === 0) memoryFigures(this);
     this.strangers.expire();
+    this.search.tick();
   }
 
   get isHeld(): boolean {
@@ -417,6 +429,6 @@ export class RedisServer implements ConnectionServer, Protocol {
     for (const connection of this.clients.values()) connection.finishAndClose();
     this.pause.unpause();
     this.scheduler.after(CLOSING_MS, () => this.clientList.disconnect());
-    await closed;
+    await Promise.all([closed, this.search.close()]);
   }
 }

@@ -143,7 +143,7 @@ export const DOCUMENTS = [100, 10_000].map((length) =>
 const jsonValue = oneOf("1", "2.5", '"x"', "null", "true", "[1,[2]]", '{"a":[],"n":null}', ...DOCUMENTS);
 const fraction = oneOf("0.01", "0.25", "0.5");
 
-/** By group and name, for documents, filters and sketches. */
+/** By group and name, for documents, filters, sketches and search. */
 const OF_MODULES: Readonly<Record<string, Maker>> = {
   "json path": oneOf(
     "$",
@@ -189,6 +189,14 @@ const OF_MODULES: Readonly<Record<string, Maker>> = {
   "tdigest low": () => "0.1",
   "tdigest high": fraction,
   "tdigest rank": between(0, 20),
+  // The index has the hashes of the other commands.
+  "search index": () => "index:0",
+  "search alias": () => "alias:0",
+  "search query": oneOf("*", "a*", "-one", "%one% | ~two"),
+  "search option": ({ command }) => (command.name === "ft.create" ? "MAXTEXTFIELDS" : "VERBATIM"),
+  "search dictionary": () => "dictionary:0",
+  "search distance": between(1, 4),
+  "search word": oneOf("one", "two"),
 };
 
 /** The first chunk of a filter: its type, the format, and its facts. */

@@ -21,6 +21,8 @@ const BY_RAFT = "Raft replicates the data, so a server cannot follow any other o
 
 const NO_OTHER = "a server without others has nobody to hand over to";
 
+const NO_CURSOR = "the id of a cursor cannot be guessed";
+
 /** Commands and options that are sent, but may always be refused. */
 export const MAY_NEVER_SUCCEED: Readonly<Record<string, string>> = {
   "acl|load": NO_ACL_FILE,
@@ -28,6 +30,10 @@ export const MAY_NEVER_SUCCEED: Readonly<Record<string, string>> = {
   "client|caching": ONLY_WHILE_TRACKING,
   "client|caching YES": ONLY_WHILE_TRACKING,
   "client|caching NO": ONLY_WHILE_TRACKING,
+  "ft.cursor": NO_CURSOR,
+  "ft.cursor READ": NO_CURSOR,
+  "ft.cursor DEL": NO_CURSOR,
+  "ft.cursor COUNT": NO_CURSOR,
   "function|kill": NO_SLOW_SCRIPT,
   "script|kill": NO_SLOW_SCRIPT,
   "script|debug YES": NO_DEBUGGER,

@@ -12,6 +12,21 @@ interface Surroundings {
   readonly missing?: readonly (readonly string[])[];
 }
 
+const NO_INDEX = ["FT.DROPINDEX", "index:0"];
+const INDEX = ["FT.CREATE", "index:0", "SCHEMA", "field:0", "TAG", "field:1", "TEXT"];
+const ON_INDEX = [
+  "aggregate",
+  "aliasupdate",
+  "dropindex",
+  "explain",
+  "info",
+  "search",
+  "spellcheck",
+  "syndump",
+  "synupdate",
+  "tagvals",
+];
+
 const SURROUNDINGS: Readonly<Record<string, Surroundings>> = {
   "client|caching": { before: [["CLIENT", "TRACKING", "ON", "OPTIN"]] },
   "client|getname": { before: [["CLIENT", "SETNAME", "hammer"]] },
@@ -31,6 +46,11 @@ const SURROUNDINGS: Readonly<Record<string, Surroundings>> = {
   debug: { missing: [["DIGEST"], ["HELP"], ["SLEEP", "0.01"], ["DIGEST-VALUE", "string:0", "hash:0"]] },
   discard: { before: [["MULTI"]] },
   exec: { before: [["MULTI"]] },
+  ...Object.fromEntries(ON_INDEX.map((name) => [`ft.${name}`, { before: [INDEX] }])),
+  "ft.aliasadd": { before: [INDEX, ["FT.ALIASDEL", "alias:0"]] },
+  "ft.aliasdel": { before: [INDEX, ["FT.ALIASADD", "alias:0", "index:0"]] },
+  "ft.alter": { before: [NO_INDEX, ["FT.CREATE", "index:0", "SCHEMA", "other", "TAG"]] },
+  "ft.create": { before: [NO_INDEX] },
   "latency|graph": {
     // A graph needs a sample: something that lasted longer than a threshold.
     before: [

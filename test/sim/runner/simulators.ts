@@ -103,6 +103,16 @@ export const TABLES: Simulator = {
   },
 };
 
+/** The same cluster with a search index. Keys move in two runs of three, and replicas in the third. */
+export const SEARCHES: Simulator = {
+  name: "searches",
+  canaries: [],
+  async run(seed) {
+    const moves = seed % 3 === 0 ? { movesReplicas: true } : { movesKeys: true };
+    return (await new ShardWorld({ seed, searches: true, mainMs: 6000, ...moves }).run()).figures;
+  },
+};
+
 /** A prime, so that long runs meet every other choice that depends on the seed. */
 const LONG_RUN_EVERY = 47;
 
@@ -173,4 +183,5 @@ export const SIMULATORS: readonly Simulator[] = [
   MOVES,
   REPLICAS,
   DOCUMENTS,
+  SEARCHES,
 ];

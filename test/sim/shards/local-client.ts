@@ -1,4 +1,4 @@
-// A client on the machine of a node, for commands that are not forwarded. No fault of the network reaches it, and it takes all output at once.
+// A client on the machine of a node, for commands that are not in the history. No fault of the network reaches it, and it takes all output at once.
 import type { ClientSocket, SocketHandler } from "../../../src/adapters/redis/sockets/socket-layer";
 import { ReplyParser, encodeCommand } from "../../../src/resp/index";
 import type { OutputBlock, Reply } from "../../../src/resp/index";

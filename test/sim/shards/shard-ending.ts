@@ -23,7 +23,9 @@ import { Subscribers } from "./subscribers";
 /** The groups remember up to which time they have refused or forgotten attempts. All other records of transactions must be gone. */
 const FLOORS = [floorRow(FIRST_TIME)[0], floorRow(FIRST_TIME, "forgottenFloor")[0]];
 /** Each group has a copy of these rows. */
-const SHARED_ROWS = [MetaField.library, MetaField.script, MetaField.table].map((field) => metaKey(field));
+const SHARED_ROWS = [MetaField.library, MetaField.script, MetaField.table, MetaField.indexes].map((field) =>
+  metaKey(field),
+);
 /** The bank and the clients of the table check these rows by reading them. */
 const PLAIN_SPACES = [
   Space.item,
@@ -74,6 +76,7 @@ export class ShardEnding {
     this.compareSharedRows();
     await this.world.bank.audit();
     await this.world.tables?.audit();
+    await this.world.searches?.audit();
     await this.readEverything();
     await this.runScripts();
     await this.sweepEverything();
@@ -96,6 +99,7 @@ export class ShardEnding {
     world.exporter.calm();
     world.bank.calm();
     world.tables?.calm();
+    world.searches?.calm();
     for (const node of world.nodes) {
       node.disk.failing.clear();
       node.clock.offsetMs = AHEAD_OF_ALL_CLOCKS_MS;
@@ -106,6 +110,7 @@ export class ShardEnding {
       world.exporter.haveEnded &&
       world.bank.hasEnded &&
       world.tables?.hasEnded !== false &&
+      world.searches?.hasEnded !== false &&
       world.backups?.hasEnded !== false &&
       world.archive?.hasEnded !== false &&
       world.clients.allAnswered &&

@@ -38,6 +38,7 @@ import { ShardBank } from "./shard-bank";
 import { MAX_CLOCK_ERROR_MS, ShardEnding } from "./shard-ending";
 import { ADDED_GROUPS, FIRST_GROUPS, HASHES, MOST_GROUPS, SETS, SHARD_KEYS, SORTED_SETS } from "./shard-keys";
 import { ShardOperator, useOffers } from "./shard-operator";
+import { ShardSearches } from "./shard-searches";
 import { ShardTables } from "./shard-tables";
 import { SHARD_PIPELINES, ShardWorkload } from "./shard-workload";
 import { ShortcutCounts } from "./shortcut-counts";
@@ -54,6 +55,8 @@ export interface ShardOptions {
   readonly hasTables?: boolean;
   /** Half of the commands concern JSON documents, filters and sketches. */
   readonly hasDocuments?: boolean;
+  /** The only Redis clients write and search hashes. */
+  readonly searches?: boolean;
   /** Keys move between groups all the time. Otherwise new groups only get empty slots, as below the cluster level of moves. */
   readonly movesKeys?: boolean;
   /** Five nodes keep three copies of each group, and these move. */
@@ -119,6 +122,7 @@ export class ShardWorld extends SimulatedCluster {
   readonly exporter: Exporter;
   readonly bank: ShardBank;
   readonly tables: ShardTables | undefined;
+  readonly searches: ShardSearches | undefined;
   readonly balancer: ShardBalancer | undefined;
   readonly backups: ShardBackups | undefined;
   readonly archive: ShardArchive | undefined;
@@ -222,7 +226,8 @@ export class ShardWorld extends SimulatedCluster {
     this.exporter = new Exporter(this, this.history, random.fork());
     this.tables = options.hasTables === true ? new ShardTables(this, random.fork(), isShort) : undefined;
     this.backups = takesBackups ? new ShardBackups(this, random.fork()) : undefined;
-    this.crowds = isScripted ? undefined : new Crowds(this, random.fork());
+    this.searches = options.searches === true ? new ShardSearches(this, random.fork()) : undefined;
+    this.crowds = isScripted || this.searches !== undefined ? undefined : new Crowds(this, random.fork());
   }
 
   private surroundings(limits: NodeLimits): ClusterSurroundings {
@@ -381,14 +386,14 @@ export class ShardWorld extends SimulatedCluster {
       for (const node of this.nodes) this.startLater(node, this.random.fraction() * 100);
       if (isShort) await this.runUntil("the cluster is founded", () => this.isFounded);
       else if (this.tables !== undefined) await this.tables.prepare();
-      this.clients.start();
+      (this.searches ?? this.clients).start();
       this.faults.start();
       if (this.resharder === undefined) this.operator.start(mainMs);
       else this.resharder.start();
       this.replicaOperator?.start(mainMs);
       this.crowds?.start();
       this.subscribers.start();
-      this.exporter.start();
+      if (this.searches === undefined) this.exporter.start();
       this.bank.start();
       this.tables?.start();
       this.backups?.start();
@@ -452,6 +457,7 @@ export class ShardWorld extends SimulatedCluster {
       ...this.bank.figures,
       ...this.replicaOperator?.figures,
       ...this.tables?.figures,
+      ...this.searches?.figures,
       ...this.resharder?.figures,
       ...this.balancer?.figures,
       ...this.backups?.figures,

@@ -44,7 +44,7 @@ test("facts about shards", () => {
 test("read-only shards", () => {
   const row = "\x01\0\0\0\x02\0\0\x01\x2c";
   expect([READ_ONLY_ROW, encodeReadOnly([2, 300]), decodeReadOnly(row)]).toEqual(["\0\x41", row, [2, 300]]);
-  expect(() => decodeReadOnly("\x01\0")).toThrow("unknown format");
+  expect(() => decodeReadOnly("\x01\0")).toThrow("cannot be decoded");
 });
 
 test("the failover switch in the balancer's settings", () => {

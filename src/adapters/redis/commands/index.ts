@@ -1,5 +1,6 @@
 // The list of all commands.
 import type { CommandSpec } from "../table/context";
+import { SEARCH_COMMANDS } from "./search/table";
 import { ALL_TYPES } from "./types/value-types";
 import { BITMAP_COMMANDS } from "./bits/table";
 import { CLIENT_COMMANDS } from "./clients/table";
@@ -28,4 +29,5 @@ export const ALL_COMMANDS: readonly CommandSpec[] = [
   ...CLUSTER_COMMANDS,
   ...TRANSACTION_COMMANDS,
   ...SCRIPT_COMMANDS,
+  ...SEARCH_COMMANDS,
 ];

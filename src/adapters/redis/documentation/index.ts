@@ -1,5 +1,6 @@
 // The documentation of all commands by full name, such as "config|get".
 import type { ByteString } from "../../../base/index";
+import { SEARCH_DOCUMENTATION } from "../commands/search/documentation";
 import { ALL_TYPES } from "../commands/types/value-types";
 import { CLUSTER_DOCUMENTATION } from "./cluster";
 import { CONNECTION_DOCUMENTATION } from "./connection";
@@ -17,6 +18,7 @@ const ROWS = [
   ...CONNECTION_DOCUMENTATION,
   ...KEYS_DOCUMENTATION,
   ...SCRIPTS_AND_CHANNELS_DOCUMENTATION,
+  ...SEARCH_DOCUMENTATION,
   ...SERVER_DOCUMENTATION,
 ];
 

@@ -158,10 +158,12 @@ const BLIND_WRITES: ReadonlySet<string> = new Set(["set", "setex", "psetex", "ms
 /** These add data only in Basalt: they copy the rows of a value before they delete the old ones. */
 const COPYING_ROWS: ReadonlySet<string> = new Set(["rename", "renamenx", "move"]);
 
-/** Each group has its own map of databases, and its own copies of libraries and scripts. */
+/** Each group has its own map of databases, and its own copies of libraries, scripts and the definitions of indexes. */
 const CHANGING_ALL_GROUPS: ReadonlySet<string> = new Set([
   ...["flushall", "flushdb", "swapdb", "script|load", "script|flush"],
   ...["function|load", "function|delete", "function|flush", "function|restore"],
+  ...["ft.create", "ft.alter", "ft.dropindex", "ft.synupdate", "ft.dictadd", "ft.dictdel"],
+  ...["ft.aliasadd", "ft.aliasupdate", "ft.aliasdel"],
 ]);
 
 /** Users and settings are rows of group 1. */

@@ -4,6 +4,7 @@
 //   type SlowLogContext = AllCoresContext & ContextWith<"name", "clock">;
 //
 // Commands import these types instead of the classes `RedisServer` and `Connection`, which avoids import cycles.
+import type { SearchLoader } from "../search/search-loader";
 import type * as generic from "./command";
 import type { Database } from "../../../database/index";
 import type {
@@ -82,6 +83,7 @@ export interface ServerServices extends DataServer, NodeServices, ClusterService
   /** The texts of COMMAND DOCS. */
   readonly documentation: ReadonlyMap<string, DocumentedCommand>;
   readonly scripts: ScriptEngine;
+  readonly search: SearchLoader;
   readonly keySampler: KeySampler;
   readonly clients: ReadonlyMap<number, OtherClient>;
   readonly pause: ClientPause;

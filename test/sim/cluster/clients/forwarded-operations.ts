@@ -9,6 +9,7 @@ import { READPOINT } from "../../../../src/adapters/redis/keyspace/read-points";
 import { unrecordedOperation } from "../../checks/history";
 import type { Operation } from "../../checks/history";
 import { ReplyCount } from "../../checks/reply-count";
+import { LocalClient } from "../../shards/local-client";
 import type { ClusterProcess } from "../nodes/cluster-process";
 import { SharedOperations } from "./shared-operations";
 
@@ -57,10 +58,11 @@ export class ForwardedOperations {
       return this.shared.sending;
     }
     if (request.isInquiry === true || request.operation !== undefined) return [];
-    if (request.command.includes(READPOINT)) {
-      const question = [unrecordedOperation()];
-      this.operations.set(request, question);
-      return question;
+    const isLocal = process.server.clients.get(client.connection)?.socket instanceof LocalClient;
+    if (isLocal || request.command.includes(READPOINT)) {
+      const unrecorded = Array.from({ length: isLocal ? count : 1 }, unrecordedOperation);
+      this.operations.set(request, unrecorded);
+      return unrecorded;
     }
     const link = this.originOf(process, client.connection);
     assert(link !== undefined, "a command is forwarded for a client of the node");
@@ -156,7 +158,7 @@ export class ForwardedOperations {
       const connection = repetition["connection"] as Connection;
       // MULTI and the queued commands belong to the EXEC.
       const operations = commands.flatMap((each) => {
-        const operation = this.kept.get(each)!;
+        const operation = this.kept.get(each) ?? unrecordedOperation();
         operation.nowMs = operation.order = undefined;
         return Array<Operation>(each.queued === undefined ? 1 : each.queued.length + 2).fill(operation);
       });

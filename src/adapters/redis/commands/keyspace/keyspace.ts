@@ -14,6 +14,7 @@ import {
   ERR_SYNTAX,
 } from "../../errors";
 import type { GroupView } from "../../keyspace/group-view";
+import { dropIndexes } from "../../search/index-list";
 import type { Evaluation } from "../../table/command";
 import type { ContextWith } from "../../table/context";
 import type { DataContext, DataFunction } from "../../table/data-context";
@@ -71,6 +72,7 @@ export function flushing(isAll: boolean): DataFunction {
     if (!isFlushMode(args, 1)) return reply.error(ERR_SYNTAX);
     if (session.beforeDatabaseChange() === notReady) return notReady;
     const databases = isAll ? [...Array(LOGICAL_DATABASES).keys()] : [connection.database];
+    if (databases.includes(0) && dropIndexes(session) === notReady) return notReady;
     if (session.flushDatabases(databases)) reply.ok();
     else reply.error(ERR_NO_DATABASE_IDS);
   };

@@ -9,6 +9,7 @@ import { writeReply } from "../nested-replies";
 const MODULES: readonly { readonly name: string; readonly ver: number }[] = [
   { name: "ReJSON", ver: 20609 },
   { name: "bf", ver: 20612 },
+  { name: "search", ver: 21020 },
 ];
 
 /** For MODULE LIST and HELLO. */

@@ -1,0 +1,194 @@
+// `npm run bench:search`: compares the vector search with Faiss's HNSW, and measures what an index costs a writer.
+//
+// The vectors are the images of Debian's package `dataset-fashion-mnist`. Faiss runs in Python: `pip install faiss-cpu`.
+// Faiss is called in its own process, while Basalt's times include the protocol and the writing of the index's files.
+import { execFileSync } from "node:child_process";
+import { existsSync, readFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
+import { Redis } from "ioredis";
+import { BasaltError, SeededRandom } from "../../src/base/index";
+import { Children } from "../children";
+import { runProgram, say } from "../command-line";
+import type { GivenOptions, ProgramHelp } from "../command-line";
+import { diskDirectory } from "../measure/index";
+import { thousands } from "../report/index";
+import { ServerProcess, serverKinds } from "../servers/index";
+
+/** This file is compiled to build/bench/search/main.js. */
+const ROOT = join(__dirname, "../../..");
+const IMAGES = "/usr/share/datasets/fashion-mnist";
+const PIXELS = 784;
+const GRAPH = { links: 16, buildBreadth: 200, searchBreadth: 64 };
+/** The filter keeps one vector of so many. */
+const MODULUS = 100;
+const WRITERS = 50;
+const WRITTEN_KEYS = 100_000;
+
+const help = {
+  command: "npm run bench:search",
+  summary: "Compares the vector search with Faiss, and HSET with and without an index.",
+  options: {
+    part: { placeholder: "P", meaning: "vectors, writes or all", fallback: "all" },
+    vectors: { placeholder: "N", meaning: "number of images in the index", fallback: "60000" },
+    queries: { placeholder: "N", meaning: "number of queries", fallback: "1000" },
+    seconds: { placeholder: "S", meaning: "duration of each load of HSET", fallback: "10" },
+    python: { placeholder: "FILE", meaning: "a Python that has faiss-cpu", fallback: "python3" },
+  },
+} as const satisfies ProgramHelp<string>;
+
+type Options = GivenOptions<keyof typeof help.options>;
+type Neighbours = readonly (readonly number[])[];
+
+interface FaissResult extends Readonly<Record<"found" | "nearest" | "nearestFiltered", Neighbours>> {
+  readonly version: string;
+  readonly buildMs: number;
+  readonly queryMs: number;
+}
+
+function imagesOf(name: string, length: number): Buffer[] {
+  const pixels = gunzipSync(readFileSync(join(IMAGES, `${name}-images-idx3-ubyte.gz`))).subarray(16);
+  return Array.from({ length }, (_, at) =>
+    Buffer.from(new Float32Array(pixels.subarray(at * PIXELS, (at + 1) * PIXELS)).buffer),
+  );
+}
+
+function recall(found: Neighbours, nearest: Neighbours): string {
+  const right = found.flatMap((ids, at) => ids.filter((id) => nearest[at]!.includes(id)));
+  return (right.length / nearest.flat().length).toFixed(4);
+}
+
+/** A query waits for the index. */
+async function caughtUp(client: Redis): Promise<void> {
+  await client.call("FT.SEARCH", "i", "*", "LIMIT", 0, 0, "TIMEOUT", 0);
+}
+
+async function compareVectors(client: Redis, options: Options): Promise<void> {
+  if (!existsSync(IMAGES))
+    throw new BasaltError("NOT_INSTALLED", "The package dataset-fashion-mnist is not installed.");
+  const [count, queryCount] = [
+    options.integer("vectors", 1000, 60_000),
+    options.integer("queries", 1, 10_000),
+  ];
+  const { links, buildBreadth, searchBreadth } = GRAPH;
+  const words = [
+    join(ROOT, "bench/search/with_faiss.py"),
+    IMAGES,
+    count,
+    queryCount,
+    links,
+    buildBreadth,
+    searchBreadth,
+    MODULUS,
+  ];
+  const faiss = JSON.parse(
+    execFileSync(options.text("python")!, words.map(String), { encoding: "utf8", maxBuffer: 2 ** 26 }),
+  ) as FaissResult;
+
+  const vectors = imagesOf("train", count);
+  for (let first = 0; first < count; first += 500)
+    await Promise.all(
+      vectors
+        .slice(first, first + 500)
+        .map((v, at) => client.hset(String(first + at), { v, part: (first + at) % MODULUS })),
+    );
+  const graph = `TYPE FLOAT32 DIM ${PIXELS} DISTANCE_METRIC L2 M ${links} EF_CONSTRUCTION ${buildBreadth} EF_RUNTIME ${searchBreadth}`;
+  const startMs = performance.now();
+  await client.call("FT.CREATE", ...`i SCHEMA part TAG v VECTOR HNSW 12 ${graph}`.split(" "));
+  await caughtUp(client);
+  const buildMs = performance.now() - startMs;
+
+  const queries = imagesOf("t10k", queryCount);
+  const search = async (filter: string): Promise<[found: Neighbours, queryMs: number]> => {
+    const [found, beganMs]: [number[][], number] = [[], performance.now()];
+    for (const query of queries) {
+      const reply = await client.call(
+        "FT.SEARCH",
+        "i",
+        `${filter}=>[KNN 10 @v $v]`,
+        "NOCONTENT",
+        "PARAMS",
+        2,
+        "v",
+        query,
+        "DIALECT",
+        2,
+      );
+      found.push((reply as string[]).slice(1).map(Number));
+    }
+    return [found, (performance.now() - beganMs) / queryCount];
+  };
+  await search("*");
+  const [[found, queryMs], [filtered, filteredMs]] = [await search("*"), await search("@part:{0}")];
+  const times = (own: number, other: number): string =>
+    `${own.toFixed(2)} against ${other.toFixed(2)}, ${(own / other).toFixed(2)} ×`;
+  say(`${thousands(count)} vectors, Basalt against Faiss ${faiss.version}`);
+  say(
+    `  recall of the nearest ten: ${recall(found, faiss.nearest)} against ${recall(faiss.found, faiss.nearest)}`,
+  );
+  say(`  seconds of the build: ${times(buildMs / 1000, faiss.buildMs / 1000)}`);
+  say(`  milliseconds of a query: ${times(queryMs, faiss.queryMs)}`);
+  say(
+    `  with a filter that keeps 1 %: recall ${recall(filtered, faiss.nearestFiltered)}, ${filteredMs.toFixed(2)} ms`,
+  );
+  await client.flushall();
+}
+
+/** Each writer has one command under way. The time includes that which the index needs to catch up. */
+async function compareWrites(client: Redis, options: Options): Promise<void> {
+  const writers = Array.from({ length: WRITERS }, () => client.duplicate());
+  const random = new SeededRandom(1);
+  const word = (): string => `word${random.below(random.between(1, 20_000))}`;
+  const rate = async (seconds: number, end?: () => Promise<void>): Promise<number> => {
+    const startMs = performance.now();
+    let writes = 0;
+    const write = async (writer: Redis): Promise<void> => {
+      for (; performance.now() < startMs + 1000 * seconds; writes++) {
+        const fields = {
+          title: [word(), word(), word(), word(), word()].join(" "),
+          color: `c${random.below(50)}`,
+          price: random.below(10_000),
+        };
+        await writer.hset(`item:${random.below(WRITTEN_KEYS)}`, fields);
+      }
+    };
+    await Promise.all(writers.map(write));
+    await end?.();
+    return (1000 * writes) / (performance.now() - startMs);
+  };
+  try {
+    const seconds = options.integer("seconds", 1, 3600);
+    await rate(seconds / 2);
+    const without = await rate(seconds);
+    await client.call("FT.CREATE", ..."i SCHEMA title TEXT color TAG price NUMERIC".split(" "));
+    await caughtUp(client);
+    const indexed = await rate(seconds, () => caughtUp(client));
+    say(
+      `HSET a second, ${WRITERS} clients: ${thousands(indexed)} with an index of three fields, ${thousands(without)} without, ${(indexed / without).toFixed(2)} ×`,
+    );
+  } finally {
+    for (const writer of writers) writer.disconnect();
+  }
+}
+
+async function compare(options: Options): Promise<number> {
+  const part = options.choice("part", ["vectors", "writes", "all"]);
+  const { path } = diskDirectory([tmpdir(), join(ROOT, "data-bench")]);
+  const children = new Children();
+  children.stopOnSignals();
+  const { port } = await children.started(
+    ServerProcess.start(serverKinds(ROOT).basalt, path, children.environment),
+  );
+  const client = new Redis({ host: "127.0.0.1", port, protocol: 2 });
+  try {
+    if (part !== "writes") await compareVectors(client, options);
+    if (part !== "vectors") await compareWrites(client, options);
+  } finally {
+    client.disconnect();
+    await children.stop();
+  }
+  return 0;
+}
+
+runProgram(help, compare);

@@ -1,0 +1,37 @@
+"""Measures Faiss's HNSW for main.ts, and finds the true neighbours. Prints JSON.
+
+Arguments: the folder of the images, the numbers of vectors and queries, M, the breadths of build and search, and the filter's modulus.
+"""
+import gzip
+import json
+import sys
+import time
+
+import faiss
+import numpy
+
+folder = sys.argv[1]
+count, query_count, links, build_breadth, search_breadth, modulus = map(int, sys.argv[2:])
+
+
+def images(name, most):
+    pixels = numpy.frombuffer(gzip.open(f"{folder}/{name}-images-idx3-ubyte.gz").read(), numpy.uint8, offset=16)
+    return pixels.reshape(-1, 784)[:most].astype(numpy.float32)
+
+
+vectors, queries = images("train", count), images("t10k", query_count)
+graph = faiss.IndexHNSWFlat(784, links)
+graph.hnsw.efConstruction, graph.hnsw.efSearch = build_breadth, search_breadth
+start = time.perf_counter()
+graph.add(vectors)
+built = time.perf_counter()
+found = [graph.search(query[None], 10)[1][0].tolist() for query in queries]
+searched = time.perf_counter()
+print(json.dumps({
+    "version": faiss.__version__,
+    "buildMs": 1000 * (built - start),
+    "queryMs": 1000 * (searched - built) / len(queries),
+    "found": found,
+    "nearest": faiss.knn(queries, vectors, 10)[1].tolist(),
+    "nearestFiltered": (faiss.knn(queries, vectors[::modulus].copy(), 10)[1] * modulus).tolist(),
+}))

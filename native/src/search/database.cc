@@ -1,0 +1,174 @@
+// A connection to one SQLite file. It belongs to the thread that has opened it.
+#include <sqlite3.h>
+
+#include <chrono>
+#include <unordered_map>
+
+#include "search/values.h"
+
+namespace basalt::search {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+
+/** Bounds the memory of one result: 256 MiB of numbers. */
+constexpr size_t kMaxValues = 32 * 1024 * 1024;
+constexpr int kStepsPerCheck = 10'000;
+
+/** The tokenizer `given`. Each token follows a marker: 1 for the next position, 2 for the same position. */
+int Tokenize(Fts5Tokenizer*, void* context, int, const char* text, int length,
+             int (*take)(void*, int, const char*, int, int, int)) {
+  for (int start = 0, end = 0; start < length; start = end) {
+    for (end = start + 1; end < length && text[end] != 1 && text[end] != 2;) end++;
+    const int flags = text[start] == 2 ? FTS5_TOKEN_COLOCATED : 0;
+    const int status = take(context, flags, text + start + 1, end - start - 1, start, end);
+    if (status != SQLITE_OK) return status;
+  }
+  return SQLITE_OK;
+}
+
+bool AddTokenizer(sqlite3* connection) {
+  fts5_api* api = nullptr;
+  sqlite3_stmt* statement = nullptr;
+  if (sqlite3_prepare_v2(connection, "SELECT fts5(?)", -1, &statement, nullptr) != SQLITE_OK) return false;
+  sqlite3_bind_pointer(statement, 1, &api, "fts5_api_ptr", nullptr);
+  sqlite3_step(statement);
+  sqlite3_finalize(statement);
+  const auto create = [](void* context, const char**, int, Fts5Tokenizer** made) {
+    *made = static_cast<Fts5Tokenizer*>(context);
+    return SQLITE_OK;
+  };
+  fts5_tokenizer methods{create, [](Fts5Tokenizer*) {}, Tokenize};
+  return api != nullptr && api->xCreateTokenizer(api, "given", connection, &methods, nullptr) == SQLITE_OK;
+}
+
+class Database : public Napi::ObjectWrap<Database> {
+ public:
+  explicit Database(const Napi::CallbackInfo& info) : ObjectWrap(info) {
+    const std::string path = info[0].As<Napi::String>();
+    const int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX;
+    if (sqlite3_open_v2(path.c_str(), &connection_, flags, nullptr) != SQLITE_OK || !AddTokenizer(connection_)) {
+      Failure(info.Env());
+      return;
+    }
+    const auto is_late = [](void* self) -> int { return Clock::now() > static_cast<Database*>(self)->deadline_; };
+    sqlite3_progress_handler(connection_, kStepsPerCheck, is_late, this);
+  }
+
+  ~Database() override { Release(); }
+
+  Napi::Value Run(const Napi::CallbackInfo& info) {
+    if (sqlite3_exec(connection_, BytesOf(info[0]).c_str(), nullptr, nullptr, nullptr) != SQLITE_OK) Failure(info.Env());
+    return {};
+  }
+
+  Napi::Value Rows(const Napi::CallbackInfo& info) {
+    const Napi::Env env = info.Env();
+    auto values = Napi::Array::New(env);
+    uint32_t count = 0;
+    const bool is_done = Each(info, [&](sqlite3_stmt* statement, int column) {
+      const Napi::HandleScope scope(env);
+      if (sqlite3_column_type(statement, column) < SQLITE_TEXT) {
+        values.Set(count++, sqlite3_column_double(statement, column));
+      } else {
+        const auto* bytes = static_cast<const char*>(sqlite3_column_blob(statement, column));
+        values.Set(count++, TextOf(env, {bytes, static_cast<size_t>(sqlite3_column_bytes(statement, column))}));
+      }
+    });
+    return is_done ? values : Napi::Value();
+  }
+
+  Napi::Value Numbers(const Napi::CallbackInfo& info) {
+    std::vector<double> numbers;
+    const auto take = [&](sqlite3_stmt* statement, int at) { numbers.push_back(sqlite3_column_double(statement, at)); };
+    return Each(info, take) ? ArrayOf(info.Env(), numbers) : Napi::Value();
+  }
+
+  void Limit(const Napi::CallbackInfo& info) {
+    const int64_t ms = info[0].As<Napi::Number>().Int64Value();
+    deadline_ = ms < 0 ? Clock::time_point::max() : Clock::now() + std::chrono::milliseconds(ms);
+  }
+
+  void Close(const Napi::CallbackInfo&) { Release(); }
+
+ private:
+  /** Runs the statement once for each set of its parameters, and passes on all columns of all rows. */
+  template <typename Take>
+  bool Each(const Napi::CallbackInfo& info, Take take) {
+    sqlite3_stmt* statement = Prepared(BytesOf(info[0]));
+    if (statement == nullptr) return Failure(info.Env());
+    const size_t width = sqlite3_bind_parameter_count(statement);
+    const int columns = sqlite3_column_count(statement);
+    const double* numbers = info[1].IsTypedArray() ? info[1].As<Napi::Float64Array>().Data() : nullptr;
+    const auto list = info[1].As<Napi::Object>();
+    const size_t runs = width == 0 ? 1 : list.Get("length").As<Napi::Number>().Uint32Value() / width;
+    size_t taken = 0;
+    for (size_t run = 0; run < runs; run++) {
+      for (uint32_t at = 0; at < width; at++) {
+        if (numbers != nullptr) sqlite3_bind_double(statement, at + 1, numbers[run * width + at]);
+        else Bind(statement, at + 1, list, run * width + at);
+      }
+      int status;
+      while ((status = sqlite3_step(statement)) == SQLITE_ROW && (taken += columns) <= kMaxValues) {
+        for (int column = 0; column < columns; column++) take(statement, column);
+      }
+      if (status == SQLITE_ROW) Fail(info.Env(), "The query reads too many entries of the index", "SEARCH_REFUSED");
+      else if (status != SQLITE_DONE) Failure(info.Env());
+      sqlite3_reset(statement);
+      if (status != SQLITE_DONE) return false;
+    }
+    return true;
+  }
+
+  static void Bind(sqlite3_stmt* statement, int position, Napi::Object list, uint32_t at) {
+    const Napi::HandleScope scope(list.Env());
+    const Napi::Value value = list.Get(at);
+    if (value.IsString()) {
+      const std::string bytes = BytesOf(value);
+      sqlite3_bind_text64(statement, position, bytes.data(), bytes.size(), SQLITE_TRANSIENT, SQLITE_UTF8);
+      return;
+    }
+    // FTS5 takes only integers as ids of rows.
+    const double number = value.As<Napi::Number>();
+    if (std::abs(number) < 0x1p53 && number == static_cast<int64_t>(number)) sqlite3_bind_int64(statement, position, number);
+    else sqlite3_bind_double(statement, position, number);
+  }
+
+  /** Statements are constants of the caller, so there are only a few. */
+  sqlite3_stmt* Prepared(const std::string& sql) {
+    sqlite3_stmt*& statement = statements_[sql];
+    if (statement == nullptr) sqlite3_prepare_v2(connection_, sql.c_str(), -1, &statement, nullptr);
+    return statement;
+  }
+
+  bool Failure(Napi::Env env) {
+    if (connection_ == nullptr) Fail(env, "the index is closed");
+    else if (Clock::now() > deadline_) Fail(env, "the time is over", "SEARCH_TIMEOUT");
+    else Fail(env, sqlite3_errmsg(connection_), sqlite3_errcode(connection_) == SQLITE_CORRUPT ? "SEARCH_DAMAGED" : "SEARCH_FAILED");
+    return false;
+  }
+
+  void Release() {
+    for (const auto& [sql, statement] : statements_) sqlite3_finalize(statement);
+    statements_.clear();
+    sqlite3_close(connection_);
+    connection_ = nullptr;
+  }
+
+  sqlite3* connection_ = nullptr;
+  std::unordered_map<std::string, sqlite3_stmt*> statements_;
+  Clock::time_point deadline_ = Clock::time_point::max();
+};
+
+}  // namespace
+
+Napi::Function DefineDatabase(Napi::Env env) {
+  return Database::DefineClass(env, "Database",
+                               {Database::InstanceMethod<&Database::Run>("run"),
+                                Database::InstanceMethod<&Database::Rows>("rows"),
+                                Database::InstanceMethod<&Database::Numbers>("numbers"),
+                                Database::InstanceMethod<&Database::Limit>("limit"),
+                                Database::InstanceMethod<&Database::Close>("close")});
+}
+
+}  // namespace basalt::search

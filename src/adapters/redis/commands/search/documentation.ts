@@ -1,0 +1,52 @@
+// COMMAND DOCS for search. The versions are those of Redis's module.
+
+import type { DocumentationRow } from "../../documentation/documented-command";
+
+const QUERY = "<index> <query> <option>?*";
+const FIELDS = "fields{<field> type(TEXT | TAG | NUMERIC | GEO)}*";
+
+export const SEARCH_DOCUMENTATION: readonly DocumentationRow[] = [
+  ["ft._list", "2.0.0", "O(N), N: indexes", "Lists the search indexes.", ""],
+  ["ft.aggregate", "1.1.0", "O(N), N: matches", "Groups, computes and sorts the matches of a query.", QUERY],
+  ["ft.aliasadd", "1.0.0", "O(1)", "Gives an index a further name.", "<alias> <index>"],
+  ["ft.aliasdel", "1.0.0", "O(1)", "Deletes an alias.", "<alias>"],
+  ["ft.aliasupdate", "1.0.0", "O(1)", "Points an alias to another index.", "<alias> <index>"],
+  [
+    "ft.alter",
+    "1.0.0",
+    "O(1); the index is built again",
+    "Adds fields to an index.",
+    `<index> SCHEMA ADD ${FIELDS}`,
+  ],
+  [
+    "ft.create",
+    "1.0.0",
+    "O(1); the index is built later",
+    "Creates a search index.",
+    `<index> <option>?* SCHEMA ${FIELDS}`,
+  ],
+  [
+    "ft.cursor",
+    "1.1.0",
+    "O(N), N: rows",
+    "Reads or deletes a cursor.",
+    "action(READ | DEL) <index> <cursor:integer> COUNT=<count:integer>?",
+  ],
+  ["ft.dictadd", "1.4.0", "O(N), N: all words", "Adds words to a dictionary.", "<dictionary> <word>*"],
+  ["ft.dictdel", "1.4.0", "O(N), N: all words", "Deletes words from a dictionary.", "<dictionary> <word>*"],
+  ["ft.dictdump", "1.4.0", "O(N), N: all words", "Lists the words of a dictionary.", "<dictionary>"],
+  ["ft.dropindex", "2.0.0", "O(1); with DD O(N), N: all keys", "Deletes an index.", "<index> DD?"],
+  ["ft.explain", "1.0.0", "O(1)", "Shows how a query is understood.", QUERY],
+  ["ft.info", "1.0.0", "O(1)", "Describes an index and the progress of its build.", "<index>"],
+  ["ft.search", "1.0.0", "O(N), N: entries of the query's terms", "Finds documents.", QUERY],
+  [
+    "ft.spellcheck",
+    "1.4.0",
+    "O(N), N: words of the index",
+    "Suggests words for those that no document has.",
+    "<index> <query> DISTANCE=<distance:integer>?",
+  ],
+  ["ft.syndump", "1.2.0", "O(N), N: synonyms", "Lists the synonyms of an index.", "<index>"],
+  ["ft.synupdate", "1.2.0", "O(1)", "Adds words to a group of synonyms.", "<index> <group> <word>*"],
+  ["ft.tagvals", "1.0.0", "O(N), N: tags", "Lists the tags of a field.", "<index> <field>"],
+];

@@ -1,0 +1,89 @@
+// Writes the replies of FT.SEARCH and FT.AGGREGATE. They are flat lists in RESP2, and maps in RESP3.
+
+import type { ByteString } from "../../../../base/index";
+import type { Steps } from "../../../../kv/index";
+import { asText, isList, linesIn } from "../../../../search/index";
+import type { Hit, Hits, SearchRequest, Value } from "../../../../search/index";
+import { unpackStrings } from "../../../../storage/index";
+import { writeReply } from "../nested-replies";
+import type { NestedReply } from "../nested-replies";
+import type { SearchContext } from "./search-context";
+
+const RESULTS_A_PART = 200;
+
+/** Names and values, one after another. */
+export function mapOf(pairs: readonly NestedReply[]): NestedReply {
+  return (reply) => {
+    reply.map(pairs.length / 2);
+    for (const each of pairs) writeReply(reply, each);
+  };
+}
+
+/** In RESP2, each result has `width` items. */
+function* writeResults(
+  { connection, reply }: SearchContext,
+  { total, count, width }: Readonly<Record<"total" | "count" | "width", number>>,
+  results: Iterable<Readonly<Record<string, NestedReply | undefined>>>,
+): Steps {
+  const isMap = connection.protocol === 3;
+  if (isMap) {
+    reply.map(5);
+    for (const each of ["attributes", [], "format", "STRING", "results"]) writeReply(reply, each);
+    reply.array(count);
+  } else {
+    reply.array(1 + count * width);
+    reply.integer(total);
+  }
+  let written = 0;
+  for (const result of results) {
+    for (const each of isMap ? [{ ...result, values: [] }] : Object.values(result))
+      if (each !== undefined) writeReply(reply, each);
+    if (++written % RESULTS_A_PART !== 0) continue;
+    yield (resume) => connection.sendPart(resume);
+    yield "pause";
+  }
+  if (isMap) for (const each of ["total_results", total, "warning", []]) writeReply(reply, each);
+}
+
+export function writeHits(context: SearchContext, { total, hits }: Hits, request: SearchRequest): Steps {
+  const { withScores = false, withPayloads = false, withSortKeys = false } = request;
+  const hasContent = request.returned?.length !== 0;
+  const resultOf = ({
+    key,
+    score,
+    sortValue,
+    content = "",
+  }: Hit): Record<string, NestedReply | undefined> => {
+    const [payload = "", ...fields] = unpackStrings(content);
+    const sortKey =
+      sortValue === null ? null : (typeof sortValue === "number" ? "#" : "$") + asText(sortValue);
+    return {
+      id: key,
+      score: withScores ? (reply) => reply.double(score) : undefined,
+      payload: withPayloads ? (payload === "" ? null : payload.slice(1)) : undefined,
+      sortkey: withSortKeys ? sortKey : undefined,
+      extra_attributes: hasContent ? mapOf(fields) : undefined,
+    };
+  };
+  const width = 1 + [withScores, withPayloads, withSortKeys, hasContent].filter(Boolean).length;
+  return writeResults(context, { total, count: hits.length, width }, mapped(hits, resultOf));
+}
+
+/** With a cursor, the reply is a pair of the rows and its id. */
+export function* writeRows(context: SearchContext, lines: Buffer, cursor: number | undefined): Steps {
+  const { reply } = context;
+  const shown = (value: Value): NestedReply =>
+    isList(value) ? value.map(shown) : value === null ? null : asText(value);
+  let count = 0;
+  for (let end = lines.indexOf(10); end >= 0; end = lines.indexOf(10, end + 1)) count++;
+  if (cursor !== undefined) reply.array(2);
+  const results = mapped(linesIn(lines), ([row]) => ({
+    extra_attributes: mapOf((row as [ByteString, Value][]).flat().map(shown)),
+  }));
+  yield* writeResults(context, { total: count, count, width: 1 }, results);
+  if (cursor !== undefined) reply.integer(cursor);
+}
+
+function* mapped<Item, Result>(items: Iterable<Item>, map: (item: Item) => Result): Generator<Result> {
+  for (const item of items) yield map(item);
+}

@@ -1,0 +1,18 @@
+// What the search commands share.
+
+import type { ByteString } from "../../../../base/index";
+import type { Arguments } from "../../../../resp/index";
+import type { ContextWith } from "../../table/context";
+import type { SharedChangeContext } from "../unkeyed-rows";
+
+export type SearchContext = SharedChangeContext &
+  ContextWith<"hasLeft" | "protocol" | "sendPart" | "user", "nodeId" | "search">;
+
+// Clients compare these two texts, so they have no code.
+export const ERR_UNKNOWN_INDEX = "Unknown index name";
+export const ERR_INDEX_EXISTS = "Index already exists";
+
+/** The words of the command, from this one on. */
+export function wordsFrom(args: Arguments, first: number): ByteString[] {
+  return Array.from({ length: args.count - first }, (_, at) => args.string(first + at));
+}

@@ -1,0 +1,74 @@
+// The rows of the search commands.
+
+import { BasaltError } from "../../../../base/index";
+import type { Steps } from "../../../../kv/index";
+import { Flags, NO_KEYS, evaluated, inGroup, local } from "../../table/rows";
+import type { Row } from "../../table/rows";
+import * as definitions from "./definitions";
+import * as dictionaries from "./dictionaries";
+import * as queries from "./queries";
+import type { SearchContext } from "./search-context";
+
+type Run = (context: SearchContext) => Steps;
+
+/** A command may have many keys or parameters, but it is parsed in one turn. */
+const MAX_WORDS = 100_000;
+const CODES: Readonly<Record<string, string>> = {
+  SEARCH_NO_LEADER: "TRYAGAIN",
+  SEARCH_BUILDING: "TRYAGAIN",
+  SEARCH_FORBIDDEN: "NOPERM",
+};
+
+/** The function throws its errors before it has any effect, and before it replies. */
+function withErrors(run: Run): Run {
+  return function* (context) {
+    const { args, reply } = context;
+    try {
+      if (args.count > MAX_WORDS)
+        throw new BasaltError("SEARCH_REFUSED", `A search command has at most ${MAX_WORDS} arguments`);
+      yield* run(context);
+    } catch (error) {
+      if (!(error instanceof BasaltError) || !/^(SEARCH|ADDON)_/.test(error.code)) throw error;
+      reply.error(`${CODES[error.code] ?? "ERR"} ${error.message.replace(/[\r\n]/g, " ")}`);
+    }
+  };
+}
+
+function change(name: string, arity: number, run: Run, adds = true): Row<SearchContext> {
+  return evaluated(name, arity, [...(adds ? Flags.add : Flags.write), "noscript"], NO_KEYS, withErrors(run));
+}
+
+function listing(name: string, arity: number, run: Run): Row<SearchContext> {
+  return evaluated(name, arity, ["noscript"], NO_KEYS, withErrors(run), {
+    categories: ["read", "search"],
+  });
+}
+
+/** An index has only committed changes, so it cannot serve a transaction. */
+function query(name: string, arity: number, run: Run): Row<SearchContext> {
+  return local(name, arity, ["noscript", "no_multi"], withErrors(run), {
+    categories: ["read", "search"],
+  });
+}
+
+export const SEARCH_COMMANDS = inGroup("search", [
+  change("ft.create", -2, definitions.create),
+  change("ft.alter", -5, definitions.alter),
+  change("ft.dropindex", -2, definitions.dropIndex, false),
+  change("ft.aliasadd", 3, definitions.addAlias),
+  change("ft.aliasupdate", 3, definitions.updateAlias),
+  change("ft.aliasdel", 2, definitions.deleteAlias, false),
+  change("ft.synupdate", -4, definitions.updateSynonyms),
+  change("ft.dictadd", -3, dictionaries.addWords),
+  change("ft.dictdel", -3, dictionaries.deleteWords, false),
+  listing("ft.dictdump", 2, dictionaries.dumpWords),
+  listing("ft._list", 1, definitions.list),
+  listing("ft.syndump", 2, definitions.dumpSynonyms),
+  query("ft.search", -3, queries.search),
+  query("ft.aggregate", -3, queries.aggregate),
+  query("ft.cursor", -4, queries.cursor),
+  query("ft.info", 2, queries.info),
+  query("ft.explain", -3, queries.explain),
+  query("ft.spellcheck", -3, queries.spellCheck),
+  query("ft.tagvals", 3, queries.tagValues),
+]);

@@ -1,0 +1,278 @@
+// Answers a question about one shard, on its leader. The strings of an answer:
+//
+//   search       the hits as JSON; then for each hit, packed: its payload, and the names and values of its content
+//   aggregate    the count of KNN, or ""; the lines of the rows
+//   others       their result as JSON
+
+import { BasaltError, bytesOf } from "../../../base/index";
+import type { ByteString } from "../../../base/index";
+import { answerOf } from "../../../kv/index";
+import type { LongReadClient, Reader, Site, Steps } from "../../../kv/index";
+import {
+  MAX_ANSWER_BYTES,
+  encodeJson,
+  firstText,
+  linesIn,
+  numberText,
+  parseSearch,
+  sourceOf,
+  timeout,
+  tooLarge,
+} from "../../../search/index";
+import type { Found, Hits, Loaded, Pairs, QueryJob } from "../../../search/index";
+import { packStrings } from "../../../storage/index";
+import type { StoredValue } from "../commands/types/stored-value";
+import { pointsHere } from "../keyspace/read-points";
+import type { ReadPoint, TimeUse } from "../keyspace/read-points";
+import { job } from "./background-steps";
+import { Documents } from "./documents";
+import { DICTIONARIES_ROW, decodeDictionaries, indexNamed } from "./index-list";
+import type { NodeIndexes } from "./node-indexes";
+import { coversPrefixes } from "./key-rights";
+import type { Answer, ShardQuestion } from "./search-messages";
+import type { IndexSurroundings, ShardIndex, Turn } from "./shard-index";
+import { ShardView } from "./shard-view";
+
+const NO_CLIENT: LongReadClient = { hasLeft: false, sendPart: (next) => next(), announce: () => undefined };
+/** FT.INFO waits this long for the end of a build. So it shows a small index complete. */
+const INFO_WAIT_MS = 200;
+/** The answer must reach the asking node before that gives up. */
+const ANSWER_MS = 50;
+
+export interface ShardInfo {
+  readonly documents: number;
+  readonly words: number;
+  readonly lastId: number;
+  readonly bytes: number;
+  readonly builtShare: number;
+  readonly indexedTotal: number;
+  readonly failuresTotal: number;
+  readonly lastFailure?: readonly [key: ByteString, problem: ByteString] | undefined;
+}
+
+export function textOfLines({ buffer, byteOffset, length }: Uint8Array): ByteString {
+  return Buffer.from(buffer, byteOffset, length).toString("latin1");
+}
+
+export class ShardRun {
+  private readonly endMs: number;
+  private bytes = 0;
+
+  constructor(
+    private readonly surroundings: Omit<IndexSurroundings, "paced">,
+    private readonly site: Site,
+    private readonly question: ShardQuestion,
+  ) {
+    this.endMs = surroundings.clock.monotonicMs() + question.timeoutMs;
+  }
+
+  private get leftMs(): number {
+    return this.endMs - this.surroundings.clock.monotonicMs();
+  }
+
+  /** undefined if the question should be asked again. */
+  *answer(indexes: NodeIndexes, [name = "", ...words]: readonly ByteString[]): Steps<Answer | undefined> {
+    const { site, question } = this;
+    const { evaluator } = site;
+    const point = yield* this.point("read");
+    if (point === undefined || evaluator === undefined || site.evaluator !== evaluator) return undefined;
+    const { list, open } = indexes.of(evaluator);
+    const listed = indexNamed(list, name);
+    if (listed === undefined) return { head: {}, strings: [] };
+    const index = open.get(listed.id)!;
+    let view: ShardView | undefined;
+    try {
+      view = yield* this.viewAt(index, point);
+      if (view === undefined) return undefined;
+      const { hiddenSlots, owned } = view;
+      const readable =
+        question.readable &&
+        (coversPrefixes(question.readable, index.definition.prefixes) ? undefined : question.readable);
+      const query = {
+        store: index.place.store,
+        words,
+        timeoutMs: this.leftMs,
+        hiddenSlots,
+        readable,
+        synonyms: listed.synonyms,
+      };
+      const reader = view.newReader();
+      const strings = yield* reader.during(this.run(index, query, reader));
+      return { head: { index: listed.id, owned, ...(question.kind === "info" && { listed }) }, strings };
+    } catch (error) {
+      if (!(error instanceof BasaltError) || !/^(SEARCH|ADDON)_/.test(error.code)) throw error;
+      if (error.code === "SEARCH_CLOSED" || error.code === "SEARCH_DAMAGED") index.reportFailure(error);
+      if (error.code === "SEARCH_CLOSED" && !open.has(listed.id)) return undefined;
+      return {
+        head: { index: listed.id, failure: { code: error.code, message: error.message } },
+        strings: [],
+      };
+    } finally {
+      view?.release();
+    }
+  }
+
+  private *point(time: TimeUse): Steps<ReadPoint | undefined> {
+    return (yield* answerOf<readonly ReadPoint[]>((done) =>
+      pointsHere(NO_CLIENT, [this.site], time, done),
+    ))[0];
+  }
+
+  /** Waits until the index has reached the point. undefined if this node has lost its leadership. */
+  private *viewAt(index: ShardIndex, point: ReadPoint): Steps<ShardView | undefined> {
+    const isInfo = this.question.kind === "info";
+    let turn = yield* this.turn(index, point, false, isInfo ? INFO_WAIT_MS : this.leftMs - ANSWER_MS);
+    if (turn === undefined && isInfo) turn = yield* this.turn(index, point, true, this.leftMs - ANSWER_MS);
+    if (turn === "due") {
+      // A reply may leave out an expired key only if its time is logged (kv/long/long-reads.ts).
+      if ((yield* this.point("log"))?.term !== point.term) return undefined;
+      const logged = yield* this.point("read");
+      if (logged === undefined) return undefined;
+      turn = yield* this.turn(index, { ...logged, nowMs: point.nowMs }, isInfo, this.leftMs - ANSWER_MS);
+    }
+    if (turn instanceof ShardView || turn === "due") return turn === "due" ? undefined : turn;
+    if (turn !== undefined) throw turn;
+    if (index.builtShare === 1) throw timeout();
+    const percent = Math.floor(100 * index.builtShare);
+    throw new BasaltError(
+      "SEARCH_BUILDING",
+      `The index is being built: shard ${this.site.group} has ${percent}% of its keys. FT.INFO shows the progress`,
+    );
+  }
+
+  private turn(
+    index: ShardIndex,
+    point: ReadPoint,
+    acceptsUnfinished: boolean,
+    waitMs: number,
+  ): Steps<Turn | undefined> {
+    return answerOf((resume) => {
+      const cancel = this.surroundings.scheduler.after(
+        Math.max(waitMs, ANSWER_MS),
+        () => index.waiters.delete(waiter) && resume(undefined),
+      );
+      const done = (turn: Turn): void => {
+        cancel();
+        resume(turn);
+      };
+      const waiter = { index: point.index, nowMs: point.nowMs, acceptsUnfinished, done };
+      index.wait(waiter);
+    });
+  }
+
+  private *run(index: ShardIndex, query: QueryJob, reader: Reader): Steps<readonly ByteString[]> {
+    const { thread } = index.place;
+    const { kind } = this.question;
+    const documents = new Documents(reader, index.definition);
+    if (kind === "search")
+      return yield* this.withContents(index, yield* job(thread, kind, query), query, documents);
+    if (kind === "spellcheck") {
+      // The job must begin before the next update, so this cannot wait for the disk.
+      const row = this.surroundings.storage.get(this.site.group, DICTIONARIES_ROW, "anywhere");
+      const dictionaries = decodeDictionaries(typeof row === "string" ? row : null);
+      return [encodeJson(yield* job(thread, kind, { ...query, dictionaries }))];
+    }
+    if (kind === "aggregate") return yield* this.aggregate(index, query, documents);
+    if (kind !== "info") return [encodeJson(yield* job(thread, kind, query))];
+    const { builtShare } = index;
+    const { progress: _, lastFailure, ...state } = yield* job(thread, kind, query);
+    // It names a key.
+    const info: ShardInfo = {
+      ...state,
+      builtShare,
+      lastFailure: query.readable === undefined ? lastFailure : undefined,
+    };
+    return [encodeJson(info)];
+  }
+
+  private readonly count = (bytes: number): void => {
+    if ((this.bytes += bytes) > MAX_ANSWER_BYTES) throw tooLarge();
+    if (this.leftMs <= 0) throw timeout();
+  };
+
+  private *withContents(
+    { definition, place }: ShardIndex,
+    found: Hits,
+    query: QueryJob,
+    documents: Documents,
+  ): Steps<readonly ByteString[]> {
+    const { hits, distances } = found;
+    const { returned, withPayloads, offset, dialect, highlight, summary } = parseSearch(query.words);
+    const { payloadField, on } = definition;
+    const payloads = hits.map(() => "");
+    if (returned?.length === 0 && withPayloads !== true) return [encodeJson(found), ...payloads];
+    let contents = hits.map((): Pairs => []);
+    const sources = returned
+      ?.filter(({ source }) => !distances.includes(source))
+      .map(({ source }) => sourceOf(definition, source));
+    const shown = (texts: Found): ByteString | undefined =>
+      on === "JSON" && dialect >= 3 && texts.length > 0 ? `[${texts.join()}]` : firstText(definition, texts);
+    const { count } = this;
+
+    function* contentOf(value: StoredValue, own: readonly (number | null)[]): Steps<Pairs> {
+      const distanceOf = (name: ByteString): ByteString | undefined => {
+        const distance = own[distances.indexOf(name)] ?? undefined;
+        return distance === undefined ? undefined : numberText(distance);
+      };
+      const named = (name: ByteString, text: ByteString | undefined): Pairs =>
+        text === undefined ? [] : [[name, text]];
+      if (returned === undefined) {
+        const whole = (yield* documents.whole(value, count)).filter(([name]) => name !== payloadField);
+        return [
+          ...distances.flatMap((name) => named(name, distanceOf(name))),
+          ...whole.flatMap(([name, text]) => named(name, shown([text]))),
+        ];
+      }
+      const read = [...(yield* documents.found(value, sources!))];
+      count(read.flat().reduce((sum, { length }) => sum + length, 0));
+      return returned.flatMap(({ source, name }) =>
+        named(name, distances.includes(source) ? distanceOf(source) : shown(read.shift()!)),
+      );
+    }
+
+    const first = this.question.isOnly && found.nearest === undefined ? offset : 0;
+    yield* documents.each(
+      hits.slice(first).map(({ key }) => key),
+      function* (_key, value, at) {
+        const [payload] =
+          withPayloads === true && payloadField !== undefined
+            ? yield* documents.found(value!, [payloadField])
+            : [];
+        const text = firstText(definition, payload);
+        if (text !== undefined) payloads[first + at] = `+${text}`;
+        count(text?.length ?? 0);
+        contents[first + at] = yield* contentOf(value!, hits[first + at]!.distances);
+      },
+    );
+    if ((highlight ?? summary) !== undefined)
+      contents = yield* job(place.thread, "decorate", { ...query, timeoutMs: this.leftMs, contents });
+    return [encodeJson(found), ...contents.map((pairs, at) => packStrings([payloads[at]!, ...pairs.flat()]))];
+  }
+
+  private *aggregate(
+    { place: { thread } }: ShardIndex,
+    query: QueryJob,
+    documents: Documents,
+  ): Steps<readonly ByteString[]> {
+    const { lines, nearest = "", missing } = yield* job(thread, "aggregate", query);
+    if (missing === undefined) return [String(nearest), textOfLines(lines)];
+    const { count } = this;
+    const loaded: ByteString[] = [];
+    for (const [keys] of linesIn(missing.keys)) {
+      yield* documents.each(keys as ByteString[], function* (_key, value) {
+        const whole = missing.loadsAll ? yield* documents.whole(value!, count) : [];
+        const found = yield* documents.found(value!, missing.sources);
+        count(found.flat().reduce((sum, { length }) => sum + length, 0));
+        loaded.push(`${JSON.stringify({ found, whole } satisfies Loaded)}\n`);
+      });
+      yield "pause";
+    }
+    const reduced = yield* job(thread, "reduce", {
+      ...query,
+      timeoutMs: this.leftMs,
+      rows: lines,
+      loaded: bytesOf(loaded.join("")),
+    });
+    return [String(nearest), textOfLines(reduced)];
+  }
+}

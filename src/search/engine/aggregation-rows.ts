@@ -1,0 +1,113 @@
+// Makes the first rows of FT.AGGREGATE from the matches of a shard. The index has the fields of its schema. Any other property must be
+// read from the documents, which only the node's own thread can do.
+
+import type { ByteString } from "../../base/index";
+import { fieldNamed } from "../language/definition";
+import type { Definition } from "../language/definition";
+import type { Query } from "../language/query";
+import { ROW_ID } from "../language/reducers";
+import type { AggregateRequest, Wanted } from "../language/requests";
+import type { Row } from "../language/values";
+import { refusal } from "../language/words";
+import { ROW_DISTANCE, propertiesRead } from "../results/pipeline";
+import { firstValue } from "./document";
+import type { Found, Pairs } from "./document";
+import { partsOf } from "./query-run";
+import type { QueryRun } from "./query-run";
+
+/** What the node has read of one document: the values of some sources, and the whole document if that was asked for. */
+export interface Loaded {
+  readonly found: readonly Found[];
+  readonly whole: Pairs;
+}
+
+/** `source` may be the name of a field of the schema. */
+export function sourceOf(definition: Definition, source: ByteString): ByteString {
+  return fieldNamed(definition, source)?.source ?? source;
+}
+
+export class AggregationRows {
+  /** Those that LOAD names, and the fields that the steps use. */
+  private readonly wanted: readonly Wanted[];
+
+  /** Throws a refusal. */
+  constructor(
+    private readonly definition: Definition,
+    private readonly request: AggregateRequest,
+    { distances }: Query,
+  ) {
+    const { loaded, loadsAll, addsScores } = request;
+    const given = new Set([
+      ...loaded.map(({ name }) => name),
+      ...distances,
+      ...(addsScores === true ? ["__score"] : []),
+    ]);
+    const used = propertiesRead(request).filter((name) => !given.has(name));
+    const isKnown = (name: ByteString): boolean =>
+      name === "__key" || fieldNamed(definition, name) !== undefined;
+    const unknown = used.find((name) => !isKnown(name));
+    if (unknown !== undefined && loadsAll !== true)
+      throw refusal(`Property \`${unknown}\` not loaded nor in schema`);
+    this.wanted = [
+      ...loaded.filter(({ source }) => !distances.includes(source)),
+      ...used.filter(isKnown).map((name) => ({ source: name, name })),
+    ];
+  }
+
+  /** The sources that the node has to read. undefined if the index has everything. */
+  get sources(): readonly ByteString[] | undefined {
+    const { definition, request, wanted } = this;
+    const isStored = ({ source }: Wanted): boolean =>
+      source === "__key" || (fieldNamed(definition, source)?.type ?? "VECTOR") !== "VECTOR";
+    if (request.loadsAll !== true && wanted.every(isStored)) return undefined;
+    return wanted
+      .filter(({ source }) => source !== "__key")
+      .map(({ source }) => sourceOf(definition, source));
+  }
+
+  /** If there are `sources`, the rows lack their properties until `withLoaded`. */
+  *of(run: QueryRun, most: number): Generator<Row> {
+    const { store, matches, query } = run;
+    const isStored = this.sources === undefined && this.wanted.length > 0;
+    const fields = this.wanted.map(({ source }) => fieldNamed(this.definition, source));
+    let position = 0;
+    for (const ids of partsOf(matches.ids.subarray(0, Math.min(most, matches.ids.length)), run.check)) {
+      const contents = isStored ? store.contentsOf(ids) : undefined;
+      for (const [at, key] of store.keysOf(ids).entries()) {
+        const row: Row = new Map().set(ROW_ID, key) as Row;
+        if (this.request.addsScores === true) row.set("__score", matches.scores[position++]!);
+        for (const [name, distances] of run.distances)
+          if (distances.has(ids[at]!)) row.set(name, distances.get(ids[at]!)!);
+        if (query.nearest !== undefined) row.set(ROW_DISTANCE, row.get(query.nearest.name!)!);
+        if (contents !== undefined)
+          this.fill(
+            row,
+            fields.flatMap((field) => (field === undefined ? [] : [contents[at]![field.number]!])),
+          );
+        yield row;
+      }
+    }
+  }
+
+  *withLoaded(rows: Iterable<Row>, documents: Iterator<readonly [unknown, number]>): Generator<Row> {
+    for (const row of rows) {
+      const [{ found, whole }] = documents.next().value as [Loaded];
+      for (const [name, value] of whole) row.set(name, value);
+      this.fill(row, found);
+      yield row;
+    }
+  }
+
+  /** `found` has the values of the wanted properties other than the key. */
+  private fill(row: Row, found: readonly Found[]): void {
+    const { definition } = this;
+    let at = 0;
+    for (const { source, name } of this.wanted) {
+      const value =
+        source === "__key"
+          ? row.get(ROW_ID)!
+          : firstValue(definition, fieldNamed(definition, source), found[at++]);
+      if (value !== null) row.set(name, value);
+    }
+  }
+}

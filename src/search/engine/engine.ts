@@ -1,0 +1,253 @@
+// The jobs of one search thread. Each method takes and returns plain data, and runs to its end before the next one begins.
+
+import { rmSync } from "node:fs";
+import { asBasaltError } from "../../addon/index";
+import { BasaltError, errorText } from "../../base/index";
+import type { ByteString } from "../../base/index";
+import type { Definition } from "../language/definition";
+import { knownField } from "../language/field-conditions";
+import { explanationOf } from "../language/query";
+import type { Query } from "../language/query";
+import { parseQuery } from "../language/query-parser";
+import type { Synonyms } from "../language/query-parser";
+import { parseAggregate, parseSearch, parseSpellCheck } from "../language/requests";
+import type { QueryOptions } from "../language/requests";
+import { refusal, timeout } from "../language/words";
+import type { Hits } from "../results/hits";
+import { Pipeline, linesIn, rowsIn, toLines } from "../results/pipeline";
+import { AggregationRows } from "./aggregation-rows";
+import type { Pairs } from "./document";
+import { decorator } from "./highlights";
+import { IndexStore } from "./index-store";
+import type { StoreState, Update } from "./index-store";
+import { QueryRun, partsOf, visibleCounter } from "./query-run";
+import type { Visibility } from "./query-run";
+import { bestHits } from "./ranking";
+import { spellingOf } from "./spelling";
+import type { Spelling } from "./spelling";
+import { TermSearch } from "./term-search";
+
+/** Names a store within its thread. */
+interface Handle {
+  readonly store: number;
+}
+
+export interface Timed {
+  /** The words of the command after the name of the index. */
+  readonly words: readonly ByteString[];
+  readonly timeoutMs: number;
+}
+
+export interface QueryJob extends Handle, Timed, Visibility {
+  readonly synonyms: Synonyms;
+}
+
+export interface ShardRows {
+  readonly lines: Uint8Array;
+  /** The count of KNN. */
+  readonly nearest: number | undefined;
+  /** The rows are not complete. The node must read these sources of these keys (lines of lists), and call `reduce`. */
+  readonly missing?: {
+    readonly keys: Uint8Array;
+    readonly sources: readonly ByteString[];
+    readonly loadsAll: boolean;
+  };
+}
+
+export type JobName = keyof Engine;
+export type InputOf<Name extends JobName> = Parameters<Engine[Name]>[0];
+export type OutputOf<Name extends JobName> = ReturnType<Engine[Name]>;
+export type Outcome<Output> =
+  { readonly output: Output } | { readonly code: string; readonly message: string };
+
+/** The clock is read once in this many checks. */
+const CHECKS_PER_READING = 16;
+const MAX_TAGS = 100_000;
+
+export function runJob(engine: Engine, name: JobName, input: unknown): Outcome<unknown> {
+  try {
+    return { output: engine[name](input as never) };
+  } catch (thrown) {
+    const error = asBasaltError(thrown);
+    if (!(error instanceof BasaltError)) return { code: "SEARCH_FAILED", message: errorText(error) };
+    return { code: error.code, message: error.code === "SEARCH_TIMEOUT" ? timeout().message : error.message };
+  }
+}
+
+export class Engine {
+  private readonly stores = new Map<number, IndexStore>();
+
+  open({
+    store,
+    definition,
+    directory,
+  }: Handle & { definition: Definition; directory: string | undefined }): {
+    progress: string | undefined;
+    dueMs: number;
+  } {
+    const opened = new IndexStore(definition, directory);
+    this.stores.set(store, opened);
+    return { progress: opened.state.progress, dueMs: opened.dueMs };
+  }
+
+  /** Saves the graphs, or deletes the directory `deleted`. */
+  close({ store, deleted }: Handle & { deleted?: string | undefined }): void {
+    const open = this.stores.get(store);
+    this.stores.delete(store);
+    try {
+      if (deleted === undefined) open?.save();
+    } finally {
+      open?.close();
+    }
+    if (deleted !== undefined) rmSync(deleted, { recursive: true, force: true });
+  }
+
+  /** Returns when the next document is due. */
+  update(job: Handle & Update): number {
+    this.storeOf(job).update(job);
+    return this.storeOf(job).dueMs;
+  }
+
+  save(job: Handle): void {
+    this.storeOf(job).save();
+  }
+
+  due(job: Handle & { nowMs: number; most: number }): readonly ByteString[] {
+    return this.storeOf(job).dueKeys(job.nowMs, job.most);
+  }
+
+  info(job: Handle & Pick<Visibility, "hiddenSlots">): StoreState & { readonly bytes: number } {
+    const store = this.storeOf(job);
+    const [bytes] = store.database.numbers(
+      "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size",
+      [],
+    );
+    const hidden = job.hiddenSlots.length === 0 ? 0 : store.idsInSlots(job.hiddenSlots).length;
+    return { ...store.state, documents: store.state.documents - hidden, bytes: bytes! };
+  }
+
+  explain(job: QueryJob): ByteString {
+    return explanationOf(this.queryOf(job, parseSearch(job.words)));
+  }
+
+  /** The tags of the field that the first word names. */
+  tags(job: QueryJob): readonly ByteString[] {
+    return this.timed(job, (store, check) => {
+      const field = knownField(store.definition, job.words[0]!, "TAG");
+      const tags = [
+        ...new TermSearch(store, undefined, check).words(field, { kind: "prefix", text: "" }).keys(),
+      ];
+      if (tags.length > MAX_TAGS)
+        throw refusal(`The field has more than ${MAX_TAGS} tags. Use FT.AGGREGATE WITHCURSOR`);
+      if (job.readable === undefined && job.hiddenSlots.length === 0) return tags;
+      const count = visibleCounter(store, job, check);
+      return tags.filter(
+        (text) => count({ kind: "term", fields: [field], pattern: { kind: "exact", text } }) > 0,
+      );
+    });
+  }
+
+  spellcheck(job: QueryJob & { dictionaries: Synonyms }): Spelling {
+    const request = parseSpellCheck(job.words);
+    const query = this.queryOf({ ...job, synonyms: [] }, request);
+    return this.timed(job, (store, check) => spellingOf(store, query, request, job, check));
+  }
+
+  /** Applies HIGHLIGHT and SUMMARIZE to the names and values of each hit. */
+  decorate(job: QueryJob & { contents: readonly Pairs[] }): Pairs[] {
+    const request = parseSearch(job.words);
+    const decorate = decorator(
+      this.storeOf(job).definition,
+      request,
+      this.queryOf(job, request),
+      checker(job),
+    );
+    return job.contents.map((pairs) => pairs.map(([name, text]) => [name, decorate(name, text)]));
+  }
+
+  search(job: QueryJob): Hits {
+    const request = parseSearch(job.words);
+    const forbidding = this.storeOf(job).definition.options.find(
+      (option) => option === "NOHL" || option === "NOOFFSETS",
+    );
+    if (forbidding !== undefined && (request.highlight ?? request.summary) !== undefined)
+      throw refusal(`An index with ${forbidding} has no HIGHLIGHT or SUMMARIZE`);
+    const query = this.queryOf(job, request);
+    const ranksByScore = request.sort === undefined && query.nearest === undefined && request.count > 0;
+    const scorer = ranksByScore || request.withScores === true ? request.scorer : undefined;
+    return this.timed(job, (store, check) =>
+      bestHits(new QueryRun(store, query, job, scorer, check), request),
+    );
+  }
+
+  aggregate(job: QueryJob): ShardRows {
+    const request = parseAggregate(job.words);
+    const query = this.queryOf(job, request);
+    const nearest = query.nearest?.count;
+    return this.timed(job, (store, check) => {
+      const [maker, pipeline] = [
+        new AggregationRows(store.definition, request, query),
+        new Pipeline(request, nearest, check),
+      ];
+      const run = new QueryRun(
+        store,
+        query,
+        job,
+        request.addsScores === true ? request.scorer : undefined,
+        check,
+      );
+      const { sources } = maker;
+      if (sources === undefined)
+        return { nearest, lines: pipeline.onShard(maker.of(run, pipeline.mostRows)) };
+      const lines = toLines(maker.of(run, pipeline.mostRows));
+      const ids = run.matches.ids.subarray(0, pipeline.mostRows);
+      const keys = toLines(Array.from(partsOf(ids, check), (part) => store.keysOf(part)));
+      return { nearest, lines, missing: { keys, sources, loadsAll: request.loadsAll === true } };
+    });
+  }
+
+  /** `loaded` has a line for each of the rows. */
+  reduce(job: QueryJob & { rows: Uint8Array; loaded: Uint8Array }): Uint8Array {
+    const request = parseAggregate(job.words);
+    const query = this.queryOf(job, request);
+    const rows = new AggregationRows(this.storeOf(job).definition, request, query).withLoaded(
+      rowsIn([job.rows]),
+      linesIn(job.loaded),
+    );
+    return new Pipeline(request, query.nearest?.count, checker(job)).onShard(rows);
+  }
+
+  /** Joins the rows of all shards. */
+  finish(job: Timed & { parts: readonly Uint8Array[]; nearest: number | undefined }): Uint8Array {
+    return new Pipeline(parseAggregate(job.words), job.nearest, checker(job)).finish(job.parts);
+  }
+
+  private storeOf({ store }: Handle): IndexStore {
+    const found = this.stores.get(store);
+    if (found === undefined) throw new BasaltError("SEARCH_CLOSED", "The index is closed");
+    return found;
+  }
+
+  private queryOf(job: QueryJob, options: QueryOptions): Query {
+    return parseQuery(this.storeOf(job).definition, options, job.synonyms);
+  }
+
+  private timed<Result>(job: QueryJob, run: (store: IndexStore, check: () => void) => Result): Result {
+    const store = this.storeOf(job);
+    store.commit();
+    store.database.limit(Math.max(0, job.timeoutMs));
+    try {
+      return run(store, checker(job));
+    } finally {
+      store.database.limit(-1);
+    }
+  }
+}
+
+function checker({ timeoutMs }: Timed): () => void {
+  const endMs = performance.now() + timeoutMs;
+  let checks = 0;
+  return () => {
+    if (checks++ % CHECKS_PER_READING === 0 && performance.now() >= endMs) throw timeout();
+  };
+}

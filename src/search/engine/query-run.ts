@@ -1,0 +1,244 @@
+// Runs one query on one shard's index, and finds all its matches.
+
+import { Glob } from "../../base/index";
+import type { ByteString } from "../../base/index";
+import { degreesOf, metersBetween } from "../language/places";
+import { termsOf } from "../language/query";
+import type { Condition, Intersection, Nearest, Query, VectorCondition } from "../language/query";
+import type { QueryOptions } from "../language/requests";
+import { TokenKind, tokenOf } from "./entries";
+import type { IndexStore, SlotRange } from "./index-store";
+import { NO_MATCHES, areClose, counted, filtered, merged, positionOf, scored, union } from "./matches";
+import type { Matches } from "./matches";
+import { TermSearch } from "./term-search";
+
+/** The documents that a query must not see, although the index has them. */
+export interface Visibility {
+  /** They are on their way to this shard, or have left it. */
+  readonly hiddenSlots: readonly SlotRange[];
+  /** The user may read only the keys that match one of these globs. undefined: all keys. */
+  readonly readable: readonly ByteString[] | undefined;
+}
+
+const AT_ONCE = 4096;
+/** A search of the graph computes about this many distances for each candidate that it keeps. */
+const DISTANCES_PER_CANDIDATE = 20;
+
+/** The ids in parts, between which the time is checked. */
+export function* partsOf(ids: Float64Array, check: () => void): Generator<Float64Array> {
+  for (let at = 0; at < ids.length; at += AT_ONCE) {
+    check();
+    yield ids.subarray(at, at + AT_ONCE);
+  }
+}
+
+/** Returns a function that counts the visible documents that a condition matches. */
+export function visibleCounter(
+  store: IndexStore,
+  visibility: Visibility,
+  check: () => void,
+): (condition: Condition) => number {
+  const run = (condition: Condition, given: Visibility): Matches =>
+    new QueryRun(store, { condition, nearest: undefined, distances: [] }, given, undefined, check).matches;
+  const { ids } = run({ kind: "all" }, visibility);
+  return (condition) =>
+    run(condition, { hiddenSlots: [], readable: undefined }).ids.filter((id) => positionOf(ids, id) >= 0)
+      .length;
+}
+
+export class QueryRun {
+  readonly matches: Matches;
+  /** By the names of their properties, and then by id. */
+  readonly distances = new Map<ByteString, ReadonlyMap<number, number>>();
+  private readonly terms: TermSearch;
+
+  /** Without a scorer, the scores mean nothing. `check` throws when the time is over. */
+  constructor(
+    readonly store: IndexStore,
+    readonly query: Query,
+    visibility: Visibility,
+    private readonly scorer: QueryOptions["scorer"] | undefined,
+    readonly check: () => void,
+  ) {
+    this.terms = new TermSearch(store, scorer, check);
+    const { condition, nearest } = query;
+    const isFiltered =
+      condition.kind !== "all" || visibility.readable !== undefined || visibility.hiddenSlots.length > 0;
+    const found =
+      isFiltered || nearest === undefined ? this.visible(this.find(condition), visibility) : undefined;
+    this.matches = this.withDocumentScores(nearest === undefined ? found! : this.nearest(nearest, found));
+  }
+
+  private find(condition: Condition): Matches {
+    const { store } = this;
+    const idsOf = (sql: string, ...parameters: (ByteString | number)[]): Matches =>
+      counted(store.database.numbers(sql, parameters), 0);
+    this.check();
+    switch (condition.kind) {
+      case "all":
+        return scored(store.ids, 1);
+      case "term":
+        return this.terms.matches(condition);
+      case "and":
+        return this.intersection(condition);
+      case "or":
+        return condition.children.reduce((all, child) => union(all, this.find(child)), NO_MATCHES);
+      case "not":
+      case "optional":
+        return this.intersection({ kind: "and", children: [condition] });
+      case "weighted": {
+        const { ids, scores } = this.find(condition.child);
+        return { ids, scores: scores.map((score) => score * condition.weight) };
+      }
+      case "missing":
+        return idsOf(
+          "SELECT doc FROM occurrences WHERE term = ?",
+          tokenOf(condition.field, TokenKind.missing, ""),
+        );
+      case "keys":
+        return counted(store.database.numbers("SELECT id FROM docs WHERE key = ?", condition.keys), 0);
+      case "range": {
+        const { field, min, max } = condition;
+        const bounds = `value ${min.isOpen ? ">" : ">="} ? AND value ${max.isOpen ? "<" : "<="} ?`;
+        return idsOf(
+          `SELECT id FROM numbers WHERE field = ? AND ${bounds}`,
+          field.number,
+          min.value,
+          max.value,
+        );
+      }
+      case "circle": {
+        const { field, center, meters } = condition;
+        const band = [field.number, center[1] - degreesOf(meters), center[1] + degreesOf(meters)];
+        const rows = store.database.numbers(
+          "SELECT id, other, value FROM numbers WHERE field = ? AND value BETWEEN ? AND ?",
+          band,
+        );
+        return counted(
+          rows.filter(
+            (_, at) => at % 3 === 0 && metersBetween(center, [rows[at + 1]!, rows[at + 2]!]) <= meters,
+          ),
+          0,
+        );
+      }
+      case "near": {
+        const near = new Map<number, number>();
+        this.eachDistance(
+          condition,
+          undefined,
+          (id, distance) => distance <= condition.radius && near.set(id, distance),
+        );
+        if (condition.name !== undefined) this.distances.set(condition.name, near);
+        return scored(Float64Array.from(near.keys()));
+      }
+    }
+  }
+
+  private intersection({ children, slop, isInOrder = false }: Intersection): Matches {
+    const required = children.filter(({ kind }) => kind !== "not" && kind !== "optional");
+    let all = required.length === 0 ? scored(this.store.ids) : this.find(required[0]!);
+    for (const child of required.slice(1))
+      if (all.ids.length > 0) all = merged(all, this.find(child), false, false);
+    for (const child of children) {
+      if (child.kind === "optional") all = merged(all, this.find(child.child), true, false);
+      if (child.kind !== "not") continue;
+      const { ids } = this.find(child.child);
+      all = filtered(all, (id) => positionOf(ids, id) < 0);
+    }
+    if ((slop === undefined && !isInOrder) || all.ids.length === 0) return all;
+    const texts = required.map((child) => termsOf(child).filter(({ fields }) => fields[0]?.type === "TEXT"));
+    const positions = texts.map((terms) => this.terms.positions(terms, all.ids));
+    return filtered(all, (_, at) => {
+      this.check();
+      const lists = positions.map((ofChild) => ofChild[at]!).filter(({ length }) => length > 0);
+      return lists.length < 2 || areClose(lists, slop ?? Infinity, isInOrder);
+    });
+  }
+
+  private visible(matches: Matches, { hiddenSlots, readable }: Visibility): Matches {
+    const hidden = hiddenSlots.length > 0 ? this.store.idsInSlots(hiddenSlots) : undefined;
+    const owned = hidden === undefined ? matches : filtered(matches, (id) => positionOf(hidden, id) < 0);
+    if (readable === undefined) return owned;
+    const globs = readable.map((pattern) => new Glob(pattern));
+    const areReadable = [...partsOf(owned.ids, this.check)].flatMap((ids) => {
+      this.check();
+      return this.store.keysOf(ids).map((key) => globs.some((glob) => glob.matches(key)));
+    });
+    return filtered(owned, (_, at) => areReadable[at]!);
+  }
+
+  /**
+   * A selective filter is searched exactly, and a wide one within the graph. The graph passes all vectors that the filter refuses, so its
+   * cost grows as the filter narrows, while that of the exact search falls.
+   */
+  private nearest(nearest: Nearest, allowed: Matches | undefined): Matches {
+    const { field, vector, count, policy } = nearest;
+    const { documents } = this.store.state;
+    const breadth = Math.max(nearest.breadth, count);
+    const candidates = allowed?.ids.length ?? documents;
+    const isCheaper = breadth * DISTANCES_PER_CANDIDATE * documents < candidates ** 2;
+    const usesGraph =
+      field.vector!.algorithm === "HNSW" &&
+      count > 0 &&
+      (policy === undefined ? isCheaper : policy === "BATCHES");
+    let best: [id: number, distance: number][] = [];
+    if (usesGraph) {
+      const pairs = this.store.vectorFields
+        .get(field.number)!
+        .vectors.nearest(vector, count, breadth, allowed?.ids);
+      for (let at = 0; at < pairs.length; at += 2) best.push([pairs[at]!, pairs[at + 1]!]);
+    }
+    // A graph may have parts that no search reaches.
+    if (best.length < count) best = this.exactlyNearest(nearest, allowed?.ids);
+    this.distances.set(nearest.name!, new Map(best));
+    const found = scored(Float64Array.from(best, ([id]) => id).sort());
+    return allowed === undefined ? scored(found.ids, 1) : merged(found, allowed, false, false);
+  }
+
+  /** Keeps all vectors that are as near as the last one. Their keys decide later, so the result does not depend on the shards. */
+  private exactlyNearest(
+    nearest: Nearest,
+    allowed: Float64Array | undefined,
+  ): [id: number, distance: number][] {
+    let best: [id: number, distance: number][] = [];
+    let [limit, room] = [Infinity, 2 * nearest.count + 100];
+    const trim = (): void => {
+      limit = Float64Array.from(best, ([, distance]) => distance).sort()[nearest.count - 1] ?? Infinity;
+      best = best.filter(([, distance]) => distance <= limit);
+      room = Math.max(room, 2 * best.length);
+    };
+    this.eachDistance(
+      nearest,
+      allowed,
+      (id, distance) => distance <= limit && best.push([id, distance]) >= room && trim(),
+    );
+    trim();
+    return best;
+  }
+
+  private eachDistance(
+    { field, vector }: VectorCondition,
+    allowed: Float64Array | undefined,
+    visit: (id: number, distance: number) => unknown,
+  ): void {
+    const own = this.store.vectorFields.get(field.number)!;
+    for (const ids of partsOf(allowed ?? own.ids, this.check)) {
+      const pairs = own.vectors.distances(vector, ids);
+      for (let at = 0; at < pairs.length; at += 2) visit(pairs[at]!, pairs[at + 1]!);
+    }
+  }
+
+  private withDocumentScores({ ids, scores }: Matches): Matches {
+    const { scorer, store } = this;
+    const { score, scoreField } = store.definition;
+    if (scorer === undefined) return { ids, scores };
+    const own =
+      scoreField === undefined
+        ? undefined
+        : store.database.numbers("SELECT score FROM docs WHERE id = ?", ids);
+    return {
+      ids,
+      scores: scores.map((found, at) => (scorer === "DOCSCORE" ? 1 : found) * (own?.[at] ?? score)),
+    };
+  }
+}

@@ -1,0 +1,23 @@
+// The door of search/.
+
+export { coversKey, parseDefinition } from "./language/definition";
+export type { Definition, Field } from "./language/definition";
+export type { Synonyms } from "./language/query-parser";
+export { DEFAULT_TIMEOUT_MS, parseAggregate, parseSearch, parseSpellCheck } from "./language/requests";
+export type { SearchRequest } from "./language/requests";
+export { lowerCase } from "./language/text";
+export { asText, decodeJson, encodeJson, isList, numberText } from "./language/values";
+export type { Value } from "./language/values";
+export { Words, refusal, shown, timeout } from "./language/words";
+export { pageOf } from "./results/hits";
+export type { Hit, Hits } from "./results/hits";
+export { MAX_ANSWER_BYTES, linesIn, tooLarge } from "./results/pipeline";
+export { sourceOf } from "./engine/aggregation-rows";
+export type { Loaded } from "./engine/aggregation-rows";
+export { firstText, membership } from "./engine/document";
+export type { Document, Found, Pairs } from "./engine/document";
+export type { InputOf, JobName, OutputOf, QueryJob } from "./engine/engine";
+export type { SlotRange, Update } from "./engine/index-store";
+export { suggestionsOf } from "./engine/spelling";
+export type { Spelling } from "./engine/spelling";
+export { SearchThread, inlineThreads, workerThreads } from "./threads";

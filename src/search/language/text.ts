@@ -1,0 +1,94 @@
+// Divides text into words. Documents and queries use the same rules. All text is UTF-8 in ByteStrings.
+
+import { searchAddon } from "../../addon/index";
+import { bytesOf } from "../../base/index";
+import type { ByteString } from "../../base/index";
+import { refusal, shown } from "./words";
+
+const LANGUAGES = new Set(
+  (
+    "arabic armenian basque catalan chinese danish dutch english finnish french german greek hindi hungarian indonesian irish " +
+    "italian lithuanian nepali norwegian portuguese romanian russian serbian spanish swedish tamil turkish yiddish"
+  ).split(" "),
+);
+
+export const DEFAULT_STOPWORDS: readonly ByteString[] = (
+  "a an and are as at be but by for if in into is it no not of on or such that the their then there these they this to " +
+  "was will with"
+).split(" ");
+
+/** Letters, digits, the underscore, anything beyond ASCII, and any character after a backslash. */
+export const WORD = String.raw`(?:[\w\x80-\xff]|\\[^])+`;
+/** A longer word is divided, so that the regular expression needs little memory. */
+const WORDS = new RegExp(WORD.replace(/\+$/, "{1,4096}"), "g");
+/** Chinese has no spaces, so each character counts as a word. A query finds them as a phrase. */
+const CHINESE_WORDS = /[\xe3-\xe9][\x80-\xbf]{2}|(?:[\w\xc2-\xe2\xea-\xf4][\x80-\xbf]{0,3}|\\[^]){1,4096}/g;
+
+export function isLanguage(name: ByteString): boolean {
+  return LANGUAGES.has(name.toLowerCase());
+}
+
+export function languageOf(name: ByteString): string {
+  if (!isLanguage(name)) throw refusal(`Unsupported language ${shown(name)}`);
+  return name.toLowerCase();
+}
+
+export function fromUtf8(bytes: ByteString): string {
+  return isAscii(bytes) ? bytes : bytesOf(bytes).toString();
+}
+
+export function toUtf8(text: string): ByteString {
+  return isAscii(text) ? text : Buffer.from(text).toString("latin1");
+}
+
+function isAscii(text: string): boolean {
+  return !/[\x80-\uffff]/.test(text);
+}
+
+/** Bytes that are not UTF-8 stay as they are. */
+export function lowerCase(bytes: ByteString): ByteString {
+  const text = fromUtf8(bytes);
+  return text.includes("\ufffd")
+    ? bytes.replace(/[A-Z]+/g, (run) => run.toLowerCase())
+    : toUtf8(text.toLowerCase());
+}
+
+export function unescaped(text: ByteString): ByteString {
+  return text.includes("\\") ? text.replace(/\\([^])/g, "$1") : text;
+}
+
+/** The words as they are written, with their places. */
+export function wordsIn(text: ByteString, language: string): IterableIterator<RegExpMatchArray> {
+  return text.matchAll(language === "chinese" ? CHINESE_WORDS : WORDS);
+}
+
+/** The words in lower case, without stop words. */
+export function wordsOf(
+  text: ByteString,
+  language: string,
+  stopwords: ReadonlySet<ByteString>,
+): ByteString[] {
+  const words = lowerCase(text).match(language === "chinese" ? CHINESE_WORDS : WORDS) ?? [];
+  return words.map(unescaped).filter((word) => !stopwords.has(word));
+}
+
+/** Returns a function that finds stems. It loads the addon with its first word. */
+export function newStemmer(): (word: ByteString, language: string) => ByteString {
+  let addon: ReturnType<typeof searchAddon> | undefined;
+  return (word, language) => (language === "chinese" ? word : (addon ??= searchAddon()).stem(language, word));
+}
+
+/** The Levenshtein distance in characters, or more than `most` if it exceeds that. */
+export function editDistance(oneWord: ByteString, otherWord: ByteString, most: number): number {
+  const [one, other] = [fromUtf8(oneWord), fromUtf8(otherWord)];
+  if (Math.abs(one.length - other.length) > most) return most + 1;
+  let row = Array.from({ length: other.length + 1 }, (_, column) => column);
+  for (let line = 0; line < one.length; line++) {
+    const next = [line + 1];
+    for (let at = 0; at < other.length; at++)
+      next.push(Math.min(row[at]! + (one[line] === other[at] ? 0 : 1), row[at + 1]! + 1, next[at]! + 1));
+    if (next.every((distance) => distance > most)) return most + 1;
+    row = next;
+  }
+  return row[other.length]!;
+}

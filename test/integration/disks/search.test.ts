@@ -1,0 +1,157 @@
+// Search on real processes, with threads and files.
+import { readdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { SeededRandom } from "../../../src/base/index";
+import { ReplyError } from "../../../src/resp/index";
+import type { Reply } from "../../../src/resp/index";
+import { blobOf } from "../../unit/search/plain-model";
+import { BasaltProcess, temporaryDirectory } from "../support/basalt-process";
+import { RedisClient } from "../support/redis-client";
+import { IDS, ShardedNodes, persistently } from "../support/sharded-nodes";
+
+const DOCUMENTS = 3000;
+const CREATE = "FT.CREATE i SCHEMA n NUMERIC v VECTOR HNSW 6 TYPE FLOAT32 DIM 8 DISTANCE_METRIC L2".split(
+  " ",
+);
+const PATIENT = ["TIMEOUT", "0"];
+
+function vectorOf(seed: number): string {
+  const random = new SeededRandom(seed);
+  return blobOf(Array.from({ length: 8 }, () => random.fraction()));
+}
+
+function write(client: RedisClient, count: number, round = 0): Promise<Reply[]> {
+  return Promise.all(
+    Array.from({ length: count }, (_, n) =>
+      client.send("HSET", `d:${n}`, "n", n, "v", vectorOf(n + round * DOCUMENTS)),
+    ),
+  );
+}
+
+describe("one node", () => {
+  const directory = temporaryDirectory("search");
+  const folder = join(directory.path, "search");
+  let server: BasaltProcess;
+  let client: RedisClient;
+
+  async function start(): Promise<void> {
+    server = await BasaltProcess.start({ directory: directory.path });
+    client = await RedisClient.connect(server.redisPort);
+  }
+
+  async function figure(name: string): Promise<Reply> {
+    await client.send("FT.SEARCH", "i", "*", ...PATIENT);
+    const info = (await client.send("FT.INFO", "i")) as Reply[];
+    return info[info.indexOf(name) + 1]!;
+  }
+
+  async function nearest(seed: number, policy: string): Promise<Reply[]> {
+    const query = `*=>[KNN 10 @v $v HYBRID_POLICY ${policy}]`;
+    return (
+      (await client.send(
+        "FT.SEARCH",
+        "i",
+        query,
+        "NOCONTENT",
+        "PARAMS",
+        2,
+        "v",
+        vectorOf(seed),
+        ...PATIENT,
+      )) as Reply[]
+    ).slice(1);
+  }
+
+  /** The share of the ten nearest vectors that the graph finds. */
+  async function recall(): Promise<number> {
+    let found = 0;
+    for (let seed = 1e6; seed < 1e6 + 50; seed++) {
+      const exact = await nearest(seed, "ADHOC_BF");
+      found += (await nearest(seed, "BATCHES")).filter((key) => exact.includes(key)).length;
+    }
+    return found / 500;
+  }
+
+  beforeAll(async () => {
+    await start();
+    await write(client, DOCUMENTS);
+    await client.send(...CREATE);
+  });
+
+  afterAll(async () => {
+    await server.kill();
+    directory.remove();
+  });
+
+  test("the graph stays good when all vectors are replaced", async () => {
+    for (const round of [1, 2]) {
+      expect(await recall()).toBeGreaterThan(0.95);
+      await write(client, DOCUMENTS, round);
+    }
+    expect(await recall()).toBeGreaterThan(0.95);
+  });
+
+  test.each(["stop", "kill"] as const)("after a %s, the index takes only what it lacks", async (end) => {
+    const [indexed, round] = [Number(await figure("docs_indexed_total")), end === "stop" ? 3 : 4];
+    await write(client, 100, round);
+    await server[end]();
+    await start();
+    expect(await figure("docs_indexed_total")).toBe(indexed + 100);
+    expect((await nearest(99 + round * DOCUMENTS, "ADHOC_BF"))[0]).toBe("d:99");
+    expect(await recall()).toBeGreaterThan(0.95);
+  });
+
+  test("a slow query ends with its timeout, and other clients go on meanwhile", async () => {
+    const other = await RedisClient.connect(server.redisPort);
+    const query = Array<string>(50_000).fill("@n:[0 inf]").join("|");
+    const slow = client.send("FT.SEARCH", "i", query, "DIALECT", 2, "TIMEOUT", 1500);
+    let replies = 0;
+    while (
+      (await Promise.race([slow, other.send("HSET", "d:0", "other", replies)])) instanceof ReplyError ===
+      false
+    )
+      replies++;
+    expect(await slow).toEqual(new ReplyError("ERR Timeout limit was reached"));
+    expect(replies).toBeGreaterThan(1);
+    await other.close();
+  });
+
+  test("damaged files are built again", async () => {
+    await server.stop();
+    const [own] = readdirSync(folder);
+    for (const name of readdirSync(join(folder, own!)))
+      writeFileSync(join(folder, own!, name), "damaged".repeat(1000));
+    await start();
+    while ((await client.send("FT.SEARCH", "i", "*", ...PATIENT)) instanceof ReplyError) await sleep(100);
+    expect(await figure("docs_indexed_total")).toBe(DOCUMENTS);
+  });
+
+  test("the files end with their index", async () => {
+    expect(await client.send("FT.DROPINDEX", "i")).toBe("OK");
+    while (readdirSync(folder).length > 0) await sleep(20);
+    expect(await client.send("DBSIZE")).toBe(DOCUMENTS);
+  });
+});
+
+test("each node of a cluster finds everything, also when another one is killed", async () => {
+  const nodes = await ShardedNodes.start("search");
+  try {
+    const clients = await Promise.all(IDS.map((id) => nodes.clientOf(id)));
+    expect(await persistently(clients[0]!, ...CREATE)).toBe("OK");
+    await write(clients[1]!, 300);
+    const [, cursor] = (await persistently(
+      clients[0]!,
+      ..."FT.AGGREGATE i * SORTBY 1 @n WITHCURSOR COUNT 299".split(" "),
+    )) as Reply[];
+    expect(await clients[2]!.send("FT.CURSOR", "READ", "i", Number(cursor))).toEqual([[1, ["n", "299"]], 0]);
+    await nodes.kill(2);
+    const keys = Array.from({ length: 300 }, (_, n) => `d:${n}`);
+    for (const client of [clients[0]!, clients[2]!])
+      expect(
+        await persistently(client, ..."FT.SEARCH i * SORTBY n NOCONTENT LIMIT 0 999".split(" "), ...PATIENT),
+      ).toEqual([300, ...keys]);
+  } finally {
+    await nodes.stop();
+  }
+});

@@ -1,0 +1,28 @@
+// The simulator of a sharded cluster with a search index, while keys or replicas move.
+import { sumOfSeeds } from "../runner/seed-tests";
+import { SEARCHES } from "../runner/simulators";
+import { ShardWorld } from "./shard-world";
+
+const SEEDS = 3;
+
+test("ordinary seeds pass, and together they do enough of everything", async () => {
+  const sum = await sumOfSeeds(SEARCHES, SEEDS);
+  for (const name of ["searches", "writes of documents", "faults"])
+    expect([name, sum[name]! > 2 * SEEDS]).toEqual([name, true]);
+});
+
+test("a run fails if an index misses entries of the log", async () => {
+  const world = new ShardWorld({
+    ...{ seed: 1, searches: true },
+    sabotage: ({ server }) => {
+      const { indexes } = server.search.loaded;
+      const of = indexes.of.bind(indexes);
+      indexes.of = (evaluator) => {
+        const group = of(evaluator);
+        for (const { backlog } of group.open.values()) backlog["keep"] = () => undefined;
+        return group;
+      };
+    },
+  });
+  await expect(world.run()).rejects.toThrow(/a search sees write|the index agrees/);
+});

@@ -1,0 +1,139 @@
+// Clients that write hashes and search them on all nodes. Each hash has one writer, who counts it up. So a result tells which write it has seen.
+import { assert } from "../../../src/base/index";
+import type { SeededRandom } from "../../../src/base/index";
+import { ReplyError } from "../../../src/resp/index";
+import type { Reply } from "../../../src/resp/index";
+import type { SimulatedCluster } from "../cluster/simulated-cluster";
+import { LocalClient } from "./local-client";
+
+const KEYS = Array.from({ length: 16 }, (_, at) => `doc:${at}`);
+const SEARCHERS = 3;
+const MAX_PAUSE_MS = 150;
+const POLL_MS = 5;
+const CREATE = ["FT.CREATE", "docs", "PREFIX", "1", "doc:", "SCHEMA", "n", "NUMERIC"];
+/** The sort key comes from the index, and the field from the hash. */
+const SEARCH = [
+  "FT.SEARCH",
+  "docs",
+  "@n:[0 inf]",
+  "SORTBY",
+  "n",
+  "WITHSORTKEYS",
+  "LIMIT",
+  "0",
+  "100",
+  "TIMEOUT",
+  "2000",
+];
+
+export class ShardSearches {
+  readonly figures = { searches: 0, "writes of documents": 0 };
+  /** The last acknowledged number of each key. */
+  private readonly acknowledged = new Map<string, number>();
+  /** Writes without a clear answer may take effect at any time. */
+  private readonly unclear = new Set<number>();
+  private lastNumber = 0;
+  private isCalm = false;
+  private waiting = 0;
+
+  constructor(
+    private readonly world: SimulatedCluster,
+    private readonly random: SeededRandom,
+  ) {}
+
+  get hasEnded(): boolean {
+    return this.waiting === 0;
+  }
+
+  start(): void {
+    for (const key of KEYS) this.repeat((next) => this.write(key, next), 4 * MAX_PAUSE_MS);
+    for (let each = 0; each < SEARCHERS; each++) this.repeat((next) => this.search(next), MAX_PAUSE_MS);
+    this.repeat((next) => this.send(CREATE, next), 10 * MAX_PAUSE_MS);
+  }
+
+  calm(): void {
+    this.isCalm = true;
+  }
+
+  /** At rest, a search must succeed. Then the index is dropped with its documents, which the other checks do not know. */
+  async audit(): Promise<void> {
+    for (const words of [CREATE, SEARCH, ["FT.DROPINDEX", "docs", "DD"]]) {
+      let reply: Reply | undefined;
+      this.send(words, (given) => (reply = given));
+      await this.world.runUntil(`${words[0]} is answered`, () => this.hasEnded);
+      assert(
+        words === CREATE || !(reply instanceof ReplyError),
+        `${words[0]} succeeds at rest: ${String(reply)}`,
+      );
+      if (words === SEARCH) this.check(reply as Reply[], this.acknowledged);
+    }
+  }
+
+  private repeat(act: (next: () => void) => void, maxPauseMs: number): void {
+    this.world.agenda.after(this.random.fraction() * maxPauseMs, () => {
+      if (!this.isCalm) act(() => this.repeat(act, maxPauseMs));
+    });
+  }
+
+  private write(key: string, next: () => void): void {
+    const number = ++this.lastNumber;
+    this.send(["HSET", key, "n", String(number)], (reply) => {
+      if (typeof reply !== "number") this.unclear.add(number);
+      else {
+        this.acknowledged.set(key, number);
+        this.figures["writes of documents"]++;
+      }
+      next();
+    });
+  }
+
+  private search(next: () => void): void {
+    const before = new Map(this.acknowledged);
+    this.send(SEARCH, (reply) => {
+      if (Array.isArray(reply)) this.check(reply, before);
+      else if (reply instanceof ReplyError)
+        assert(
+          /^(TRYAGAIN|Unknown index|ERR Timeout)/.test(reply.message),
+          `a search fails with ${reply.message}`,
+        );
+      next();
+    });
+  }
+
+  private check([total, ...results]: readonly Reply[], before: ReadonlyMap<string, number>): void {
+    const found = new Map<string, number>();
+    for (let at = 0; at < results.length; at += 3) {
+      const [key, sortKey, [, number]] = results.slice(at) as [string, string, [string, string]];
+      assert(!found.has(key), `a search finds ${key} once`);
+      assert(sortKey === `#${number}`, `the index agrees with ${key}: ${sortKey} and ${number}`);
+      found.set(key, Number(number));
+    }
+    assert(total === found.size, "a search counts its results");
+    for (const [key, least] of before) {
+      const number = found.get(key) ?? 0;
+      assert(
+        number >= least || this.unclear.has(number),
+        `a search sees write ${least} of ${key}, not ${number}`,
+      );
+    }
+    this.figures.searches++;
+  }
+
+  /** To any node. The reply is undefined if that is down. */
+  private send(words: readonly string[], done: (reply: Reply | undefined) => void): void {
+    const { process } = this.random.pick(this.world.nodes);
+    if (process === undefined || process.life.isStopped || process.failure !== undefined)
+      return done(undefined);
+    const client = new LocalClient(process);
+    client.send(words);
+    this.waiting++;
+    const poll = (): void => {
+      const [reply] = client.replies;
+      if (reply === undefined && client.isOpen) return void this.world.agenda.after(POLL_MS, poll);
+      client.close();
+      this.waiting--;
+      done(reply);
+    };
+    poll();
+  }
+}

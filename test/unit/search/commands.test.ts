@@ -1,0 +1,248 @@
+// The search commands on one node.
+import type { Reply } from "../../../src/resp/index";
+import { fixedLevel } from "../../support/fixed-level";
+import { RedisNode } from "../adapters/redis/redis-node";
+import type { CommandClient } from "../adapters/redis/redis-node";
+import { blobOf } from "./plain-model";
+
+/** Single quotes keep words together. */
+function wordsOf(line: string): string[] {
+  return line.match(/'[^']*'|\S+/g)!.map((word) => word.replace(/^'(.*)'$/, "$1"));
+}
+
+function newShop(): { node: RedisNode; client: CommandClient; run: (line: string) => Reply } {
+  const node = new RedisNode();
+  const client = node.connect();
+  const run = (line: string): Reply => client.call(...wordsOf(line));
+  run("HSET b:1 title 'The kings of the north' body 'a long winter' kind novel,saga price 12 year 1990");
+  run("HSET b:2 title 'North and south' body 'the king of cotton' kind Novel price 8 year 1854");
+  expect(
+    run("FT.CREATE books PREFIX 1 b: SCHEMA title TEXT WEIGHT 5 body TEXT kind TAG price NUMERIC SORTABLE"),
+  ).toBe("OK");
+  run("HSET b:3 title 'Winter recipes' kind cooking price 20 year 2001");
+  return { node, client, run };
+}
+
+function infoOf(reply: Reply): Record<string, Reply> {
+  const list = reply as Reply[];
+  return Object.fromEntries(
+    list.flatMap((name, at) => (at % 2 === 0 ? [[name as string, list[at + 1]!]] : [])),
+  );
+}
+
+describe("queries", () => {
+  const { run } = newShop();
+
+  test.each([
+    ["king", "2 1"],
+    ["king VERBATIM", "2"],
+    ["winter", "3 1"],
+    ["winter INFIELDS 1 body", "1"],
+    ["* INKEYS 2 b:3 b:9", "3"],
+    ["* FILTER price (8 12", "1"],
+    ["'@title|body:(north cotton)'", "2"],
+    ["'kings north' SLOP 0 INORDER", "1"],
+    ["'north kings' SLOP 0 INORDER", ""],
+    ["'-north winter'", "2 3"],
+    ["'-north winter' DIALECT 2", "3"],
+    ["'@kind:{cook*|saga}'", "1 3"],
+    ["'@price:[$low +inf]' PARAMS 2 low 12 DIALECT 2", "1 3"],
+    ["'(@title:winter)=>{$weight:0.01} | @body:winter' DIALECT 2", "1 3"],
+    ["* SORTBY title", "2 1 3"],
+    ["the", ""],
+  ])("FT.SEARCH %s", (words, found) => {
+    const keys = found.match(/\d/g)?.map((number) => `b:${number}`) ?? [];
+    expect(run(`FT.SEARCH books ${words} NOCONTENT`)).toEqual([keys.length, ...keys]);
+  });
+
+  test.each([
+    ["GROUPBY 0 REDUCE AVG 1 @price AS a REDUCE MAX 1 @price AS m", "a 13.3333333333 m 20"],
+    ["GROUPBY 0 REDUCE QUANTILE 2 @price 0.5 AS q REDUCE STDDEV 1 @price AS s", "q 12 s 6.11010092661"],
+    ["GROUPBY 0 REDUCE FIRST_VALUE 4 @kind BY @price DESC AS k", "k cooking"],
+    ["APPLY split(lower(@kind)) AS k GROUPBY 1 @k REDUCE COUNT 0 AS n SORTBY 2 @n DESC MAX 1", "k novel n 2"],
+    ["LOAD 2 @__key @year FILTER '@year < 1900'", "__key b:2 year 1854"],
+    ["SORTBY 1 @price LIMIT 2 1 APPLY 'format(\"%s!\", @price ^ 2)' AS f", "price 20 f 400!"],
+    ["LIMIT 0 1 APPLY timefmt(day(90000)) AS t", "t 1970-01-02T00:00:00Z"],
+  ])("FT.AGGREGATE %s", (steps, row) => {
+    expect(run(`FT.AGGREGATE books * ${steps}`)).toEqual([1, row.split(" ")]);
+  });
+
+  test.each([
+    ["FT.SEARCH none *", "Unknown index name"],
+    ["FT.CREATE books SCHEMA a TEXT", "Index already exists"],
+    ["FT.CREATE i TEMPORARY 5 SCHEMA a TEXT", "`TEMPORARY`"],
+    ["FT.CREATE i SCHEMA a GEOSHAPE", "`GEOSHAPE`"],
+    ["FT.CREATE i SCHEMA a TEXT PHONETIC dm:en", "`PHONETIC`"],
+    ["FT.CREATE i SCHEMA a TEXT a TAG", "Duplicate field"],
+    ["FT.CREATE i SCHEMA v VECTOR HNSW 2 DIM 4", "needs TYPE"],
+    ["FT.CREATE i ON JSON SCHEMA $.a[ TEXT", "`$.a[`"],
+    ["FT.SEARCH books * EXPANDER x", "`EXPANDER`"],
+    ["FT.SEARCH books (king", "Syntax error at offset 5"],
+    ["FT.SEARCH books @year:1", "Unknown field `year`"],
+    ["FT.SEARCH books $word", "No such parameter"],
+    [`FT.SEARCH books ${"(".repeat(5000)}`, "nested too deeply"],
+    ["FT.AGGREGATE books * APPLY 1+ AS a", "Syntax error"],
+    ["FT.AGGREGATE books * SORTBY 1 @year", "`year` not loaded"],
+    ["FT.CURSOR READ books 7", "Cursor not found"],
+    ['EVAL \'return redis.call("FT.SEARCH", "books", "*")\' 0', "not allowed from script"],
+  ])("refusal %#", (line, error) => {
+    expect(run(line)).toContain(error);
+    expect(run("FT._LIST")).toEqual(["books"]);
+  });
+});
+
+test("a command with too many arguments is refused", () => {
+  const words = ["FT.SEARCH", "books", "*", ...Array<string>(100_000).fill("VERBATIM")];
+  expect(newShop().client.pipeline(words)).toEqual(["ERR A search command has at most 100000 arguments"]);
+});
+
+test("a query sees the writes before it in its pipeline", () => {
+  const { client } = newShop();
+  const count = ["FT.SEARCH", "books", "*", "LIMIT", 0, 0];
+  expect(client.pipeline(["HSET", "b:4", "price", 1], count, ["DEL", "b:1", "b:2"], count)).toEqual([
+    1,
+    [4],
+    2,
+    [2],
+  ]);
+});
+
+test("a document with a bad value is left out and counted", () => {
+  const { run } = newShop();
+  run("HSET b:1 price much");
+  expect(run("FT.SEARCH books north NOCONTENT")).toEqual([1, "b:2"]);
+  expect(infoOf(run("FT.INFO books"))).toMatchObject({ num_docs: 2, hash_indexing_failures: 1, indexing: 0 });
+});
+
+test("FT.ALTER adds a field to old documents, and aliases and synonyms stay", () => {
+  const { run } = newShop();
+  for (const line of [
+    "FT.ALIASADD shop books",
+    "FT.SYNUPDATE shop g cotton wool",
+    "FT.ALTER shop SCHEMA ADD year NUMERIC",
+  ])
+    expect(run(line)).toBe("OK");
+  expect(run("FT.SEARCH shop 'wool @year:[0 1900]' NOCONTENT")).toEqual([1, "b:2"]);
+  expect(run("FT.ALIASDEL shop")).toBe("OK");
+  expect(run("FT.INFO shop")).toBe("Unknown index name");
+});
+
+test("DD deletes only the documents of the index", () => {
+  const { run } = newShop();
+  run("SET b:text a");
+  run("FT.CREATE cheap PREFIX 1 b: FILTER @price<15 SCHEMA price NUMERIC");
+  expect(run("FT.DROPINDEX cheap DD")).toBe("OK");
+  expect((run("KEYS *") as string[]).sort()).toEqual(["b:3", "b:text"]);
+  expect(run("FT.SEARCH books * NOCONTENT")).toEqual([1, "b:3"]);
+});
+
+test("an index follows SWAPDB, and ends with FLUSHDB of its database", () => {
+  const { run } = newShop();
+  for (const line of ["SELECT 1", "FLUSHDB", "HSET b:9 price 1", "SELECT 0"]) run(line);
+  expect(run("FT.SEARCH books * NOCONTENT")).toEqual([3, "b:1", "b:2", "b:3"]);
+  run("SWAPDB 0 1");
+  expect(run("FT.SEARCH books * NOCONTENT")).toEqual([1, "b:9"]);
+  run("FLUSHDB");
+  expect(run("FT._LIST")).toEqual([]);
+});
+
+test("a user finds, counts and deletes no key that he may not", () => {
+  const { run } = newShop();
+  run("ACL SETUSER reader on nopass +@search %R~b:[23] '(+get ~*)'");
+  const [, cursor] = run("FT.AGGREGATE books * LOAD * WITHCURSOR COUNT 1") as [Reply, number];
+  expect(run("AUTH reader any")).toBe("OK");
+  expect(run("FT.SEARCH books north NOCONTENT")).toEqual([1, "b:2"]);
+  expect(run("FT.AGGREGATE books * GROUPBY 0 REDUCE SUM 1 @price AS s")).toEqual([1, ["s", "28"]]);
+  expect(run("FT.TAGVALS books kind")).toEqual(["cooking", "novel"]);
+  expect(run(`FT.CURSOR READ books ${cursor}`)).toContain("Cursor not found");
+  expect(run("FT.DROPINDEX books DD")).toMatch(/^NOPERM/);
+});
+
+test("a cursor keeps the rows of its moment, until it is idle for too long", () => {
+  const { node, run } = newShop();
+  const [first, cursor] = run("FT.AGGREGATE books * SORTBY 1 @price WITHCURSOR COUNT 1 MAXIDLE 500") as [
+    Reply,
+    number,
+  ];
+  run("DEL b:1");
+  expect([first, run(`FT.CURSOR READ books ${cursor}`)]).toEqual([
+    [1, ["price", "8"]],
+    [[1, ["price", "12"]], cursor],
+  ]);
+  node.kv.scheduler.pass(501);
+  expect(run(`FT.CURSOR READ books ${cursor}`)).toContain("Cursor not found");
+});
+
+test.each([
+  ["L2", "1", "5"],
+  ["IP", "-1", "1"],
+  ["COSINE", "0", "1"],
+])("the distances of %s", (metric, near, far) => {
+  const { client, run } = newShop();
+  run(`FT.CREATE v PREFIX 1 v: SCHEMA v VECTOR HNSW 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC ${metric}`);
+  client.call("HSET", "v:1", "v", blobOf([0, 2]));
+  client.call("HSET", "v:2", "v", blobOf([2, 0]));
+  const ask = (query: string): Reply =>
+    client.call("FT.SEARCH", "v", query, "RETURN", 1, "d", "PARAMS", 2, "v", blobOf([1, 0]), "DIALECT", 2);
+  expect(ask("*=>[KNN 5 @v $v AS d]")).toEqual([2, "v:2", ["d", near], "v:1", ["d", far]]);
+  expect(ask(`@v:[VECTOR_RANGE ${near} $v]=>{$yield_distance_as:d}`)).toEqual([1, "v:2", ["d", near]]);
+});
+
+test("arrays of JSON give several values, and paths can be returned", () => {
+  const { run } = newShop();
+  run(`JSON.SET j $ '{"tags":["a,b","c"],"sizes":[1,9],"inner":{"name":"Ann"}}'`);
+  run("FT.CREATE j ON JSON SCHEMA $.tags[*] AS tag TAG $.sizes AS size NUMERIC");
+  expect(run("FT.SEARCH j '@tag:{a\\,b} @size:[9 9]' RETURN 3 $..name AS name")).toEqual([
+    1,
+    "j",
+    ["name", "Ann"],
+  ]);
+  expect(run("FT.SEARCH j @tag:{c} RETURN 1 tag DIALECT 3")).toEqual([1, "j", ["tag", '["a,b","c"]']]);
+  expect(run("FT.SEARCH j *")).toEqual([1, "j", ["$", run("JSON.GET j")]]);
+  expect(run("FT.SEARCH j * RETURN 1 $[")).toMatch(/^ERR .*`\$\[`/);
+});
+
+test.each([
+  ["king HIGHLIGHT", "One <b>King</b>, two, three, four, five <b>kings</b>."],
+  ["'tw* -six' DIALECT 2 HIGHLIGHT FIELDS 1 body TAGS [ ]", "One King, [two], three, four, five kings."],
+  ["king HIGHLIGHT FIELDS 1 title", "One King, two, three, four, five kings."],
+  ["king SUMMARIZE LEN 3 HIGHLIGHT", "One <b>King</b>, two... five <b>kings</b>... "],
+  ["'one|four|five' SUMMARIZE FRAGS 1 LEN 2 SEPARATOR /", "four, five/"],
+  ["* SUMMARIZE LEN 2", "One King... "],
+])("FT.SEARCH %s", (words, shown) => {
+  const { run } = newShop();
+  run("HSET b:4 body 'One King, two, three, four, five kings.'");
+  expect(run(`FT.SEARCH books ${words} INKEYS 1 b:4`)).toEqual([1, "b:4", ["body", shown]]);
+});
+
+test("FT.SPELLCHECK suggests words of visible documents, and of dictionaries", () => {
+  const { run } = newShop();
+  run("HSET b:4 title ring");
+  expect(["FT.DICTADD d sing ping long", "FT.DICTDEL d ping x", "FT.DICTDUMP d"].map(run)).toEqual([
+    3,
+    1,
+    ["long", "sing"],
+  ]);
+  expect(run("FT.SPELLCHECK books 'winter xing' TERMS INCLUDE d")).toEqual([
+    [
+      "TERM",
+      "xing",
+      [
+        ["0.25", "king"],
+        ["0.25", "ring"],
+        ["0", "sing"],
+      ],
+    ],
+  ]);
+  expect(run("FT.SPELLCHECK books sing TERMS EXCLUDE d")).toEqual([]);
+  expect(run("FT.SPELLCHECK books sing TERMS EXCLUDE none")).toContain("Dict does not exist");
+  run("ACL SETUSER reader on nopass +@search ~b:4");
+  run("AUTH reader any");
+  expect(run("FT.SPELLCHECK books king")).toEqual([["TERM", "king", [["1", "ring"]]]]);
+});
+
+test("an index needs cluster level 5", () => {
+  const client = new RedisNode({ level: fixedLevel(4) }).connect();
+  expect(client.call("FT.CREATE", "i", "SCHEMA", "a", "TAG")).toContain("level 5");
+  expect(client.call("FT.SEARCH", "i", "*")).toBe("Unknown index name");
+});

@@ -1,0 +1,58 @@
+// The list of indexes and the messages of search, compared with test/vectors/search.json.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import {
+  DICTIONARIES_ROW,
+  INDEX_LIST_ROW,
+  decodeDictionaries,
+  encodeDictionaries,
+  checkIndexList,
+  decodeIndexList,
+  encodeIndexList,
+} from "../../../src/adapters/redis/search/index-list";
+import type { ListedIndex } from "../../../src/adapters/redis/search/index-list";
+import { SEARCH_SERVICE } from "../../../src/adapters/redis/search/search-messages";
+import type { Answer, Question } from "../../../src/adapters/redis/search/search-messages";
+import { textOf, vectorsFolder } from "../vectors";
+
+type WithBytes<T> = T & { readonly bytes: string };
+
+const { list, dictionaries, questions, answers } = JSON.parse(
+  readFileSync(join(vectorsFolder(), "search.json"), "utf8"),
+) as {
+  list: WithBytes<{ key: string; indexes: ListedIndex[] }>;
+  dictionaries: WithBytes<{ key: string; all: [string, string[]][] }>;
+  questions: WithBytes<Question>[];
+  answers: WithBytes<Answer>[];
+};
+const { codec } = SEARCH_SERVICE;
+
+test("the list of indexes", () => {
+  expect([INDEX_LIST_ROW, encodeIndexList(list.indexes)]).toEqual([list.key, list.bytes].map(textOf));
+  expect(decodeIndexList(textOf(list.bytes))).toEqual(list.indexes);
+});
+
+test("the dictionaries", () => {
+  const { key, all, bytes } = dictionaries;
+  expect([DICTIONARIES_ROW, encodeDictionaries(all)]).toEqual([key, bytes].map(textOf));
+  expect(decodeDictionaries(textOf(bytes))).toEqual(all);
+});
+
+test.each([{ id: "../../elsewhere" }, { words: ["SCHEMA"] }, { aliases: [1] }])(
+  "a list with %j is refused",
+  (damage) => {
+    expect(() => checkIndexList(encodeIndexList([{ ...list.indexes[0], ...damage } as ListedIndex]))).toThrow(
+      /cannot be decoded|are missing/,
+    );
+  },
+);
+
+test.each(questions)("question %#", ({ bytes, ...question }) => {
+  expect(codec.encodeInput(question).toString("hex")).toBe(bytes);
+  expect(codec.decodeInput(Buffer.from(bytes, "hex"))).toEqual(question);
+});
+
+test.each(answers)("answer %#", ({ bytes, ...answer }) => {
+  expect(codec.encodeOutput(answer).toString("hex")).toBe(bytes);
+  expect(codec.decodeOutput(Buffer.from(bytes, "hex"))).toEqual(answer);
+});
