@@ -46,10 +46,13 @@ export function textSource(): JsonSource {
     work,
     open: (container) => openText(container, work),
     bytesOf: (value) => value.length,
-    *text(value) {
-      return value;
-    },
+    text: immediately,
   };
+}
+
+/** The steps of a callback that has its result at once. V8 needs microseconds for each generator function that is made inside another function. */
+export function* immediately<T>(result: T): Steps<T> {
+  return result;
 }
 
 /** Runs steps that wait for nothing. */

@@ -4,7 +4,7 @@
 //   delete $[0,2] of [7,8,9]        index 2 first: [7,8]        then index 0: [8]
 import type { Steps } from "../kv/index";
 import { eachMember, memberAt, openText } from "./containers";
-import type { JsonSource } from "./containers";
+import type { Container, JsonSource, Member } from "./containers";
 import type { Json } from "./json-text";
 import { checkDocumentBytes } from "./limits";
 import type { Match } from "./selection";
@@ -59,47 +59,48 @@ export function* editMatches<Result>(
     if (work.isSpent()) yield "pause";
   }
 
-  let bytes = source.bytesOf(root);
-  let changes = 0;
-  function* rewrite(
-    old: Json,
-    place: Place<Result>,
-    depth: number,
-  ): Steps<Json | typeof deleted | undefined> {
+  const rewriter = new Rewriter(source, edit, replacesInner, source.bytesOf(root));
+  const changed = yield* rewriter.rewrite(root, top, 0);
+  return { root: changed, results: places.map(({ result }) => result), changes: rewriter.changes };
+}
+
+class Rewriter<Result> {
+  changes = 0;
+
+  constructor(
+    private readonly source: JsonSource,
+    private readonly edit: Edit<Result>,
+    private readonly replacesInner: boolean,
+    /** The size of the whole document. */
+    private bytes: number,
+  ) {}
+
+  *rewrite(old: Json, place: Place<Result>, depth: number): Steps<Json | typeof deleted | undefined> {
+    const { source } = this;
     const { isMatch, inner } = place;
-    const changed =
-      inner === undefined || (isMatch && replacesInner)
-        ? undefined
-        : yield* rewriteMembers(old, inner, depth);
-    const edited = isMatch ? yield* edit(changed ?? old, depth) : undefined;
+    const changed = inner === undefined || (isMatch && this.replacesInner) ? undefined : yield* this.rewriteMembers(old, inner, depth);
+    const edited = isMatch ? yield* this.edit(changed ?? old, depth) : undefined;
     place.result = edited?.result;
     if (edited?.value === undefined) return changed;
-    changes++;
+    this.changes++;
     // One value may be copied to a million places.
-    if (edited.value !== deleted)
-      checkDocumentBytes((bytes += source.bytesOf(edited.value) - source.bytesOf(changed ?? old)));
+    if (edited.value !== deleted) checkDocumentBytes((this.bytes += source.bytesOf(edited.value) - source.bytesOf(changed ?? old)));
     return edited.value;
   }
 
-  function* rewriteMembers(
-    old: Json,
-    inner: ReadonlyMap<number, Place<Result>>,
-    depth: number,
-  ): Steps<Json | undefined> {
-    const container = yield* source.open(old);
+  private *rewriteMembers(old: Json, inner: ReadonlyMap<number, Place<Result>>, depth: number): Steps<Json | undefined> {
+    const container = yield* this.source.open(old);
     let hasChanged = false;
     for (const index of inner.size === 1 ? inner.keys() : Uint32Array.from(inner.keys()).sort().reverse()) {
       const member = yield* memberAt(container, index);
-      const value = yield* rewrite(member.value, inner.get(index)!, depth + 1);
+      const value = yield* this.rewrite(member.value, inner.get(index)!, depth + 1);
       if (value === deleted) yield* container.remove(index, index + 1);
       else if (value !== undefined) yield* container.replace(member, value);
       hasChanged ||= value !== undefined;
-      if (work.isSpent(member.value.length)) yield "pause";
+      if (this.source.work.isSpent(member.value.length)) yield "pause";
     }
     return hasChanged ? container.close() : undefined;
   }
-
-  return { root: yield* rewrite(root, top, 0), results: places.map(({ result }) => result), changes };
 }
 
 /** Applies a patch as in RFC 7396: objects are merged, their members with null are deleted, and any other value replaces the old one. */
@@ -108,16 +109,20 @@ export function* merged(source: JsonSource, old: Json, patch: Json): Steps<Json>
   const object = yield* source.open(old[0] === "{" ? old : "{}");
   // These come last, so that a long patch does not lengthen the searches in a short text.
   const added: [name: Json, value: Json][] = [];
-  yield* eachMember(yield* openText(patch, source.work), source.work, function* ({ name, value }): Steps {
-    const member = yield* object.find(name);
-    if (value === "null") {
-      if (member !== undefined) yield* object.remove(member.index, member.index + 1);
-    } else if (member === undefined) added.push([name, yield* merged(source, "null", value)]);
-    else yield* object.replace(member, yield* merged(source, member.value, value));
-  });
+  yield* eachMember(yield* openText(patch, source.work), source.work, (member) => mergeMember(source, object, member, added));
   for (const [name, value] of added) {
     yield* object.add(name, value);
     if (source.work.isSpent(value.length)) yield "pause";
   }
   return object.close();
 }
+
+
+function* mergeMember(source: JsonSource, object: Container, { name, value }: Member, added: [name: Json, value: Json][]): Steps {
+  const member = yield* object.find(name);
+  if (value === "null") {
+    if (member !== undefined) yield* object.remove(member.index, member.index + 1);
+  } else if (member === undefined) added.push([name, yield* merged(source, "null", value)]);
+  else yield* object.replace(member, yield* merged(source, member.value, value));
+}
+

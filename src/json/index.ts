@@ -1,6 +1,6 @@
 // The public interface of json/. Other rooms import from here only.
 export { areEqual } from "./comparisons";
-export { eachMember, memberAt, openText, textSource, withoutPauses } from "./containers";
+export { eachMember, immediately, memberAt, openText, textSource, withoutPauses } from "./containers";
 export type { Container, JsonSource, Member } from "./containers";
 export { deleted, editMatches, merged } from "./edits";
 export type { Edit, Edited } from "./edits";

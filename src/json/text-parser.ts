@@ -36,7 +36,7 @@ const FEW_NAMES = 48;
 const EXACT_DIGITS = 15;
 const SAFE_INTEGER_DIGITS = 18;
 const [SPACE, PLUS, MINUS, POINT, ZERO, COLON, LOWER_E] = [0x20, 0x2b, 0x2d, 0x2e, 0x30, 0x3a, 0x65];
-const WORDS: Readonly<Record<number, string>> = { 0x74: "true", 0x66: "false", 0x6e: "null" };
+const [LOWER_F, LOWER_T] = [0x66, 0x74];
 const ESCAPES =
   /^(?:\\["\\/bfnrt]|\\u[dD][89abAB][\da-fA-F]{2}\\u[dD][c-fC-F][\da-fA-F]{2}|\\u(?![dD][89a-fA-F])[\da-fA-F]{4})/;
 /** Two escapes that make one character. */
@@ -140,7 +140,7 @@ class TextParser {
       } else if ((byte | BRACE_BIT) === OPENING_BRACE) {
         this.open(byte);
       } else {
-        if (byte > COLON) this.word(WORDS[byte]);
+        if (byte > COLON) this.word(byte === LOWER_T ? "true" : byte === LOWER_F ? "false" : "null");
         else this.number();
         this.next = Next.commaOrEnd;
       }
@@ -233,13 +233,13 @@ class TextParser {
     this.written = start + text.length;
   }
 
-  private word(word: string | undefined): void {
+  private word(word: string): void {
     const { at } = this;
-    if (word === undefined || textOf(this.input, at, Math.min(this.end, at + word.length)) !== word)
-      throw this.unexpected(at);
-    writeText(word, this.output, this.written);
+    for (let letter = 0; letter < word.length; letter++) {
+      if (this.byteAt(at + letter) !== word.charCodeAt(letter)) throw this.unexpected(at);
+      this.output[this.written++] = word.charCodeAt(letter);
+    }
     this.at += word.length;
-    this.written += word.length;
   }
 
   private number(): void {

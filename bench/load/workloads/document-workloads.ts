@@ -4,7 +4,7 @@ import { only } from "./workload";
 import type { Preload, WorkloadForm } from "./workload";
 
 export const DOCUMENT_BYTES = 1024;
-/** At an error rate of 1 %, such a filter has 100 MB. */
+/** At the default error rate, such a filter has 100 MB. */
 const FILTER_CAPACITY = "71000000";
 
 /** An object with this many bytes, which has orders by their ids. */
@@ -33,7 +33,7 @@ export const documentPreloads = {
     keysPerRequest: 1,
   },
   filter: {
-    requests: only("ok", "BF.RESERVE", "filter", "0.01", FILTER_CAPACITY),
+    requests: only("any", "BF.INSERT", "filter", "CAPACITY", FILTER_CAPACITY, "ITEMS", "first"),
     keysPerRequest: 1,
     single: true,
   },

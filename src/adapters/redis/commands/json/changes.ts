@@ -5,7 +5,7 @@ import {
   MAX_DEPTH,
   checkDocumentBytes,
   doubleText,
-  editMatches,
+    editMatches, immediately,
   isJsonInteger,
   isNumber,
   kindOfJson,
@@ -53,9 +53,7 @@ function* change<Result>(
   if (document === undefined) return undefined;
   if (document.root === "") throw noSuchKey();
   const matches = yield* selectMatches(document, document.root, path);
-  const { root, results } = yield* editMatches(document, document.root, matches, function* (value, depth) {
-    return applies(value) ? yield* edit(document, value, depth) : undefined;
-  });
+  const { root, results } = yield* editMatches(document, document.root, matches, (value, depth) => (applies(value) ? edit(document, value, depth) : immediately(undefined)));
   const last = results.findLast((result) => result !== undefined);
   if (path.isLegacy && last === undefined) throw unfitPath(path, matches, expected);
   if (typeof root === "string") {
@@ -101,9 +99,9 @@ export function calculating(
       path,
       expected: "a number",
       applies: isNumber,
-      *edit(_, old) {
+      edit(_, old) {
         const value = calculate(numberOfJson(old), numberOfJson(text));
-        return { value, result: value };
+        return immediately({ value, result: value });
       },
     });
     if (results === undefined) return;
@@ -125,9 +123,9 @@ export function toggle(context: DataContext): Steps {
     path,
     expected: "a boolean",
     applies: (value) => value === "true" || value === "false",
-    *edit(_, old) {
+    edit(_, old) {
       const isTrue = old === "false";
-      return { value: String(isTrue), result: path.isLegacy ? String(isTrue) : Number(isTrue) };
+      return immediately({ value: String(isTrue), result: path.isLegacy ? String(isTrue) : Number(isTrue) });
     },
   });
 }
@@ -142,29 +140,32 @@ export function* appendToString(context: DataContext): Steps {
     path: pathAt(args, args.count === 4 ? 2 : args.count),
     expected: "string",
     applies: (value) => value[0] === '"',
-    *edit(document, old) {
-      const value = (yield* document.text(old)).slice(0, -1) + text.slice(1);
-      return { value, result: unquoted(value).length };
-    },
+    edit: (document, old) => joined(document, old, text),
   });
 }
 
-/** `edit` changes the opened array, and returns the result. The array counts as changed if its length has. */
-function changeArrays(
-  context: DataContext,
-  edit: (array: Container, document: StoredDocument, depth: number) => Steps<number | ByteString | null>,
-): Steps {
+function* joined(document: StoredDocument, old: Json, end: Json): Steps<Edited<number>> {
+  const value = (yield* document.text(old)).slice(0, -1) + end.slice(1);
+  return { value, result: unquoted(value).length };
+}
+
+/** Changes an opened array, and returns the result. The array counts as changed if its length has. */
+type ArrayEdit = (array: Container, document: StoredDocument, depth: number) => Steps<number | ByteString | null>;
+
+function changeArrays(context: DataContext, edit: ArrayEdit): Steps {
   return changeAndReply(context, {
     path: pathAt(context.args, 2),
     expected: "array",
     applies: (value) => value[0] === "[",
-    *edit(document, old, depth) {
-      const array = yield* document.open(old);
-      const { length } = array;
-      const result = yield* edit(array, document, depth);
-      return array.length === length ? { result } : { value: array.close(), result };
-    },
+    edit: (document, old, depth) => changeArray(document, old, depth, edit),
   });
+}
+
+function* changeArray(document: StoredDocument, old: Json, depth: number, edit: ArrayEdit): Steps<Edited<number | ByteString | null>> {
+  const array = yield* document.open(old);
+  const { length } = array;
+  const result = yield* edit(array, document, depth);
+  return array.length === length ? { result } : { value: array.close(), result };
 }
 
 /** JSON.ARRAPPEND key path value [value …], and JSON.ARRINSERT key path index value [value …] */
@@ -182,39 +183,46 @@ export function inserting(hasIndex: boolean): (context: DataContext) => Steps {
       deepest = Math.max(deepest, depth);
       if (pace.isSpentByItem(args.length(at))) yield "pause";
     }
-    yield* changeArrays(context, function* (array, _, depth) {
-      const at = index === undefined ? array.length : index < 0 ? array.length + index : index;
-      if (at < 0 || at > array.length) throw new JsonError("index out of bounds");
+    yield* changeArrays(context, (array, _, depth) => {
       if (depth + 1 + deepest > MAX_DEPTH) throw tooDeep();
-      yield* array.insert(at, values);
-      return array.length;
+      return insert(array, index ?? array.length, values);
     });
   };
+}
+
+function* insert(array: Container, index: number, values: readonly Json[]): Steps<number> {
+  if (Math.abs(index) > array.length) throw new JsonError("index out of bounds");
+  yield* array.insert(index < 0 ? array.length + index : index, values);
+  return array.length;
 }
 
 /** JSON.ARRPOP key [path [index]]. An index beyond an end means that end. */
 export function popFromArray(context: DataContext): Steps {
   checkArity(context.args, 4);
   const index = integerAt(context.args, 3, -1);
-  return changeArrays(context, function* (array, document) {
-    const { length } = array;
-    if (length === 0) return null;
-    const at = index < 0 ? Math.max(0, length + index) : Math.min(index, length - 1);
-    const text = yield* document.text((yield* memberAt(array, at)).value);
-    yield* array.remove(at, at + 1);
-    return text;
-  });
+  return changeArrays(context, (array, document) => pop(document, array, index));
+}
+
+function* pop(document: StoredDocument, array: Container, index: number): Steps<ByteString | null> {
+  const { length } = array;
+  if (length === 0) return null;
+  const at = index < 0 ? Math.max(0, length + index) : Math.min(index, length - 1);
+  const text = yield* document.text((yield* memberAt(array, at)).value);
+  yield* array.remove(at, at + 1);
+  return text;
 }
 
 /** JSON.ARRTRIM key path start stop. Both indexes are inclusive. */
 export function trimArray(context: DataContext): Steps {
   const [start, stop] = [integerAt(context.args, 3), integerAt(context.args, 4)];
-  return changeArrays(context, function* (array) {
-    const { length } = array;
-    const to = Math.min(length, (stop < 0 ? Math.max(0, length + stop) : stop) + 1);
-    const from = Math.min(to, start < 0 ? Math.max(0, length + start) : start);
-    yield* array.remove(to, length);
-    yield* array.remove(0, from);
-    return array.length;
-  });
+  return changeArrays(context, (array) => trim(array, start, stop));
+}
+
+function* trim(array: Container, start: number, stop: number): Steps<number> {
+  const { length } = array;
+  const to = Math.min(length, (stop < 0 ? Math.max(0, length + stop) : stop) + 1);
+  const from = Math.min(to, start < 0 ? Math.max(0, length + start) : start);
+  yield* array.remove(to, length);
+  yield* array.remove(0, from);
+  return array.length;
 }

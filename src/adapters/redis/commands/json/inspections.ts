@@ -106,10 +106,11 @@ export const objectNames = inspecting({
 /** JSON.TYPE key [path]. In RESP3, a further array surrounds the reply. */
 export function typeOfValues(context: DataContext): Steps {
   checkArity(context.args, 3);
-  function* write(reply: ReplyWriter, _: StoredDocument, value: Json): Steps {
-    reply.bulk(kindOfJson(value));
-  }
-  return inspect(context, { mayMiss: true, write }, context.reply.protocol === 3);
+  return inspect(context, { mayMiss: true, write: writeKind }, context.reply.protocol === 3);
+}
+
+function* writeKind(reply: ReplyWriter, _: StoredDocument, value: Json): Steps {
+  reply.bulk(kindOfJson(value));
 }
 
 /** JSON.RESP key [path]: a container is an array that begins with "[" or "{". */

@@ -5,7 +5,7 @@ import {
   MAX_DEPTH,
   Work,
   deleted,
-  editMatches,
+    editMatches, immediately,
   isContainer,
   isNumber,
   merged,
@@ -13,7 +13,7 @@ import {
   selectMatches,
   tooDeep,
 } from "../../../../json/index";
-import type { Edit, Json, JsonPath, Match, ParsedJson } from "../../../../json/index";
+import type { Edit, Edited, Json, JsonPath, Match, ParsedJson } from "../../../../json/index";
 import { notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
@@ -134,10 +134,10 @@ function* assign(
   condition?: "NX" | "XX",
   make?: (old: Json) => Steps<Json>,
 ): Steps<boolean> {
-  function* valueFor(old: Json, depth: number): Steps<Json> {
+  const valueFor = (old: Json, depth: number): Steps<Json> => {
     if (depth + value.depth > MAX_DEPTH) throw tooDeep();
-    return make === undefined ? value.text : yield* make(old);
-  }
+    return make?.(old) ?? immediately(value.text);
+  };
   const last = path.segments.at(-1);
   if (document.root === "") {
     if (condition === "XX") return false;
@@ -147,12 +147,7 @@ function* assign(
   }
   const matches = yield* selectMatches(document, document.root, path);
   if (condition === (matches.length > 0 ? "NX" : "XX")) return false;
-  if (matches.length > 0) {
-    const replace: Edit<true> = function* (old, depth) {
-      return { value: yield* valueFor(old, depth), result: true };
-    };
-    return (yield* applyEdit(document, matches, replace)) > 0;
-  }
+  if (matches.length > 0) return (yield* applyEdit(document, matches, (old, depth) => replacement(valueFor(old, depth)))) > 0;
   const [selector, other] = last!.selectors;
   if (last!.isDeep || other !== undefined) return false;
   const parents = yield* selectMatches(document, document.root, {
@@ -162,13 +157,19 @@ function* assign(
   if (selector?.kind === "index" && parents.some(({ value: parent }) => parent[0] === "["))
     throw new JsonError("array index out of range");
   if (selector?.kind !== "name") return false;
-  const add: Edit<true> = function* (parent, depth) {
-    if (parent[0] !== "{") return undefined;
-    const object = yield* document.open(parent);
-    yield* object.add(selector.name, yield* valueFor("null", depth + 1));
-    return { value: object.close(), result: true };
-  };
-  return (yield* applyEdit(document, parents, add, false)) > 0;
+  const objects = parents.filter(({ value: parent }) => parent[0] === "{");
+  const add: Edit<true> = (object, depth) => replacement(withMember(document, object, selector.name, valueFor("null", depth + 1)));
+  return (yield* applyEdit(document, objects, add, false)) > 0;
+}
+
+function* replacement(value: Steps<Json>): Steps<Edited<true>> {
+  return { value: yield* value, result: true };
+}
+
+function* withMember(document: StoredDocument, old: Json, name: Json, value: Steps<Json>): Steps<Json> {
+  const object = yield* document.open(old);
+  yield* object.add(name, yield* value);
+  return object.close();
 }
 
 /** Returns the number of changed values. The edit must not delete the root. */
@@ -205,6 +206,13 @@ export function* deleteValues(context: DataContext): Steps {
   if (count === 0 || (yield* save(context, [document], "json.del"))) reply.integer(count);
 }
 
+  const clear: Edit<true> = function* (old) {
+    if (isNumber(old)) return Number(old) === 0 ? undefined : { value: "0", result: true };
+    return isContainer(old) && textBytesOf(old) > 2
+      ? { value: old[0] === "{" ? "{}" : "[]", result: true }
+      : undefined;
+  };
+
 /** JSON.CLEAR key [path]: empties arrays and objects, and sets numbers to 0. */
 export function* clearValues(context: DataContext): Steps {
   const { args, reply } = context;
@@ -213,12 +221,6 @@ export function* clearValues(context: DataContext): Steps {
   const document = yield* documentToChange(context);
   if (document === undefined) return;
   if (document.root === "") throw noSuchKey();
-  const clear: Edit<true> = function* (old) {
-    if (isNumber(old)) return Number(old) === 0 ? undefined : { value: "0", result: true };
-    return isContainer(old) && textBytesOf(old) > 2
-      ? { value: old[0] === "{" ? "{}" : "[]", result: true }
-      : undefined;
-  };
   const count = yield* applyEdit(document, yield* selectMatches(document, document.root, path), clear);
   if (count === 0 || (yield* save(context, [document], "json.clear"))) reply.integer(count);
 }

@@ -17,6 +17,7 @@ import {
   pageInLayer,
   setInLayer,
 } from "./bloom-layers";
+import type { Layer } from "./bloom-layers";
 import { loadingChunks, scanningChunks } from "./chunks";
 import type { ItemHash } from "./item-hash";
 import { PAGE_BYTES, areValid } from "./paged-value";
@@ -121,25 +122,37 @@ function* add(context: DataContext, first: number, options: Options, isSingle = 
   const value = options.mayCreate
     ? (old ?? newSketch(context, BLOOM, factsOf(options)))
     : existing(BLOOM, old);
-  const { more } = value.facts;
-  let layers = layersOf(more);
-  let full: BasaltError | undefined;
-  const pagesOf = (hash: ItemHash): number[] => layers.map((layer) => pageInLayer(layer, hash));
-  const results = yield* eachItem(context, value, { first, pagesOf }, function* (hash): Steps<ItemResult> {
-    // An earlier item may have added a layer.
-    yield* value.loadPages(pagesOf(hash));
-    if (layers.some((layer) => isInLayer(value, layer, hash))) return false;
-    if (more.at(-1) === layers.at(-1)!.capacity) {
-      if ((full ??= grow(value.facts)) !== undefined) return full;
-      layers = layersOf(more);
-      yield* value.loadPages(pagesOf(hash));
-    }
-    setInLayer(value, layers.at(-1)!, hash);
-    more[more.length - 1]!++;
-    return true;
-  });
+  const filter: OpenFilter = { value, layers: layersOf(value.facts.more), full: undefined };
+  const results = yield* eachItem(context, value, { first, pagesOf: (hash) => pagesOf(filter.layers, hash) }, (hash) => put(filter, hash));
   if (results.includes(true)) yield* saveSketch(context, value);
   yield* replyWithResults(context.reply, results, isSingle);
+}
+
+interface OpenFilter {
+  readonly value: PagedValue<Name>;
+  layers: readonly Layer[];
+  /** Why the filter could not grow. */
+  full: BasaltError | undefined;
+}
+
+function pagesOf(layers: readonly Layer[], hash: ItemHash): number[] {
+  return layers.map((layer) => pageInLayer(layer, hash));
+}
+
+function* put(filter: OpenFilter, hash: ItemHash): Steps<ItemResult> {
+  const { value } = filter;
+  const { more } = value.facts;
+  // An earlier item may have added a layer.
+  yield* value.loadPages(pagesOf(filter.layers, hash));
+  if (filter.layers.some((layer) => isInLayer(value, layer, hash))) return false;
+  if (more.at(-1) === filter.layers.at(-1)!.capacity) {
+    if ((filter.full ??= grow(value.facts)) !== undefined) return filter.full;
+    filter.layers = layersOf(more);
+    yield* value.loadPages(pagesOf(filter.layers, hash));
+  }
+  setInLayer(value, filter.layers.at(-1)!, hash);
+  more[more.length - 1]!++;
+  return true;
 }
 
 /** Adds a layer, or returns why that is impossible. */
@@ -158,7 +171,7 @@ function asking(isSingle: boolean): (context: DataContext) => Steps {
   return askingFilter(BLOOM, isSingle, false, (value) => {
     const layers = layersOf(value.facts.more);
     return {
-      pagesOf: (hash) => layers.map((layer) => pageInLayer(layer, hash)),
+      pagesOf: (hash) => pagesOf(layers, hash),
       ask: (hash) => layers.some((layer) => isInLayer(value, layer, hash)),
     };
   });

@@ -71,7 +71,7 @@ function* increment(context: DataContext): Steps {
   const amounts = yield* numbersFrom(args, 3, "CMS: an increment", [0, MAX_COUNTER], 2);
   const sketch = existing(COUNT_MIN, yield* sketchAt(context, COUNT_MIN));
   const pagesOf = (hash: ItemHash): number[] => countersOf(sketch, hash).map(pageOf);
-  const estimates = yield* eachItem(context, sketch, { first: 2, step: 2, pagesOf }, function* (hash, at) {
+  const estimates = yield* eachItem(context, sketch, { first: 2, step: 2, pagesOf }, (hash, at) => {
     const amount = amounts[at / 2 - 1]!;
     let estimate = Infinity;
     sketch.facts.count += amount;
@@ -91,9 +91,7 @@ function* increment(context: DataContext): Steps {
 function* query(context: DataContext): Steps {
   const sketch = existing(COUNT_MIN, yield* sketchToRead(context, COUNT_MIN));
   const pagesOf = (hash: ItemHash): number[] => countersOf(sketch, hash).map(pageOf);
-  const estimates = yield* eachItem(context, sketch, { first: 2, pagesOf }, function* (hash) {
-    return Math.min(...countersOf(sketch, hash).map((offset) => sketch.u32(offset)));
-  });
+  const estimates = yield* eachItem(context, sketch, { first: 2, pagesOf }, (hash) => Math.min(...countersOf(sketch, hash).map((offset) => sketch.u32(offset))));
   yield* replyWithResults(context.reply, estimates);
 }
 

@@ -124,19 +124,22 @@ function slotsOfItem(filter: Filter, hash: ItemHash): number[] {
   return slotsWith(filter, bucketsOf(filter, hash), fingerprintOf(hash));
 }
 
-/** Returns false if the filter is full. */
-function* put(filter: Filter, hash: ItemHash, random: SeededRandom): Steps<boolean> {
+/** Returns 1, or 0 if `onlyNew` has left the item out, or -1 if the filter is full. */
+function* put(filter: Filter, hash: ItemHash, onlyNew: boolean, random: SeededRandom): Steps<number> {
   const { facts } = filter;
+  // An earlier item may have added a table.
+  yield* filter.loadPages(pagesOfItem(filter, hash));
+  if (onlyNew && slotsOfItem(filter, hash).length > 0) return 0;
   const [free] = slotsWith(filter, bucketsOf(filter, hash), 0);
   if (free !== undefined) filter.setByte(free, fingerprintOf(hash));
   else if (!(yield* kick(filter, hash, random))) {
-    if (!areValid(CUCKOO, { ...facts, tables: facts.tables + 1 })) return false;
+    if (!areValid(CUCKOO, { ...facts, tables: facts.tables + 1 })) return -1;
     facts.tables++;
     yield* filter.loadPages(pagesOfItem(filter, hash));
     filter.setByte(bucketsOf(filter, hash)[0]!, fingerprintOf(hash));
   }
   facts.items++;
-  return true;
+  return 1;
 }
 
 /** Makes room in the newest table by moving fingerprints to their other buckets. Changes nothing if that fails. */
@@ -200,7 +203,7 @@ function reserveFilter(context: DataContext): Steps {
   );
 }
 
-/** Adds the items from argument `first` on. The result of each is 1, or 0 if `onlyNew` has left it out, or -1 if the filter is full. */
+/** Adds the items from argument `first`  on. */
 function* add(
   context: DataContext,
   first: number,
@@ -211,12 +214,7 @@ function* add(
   const filter =
     capacity === undefined ? existing(CUCKOO, old) : (old ?? newSketch(context, CUCKOO, factsOf(capacity)));
   const pagesOf = (hash: ItemHash): number[] => pagesOfItem(filter, hash);
-  const results = yield* eachItem(context, filter, { first, pagesOf }, function* (hash) {
-    // An earlier item may have added a table.
-    yield* filter.loadPages(pagesOf(hash));
-    if (onlyNew && slotsOfItem(filter, hash).length > 0) return 0;
-    return (yield* put(filter, hash, context.connection.random)) ? 1 : -1;
-  });
+  const results = yield* eachItem(context, filter, { first, pagesOf }, (hash) => put(filter, hash, onlyNew, context.connection.random));
   if (results.includes(1)) yield* saveSketch(context, filter);
   return results;
 }
@@ -252,9 +250,7 @@ function* remove(context: DataContext): Steps {
     context,
     filter,
     { first: 2, pagesOf: (hash) => pagesOfItem(filter, hash) },
-    function* (hash) {
-      return slotsOfItem(filter, hash)[0];
-    },
+    (hash) => slotsOfItem(filter, hash)[0],
   );
   if (slot !== undefined) {
     const { facts } = filter;

@@ -138,7 +138,7 @@ export function* eachItem<Name extends string, Result>(
   { args }: DataContext,
   value: PagedValue<Name>,
   { first, step = 1, pagesOf }: Items,
-  visit: (hash: ItemHash, at: number) => Steps<Result>,
+  visit: (hash: ItemHash, at: number) => Result | Steps<Result>,
 ): Steps<Result[]> {
   const results: Result[] = [];
   for (let at = first; at < args.count;) {
@@ -159,11 +159,16 @@ export function* eachItem<Name extends string, Result>(
     }
     yield* value.loadPages(pages);
     for (const hash of hashes) {
-      results.push(yield* visit(hash, at));
+      const result = visit(hash, at);
+results.push(areSteps(result) ? yield* result : result);
       at += step;
     }
   }
   return results;
+}
+
+function areSteps<Result>(result: Result | Steps<Result>): result is Steps<Result> {
+  return typeof result === "object" && result !== null && "next" in result;
 }
 
 /** A boolean is 1 or 0 in RESP2. An error stands for one item. */
@@ -201,9 +206,7 @@ export function askingFilter<Name extends string>(
         isSingle,
       );
     const { pagesOf, ask } = open(value);
-    const results = yield* eachItem(context, value, { first: 2, pagesOf }, function* (hash) {
-      return ask(hash);
-    });
+    const results = yield* eachItem(context, value, { first: 2, pagesOf }, ask);
     yield* replyWithResults(context.reply, results, isSingle);
   };
 }

@@ -123,11 +123,10 @@ function sink(list: TopK, at: number, entry: readonly [count: number, ...rest: n
 function* rank(
   list: TopK,
   hash: ItemHash,
-  item: ByteString,
-  count: number,
-  pace: Pace,
+  item: ByteString, counting: Steps<number>, pace: Pace,
 ): Steps<ByteString | null> {
   const { facts } = list;
+const count = yield* counting;
   if (count === 0 || count < list.u32(0)) return null;
   const known = yield* entryOf(list, hash, pace);
   const at = known ?? 0;
@@ -158,17 +157,11 @@ function adding(step: 1 | 2): (context: DataContext) => Steps {
     const list = existing(TOP_K, yield* sketchAt(context, TOP_K));
     const pace = new Pace();
     const pagesOf = (hash: ItemHash): number[] => [0, ...bucketsOf(list, hash).map(pageOf)];
-    const expelled = yield* eachItem(context, list, { first: 2, step, pagesOf }, function* (hash, at) {
+    const expelled = yield* eachItem(context, list, { first: 2, step, pagesOf }, (hash, at) => {
       if (args.length(at) > MAX_ITEM_BYTES)
         throw refusal(`TopK: an item may have at most ${MAX_ITEM_BYTES} bytes`);
       const amount = step === 1 ? 1 : numberAt(args, at + 1, "TopK: an increment", INCREMENT);
-      return yield* rank(
-        list,
-        hash,
-        args.string(at),
-        yield* countIn(list, hash, amount, connection.random, pace),
-        pace,
-      );
+      return rank(list, hash, args.string(at), countIn(list, hash, amount, connection.random, pace), pace);
     });
     yield* saveSketch(context, list);
     yield* replyWithResults(reply, expelled);
