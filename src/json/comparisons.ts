@@ -20,7 +20,9 @@ export function* compare(
     if (source.work.isSpent(one.length + other.length)) yield "pause";
     return isOrdered(one, comparison, other);
   }
-  return isNumber(left) && isNumber(right) && isOrdered(numberOfJson(left), comparison, numberOfJson(right));
+  if (isNumber(left) && isNumber(right))
+    return isOrdered(numberOfJson(left), comparison, numberOfJson(right));
+  return comparison.endsWith("=") && (yield* areEqual(source, left, right, false));
 }
 
 function isOrdered<T>(one: T, comparison: "<" | "<=" | ">" | ">=", other: T): boolean {

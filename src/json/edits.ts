@@ -78,17 +78,25 @@ class Rewriter<Result> {
   *rewrite(old: Json, place: Place<Result>, depth: number): Steps<Json | typeof deleted | undefined> {
     const { source } = this;
     const { isMatch, inner } = place;
-    const changed = inner === undefined || (isMatch && this.replacesInner) ? undefined : yield* this.rewriteMembers(old, inner, depth);
+    const changed =
+      inner === undefined || (isMatch && this.replacesInner)
+        ? undefined
+        : yield* this.rewriteMembers(old, inner, depth);
     const edited = isMatch ? yield* this.edit(changed ?? old, depth) : undefined;
     place.result = edited?.result;
     if (edited?.value === undefined) return changed;
     this.changes++;
     // One value may be copied to a million places.
-    if (edited.value !== deleted) checkDocumentBytes((this.bytes += source.bytesOf(edited.value) - source.bytesOf(changed ?? old)));
+    if (edited.value !== deleted)
+      checkDocumentBytes((this.bytes += source.bytesOf(edited.value) - source.bytesOf(changed ?? old)));
     return edited.value;
   }
 
-  private *rewriteMembers(old: Json, inner: ReadonlyMap<number, Place<Result>>, depth: number): Steps<Json | undefined> {
+  private *rewriteMembers(
+    old: Json,
+    inner: ReadonlyMap<number, Place<Result>>,
+    depth: number,
+  ): Steps<Json | undefined> {
     const container = yield* this.source.open(old);
     let hasChanged = false;
     for (const index of inner.size === 1 ? inner.keys() : Uint32Array.from(inner.keys()).sort().reverse()) {
@@ -109,7 +117,9 @@ export function* merged(source: JsonSource, old: Json, patch: Json): Steps<Json>
   const object = yield* source.open(old[0] === "{" ? old : "{}");
   // These come last, so that a long patch does not lengthen the searches in a short text.
   const added: [name: Json, value: Json][] = [];
-  yield* eachMember(yield* openText(patch, source.work), source.work, (member) => mergeMember(source, object, member, added));
+  yield* eachMember(yield* openText(patch, source.work), source.work, (member) =>
+    mergeMember(source, object, member, added),
+  );
   for (const [name, value] of added) {
     yield* object.add(name, value);
     if (source.work.isSpent(value.length)) yield "pause";
@@ -117,12 +127,15 @@ export function* merged(source: JsonSource, old: Json, patch: Json): Steps<Json>
   return object.close();
 }
 
-
-function* mergeMember(source: JsonSource, object: Container, { name, value }: Member, added: [name: Json, value: Json][]): Steps {
+function* mergeMember(
+  source: JsonSource,
+  object: Container,
+  { name, value }: Member,
+  added: [name: Json, value: Json][],
+): Steps {
   const member = yield* object.find(name);
   if (value === "null") {
     if (member !== undefined) yield* object.remove(member.index, member.index + 1);
   } else if (member === undefined) added.push([name, yield* merged(source, "null", value)]);
   else yield* object.replace(member, yield* merged(source, member.value, value));
 }
-

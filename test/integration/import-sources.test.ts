@@ -98,6 +98,44 @@ describe("backups", () => {
     );
   });
 
+  test("JSON documents are imported and compared, and the filters of Redis are refused", async () => {
+    const entry = (key: string, type: string, text: string): string =>
+      `\x07\x01${key}\x81${Buffer.from(type, "base64url").toString("latin1")}\x05${String.fromCharCode(text.length)}${text}\0`;
+    // The last two letters of a type are the version of its encoding.
+    const entries = entry("j", "ReJSON-RLAM", '{"b":[1E2],"a":"\\/"}') + entry("f", "MBbloom--AQ", "bits");
+    const path = file("documents.rdb", dump("a", "1", entries));
+    expect(await imported(path)).toEqual(saying(1, "type MBbloom-- Basalt cannot read"));
+    expect(await valueOf("JSON.GET j")).toBe('{"b":[100.0],"a":"/"}');
+    const differing = async (text: string): Promise<unknown> => {
+      await basalt.call("JSON.SET", "j", "$", text);
+      return (await imported(path, "--check"))[1].match(/(?<=Differs: ")\w+/g)?.sort();
+    };
+    expect(await differing('{"a":"/","b":[100.0]}')).toEqual(["f"]);
+    expect(await differing('{"a":"/","b":[100]}')).toEqual(["f", "j"]);
+  });
+
+  test("an export brings back documents, filters and sketches", async () => {
+    const writes = [
+      "JSON.SET j $ [1]",
+      "BF.ADD b x",
+      "CF.ADD c x",
+      "CMS.INITBYDIM m 9 2",
+      "CMS.INCRBY m x 2",
+      "TOPK.RESERVE t 1",
+      "TOPK.ADD t x",
+      "TDIGEST.CREATE d",
+      "TDIGEST.ADD d 1",
+    ];
+    await basalt.pipeline(split(writes));
+    const dumps = (): Promise<unknown> => basalt.pipeline([..."jbcmtd"].map((key) => ["DUMP", key]));
+    const [before, path] = [await dumps(), join(directory.path, "exported.rdb")];
+    execFileSync(process.execPath, [ENTRY, "export", path, "--server", `127.0.0.1:${server.redisPort}`]);
+    await basalt.call("FLUSHALL");
+    expect(await imported(path)).toEqual(saying(0, "6 keys are stored"));
+    expect(await dumps()).toEqual(before);
+    expect((await imported(path, "--check"))[0]).toBe(0);
+  });
+
   test("the state of a module is left out with a warning", async () => {
     const state = `\xf7\x81${Buffer.from("ft_index0AA", "base64url").toString("latin1")}\x02\x02\x00`;
     expect(await imported(file("module.rdb", dump("a", "1", state)))).toEqual(

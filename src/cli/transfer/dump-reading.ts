@@ -145,7 +145,7 @@ export class DumpLoad {
       name === undefined
         ? "that modules have attached to keys"
         : `that the module type ${name} keeps beside its keys`;
-    this.progress.say(`Warning: Basalt has no modules, so the data ${what} are left out.`);
+    this.progress.say(`Warning: The data ${what} are left out.`);
   }
 
   private changed(key: KeyRecord): KeyRecord | undefined {

@@ -220,6 +220,7 @@ const BY_NAME: Readonly<Record<string, Maker>> = {
   "cf.loadchunk:data": firstChunk(9, 64, 2, 20, 1, 1, 0, 0),
   "json.numincrby:value": between(-5, 5),
   "json.nummultby:value": oneOf("-1", "0.5"),
+  "json.numpowby:value": oneOf("0", "1", "2"),
   "json.set:path": oneOf("$", "$.new", ".o.new", "$..a", "$.o.a[5]"),
   "json.strappend:value": () => '"y"',
   bit: between(0, 1),

@@ -91,7 +91,7 @@ export function runOnDocument(
   }
   if (name === "JSON.DEL" && segments.length === 0) return { reply: 1, text: undefined };
   const reply = isAssignment
-    ? assign(root, segments, name === "JSON.MERGE", rest[0]!, text === undefined ? undefined : rest[1])
+    ? assign(root, segments, name === "JSON.MERGE", rest[0]!, text === undefined ? "absent" : rest[1])
     : run(name!, segments.reduce(follow, [root]), rest);
   return { reply, text: reply === REFUSED ? text : JSON.stringify(valueAt(root)) };
 }
@@ -104,10 +104,11 @@ function assign(
   condition?: string,
 ): ModelReply {
   const made = (old?: Value): Value =>
-    merges ? patched(old, JSON.parse(given) as Value) : (JSON.parse(given) as Value);
+    merges && old !== undefined ? patched(old, JSON.parse(given) as Value) : (JSON.parse(given) as Value);
   const matches = segments.reduce(follow, [root]);
   if (condition === (matches.length > 0 ? "NX" : "XX")) return null;
-  for (const place of outermost(matches)) place.holder[place.key] = made(valueAt(place));
+  for (const place of outermost(matches))
+    place.holder[place.key] = made(condition === "absent" ? undefined : valueAt(place));
   if (matches.length > 0) return "OK";
   const parents = segments.slice(0, -1).reduce(follow, [root]).map(valueAt);
   const last = segments.at(-1)!;

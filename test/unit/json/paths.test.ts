@@ -39,6 +39,7 @@ test.each([
   ['$.books[?(@.title =~ "(?i)^tea")].price', "8 12.5"],
   ["$.books[?(@.tags[?(@ == 'a')])].price", "8"],
   ["$.books[?(@.title < 5)]", ""],
+  ["$.books[?(@.isbn <= null)].price", "12.5"],
 ])("%s matches %s", (path, expected) => {
   expect(selected(path)).toBe(expected);
 });

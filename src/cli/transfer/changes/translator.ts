@@ -1,5 +1,6 @@
 // Turns a command of the source into the commands that have the same effect in Basalt. A command that is not known here stays as
 // it is. If Basalt lacks it, the applier names it.
+import { BasaltError } from "../../../base/index";
 import type { DatabaseMap } from "../database-map";
 import type { SourceCommand } from "./change-reader";
 import { combiningCommands } from "./combination-translation";
@@ -15,6 +16,9 @@ const OF_ALL_DATABASES = new Set(["FLUSHALL", "SWAPDB", "FUNCTION", "SCRIPT", "P
 const FLUSHING = new Set(["FLUSHALL", "FLUSHDB", "SFLUSH"]);
 /** These show that keys move between masters. Their arrival and their deletion are in two streams, whose order is not known. */
 const MOVING = new Set(["RESTORE-ASKING", "TRIMSLOTS", "CLUSTER"]);
+
+/** The dump's filters and sketches were refused. A later addition would make a new filter, which lacks the earlier items. */
+const OF_SKETCHES = /^(BF|CF|CMS|TOPK|TDIGEST)\./;
 
 const WITHOUT_PRODUCERS =
   "Warning: the source uses XADD with IDMP, which Basalt does not have. The entries are copied, but not the producers' ids for them.";
@@ -43,11 +47,16 @@ export class Translator {
 
   constructor(private readonly options: TranslatorOptions) {}
 
-  /** Throws `CopyOutdated`, or a BasaltError if a serialized value cannot be read. */
+  /** Throws `CopyOutdated`, or a BasaltError if the command cannot be applied. */
   translate({ name, words, database }: SourceCommand, nowMs: number): Translation {
     const { databases, isSharded } = this.options;
     if (isSharded && MOVING.has(name)) throw new CopyOutdated(SLOTS_HAVE_MOVED);
     if (isSharded && FLUSHING.has(name)) throw new CopyOutdated(`A master has run ${name}.`);
+    if (OF_SKETCHES.test(name))
+      throw new BasaltError(
+        "UNSUPPORTED",
+        "Basalt cannot continue the filters and sketches of another server",
+      );
     return {
       database: OF_ALL_DATABASES.has(name) ? 0 : databases.targetOf(database),
       commands: this.commandsFor(name, words, nowMs),

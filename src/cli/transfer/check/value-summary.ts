@@ -3,7 +3,8 @@
 import { createHash } from "node:crypto";
 import type { Hash } from "node:crypto";
 import type { ByteString } from "../../../base/index";
-import { JsonError, parseJson, withoutPauses } from "../../../json/index";
+import { JsonError, Work, isContainer, openText, parseJson, withoutPauses } from "../../../json/index";
+import type { Json } from "../../../json/index";
 import {
   JSON_MODULE,
   LzfDecoder,
@@ -84,7 +85,7 @@ function moduleSummary(input: RdbInput, kind: string): ValueSummary | undefined 
   if (kind === JSON_MODULE.name) {
     const text = bytesIn(jsonModuleText(input));
     try {
-      hash.update(withoutPauses(parseJson(text)).text, "latin1");
+      hash.update(withSortedMembers(withoutPauses(parseJson(text)).text), "latin1");
     } catch (error) {
       // Basalt has refused this document, so it is reported as missing.
       if (!(error instanceof JsonError)) throw error;
@@ -95,6 +96,16 @@ function moduleSummary(input: RdbInput, kind: string): ValueSummary | undefined 
       feed(hash, [part]);
   } else return undefined;
   return { kind, size: 0, content: hash.digest("hex"), details: "" };
+}
+
+/** When Redis deletes a member, it moves the last one into the gap. */
+function withSortedMembers(value: Json): string {
+  if (!isContainer(value)) return value;
+  const container = withoutPauses(openText(value, new Work()));
+  const members = withoutPauses(container.slice(0, container.length)).map(
+    (member) => member.name + withSortedMembers(member.value),
+  );
+  return `${value[0]}${(container.isObject ? members.sort() : members).join()}${value.at(-1)}`;
 }
 
 function listSummary(input: RdbInput, type: number): ValueSummary {

@@ -5,7 +5,8 @@ import {
   MAX_DEPTH,
   checkDocumentBytes,
   doubleText,
-    editMatches, immediately,
+  editMatches,
+  immediately,
   isJsonInteger,
   isNumber,
   kindOfJson,
@@ -53,7 +54,9 @@ function* change<Result>(
   if (document === undefined) return undefined;
   if (document.root === "") throw noSuchKey();
   const matches = yield* selectMatches(document, document.root, path);
-  const { root, results } = yield* editMatches(document, document.root, matches, (value, depth) => (applies(value) ? edit(document, value, depth) : immediately(undefined)));
+  const { root, results } = yield* editMatches(document, document.root, matches, (value, depth) =>
+    applies(value) ? edit(document, value, depth) : immediately(undefined),
+  );
   const last = results.findLast((result) => result !== undefined);
   if (path.isLegacy && last === undefined) throw unfitPath(path, matches, expected);
   if (typeof root === "string") {
@@ -76,7 +79,13 @@ function* changeAndReply(context: DataContext, what: Change<number | ByteString 
 
 type Arithmetic = (one: number, other: number) => number;
 
-/** JSON.NUMINCRBY and JSON.NUMMULTBY key path number. The result is an integer if both numbers are. */
+/** From the exponent 64 on, only the powers of -1, 0 and 1 fit. So the exponent is cut there. */
+export function integerPower(base: bigint, exponent: bigint): bigint {
+  if (exponent < 0n) throw new JsonError("an integer cannot be raised to a negative integer");
+  return base ** (exponent > 65n ? 64n + (exponent % 2n) : exponent);
+}
+
+/** JSON.NUMINCRBY, JSON.NUMMULTBY and JSON.NUMPOWBY key path number. The result is an integer if both numbers are. */
 export function calculating(
   ofDoubles: Arithmetic,
   ofIntegers: (one: bigint, other: bigint) => bigint,
@@ -93,7 +102,9 @@ export function calculating(
   }
   return function* (context) {
     const { args, reply } = context;
-    const [path, { text }] = [pathAt(args, 2), yield* jsonAt(args, 3)];
+    const [given, { text }] = [pathAt(args, 2), yield* jsonAt(args, 3)];
+    // In RESP3, Redis replies to these commands as if every path were a JSONPath.
+    const path = reply.protocol === 3 ? { ...given, isLegacy: false } : given;
     if (!isNumber(text)) throw new JsonError(`expected a number but found ${kindOfJson(text)}`);
     const results = yield* change(context, {
       path,
@@ -150,7 +161,11 @@ function* joined(document: StoredDocument, old: Json, end: Json): Steps<Edited<n
 }
 
 /** Changes an opened array, and returns the result. The array counts as changed if its length has. */
-type ArrayEdit = (array: Container, document: StoredDocument, depth: number) => Steps<number | ByteString | null>;
+type ArrayEdit = (
+  array: Container,
+  document: StoredDocument,
+  depth: number,
+) => Steps<number | ByteString | null>;
 
 function changeArrays(context: DataContext, edit: ArrayEdit): Steps {
   return changeAndReply(context, {
@@ -161,7 +176,12 @@ function changeArrays(context: DataContext, edit: ArrayEdit): Steps {
   });
 }
 
-function* changeArray(document: StoredDocument, old: Json, depth: number, edit: ArrayEdit): Steps<Edited<number | ByteString | null>> {
+function* changeArray(
+  document: StoredDocument,
+  old: Json,
+  depth: number,
+  edit: ArrayEdit,
+): Steps<Edited<number | ByteString | null>> {
   const array = yield* document.open(old);
   const { length } = array;
   const result = yield* edit(array, document, depth);

@@ -53,6 +53,7 @@ export const JSON_DOCUMENTATION: readonly DocumentationRow[] = [
   ],
   ["json.numincrby", "1.0.0", PATH, "Adds to numbers.", "<key#0> <path> <value:double>"],
   ["json.nummultby", "1.0.0", PATH, "Multiplies numbers.", "<key#0> <path> <value:double>"],
+  ["json.numpowby", "1.0.0", PATH, "Raises numbers to a power.", "<key#0> <path> <value:double>"],
   ["json.objkeys", "1.0.0", "O(N), N: members", "Returns the names in objects.", "<key#0> <path>?"],
   ["json.objlen", "1.0.0", PATH, "Counts the members of objects.", "<key#0> <path>?"],
   ["json.resp", "1.0.0", VALUES, "Returns values as nested replies.", "<key#0> <path>?"],

@@ -3,7 +3,15 @@ import type { DataCommand, DataContext } from "../../table/data-context";
 import { Access, Flags, evaluated, inGroup, key, keyRange } from "../../table/rows";
 import { container } from "../introspection/containers";
 import { withRefusals } from "../refusals";
-import { appendToString, calculating, inserting, popFromArray, toggle, trimArray } from "./changes";
+import {
+  appendToString,
+  calculating,
+  inserting,
+  integerPower,
+  popFromArray,
+  toggle,
+  trimArray,
+} from "./changes";
 import {
   arrayLength,
   indexInArray,
@@ -46,6 +54,7 @@ export const JSON_COMMANDS: readonly DataCommand[] = inGroup("json", [
       ),
     ),
   ),
+  evaluated("json.numpowby", 4, Flags.add, UPDATE, withRefusals(calculating(Math.pow, integerPower))),
   evaluated(
     "json.nummultby",
     4,

@@ -5,7 +5,8 @@ import {
   MAX_DEPTH,
   Work,
   deleted,
-    editMatches, immediately,
+  editMatches,
+  immediately,
   isContainer,
   isNumber,
   merged,
@@ -102,22 +103,12 @@ export function* setValues(context: DataContext): Steps {
   if (yield* save(context, [...documents.values()], "json.mset")) reply.ok();
 }
 
-/** JSON.MERGE key path patch */
+/** JSON.MERGE key path patch. As in Redis, a patch that meets no value is stored as it is, with its nulls. */
 export function* mergeValue(context: DataContext): Steps {
   const { args, reply } = context;
   const [path, patch] = [pathAt(args, 2), yield* jsonAt(args, 3)];
   const document = yield* documentToChange(context);
   if (document === undefined) return;
-  if (patch.text === "null" && path.segments.length > 0 && document.root !== "") {
-    // As inside a patch, null deletes a member of an object.
-    const matches = yield* selectMatches(document, document.root, path);
-    const members = matches.filter(({ name }) => name !== "");
-    if (members.length === matches.length) {
-      if (members.length === 0) return reply.ok();
-      yield* applyEdit(document, members, deletion);
-      return (yield* save(context, [document], "json.merge")) ? reply.ok() : undefined;
-    }
-  }
   if (!(yield* assign(document, path, patch, undefined, (old) => merged(document, old, patch.text))))
     reply.null();
   else if (yield* save(context, [document], "json.merge")) reply.ok();
@@ -134,20 +125,21 @@ function* assign(
   condition?: "NX" | "XX",
   make?: (old: Json) => Steps<Json>,
 ): Steps<boolean> {
-  const valueFor = (old: Json, depth: number): Steps<Json> => {
+  const valueFor = (depth: number, old?: Json): Steps<Json> => {
     if (depth + value.depth > MAX_DEPTH) throw tooDeep();
-    return make?.(old) ?? immediately(value.text);
+    return make === undefined || old === undefined ? immediately(value.text) : make(old);
   };
   const last = path.segments.at(-1);
   if (document.root === "") {
     if (condition === "XX") return false;
     if (last !== undefined) throw new JsonError("new objects must be created at the root");
-    yield* document.setRoot(yield* valueFor("null", 0));
+    yield* document.setRoot(yield* valueFor(0));
     return true;
   }
   const matches = yield* selectMatches(document, document.root, path);
   if (condition === (matches.length > 0 ? "NX" : "XX")) return false;
-  if (matches.length > 0) return (yield* applyEdit(document, matches, (old, depth) => replacement(valueFor(old, depth)))) > 0;
+  if (matches.length > 0)
+    return (yield* applyEdit(document, matches, (old, depth) => replacement(valueFor(depth, old)))) > 0;
   const [selector, other] = last!.selectors;
   if (last!.isDeep || other !== undefined) return false;
   const parents = yield* selectMatches(document, document.root, {
@@ -158,7 +150,8 @@ function* assign(
     throw new JsonError("array index out of range");
   if (selector?.kind !== "name") return false;
   const objects = parents.filter(({ value: parent }) => parent[0] === "{");
-  const add: Edit<true> = (object, depth) => replacement(withMember(document, object, selector.name, valueFor("null", depth + 1)));
+  const add: Edit<true> = (object, depth) =>
+    replacement(withMember(document, object, selector.name, valueFor(depth + 1)));
   return (yield* applyEdit(document, objects, add, false)) > 0;
 }
 
@@ -206,12 +199,12 @@ export function* deleteValues(context: DataContext): Steps {
   if (count === 0 || (yield* save(context, [document], "json.del"))) reply.integer(count);
 }
 
-  const clear: Edit<true> = function* (old) {
-    if (isNumber(old)) return Number(old) === 0 ? undefined : { value: "0", result: true };
-    return isContainer(old) && textBytesOf(old) > 2
-      ? { value: old[0] === "{" ? "{}" : "[]", result: true }
-      : undefined;
-  };
+const clear: Edit<true> = function* (old) {
+  if (isNumber(old)) return Number(old) === 0 ? undefined : { value: "0", result: true };
+  return isContainer(old) && textBytesOf(old) > 2
+    ? { value: old[0] === "{" ? "{}" : "[]", result: true }
+    : undefined;
+};
 
 /** JSON.CLEAR key [path]: empties arrays and objects, and sets numbers to 0. */
 export function* clearValues(context: DataContext): Steps {

@@ -39,7 +39,7 @@ import {
 import type { ItemResult } from "./sketch-command";
 
 /** An expansion of 0 means that the filter does not grow. */
-const RANGES = { errorRate: [1e-15, 0.999, "real"], expansion: [0, 32_768] } as const;
+const RANGES = { errorRate: [1e-15, 1 - 1e-9, "real"], expansion: [0, 32_768] } as const;
 const CAPACITY: Range = [1, 2 ** 40];
 type Name = keyof typeof RANGES;
 
@@ -123,7 +123,12 @@ function* add(context: DataContext, first: number, options: Options, isSingle = 
     ? (old ?? newSketch(context, BLOOM, factsOf(options)))
     : existing(BLOOM, old);
   const filter: OpenFilter = { value, layers: layersOf(value.facts.more), full: undefined };
-  const results = yield* eachItem(context, value, { first, pagesOf: (hash) => pagesOf(filter.layers, hash) }, (hash) => put(filter, hash));
+  const results = yield* eachItem(
+    context,
+    value,
+    { first, pagesOf: (hash) => pagesOf(filter.layers, hash) },
+    (hash) => put(filter, hash),
+  );
   if (results.includes(true)) yield* saveSketch(context, value);
   yield* replyWithResults(context.reply, results, isSingle);
 }

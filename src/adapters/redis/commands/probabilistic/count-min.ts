@@ -91,7 +91,9 @@ function* increment(context: DataContext): Steps {
 function* query(context: DataContext): Steps {
   const sketch = existing(COUNT_MIN, yield* sketchToRead(context, COUNT_MIN));
   const pagesOf = (hash: ItemHash): number[] => countersOf(sketch, hash).map(pageOf);
-  const estimates = yield* eachItem(context, sketch, { first: 2, pagesOf }, (hash) => Math.min(...countersOf(sketch, hash).map((offset) => sketch.u32(offset))));
+  const estimates = yield* eachItem(context, sketch, { first: 2, pagesOf }, (hash) =>
+    Math.min(...countersOf(sketch, hash).map((offset) => sketch.u32(offset))),
+  );
   yield* replyWithResults(context.reply, estimates);
 }
 

@@ -214,7 +214,9 @@ function* add(
   const filter =
     capacity === undefined ? existing(CUCKOO, old) : (old ?? newSketch(context, CUCKOO, factsOf(capacity)));
   const pagesOf = (hash: ItemHash): number[] => pagesOfItem(filter, hash);
-  const results = yield* eachItem(context, filter, { first, pagesOf }, (hash) => put(filter, hash, onlyNew, context.connection.random));
+  const results = yield* eachItem(context, filter, { first, pagesOf }, (hash) =>
+    put(filter, hash, onlyNew, context.connection.random),
+  );
   if (results.includes(1)) yield* saveSketch(context, filter);
   return results;
 }

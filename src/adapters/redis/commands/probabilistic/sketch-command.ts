@@ -160,7 +160,7 @@ export function* eachItem<Name extends string, Result>(
     yield* value.loadPages(pages);
     for (const hash of hashes) {
       const result = visit(hash, at);
-results.push(areSteps(result) ? yield* result : result);
+      results.push(areSteps(result) ? yield* result : result);
       at += step;
     }
   }

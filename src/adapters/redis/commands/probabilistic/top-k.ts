@@ -44,7 +44,7 @@ const RANGES = {
   /** The entries of the heap that have an item. */
   listed: [0, 10_000],
 } as const;
-const INCREMENT: Range = [1, 100_000];
+const INCREMENT: Range = [0, 100_000];
 /** The hashes after these two choose the buckets. */
 const NAMING_HASHES = 2;
 type Name = keyof typeof RANGES;
@@ -77,6 +77,7 @@ function* countIn(
 ): Steps<number> {
   const { decay } = list.facts;
   let highest = 0;
+  if (amount === 0) return highest;
   for (const bucket of bucketsOf(list, hash)) {
     const isOwn = list.u32(bucket) === hash.at(0);
     const old = list.u32(bucket + 4);
@@ -123,10 +124,12 @@ function sink(list: TopK, at: number, entry: readonly [count: number, ...rest: n
 function* rank(
   list: TopK,
   hash: ItemHash,
-  item: ByteString, counting: Steps<number>, pace: Pace,
+  item: ByteString,
+  counting: Steps<number>,
+  pace: Pace,
 ): Steps<ByteString | null> {
   const { facts } = list;
-const count = yield* counting;
+  const count = yield* counting;
   if (count === 0 || count < list.u32(0)) return null;
   const known = yield* entryOf(list, hash, pace);
   const at = known ?? 0;

@@ -54,6 +54,24 @@ test("a legacy path replies with one value, and fails where JSONPath has null", 
     expect(reply).toMatch(/^(ERR|WRONGTYPE) /);
 });
 
+test("in RESP3, numbers are typed, and arithmetic replies with an array for every path", () => {
+  const client = new RedisNode().connect();
+  ask(client, 'HELLO 3; JSON.SET k $ {"a":2,"b":"x","c":-1}');
+  expect(
+    ask(
+      client,
+      "JSON.NUMPOWBY k .a 10; JSON.NUMINCRBY k .b 1; JSON.NUMPOWBY k c 999999999999; JSON.NUMPOWBY k a 999999999999; JSON.TYPE k $.a",
+    ),
+  ).toEqual([[1024], [null], [-1], expect.stringMatching(/64 bits/), [["integer"]]]);
+});
+
+test("null deletes only from inside a patch, and a patch that meets no value is stored as it is", () => {
+  const client = new RedisNode().connect();
+  const merges =
+    'JSON.MERGE k $ {"a":1,"b":2,"c":null}; JSON.MERGE k $.a null; JSON.MERGE k $ {"b":null}; JSON.MERGE k $.d {"e":null}';
+  expect(ask(client, `${merges}; JSON.GET k`).at(-1)).toBe('{"a":null,"c":null,"d":{"e":null}}');
+});
+
 test("JSON.GET indents, and JSON.RESP has a form for each kind", () => {
   const client = new RedisNode().connect();
   const value = { a: [1, "[,]", {}], b: { c: null, d: [] }, e: true };
