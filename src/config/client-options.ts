@@ -57,7 +57,7 @@ export const restoreOptions = {
   as: optional(textKind("NAME"), "give that table another name"),
   into: optional(
     textKind("ADDRESS"),
-    "the live cluster: redis://user:password@host:port for keys, or http://user:password@host:port for a table",
+    "the live cluster: redis://user:password@host:port for keys, or http://user:password@host:port for a table; - prints a table's items",
   ),
   ...archivePlace,
   ...clusterOptions,

@@ -21,6 +21,7 @@ import { OutputBlockPool } from "../resp/index";
 import { openNativeStorage } from "../storage/index";
 import type { NativeStorageOptions, Storage } from "../storage/index";
 import { ApiPorts } from "./api-ports/api-ports";
+import { readArchivedItems } from "./archived-items";
 import { LOOPBACK, withPrivatePeers } from "./cores/core-config";
 import { coresForRedis, metricsOfCores, whyCoresAreNotReady } from "./cores/one-server";
 import type { AskCores } from "./cores/one-server";
@@ -256,7 +257,7 @@ async function openNode(
     const disk = await diskOf({ storage, repair, reserve }, surroundings, openStorage);
     const isClosed = disk.start.kind === "member" && disk.start.isAlone && grpcPortOf(config, true) === "off";
     const withPeers = isClosed && config.core !== undefined ? withPrivatePeers(config) : config;
-    const protocols = allProtocols({
+    const redisProcess = {
       pool: new OutputBlockPool(),
       cores: surroundings.askCores && coresForRedis(config, surroundings.askCores),
       version: packageVersion(),
@@ -264,7 +265,7 @@ async function openNode(
       searchDirectory: path.resolve(dataDir, "search"),
       allocator: loadAddon().allocator,
       shutdown,
-    });
+    };
     const machine = {
       ...surroundings,
       config: withPeers,
@@ -280,7 +281,7 @@ async function openNode(
       users,
       openArchive,
     };
-    return assembleNode(machine, protocols);
+    return assembleNode(machine, allProtocols(redisProcess, readArchivedItems));
   } catch (error) {
     await storage.close();
     throw error;

@@ -2,6 +2,7 @@
 // directory. Its time stands still at the restored moment, so nothing expires while it is read.
 import { randomBytes } from "node:crypto";
 import { unescape } from "node:querystring";
+import { pipeline } from "node:stream/promises";
 import { badOption, loadServerConfig, optionName } from "../../config/index";
 import type { ValuesOf, restoreOptions } from "../../config/index";
 import { createLogger } from "../../observability/index";
@@ -11,7 +12,8 @@ import { startServer } from "../../server/index";
 import { DynamoDbClient } from "../apis/dynamodb-client";
 import type { ProgressLine } from "../progress-line";
 import type { Invocation } from "../subcommand";
-import { checkTableTarget, copyTable } from "../tables/copy-table";
+import { checkTableTarget, copyTable, linesOfTable } from "../tables/copy-table";
+import type { TableTarget } from "../tables/import-table";
 import { count } from "../texts";
 import { DatabaseMap } from "../transfer/database-map";
 import { DumpLoad } from "../transfer/dump-reading";
@@ -29,6 +31,7 @@ export interface Part {
   copy(directory: string, momentMs: number, progress: ProgressLine): Promise<boolean>;
 }
 
+export const STANDARD_OUTPUT = "-";
 const CONNECTIONS = 4;
 const PORTS = [
   "redisPort",
@@ -100,6 +103,19 @@ function revived(key: KeyRecord): KeyRecord {
 }
 
 function tablePart({ options }: RestoreCall, into: string, table: string): Part {
+  const fromCopy =
+    (use: (source: TableTarget, progress: ProgressLine) => Promise<boolean>): Part["copy"] =>
+    (directory, momentMs, progress) =>
+      withServer(directory, momentMs, "dynamodbPort", (port, password) => {
+        const own = { ...options, endpoint: `http://127.0.0.1:${port}`, user: "default", password };
+        return use({ client: new DynamoDbClient(own), table, key: undefined, connections: 1 }, progress);
+      });
+  if (into === STANDARD_OUTPUT) {
+    if (options.as !== undefined) throw badOption("--into - needs no --as.");
+    const print = (source: TableTarget): Promise<boolean> =>
+      pipeline(linesOfTable(source), process.stdout, { end: false }).then(() => true);
+    return { check: () => Promise.resolve(), copy: fromCopy(print) };
+  }
   const url = /^https?:\/\//.test(into) && URL.canParse(into) ? new URL(into) : undefined;
   if (url === undefined)
     throw badOption("With --table, --into is the DynamoDB port, such as http://127.0.0.1:8000.");
@@ -108,11 +124,7 @@ function tablePart({ options }: RestoreCall, into: string, table: string): Part 
   const target = { client, table: options.as ?? table, key: undefined, connections: CONNECTIONS };
   return {
     check: () => checkTableTarget(target),
-    copy: (directory, momentMs, progress) =>
-      withServer(directory, momentMs, "dynamodbPort", (port, password) => {
-        const own = { ...options, endpoint: `http://127.0.0.1:${port}`, user: "default", password };
-        return copyTable({ ...target, client: new DynamoDbClient(own), table }, target, progress);
-      }),
+    copy: fromCopy((source, progress) => copyTable(source, target, progress)),
   };
 }
 

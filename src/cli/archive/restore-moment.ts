@@ -14,7 +14,7 @@ import { duration, size } from "../texts";
 import { placeOf, withArchive } from "./archive-command";
 import { momentAt, momentBeforeEntry } from "./moments";
 import type { FoundMoment } from "./moments";
-import { partOf } from "./partial-restore";
+import { STANDARD_OUTPUT, partOf } from "./partial-restore";
 import type { RestoreCall } from "./partial-restore";
 
 interface Source extends FoundMoment {
@@ -34,7 +34,9 @@ export async function restoreMoment(call: RestoreCall, from: string): Promise<bo
   const part = partOf(call);
   if (part !== undefined && dir !== undefined)
     throw badOption("--into needs no --dir. Its temporary directory lies in TMPDIR.");
-  const progress = new ProgressLine(call);
+  const progress = new ProgressLine(
+    call.options.into === STANDARD_OUTPUT ? { print: (text) => call.complain(text.trimEnd()) } : call,
+  );
   return withArchive(placeOf(from, call.options), async (files) => {
     const { spans, level } = await existingWindow(files);
     const found =

@@ -35,9 +35,7 @@ export async function copyTable(
   target: TableTarget,
   progress: ProgressLine,
 ): Promise<boolean> {
-  const description = await describeTable<Description>(source);
-  if (description === undefined)
-    throw badOption(`The table ${source.table} did not exist at that moment. Nothing was changed.`);
+  const description = await describeSource(source);
   const key = keyText(keyOfDescription(description));
   const existing = await describeTable(target);
   if (existing === undefined) await call(target, "CreateTable", definitionOf(target.table, description));
@@ -54,6 +52,18 @@ export async function copyTable(
   return refused === 0;
 }
 
+/** One line for each item, as in DynamoDB's exports. */
+export async function* linesOfTable(source: TableTarget): AsyncGenerator<string> {
+  await describeSource(source);
+  for await (const line of itemsOf(source)) yield `${JSON.stringify({ Item: line.item })}\n`;
+}
+
+async function describeSource(source: TableTarget): Promise<Description> {
+  const description = await describeTable<Description>(source);
+  if (description !== undefined) return description;
+  throw badOption(`The table ${source.table} did not exist at that moment. Nothing was changed.`);
+}
+
 /** As in DynamoDB's own restore, streams, tags and the time to live are not copied. */
 function definitionOf(TableName: string, description: Description): object {
   const { AttributeDefinitions, KeySchema } = description;
@@ -68,7 +78,7 @@ function definitionOf(TableName: string, description: Description): object {
   return { TableName, BillingMode: "PAY_PER_REQUEST", AttributeDefinitions, KeySchema, ...both };
 }
 
-async function* itemsOf(source: TableTarget): AsyncGenerator<ExportLine> {
+async function* itemsOf(source: TableTarget): AsyncGenerator<ExportLine & { readonly item: object }> {
   let number = 0;
   let page: Page | undefined;
   do {

@@ -1,7 +1,7 @@
 // Continuous backup of a node with three shards, to a folder, through the command line.
 import { existsSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { eventually } from "../../cluster/deadlines";
+import { eventually, pause } from "../../cluster/deadlines";
 import { textOf, vectorsFolder } from "../../unit/vectors";
 import { archiveStatus, basalt, windowReaches } from "../support/archive-commands";
 import { BasaltProcess, temporaryDirectory } from "../support/basalt-process";
@@ -125,6 +125,48 @@ test("after a FLUSHALL and a deleted table, everything comes back: into the live
     /^1 .*archive of another cluster/,
   );
 }, 120_000);
+
+test("DynamoDB's point-in-time recovery fills a new table", async () => {
+  const dynamoDb = dynamoDbAt(live.ports["dynamodb"]!);
+  const [TableName, nameOf] = ["orders", (error: Error) => error.name];
+  const put = (id: string) => dynamoDb.putItem({ TableName, Item: { id: { S: id }, city: { S: "Bergen" } } });
+  const restoreAs = (TargetTableName: string, RestoreDateTime?: Date, more = {}) =>
+    dynamoDb.restoreTableToPointInTime({
+      SourceTableName: TableName,
+      TargetTableName,
+      ...(RestoreDateTime ? { RestoreDateTime } : { UseLatestRestorableTime: true }),
+      ...more,
+    });
+  expect(await restoreAs("copy").catch(nameOf)).toBe("PointInTimeRecoveryUnavailableException");
+  const PointInTimeRecoverySpecification = { PointInTimeRecoveryEnabled: true, RecoveryPeriodInDays: 3 };
+  await dynamoDb.updateContinuousBackups({ TableName, PointInTimeRecoverySpecification });
+  await Promise.all(Array.from({ length: 40 }, (_, at) => put(`early ${at} ${"é".repeat(900)}`)));
+  await pause(100);
+  const between = new Date();
+  await pause(100);
+  await put("late");
+
+  const latest = await restoreAs("latest", undefined, { GlobalSecondaryIndexOverride: [] });
+  expect(latest.TableDescription).toMatchObject({ TableStatus: "CREATING", RestoreSummary: { RestoreInProgress: true } });
+  expect(await dynamoDb.scan({ TableName: "latest" }).catch(nameOf)).toBe("ResourceNotFoundException");
+  expect(await restoreAs("latest", between).catch(nameOf)).toBe("TableAlreadyExistsException");
+  expect(await restoreAs("old", new Date(Date.now() - 3_600_000)).catch(nameOf)).toBe("InvalidRestoreTimeException");
+  await restoreAs("between", between);
+  const { ContinuousBackupsDescription } = await dynamoDb.describeContinuousBackups({ TableName });
+  const recovery = ContinuousBackupsDescription!.PointInTimeRecoveryDescription!;
+  expect(recovery).toMatchObject({ PointInTimeRecoveryStatus: "ENABLED", RecoveryPeriodInDays: 3 });
+  expect(recovery.EarliestRestorableDateTime! < between && between < recovery.LatestRestorableDateTime!).toBe(true);
+
+  const active = (name: string) =>
+    eventually(90_000, `${name} is not restored`, async () => {
+      const { Table } = await dynamoDb.describeTable({ TableName: name });
+      return Table!.TableStatus === "ACTIVE" ? Table : undefined;
+    });
+  expect((await active("latest")).GlobalSecondaryIndexes).toBeUndefined();
+  expect((await active("between")).RestoreSummary).toMatchObject({ RestoreDateTime: between, RestoreInProgress: false });
+  expect((await dynamoDb.scan({ TableName: "latest" })).Count).toBe(42);
+  expect((await dynamoDb.scan({ TableName: "between", IndexName: "cities" })).Count).toBe(41);
+}, 200_000);
 
 test("a store that is away stops no client, and the window catches up", async () => {
   // Without its window, the folder looks like a mount point whose file system is gone. A write that is under way may bring it back.

@@ -70,7 +70,7 @@ async function main(name: string, dataDir: string): Promise<void> {
 async function protocolOf(name: string): Promise<Record<string, ProtocolMaker>> {
   if (name === "kv") return { ordered: (await import("../../../src/protocols/ordered.js")).orderedProtocol };
   if (name === "dynamodb")
-    return { tables: (await import("../../../src/protocols/tables.js")).tablesProtocol };
+    return { tables: (await import("../../../src/protocols/tables.js")).tablesProtocol() };
   if (name !== "redis") return {};
   const { redisProtocol } = await import("../../../src/protocols/redis.js");
   return {

@@ -22,6 +22,10 @@ const SOURCES = {
     path: "grpcurl/bin/grpcurl",
     fetch: "micromamba create --yes --prefix ./grpcurl --channel conda-forge grpcurl",
   },
+  weed: {
+    path: "seaweedfs/bin/weed",
+    fetch: "micromamba create --yes --prefix ./seaweedfs --channel conda-forge seaweedfs=4.18",
+  },
   "redis-7.4": {
     path: "redis-7.4/bin/redis-server",
     fetch: "micromamba create --yes --prefix ./redis-7.4 --channel conda-forge redis-server=7.4",

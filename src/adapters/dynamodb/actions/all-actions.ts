@@ -10,6 +10,7 @@ import { batchExecuteStatement, executeStatement, executeTransaction } from "./s
 import { describeStream, getRecords, getShardIterator, listStreams } from "./streams/streams";
 import { AWS_FEATURES } from "./tables/aws-features";
 import { createTable } from "./tables/create-table";
+import { RECOVERY } from "./tables/recovery";
 import {
   deleteTable,
   describeEndpoints,
@@ -73,7 +74,7 @@ function targetsOf(service: string, actions: Readonly<Record<string, Action>>): 
 }
 
 export const ACTIONS: ReadonlyMap<string, NamedAction> = new Map([
-  ...targetsOf("DynamoDB", { ...DYNAMODB, ...AWS_FEATURES }),
+  ...targetsOf("DynamoDB", { ...DYNAMODB, ...RECOVERY, ...AWS_FEATURES }),
   ...targetsOf("DynamoDBStreams", STREAMS),
   ...targetsOf("Basalt", BASALT),
 ]);

@@ -10,6 +10,7 @@ import {
   Task,
   changeTable,
   invalid,
+  isRestoring,
   notFound,
 } from "../store/index";
 import type { Flow, Table, TaskScope } from "../store/index";
@@ -80,19 +81,26 @@ export class Call extends Task {
   *table(name: string, access: Access): Flow<Table> {
     const current = this.current?.get(name);
     const known = current ?? (this.memory === "distrusted" ? undefined : this.scope.knownTables.get(name));
-    if (known === undefined) return yield* this.currentTable(name, access, notFound);
+    if (known === undefined) return yield* this.usableTable(name, access);
     this.authorize(access, name);
     if (current === undefined) this.memory = "used";
     return known;
   }
 
   /** The same, from the leader. */
+  *usableTable(name: string, access: Access): Flow<Table> {
+    const table = yield* this.currentTable(name, access, notFound);
+    if (isRestoring(table)) throw notFound(`Table: ${name} is being restored`);
+    return table;
+  }
+
+  /** Also that of a table which is being restored. */
   *currentTable(name: string, access: Access, missing = () => tableNotFound(name)): Flow<Table> {
     this.authorize(access, name);
     const table = yield* this.run(this.operations.readTable, name);
     this.remember(name, table);
     if (table === null) throw missing();
-    (this.current ??= new Map()).set(name, table);
+    if (!isRestoring(table)) (this.current ??= new Map()).set(name, table);
     return table;
   }
 
@@ -108,6 +116,7 @@ export class Call extends Task {
   *updateTable(name: string, change: (table: Table) => Table): Flow<Table> {
     const { after } = yield* this.changeTable(name, (table) => {
       if (table === null) throw tableNotFound(name);
+      if (isRestoring(table)) throw new DynamoError("ResourceInUseException", `Table is being restored: ${name}`);
       return change(table);
     });
     return after!;
@@ -124,7 +133,7 @@ export class Call extends Task {
   private remember(name: string, table: Table | null): void {
     const { knownTables } = this.scope;
     if (knownTables.size >= MAX_KNOWN_TABLES) knownTables.clear();
-    if (table === null) knownTables.delete(name);
+    if (table === null || isRestoring(table)) knownTables.delete(name);
     else knownTables.set(name, table);
   }
 }

@@ -111,6 +111,12 @@ export function integer(bounds: Bounds = {}): Shape<number> {
   };
 }
 
+/** Seconds since 1970 become whole milliseconds. */
+export const time: Shape<number> = (value, path) => {
+  if (typeof value !== "number" || !Number.isFinite(value)) throw wrongType(path, "a number");
+  return Math.round(value * 1000);
+};
+
 /** `show` prints a member in messages. */
 export function list<Member>(
   member: Shape<Member>,

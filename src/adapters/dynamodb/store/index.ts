@@ -47,13 +47,13 @@ export {
   positionAt,
   timeOfPosition,
 } from "./rows/stream-rows";
-export { NEW_ID, attributesOf, keyNamesOf, openStreamOf, projectedItem } from "./rows/table";
+export { NEW_ID, attributesOf, isRestoring, keyNamesOf, openStreamOf, projectedItem } from "./rows/table";
 export type { Capacity, Index, KeyAttribute, KeySchema, Stream, Table } from "./rows/table";
 export { currentPosition, newestPosition, readShard } from "./stream-reader";
 export type { StreamShard } from "./stream-reader";
 export { TableStore } from "./table-store";
 export { Task } from "./task";
-export type { Flow, TaskScope } from "./task";
+export type { Flow, TableArchive, TaskScope, TimeSpan } from "./task";
 export {
   MAX_LEVELS,
   TOO_DEEP,

@@ -8,6 +8,7 @@ import type { Catalog } from "../../../routing/index";
 import { isTableRow } from "../../../storage/index";
 import { backfillJob, garbageJob, tokenJob } from "./jobs/upkeep-jobs";
 import { dueItemsJob, expiryJob, trimJob } from "./jobs/expiry-jobs";
+import { restoreJob } from "./jobs/restore-job";
 import { Jobs } from "./jobs/jobs";
 import type { JobsOptions } from "./jobs/jobs";
 import { tableOperations } from "./operations/all-operations";
@@ -17,13 +18,13 @@ import { isValidTableRow } from "./rows/table-rows";
 import { isValidItemRow } from "./rows/valid-rows";
 import type { SlotOwners, TaskScope } from "./task";
 
-export interface TableStoreOptions extends JobsOptions, Pick<TaskScope, "level" | "clock" | "scheduler"> {
+export interface TableStoreOptions extends JobsOptions, Pick<TaskScope, "level" | "clock" | "scheduler" | "archive"> {
   readonly runner: OperationRunner & { register(operation: Operation<unknown, unknown>): void };
   readonly catalog: () => Catalog;
   readonly eras?: Eras;
 }
 
-const JOBS = [backfillJob, garbageJob, tokenJob, dueItemsJob, expiryJob, trimJob];
+const JOBS = [backfillJob, garbageJob, tokenJob, dueItemsJob, expiryJob, trimJob, restoreJob];
 
 export class TableStore implements Protocol {
   readonly groupState: Partial<GroupState> = { mayRelease };
@@ -33,7 +34,7 @@ export class TableStore implements Protocol {
 
   /** Registers the operations with the runner. */
   constructor(options: TableStoreOptions) {
-    const { runner, catalog, level, clock, scheduler, eras = ONE_ERA } = options;
+    const { runner, catalog, level, clock, scheduler, archive, eras = ONE_ERA } = options;
     const operations = tableOperations(routesVersionBy(catalog), eras, level);
     for (const operation of Object.values(operations)) runner.register(operation);
     let known: SlotOwners | undefined;
@@ -48,7 +49,7 @@ export class TableStore implements Protocol {
         layout: routes.map(({ start, group }) => `${start} ${group}`).join(),
       });
     };
-    this.scope = { runner, operations, owners, level, clock, scheduler, eras };
+    this.scope = { runner, operations, owners, level, clock, scheduler, eras, archive };
     this.jobs = new Jobs(JOBS, this.scope, options);
   }
 

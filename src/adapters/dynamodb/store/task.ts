@@ -1,5 +1,5 @@
 // A task is the work for one request or one background job: a generator that runs operations, and waits for their outcomes.
-// It uses no promises, so a request that needs no waiting is answered within its call, and a simulator can replay it.
+// Operations use no promises, so a request that needs no waiting is answered within its call, and a simulator can replay it.
 import { Level } from "../../../base/index";
 import type { Clock, ClusterLevel, Eras, Scheduler, Span } from "../../../base/index";
 import type { Operation, OperationRunner, Outcome } from "../../../dispatch/index";
@@ -7,6 +7,7 @@ import { DynamoError, errorOfOutcome, invalid, unavailable } from "./errors";
 import type { TableOperations } from "./operations/all-operations";
 import { MAX_TABLES } from "./operations/tables";
 import type { Table } from "./rows/table";
+import type { Item } from "./values/attribute-values";
 
 /** Yields functions that start a wait. Each calls `resume` once, immediately or later. */
 export type Flow<Result> = Generator<(resume: () => void) => void, Result, void>;
@@ -22,6 +23,20 @@ export interface SlotOwners {
   readonly layout: string;
 }
 
+export interface TimeSpan {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+/** The cluster's continuous backup. */
+export interface TableArchive {
+  /** The times that it can restore; undefined while it is off. Rejects with a DynamoError. */
+  windows(): Promise<readonly TimeSpan[] | undefined>;
+  /** In small pages. */
+  items(table: string, momentMs: number, signal: AbortSignal): AsyncIterable<readonly Item[]>;
+  failed(table: string, error: unknown): void;
+}
+
 export interface TaskScope {
   readonly runner: OperationRunner;
   readonly operations: TableOperations;
@@ -30,6 +45,7 @@ export interface TaskScope {
   readonly clock: Clock;
   readonly eras: Eras;
   readonly scheduler: Scheduler;
+  readonly archive?: TableArchive | undefined;
 }
 
 /** Longer than the runner waits for a leader, so that its reason reaches the client. */
@@ -39,6 +55,8 @@ export class Task {
   readonly operations: TableOperations;
   /** An operation that writes was started. */
   mayHaveWritten = false;
+  /** Releases what the flow holds. A cancelled flow does not reach its `finally`. */
+  onCancel: (() => void) | undefined;
   private readonly span: Span | undefined;
   private deadlineMs = 0;
   private waits: readonly { cancel(): void }[] = [];
@@ -78,6 +96,7 @@ export class Task {
   cancel(): void {
     this.isCancelled = true;
     for (const wait of this.waits) wait.cancel();
+    this.onCancel?.();
   }
 
   /** A long job calls this for each of its steps. */
@@ -122,6 +141,15 @@ export class Task {
     const outcomes = yield* this.outcomes(operation, inputs);
     const isOutdated = owners !== undefined && owners.version !== this.scope.owners().version;
     return isOutdated && outcomes.some(({ kind }) => kind !== "done") ? undefined : outcomes.map(outputOf);
+  }
+
+  /** For the archive, which lies outside of the node. */
+  *awaited<Value>(promise: Promise<Value>): Flow<Value> {
+    let results: readonly PromiseSettledResult<Value>[] = [];
+    yield (resume) => void Promise.allSettled([promise]).then((all) => ((results = all), resume()));
+    const result = results[0]!;
+    if (result.status === "rejected") throw result.reason;
+    return result.value;
   }
 
   /** With 0, this lets other clients run. */

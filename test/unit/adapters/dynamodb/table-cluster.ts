@@ -5,7 +5,7 @@ import type { Caller } from "../../../../src/adapters/dynamodb/actions/call";
 import { encodeError, encodeReply } from "../../../../src/adapters/dynamodb/requests/body";
 import type { Json } from "../../../../src/adapters/dynamodb/requests/shapes";
 import { DynamoError, TableStore, itemRow } from "../../../../src/adapters/dynamodb/store/index";
-import type { Item, Table } from "../../../../src/adapters/dynamodb/store/index";
+import type { Item, Table , TableArchive } from "../../../../src/adapters/dynamodb/store/index";
 import { decodeTable, definitionRow } from "../../../../src/adapters/dynamodb/store/rows/table-rows";
 import { HIGHEST_LEVEL, assert, bytesOf } from "../../../../src/base/index";
 import type { ByteString, ClusterLevel } from "../../../../src/base/index";
@@ -51,14 +51,15 @@ export class TableCluster extends OperationCluster {
   constructor({
     level = fixedLevel(HIGHEST_LEVEL),
     rowsPerSecond = 1e6,
-  }: { level?: ClusterLevel; rowsPerSecond?: number } = {}) {
+    archive,
+  }: { level?: ClusterLevel; rowsPerSecond?: number; archive?: TableArchive } = {}) {
     super();
     for (const [id, { host }] of this.redis.nodes) {
       const { clock, scheduler, storage } = host;
       const routes = GROUPS.map((group) => ({ ...FIRST_CATALOG.routes[0]!, group }));
       this.catalogs.set(id, { ...FIRST_CATALOG, routes });
       const store = new TableStore({
-        ...{ clock, scheduler, storage, level, rowsPerSecond, runner: this.runners.get(id)! },
+        ...{ clock, scheduler, storage, level, rowsPerSecond, archive, runner: this.runners.get(id)! },
         catalog: () => this.catalogs.get(id)!,
         ledGroups: () => GROUPS.filter((group) => this.evaluator(id, group).available),
       });

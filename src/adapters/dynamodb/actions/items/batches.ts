@@ -7,7 +7,7 @@ import { checkedItem } from "../../requests/items";
 import { checkedTableName } from "../../requests/names";
 import { checked, flag, json, list, map, required, struct, violated, violation } from "../../requests/shapes";
 import type { Json } from "../../requests/shapes";
-import { Image, STALE, errorOfOutcome, invalid, notFound } from "../../store/index";
+import { Image, STALE, errorOfOutcome, invalid } from "../../store/index";
 import type { Flow } from "../../store/index";
 import { StaleTable, unlessStale } from "../call";
 import type { Call } from "../call";
@@ -162,7 +162,7 @@ export function* batchWriteItem(call: Call, body: Json): Flow<Json> {
       throw invalid("A WriteRequest must have exactly one of PutRequest and DeleteRequest");
     });
     // A batch cannot start again once a part of it has run. So it does not trust the node's memory.
-    const table = yield* call.currentTable(name, "write", notFound);
+    const table = yield* call.usableTable(name, "write");
     wanted.push(
       ...writes.map((each, at) => ({
         given,

@@ -40,7 +40,7 @@ export interface WantedWrite {
 
 /** `source` is the item of a put, or else the key. */
 export function wantedWrite(
-  kind: Edit["kind"],
+  kind: Exclude<Edit["kind"], "restore">,
   source: Json,
   { condition, update = [] }: Compiled,
 ): WantedWrite {

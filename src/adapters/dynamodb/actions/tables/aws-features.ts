@@ -11,7 +11,7 @@ import { tableOfResource } from "./tags";
 /** By the advice that their refusal gives. */
 const REFUSED: Readonly<Record<string, string>> = {
   "For backups, run `basalt backup`.":
-    "CreateBackup DeleteBackup RestoreTableFromBackup UpdateContinuousBackups RestoreTableToPointInTime",
+    "CreateBackup DeleteBackup RestoreTableFromBackup",
   "It has no regions. Every node of a cluster serves all tables.":
     "CreateGlobalTable UpdateGlobalTable UpdateGlobalTableSettings UpdateTableReplicaAutoScaling",
   "It has no access to S3. To load an export, run `basalt import`.": "ExportTableToPointInTime ImportTable",
@@ -24,19 +24,6 @@ const REFUSED: Readonly<Record<string, string>> = {
 const INDEX = struct({ IndexName: resourceName });
 const ARN = required(text({ min: 37, max: 1024 }));
 const GLOBAL_TABLE = required(resourceName);
-
-function* describeContinuousBackups(call: Call, body: Json): Flow<Json> {
-  const name = tableNameOf(body);
-  yield* call.currentTable(
-    name,
-    "read",
-    () => new DynamoError("TableNotFoundException", `Table not found: ${name}`),
-  );
-  const PointInTimeRecoveryDescription = { PointInTimeRecoveryStatus: "DISABLED" };
-  return {
-    ContinuousBackupsDescription: { ContinuousBackupsStatus: "DISABLED", PointInTimeRecoveryDescription },
-  };
-}
 
 function* describeKinesisStreamingDestination(call: Call, body: Json): Flow<Json> {
   const { name } = yield* call.currentTable(tableNameOf(body), "read");
@@ -96,7 +83,6 @@ function refusal(name: string, advice: string): Action {
 
 export const AWS_FEATURES: Readonly<Record<string, Action>> = {
   DescribeBackup: absent("Backup", "BackupArn", ARN),
-  DescribeContinuousBackups: describeContinuousBackups,
   DescribeContributorInsights: describeContributorInsights,
   DescribeExport: absent("Export", "ExportArn", ARN),
   DescribeGlobalTable: absent("GlobalTable", "GlobalTableName", GLOBAL_TABLE),

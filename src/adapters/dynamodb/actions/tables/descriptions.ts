@@ -1,7 +1,7 @@
 // A table as DynamoDB's `TableDescription`.
 import { tableArn } from "../../requests/names";
 import type { Json } from "../../requests/shapes";
-import { attributesOf } from "../../store/index";
+import { attributesOf, isRestoring } from "../../store/index";
 import type { Capacity, Flow, Index, KeySchema, Table } from "../../store/index";
 import type { Call } from "../call";
 import type { Size } from "../sizes";
@@ -36,7 +36,7 @@ export function describe(
   status: "ACTIVE" | "DELETING",
   sizes: ReadonlyMap<number, Size> = new Map(),
 ): Json {
-  const { name, indexes, billing, onDemandSinceMs, tableClass } = table;
+  const { name, indexes, billing, onDemandSinceMs, tableClass, restore } = table;
   const nowMs = call.scope.clock.wallMs();
   const types = new Map(
     [table, ...indexes].flatMap(({ key }) => attributesOf(key).map((each) => [each.name, each.type])),
@@ -51,7 +51,7 @@ export function describe(
     TableName: name,
     TableArn: tableArn(call.region, name),
     TableId: uuidOf(table),
-    TableStatus: status,
+    TableStatus: status === "ACTIVE" && isRestoring(table) ? "CREATING" : status,
     CreationDateTime: secondsOf(table.createdMs),
     AttributeDefinitions: [...types].map(([AttributeName, AttributeType]) => ({
       AttributeName,
@@ -70,6 +70,11 @@ export function describe(
     ...describeStreams(call.region, table),
     TableClassSummary: tableClass && { TableClass: tableClass },
     DeletionProtectionEnabled: table.isProtected,
+    RestoreSummary: restore && {
+      SourceTableArn: tableArn(call.region, restore.source),
+      RestoreDateTime: secondsOf(restore.momentMs),
+      RestoreInProgress: !restore.isDone,
+    },
   };
 }
 
@@ -99,7 +104,7 @@ function describeIndex(
     ItemCount: size?.items ?? 0,
     IndexSizeBytes: size?.bytes ?? 0,
     ...(index.kind === "global" && {
-      IndexStatus: isBackfilling ? "CREATING" : "ACTIVE",
+      IndexStatus: isBackfilling || isRestoring(table) ? "CREATING" : "ACTIVE",
       Backfilling: isBackfilling || undefined,
       ...describeCapacity(index.capacity, nowMs),
     }),
@@ -140,7 +145,7 @@ export function decreasesToday({ decreasedMs = 0, decreases = 0 }: Capacity, now
   return Math.floor(decreasedMs / DAY_MS) === Math.floor(nowMs / DAY_MS) ? decreases : 0;
 }
 
-function secondsOf(ms: number | undefined): number | undefined {
+export function secondsOf(ms: number | undefined): number | undefined {
   return ms === undefined ? undefined : ms / 1000;
 }
 

@@ -70,7 +70,7 @@ export function onlyAtAws(feature: string): DynamoError {
   return invalid(`${feature} is a feature of AWS that Basalt does not have.`);
 }
 
-export function checkEncryption({ SSESpecification }: Struct<typeof TABLE_SETTINGS>): void {
+export function checkEncryption({ SSESpecification }: Partial<Struct<typeof TABLE_SETTINGS>>): void {
   if (SSESpecification?.Enabled === true) throw onlyAtAws("Encryption with a KMS key (SSESpecification)");
 }
 

@@ -10,7 +10,7 @@ import type { Condition, Update } from "../expressions/tree";
 import { UPDATE_TOO_LARGE, updated } from "../expressions/updates";
 import { Image, MAX_JSON_BYTES, entryRow } from "../rows/item-rows";
 import { checkIndexKeys } from "../rows/key-checks";
-import { projectedItem } from "../rows/table";
+import { isRestoring, projectedItem } from "../rows/table";
 import type { Index, Table, TableName } from "../rows/table";
 import { areEqualItems, itemSize } from "../values/attribute-values";
 import type { Item } from "../values/attribute-values";
@@ -27,6 +27,8 @@ export type Edit =
   /** `image` saves work on the node that has checked the item. It does not travel. */
   | { readonly kind: "put"; readonly item: Item; readonly image?: Image }
   | { readonly kind: "update"; readonly key: Item; readonly update: Update }
+  /** A put that counts only while the table is being restored. The item may be older than an index that it does not fit. */
+  | { readonly kind: "restore"; readonly item: Item }
   | { readonly kind: "delete" }
   /** Only tests the condition. */
   | { readonly kind: "check" };
@@ -72,7 +74,7 @@ export function* writeItems(rows: Rows, input: Writes, scope: OperationScope): S
   const hintsExpiry = scope.level.current >= Level.itemTallies;
   const { writes, token, countsUnits } = input;
   const tables = yield* loaded(() => scope.definitions.ofAll(rows, writes));
-  if (tables === null) return STALE;
+  if (tables === null || (writes[0]?.edit.kind === "restore" && !isRestoring(tables[0]!))) return STALE;
   const isRead = (write: ItemWrite, at: number): boolean => countsUnits || needsItem(write, tables[at]!);
   const values = yield* loaded(() =>
     allReady(writes.map((write, at) => (isRead(write, at) ? rows.get(write.row) : null))),
@@ -127,6 +129,7 @@ function judge(write: ItemWrite, table: Table, before: Image | null, work: Work)
 function edited(edit: Edit, table: Table, before: Image | null): Image | null {
   if (edit.kind === "check") return before;
   if (edit.kind === "delete") return null;
+  if (edit.kind === "restore") return Image.of(edit.item);
   if (edit.kind === "put") {
     // The client's node may not know the newest index.
     checkIndexKeys(table, edit.item);

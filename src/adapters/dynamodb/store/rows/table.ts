@@ -71,6 +71,15 @@ export interface Table {
   readonly ttlAttribute?: string | undefined;
   /** The oldest comes first. All but the last have ended. */
   readonly streams?: readonly Stream[] | undefined;
+  /** While point-in-time recovery is on. */
+  readonly recovery?: { readonly sinceMs: number; readonly days: number } | undefined;
+  /** If the table was made from a past moment of another one. */
+  readonly restore?: { readonly source: string; readonly momentMs: number; readonly isDone: boolean };
+}
+
+/** Clients can neither read nor write its items yet. */
+export function isRestoring({ restore }: Table): boolean {
+  return restore?.isDone === false;
 }
 
 /** Names a table in an operation. The id tells it from an earlier or later table of that name. */

@@ -1,0 +1,68 @@
+// A real S3 server (SeaweedFS) on loopback, behind a proxy that counts requests, shortens listings, and fails on demand.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync } from "node:fs";
+import { createServer, request } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { eventually } from "../../cluster/deadlines";
+import { freePort } from "../../cluster/free-ports";
+import { checker } from "../installation/programs";
+
+export const BUCKET = "backups";
+/** `unsteady` fails every fifth request in one of several ways. `cut` ends every file that is read early. */
+type Mood = "well" | "unsteady" | "full" | "silent" | "cut";
+
+export async function startS3(directory: string) {
+  mkdirSync(directory);
+  const ports = [];
+  for (const part of ["master", "volume", "filer", "s3"])
+    ports.push(`-${part}.port=${await freePort()}`, `-${part}.port.grpc=${await freePort()}`);
+  const port = Number(ports.at(-2)!.split("=")[1]);
+  const local = ["-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false", "-s3.port.iceberg=0"];
+  const sizes = ["-master.volumeSizeLimitMB=256", "-volume.max=20"];
+  const words = ["server", `-dir=${directory}`, "-s3", ...local, ...sizes, ...ports];
+  const weed = spawn(checker("weed"), words, { cwd: directory, stdio: "ignore" });
+  const exited = once(weed, "exit");
+  const state = { mood: "well" as Mood, requests: 0, failed: 0, parts: 0, laterPages: 0 };
+
+  const proxy = createServer((incoming, outgoing) => {
+    const url = new URL(incoming.url!, `http://127.0.0.1:${port}`);
+    if (fails(incoming, outgoing)) return void state.failed++;
+    if (url.searchParams.has("partNumber")) state.parts++;
+    if (url.searchParams.has("continuation-token")) state.laterPages++;
+    if (url.searchParams.has("list-type")) url.searchParams.set("max-keys", "3");
+    const { authorization: _signature, ...headers } = incoming.headers;
+    const forwarded = request(url, { method: incoming.method, headers }, (answer) => {
+      outgoing.writeHead(answer.statusCode!, answer.headers);
+      if (state.mood !== "cut" || !url.pathname.includes("/shard-")) return void answer.pipe(outgoing);
+      answer.once("data", (bytes: Buffer) => outgoing.write(bytes.subarray(0, -1), () => outgoing.destroy()));
+    });
+    incoming.pipe(forwarded.on("error", () => outgoing.destroy()));
+  });
+
+  function fails(incoming: IncomingMessage, outgoing: ServerResponse): boolean {
+    const refuse = (status: number, code: string): void =>
+      void outgoing.writeHead(status).end(`<Error><Code>${code}</Code><Message>${code}</Message></Error>`);
+    const ways = [() => refuse(500, "InternalError"), () => refuse(503, "SlowDown"), () => outgoing.destroy()];
+    if (state.mood === "full" && incoming.method === "PUT") refuse(403, "QuotaExceeded");
+    else if (state.mood === "unsteady" && ++state.requests % 5 === 0) ways[state.requests % ways.length]!();
+    else if (state.mood !== "silent") return false;
+    incoming.resume();
+    return true;
+  }
+
+  const stop = async (): Promise<void> => {
+    proxy.close().closeAllConnections();
+    weed.kill("SIGKILL");
+    await exited;
+  };
+  const endpoint = `http://127.0.0.1:${await freePort()}`;
+  await once(proxy.listen(Number(new URL(endpoint).port), "127.0.0.1"), "listening");
+  const isPut = (path: string, body?: string): Promise<boolean> =>
+    fetch(`${endpoint}/${path}`, { method: "PUT", body: body ?? null }).then(({ ok }) => ok, () => false);
+  await eventually(90_000, "the S3 server takes no file", async () => {
+    await isPut(BUCKET);
+    return (await isPut(`${BUCKET}/probe`, "x".repeat(100_000))) || undefined;
+  }).catch((error: unknown) => stop().then(() => Promise.reject(error)));
+  return { endpoint, state, stop };
+}
