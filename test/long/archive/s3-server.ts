@@ -1,11 +1,13 @@
-// A real S3 server (SeaweedFS) on loopback, behind a proxy that counts requests, shortens listings, and fails on demand.
+// A real S3 server (SeaweedFS) on loopback, behind a proxy that counts requests, and fails on demand.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync } from "node:fs";
 import { createServer, request } from "node:http";
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { S3 } from "@aws-sdk/client-s3";
 import { eventually } from "../../cluster/deadlines";
 import { freePort } from "../../cluster/free-ports";
+import { DUMMY_AWS } from "../../integration/support/archive-commands";
 import { checker } from "../installation/programs";
 
 export const BUCKET = "backups";
@@ -21,7 +23,7 @@ export async function startS3(directory: string) {
   const local = ["-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false", "-s3.port.iceberg=0"];
   const sizes = ["-master.volumeSizeLimitMB=256", "-volume.max=20"];
   const words = ["server", `-dir=${directory}`, "-s3", ...local, ...sizes, ...ports];
-  const weed = spawn(checker("weed"), words, { cwd: directory, stdio: "ignore" });
+  const weed = spawn(checker("weed"), words, { cwd: directory, env: { ...process.env, ...DUMMY_AWS }, stdio: "ignore" });
   const exited = once(weed, "exit");
   const state = { mood: "well" as Mood, requests: 0, failed: 0, parts: 0, laterPages: 0 };
 
@@ -30,9 +32,8 @@ export async function startS3(directory: string) {
     if (fails(incoming, outgoing)) return void state.failed++;
     if (url.searchParams.has("partNumber")) state.parts++;
     if (url.searchParams.has("continuation-token")) state.laterPages++;
-    if (url.searchParams.has("list-type")) url.searchParams.set("max-keys", "3");
-    const { authorization: _signature, ...headers } = incoming.headers;
-    const forwarded = request(url, { method: incoming.method, headers }, (answer) => {
+    const { method, headers, url: path } = incoming;
+    const forwarded = request({ host: "127.0.0.1", port, method, headers, path }, (answer) => {
       outgoing.writeHead(answer.statusCode!, answer.headers);
       if (state.mood !== "cut" || !url.pathname.includes("/shard-")) return void answer.pipe(outgoing);
       answer.once("data", (bytes: Buffer) => outgoing.write(bytes.subarray(0, -1), () => outgoing.destroy()));
@@ -52,17 +53,20 @@ export async function startS3(directory: string) {
   }
 
   const stop = async (): Promise<void> => {
+    client.destroy();
     proxy.close().closeAllConnections();
     weed.kill("SIGKILL");
     await exited;
   };
   const endpoint = `http://127.0.0.1:${await freePort()}`;
   await once(proxy.listen(Number(new URL(endpoint).port), "127.0.0.1"), "listening");
-  const isPut = (path: string, body?: string): Promise<boolean> =>
-    fetch(`${endpoint}/${path}`, { method: "PUT", body: body ?? null }).then(({ ok }) => ok, () => false);
-  await eventually(90_000, "the S3 server takes no file", async () => {
-    await isPut(BUCKET);
-    return (await isPut(`${BUCKET}/probe`, "x".repeat(100_000))) || undefined;
+  const credentials = { accessKeyId: DUMMY_AWS.AWS_ACCESS_KEY_ID, secretAccessKey: DUMMY_AWS.AWS_SECRET_ACCESS_KEY };
+  const client = new S3({ endpoint, credentials, region: "us-east-1", forcePathStyle: true, defaultsMode: "standard" });
+  const put = (Key: string, Body = "x") => client.putObject({ Bucket: BUCKET, Key, Body });
+  await eventually(60_000, "the S3 server takes no file", async () => {
+    // Both fail while the server starts.
+    await client.createBucket({ Bucket: BUCKET }).catch(() => undefined);
+    return put("probe", "x".repeat(100_000)).catch(() => undefined);
   }).catch((error: unknown) => stop().then(() => Promise.reject(error)));
-  return { endpoint, state, stop };
+  return { endpoint, state, stop, put };
 }

@@ -11,7 +11,7 @@ import { BUCKET, startS3 } from "./s3-server";
 
 const directory = temporaryDirectory("s3");
 const pathOf = (name: string) => join(directory.path, name);
-const TARGET = `s3://${BUCKET}/my cluster/ä`;
+const PREFIX = "my cluster/ä";
 const digestOf = (value: unknown) => createHash("sha1").update(String(value)).digest("hex");
 /** The digest of each key's value. */
 const written = new Map<string, string>();
@@ -49,7 +49,7 @@ async function expectAllIsRestored(name: string): Promise<void> {
 beforeAll(async () => {
   s3 = await startS3(pathOf("weed"));
   writeFileSync(pathOf("key"), randomBytes(32).toString("hex"));
-  place = [TARGET, "--s3-endpoint", s3.endpoint, "--key-file", pathOf("key")];
+  place = [`s3://${BUCKET}/${PREFIX}`, "--s3-endpoint", s3.endpoint, "--key-file", pathOf("key")];
   const port = await freePort();
   address = `127.0.0.1:${port}`;
   const flags = ["--grpc-port", String(port), "--shards", "2"];
@@ -67,6 +67,8 @@ test("large files go up in parts, long folders come back in pages, and failed re
   s3.state.mood = "full";
   expect(await start()).toMatch(/^1 .*QuotaExceeded.*Nothing was changed/);
   s3.state.mood = "well";
+  // Foreign files fill the first page of a listing.
+  for (let at = 0; at < 1050; at++) await s3.put(`${PREFIX}/shard-1/bases/-${at}`);
   await write(200, 256 * 1024);
   expect(await start()).toMatch(/^0 /);
   s3.state.mood = "unsteady";
@@ -96,7 +98,8 @@ test("a store that does not answer stops no client, and the window catches up wi
 }, 300_000);
 
 test("when a full store has kept too much waiting, the gap is reported, and a new base ends it", async () => {
-  expect(await start("--max-waiting", "1mb")).toMatch(/^0 /);
+  expect(await start("--max-waiting", "1MiB")).toMatch(/^0 /);
+  await windowReaches(address, Date.now());
   s3.state.mood = "full";
   const gapMs = Date.now() + 1000;
   await eventually(120_000, "no log is dropped", async () => {
