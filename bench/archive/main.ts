@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
-import { AdminClient } from "../../src/cli/admin-client";
+import { AdminClient } from "../../src/cli/index";
 import { Children } from "../children";
 import { runProgram, say } from "../command-line";
 import type { GivenOptions, ProgramHelp } from "../command-line";
@@ -55,16 +55,28 @@ async function startNode({ children, directory }: Run, load: (typeof LOADS)[numb
   const [plain, grpcPort] = [serverKinds(ROOT).basalt, String(await freePort())];
   const kind: ServerKind = {
     ...plain,
-    args: (port, dataDir) => plain.args(port, dataDir).map((word, at, all) => (all[at - 1] === "--grpc-port" ? grpcPort : word)),
+    args: (port, dataDir) =>
+      plain.args(port, dataDir).map((word, at, all) => (all[at - 1] === "--grpc-port" ? grpcPort : word)),
   };
   const server = await children.started(ServerProcess.start(kind, directory, children.environment));
-  const spec: LoadSpec = { port: server.port, workload: "set", clients: 50, distribution: "uniform", seed: 1, ...load };
+  const spec: LoadSpec = {
+    port: server.port,
+    workload: "set",
+    clients: 50,
+    distribution: "uniform",
+    seed: 1,
+    ...load,
+  };
   const generator = await children.started(GeneratorProcess.start(spec, children.environment));
   return { server, generator, address: `127.0.0.1:${grpcPort}`, rates: [] as number[] };
 }
 
 /** The highest value of `look` until the work ends. */
-async function highestDuring(work: Promise<unknown>, everyMs: number, look: () => number | Promise<number>): Promise<number> {
+async function highestDuring(
+  work: Promise<unknown>,
+  everyMs: number,
+  look: () => number | Promise<number>,
+): Promise<number> {
   let highest = 0;
   const ended = work.then(() => true);
   while (!(await Promise.race([ended, sleep(everyMs, false)]))) highest = Math.max(highest, await look());
@@ -80,7 +92,8 @@ async function measure(run: Run, load: (typeof LOADS)[number]): Promise<readonly
     const [plain, archiving] = [await startNode(run, load), await startNode(run, load)];
     const archive = join(folder, "archive");
     await basalt("archive", "start", archive, "--address", archiving.address);
-    const lagMs = async (): Promise<number> => (await admin.call(archiving.address, "archiveStatus", {}, 10_000)).lagMs;
+    const lagMs = async (): Promise<number> =>
+      (await admin.call(archiving.address, "archiveStatus", {}, 10_000)).lagMs;
     const ends: Date[] = [];
     let highestLagMs = 0;
     // The first round warms up.
@@ -103,13 +116,18 @@ async function measure(run: Run, load: (typeof LOADS)[number]): Promise<readonly
       const restoring = basalt("restore", archive, "--at", ends[turns - 1]!.toISOString(), "--dir", target);
       const peak = await highestDuring(restoring, 20, () => residentBytes(restoring.child.pid!));
       const speed = (turns * seconds * 1000) / (performance.now() - begunMs);
-      restores.push(`${thousands(directoryBytes(target) / MIB)} | ${speed.toFixed(1)} × | ${thousands(peak / MIB)}`);
+      restores.push(
+        `${thousands(directoryBytes(target) / MIB)} | ${speed.toFixed(1)} × | ${thousands(peak / MIB)}`,
+      );
     }
     const ratio = spread(archiving.rates.map((rate, round) => rate / plain.rates[round]!));
     const ratios = `${ratio.median.toFixed(2)} (${ratio.lowest.toFixed(2)} to ${ratio.highest.toFixed(2)})`;
     const rates = [plain, archiving].map((node) => thousands(median(node.rates))).join(" | ");
     const name = `${load.valueBytes} B, pipeline ${load.pipeline}`;
-    return [`| ${name} | ${rates} | ${ratios} | ${(highestLagMs / 1000).toFixed(1)} s |`, `| ${name} | ${restores.join(" | ")} |`];
+    return [
+      `| ${name} | ${rates} | ${ratios} | ${(highestLagMs / 1000).toFixed(1)} s |`,
+      `| ${name} | ${restores.join(" | ")} |`,
+    ];
   } finally {
     admin.close();
     await children.endAll();
@@ -146,7 +164,8 @@ ${rows.map(([, restores]) => restores).join("\n")}
 
 ${cores} × ${processor}, Node ${node}; data on ${dataFileSystem}; commit ${commit}${modified ? " with uncommitted changes" : ""}: \`${command}\`
 `;
-  if (!options.has("no-report")) say(`report: ${replaceReport(join(ROOT, "perf-reports"), environment, "archive", text)}`);
+  if (!options.has("no-report"))
+    say(`report: ${replaceReport(join(ROOT, "perf-reports"), environment, "archive", text)}`);
   return 0;
 }
 

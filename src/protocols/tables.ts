@@ -44,6 +44,9 @@ function archiveOf(node: Node, readItems: ReadArchivedItems): TableArchive {
       yield* readItems(place, table, momentMs, signal);
     },
     failed: (table, err) =>
-      node.options.logger.warn({ table, err }, "a table could not be restored, and is tried again in a minute"),
+      node.options.logger.warn(
+        { table, err },
+        "a table could not be restored, and is tried again in a minute",
+      ),
   };
 }

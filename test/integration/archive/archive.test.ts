@@ -147,15 +147,22 @@ test("DynamoDB's point-in-time recovery fills a new table", async () => {
   await put("late");
 
   const latest = await restoreAs("latest", undefined, { GlobalSecondaryIndexOverride: [] });
-  expect(latest.TableDescription).toMatchObject({ TableStatus: "CREATING", RestoreSummary: { RestoreInProgress: true } });
+  expect(latest.TableDescription).toMatchObject({
+    TableStatus: "CREATING",
+    RestoreSummary: { RestoreInProgress: true },
+  });
   expect(await dynamoDb.scan({ TableName: "latest" }).catch(nameOf)).toBe("ResourceNotFoundException");
   expect(await restoreAs("latest", between).catch(nameOf)).toBe("TableAlreadyExistsException");
-  expect(await restoreAs("old", new Date(Date.now() - 3_600_000)).catch(nameOf)).toBe("InvalidRestoreTimeException");
+  expect(await restoreAs("old", new Date(Date.now() - 3_600_000)).catch(nameOf)).toBe(
+    "InvalidRestoreTimeException",
+  );
   await restoreAs("between", between);
   const { ContinuousBackupsDescription } = await dynamoDb.describeContinuousBackups({ TableName });
   const recovery = ContinuousBackupsDescription!.PointInTimeRecoveryDescription!;
   expect(recovery).toMatchObject({ PointInTimeRecoveryStatus: "ENABLED", RecoveryPeriodInDays: 3 });
-  expect(recovery.EarliestRestorableDateTime! < between && between < recovery.LatestRestorableDateTime!).toBe(true);
+  expect(recovery.EarliestRestorableDateTime! < between && between < recovery.LatestRestorableDateTime!).toBe(
+    true,
+  );
 
   const active = (name: string) =>
     eventually(90_000, `${name} is not restored`, async () => {
@@ -163,7 +170,10 @@ test("DynamoDB's point-in-time recovery fills a new table", async () => {
       return Table!.TableStatus === "ACTIVE" ? Table : undefined;
     });
   expect((await active("latest")).GlobalSecondaryIndexes).toBeUndefined();
-  expect((await active("between")).RestoreSummary).toMatchObject({ RestoreDateTime: between, RestoreInProgress: false });
+  expect((await active("between")).RestoreSummary).toMatchObject({
+    RestoreDateTime: between,
+    RestoreInProgress: false,
+  });
   expect((await dynamoDb.scan({ TableName: "latest" })).Count).toBe(42);
   expect((await dynamoDb.scan({ TableName: "between", IndexName: "cities" })).Count).toBe(41);
 }, 200_000);

@@ -35,7 +35,9 @@ async function expectMoment(server: BasaltProcess, ms: number): Promise<void> {
   for (const protocol of PROTOCOLS) {
     const books = await booksOf(server, protocol);
     const all = transfers.filter((transfer) => transfer.protocol === protocol);
-    const lost = all.filter(({ receipt, acknowledgedMs }) => !books.has(receipt) && acknowledgedMs < ms - CLOCK_MS);
+    const lost = all.filter(
+      ({ receipt, acknowledgedMs }) => !books.has(receipt) && acknowledgedMs < ms - CLOCK_MS,
+    );
     const present = all.filter(({ receipt }) => books.delete(receipt));
     const early = present.filter(({ sentMs }) => sentMs > ms + CLOCK_MS);
     const sum = [...books.values()].reduce((total, balance) => total + balance, 0);
@@ -90,7 +92,8 @@ test(`the archive follows a cluster through kills and a move, until all nodes ar
 test("each moment has the right balances, all that was acknowledged, and nothing that was sent later", async () => {
   for (let count = 0; count < MOMENTS; count++) {
     // Half of the moments lie within a transfer.
-    const ms = count % 2 === 0 ? random.between(beginMs, endMs) : random.pick(transfers).sentMs + random.below(8);
+    const ms =
+      count % 2 === 0 ? random.between(beginMs, endMs) : random.pick(transfers).sentMs + random.below(8);
     const server = await restored("moment", ["--at", new Date(ms).toISOString()]);
     await expectMoment(server, ms).finally(() => server.kill());
   }
@@ -99,12 +102,20 @@ test("each moment has the right balances, all that was acknowledged, and nothing
 test("the moment before FLUSHALL has everything, and its node grows into a cluster", async () => {
   const [firstPort, secondPort] = [String(await freePort()), String(await freePort())];
   const address = `127.0.0.1:${firstPort}`;
-  const servers = [await restored("first", ["--before", "FLUSHALL"], "--node-id", "1", "--cluster", `1=${address}`)];
+  const servers = [
+    await restored("first", ["--before", "FLUSHALL"], "--node-id", "1", "--cluster", `1=${address}`),
+  ];
   try {
     const joining = ["--node-id", "2", "--join", address, "--grpc-port", secondPort];
-    servers.push(await BasaltProcess.start({ directory: join(directory.path, "second"), flags: [...flags, ...joining] }));
-    await eventually(60_000, "the new node has no vote", async () =>
-      /^2 .* (follower|leader|voter) /m.exec(await basalt("raft", "status", "--address", address)) ?? undefined,
+    servers.push(
+      await BasaltProcess.start({ directory: join(directory.path, "second"), flags: [...flags, ...joining] }),
+    );
+    await eventually(
+      60_000,
+      "the new node has no vote",
+      async () =>
+        /^2 .* (follower|leader|voter) /m.exec(await basalt("raft", "status", "--address", address)) ??
+        undefined,
     );
     await expectMoment(servers[1]!, endMs + CLOCK_MS);
     const client = await RedisClient.connect(servers[1]!.redisPort);

@@ -23,7 +23,11 @@ export async function startS3(directory: string) {
   const local = ["-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false", "-s3.port.iceberg=0"];
   const sizes = ["-master.volumeSizeLimitMB=256", "-volume.max=20"];
   const words = ["server", `-dir=${directory}`, "-s3", ...local, ...sizes, ...ports];
-  const weed = spawn(checker("weed"), words, { cwd: directory, env: { ...process.env, ...DUMMY_AWS }, stdio: "ignore" });
+  const weed = spawn(checker("weed"), words, {
+    cwd: directory,
+    env: { ...process.env, ...DUMMY_AWS },
+    stdio: "ignore",
+  });
   const exited = once(weed, "exit");
   const state = { mood: "well" as Mood, requests: 0, failed: 0, parts: 0, laterPages: 0 };
 
@@ -44,7 +48,11 @@ export async function startS3(directory: string) {
   function fails(incoming: IncomingMessage, outgoing: ServerResponse): boolean {
     const refuse = (status: number, code: string): void =>
       void outgoing.writeHead(status).end(`<Error><Code>${code}</Code><Message>${code}</Message></Error>`);
-    const ways = [() => refuse(500, "InternalError"), () => refuse(503, "SlowDown"), () => outgoing.destroy()];
+    const ways = [
+      () => refuse(500, "InternalError"),
+      () => refuse(503, "SlowDown"),
+      () => outgoing.destroy(),
+    ];
     if (state.mood === "full" && incoming.method === "PUT") refuse(403, "QuotaExceeded");
     else if (state.mood === "unsteady" && ++state.requests % 5 === 0) ways[state.requests % ways.length]!();
     else if (state.mood !== "silent") return false;
@@ -60,13 +68,25 @@ export async function startS3(directory: string) {
   };
   const endpoint = `http://127.0.0.1:${await freePort()}`;
   await once(proxy.listen(Number(new URL(endpoint).port), "127.0.0.1"), "listening");
-  const credentials = { accessKeyId: DUMMY_AWS.AWS_ACCESS_KEY_ID, secretAccessKey: DUMMY_AWS.AWS_SECRET_ACCESS_KEY };
-  const client = new S3({ endpoint, credentials, region: "us-east-1", forcePathStyle: true, defaultsMode: "standard" });
+  const credentials = {
+    accessKeyId: DUMMY_AWS.AWS_ACCESS_KEY_ID,
+    secretAccessKey: DUMMY_AWS.AWS_SECRET_ACCESS_KEY,
+  };
+  const client = new S3({
+    endpoint,
+    credentials,
+    region: "us-east-1",
+    forcePathStyle: true,
+    defaultsMode: "standard",
+  });
   const put = (Key: string, Body = "x") => client.putObject({ Bucket: BUCKET, Key, Body });
   await eventually(60_000, "the S3 server takes no file", async () => {
     // Both fail while the server starts.
     await client.createBucket({ Bucket: BUCKET }).catch(() => undefined);
     return put("probe", "x".repeat(100_000)).catch(() => undefined);
-  }).catch((error: unknown) => stop().then(() => Promise.reject(error)));
+  }).catch(async (error: unknown) => {
+    await stop();
+    throw error;
+  });
   return { endpoint, state, stop, put };
 }

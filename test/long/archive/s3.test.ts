@@ -78,7 +78,8 @@ test("large files go up in parts, long folders come back in pages, and failed re
   }
   await expectAllIsRestored("unsteady");
   expect(await basalt("archive", "verify", ...place)).toMatch(/^0 The archive is complete and intact/);
-  for (const count of [s3.state.parts, s3.state.laterPages, s3.state.failed]) expect(count).toBeGreaterThan(1);
+  for (const count of [s3.state.parts, s3.state.laterPages, s3.state.failed])
+    expect(count).toBeGreaterThan(1);
 }, 300_000);
 
 test("a download that ends early is named, and builds no directory", async () => {
@@ -89,7 +90,11 @@ test("a download that ends early is named, and builds no directory", async () =>
 test("a store that does not answer stops no client, and the window catches up without a gap", async () => {
   s3.state.mood = "silent";
   await write(200, 1000);
-  await eventually(60_000, "the archive is not behind", async () => (await archiveStatus(address)).isBehind || undefined);
+  await eventually(
+    60_000,
+    "the archive is not behind",
+    async () => (await archiveStatus(address)).isBehind || undefined,
+  );
   expect(await basalt("archive", "status", "--address", address)).toMatch(/^1 /);
   // The requests that hang are left to the client's timeout.
   s3.state.mood = "well";

@@ -142,7 +142,7 @@ export async function booksOf(server: BasaltProcess, protocol: Protocol): Promis
   } else {
     const client = new KvClient(server.ports["kv"]!);
     const ts = await client.timestamp();
-    for (let startKey = "", size = 1; size > 0; ) {
+    for (let startKey = "", size = 1; size > 0;) {
       const { status, kv = [] } = await client.call("RawKV/RawScanAt", { startKey, limit: 1000, ts });
       expect(status).toBe("OK");
       for (const { key, value } of kv) books.set(key, Number(value));

@@ -1,5 +1,6 @@
 // Continuous backup, to a store that is slow, loses answers and is away at times. After the run, the archive must be intact. Then random
-// moments of its window are restored, each into a lone node, whose bank must be as it was at one moment.
+// moments of its window are restored, each into a lone node, whose bank must be as it was at one moment. Few moments hit a
+// transaction, so the order on which restores rest is checked for each one.
 import type { Entry } from "../../../src/adapters/grpc/ordered/index";
 import { ArchiveFiles, verify } from "../../../src/archive/index";
 import type { ArchiveWindow, OpenArchive } from "../../../src/archive/index";
@@ -12,6 +13,7 @@ import { createLogger } from "../../../src/observability/index";
 import type { Answer } from "../../../src/peers/index";
 import { allProtocols } from "../../../src/protocols/index";
 import { OutputBlockPool } from "../../../src/resp/index";
+import { nameOf } from "../../../src/transactions/group/records";
 import { serverConfigWith } from "../../support/server-config";
 import { Agenda } from "../cluster/agenda";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
@@ -22,6 +24,7 @@ import { MemoryDisk } from "../storage/memory-disk";
 import { MemoryObjects } from "../storage/memory-objects";
 import { MAX_CLOCK_ERROR_MS } from "./shard-ending";
 import type { ShardWorld } from "./shard-world";
+import { participantOf } from "./transaction-notes";
 
 const SILENT = createLogger("silent");
 const TARGET = "/archive";
@@ -38,6 +41,8 @@ export class ShardArchive {
   private readonly statistics: ClusterProcess["cluster"]["archiving"]["statistics"][] = [];
   /** The transfers that had been acknowledged when no group's clock was beyond `ms`. */
   private readonly samples: { readonly ms: number; readonly acknowledged: number }[] = [];
+  /** By attempt and group, the time of the group when it prepared. */
+  private readonly prepares = new Map<string, Map<number, number>>();
   private awayUntilMs = 0;
   private isCalm = false;
   private restored = 0;
@@ -78,8 +83,23 @@ export class ShardArchive {
       return Promise.resolve(new ArchiveFiles(new MemoryObjects(this.objects, arrives), TARGET));
     };
 
-  watch({ cluster }: ClusterProcess): void {
-    this.statistics.push(cluster.archiving.statistics);
+  watch(process: ClusterProcess): void {
+    this.statistics.push(process.cluster.archiving.statistics);
+    process.eachReplica(({ group, evaluator: { hlc } }) => {
+      const { records } = participantOf(process, group.id);
+      const [prepare, end] = [records.prepare.bind(records), records.end.bind(records)];
+      records.prepare = (record, ...rest): number => {
+        const name = nameOf(record.attempt);
+        this.prepares.set(name, (this.prepares.get(name) ?? new Map<number, number>()).set(group.id, hlc.ms));
+        return prepare(record, ...rest);
+      };
+      records.end = (transaction, isCommitted, unfinished): number => {
+        const times = isCommitted ? this.prepares.get(nameOf(transaction.record.attempt)) : undefined;
+        for (const ms of times?.values() ?? [])
+          assert(hlc.read().ms >= ms || hlc.wouldLeap(ms), "a commit has a later time than all its prepares");
+        return end(transaction, isCommitted, unfinished);
+      };
+    });
   }
 
   start(): void {

@@ -116,7 +116,8 @@ export class Call extends Task {
   *updateTable(name: string, change: (table: Table) => Table): Flow<Table> {
     const { after } = yield* this.changeTable(name, (table) => {
       if (table === null) throw tableNotFound(name);
-      if (isRestoring(table)) throw new DynamoError("ResourceInUseException", `Table is being restored: ${name}`);
+      if (isRestoring(table))
+        throw new DynamoError("ResourceInUseException", `Table is being restored: ${name}`);
       return change(table);
     });
     return after!;

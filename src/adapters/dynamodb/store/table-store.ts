@@ -18,7 +18,8 @@ import { isValidTableRow } from "./rows/table-rows";
 import { isValidItemRow } from "./rows/valid-rows";
 import type { SlotOwners, TaskScope } from "./task";
 
-export interface TableStoreOptions extends JobsOptions, Pick<TaskScope, "level" | "clock" | "scheduler" | "archive"> {
+export interface TableStoreOptions
+  extends JobsOptions, Pick<TaskScope, "level" | "clock" | "scheduler" | "archive"> {
   readonly runner: OperationRunner & { register(operation: Operation<unknown, unknown>): void };
   readonly catalog: () => Catalog;
   readonly eras?: Eras;

@@ -44,10 +44,19 @@ async function ask(action: string, request: object) {
 }
 
 const turn = (PointInTimeRecoveryEnabled: boolean) =>
-  ask("UpdateContinuousBackups", { TableName: "source", PointInTimeRecoverySpecification: { PointInTimeRecoveryEnabled } });
+  ask("UpdateContinuousBackups", {
+    TableName: "source",
+    PointInTimeRecoverySpecification: { PointInTimeRecoveryEnabled },
+  });
 const restore = (more = {}) =>
-  ask("RestoreTableToPointInTime", { SourceTableName: "source", TargetTableName: "copy", UseLatestRestorableTime: true, ...more });
-const isActive = () => JSON.stringify(cluster.ok("DescribeTable", { TableName: "copy" })).includes('"TableStatus":"ACTIVE"');
+  ask("RestoreTableToPointInTime", {
+    SourceTableName: "source",
+    TargetTableName: "copy",
+    UseLatestRestorableTime: true,
+    ...more,
+  });
+const isActive = () =>
+  JSON.stringify(cluster.ok("DescribeTable", { TableName: "copy" })).includes('"TableStatus":"ACTIVE"');
 
 test("it needs the archive, the table's setting, one time, and indexes that the source has", async () => {
   past.isOn = false;
@@ -57,7 +66,11 @@ test("it needs the archive, the table's setting, one time, and indexes that the 
   expect((await restore({ RestoreDateTime: 1 })).error).toMatch(/either RestoreDateTime/);
   expect((await restore({ SourceTableName: "absent" })).error).toMatch(/^TableNotFoundException/);
   expect((await restore({ BillingModeOverride: "PROVISIONED" })).error).toMatch(/must both be specified/);
-  const index = { IndexName: "other", KeySchema: [{ AttributeName: "g", KeyType: "HASH" }], Projection: { ProjectionType: "ALL" } };
+  const index = {
+    IndexName: "other",
+    KeySchema: [{ AttributeName: "g", KeyType: "HASH" }],
+    Projection: { ProjectionType: "ALL" },
+  };
   expect((await restore({ GlobalSecondaryIndexOverride: [index] })).error).toMatch(/does not match/);
   await turn(false);
   expect((await restore()).error).toMatch(/^PointInTimeRecoveryUnavailableException/);
@@ -72,8 +85,12 @@ test("a restore that fails is reported and never looks complete. It is tried aga
   expect(isActive()).toBe(false);
   const RequestItems = { copy: [{ PutRequest: { Item: FITTING } }] };
   expect(cluster.call("BatchWriteItem", { RequestItems }).error).toMatch(/being restored/);
-  expect(cluster.call("GetItem", { TableName: "copy", Key: { pk: FITTING.pk } }).error).toMatch(/being restored/);
-  expect(cluster.call("UpdateTable", { TableName: "copy", TableClass: "STANDARD" }).error).toMatch(/^ResourceInUse/);
+  expect(cluster.call("GetItem", { TableName: "copy", Key: { pk: FITTING.pk } }).error).toMatch(
+    /being restored/,
+  );
+  expect(cluster.call("UpdateTable", { TableName: "copy", TableClass: "STANDARD" }).error).toMatch(
+    /^ResourceInUse/,
+  );
   delete past.damage;
   await passUntil(isActive);
   expect(cluster.all("Scan", { TableName: "copy" })).toEqual(expect.arrayContaining([FITTING, UNFIT]));
@@ -87,7 +104,9 @@ test("a former leader's late write does not reach a table that is done", async (
   let outcome: unknown;
   function* writeLate() {
     const table = (yield* task.run(task.operations.readTable, "copy"))!;
-    const writes = [{ table, row: itemRow(table, FITTING), edit: { kind: "restore", item: FITTING } as const }];
+    const writes = [
+      { table, row: itemRow(table, FITTING), edit: { kind: "restore", item: FITTING } as const },
+    ];
     return yield* task.run(task.operations.writeItems, { writes, countsUnits: false });
   }
   const end = (result: unknown) => void (outcome = result);

@@ -5,7 +5,7 @@ import type { Caller } from "../../../../src/adapters/dynamodb/actions/call";
 import { encodeError, encodeReply } from "../../../../src/adapters/dynamodb/requests/body";
 import type { Json } from "../../../../src/adapters/dynamodb/requests/shapes";
 import { DynamoError, TableStore, itemRow } from "../../../../src/adapters/dynamodb/store/index";
-import type { Item, Table , TableArchive } from "../../../../src/adapters/dynamodb/store/index";
+import type { Item, Table, TableArchive } from "../../../../src/adapters/dynamodb/store/index";
 import { decodeTable, definitionRow } from "../../../../src/adapters/dynamodb/store/rows/table-rows";
 import { HIGHEST_LEVEL, assert, bytesOf } from "../../../../src/base/index";
 import type { ByteString, ClusterLevel } from "../../../../src/base/index";

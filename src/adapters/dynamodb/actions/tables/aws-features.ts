@@ -10,8 +10,7 @@ import { tableOfResource } from "./tags";
 
 /** By the advice that their refusal gives. */
 const REFUSED: Readonly<Record<string, string>> = {
-  "For backups, run `basalt backup`.":
-    "CreateBackup DeleteBackup RestoreTableFromBackup",
+  "For backups, run `basalt backup`.": "CreateBackup DeleteBackup RestoreTableFromBackup",
   "It has no regions. Every node of a cluster serves all tables.":
     "CreateGlobalTable UpdateGlobalTable UpdateGlobalTableSettings UpdateTableReplicaAutoScaling",
   "It has no access to S3. To load an export, run `basalt import`.": "ExportTableToPointInTime ImportTable",

@@ -54,7 +54,10 @@ function* describeContinuousBackups(call: Call, body: Json): Flow<Json> {
 
 function* updateContinuousBackups(call: Call, body: Json): Flow<Json> {
   const name = tableNameOf(body);
-  const { PointInTimeRecoveryEnabled: isEnabled, RecoveryPeriodInDays: days = MAX_DAYS } = checked(UPDATE, body).PointInTimeRecoverySpecification;
+  const { PointInTimeRecoveryEnabled: isEnabled, RecoveryPeriodInDays: days = MAX_DAYS } = checked(
+    UPDATE,
+    body,
+  ).PointInTimeRecoverySpecification;
   call.authorize("manage", name);
   const windows = yield* windowsOf(call);
   const { after } = yield* call.changeTable(name, (table) => {
@@ -115,10 +118,18 @@ function definitionOf(source: Table, request: ValueOf<typeof RESTORE>, nowMs: nu
   const types = new Map(
     [source, ...source.indexes].flatMap(({ key }) => attributesOf(key).map(({ name, type }) => [name, type])),
   );
-  const indexesOf = (kind: Index["kind"], overrides: readonly ValueOf<typeof LOCAL_INDEX>[] | undefined): Index[] => {
+  const indexesOf = (
+    kind: Index["kind"],
+    overrides: readonly ValueOf<typeof LOCAL_INDEX>[] | undefined,
+  ): Index[] => {
     const own = source.indexes.filter((index) => index.kind === kind);
-    const copy = (index: Index): Index => ({ ...index, id: NEW_ID, capacity: kept(index.capacity), isBackfilling: false });
-    return (overrides?.map((given) => checkedOverride(indexOf(kind, given, types), own)) ?? own.map(copy));
+    const copy = (index: Index): Index => ({
+      ...index,
+      id: NEW_ID,
+      capacity: kept(index.capacity),
+      isBackfilling: false,
+    });
+    return overrides?.map((given) => checkedOverride(indexOf(kind, given, types), own)) ?? own.map(copy);
   };
   const table: Table = {
     ...{ name: request.TargetTableName, id: NEW_ID, revision: 0, createdMs: nowMs, key: source.key, billing },
@@ -161,7 +172,8 @@ function describeRecovery(call: Call, table: Table, windows: readonly TimeSpan[]
 }
 
 function restorable({ recovery }: Table, windows: readonly TimeSpan[], nowMs: number): readonly TimeSpan[] {
-  const firstMs = recovery === undefined ? Infinity : Math.max(recovery.sinceMs, nowMs - recovery.days * DAY_MS);
+  const firstMs =
+    recovery === undefined ? Infinity : Math.max(recovery.sinceMs, nowMs - recovery.days * DAY_MS);
   return windows
     .map(({ fromMs, toMs }) => ({ fromMs: Math.max(fromMs, firstMs), toMs }))
     .filter(({ fromMs, toMs }) => fromMs <= toMs);

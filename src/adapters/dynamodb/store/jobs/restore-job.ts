@@ -39,7 +39,7 @@ function* fill(task: Task, archive: TableArchive, table: Table): Flow<void> {
   };
   task.onCancel = stopReading;
   try {
-    for (let page; (page = yield* task.awaited(pages.next())).done !== true; )
+    for (let page; (page = yield* task.awaited(pages.next())).done !== true;)
       if (!(yield* write(task, table, page.value))) return;
   } finally {
     stopReading();
@@ -53,7 +53,13 @@ function* fill(task: Task, archive: TableArchive, table: Table): Flow<void> {
 /** Returns false if the table was deleted, or another leader has finished it. */
 function* write(task: Task, table: Table, items: readonly Item[]): Flow<boolean> {
   let open = items.map((item) => ({
-    writes: [{ table: { name: table.name, id: table.id }, row: itemRow(table, item), edit: { kind: "restore", item } as const }],
+    writes: [
+      {
+        table: { name: table.name, id: table.id },
+        row: itemRow(table, item),
+        edit: { kind: "restore", item } as const,
+      },
+    ],
     countsUnits: false,
   }));
   for (;;) {
