@@ -7,6 +7,7 @@ import { defaultFetch } from "./exchange";
 import type { Fetch } from "./exchange";
 import { Manager } from "./manager";
 import type {
+  Binary,
   KeyLocation,
   OrderedPage,
   OrderedRange,
@@ -39,6 +40,7 @@ export interface ClientOptions {
   readonly fetch?: Fetch | undefined;
 }
 
+type Bytes = string | Uint8Array | Binary;
 type ReadOptions = Omit<QueryOptions, "consistency">;
 
 const SCRIPT = /^\s*(?:eval|evalsha|fcall)\b/i;
@@ -131,6 +133,11 @@ export class Client {
 
   scanOrderedKeys(range: OrderedRange = {}, options?: CallOptions): Promise<OrderedPage> {
     return this.#get(`/v1/ordered-keys${queryString(range)}`, options);
+  }
+
+  /** The value null deletes the key. */
+  async writeOrderedKey(key: Bytes, value: Bytes | null, options?: CallOptions): Promise<void> {
+    await this.#api.call({ method: "POST", path: "/v1/ordered-keys", body: { key, value } }, options);
   }
 
   get #api(): Api {

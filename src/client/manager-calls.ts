@@ -172,15 +172,29 @@ export interface ClusterEvent {
 export interface TrafficSample {
   readonly time: string;
   readonly requests_per_second: number;
-  /** The nodes' medians, weighted by their requests. */
-  readonly latency_p50_ms: number;
+  readonly errors_per_second: number;
+  /** The nodes' medians, weighted by their requests. null if no request has ended. */
+  readonly latency_p50_ms: number | null;
   /** That of the slowest node. */
-  readonly latency_p99_ms: number;
+  readonly latency_p99_ms: number | null;
+  /** Of the Redis commands that have not ended, except blocking ones. */
+  readonly longest_wait_ms: number;
+  /** Of the busiest node's main thread. */
+  readonly busy_percent: number;
+  readonly memory_bytes: number;
   readonly disk_used_bytes: number;
+  /** A disk that several nodes share counts once. */
   readonly disk_bytes: number;
   readonly data_bytes: number;
   /** The nodes that this sample covers. */
   readonly nodes: number;
+}
+
+export interface Traffic {
+  readonly until: string;
+  /** Between two samples. A time in which no node has run has none. */
+  readonly step_seconds: number;
+  readonly samples: readonly TrafficSample[];
 }
 
 export interface FailoverStatus {
@@ -227,6 +241,98 @@ export interface Balancer {
   readonly latest_steps: readonly { readonly time: string; readonly text: string }[];
 }
 
+export interface SlowCommand {
+  readonly time: string;
+  readonly duration_ms: number;
+  /** Only the command's name, unless the caller may run SLOWLOG GET. */
+  readonly words: readonly (string | { readonly base64: string })[];
+  readonly client: string;
+  readonly client_name: string;
+  readonly node: string;
+}
+
+export interface SlowCommands {
+  readonly commands: readonly SlowCommand[];
+  /** They have given no answer, so their part is missing. */
+  readonly silent_nodes: readonly string[];
+}
+
+export interface ClientSource {
+  readonly host: string;
+  readonly user: string;
+  readonly clients: number;
+}
+
+export interface ConnectedClient {
+  readonly id: string;
+  readonly node: string;
+  readonly address: string;
+  readonly name: string;
+  readonly user: string;
+  readonly library: string;
+  readonly state: "idle" | "running" | "blocked" | "subscribed" | "monitoring" | "transaction";
+  readonly last_command: string;
+  readonly age_ms: number;
+  readonly idle_ms: number;
+  /** Of requests that have not run, and replies that it has not read. */
+  readonly buffered_bytes: number;
+}
+
+export interface Clients {
+  readonly total: number;
+  readonly sources: readonly ClientSource[];
+  /** Up to 200 of each node: those with the most buffered bytes, and then the most recently active. */
+  readonly clients: readonly ConnectedClient[];
+  /** They have given no answer, so their part is missing. */
+  readonly silent_nodes: readonly string[];
+}
+
+export interface HotKey {
+  /** null if the caller may not read it. */
+  readonly key: string | { readonly base64: string } | null;
+  /** Only its first 1,024 bytes are shown. */
+  readonly key_is_cut: boolean;
+  readonly database: number;
+  /** null if the key is cut. */
+  readonly shard_id: string | null;
+  readonly node: string;
+  readonly reads_per_second: number;
+  readonly writes_per_second: number;
+}
+
+export interface HotKeys {
+  /** Of all keys. */
+  readonly uses_per_second: number;
+  readonly keys: readonly HotKey[];
+  /** They have given no answer, so their part is missing. */
+  readonly silent_nodes: readonly string[];
+}
+
+export interface LargeKey {
+  /** null if the caller may not read it. */
+  readonly key: string | { readonly base64: string } | null;
+  /** Only its first 1,024 bytes are shown. */
+  readonly key_is_cut: boolean;
+  readonly database: number;
+  /** null if the key is cut. */
+  readonly shard_id: string | null;
+  readonly node: string;
+  readonly type: string;
+  /** As MEMORY USAGE tells it. */
+  readonly bytes: number;
+}
+
+export interface LargestKeys {
+  readonly started_at: string | null;
+  readonly examined_keys: number;
+  readonly finished: boolean;
+  /** Some keys were passed over, because their shard changed its leader or did not answer. */
+  readonly has_gaps: boolean;
+  readonly keys: readonly LargeKey[];
+  /** They have given no answer, so their part is missing. */
+  readonly silent_nodes: readonly string[];
+}
+
 export type Role = "admin" | "operator" | "viewer";
 
 export interface Identity {
@@ -235,6 +341,8 @@ export interface Identity {
   readonly needs_password: boolean;
   /** Its ACL rules name some keys. */
   readonly data_access: boolean;
+  /** Its ACL rules let it change some keys. */
+  readonly data_changes: boolean;
   readonly node: string;
 }
 
@@ -330,6 +438,24 @@ export class ManagerCalls extends Calls {
   readonly getArchive = this.call<[], Archive>("GET /archive");
   /** What the balancer does, and what it waits for. */
   readonly balancer = this.call<[], Balancer>("GET /balancer");
+  /** The slow logs of all nodes, the newest command first. */
+  readonly slowCommands = this.call<[query?: { readonly node?: string }], SlowCommands>(
+    "GET /slow-commands",
+    "input",
+  );
+  /** The Redis clients of all nodes. */
+  readonly listClients = this.call<[query?: { readonly node?: string }], Clients>("GET /clients", "input");
+  /** Close the connection of a Redis client. */
+  readonly closeClient = this.call<
+    [id: string, body: { readonly id: string; readonly address: string }],
+    void
+  >("POST /nodes/{id}/close-client", "input");
+  /** The Redis keys that commands use most. The call watches for two seconds. */
+  readonly hotKeys = this.call<[query?: { readonly node?: string }], HotKeys>("GET /hot-keys", "input");
+  /** The largest Redis keys that a search has found so far. The search goes on while this call is repeated. */
+  readonly largestKeys = this.call<[], LargestKeys>("GET /largest-keys");
+  /** Begin the search for the largest Redis keys again. */
+  readonly searchLargestKeys = this.call<[], LargestKeys>("POST /largest-keys/search");
   /** Who is calling. */
   readonly whoAmI = this.call<[], Identity>("GET /auth/me");
   /** All users. */

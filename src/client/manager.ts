@@ -3,7 +3,7 @@ import { MANAGER_API, segment } from "./api";
 import type { CallOptions } from "./api";
 import { ManagerCalls } from "./manager-calls";
 import type { AccessKey, AuditEntry, Balancer, FailoverStatus, Job, JobStatus } from "./manager-calls";
-import type { Role, Shard, TrafficSample } from "./manager-calls";
+import type { Role, Shard, Traffic } from "./manager-calls";
 import type { IssuedToken } from "./tokens";
 import { pause } from "./waiting";
 
@@ -46,8 +46,12 @@ export class Manager extends ManagerCalls {
     return this.request({ ...call, isIdempotent: true, isPublic: true }, options);
   }
 
-  traffic(seconds?: number, options?: CallOptions): Promise<{ samples: TrafficSample[] }> {
-    return this.send("GET", "/metrics/history", { seconds }, options);
+  /** By the second for up to 600 seconds, and otherwise by the minute. Without `node`, all nodes are added up. */
+  traffic(
+    seconds?: number,
+    options?: CallOptions & { readonly node?: string | undefined },
+  ): Promise<Traffic> {
+    return this.send("GET", "/metrics/history", { seconds, node: options?.node }, options);
   }
 
   /** `replica` is an endpoint or a node's id. Resolves when it leads. */

@@ -98,8 +98,15 @@ export type {
 export { ShardChanges } from "./management/shard-changes";
 export { storeUser } from "./management/store-user";
 export type { StoreUserOptions } from "./management/store-user";
-export { TRAFFIC_SECONDS } from "./management/traffic";
-export type { TrafficSample } from "./management/traffic";
+export { TRAFFIC_SERIES } from "./management/traffic";
+export type { SummedSample, TrafficHistory, TrafficSample, TrafficSeries } from "./management/traffic";
+export type {
+  ActiveClient,
+  HotKey,
+  LargeKey,
+  LargestKeys,
+  NodeActivity,
+} from "./administration/node-activity";
 export { leave } from "./membership/leaving";
 export { MemberLogs } from "./membership/member-logs";
 export { Membership } from "./membership/membership";

@@ -64,6 +64,11 @@ export class Forwarder {
     return this.unansweredBytes >= MAX_UNANSWERED_BYTES;
   }
 
+  /** Whether a request to this group has no outcome yet. Only such a request can lead to an inquiry. */
+  awaits(group: number): boolean {
+    return (this.pending.get(group)?.size ?? 0) > 0;
+  }
+
   /** The leader of a group, if it is another node; otherwise undefined. */
   targetOf(leader: number): number | undefined {
     return leader === 0 || leader === this.nodeId ? undefined : leader;

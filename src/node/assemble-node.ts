@@ -222,6 +222,7 @@ function newCluster(
     readOnly: placement.readOnly,
     access: () => above.node!.database.access,
     audit: (event) => above.node!.access.audit.record(event),
+    activity: () => above.node!.activity?.(),
     traffic: () => above.node!.traffic,
     spread: (index) => above.node!.spread(index),
     balancerTuning: tuning?.balancer,

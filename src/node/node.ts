@@ -10,7 +10,7 @@ import {
   readJobs,
   refuseIncompleteCheckpoint,
 } from "../cluster/index";
-import type { RedisPorts, TrafficSample, Trouble } from "../cluster/index";
+import type { NodeActivity, RedisPorts, TrafficHistory, Trouble } from "../cluster/index";
 import type { Database } from "../database/index";
 import type { Operations } from "../dispatch/index";
 import type { Cluster } from "./cluster/cluster";
@@ -23,8 +23,9 @@ import { whyMostAreLeaderless, whyNotReady, whyOneIsLeaderless } from "./readine
 import { loadRedisTable, tellOfStoredSettings } from "./configured-settings";
 
 export class Node {
-  /** The samples of the last minutes, oldest first. The server takes them. */
-  traffic: readonly TrafficSample[] = [];
+  /** The server takes these samples, and watches the clients. A simulated node has neither. */
+  traffic: TrafficHistory = { traffic: [], trafficByMinute: [] };
+  activity: (() => Promise<NodeActivity>) | undefined;
   /** Resolves only if the node cannot continue: its disk has failed, or the cluster does not accept it. */
   readonly failed: Promise<Error>;
   /** Set at once when the storage fails. `failed` waits until the clients have their error replies. */

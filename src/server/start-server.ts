@@ -9,7 +9,7 @@ import { loadAddon } from "../addon/index";
 import { SeededRandom, coreOf } from "../base/index";
 import type { Clock, Scheduler, Tracer } from "../base/index";
 import { NodeLevel, addressOf, clusterStart, routesPage, grpcPortOf } from "../cluster/index";
-import type { AskToJoin } from "../cluster/index";
+import type { AskToJoin, NodeActivity } from "../cluster/index";
 import { mirrorUrlOf, packageVersion } from "../config/index";
 import type { ServerConfig } from "../config/index";
 import { assembleNode } from "../node/index";
@@ -136,6 +136,11 @@ export async function startServer(
   const mirror = mirrorOf(node, router, surroundings);
   const traffic = new TrafficSampler(node, apis.statistics, surroundings.clock);
   const stopping = new AbortController();
+  let activity: Promise<NodeActivity> | undefined;
+  node.activity = () =>
+    (activity ??= import("./activity/activity.js").then(({ activityOf }) =>
+      activityOf(node, stopping.signal),
+    ));
   const listeners = new Map<string, OwnPort>();
   let metrics: Metrics | undefined;
   let metricsServer: MetricsServer | undefined;
@@ -177,7 +182,7 @@ export async function startServer(
     if (cluster !== undefined) ports["grpc"] = cluster.port;
     Object.assign(ports, await apis.listen());
     for (const [name, { server }] of apis.open) listeners.set(name, { port: ports[name]!, server });
-    traffic.start();
+    traffic.start("manager" in ports);
     void servePasswordResets(node, config.dataDir, logger, stopping.signal);
     scrubber.start();
     repair.follow(node);

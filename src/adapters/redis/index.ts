@@ -12,3 +12,5 @@ export { ParsedCommand } from "./requests/parsed-command";
 export type { RequestFailure } from "./requests/request-outcome";
 export { shownClients } from "./cluster/cores";
 export type { CoreQuestion, Cores } from "./cluster/cores";
+export { keyPositions } from "./table/command-keys";
+export { typeName } from "./commands/types/value-types";

@@ -12,11 +12,14 @@ import type { ReplicaAdministration } from "../replicas/replica-administration";
 import type { ShardAdministration } from "../shards/shard-administration";
 import type { GroupTimes } from "../time/group-times";
 import type { NodeReplicas } from "./group-status";
+import type { NodeActivity } from "./node-activity";
 import type { GroupAdministration } from "./raft-administration";
 import type { ReplicaDigests } from "./replica-digests";
 
 export interface AdministeredNode {
   readonly audit?: Audit;
+  /** undefined if nobody watches the clients of this node. */
+  readonly activity: () => Promise<NodeActivity> | undefined;
   readonly administration: GroupAdministration;
   readonly archive: ArchiveAdministration;
   readonly backups: Backups;

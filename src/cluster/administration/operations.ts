@@ -16,6 +16,8 @@ import type { SubmitJobRequest } from "../jobs/job-administration";
 import type { NewShard } from "../management/shard-changes";
 import type { Move } from "../replicas/replica-administration";
 import type { AdministeredNode } from "./administered-node";
+import type { NodeActivity } from "./node-activity";
+import { refused } from "./refusals";
 import { add, changeOf, groupOf, transfer } from "./raft-messages";
 import type { AddRequest, InGroup, MemberRequest, PromoteRequest, TransferRequest } from "./raft-messages";
 import type { Answered } from "./refusals";
@@ -154,6 +156,20 @@ export const OPERATIONS = {
     run: ({ balancer }, { isOn }: { isOn: boolean }) => balancer.setRepairs(isOn),
   },
 
+  // The clients of one node. The manager asks each node.
+  slowCommands: { right: "operate", run: (node) => watch(node, (each) => each.slowCommands()) },
+  listClients: { right: "operate", run: (node) => watch(node, (each) => each.listClients()) },
+  hotKeys: { right: "operate", run: (node) => watch(node, (each) => each.hotKeys()) },
+  largestKeys: {
+    right: "operate",
+    run: (node, request: { restarts: boolean }) => watch(node, (each) => each.largestKeys(request)),
+  },
+  closeClient: {
+    right: "administer",
+    audit: () => ["client.close"],
+    run: (node, client: { id: number; address: string }) => watch(node, (each) => each.closeClient(client)),
+  },
+
   // The cluster as a whole.
   getLevel: { run: ({ upgrades }) => ({ value: upgrades.status() }) },
   finishUpgrade: {
@@ -199,6 +215,15 @@ export const OPERATIONS = {
     run: ({ backups }, request: Backup<"finishRestore">) => backups.finishRestore(request),
   },
 } satisfies Record<string, AdminOperation>;
+
+async function watch<T>(
+  node: AdministeredNode,
+  ask: (activity: NodeActivity) => T,
+): Promise<Answer<Awaited<T>>> {
+  const activity = await node.activity();
+  if (activity === undefined) return refused("UNIMPLEMENTED", "This node does not watch its clients.");
+  return { value: await ask(activity) };
+}
 
 type Table = typeof OPERATIONS;
 

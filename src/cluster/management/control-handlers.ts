@@ -11,12 +11,12 @@ import type { ManagedJob } from "../jobs/job-administration";
 import type { Jobs } from "../jobs/jobs";
 import type { Replica } from "../shards/shard-groups";
 import type { KeyCount, KeyCounts } from "./key-counts";
-import type { TrafficSample } from "./traffic";
+import type { TrafficHistory } from "./traffic";
 
 export interface ControlHandlersOptions extends ClusterScope {
   readonly administered: AdministeredNode;
   readonly jobs: Jobs;
-  readonly traffic: () => readonly TrafficSample[];
+  readonly traffic: () => TrafficHistory;
 }
 
 /** A move has a set of keys, which JSON would not bring back. */
@@ -82,7 +82,9 @@ export function controlHandlers(options: ControlHandlersOptions, keyCounts: KeyC
           .filter((replica) => replica.evaluator.available && replica.group === (only ?? replica.group))
           .map(async (replica) => ({ shard: replica.group, ...(await countOf(replica)) })),
       ),
-    traffic: (fromSecond: number) => options.traffic().filter(({ second }) => second >= fromSecond),
+    traffic: (from: number) => options.traffic().traffic.filter(({ second }) => second >= from),
+    trafficByMinute: (from: number) =>
+      options.traffic().trafficByMinute.filter(({ second }) => second >= from),
   };
 }
 

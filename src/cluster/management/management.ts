@@ -7,6 +7,7 @@ import type { LeaderWaits, Reached } from "../../dispatch/index";
 import type { Answer } from "../../peers/index";
 import { FIRST_GROUP, KeySet } from "../../routing/index";
 import type { Catalog } from "../../routing/index";
+import type { NodeActivity } from "../administration/node-activity";
 import { BELOW_LEVEL, refused } from "../administration/refusals";
 import type { ArchiveStatus } from "../archive/archive-administration";
 import type { BalancerStatus } from "../balancer/balancer-administration";
@@ -26,8 +27,8 @@ import { controlHandlers } from "./control-handlers";
 import type { Changed, ControlHandlersOptions, Handlers } from "./control-handlers";
 import { KeyCounts } from "./key-counts";
 import { noShard } from "./shard-changes";
-import { TRAFFIC_SECONDS, sumOfSamples } from "./traffic";
-import type { TrafficSample } from "./traffic";
+import { TRAFFIC_SERIES, sumOfSamples } from "./traffic";
+import type { TrafficSample, TrafficSeries } from "./traffic";
 
 export interface ManagementOptions extends ControlHandlersOptions {
   readonly leaderWaits: LeaderWaits;
@@ -55,11 +56,18 @@ export type ChangeName = {
 export type ChangeInput<Name extends ChangeName> = InputOf<Name>;
 export type ChangeOutput<Name extends ChangeName> = OutputOf<Name> extends Changed<infer T> ? T : never;
 
+type ActivityName = Exclude<keyof NodeActivity, "closeClient">;
+type ActivityOutput<Name extends ActivityName> = Awaited<ReturnType<NodeActivity[Name]>>;
+
 const NO_ANSWER = refused("UNKNOWN", "The leader has not answered. The request may or may not take effect.");
 /** Adding or removing a shard takes up to 25 s. */
 const CHANGE_MS = 30_000;
 const READ_MS = 1000;
 const CATCH_UP_MS = 2000;
+/** Hot keys are counted for two seconds. */
+const ACTIVITY_MS = 4000;
+/** Each node asks each. In a larger cluster that would cost more, and one missing node changes the charts less. */
+const MAX_COPYING_NODES = 16;
 const RESET_MS = 10_000;
 
 export class Management {
@@ -68,7 +76,10 @@ export class Management {
   /** The latest count of each shard. It outlasts a leader that does not answer. */
   private readonly keys = new Map<number, number>();
   private readonly gatherings = new Map<string, { untilMs: number; done: Promise<unknown> }>();
-  private readonly samples = new Map<number, readonly TrafficSample[]>();
+  private readonly samples: Record<TrafficSeries, Map<number, readonly TrafficSample[]>> = {
+    traffic: new Map(),
+    trafficByMinute: new Map(),
+  };
 
   constructor(private readonly options: ManagementOptions) {
     this.keyCounts = new KeyCounts(options);
@@ -197,21 +208,66 @@ export class Management {
     return Math.round((await Promise.all(counts)).reduce((sum, count) => sum + count, 0));
   }
 
-  /** Of all nodes together, oldest first. */
-  async traffic(seconds: number): Promise<readonly ReturnType<typeof sumOfSamples>[]> {
+  /** Of all nodes together or of one, oldest first, up to the second `newest`. The samples of a node that has stopped answering stay. */
+  async traffic(series: TrafficSeries, seconds: number, only?: number) {
+    const { step } = TRAFFIC_SERIES[series];
     // The other nodes may not have taken their newest sample when they were asked.
     const newest = Math.floor(this.options.clock.wallMs() / 1000) - 3;
-    await this.gather("traffic", async (node) => {
-      const from = (this.samples.get(node)?.at(-1)?.second ?? 0) + 1;
-      const reached = await this.calls.ask(node, "traffic", from, READ_MS);
+    await this.gatherTraffic(series);
+    const byStep = Array.from({ length: Math.ceil(seconds / step) }, (): TrafficSample[] => []);
+    for (const [node, samples] of this.samples[series]) {
+      if (node !== (only ?? node)) continue;
+      for (const sample of samples) byStep[Math.floor((newest - sample.second) / step)]?.push(sample);
+    }
+    const samples = byStep.filter(({ length }) => length > 0).map(sumOfSamples);
+    return { newest, samples: samples.reverse() };
+  }
+
+  /** Copies the other nodes' latest samples, so that the charts still show what a node did before it failed. Call it every few seconds. */
+  keepTraffic(series: TrafficSeries): void {
+    const { directory, level } = this.options;
+    if (
+      level.current >= Level.management &&
+      !this.calls.isStopped &&
+      directory.nodes.size <= MAX_COPYING_NODES
+    )
+      void this.gatherTraffic(series);
+  }
+
+  private gatherTraffic(series: TrafficSeries): Promise<unknown> {
+    const { step, seconds } = TRAFFIC_SERIES[series];
+    const byNode = this.samples[series];
+    return this.gather(series, async (node) => {
+      const from = (byNode.get(node)?.at(-1)?.second ?? 0) + 1;
+      const reached = await this.calls.ask(node, series, from, READ_MS);
       if (typeof reached === "string") return;
-      const kept = (this.samples.get(node) ?? []).filter(({ second }) => second < from);
-      this.samples.set(node, [...kept, ...reached.output].slice(-TRAFFIC_SECONDS));
+      const kept = (byNode.get(node) ?? []).filter(({ second }) => second < from);
+      byNode.set(node, [...kept, ...reached.output].slice(-seconds / step));
     });
-    const bySecond = Array.from({ length: seconds }, (): TrafficSample[] => []);
-    for (const samples of this.samples.values())
-      for (const sample of samples) bySecond[sample.second - newest + seconds - 1]?.push(sample);
-    return bySecond.filter((samples) => samples.length > 0).map(sumOfSamples);
+  }
+
+  /** Runs an operation on every node, or on one. `silent` are the nodes that have given no answer. */
+  async onNodes<Name extends ActivityName>(name: Name, input: InputOf<Name>, only?: number) {
+    const { self, directory, isConnected } = this.options;
+    const nodes = [...directory.nodes.keys()].filter((node) => node === (only ?? node)).sort((a, b) => a - b);
+    const answers: { readonly node: number; readonly value: ActivityOutput<Name> }[] = [];
+    await Promise.all(
+      nodes.map(async (node) => {
+        if (node !== self && !isConnected(node)) return;
+        const reached = await this.calls.ask(node, name, input, ACTIVITY_MS);
+        const answer = typeof reached === "string" ? {} : (reached.output as object);
+        if ("value" in answer) answers.push({ node, value: answer.value as ActivityOutput<Name> });
+      }),
+    );
+    return { answers, silent: nodes.filter((node) => !answers.some((each) => each.node === node)) };
+  }
+
+  /** Resolves with false if the node has no such client. */
+  async closeClient(node: number, client: InputOf<"closeClient">): Promise<Managed<boolean>> {
+    const reached = await this.calls.ask(node, "closeClient", client, ACTIVITY_MS);
+    if (reached === "notRun") return refused("FAILED_PRECONDITION", `Node ${node} does not answer.`);
+    if (typeof reached !== "string") return reached.output.answer;
+    return refused("UNKNOWN", `Node ${node} has not answered. The connection may or may not be closed.`);
   }
 
   /** Asks the leader of group 1, and does not wait for one. */

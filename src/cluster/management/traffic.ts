@@ -1,31 +1,64 @@
-// Requests, latency and disk space of the last ten minutes, second by second. Each node keeps its own in memory.
+// Requests, latency and disk space: by the second for ten minutes, and by the minute for twelve hours. Each node keeps its own in memory.
 
+/** Nodes of earlier releases leave out the optional fields. */
 export interface TrafficSample {
-  /** Since the epoch. */
+  /** Since the epoch. It is the end of the time that the sample covers. */
   readonly second: number;
+  /** Both are per second. */
   readonly requests: number;
+  readonly errors?: number;
+  /** Both are 0 if no request has ended. */
   readonly p50Us: number;
   readonly p99Us: number;
+  /** Of the requests that have not ended. */
+  readonly waitMs?: number;
+  readonly busyPercent?: number;
+  readonly memoryBytes?: number;
+  /** Nodes on the same file system name the same. */
+  readonly disk?: string;
   readonly diskBytes: number;
   readonly usedBytes: number;
   readonly dataBytes: number;
 }
 
-export const TRAFFIC_SECONDS = 600;
+/** The seconds between two samples, and the seconds that all cover, by the name of the call that returns them. */
+export const TRAFFIC_SERIES = {
+  traffic: { step: 1, seconds: 600 },
+  trafficByMinute: { step: 60, seconds: 12 * 3600 },
+} as const;
+export type TrafficSeries = keyof typeof TRAFFIC_SERIES;
+/** Oldest first. */
+export type TrafficHistory = Readonly<Record<TrafficSeries, readonly TrafficSample[]>>;
+
+export type SummedSample = ReturnType<typeof sumOfSamples>;
 
 /** Percentiles cannot be added. The median is weighted by the requests, and the 99th is that of the slowest node. */
-export function sumOfSamples(samples: readonly TrafficSample[]): TrafficSample & { readonly nodes: number } {
-  const sum = (of: (sample: TrafficSample) => number): number =>
-    samples.reduce((all, each) => all + of(each), 0);
-  const requests = sum((each) => each.requests);
+export function sumOfSamples(samples: readonly TrafficSample[]) {
+  const sum = (all: readonly TrafficSample[], of: (sample: TrafficSample) => number | undefined): number =>
+    all.reduce((total, each) => total + (of(each) ?? 0), 0);
+  const most = (of: (sample: TrafficSample) => number | undefined): number =>
+    Math.max(...samples.map((each) => of(each) ?? 0));
+  const timed = samples.filter(({ p99Us }) => p99Us > 0);
+  // A leader may have timed only the requests of other nodes.
+  const weightOf = ({ requests }: TrafficSample): number => requests || Number.EPSILON;
+  const disks = [...new Map(samples.map((each, at) => [each.disk ?? at, each])).values()];
   return {
     second: samples[0]!.second,
-    requests,
-    p50Us: sum((each) => each.p50Us * each.requests) / Math.max(1, requests),
-    p99Us: Math.max(...samples.map(({ p99Us }) => p99Us)),
-    diskBytes: sum((each) => each.diskBytes),
-    usedBytes: sum((each) => each.usedBytes),
-    dataBytes: sum((each) => each.dataBytes),
+    requests: sum(samples, (each) => each.requests),
+    errors: sum(samples, (each) => each.errors),
+    latency:
+      timed.length === 0
+        ? undefined
+        : {
+            p50Us: sum(timed, (each) => each.p50Us * weightOf(each)) / sum(timed, weightOf),
+            p99Us: most((each) => each.p99Us),
+          },
+    waitMs: most((each) => each.waitMs),
+    busyPercent: most((each) => each.busyPercent),
+    memoryBytes: sum(samples, (each) => each.memoryBytes),
+    diskBytes: sum(disks, (each) => each.diskBytes),
+    usedBytes: sum(disks, (each) => each.usedBytes),
+    dataBytes: sum(samples, (each) => each.dataBytes),
     nodes: samples.length,
   };
 }

@@ -1,9 +1,10 @@
 // Measures a group while this node leads it: its size, its load, and the lag of its replicas.
 import type { Evaluator } from "../../kv/index";
 import type { RaftGroup } from "../../raft/host/index";
-import type { Storage } from "../../storage/index";
 import type { Needs } from "../cluster-scope";
 import { LogTimes } from "../log-times";
+import { estimateSize } from "./group-size";
+import type { SizedStorage } from "./group-size";
 import type { LedGroup } from "./report-format";
 
 export interface MeteredGroup {
@@ -12,7 +13,7 @@ export interface MeteredGroup {
 }
 
 export interface MeterOptions extends Needs<"self" | "isConnected"> {
-  readonly storage: Pick<Storage, "measureGroup">;
+  readonly storage: SizedStorage;
 }
 
 /** The size of a group is measured this often while flushes and compactions are likely, and rarely afterwards. */
@@ -64,7 +65,7 @@ export class GroupMeter {
     if (nowMs - this.sizedMs < (nowMs - this.written.atMs > IDLE_AFTER_MS ? IDLE_SIZE_MS : BUSY_SIZE_MS))
       return;
     this.sizedMs = nowMs;
-    this.options.storage.measureGroup(raft.id, (bytes) => (this.bytes = bytes));
+    estimateSize(this.options.storage, raft.id, (bytes) => (this.bytes = bytes));
   }
 
   report(): LedGroup {

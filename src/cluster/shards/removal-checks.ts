@@ -1,7 +1,8 @@
 // Asks the leaders of all groups whether an emptied group is still needed. It is needed while
 //
 //   - a transaction in which it takes part is remembered anywhere (transactions/README.md, "Removing a group"), or
-//   - it has receipts. A node whose connection broke may still ask what became of a forwarded write.
+//   - it has receipts, and a node may still ask what became of a forwarded write. Receipts go after a minute. The group can go sooner if
+//     every node says that it awaits no answer from it.
 //
 // A group without keys refuses to prepare any, and gets no new receipts. So an answer stays true, if the group itself is asked first.
 import { Layout } from "../../base/index";
@@ -19,6 +20,8 @@ export type Need = (typeof NEEDS)[number] | "noAnswer";
 
 export const QUESTION = Layout.of({ asked: Layout.u32, emptied: Layout.u32 }).format(1);
 type Question = LaidOut<typeof QUESTION>;
+/** In place of the asked group: the question is about the node's own requests. Earlier releases do not answer it. */
+const THE_NODE = 0;
 const ANSWER_TIMEOUT_MS = 2000;
 
 export const REMOVAL_SERVICE: PeerService<Question, Need> = {
@@ -33,19 +36,34 @@ export const REMOVAL_SERVICE: PeerService<Question, Need> = {
 };
 
 export class RemovalChecks {
-  constructor(private readonly options: ClusterScope) {}
+  constructor(
+    private readonly options: ClusterScope,
+    /** Whether this node has forwarded a request to the group, and does not know its outcome. */
+    private readonly awaits: (group: number) => boolean,
+  ) {}
 
   async needOf(emptied: number): Promise<Need> {
     const own = await this.ask(emptied, emptied);
-    if (own !== "none") return own;
+    if (own !== "none" && (own !== "receipts" || (await this.isAwaited(emptied)))) return own;
     const others = this.options.sites.filter(({ group }) => group !== emptied);
     const needs = await Promise.all(others.map(({ group }) => this.ask(group, emptied)));
     return needs.find((need) => need !== "none") ?? "none";
   }
 
-  private async ask(asked: number, emptied: number): Promise<Need> {
-    const leader = this.options.sites.find(({ group }) => group === asked)?.leader ?? 0;
-    const reached = await this.options.calls.ask(leader, {
+  private async isAwaited(emptied: number): Promise<boolean> {
+    const { self, directory, isConnected } = this.options;
+    const nodes = [...directory.nodes.keys()];
+    if (!nodes.every((node) => node === self || isConnected(node))) return true;
+    const needs = await Promise.all(nodes.map((node) => this.askNode(node, THE_NODE, emptied)));
+    return needs.some((need) => need !== "none");
+  }
+
+  private ask(asked: number, emptied: number): Promise<Need> {
+    return this.askNode(this.options.sites.find(({ group }) => group === asked)?.leader ?? 0, asked, emptied);
+  }
+
+  private async askNode(node: number, asked: number, emptied: number): Promise<Need> {
+    const reached = await this.options.calls.ask(node, {
       service: REMOVAL_SERVICE,
       input: { asked, emptied },
       timeoutMs: ANSWER_TIMEOUT_MS,
@@ -57,6 +75,7 @@ export class RemovalChecks {
   readonly serve: CallHandler<Question, Need> = (question, done) => void this.answer(question).then(done);
 
   private readonly answer = async ({ asked, emptied }: Question): Promise<Need | undefined> => {
+    if (asked === THE_NODE && emptied !== 0) return this.awaits(emptied) ? "receipts" : "none";
     const replica = this.options.replicas.find(({ group }) => group === asked);
     const need = replica && (await this.needAt(replica, emptied));
     return need === "noAnswer" ? undefined : need;

@@ -19,6 +19,8 @@ export interface PageProps {
   readonly cluster: ReturnType<typeof useCluster>;
   /** The part of the address after the page's name. */
   readonly section: string | undefined;
+  /** The parts after that. */
+  readonly rest: readonly string[];
 }
 
 /** Asks the manager again and again, and at once after each change that the user makes. */

@@ -3,10 +3,12 @@ import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useErrorBoundary, useRef, useState } from "preact/hooks";
 import type { Client, Identity } from "../../client/index";
 import { clockTime, explain, isSilence } from "../model/index";
+import { BackupPage } from "../pages/backup/backup-page";
 import { JobsPage } from "../pages/jobs/jobs-page";
 import { OverviewPage } from "../pages/overview/overview-page";
+import { NodePage } from "../pages/shards/node-page";
 import { ShardsPage } from "../pages/shards/shards-page";
-import { AccessPage, DataPage } from "../pages/tabbed-pages";
+import { AccessPage, ActivityPage, DataPage } from "../pages/tabbed-pages";
 import { Brand, Confirmation, Empty, Icon, Problem } from "../parts/index";
 import type { Parent } from "../parts/index";
 import { isOpen, useCluster } from "./cluster";
@@ -17,8 +19,10 @@ import { switchTheme } from "./theme";
 const PAGES = [
   { name: "overview", title: "Overview", right: "view", Page: OverviewPage },
   { name: "shards", title: "Shards", rest: " and nodes", right: "view", Page: ShardsPage },
+  { name: "activity", title: "Activity", right: "operate", Page: ActivityPage },
   { name: "jobs", title: "Jobs", right: "view", Page: JobsPage },
   { name: "data", title: "Data", right: "useData", Page: DataPage },
+  { name: "backup", title: "Backup", right: "view", Page: BackupPage },
   { name: "access", title: "Access", right: "administer", Page: AccessPage },
 ] as const;
 
@@ -38,16 +42,21 @@ export function Frame({ client, me, trouble, logOut }: FrameProps): JSX.Element 
   const [changes, setChanges] = useState(0);
   const session: Session = { client, manager: client.manager, me, may: rightsOf(me), changes, ask };
   const cluster = useCluster(session);
-  const [, name, section] = useHash().split("/");
+  const [, name, section, ...rest] = useHash().split("/");
   const pages = PAGES.filter(({ right }) => session.may[right]);
-  const page = pages.find((each) => each.name === name) ?? pages[0];
+  // The page of a node belongs to that of all nodes.
+  const isNode = name === "node" && session.may.view;
+  const page = pages.find((each) => each.name === (isNode ? "shards" : name)) ?? pages[0];
+  const Page = isNode ? NodePage : page?.Page;
+  const place = isNode ? `node ${section}` : page?.name;
+  const health = cluster.layout.value?.health;
   const openJobs = cluster.jobs.value?.filter(isOpen).length ?? 0;
   const main = useRef<HTMLElement>(null);
 
   useEffect(() => {
     document.title = page === undefined ? "Basalt" : `${page.title} · Basalt`;
     scrollTo(0, 0);
-  }, [page]);
+  }, [place]);
   useEffect(() => {
     const timer = setTimeout(() => setReport(undefined), REPORT_MS);
     return () => clearTimeout(timer);
@@ -83,9 +92,12 @@ export function Frame({ client, me, trouble, logOut }: FrameProps): JSX.Element 
         <div>
           {trouble && <Notice node={me.node} {...trouble} />}
           <main ref={main} tabindex={-1} class={trouble && "stale"}>
-            <Contained key={page?.name}>
-              {page ? (
-                <page.Page cluster={cluster} section={section} />
+            {health?.status === "unhealthy" && page?.name !== "overview" && (
+              <Outage summary={health.summary} />
+            )}
+            <Contained key={place}>
+              {Page ? (
+                <Page cluster={cluster} section={section} rest={rest} />
               ) : (
                 <Empty
                   title="Nothing to show"
@@ -135,6 +147,18 @@ function Notice({ node, error, sinceMs }: FrameProps["trouble"] & { node: string
         </strong>{" "}
         You see the cluster as it was at {clockTime(sinceMs, true)}. The console keeps trying, and every other
         node serves it too.
+      </p>
+    </div>
+  );
+}
+
+/** Explains why a page is slow or empty. */
+function Outage({ summary }: { summary: string }): JSX.Element {
+  return (
+    <div class="problem" role="status">
+      <Icon name="alert" />
+      <p>
+        {summary} <a href="#/overview">See what to do</a>
       </p>
     </div>
   );

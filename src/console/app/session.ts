@@ -12,6 +12,7 @@ export interface Question {
   /** On the button. */
   readonly verb: string;
   readonly isDangerous?: boolean;
+  readonly isWide?: boolean;
   /** Resolves with a sentence that reports the success, or with "" if the page shows it. */
   readonly act: (manager: Manager, answers: Answers) => Promise<string>;
 }
@@ -26,7 +27,7 @@ export interface Session {
   readonly client: Client;
   readonly manager: Manager;
   readonly me: Identity;
-  readonly may: Readonly<Record<"view" | "operate" | "administer" | "useData", boolean>>;
+  readonly may: Readonly<Record<"view" | "operate" | "administer" | "useData" | "changeData", boolean>>;
   /** Rises with each change that the user makes, so that pages load again at once. */
   readonly changes: number;
   readonly ask: (question: Question) => void;
@@ -39,12 +40,13 @@ export function useSession(): Session {
 }
 
 /** Only decides what is offered. The server checks every call. */
-export function rightsOf({ roles, data_access }: Identity): Session["may"] {
+export function rightsOf({ roles, data_access, data_changes }: Identity): Session["may"] {
   const administer = roles.includes("admin");
   return {
     view: roles.length > 0,
     operate: administer || roles.includes("operator"),
     administer,
     useData: data_access,
+    changeData: data_changes,
   };
 }

@@ -22,9 +22,10 @@ export function bytes(value: number): string {
   return `${THREE_DIGITS.format(value)} ${UNITS[unit]}`;
 }
 
-/** `share` is 0 to 1. */
+/** `share` is 0 to 1. Only the whole is 100%. */
 export function percent(share: number): string {
-  return share > 0 && share < 0.01 ? "<1%" : `${Math.round(share * 100)}%`;
+  if (share > 0 && share < 0.01) return "<1%";
+  return `${Math.min(share < 1 ? 99 : 100, Math.round(share * 100))}%`;
 }
 
 export function duration(ms: number): string {

@@ -1,4 +1,9 @@
 // The door of model/: text for numbers, values, states and errors.
+export * from "./audit-texts";
 export * from "./format";
+export * from "./items";
+export * from "./redis-types";
+export * from "./restoring";
 export * from "./states";
+export * from "./traffic-points";
 export * from "./values";

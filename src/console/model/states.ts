@@ -39,7 +39,13 @@ export function stateOfNode({ state, drain, disk_short }: ClusterNode): [Tone, s
   return drain === "draining" ? ["busy", "Draining"] : ["quiet", "Drained"];
 }
 
-export function stateOfJob({ status, cancelling, waits_for_space, completed_at }: Job): [Tone, string] {
+export function stateOfJob({
+  status,
+  cancelling,
+  waits_for_space,
+  completed_at,
+  progress,
+}: Job): [Tone, string] {
   if (completed_at !== null) {
     if (status === "completed") return ["good", "Completed"];
     return status === "failed" ? ["bad", "Failed"] : ["quiet", "Cancelled"];
@@ -47,6 +53,7 @@ export function stateOfJob({ status, cancelling, waits_for_space, completed_at }
   if (cancelling) return ["quiet", "Cancelling"];
   if (status === "paused") return ["warn", "Paused"];
   if (waits_for_space) return ["warn", "Waiting for disk space"];
+  if (progress >= 1) return ["busy", "Finishing"];
   return status === "pending" ? ["quiet", "Pending"] : ["busy", "Running"];
 }
 
@@ -55,8 +62,41 @@ export function isSilence(error: unknown): boolean {
   return error instanceof BasaltError && (error.status === undefined || error.code === "BAD_REPLY");
 }
 
-export function explain(error: unknown): string {
+export function messageOf(error: unknown): string {
   if (isSilence(error))
     return "The node has not answered. If you asked for a change, check whether it has happened before you try again.";
   return error instanceof Error ? error.message : String(error);
 }
+
+/** The APIs speak to programmers, and name fields, codes and exceptions. */
+const REWORDINGS: readonly (readonly [RegExp, string])[] = [
+  [/^`queries\.\d+` has failed, so nothing was changed: /, ""],
+  [
+    /^(?:TRYAGAIN |CLUSTERDOWN |ServiceUnavailable: |No leader has been found).*/s,
+    "A shard has no leader at the moment, so this cannot be done. Nothing was changed.",
+  ],
+  [
+    /^UNKNOWN .*/s,
+    "The shard has lost its leader meanwhile. Check whether the change has happened before you try again.",
+  ],
+  [
+    /^(?:NOPERM |AccessDeniedException: User).*/s,
+    "Your user's rules for data do not allow this. An admin can change them.",
+  ],
+  [/^WRONGTYPE .*/s, "This key has another type by now. Open it again."],
+  [/^`(?:\w+\.\d+\.)?(\w+)[\w.]*` in the \w+ is wrong\. Expected:? /, "Check the $1. It must be "],
+  [/^`(?:\w+\.\d+\.)?(\w+)[\w.]*` in the \w+ /, "The $1 "],
+  [/^(?:\w+Exception: (?:One or more parameter values were invalid: )?|ERR |READONLY |OOM )/, ""],
+  [/\bGroup(?= \d)/g, "Shard"],
+  [/\bgroup(?= \d)/g, "shard"],
+];
+
+/** An error as a sentence for an operator. */
+export function explain(error: unknown): string {
+  if (!(error instanceof BasaltError)) return messageOf(error);
+  const text = REWORDINGS.reduce((text, [form, words]) => text.replace(form, words), messageOf(error));
+  return capitalized(text).replace(/(?<![.?])$/, ".");
+}
+
+export const CHANGED =
+  "Somebody has changed this meanwhile, so nothing was saved. Go back, and open it again.";

@@ -55,3 +55,13 @@ function linesOf(value: unknown): string[] {
     linesOf(each).map((line, row) => (row === 0 ? `${at + 1}) ` : "").padStart(width) + line),
   );
 }
+
+/** Whether a text field can hold the value, and give it back unchanged. */
+export function isEditable(value: unknown): value is string {
+  return typeof value === "string" && shown(value, Infinity) === value;
+}
+
+export function base64Of(value: string | Binary): string {
+  if (isBinary(value)) return value.base64;
+  return btoa(Array.from(new TextEncoder().encode(value), (byte) => String.fromCharCode(byte)).join(""));
+}

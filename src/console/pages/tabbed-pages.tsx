@@ -5,6 +5,9 @@ import { PageHead } from "../parts/index";
 import { AccessKeys } from "./access/access-keys";
 import { AuditLog } from "./access/audit-log";
 import { Users } from "./access/users";
+import { ClientsCard } from "./activity/clients";
+import { HotKeysCard, LargestKeysCard } from "./activity/notable-keys";
+import { SlowCommandsCard } from "./activity/slow-commands";
 import { CommandLine } from "./data/command-line";
 import { OrderedKeys } from "./data/ordered-keys";
 import { RedisKeys } from "./data/redis-keys";
@@ -16,6 +19,13 @@ export const DataPage = tabbedPage("Data", "Browse the whole cluster, whichever 
   { name: "tables", title: "DynamoDB tables", Section: Tables },
   { name: "ordered", title: "Ordered keys", Section: OrderedKeys },
   { name: "command", title: "Command", Section: CommandLine },
+]);
+
+export const ActivityPage = tabbedPage("Activity", "What the Redis clients of all nodes do.", [
+  { name: "slow", title: "Slow commands", Section: () => <SlowCommandsCard /> },
+  { name: "hot", title: "Hot keys", Section: HotKeysCard },
+  { name: "largest", title: "Largest keys", Section: LargestKeysCard },
+  { name: "clients", title: "Clients", Section: () => <ClientsCard /> },
 ]);
 
 export const AccessPage = tabbedPage("Access", "One set of users serves every port of every node.", [

@@ -10,6 +10,8 @@ export interface Series {
   readonly tone: Tone;
   /** null leaves a gap. */
   readonly values: readonly (number | null)[];
+  /** The legend names it only where it has a value. */
+  readonly isRare?: boolean;
 }
 
 interface ChartProps {
@@ -26,6 +28,8 @@ interface ChartProps {
 }
 
 const HEIGHT = 132;
+/** The first label of the time is centred on its tick, which may lie at the edge. */
+const LEFT_PADDING = 22;
 const LEAST_SECONDS = 30;
 const FONT = "11px Geist, system-ui, sans-serif";
 const POWERS_OF_TWO = Array.from({ length: 56 }, (_, power) => 2 ** power);
@@ -58,10 +62,10 @@ export function Chart(props: ChartProps): JSX.Element {
         <span class="soft">{time === undefined ? props.note : clockTime(time * 1000, true)}</span>
       </figcaption>
       <p class="readings">
-        {series.map(({ name, tone, values }) => {
+        {series.map(({ name, tone, values, isRare }) => {
           const value = values.at(pointed ?? -1) ?? undefined;
           return (
-            <span key={name}>
+            <span key={name} hidden={isRare === true && value === undefined}>
               <strong>{value === undefined ? "–" : format(value)}</strong>
               <span class={`status ${tone}`}>{name}</span>
             </span>
@@ -77,6 +81,20 @@ export function Chart(props: ChartProps): JSX.Element {
 function spanOf(first: number | null, last: number | null): [number, number] {
   const end = last ?? Date.now() / 1000;
   return [Math.min(first ?? end, end - LEAST_SECONDS), end];
+}
+
+function widthOfLabels({ ctx }: UPlot, labels: readonly string[] | null): number {
+  ctx.save();
+  ctx.font = FONT;
+  const widest = Math.max(0, ...(labels ?? []).map((label) => ctx.measureText(label).width));
+  ctx.restore();
+  return Math.ceil(widest) + 12;
+}
+
+/** A value between two gaps makes no line. */
+function lonePoints({ data }: UPlot, series: number): number[] {
+  const has = (at: number): boolean => typeof data[series]![at] === "number";
+  return Array.from(data[0], (_, at) => at).filter((at) => has(at) && !has(at - 1) && !has(at + 1));
 }
 
 function optionsOf(
@@ -101,7 +119,7 @@ function optionsOf(
   return {
     width: 300,
     height: HEIGHT,
-    padding: [8, 0, 0, 0],
+    padding: [8, 0, 0, LEFT_PADDING],
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false }, points: { show: false }, sync: { key: "charts" } },
     scales: {
@@ -119,7 +137,7 @@ function optionsOf(
       {
         ...axis,
         side: 1,
-        size: 54,
+        size: widthOfLabels,
         space: 34,
         ...(isBytes === true && { incrs: POWERS_OF_TWO }),
         grid: { width: 1, stroke: () => getComputedStyle(figure).borderTopColor },
@@ -131,7 +149,7 @@ function optionsOf(
       ...series.map((_, at) => ({
         stroke: () => inkOf(at),
         width: 1.5,
-        points: { show: false },
+        points: { show: false, size: 4, width: 0, fill: () => inkOf(at), filter: lonePoints },
         ...(at === 0 && { fill: wash }),
       })),
     ],

@@ -71,13 +71,13 @@ interface ConfirmationProps {
 
 /** Asks before a change, makes it, and keeps its error beside the user's input. */
 export function Confirmation({ question, done, close }: ConfirmationProps): JSX.Element {
-  const { title, text, fields, verb, isDangerous, act } = question;
+  const { title, text, fields, verb, isDangerous, isWide = false, act } = question;
   const { manager } = useSession();
   const { isBusy, error, submit } = useSubmission(async (answers) => done(await act(manager, answers)));
   // Closing could not stop the change, and would hide how it has ended.
   const cancel = (): void => void (isBusy || close());
   return (
-    <Dialog title={title} close={cancel}>
+    <Dialog title={title} isWide={isWide} close={cancel}>
       <form onSubmit={submit}>
         <p>{text}</p>
         {fields}

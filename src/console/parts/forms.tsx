@@ -71,3 +71,31 @@ export function Filter({ label, change, ...input }: FilterProps): JSX.Element {
     />
   );
 }
+
+export function TextField({
+  label,
+  hint,
+  value,
+}: {
+  label: string;
+  hint?: string | undefined;
+  value: string;
+}): JSX.Element {
+  const id = useId();
+  const rows = Math.min(16, 2 + value.split("\n").length + Math.floor(value.length / 60));
+  return (
+    <div class="field">
+      <label for={id}>{label}</label>
+      <textarea
+        id={id}
+        name={label}
+        class="mono"
+        rows={rows}
+        defaultValue={value}
+        autocapitalize="off"
+        spellcheck={false}
+      />
+      {hint && <small>{hint}</small>}
+    </div>
+  );
+}

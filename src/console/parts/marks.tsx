@@ -1,7 +1,7 @@
 // Small pieces that every page uses.
 import type { ComponentChildren, JSX } from "preact";
 import type { Loaded } from "../app/loading";
-import { ago, dateAndTime, explain, isSilence } from "../model/index";
+import { ago, dateAndTime, explain, isSilence, nodeName } from "../model/index";
 import type { Tone } from "../model/index";
 import { Causeway } from "./causeway";
 import { Icon } from "./icon";
@@ -39,7 +39,7 @@ export function statusOf([tone, text]: readonly [Tone, string]): JSX.Element {
   return <span class={`status ${tone}`}>{text}</span>;
 }
 
-export function TwoLines({ first, second }: Record<"first" | "second", string>): JSX.Element {
+export function TwoLines({ first, second }: Record<"first" | "second", ComponentChildren>): JSX.Element {
   return (
     <div class="two-lines">
       <strong>{first}</strong>
@@ -58,7 +58,7 @@ export function EventRow({
   return (
     <li>
       <span class={`tag ${tone}`}>{tag}</span>
-      <p>{text}</p>
+      <p>{withCode(text)}</p>
       {children}
     </li>
   );
@@ -102,9 +102,18 @@ export function Problem({ error }: { error: unknown }): JSX.Element | null {
   return (
     <div class="problem" role="alert">
       <Icon name="alert" />
-      {explain(error)}
+      <p>{withCode(explain(error))}</p>
     </div>
   );
+}
+
+/** The server marks commands with backticks. */
+export function withCode(text: string): ComponentChildren {
+  return text.split("`").map((part, at) => (at % 2 === 1 ? <code>{part}</code> : part));
+}
+
+export function NodeLink({ id }: { id: string }): JSX.Element {
+  return <a href={`#/node/${id}`}>Node {nodeName(id)}</a>;
 }
 
 export function Empty({ title, text, children }: Parent & { title: string; text?: string }): JSX.Element {

@@ -2,6 +2,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
 import { useLoaded } from "../app/loading";
+import { useSession } from "../app/session";
 import { Pending, Problem } from "./marks";
 import { Pager } from "./table";
 
@@ -20,12 +21,13 @@ interface PagedProps<Row> {
 }
 
 export function Paged<Row>({ load, show, empty, everyMs }: PagedProps<Row>): JSX.Element {
+  const { changes } = useSession();
   const [wanted, setWanted] = useState<readonly string[]>([]);
   // The old page stays until the new one has come, and so does the focus on its buttons.
   const { value, error } = useLoaded(
     async (options) => ({ ...(await load(wanted.at(-1), options)), cursors: wanted }),
     {
-      version: wanted,
+      version: `${changes} ${wanted.join()}`,
       ...(everyMs !== undefined && wanted.length === 0 && { everyMs }),
     },
   );

@@ -78,7 +78,8 @@ export interface ClusterOptions
     Pick<ReporterOptions, "processor" | "commandCounts" | "troubles">,
     Pick<ManagementOptions, "traffic" | "spread">,
     Pick<StoreUserOptions, "access">,
-    Pick<ArchivingOptions, "openArchive" | "archiveLimits"> {
+    Pick<ArchivingOptions, "openArchive" | "archiveLimits">,
+    Pick<AdministeredNode, "activity"> {
   readonly times: GroupTimes;
   readonly diskSpace: DiskSpace & ReportedDisk;
   readonly moves: NodeMoves;
@@ -176,7 +177,7 @@ export class Cluster {
     const archiving = (this.archiving = new Archiving(archiveScope));
     const archive = new ArchiveAdministration(archiveScope, archiving);
     options.receiver.offer(ARCHIVE_SERVICE, archiving.serve);
-    const removal = new RemovalChecks(shared);
+    const removal = new RemovalChecks(shared, (id) => this.forwarder.awaits(id));
     options.receiver.offer(REMOVAL_SERVICE, removal.serve);
     const shards: ShardAdministration = new ShardAdministration({
       ...shared,
@@ -199,6 +200,7 @@ export class Cluster {
     });
     const administered: AdministeredNode = {
       times: options.times,
+      activity: options.activity,
       storeUser: (change) => storeUser(shared, change),
       shardChanges: new ShardChanges({ ...shared, jobs, shards, replicaControl: placed.control }),
       audit: options.audit,

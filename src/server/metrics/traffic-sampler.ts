@@ -1,17 +1,38 @@
-// Takes a sample of this node's requests every second, for the console's charts. It reads histograms that exist anyway, so requests pay nothing.
+// Takes a sample of this node's requests every second and every minute, for the console's charts. It reads figures that exist anyway, so
+// requests pay nothing.
+import { createHash } from "node:crypto";
+import { existsSync, readFileSync, statSync } from "node:fs";
+import { hostname } from "node:os";
 import { LatencyHistogram } from "../../base/index";
 import type { Clock } from "../../base/index";
-import { TRAFFIC_SECONDS } from "../../cluster/index";
-import type { TrafficSample } from "../../cluster/index";
+import { TRAFFIC_SERIES } from "../../cluster/index";
+import type { TrafficSample, TrafficSeries } from "../../cluster/index";
 import type { CallStatistics } from "../../observability/index";
 import type { FullNode } from "../../protocols/index";
 
+/** Figures that only grow, until a client resets them. */
+interface Totals {
+  readonly atMs: number;
+  readonly latencyUs: LatencyHistogram;
+  readonly standInReplies: number;
+  readonly errors: number;
+  readonly busyMs: number;
+}
+
+/** The samples of one length, and what the next one is made from. */
+interface Series {
+  readonly samples: TrafficSample[];
+  before: Totals;
+  waitMs: number;
+}
+
+const COPY_SECONDS = 3;
+const BOOT_ID = "/proc/sys/kernel/random/boot_id";
+
 export class TrafficSampler {
-  private readonly samples: TrafficSample[] = [];
-  /** All requests up to the latest sample. */
-  private before = new LatencyHistogram();
-  private standInReplies = 0;
-  private beforeMs: number;
+  private readonly series: Readonly<Record<TrafficSeries, Series>>;
+  private readonly disk: string;
+  private second: number;
   private timer: NodeJS.Timeout | undefined;
 
   constructor(
@@ -19,15 +40,22 @@ export class TrafficSampler {
     private readonly calls: CallStatistics,
     private readonly clock: Clock,
   ) {
-    node.traffic = this.samples;
-    this.beforeMs = clock.monotonicMs();
+    const newSeries = (): Series => ({ samples: [], before: this.totals(), waitMs: 0 });
+    const { traffic, trafficByMinute } = (this.series = {
+      traffic: newSeries(),
+      trafficByMinute: newSeries(),
+    });
+    node.traffic = { traffic: traffic.samples, trafficByMinute: trafficByMinute.samples };
+    this.disk = fileSystemOf(node.options.config.dataDir);
+    this.second = Math.floor(clock.wallMs() / 1000);
   }
 
   /** All nodes take their samples in the middle of a second, so that they can be added. */
-  start(): void {
+  start(servesConsole: boolean): void {
     const tick = (): void => {
       this.sample();
-      this.start();
+      if (servesConsole) this.copyOthers();
+      this.start(servesConsole);
     };
     this.timer = setTimeout(tick, 1500 - (this.clock.wallMs() % 1000)).unref();
   }
@@ -37,32 +65,85 @@ export class TrafficSampler {
   }
 
   private sample(): void {
-    const { redis, shards } = this.node;
-    const nowMs = this.clock.monotonicMs();
     const second = Math.floor(this.clock.wallMs() / 1000);
-    if (second <= (this.samples.at(-1)?.second ?? 0)) return;
-    const total = new LatencyHistogram();
-    for (const { latencyUs } of redis.table.everyCommand) total.add(latencyUs);
-    // The router's calls begin in lower case. They count as the Redis commands that they run.
-    for (const [{ method }, durationUs] of this.calls.durations())
-      if (!/^[a-z]/.test(String(method))) total.add(durationUs);
-    const latest = total.since(this.before);
-    const own = Math.max(0, latest.count - (redis.standInRepliesTotal - this.standInReplies));
-    this.standInReplies = redis.standInRepliesTotal;
-    const { freeBytes = 0, totalBytes = 0 } = this.node.monitor ?? {};
-    this.samples.push({
+    if (second <= this.second) return;
+    const [totals, waitMs] = [this.totals(), this.longestWaitMs()];
+    for (const [name, series] of Object.entries(this.series)) {
+      const { step, seconds } = TRAFFIC_SERIES[name as TrafficSeries];
+      const end = second - (second % step);
+      series.waitMs = Math.max(series.waitMs, waitMs);
+      if (end <= this.second) continue;
+      if (series.samples.push(this.sampleOf(end, series, totals)) > seconds / step) series.samples.shift();
+      series.before = totals;
+      series.waitMs = 0;
+    }
+    this.second = second;
+  }
+
+  private copyOthers(): void {
+    const management = this.node.cluster?.management;
+    if (this.second % COPY_SECONDS === 0) management?.keepTraffic("traffic");
+    if (this.second % TRAFFIC_SERIES.trafficByMinute.step === COPY_SECONDS)
+      management?.keepTraffic("trafficByMinute");
+  }
+
+  private sampleOf(second: number, { before, waitMs }: Series, now: Totals): TrafficSample {
+    const { shards, monitor } = this.node;
+    const { freeBytes = 0, totalBytes = 0 } = monitor ?? {};
+    const elapsedMs = now.atMs - before.atMs;
+    const rateOf = (count: number): number => Math.round((Math.max(0, count) * 100_000) / elapsedMs) / 100;
+    const latest = now.latencyUs.since(before.latencyUs);
+    return {
       second,
-      requests: Math.round((own * 1000) / (nowMs - this.beforeMs)),
+      requests: rateOf(latest.count - (now.standInReplies - before.standInReplies)),
+      errors: rateOf(now.errors - before.errors),
       p50Us: latest.quantile(0.5),
       p99Us: latest.quantile(0.99),
+      waitMs,
+      busyPercent: Math.min(100, Math.round((100 * (now.busyMs - before.busyMs)) / elapsedMs)),
+      memoryBytes: process.memoryUsage.rss(),
+      disk: this.disk,
       diskBytes: totalBytes,
       usedBytes: totalBytes - freeBytes,
       dataBytes: shards.groups.all.reduce(
         (sum, { group }) => sum + (shards.reports.groupOf(group)?.bytes ?? 0),
         0,
       ),
-    });
-    if (this.samples.length > TRAFFIC_SECONDS) this.samples.shift();
-    [this.before, this.beforeMs] = [total, nowMs];
+    };
   }
+
+  private totals(): Totals {
+    const { redis } = this.node;
+    const latencyUs = new LatencyHistogram();
+    let errors = redis.accounting.errors.total;
+    for (const command of redis.table.everyCommand) latencyUs.add(command.latencyUs);
+    // The router's calls begin in lower case. They count as the Redis commands that they run.
+    const isOwn = (method: unknown): boolean => !/^[a-z]/.test(String(method));
+    for (const [{ method }, durationUs] of this.calls.durations())
+      if (isOwn(method)) latencyUs.add(durationUs);
+    for (const [{ method, outcome }, total] of this.calls.totals())
+      if (isOwn(method) && outcome !== "OK") errors += total;
+    const [atMs, busyMs] = [this.clock.monotonicMs(), performance.eventLoopUtilization().active];
+    return { atMs, latencyUs, standInReplies: redis.standInRepliesTotal, errors, busyMs };
+  }
+
+  /** A histogram learns of a request only when it ends. In an outage, none does for seconds. */
+  private longestWaitMs(): number {
+    const nowMs = this.clock.monotonicMs();
+    let sinceMs = nowMs;
+    for (const client of this.node.redis.clients.values()) {
+      if (client.lastInteractionMs < sinceMs && client.isBusy && !client.isStandIn && !client.isBlocked)
+        sinceMs = client.lastInteractionMs;
+    }
+    return Math.round(nowMs - sinceMs);
+  }
+}
+
+/** Containers on one machine have their own host names, but share the id of its boot. */
+function fileSystemOf(directory: string): string {
+  const machine = existsSync(BOOT_ID) ? readFileSync(BOOT_ID, "utf8") : hostname();
+  return createHash("sha256")
+    .update(`${machine} ${statSync(directory).dev}`)
+    .digest("base64url")
+    .slice(0, 12);
 }

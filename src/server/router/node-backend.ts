@@ -1,6 +1,6 @@
 // Connects the HTTP router to the other adapters of its node, and turns their failures into statuses. 503 promises that a request has
 // changed nothing. 504 says that it may have.
-import { denialOfRange } from "../../access/index";
+import { denialOfKey, denialOfRange } from "../../access/index";
 import type { ApiAccess } from "../../access/index";
 import { ACTIONS, DynamoDbApi, callerFor } from "../../adapters/dynamodb/index";
 import { DynamoError, OUTCOME_UNKNOWN } from "../../adapters/dynamodb/store/index";
@@ -43,7 +43,7 @@ const TABLE_ERRORS: Readonly<Record<string, ErrorMaker>> = {
   [OUTCOME_UNKNOWN]: outcomeUnknown,
 };
 
-const SCAN_ERRORS: Readonly<Record<string, ErrorMaker>> = { invalid: badRequest, tooLarge };
+const ORDERED_ERRORS: Readonly<Record<string, ErrorMaker>> = { invalid: badRequest, tooLarge };
 
 export function nodeBackend(
   node: FullNode,
@@ -55,6 +55,7 @@ export function nodeBackend(
     runCommands: commandRunner(node, routes),
     runOnTables: tableRunner(node, routes, access, logger),
     scanOrdered: orderedScanner(node, access),
+    writeOrdered: orderedWriter(node, access),
     shardOf: (slot) => routes.shardOfSlot(slot),
     routes: () => routes.all,
     whyNotReady: () => node.storageFailure?.message ?? node.whyNotReady(),
@@ -146,7 +147,26 @@ function orderedScanner({ ordered, redis }: FullNode, access: ApiAccess): Router
       if (result.kind === "done") return done(result.value);
       if (result.kind !== "refused") return done(unavailable("A shard has not answered. Try again."));
       const { reason, message } = result;
-      done((SCAN_ERRORS[reason] ?? unavailable)(message));
+      done((ORDERED_ERRORS[reason] ?? unavailable)(message));
+    });
+  };
+}
+
+function orderedWriter({ ordered, redis }: FullNode, access: ApiAccess): RouterBackend["writeOrdered"] {
+  return ({ user, address, key, value }, done) => {
+    const denial = denialOfKey(user, value === null ? "del" : "set", key);
+    if (denial !== undefined) {
+      access.denied(denial, address);
+      return done(forbidden(`This needs the right to ${value === null ? "DEL" : "SET"} this key.`));
+    }
+    ordered.keys.write({ key, value }, redis.clock.monotonicMs() + DEFAULT_TIMEOUT_MS, (result) => {
+      if (result.kind === "done") return done(undefined);
+      if (result.kind === "unknown")
+        return done(outcomeUnknown("The leader was lost. The write may or may not take effect."));
+      if (result.kind === "refused") return done((ORDERED_ERRORS[result.reason] ?? conflict)(result.message));
+      if (result.reason === "readOnly") return done(conflict("The key's shard is read-only."));
+      const why = result.reason === "noSpace" ? "A disk is short of space." : "A shard has not answered.";
+      done(unavailable(`${why} The write has not run.`));
     });
   };
 }

@@ -120,7 +120,18 @@ describe("the manager", () => {
       { resource_id: "a/b" },
     ]);
     await Promise.all([manager.getShard("1"), manager.traffic(10)]);
+    await expect(manager.closeClient("1", { id: "1", address: "gone" })).rejects.toMatchObject({
+      status: 404,
+    });
     const reads = [
+      ...([
+        "slowCommands",
+        "listClients",
+        "hotKeys",
+        "largestKeys",
+        "searchLargestKeys",
+        "getArchive",
+      ] as const),
       ...([
         "whoAmI",
         "health",

@@ -64,9 +64,9 @@ test("every route refuses a caller without a token, and exactly the roles that l
       ? "nobody"
       : / \/v1\/|\/auth\/me$/.test(call)
         ? "none"
-        : /\/(users|access-keys|audit|auth)|^DELETE|\/(enable|disable|reset)$/.test(call)
+        : /\/(users|access-keys|audit|auth)|^DELETE|\/(enable|disable|reset|close-client)$/.test(call)
           ? "admin"
-          : call.startsWith("GET")
+          : call.startsWith("GET") && !/\/(slow-commands|clients|hot-keys|largest-keys)$/.test(call)
             ? "viewer"
             : "operator";
   const { paths } = await admin.ok<{ paths: Record<string, object> }>("GET", "/openapi.json");

@@ -185,6 +185,18 @@ describe.each(["a node", "basalt router"])("%s", (way) => {
     });
   });
 
+  test("an ordered key can be set and deleted, within the user's ACL rules", async () => {
+    await client.rows("ACL SETUSER writer on >secret +@all %R~* %W~w*");
+    const writer = client.with(basic("writer", "secret"));
+    const write = async (key: string, value: unknown): Promise<number> =>
+      (await writer.call("/v1/ordered-keys", { key, value })).status;
+    const read = async (): Promise<unknown> => (await writer.call("/v1/ordered-keys?start=w")).rows;
+    expect([await write("w1", "v"), await write("w2", { base64: "/w==" })]).toEqual([200, 200]);
+    expect([await write("x", "v"), await write("k1", null), await write("w3", 1)]).toEqual([403, 403, 400]);
+    expect(await write("w1", null)).toBe(200);
+    expect(await read()).toEqual([{ key: "w2", value: { base64: "/w==" } }]);
+  });
+
   test("all data follows the user's ACL rules", async () => {
     await client.rows("ACL SETUSER app on >secret +@read ~app:*");
     const app = client.with(basic("app", "secret"));

@@ -13,6 +13,12 @@ const WAIT_MS = 30_000;
 /** For charts, which follow a new size in the next frame. */
 const SETTLE_MS = 120;
 
+/** The texts that their element cuts off. */
+const CLIPPED = `[...document.querySelectorAll("body *")]
+  .filter((each) => getComputedStyle(each).overflowX === "hidden" && each.scrollWidth > each.clientWidth + 1)
+  .map((each) => each.textContent.slice(0, 80))
+  .filter(Boolean)`;
+
 export function launchBrowser(): Promise<Browser> {
   const onPath = spawnSync("sh", ["-c", "command -v chromium"], { encoding: "utf8" }).stdout.trim();
   const executablePath = process.env["BASALT_CHROMIUM"] ?? onPath;
@@ -82,7 +88,7 @@ export class Tab {
     await form.getByRole("button").last().click();
   }
 
-  /** Checks that the page fits a narrow window and a wide one, and that its colours follow the system's theme. */
+  /** Checks that the page fits a narrow window and a wide one without clipping text, and that its colours follow the system's theme. */
   async inspect(name: string): Promise<void> {
     const folder = process.env["BASALT_SCREENSHOTS"];
     const grounds = new Set<unknown>();
@@ -101,6 +107,7 @@ export class Tab {
         name,
         size.width,
       ]);
+      expect([name, look, await this.page.evaluate(CLIPPED)]).toEqual([name, look, []]);
       grounds.add(await this.page.evaluate("getComputedStyle(document.body).backgroundColor"));
     }
     expect([grounds.size, this.faults]).toEqual([2, []]);

@@ -116,7 +116,11 @@ beforeAll(async () => {
     "--trace-one-in",
     "10",
   );
-  cluster = await ProcessCluster.found({ shards: 3, flags, flagsOf: (node) => ["--zone", `rack${node}`] });
+  cluster = await ProcessCluster.found({
+    shards: 3,
+    flags,
+    flagsOf: (node) => ["--zone", `europe-west4-netherlands-rack${node}`],
+  });
   await cluster.balanced();
   client = connect();
   browser = await launchBrowser();
@@ -299,7 +303,7 @@ step("a new viewer is offered no change, and its login ends when it is deleted",
     await viewer.sees(text);
     expect(await changes.count()).toBe(0);
   }
-  expect(await links.allTextContents()).toEqual(["Overview", "Shards and nodes", "Jobs"]);
+  expect(await links.allTextContents()).toEqual(["Overview", "Shards and nodes", "Jobs", "Backup"]);
 
   await tab.change("Edit <b>vera</b>", { "Rules for data": "~user:* +@read" });
   await viewer.follow("Data");
@@ -320,14 +324,15 @@ step("an access key is created and deleted, and the audit log has all of it", as
   await tab.change(`Delete ${id}`);
   await tab.sees("No access keys yet");
   await tab.follow("Audit log");
-  for (const text of ["job.split", "access_key.delete", "user <b>vera</b>", "Failed"]) await tab.sees(text);
+  for (const text of ["Split a shard, as job 1", "Delete access key", "Delete user <b>vera</b>", "Failed"])
+    await tab.sees(text);
   await tab.inspect("audit");
-  await tab.page.getByLabel("Action", { exact: true }).fill("user.delete");
+  await tab.page.getByLabel("Subject").selectOption("Access keys");
   await tab.button("Filter").click();
   await eventually(
     WAIT_MS,
     "the log is not filtered",
-    async () => (await tab.page.locator("tbody tr").count()) === 1 || undefined,
+    async () => (await tab.page.locator("tbody tr").count()) === 2 || undefined,
   );
 });
 

@@ -5,6 +5,7 @@ import type { AddressInfo } from "node:net";
 import pino from "pino";
 import type { Browser } from "playwright-core";
 import { consoleFiles } from "../../../src/adapters/http/manager/console-files";
+import type { Job } from "../../../src/client/index";
 import { Tab, launchBrowser } from "./browser";
 import { largeCluster } from "./large-cluster";
 
@@ -76,6 +77,19 @@ test("a shard is made read-only, a node undrained and the balancer turned off, e
   await tab.change("Turn off");
   await tab.sees("The balancer is off.");
   expect(changes).toEqual(["POST /nodes/5/undrain", "PUT /shards/7/status", "POST /balancer/disable"]);
+});
+
+test("a job is not shown as rolled back, or at 100%, before its end", async () => {
+  const [open, ...others] = replies["/reshard/jobs"] as Job[];
+  const undone = others.find(({ status }) => status === "completed")!;
+  const before = replies["/reshard/jobs"];
+  replies["/reshard/jobs"] = [{ ...open, progress: 1, status: "cutover", rolls_back: undone.id }, undone];
+  await tab.follow("Jobs");
+  await tab.sees("Rolling back…", tab.card("Earlier jobs"));
+  await tab.sees("Finishing");
+  expect(await tab.page.getByText(/100%|Rolled back|Cutover/).count()).toBe(0);
+  await tab.inspect("finishing-job");
+  replies["/reshard/jobs"] = before;
 });
 
 test("the other theme can be chosen, and survives a reload", async () => {

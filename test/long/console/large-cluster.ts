@@ -99,6 +99,10 @@ function sampleOf(at: number): TrafficSample {
     requests_per_second: Math.round(900_000 + 150_000 * wave),
     latency_p50_ms: 1 + wave / 5,
     latency_p99_ms: 6 + wave,
+    errors_per_second: 0,
+    longest_wait_ms: 0,
+    busy_percent: 40,
+    memory_bytes: 4 * GIB,
     disk_used_bytes: 60_000 * GIB,
     disk_bytes: 100_000 * GIB,
     data_bytes: (49_000 + at) * GIB,
@@ -118,6 +122,7 @@ export function largeCluster(): Record<string, unknown> {
       roles: ["operator"],
       needs_password: true,
       data_access: false,
+      data_changes: false,
       node: "1",
     } satisfies Identity,
     "/health": {
@@ -131,7 +136,7 @@ export function largeCluster(): Record<string, unknown> {
     "/shards": listOf(SHARDS, shardOf),
     "/nodes": listOf(NODES, nodeOf),
     "/reshard/jobs": listOf(60, jobOf),
-    "/metrics/history": { samples: listOf(300, sampleOf) },
+    "/metrics/history": { until: ago(0), step_seconds: 1, samples: listOf(300, sampleOf) },
     "/events": [
       { time: ago(42), kind: "node", level: "warning", text: "Node 77 does not answer." },
     ] satisfies ClusterEvent[],

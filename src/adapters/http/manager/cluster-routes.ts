@@ -1,16 +1,17 @@
 // The calls about the cluster as a whole: health, nodes, failovers, the balancer, traffic and events.
 import { Type } from "@sinclair/typebox";
 import type { Static } from "@sinclair/typebox";
-import { TRAFFIC_SECONDS } from "../../../cluster/index";
-import type { BalancerStatus, ClusterState } from "../../../cluster/index";
+import { TRAFFIC_SERIES } from "../../../cluster/index";
+import type { BalancerStatus, ClusterState, SummedSample } from "../../../cluster/index";
 import { exactly, notFound } from "../server/index";
 import { catalogOf, endpointOfNode, healthOf, nodesOf } from "./cluster-views";
 import { recentEvents } from "./events";
 import { accessOf, managerRoute } from "./manager-route";
 import type { ManagerRoute } from "./manager-route";
-import { afterChange, change, managementOf, stateOf, valueOf } from "./manager-scope";
+import { afterChange, change, knownNode, managementOf, stateOf, valueOf } from "./manager-scope";
 import {
   ARCHIVE,
+  ID,
   BALANCER,
   CATALOG,
   CLUSTER_HEALTH,
@@ -24,6 +25,7 @@ import {
   timeOf,
 } from "./shapes";
 
+const { traffic: SECONDS, trafficByMinute: MINUTES } = TRAFFIC_SERIES;
 const DRAINS = {
   drain: "Move all copies and leaders off a node",
   undrain: "Let a drained node take copies again",
@@ -60,26 +62,27 @@ export const CLUSTER_ROUTES: readonly ManagerRoute[] = [
   }),
   managerRoute("getTraffic", "GET /metrics/history", {
     right: "view",
-    summary: "Requests, latency and disk space of all nodes, second by second",
+    summary:
+      "Requests, latency and disk space: by the second for up to ten minutes, and otherwise by the minute",
     query: exactly({
       seconds: Type.Optional(
-        Type.Integer({ minimum: 1, maximum: TRAFFIC_SECONDS, default: TRAFFIC_SECONDS }),
+        Type.Integer({ minimum: 1, maximum: MINUTES.seconds, default: SECONDS.seconds }),
       ),
+      node: Type.Optional(ID),
     }),
     reply: TRAFFIC,
-    handle: async (scope, { query: { seconds = TRAFFIC_SECONDS } }) => {
-      await stateOf(scope);
-      const samples = (await managementOf(scope).traffic(seconds)).map((sample) => ({
-        time: timeOf(sample.second * 1000),
-        requests_per_second: sample.requests,
-        latency_p50_ms: Math.round(sample.p50Us) / 1000,
-        latency_p99_ms: Math.round(sample.p99Us) / 1000,
-        disk_used_bytes: sample.usedBytes,
-        disk_bytes: sample.diskBytes,
-        data_bytes: sample.dataBytes,
-        nodes: sample.nodes,
-      }));
-      return { samples };
+    handle: async (scope, { query: { seconds = SECONDS.seconds, node } }) => {
+      const series = seconds > SECONDS.seconds ? "trafficByMinute" : "traffic";
+      const { newest, samples } = await managementOf(scope).traffic(
+        series,
+        seconds,
+        await knownNode(scope, node),
+      );
+      return {
+        until: timeOf(newest * 1000),
+        step_seconds: TRAFFIC_SERIES[series].step,
+        samples: samples.map(shownSample),
+      };
     },
   }),
   ...Object.entries(DRAINS).map(([verb, summary]) =>
@@ -176,6 +179,23 @@ export const CLUSTER_ROUTES: readonly ManagerRoute[] = [
     }),
   ),
 ];
+
+function shownSample({ latency, ...sample }: SummedSample): Static<typeof TRAFFIC>["samples"][number] {
+  return {
+    time: timeOf(sample.second * 1000),
+    requests_per_second: Math.round(sample.requests),
+    errors_per_second: sample.errors,
+    latency_p50_ms: latency === undefined ? null : Math.round(latency.p50Us) / 1000,
+    latency_p99_ms: latency === undefined ? null : Math.round(latency.p99Us) / 1000,
+    longest_wait_ms: sample.waitMs,
+    busy_percent: sample.busyPercent,
+    memory_bytes: sample.memoryBytes,
+    disk_used_bytes: sample.usedBytes,
+    disk_bytes: sample.diskBytes,
+    data_bytes: sample.dataBytes,
+    nodes: sample.nodes,
+  };
+}
 
 function failoverStatusOf({ picture }: ClusterState): Static<typeof FAILOVER_STATUS> {
   const lost = picture.nodes.filter(({ state }) => state === "lost").map(({ node }) => node);

@@ -131,7 +131,7 @@ export function shardsOf(state: ClusterState, details: ShardDetails, only?: numb
       })),
       keys: details.keys.get(shard) ?? 0,
       bytes: pictured.bytes,
-      load: reports.groupOf(shard)?.rowsPerSecond ?? 0,
+      load: leader === "0" ? 0 : reports.groupOf(shard)!.rowsPerSecond,
     };
   });
 }

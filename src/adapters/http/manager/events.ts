@@ -40,12 +40,25 @@ export async function recentEvents(scope: ManagerScope): Promise<ClusterEvent[]>
     .map(([atMs, kind, level, text]) => ({ time: timeOf(atMs), kind, level, text }));
 }
 
-function eventsOfJob({ id, kind, sources, state, failure, createdMs, endedMs }: ManagedJob): Timed[] {
-  const shards =
-    sources.length === 0 || kind === "add"
-      ? ""
-      : `, shard${sources.length > 1 ? "s" : ""} ${sources.slice(0, 8).join(", ")}`;
-  const job = `Job ${id} (${kind}${shards})`;
+function eventsOfJob({
+  id,
+  kind,
+  sources,
+  rolledBackJob,
+  state,
+  failure,
+  createdMs,
+  endedMs,
+}: ManagedJob): Timed[] {
+  const shards = `shard${sources.length > 1 ? "s" : ""} ${sources.slice(0, 8).join(", ")}`;
+  const purposes: Readonly<Record<string, string>> = {
+    add: "add a shard",
+    rollback: `roll back job ${rolledBackJob}`,
+    spread: "spread keys over the shards",
+    move: `move keys of ${shards}`,
+    evacuate: `empty ${shards}`,
+  };
+  const job = `Job ${id} to ${purposes[kind] ?? `${kind} ${shards}`.trim()}`;
   const submitted: Timed = [createdMs, "job", "info", `${job} was submitted.`];
   if (endedMs === 0) return [submitted];
   const ending = ENDINGS[state] ?? `has failed: ${failure.replace(/\.$/, "")}`;

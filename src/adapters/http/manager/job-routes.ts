@@ -20,7 +20,7 @@ const MIN_PROGRESS = 0.02;
 
 function shownJob({ clock }: ManagerScope, job: ManagedJob): ShownJob {
   const { state, progress, createdMs, endedMs, totalKeys } = job;
-  const isMoving = state === "running" && progress >= MIN_PROGRESS && !job.waitsForSpace;
+  const isMoving = state === "running" && progress >= MIN_PROGRESS && progress < 1 && !job.waitsForSpace;
   const status =
     state === "done" ? "completed" : state === "running" || state === "cancelling" ? job.phase : state;
   return {

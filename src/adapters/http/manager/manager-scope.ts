@@ -12,7 +12,7 @@ import type {
 import type { Outcome } from "../../../dispatch/index";
 import type { Refusal } from "../../../peers/index";
 import type { TaskScope } from "../../dynamodb/store/index";
-import { HttpError, outcomeUnknown, unavailable } from "../server/index";
+import { HttpError, notFound, outcomeUnknown, unavailable } from "../server/index";
 
 export interface ManagerScope {
   readonly node: number;
@@ -70,6 +70,13 @@ export function managementOf({ management }: ManagerScope): Management {
 
 export async function stateOf(scope: ManagerScope): Promise<ClusterState> {
   return valueOf(await managementOf(scope).state());
+}
+
+/** Waits until this node knows the cluster. Throws a 404 if an id is given that no node has. */
+export async function knownNode(scope: ManagerScope, id: string | undefined): Promise<number | undefined> {
+  const { nodeRows } = await stateOf(scope);
+  if (id !== undefined && !nodeRows.has(Number(id))) throw notFound(`There is no node ${id}.`);
+  return id === undefined ? undefined : Number(id);
 }
 
 /** Runs an operation on the leader of group 1. */

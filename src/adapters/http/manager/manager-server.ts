@@ -4,6 +4,7 @@ import type { Metrics } from "../../../observability/index";
 import { HttpServer, callbackRoute, loginRoute } from "../server/index";
 import type { HttpServerOptions, Route } from "../server/index";
 import { ACCESS_ROUTES } from "./access-routes";
+import { ACTIVITY_ROUTES } from "./activity-routes";
 import { CLUSTER_ROUTES } from "./cluster-routes";
 import { consoleFiles } from "./console-files";
 import { JOB_ROUTES } from "./job-routes";
@@ -12,7 +13,14 @@ import type { ManagerScope } from "./manager-scope";
 import { SHARD_ROUTES } from "./shard-routes";
 import { USER_ROUTES } from "./user-routes";
 
-export const MANAGER_ROUTES = [SHARD_ROUTES, JOB_ROUTES, CLUSTER_ROUTES, USER_ROUTES, ACCESS_ROUTES].flat();
+export const MANAGER_ROUTES = [
+  SHARD_ROUTES,
+  JOB_ROUTES,
+  CLUSTER_ROUTES,
+  ACTIVITY_ROUTES,
+  USER_ROUTES,
+  ACCESS_ROUTES,
+].flat();
 
 export interface ManagerOptions extends Omit<HttpServerOptions<User>, "title" | "routes"> {
   readonly scope: ManagerScope;

@@ -4,21 +4,25 @@ import type { ObjectOptions, Static, TObject, TProperties } from "@sinclair/type
 import { ROLES } from "../../../access/index";
 import { exactly, oneOf, orNull } from "../server/index";
 
-const list = Type.Array.bind(Type);
-const flag = Type.Boolean.bind(Type);
-const integer = Type.Integer.bind(Type);
-const number = Type.Number.bind(Type);
+export const list = Type.Array.bind(Type);
+export const flag = Type.Boolean.bind(Type);
+export const integer = Type.Integer.bind(Type);
+export const number = Type.Number.bind(Type);
 const object = Type.Object.bind(Type);
-const text = Type.String.bind(Type);
+export const text = Type.String.bind(Type);
 
 /** A title names the type in the client library. */
-function named<P extends TProperties>(title: string, properties: P, options?: ObjectOptions): TObject<P> {
+export function named<P extends TProperties>(
+  title: string,
+  properties: P,
+  options?: ObjectOptions,
+): TObject<P> {
   return object(properties, { ...options, title });
 }
 
 export const ID = text({ pattern: "^[1-9][0-9]{0,15}$", description: "a positive number, as a string" });
 export const WITH_ID = exactly({ id: ID });
-const TIME = text({ format: "date-time" });
+export const TIME = text({ format: "date-time" });
 const HEALTH = oneOf(["healthy", "degraded", "unhealthy"], { title: "Health" });
 export const ROLE = oneOf(ROLES, { title: "Role" });
 export const SHARD_NAME = text({
@@ -201,15 +205,25 @@ export const EVENT = named("ClusterEvent", {
 });
 export type ClusterEvent = Static<typeof EVENT>;
 
-export const TRAFFIC = object({
+export const TRAFFIC = named("Traffic", {
+  until: TIME,
+  step_seconds: integer({ description: "Between two samples. A time in which no node has run has none." }),
   samples: list(
     named("TrafficSample", {
       time: TIME,
       requests_per_second: integer(),
-      latency_p50_ms: number({ description: "The nodes' medians, weighted by their requests." }),
-      latency_p99_ms: number({ description: "That of the slowest node." }),
+      errors_per_second: number(),
+      latency_p50_ms: orNull(number(), {
+        description: "The nodes' medians, weighted by their requests. null if no request has ended.",
+      }),
+      latency_p99_ms: orNull(number(), { description: "That of the slowest node." }),
+      longest_wait_ms: integer({
+        description: "Of the Redis commands that have not ended, except blocking ones.",
+      }),
+      busy_percent: integer({ description: "Of the busiest node's main thread." }),
+      memory_bytes: integer(),
       disk_used_bytes: integer(),
-      disk_bytes: integer(),
+      disk_bytes: integer({ description: "A disk that several nodes share counts once." }),
       data_bytes: integer(),
       nodes: integer({ description: "The nodes that this sample covers." }),
     }),
@@ -229,6 +243,7 @@ export const ME = named("Identity", {
   roles: list(ROLE),
   needs_password: flag(),
   data_access: flag({ description: "Its ACL rules name some keys." }),
+  data_changes: flag({ description: "Its ACL rules let it change some keys." }),
   node: ID,
 });
 

@@ -30,6 +30,8 @@ const RULES = Type.Array(
 );
 const WITH_NAME = exactly({ name: Type.String({ minLength: 1 }) });
 const NO_DATA = ["clearselectors", "resetkeys", "resetchannels", "-@all"];
+/** A user who may run none of these is shown no buttons that change data. */
+const CHANGES = ["set", "del", "hset", "lset", "sadd", "zadd", "xdel", "json.set"];
 const ALL_DATA = ["~*", "&*", "+@all"];
 
 /** Throws a 400 for half of a surrogate pair, which UTF-8 cannot hold. */
@@ -97,6 +99,11 @@ export const USER_ROUTES: readonly ManagerRoute[] = [
       roles: [...user.roles],
       needs_password: !scope.users.areOptional,
       data_access: user.rules.selectors.some((selector) => selector.describeKeys() !== ""),
+      data_changes: user.rules.selectors.some(
+        ({ allowsAllKeys, keys, commands }) =>
+          (allowsAllKeys || keys.some(({ mayWrite }) => mayWrite)) &&
+          CHANGES.some((name) => commands.allows(name, undefined)),
+      ),
       node: String(scope.node),
     }),
   }),

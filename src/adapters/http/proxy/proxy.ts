@@ -3,7 +3,14 @@ import { slotOfString } from "../../../base/index";
 import { CallStatistics } from "../../../observability/index";
 import type { Words } from "../router/backend";
 import { bytesOfText } from "../router/bytes";
-import { DEFAULT_TIMEOUT_MS, EXECUTE, HEALTH, KEYLESS_READS, TRANSACTION } from "../router/calls";
+import {
+  DEFAULT_TIMEOUT_MS,
+  EXECUTE,
+  HEALTH,
+  KEYLESS_READS,
+  TRANSACTION,
+  WRITE_ORDERED,
+} from "../router/calls";
 import type { ExecuteBody, Query, QueryOptions, TransactionBody } from "../router/calls";
 import { isStatement, wordsOf } from "../router/commands";
 import { Replies, whenEnded } from "../router/replies";
@@ -61,6 +68,7 @@ export class RouterProxy implements RelayScope {
       callbackRoute({ ...LOGIN, path: "/v1/auth/login" }, (call: ProxiedCall) => this.logIn(call)),
       callbackRoute(EXECUTE, (call) => this.execute(call)),
       callbackRoute(TRANSACTION, (call) => this.transact(call)),
+      callbackRoute(WRITE_ORDERED, (call: ProxiedCall) => this.relay(call, KEYLESS_WRITE)),
       ...KEYLESS_READS.map((each) => ({
         ...each,
         serve: (call: ProxiedCall) => this.relay(call, KEYLESS_READ),

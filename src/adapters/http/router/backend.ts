@@ -63,6 +63,11 @@ export interface RouterBackend {
     scan: OrderedScan,
     done: Done<readonly { readonly key: ByteString; readonly value: ByteString }[]>,
   ): void;
+  /** The value null deletes the key. */
+  writeOrdered(
+    write: Caller & { readonly key: ByteString; readonly value: ByteString | null },
+    done: Done<undefined>,
+  ): void;
   shardOf(slot: number): Routes["shards"][number];
   routes(): Routes;
   /** Why clients should use another node. */

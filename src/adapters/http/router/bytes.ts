@@ -32,6 +32,11 @@ export function bytesOfBase64(text: string, place: string): ByteString {
   return bytes.toString("latin1");
 }
 
+/** Throws a 400. */
+export function bytesOfJson(json: string | Binary, place: string): ByteString {
+  return typeof json === "string" ? bytesOfText(json, "utf8", place) : bytesOfBase64(json.base64, place);
+}
+
 export function isBinary(value: unknown): value is Binary {
   if (typeof value !== "object" || value === null || !("base64" in value)) return false;
   return typeof value.base64 === "string" && Object.keys(value).length === 1;

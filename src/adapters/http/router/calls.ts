@@ -136,6 +136,20 @@ export const SCAN_ORDERED = {
   }),
 } as const;
 
+export const WRITE_ORDERED = {
+  method: "POST",
+  path: "/v1/ordered-keys",
+  name: "writeOrderedKey",
+  summary: "Sets an ordered key, or deletes it",
+  right: "login",
+  maxBodyBytes: MAX_BODY_BYTES,
+  body: exactly({
+    key: KEY,
+    value: Type.Union([...KEY.anyOf, Type.Null()], { description: "null deletes the key" }),
+  }),
+  reply: Type.Object({}),
+} as const;
+
 /** Any node can answer these. */
 export const KEYLESS_READS = [SHARD_FOR_KEY, GET_ROUTES, LIST_TABLES, DESCRIBE_TABLE, SCAN_ORDERED];
 

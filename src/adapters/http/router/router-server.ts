@@ -3,9 +3,9 @@ import { bytesOf, slotOfString } from "../../../base/index";
 import { callbackRoute, probeRoute, route } from "../server/index";
 import type { Call, Route } from "../server/index";
 import type { Json, RouterBackend, TableRequest } from "./backend";
-import { bytesOfBase64, bytesOfText, jsonOfBytes } from "./bytes";
+import { bytesOfBase64, bytesOfJson, bytesOfText, jsonOfBytes } from "./bytes";
 import { DESCRIBE_TABLE, EXECUTE, GET_ROUTES, HEALTH, LIST_TABLES } from "./calls";
-import { SCAN_ORDERED, SHARD_FOR_KEY, TRANSACTION } from "./calls";
+import { SCAN_ORDERED, SHARD_FOR_KEY, TRANSACTION, WRITE_ORDERED } from "./calls";
 import { Queries, callerOf, unlessFailed } from "./queries";
 import { Replies } from "./replies";
 
@@ -25,6 +25,17 @@ export function routerRoutes(backend: RouterBackend): Route[] {
     callbackRoute(GET_ROUTES, (call) => replies.send(call, JSON.stringify(backend.routes()), true)),
     ...tableRoutes(backend),
     orderedRoute(backend, replies),
+    callbackRoute(WRITE_ORDERED, (call) => {
+      const { key, value } = call.body;
+      const write = {
+        key: bytesOfJson(key, "key"),
+        value: value === null ? null : bytesOfJson(value, "value"),
+      };
+      backend.writeOrdered(
+        { ...callerOf(call), ...write },
+        unlessFailed(call, () => call.send(200, "{}")),
+      );
+    }),
     probeRoute(HEALTH, "healthy", () => backend.whyNotReady()),
   ];
 }

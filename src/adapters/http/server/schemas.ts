@@ -20,8 +20,8 @@ export function oneOf<const W extends string>(
   return Type.Union<TLiteral<W>[]>(literals, options);
 }
 
-export function orNull<S extends TSchema>(schema: S): TUnion<[S, TNull]> {
-  return Type.Union([schema, Type.Null()]);
+export function orNull<S extends TSchema>(schema: S, options?: SchemaOptions): TUnion<[S, TNull]> {
+  return Type.Union([schema, Type.Null()], options);
 }
 
 export const ERROR_BODY = Type.Object(

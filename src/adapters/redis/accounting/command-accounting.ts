@@ -48,6 +48,8 @@ export class CommandAccounting {
   readonly errors = new ErrorCounts();
   readonly slowLog: SlowLog;
   readonly latency = new LatencyMonitor();
+  /** Set for a moment while somebody looks for hot keys. It hears of each command that has run on this node. */
+  watcher: { ran(command: Command, args: Arguments, database: number): void } | undefined = undefined;
 
   constructor(
     private readonly settings: LiveSettings,

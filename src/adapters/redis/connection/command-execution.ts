@@ -443,6 +443,7 @@ export class CommandExecution {
     const hasWaited = this.waits.blocked !== undefined;
     const changesClient = isExec ? connection.transaction.changesClient : command.changesClient;
     if (connection.awaitsAllNodes) this.awaitAllNodes(sequence);
+    connection.server.accounting.watcher?.ran(command, connection.args, connection.database);
     this.answered(command, sequence, changesClient);
     if (!connection.server.monitors.isEmpty && !hasWaited) connection.tellMonitors(command);
   }

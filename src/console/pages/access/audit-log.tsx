@@ -3,21 +3,37 @@ import type { JSX } from "preact";
 import type { AuditEntry } from "../../../client/index";
 import { POLL_MS } from "../../app/cluster";
 import { useSession } from "../../app/session";
-import { dateAndTime, joined, shown } from "../../model/index";
+import { actionOf, dateAndTime, shown, wayOf } from "../../model/index";
 import { Card, Empty, Paged, Table, TwoLines, byId, statusOf, useSearch } from "../../parts/index";
 import type { TableColumn } from "../../parts/index";
 
 const PAGE = 25;
 const PERIODS = { "Any time": 0, "Last hour": 1, "Last day": 24, "Last week": 168 };
+/** By the first part of an action's name. */
+const SUBJECTS = {
+  "": "Any subject",
+  database: "Deleted databases",
+  table: "Deleted tables",
+  user: "Users",
+  auth: "Logins",
+  access_key: "Access keys",
+  config: "Settings",
+  shard: "Shards",
+  job: "Jobs",
+  node: "Nodes",
+  replica: "Copies",
+  backup: "Backups",
+  archive: "Continuous backup",
+};
 const HOUR_MS = 3_600_000;
 
 const COLUMNS: readonly TableColumn<AuditEntry>[] = [
   { title: "Time", cell: ({ timestamp }) => <span class="soft">{dateAndTime(timestamp)}</span> },
   {
     title: "User",
-    cell: ({ user, via, ip }) => <TwoLines first={shown(user, 24)} second={joined(via, ip)} />,
+    cell: (entry) => <TwoLines first={shown(entry.user) || "Unknown"} second={wayOf(entry)} />,
   },
-  { title: "Action", cell: ({ action }) => <code>{shown(action, 60)}</code> },
+  { title: "Action", kind: "text", cell: actionOf },
   {
     title: "Result",
     cell: ({ success, count }) =>
@@ -29,9 +45,9 @@ const COLUMNS: readonly TableColumn<AuditEntry>[] = [
   {
     title: "Details",
     kind: "text",
-    cell: ({ resource, resource_id, detail, error }) => (
+    cell: ({ detail, error }) => (
       <>
-        {shown(`${resource} ${resource_id}`, 200)} <span class="soft">{shown(detail, 300)}</span>
+        <span class="soft">{shown(detail, 300)}</span>
         <p class="soft">{shown(error, 300)}</p>
       </>
     ),
@@ -46,7 +62,11 @@ export function AuditLog(): JSX.Element {
   const tools = (
     <form class="row" onSubmit={search.submit}>
       <input name="user" aria-label="User" placeholder="User" size={12} spellcheck={false} />
-      <input name="action" aria-label="Action" placeholder="Action" size={14} spellcheck={false} />
+      <select name="action" aria-label="Subject">
+        {Object.entries(SUBJECTS).map(([value, title]) => (
+          <option value={value}>{title}</option>
+        ))}
+      </select>
       <select name="hours" aria-label="Period">
         {Object.entries(PERIODS).map(([title, value]) => (
           <option value={value}>{title}</option>

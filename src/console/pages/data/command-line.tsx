@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { useSession } from "../../app/session";
-import { duration, explain, joined, replyText } from "../../model/index";
+import { duration, joined, messageOf, replyText } from "../../model/index";
 import { DatabaseChoice } from "./choices";
 
 interface Entry {
@@ -38,7 +38,7 @@ export function CommandLine(): JSX.Element {
       const notes = [next_token && "first page only", shard_id && `shard ${shard_id}`, duration(latency_ms)];
       end({ reply: replyText(rows, MOST_ROWS), note: joined(...notes) });
     } catch (error) {
-      end({ reply: explain(error), hasFailed: true });
+      end({ reply: messageOf(error), hasFailed: true });
     }
   };
   const submit = (event: Event): void => {

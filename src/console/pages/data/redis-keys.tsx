@@ -1,9 +1,9 @@
 // Finds Redis keys with SCAN.
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
 import type { Binary } from "../../../client/index";
+import type { PageProps } from "../../app/cluster";
 import { useSession } from "../../app/session";
-import { shown } from "../../model/index";
+import { addressOfKey, keyAt, shown } from "../../model/index";
 import { Empty, Paged, useSearch } from "../../parts/index";
 import type { Page } from "../../parts/index";
 import { Choices, DatabaseChoice } from "./choices";
@@ -17,12 +17,13 @@ const MOST_SCANS = 20;
 const WIDE_SCAN = 1000;
 const BY_NAME = new Intl.Collator("en", { numeric: true });
 
-export function RedisKeys(): JSX.Element {
+export function RedisKeys({ rest }: PageProps): JSX.Element {
   const { client } = useSession();
   const search = useSearch();
-  const [chosen, choose] = useState<{ key: Key; database: number }>();
+  const chosen = keyAt(rest);
   const [database, text] = [Number(search.text("database")), search.text("pattern")];
   const pattern = /[*?[\\]/.test(text) ? text : `*${text}*`;
+  const addressOf = (key: Key): string => addressOfKey({ key, database });
 
   const load = async (cursor = "0", { signal }: { signal: AbortSignal }): Promise<Page<Key>> => {
     const keys: Key[] = [];
@@ -64,11 +65,15 @@ export function RedisKeys(): JSX.Element {
           load={load}
           empty={empty}
           show={(keys) => (
-            <Choices items={keys} chosen={chosen?.key} choose={(key) => choose({ key, database })} />
+            <Choices
+              items={keys}
+              chosen={keys.find((key) => chosen && addressOf(key) === addressOfKey(chosen))}
+              choose={(key) => location.replace(addressOf(key))}
+            />
           )}
         />
       </section>
-      {chosen?.database === database ? (
+      {chosen ? (
         <RedisValue chosen={chosen} />
       ) : (
         <div class="card centred">

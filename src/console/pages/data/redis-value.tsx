@@ -1,94 +1,129 @@
-// One Redis key. Only the beginning of its value is read, so a huge key costs no more than a small one.
+// One Redis key: its expiry, and the beginning of its value.
 import type { JSX } from "preact";
-import type { Binary, Client } from "../../../client/index";
+import type { Client } from "../../../client/index";
 import { useLoaded } from "../../app/loading";
 import { useSession } from "../../app/session";
-import { bytes, duration, isBinary, shown, whole, withoutCutCharacter } from "../../model/index";
-import { Card, Empty, Facts, Table, values } from "../../parts/index";
-
-interface Chosen {
-  readonly key: string | Binary;
-  readonly database: number;
-}
-
-interface Reading {
-  readonly size: string;
-  readonly read: string;
-  /** Of a collection. Each row of its table takes this many elements of the reply. */
-  readonly columns: readonly string[];
-}
-
-const MOST_BYTES = 16_384;
-const MOST_ELEMENTS = 200;
-
-const READINGS: Readonly<Record<string, Reading>> = {
-  string: { size: "STRLEN", read: `GETRANGE $1 0 ${MOST_BYTES - 1}`, columns: [] },
-  hash: { size: "HLEN", read: `HSCAN $1 0 COUNT ${MOST_ELEMENTS}`, columns: ["Field", "Value"] },
-  list: { size: "LLEN", read: `LRANGE $1 0 ${MOST_ELEMENTS - 1}`, columns: ["Element"] },
-  set: { size: "SCARD", read: `SSCAN $1 0 COUNT ${MOST_ELEMENTS}`, columns: ["Member"] },
-  zset: { size: "ZCARD", read: `ZRANGE $1 0 ${MOST_ELEMENTS - 1} WITHSCORES`, columns: ["Member", "Score"] },
-  stream: { size: "XLEN", read: `XRANGE $1 - + COUNT ${MOST_ELEMENTS}`, columns: ["Id", "Fields"] },
-};
+import {
+  JSON_TYPE,
+  MOST_BYTES,
+  addressOfKey,
+  bytes,
+  duration,
+  isBinary,
+  isEditable,
+  redisType,
+  shown,
+  whole,
+  withoutCutCharacter,
+} from "../../model/index";
+import type { ChosenKey } from "../../model/index";
+import { AskButton, Card, Empty, Facts, Table, values } from "../../parts/index";
+import { KeyChanges } from "./key-changes";
+import type { ElementRow } from "./key-changes";
 
 type Value = NonNullable<Awaited<ReturnType<typeof readValue>>>;
 
-async function readValue(client: Client, { key, database }: Chosen, signal: AbortSignal) {
+async function readValue(client: Client, { key, database }: ChosenKey, signal: AbortSignal) {
   const run = <Row,>(query: string) => client.query<Row>(query, [key], { database, signal });
-  const { rows: types, shard_id: shard } = await run<string>("TYPE");
-  const reading = READINGS[types[0]!];
-  if (reading === undefined) return null;
-  const [ttl, size, { rows }] = await Promise.all([
+  const { rows: names, shard_id: shard } = await run<string>("TYPE");
+  const name = names[0]!;
+  if (name === "none") return null;
+  const type = redisType(name);
+  const [ttl, sizes] = await Promise.all([
     run<number>("PTTL"),
-    run<number>(reading.size),
-    run(reading.read),
+    type.size === undefined ? undefined : run<number>(type.size),
   ]);
-  const elements = reading.read.includes("SCAN") ? (rows[1] as unknown[]) : rows.flat();
-  return { type: types[0]!, shard, ttlMs: ttl.rows[0]!, size: size.rows[0]!, elements };
+  const size = sizes?.rows[0];
+  // No command reads the beginning of a document.
+  const read = name === JSON_TYPE && size! > MOST_BYTES ? undefined : type.read;
+  const { rows = [] } = read === undefined ? {} : await run(read);
+  const elements = read?.includes("SCAN") === true ? (rows[1] as unknown[]) : rows.flat();
+  return { name, type, shard, ttlMs: ttl.rows[0]!, size, elements };
 }
 
-export function RedisValue({ chosen }: { chosen: Chosen }): JSX.Element {
-  const { client } = useSession();
-  const loaded = useLoaded(({ signal }) => readValue(client, chosen, signal), { subject: chosen });
+export function RedisValue({ chosen }: { chosen: ChosenKey }): JSX.Element {
+  const { client, changes } = useSession();
+  const loaded = useLoaded(({ signal }) => readValue(client, chosen, signal), {
+    subject: addressOfKey(chosen),
+    version: changes,
+  });
   const { value } = loaded;
-  const tag = value && <span class="tag good">{value.type}</span>;
+  const tag = value && <span class="tag good">{value.type.title}</span>;
   return (
     <Card title={shown(chosen.key, 200)} tools={tag} loaded={loaded}>
-      {value === null ? <Empty title="This key is gone" /> : value && <Content {...value} />}
+      {value === null ? (
+        <Empty title="This key is gone" />
+      ) : (
+        value && <Content chosen={chosen} value={value} />
+      )}
     </Card>
   );
 }
 
-function Content({ type, shard, ttlMs, size, elements }: Value): JSX.Element {
-  const columns = READINGS[type]!.columns.map((title, at) =>
-    values<unknown[]>(title, (row) => row[at], 1000),
-  );
-  const isString = columns.length === 0;
-  const rows = isString
-    ? []
-    : Array.from({ length: elements.length / columns.length }, (_, at) =>
-        elements.slice(at * columns.length, (at + 1) * columns.length),
-      );
-  const isCut = size > (isString ? MOST_BYTES : rows.length);
+function Content({ chosen, value }: { chosen: ChosenKey; value: Value }): JSX.Element {
+  const { client, may } = useSession();
+  const { name, type, shard, ttlMs, size, elements } = value;
+  const { columns = [] } = type;
+  const changes = new KeyChanges(client, chosen, name);
+  const isText = columns.length === 0;
+  const rows = Array.from({ length: isText ? 0 : elements.length / columns.length }, (_, at) => ({
+    at,
+    cells: elements.slice(at * columns.length, (at + 1) * columns.length),
+  }));
+  const isCut = (size ?? 0) > (isText ? MOST_BYTES : rows.length);
   const text = isCut ? withoutCutCharacter(elements[0]) : elements[0];
+  const part = isText
+    ? text === undefined
+      ? "Nothing: it is too large"
+      : `Only ${bytes(MOST_BYTES)}`
+    : `Only ${whole(rows.length)}`;
+  const actions = (row: ElementRow): JSX.Element => {
+    const of = shown(row.cells[0], 60);
+    return (
+      <>
+        {type.element?.write !== undefined && isEditable(row.cells.at(-1)) && (
+          <AskButton verb="Edit" of={of} ask={() => changes.editElement(row)} />
+        )}
+        <AskButton verb="Remove" of={of} ask={() => changes.removeElement(row)} />
+      </>
+    );
+  };
   return (
     <>
-      <div class="card-body">
+      <div class="card-body key-facts">
         <Facts
           facts={{
-            [isString ? "Size" : "Elements"]: isString ? bytes(size) : whole(size),
+            [isText ? "Size" : "Elements"]:
+              size === undefined ? undefined : isText ? bytes(size) : whole(size),
             Expires: ttlMs < 0 ? "Never" : `In ${duration(ttlMs)}`,
             Shard: shard,
-            Encoding: isString && isBinary(text) ? "Binary" : undefined,
-            Shown: isCut ? `Only ${isString ? bytes(MOST_BYTES) : whole(rows.length)}` : undefined,
+            Encoding: isText && isBinary(text) ? "Binary" : undefined,
+            Shown: isCut ? part : undefined,
           }}
         />
-        {isString && (
+        {may.changeData && (
+          <div class="row">
+            {isText && !isCut && isEditable(text) && (
+              <AskButton verb="Edit" of="the value" ask={() => changes.editText(text)} />
+            )}
+            <AskButton verb="Set expiry" ask={() => changes.expire(ttlMs)} />
+            <AskButton verb="Delete" of="the key" ask={() => changes.remove()} />
+          </div>
+        )}
+        {isText && text !== undefined && (
           <pre class="value" tabindex={0}>
-            {shown(text)}
+            {shown(text, 4 * MOST_BYTES)}
           </pre>
         )}
       </div>
-      {!isString && <Table rows={rows} pageSize={10} columns={columns} />}
+      {!isText && (
+        <Table
+          rows={rows}
+          pageSize={10}
+          columns={columns.map((title, at) => values<ElementRow>(title, ({ cells }) => cells[at], 1000))}
+          {...(may.changeData && type.element && { actions })}
+        />
+      )}
     </>
   );
 }

@@ -1,13 +1,23 @@
 // DynamoDB tables, and their items through PartiQL.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import type { Statement } from "../../../client/index";
 import { useLoaded } from "../../app/loading";
 import { useSession } from "../../app/session";
-import { shown } from "../../model/index";
-import { Card, Empty, Facts, Paged, Table, values } from "../../parts/index";
+import type { Question } from "../../app/session";
+import {
+  CHANGED,
+  capitalized,
+  deletionOf,
+  messageOf,
+  plainOf,
+  shown,
+  textOfItem,
+  updateOf,
+} from "../../model/index";
+import type { Item } from "../../model/index";
+import { AskButton, Card, Empty, Facts, Paged, Table, TextField, values } from "../../parts/index";
 import { Choices } from "./choices";
-
-type Item = Readonly<Record<string, unknown>>;
 
 interface Description {
   readonly TableStatus: string;
@@ -17,6 +27,7 @@ interface Description {
 
 const PAGE = 20;
 const MOST_COLUMNS = 8;
+const HINT = 'In DynamoDB\'s JSON, such as { "S": "text" }, { "N": "7" } or { "BOOL": true }.';
 
 export function Tables(): JSX.Element {
   const { client } = useSession();
@@ -52,7 +63,7 @@ function Items({ name }: { name: string }): JSX.Element {
   if (table === undefined) return <Card title={name} loaded={loaded} />;
   const keys = table.KeySchema.map(({ AttributeName }) => AttributeName);
   return (
-    <Card title={name} tools={<span class="tag quiet">{table.TableStatus.toLowerCase()}</span>}>
+    <Card title={name} tools={<span class="tag quiet">{capitalized(table.TableStatus.toLowerCase())}</span>}>
       <div class="card-body">
         <Facts
           facts={{
@@ -66,26 +77,69 @@ function Items({ name }: { name: string }): JSX.Element {
         load={async (nextToken, { signal }) => {
           const { rows, next_token } = await client.query<Item>(`SELECT * FROM "${name}"`, [], {
             limit: PAGE,
+            typed: true,
             nextToken,
             signal,
           });
           return { rows, next: next_token };
         }}
         empty={<Empty title="This table has no items" />}
-        show={(items) => <ItemTable items={items} keys={keys} />}
+        show={(items) => <ItemTable table={name} items={items} keys={keys} />}
       />
     </Card>
   );
 }
 
-function ItemTable({ items, keys }: { items: readonly Item[]; keys: readonly string[] }): JSX.Element {
+function ItemTable({
+  table,
+  items,
+  keys,
+}: {
+  table: string;
+  items: readonly Item[];
+  keys: readonly string[];
+}): JSX.Element {
+  const { client, may } = useSession();
   const names = [...new Set([...keys, ...items.flatMap(Object.keys)])];
   const own = names.slice(0, MOST_COLUMNS);
   const columns = own.map((name) =>
-    values<Item>(shown(name, 60), (item) => (Object.hasOwn(item, name) ? item[name] : ""), 300),
+    values<Item>(shown(name, 60), (item) => (Object.hasOwn(item, name) ? plainOf(item[name]!) : ""), 300),
   );
-  const restOf = (item: Item): Item =>
-    Object.fromEntries(Object.entries(item).filter(([name]) => !own.includes(name)));
+  const restOf = (item: Item): unknown =>
+    plainOf({ M: Object.fromEntries(Object.entries(item).filter(([name]) => !own.includes(name))) });
   if (names.length > own.length) columns.push(values("Other attributes", restOf, 300));
-  return <Table rows={items} columns={columns} pageSize={PAGE} />;
+  const actions = (item: Item): JSX.Element => {
+    const of = keys.map((name) => shown(plainOf(item[name]!), 60)).join(", ");
+    const run = async ({ query, params }: Statement, report: string): Promise<string> => {
+      await client.query(query, params, { typed: true }).catch((error: unknown) => {
+        throw messageOf(error).startsWith("ConditionalCheckFailed") ? new Error(CHANGED) : error;
+      });
+      return report;
+    };
+    const edit = (): Question => ({
+      title: `Edit ${of}`,
+      text: "Only the attributes that you change are written.",
+      verb: "Save",
+      isWide: true,
+      fields: <TextField label="Item" value={textOfItem(item)} hint={HINT} />,
+      async act(_, answers) {
+        const update = updateOf(table, keys, item, answers.text("Item"));
+        return update === undefined ? "Nothing has changed." : run(update, "The item is saved.");
+      },
+    });
+    const remove = (): Question => ({
+      title: `Delete ${of}?`,
+      text: "The whole item goes. Only a backup can bring it back.",
+      verb: "Delete the item",
+      isDangerous: true,
+      act: () => run(deletionOf(table, keys, item), "The item is deleted."),
+    });
+    return (
+      <>
+        <AskButton verb="Edit" of={of} ask={edit} />
+        <AskButton verb="Delete" of={of} ask={remove} />
+      </>
+    );
+  };
+  return <Table rows={items} columns={columns} pageSize={PAGE} {...(may.changeData && { actions })} />;
 }

@@ -23,12 +23,20 @@ import type { TableColumn } from "../../parts/index";
 import { BalancerCard } from "./balancer";
 import { JobActions } from "./job-actions";
 
-const PHASES: Readonly<Record<JobPhase, string>> = {
-  precopy: "copy the keys",
-  deltasync: "catch up",
-  validation: "compare digests",
-  cutover: "hand over",
+const PHASES: Readonly<Record<JobPhase, readonly [title: string, meaning: string]>> = {
+  precopy: ["Copy", "the keys"],
+  deltasync: ["Catch up", "with new writes"],
+  validation: ["Compare", "both copies"],
+  cutover: ["Hand over", "to the new shard"],
 };
+const VERBS: Readonly<Record<string, string>> = {
+  move: "Move keys of",
+  evacuate: "Empty",
+  spread: "Spread keys of",
+};
+
+const LAST_STEP =
+  "The job ends when the old shard has deleted its copy. While a node is away, removing an empty shard takes about a minute more.";
 
 const ENDED: readonly TableColumn<Job>[] = [
   { title: "Job", cell: ({ id }) => <span class="soft">{id}</span> },
@@ -58,11 +66,14 @@ export function JobsPage({ cluster: { jobs } }: PageProps): JSX.Element {
   const { may } = useSession();
   if (jobs.value === undefined) return <Pending error={jobs.error} />;
   const open = jobs.value.filter(isOpen).reverse();
-  const undone = new Set(
-    jobs.value.filter((job) => isOpen(job) || job.status === "completed").map((job) => job.rolls_back),
+  const rollbacks = new Map(
+    jobs.value.filter((job) => isOpen(job) || job.status === "completed").map((job) => [job.rolls_back, job]),
   );
-  const actions = (job: Job): JSX.Element =>
-    undone.has(job.id) ? <span class="soft">Rolled back</span> : <JobActions job={job} />;
+  const actions = (job: Job): JSX.Element => {
+    const rollback = rollbacks.get(job.id);
+    if (rollback === undefined) return <JobActions job={job} />;
+    return <span class="soft">{isOpen(rollback) ? "Rolling back…" : "Rolled back"}</span>;
+  };
   const ended = jobs.value.filter((job) => !isOpen(job));
   return (
     <>
@@ -99,23 +110,25 @@ export function JobsPage({ cluster: { jobs } }: PageProps): JSX.Element {
 }
 
 function OpenJob({ job }: { job: Job }): JSX.Element {
-  const current = Object.keys(PHASES).indexOf(job.status);
+  const hasMoved = job.progress >= 1;
+  const current = hasMoved ? Infinity : Object.keys(PHASES).indexOf(job.status);
   return (
     <Card title={titleOf(job)} note={`Job ${job.id}`} tools={<JobActions job={job} />}>
       <div class="card-body job">
         <p class="job-progress">
-          <strong>{percent(job.progress)}</strong>
+          <strong>{hasMoved ? "All keys have moved" : percent(job.progress)}</strong>
           {statusOf(stateOfJob(job))}
         </p>
+        {hasMoved && <p class="soft">{LAST_STEP}</p>}
         <Meter share={job.progress} label={`Progress of job ${job.id}`} tone={stateOfJob(job)[0]} />
         <ol class="phases" aria-label="Phases of the current portion of keys">
-          {Object.entries(PHASES).map(([phase, meaning], at) => (
+          {Object.values(PHASES).map(([title, meaning], at) => (
             <li
               class={at < current ? "passed" : undefined}
               aria-current={at === current ? "step" : undefined}
             >
               <span class="hexagon">{at + 1}</span>
-              <TwoLines first={capitalized(phase)} second={meaning} />
+              <TwoLines first={title} second={meaning} />
             </li>
           ))}
         </ol>
@@ -140,7 +153,7 @@ function OpenJob({ job }: { job: Job }): JSX.Element {
 function titleOf({ type, source_shards: sources, rolls_back }: Job): string {
   if (rolls_back !== null) return `Roll back job ${rolls_back}`;
   if (type === "add") return "Add a shard";
-  const verb = type === "move" ? "Move keys of" : capitalized(type);
+  const verb = VERBS[type] ?? capitalized(type);
   return sources.length === 0 ? capitalized(type) : `${verb} ${named("shard", sources)}`;
 }
 

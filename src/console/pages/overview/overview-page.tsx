@@ -1,13 +1,24 @@
-// Health in one sentence, the traffic of the last minutes, and recent events.
+// Health in one sentence, the traffic, and recent events.
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import type { ClusterEvent, ClusterNode, Shard } from "../../../client/index";
 import { usePolled } from "../../app/cluster";
 import type { Layout, PageProps } from "../../app/cluster";
 import { HEALTH_TONES, bytes, capitalized, compact, stateOfHealth, whole } from "../../model/index";
-import { Ago, Card, Causeway, Empty, EventRow, Facts, Pending, Trouble, statusOf } from "../../parts/index";
+import {
+  Ago,
+  Card,
+  Causeway,
+  Empty,
+  EventRow,
+  Facts,
+  Pending,
+  Trouble,
+  statusOf,
+  withCode,
+} from "../../parts/index";
 import type { Column } from "../../parts/index";
-import { Traffic } from "./traffic";
+import { TrafficCharts } from "./traffic-charts";
 
 const MOST_COLUMNS = 60;
 const MOST_LABELS = 24;
@@ -22,7 +33,7 @@ export function OverviewPage({ cluster: { layout, nodes } }: PageProps): JSX.Ele
     <>
       <Trouble errors={[layout.error, nodes.error, events.error]} />
       <Summary {...layout.value} nodes={nodes.value} />
-      <Traffic />
+      <TrafficCharts nodes={nodes.value.length} />
       <Card title="Recent events">{events.value && <Events events={events.value} />}</Card>
     </>
   );
@@ -49,7 +60,7 @@ function Summary({ health, shards, nodes }: Layout & { nodes: readonly ClusterNo
         <h1 aria-live="polite">{withoutBreaksAtNumbers(health.summary)}</h1>
         {health.problems?.map(({ text, next_step }) => (
           <p key={text} class="next-step">
-            <strong>{text}</strong> {next_step}
+            <strong>{text}</strong> {withCode(next_step)}
           </p>
         ))}
         <Facts

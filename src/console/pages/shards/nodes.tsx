@@ -3,13 +3,14 @@ import type { JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import type { ClusterNode, Shard } from "../../../client/index";
 import { useSession } from "../../app/session";
-import { bytes, compact, hueOf, joined, nodeName, percent, stateOfNode, whole } from "../../model/index";
+import { bytes, compact, hueOf, joined, percent, stateOfNode, whole } from "../../model/index";
 import {
   AskButton,
   Card,
   Empty,
   Filter,
   Meter,
+  NodeLink,
   Table,
   TwoLines,
   byId,
@@ -50,7 +51,7 @@ export function Nodes({ nodes, shards, showShardsOf }: NodesProps): JSX.Element 
     {
       title: "Node",
       cell: ({ id, zone, endpoint }) => (
-        <TwoLines first={`Node ${nodeName(id)}`} second={joined(zone, endpoint)} />
+        <TwoLines first={<NodeLink id={id} />} second={joined(zone, endpoint)} />
       ),
     },
     { title: "State", cell: (node) => statusOf(stateOfNode(node)) },
@@ -62,7 +63,7 @@ export function Nodes({ nodes, shards, showShardsOf }: NodesProps): JSX.Element 
     { title: "Disk", order: usedOf, cell: ifUp((node) => <Disk node={node} />) },
     numbers("Data", (node) => node.data_bytes, bytes),
     { title: "Rows/s", kind: "number", order: ({ load }) => load, cell: ifUp(({ load }) => compact(load)) },
-    numbers("Lag", (node) => node.lag_ms, lagText),
+    { ...numbers("Lag", (node) => node.lag_ms, lagText), cell: ifUp((node) => lagText(node.lag_ms)) },
   ];
   const actions = (node: ClusterNode): JSX.Element | false => {
     const verb = node.drain === "none" ? "Drain" : "Undrain";
@@ -103,7 +104,7 @@ function usedOf({ disk_bytes, free_bytes }: ClusterNode): number {
   return disk_bytes === 0 ? 0 : 1 - free_bytes / disk_bytes;
 }
 
-function Disk({ node }: { node: ClusterNode }): JSX.Element {
+export function Disk({ node }: { node: ClusterNode }): JSX.Element {
   const used = usedOf(node);
   return (
     <span class="named" title={`${bytes(node.free_bytes)} of ${bytes(node.disk_bytes)} free`}>

@@ -7,13 +7,12 @@ import {
   capitalized,
   compact,
   duration,
-  nodeName,
   shown,
   stateOfHealth,
   whole,
   withoutCutCharacter,
 } from "../../model/index";
-import { AskButton, Dialog, Facts, Table, statusOf } from "../../parts/index";
+import { AskButton, Dialog, Facts, NodeLink, Table, statusOf } from "../../parts/index";
 import type { TableColumn } from "../../parts/index";
 import { promote, switchWrites } from "./changes";
 
@@ -24,13 +23,13 @@ export function ShardDetails({ shard }: { shard: Shard }): JSX.Element {
   const { id, leader } = shard;
   const close = (): void => location.replace("#/shards");
   const columns: TableColumn<ShardMember>[] = [
-    { title: "Copy", cell: ({ node }) => <strong>Node {nodeName(node)}</strong> },
+    { title: "Copy", cell: ({ node }) => <NodeLink id={node} /> },
     {
       title: "Role",
       cell: ({ node, voter }) => (node === leader ? "Leader" : voter ? "Follower" : "Learner"),
     },
     { title: "State", cell: ({ up }) => statusOf(up ? ["good", "Up"] : ["bad", "Not answering"]) },
-    { title: "Lag", kind: "number", cell: ({ lag_ms }) => lagText(lag_ms) },
+    { title: "Lag", kind: "number", cell: lagOfCopy },
   ];
   const actions = ({ node, up, voter }: ShardMember): JSX.Element | false => {
     const mayLead = may.operate && up && voter && node !== leader;
@@ -83,6 +82,11 @@ export function hasOwnName({ id, name }: Shard): boolean {
 /** The cluster measures no lag below a second. */
 export function lagText(ms: number): JSX.Element {
   return ms === 0 ? <span class="soft">none</span> : <>{duration(ms)}</>;
+}
+
+/** Without a leader, nobody knows the lag of a silent copy. */
+export function lagOfCopy({ lag_ms, up }: ShardMember): JSX.Element {
+  return up || lag_ms > 0 ? lagText(lag_ms) : <span class="soft">–</span>;
 }
 
 function listed<Range>(ranges: readonly Range[], textOf: (range: Range) => string): JSX.Element {

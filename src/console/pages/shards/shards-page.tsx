@@ -5,21 +5,13 @@ import type { Health, Shard } from "../../../client/index";
 import { isOpen } from "../../app/cluster";
 import type { PageProps } from "../../app/cluster";
 import { useSession } from "../../app/session";
-import {
-  HEALTH_TONES,
-  bytes,
-  compact,
-  counted,
-  nodeName,
-  stateOfHealth,
-  stateOfShard,
-  whole,
-} from "../../model/index";
+import { HEALTH_TONES, bytes, compact, counted, stateOfHealth, stateOfShard, whole } from "../../model/index";
 import {
   AskButton,
   Card,
   Empty,
   Filter,
+  NodeLink,
   PageHead,
   Pending,
   Table,
@@ -63,11 +55,16 @@ export function ShardsPage({ cluster: { layout, nodes, jobs }, section }: PagePr
     { title: "State", cell: (shard) => statusOf(stateOfShard(shard, moving.has(shard.id))) },
     {
       title: "Leader",
-      cell: ({ leader }) => (leader === null ? <span class="soft">none</span> : `Node ${nodeName(leader)}`),
+      cell: ({ leader }) => (leader === null ? <span class="soft">none</span> : <NodeLink id={leader} />),
     },
     numbers("Size", (shard) => shard.bytes, bytes),
     numbers("Rows/s", ({ load }) => load, compact),
-    numbers("Lag", ({ members }) => Math.max(0, ...members.map(({ lag_ms }) => lag_ms)), lagText),
+    {
+      title: "Lag",
+      kind: "number",
+      order: lagOf,
+      cell: (shard) => (shard.leader === null ? "–" : lagText(lagOf(shard))),
+    },
   ];
   const actions = (shard: Shard): JSX.Element | false =>
     may.operate && (
@@ -151,6 +148,10 @@ function ShardName({ shard, colour, point }: ShardNameProps): JSX.Element {
       <TwoLines first={`Shard ${id}`} second={hasOwnName(shard) ? name : counted(slot_count, "slot")} />
     </a>
   );
+}
+
+function lagOf({ members }: Shard): number {
+  return Math.max(0, ...members.map(({ lag_ms }) => lag_ms));
 }
 
 function matcherOf(filter: string): (shard: Shard) => boolean {

@@ -72,7 +72,12 @@ function leader(level: number) {
       } as unknown as MeteredGroup,
     ],
     disk: { isShort: false, freeBytes: 30, totalBytes: 100 },
-    storage: { measureGroup: (_, done) => done(5000) },
+    storage: {
+      measureGroup: (_, done) => done(5000),
+      readTallies: () => [],
+      loadScan: (_, __, done) => done({ keys: [], values: [], done: true }),
+      memory: () => ({ blockCacheBytes: 0, memtableBytes: 0, tableReaderBytes: 0, heldLogBytes: 0 }),
+    },
     processor: { busyMs: () => time.monotonicMs() / 4, spareCores: () => 2 },
     commandCounts: () => ({ all: time.monotonicMs(), multiKey: time.monotonicMs() / 10 }),
     isConnected: () => true,

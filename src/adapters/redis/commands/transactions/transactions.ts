@@ -218,6 +218,7 @@ function placeOf({ connection, reply, server }: TransactionContext): Place {
 function tellOf({ args, connection, server }: TransactionContext, command: Command, place: Place): void {
   const elapsedUs = (server.clock.monotonicMs() - place.startedMs) * 1000;
   connection.session.announce(() => {
+    server.accounting.watcher?.ran(command, args, connection.database);
     server.accounting.note(
       connection,
       command,

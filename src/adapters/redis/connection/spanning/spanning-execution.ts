@@ -77,16 +77,10 @@ export class SpanningExecution {
   }
 
   private transact(command: Command): void {
-    const { connection, execution } = this;
+    const { connection } = this;
     const spanning = this.newSpanning(command);
-    if (
-      command.isRead &&
-      spanning.short !== undefined &&
-      readHere(connection, spanning.keys, spanning.short)
-    ) {
-      spanning.short.reply(connection.reply);
-      return execution.answered(command, 0);
-    }
+    if (command.isRead && spanning.short !== undefined && readHere(connection, spanning.keys, spanning.short))
+      return this.reply(command, spanning.short);
     const isAlone = this.mustRunAlone();
     const together = isAlone ? [] : takePipelined(connection, command);
     const hotKey = isAlone ? undefined : hotKeyOf(connection, command, spanning);
@@ -250,6 +244,7 @@ export class SpanningExecution {
     }
     if (!("kind" in answer)) {
       answer.reply(connection.reply);
+      connection.server.accounting.watcher?.ran(command, connection.args, connection.database);
       return execution.answered(command, 0);
     }
     const { database, reply, replies } = answer;

@@ -137,6 +137,7 @@ export class SharedService implements RequestServer {
     if (sequence < 0 || (sequence > 0 && writes === undefined)) return reply.rollback(start);
     if (writes !== undefined && sequence > writes.sequence) writes.sequence = sequence;
     server.statistics.commandsTotal++;
+    server.accounting.watcher?.ran(command, connection.args, connection.database);
     server.accounting.answered(connection, command, start + RECORD_HEAD_BYTES, true);
     if (evaluator.keyWaits.hasReady) evaluator.keyWaits.serve();
   }

@@ -1,0 +1,143 @@
+// The changes of one Redis key, each as the question that precedes it. They are ordinary commands, so the user's rules apply.
+//
+// An edit must not overwrite what a client has written while the dialog was open. For a string, SET IFEQ makes sure of that. Other values
+// are read again just before the write.
+import type { Client, Param } from "../../../client/index";
+import type { Question } from "../../app/session";
+import { CHANGED, JSON_TYPE, duration, redisType, shown } from "../../model/index";
+import type { ChosenKey, RedisType } from "../../model/index";
+import { Field, TextField } from "../../parts/index";
+
+export interface ElementRow {
+  readonly at: number;
+  readonly cells: readonly unknown[];
+}
+
+export class KeyChanges {
+  private readonly type: RedisType;
+  private readonly title: string;
+
+  constructor(
+    private readonly client: Client,
+    private readonly chosen: ChosenKey,
+    private readonly typeName: string,
+  ) {
+    this.type = redisType(typeName);
+    this.title = shown(chosen.key, 60);
+  }
+
+  remove(): Question {
+    return {
+      title: `Delete ${this.title}?`,
+      text: "Its whole value goes. Only a backup can bring it back.",
+      verb: "Delete the key",
+      isDangerous: true,
+      act: async () =>
+        (await this.run("DEL $1")) === 1 ? "The key is deleted." : "The key was already gone.",
+    };
+  }
+
+  expire(ttlMs: number): Question {
+    const seconds = ttlMs < 0 ? "" : String(Math.ceil(ttlMs / 1000));
+    return {
+      title: `When does ${this.title} expire?`,
+      text: "The key is deleted at that time.",
+      verb: "Save",
+      fields: (
+        <Field
+          label="Seconds from now"
+          name="seconds"
+          type="number"
+          min={1}
+          defaultValue={seconds}
+          placeholder="Never"
+        />
+      ),
+      act: async (_, answers) => {
+        const given = answers.text("seconds");
+        const isSet = (await (given === "" ? this.run("PERSIST $1") : this.run("EXPIRE $1 $2", given))) === 1;
+        if (!isSet && (await this.run("TYPE $1")) === "none") throw new Error("This key is gone.");
+        return given === ""
+          ? "The key does not expire."
+          : `The key expires in ${duration(Number(given) * 1000)}.`;
+      },
+    };
+  }
+
+  editText(before: string): Question {
+    return this.edit("Value", before, async (after) => {
+      if (this.typeName !== JSON_TYPE)
+        return (await this.run("SET $1 $2 IFEQ $3 KEEPTTL", after, before)) !== undefined;
+      if ((await this.run(this.type.read!)) !== before) return false;
+      return (await this.run("JSON.SET $1 $ $2 XX", after)) !== undefined;
+    });
+  }
+
+  editElement(row: ElementRow): Question {
+    const { columns, element } = this.type;
+    return this.edit(columns!.at(-1)!, row.cells.at(-1) as string, async (after) => {
+      if (!(await this.stillHas(row))) return false;
+      await this.run(element!.write!, this.nameOf(row), after);
+      return true;
+    });
+  }
+
+  removeElement(row: ElementRow): Question {
+    return {
+      title: `Remove ${shown(row.cells[0], 60)}?`,
+      text: `It leaves ${this.title}. Only a backup can bring it back.`,
+      verb: "Remove",
+      isDangerous: true,
+      act: async () => {
+        const command = this.type.element!.remove;
+        if (command === undefined) await this.removeFromList(row);
+        else await this.run(command, this.nameOf(row));
+        return "It is removed.";
+      },
+    };
+  }
+
+  /** No command removes by index. So the element becomes a marker, which is then removed by its value. */
+  private async removeFromList(row: ElementRow): Promise<void> {
+    if (!(await this.stillHas(row))) throw new Error(CHANGED);
+    const { key, database } = this.chosen;
+    const marker = `removed ${crypto.getRandomValues(new Uint32Array(4)).join()}`;
+    const commands = [
+      { query: "LSET", params: [key, row.at, marker] },
+      { query: "LREM", params: [key, 1, marker] },
+    ];
+    await this.client.transaction(commands, { database });
+  }
+
+  /** `save` returns false if the value is no longer `before`. */
+  private edit(label: string, before: string, save: (after: string) => Promise<boolean>): Question {
+    return {
+      title: `Edit ${this.title}`,
+      text: "Clients see the change at once. The expiry stays as it is.",
+      verb: "Save",
+      isWide: true,
+      fields: <TextField label={label} value={before} />,
+      async act(_, answers) {
+        if (!(await save(answers.text(label)))) throw new Error(CHANGED);
+        return "The change is saved.";
+      },
+    };
+  }
+
+  private nameOf({ at, cells }: ElementRow): Param {
+    return this.typeName === "list" ? at : (cells[0] as Param);
+  }
+
+  private async stillHas(row: ElementRow): Promise<boolean> {
+    return (
+      JSON.stringify(await this.run(this.type.element!.read!, this.nameOf(row))) ===
+      JSON.stringify(row.cells.at(-1))
+    );
+  }
+
+  /** undefined stands for a null reply. */
+  private async run(command: string, ...params: readonly Param[]): Promise<unknown> {
+    const { key, database } = this.chosen;
+    return (await this.client.query(command, [key, ...params], { database })).rows[0];
+  }
+}
