@@ -5,7 +5,10 @@ import { isDeepStrictEqual } from "node:util";
 import { ReplyError } from "../../src/resp/index";
 import type { Reply } from "../../src/resp/index";
 import { REFUSED, runOnDocument } from "../sim/reference/json-model";
-import { jsonCommand } from "../sim/workload/document-workload";
+import type { ModelReply } from "../sim/reference/json-model";
+import { SKETCH_FAMILIES, runOnSketch } from "../sim/reference/sketch-model";
+import type { Counts } from "../sim/reference/sketch-model";
+import { jsonCommand, sketchCommand } from "../sim/workload/document-workload";
 import type { GeneratedCommand, KeySpace } from "./commands/command-generator";
 import type { CommandFilter, HammerClient } from "./hammer-client";
 import { outcomeOf, shortened } from "./journal";
@@ -19,6 +22,7 @@ const EPISODES: readonly (readonly [weight: number, episode: Episode])[] = [
   [15, transaction],
   [20, writeOwnKeys],
   [5, modelledDocument],
+[3, modelledSketch],
   [5, subscription],
   [5, slowReading],
   [3, goingAway],
@@ -84,37 +88,42 @@ async function writeOwnKeys(client: HammerClient): Promise<void> {
   }
 }
 
-/** Random commands on a new document must agree with a plain model. They form a transaction, because other clients delete keys. */
-async function modelledDocument(client: HammerClient): Promise<void> {
-  const { random, workshop } = client;
-  const key = `modelled:${client.number}`;
+function modelledDocument(client: HammerClient): Promise<void> {
+  const { random } = client;
   const value = (): string => "v".repeat(random.pick([1, 1, 1000, 5000]));
-  const commands = [
-    ...Array.from({ length: random.between(1, 30) }, () => jsonCommand(random, key, value)),
-    ["JSON.GET", key, "$"],
-  ];
-  const { replies, isCutShort } = await client.ask([
-    ["RESET"],
-    ["MULTI"],
-    ["DEL", key],
-    ...commands,
-    ["EXEC"],
-  ]);
+  let text: string | undefined;
+  return compareWithModel(
+    client,
+    (key, isLast) => (isLast ? ["JSON.GET", key, "$"] : jsonCommand(random, key, value)),
+    (words) => ({ text } = runOnDocument(text, words)).reply,
+  );
+}
+
+function modelledSketch(client: HammerClient): Promise<void> {
+  const family = client.random.pick(SKETCH_FAMILIES);
+  let counts: Counts;
+  return compareWithModel(
+    client,
+    (key) => sketchCommand(client.random, family, key),
+    (words) => ({ counts } = runOnSketch(counts, words)).reply,
+  );
+}
+
+/** Random commands on a new key must agree with a plain model. They form a transaction, because other clients delete keys. */
+async function compareWithModel(
+  client: HammerClient,
+  commandFor: (key: string, isLast: boolean) => string[],
+  model: (words: readonly string[]) => ModelReply,
+): Promise<void> {
+  const [key, length] = [`modelled:${client.number}`, client.random.between(2, 30)];
+  const commands = Array.from({ length }, (_, at) => commandFor(key, at === length - 1));
+  const { replies, isCutShort } = await client.ask([["RESET"], ["MULTI"], ["DEL", key], ...commands, ["EXEC"]]);
   const results = replies.at(-1);
   if (isCutShort || !Array.isArray(results)) return;
-  let text: string | undefined;
-  for (const [at, words] of commands.entries()) {
-    const expected = runOnDocument(text, words);
-    const reply = results[at + 1]!;
-    if (!isDeepStrictEqual(asModelReply(reply), expected.reply))
-      return workshop.alarm.raise(
-        `${commands
-          .slice(0, at + 1)
-          .map(shortened)
-          .join("; ")} was answered with ${outcomeOf(reply)}, unlike in the model.`,
-      );
-    ({ text } = expected);
-  }
+  const wrong = commands.findIndex((words, at) => !isDeepStrictEqual(asModelReply(results[at + 1]!), model(words)));
+  if (wrong < 0) return;
+  const sent = commands.slice(0, wrong + 1).map(shortened);
+  client.workshop.alarm.raise(`${sent.join("; ")} was answered with ${outcomeOf(results[wrong + 1]!)}, unlike in the model.`);
 }
 
 function asModelReply(reply: Reply): unknown {

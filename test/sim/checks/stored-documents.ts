@@ -1,9 +1,11 @@
-// Decodes JSON documents, Bloom filters and count-min sketches as src/storage/README.md describes them. Every length and every index that
+// Decodes JSON documents, filters and sketches as src/storage/README.md describes them. Every length and every index that
 // the rows repeat is checked, and no row may be left over.
 import { assert, keyHashOfString, murmur3, xxhash32 } from "../../../src/base/index";
 import type { ByteString } from "../../../src/base/index";
 import { ValueEncoding, ValueType, getU32String, u32String } from "../../../src/storage/index";
 import type { ValueHeader } from "../../../src/storage/index";
+import { SKETCH_TYPES } from "../reference/sketch-model";
+import type { NamedElements } from "../reference/state";
 import { ITEMS } from "../workload/document-workload";
 import { treeElements } from "./stored-lists";
 import type { Rows } from "./stored-lists";
@@ -62,37 +64,59 @@ function hashBelow(item: string, n: number, bound: number): number {
   return Math.floor((hash * bound) / 2 ** 32);
 }
 
-/** The items of the workload in a filter, or those in a count-min sketch with their counts. */
-export function storedItems(rows: Rows, { type, length, rest }: ValueHeader): Map<string, string> {
-  const facts = Array.from({ length: rest.length >> 3 }, (_, at) =>
-    Buffer.from(rest, "latin1").readDoubleBE(1 + 8 * at),
-  );
-  const array = Buffer.alloc(length);
-  for (const [key, row] of rows)
-    assert(
-      array.write(row, getU32String(key, 0) * PAGE_BYTES, "latin1") === row.length,
-      "a page lies within its array",
-    );
-  if (type === ValueType.countMin) {
-    const [width, depth] = facts as [number, number];
-    const countOf = (item: string): number =>
-      Math.min(
-        ...Array.from({ length: depth }, (_, row) =>
-          array.readUInt32LE(4 * (row * width + hashBelow(item, row, width))),
-        ),
-      );
-    return new Map(ITEMS.filter((item) => countOf(item) > 0).map((item) => [item, String(countOf(item))]));
+/** Undefined for another type. */
+export function storedSketch(rows: Rows, { type, length, rest, expiryMs }: ValueHeader): NamedElements | undefined {
+  const [name, decode] = SKETCHES[type] ?? [];
+  if (name === undefined || decode === undefined) return undefined;
+  const facts = Array.from({ length: rest.length >> 3 }, (_, at) => Buffer.from(rest, "latin1").readDoubleBE(1 + 8 * at));
+  const [array, texts] = [Buffer.alloc(length), [] as string[]];
+  for (const [key, row] of rows) {
+    const [number, pages] = [getU32String(key, 0), Math.ceil(length / PAGE_BYTES)];
+    if (type === ValueType.topK && number >= pages) texts[number - pages] = row;
+    else assert(array.write(row, number * PAGE_BYTES, "latin1") === row.length, "a page lies within its array");
   }
-  // Each layer of the workload's filters is smaller than a page.
-  const found = Array.from({ length: (facts.length - 2) / 4 }, (_, layer) => {
-    const [, bytes, hashes, count] = facts.slice(2 + 4 * layer) as [number, number, number, number];
-    const isSet = (bit: number): boolean =>
-      (array[layer * PAGE_BYTES + (bit >> 3)]! & (1 << (bit & 7))) !== 0;
-    const items = ITEMS.filter((item) =>
-      Array.from({ length: hashes }, (_, n) => hashBelow(item, n + 1, 8 * bytes)).every(isSet),
-    );
-    assert(items.length === count, "a layer counts its items");
-    return items;
-  });
-  return new Map(found.flat().map((item) => [item, ""]));
+  const fields = new Map<string, string>();
+  for (const [item, count] of decode(array, facts, texts)) if (count > 0) fields.set(item, String(Number(fields.get(item) ?? 0) + count));
+  return { type: name, fields, expiryMs };
 }
+
+/** Finds the items of the workload, with their counts. */
+type Decoder = (array: Buffer, facts: readonly number[], texts: readonly string[]) => (readonly [item: string, count: number])[];
+
+const upTo = (length: number): number[] => Array.from({ length }, (_, at) => at);
+
+/** Each layer of the workload's filters is smaller than a page. */
+const bloomItems: Decoder = (array, facts) =>
+  upTo((facts.length - 2) / 4).flatMap((layer) => {
+    const [, bytes = 0, hashes = 0, count] = facts.slice(2 + 4 * layer);
+    const isSet = (bit: number): boolean => (array[layer * PAGE_BYTES + (bit >> 3)]! & (1 << (bit & 7))) !== 0;
+    const items = ITEMS.filter((item) => upTo(hashes).every((n) => isSet(hashBelow(item, n + 1, 8 * bytes))));
+    assert(items.length === count, "a layer counts its items");
+    return items.map((item) => [item, 1] as const);
+  });
+
+/** The workload's filters have so much room that an item lies in its first bucket. */
+const cuckooItems: Decoder = (array, [buckets = 0, size = 0, , , , count]) => {
+  const bucketOf = (item: string): Buffer => array.subarray((hashBelow(item, 0, 2 ** 32) % buckets) * size).subarray(0, size);
+  const items = ITEMS.filter((item) => bucketOf(item).includes(1 + hashBelow(item, 1, 255)));
+  assert(items.length === count && array.filter((byte) => byte > 0).length === count, "a cuckoo filter counts its items");
+  return items.map((item) => [item, 1]);
+};
+
+const countedItems: Decoder = (array, [width = 0, depth = 0]) =>
+  ITEMS.map((item) => [item, Math.min(...upTo(depth).map((row) => array.readUInt32LE(4 * (row * width + hashBelow(item, row, width)))))]);
+
+const listedItems: Decoder = (array, [k = 0], texts) =>
+  upTo(k).map((entry) => [texts[array.readUInt32LE(16 * entry + 12) - 1] ?? "", array.readUInt32LE(16 * entry)]);
+
+/** The workload adds too few for a compression. */
+const observations: Decoder = (array, [, , unmerged = 0]) =>
+  upTo(unmerged).map((node) => [String(array.readDoubleLE(16 * node)), array.readDoubleLE(16 * node + 8)]);
+
+const SKETCHES: Readonly<Partial<Record<number, readonly [NamedElements["type"], Decoder]>>> = {
+  [ValueType.bloom]: [SKETCH_TYPES.BF, bloomItems],
+  [ValueType.cuckoo]: [SKETCH_TYPES.CF, cuckooItems],
+  [ValueType.countMin]: [SKETCH_TYPES.CMS, countedItems],
+  [ValueType.topK]: [SKETCH_TYPES.TOPK, listedItems],
+  [ValueType.tDigest]: [SKETCH_TYPES.TDIGEST, observations],
+};

@@ -15,10 +15,10 @@ import {
 } from "../../../src/storage/index";
 import type { ValueHeader } from "../../../src/storage/index";
 import { hashedSubKey } from "../../../src/storage/keys";
-import { COUNTS, FILTER, documentValue } from "../reference/documents";
+import { documentValue } from "../reference/documents";
 import { endOf } from "../reference/state";
 import type { Value } from "../reference/state";
-import { storedDocument, storedItems } from "./stored-documents";
+import { storedDocument, storedSketch } from "./stored-documents";
 import { longList, treeElements } from "./stored-lists";
 import type { Rows } from "./stored-lists";
 import { storedStream } from "./stored-streams";
@@ -57,8 +57,8 @@ export function decodeValue(
     return hashWithTimes(header, own, rowsBehind(companion));
   }
   if (type === ValueType.json) return documentValue(storedDocument(own, header), expiryMs);
-  if (type === ValueType.bloom || type === ValueType.countMin)
-    return { type: type === ValueType.bloom ? FILTER : COUNTS, fields: storedItems(own, header), expiryMs };
+  const sketch = storedSketch(own, header);
+  if (sketch !== undefined) return sketch;
   const isPacked = encoding === ValueEncoding.packed;
   assert(!isPacked || own.size === 0, `the packed value ${userKey} has no rows beside its header`);
   if (type === ValueType.stream) {

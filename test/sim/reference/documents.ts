@@ -1,14 +1,12 @@
-// The part of the sequential specification that concerns JSON documents, Bloom filters and count-min sketches. The workload has so few
-// items that filters and sketches make no error. So a filter is a set, and a sketch is a table of counts.
+// The part of the sequential specification that concerns JSON documents, filters and sketches. It applies their models to keys.
 import { REFUSED, runOnDocument } from "./json-model";
 import type { ModelReply } from "./json-model";
 import { NIL, WRONG_TYPE, array, integer } from "./replies";
+import { SKETCH_TYPES, runOnSketch } from "./sketch-model";
 import type { Draft, NamedElements } from "./state";
 
 export const DOCUMENT = "ReJSON-RL";
-export const FILTER = "MBbloom--";
-export const COUNTS = "CMSk-TYPE";
-const TYPES: Readonly<Record<string, NamedElements["type"]>> = { JSON: DOCUMENT, BF: FILTER, CMS: COUNTS };
+const TYPES: Readonly<Record<string, NamedElements["type"]>> = { JSON: DOCUMENT, ...SKETCH_TYPES };
 const ERROR = "-ERR";
 
 /** A document is one element without a name. */
@@ -44,30 +42,15 @@ export function runOnDocuments(draft: Draft, words: readonly string[]): string |
     else if (text !== old?.fields.get("")) draft.set(key, documentValue(text!, expiryMs));
     return textOfReply(reply);
   }
-  const fields = new Map(old?.fields);
-  if (name === "BF.MEXISTS") return textOfReply(rest.map((item) => Number(fields.has(item))));
-  if (type === COUNTS && (old === undefined) !== (name === "CMS.INITBYDIM")) return ERROR;
-  if (name === "CMS.QUERY") return textOfReply(rest.map((item) => fields.get(item) ?? "0"));
-  let reply = "OK";
-  if (name === "BF.INSERT") {
-    reply = textOfReply(
-      rest.slice(rest.indexOf("ITEMS") + 1).map((item) => Number(fields.size < fields.set(item, "").size)),
-    );
-    if (fields.size === old?.fields.size) return reply;
-  } else if (name === "CMS.INCRBY") {
-    reply = array([add(fields, rest[0]!, rest[1]!)]);
-  } else if (name === "CMS.MERGE") {
+  if (name === "CMS.MERGE" && old !== undefined) {
     const source = draft.get(rest[1]!);
-    if (source?.type !== COUNTS) return source === undefined ? ERROR : WRONG_TYPE;
-    fields.clear();
-    for (const [item, count] of source.fields) add(fields, item, count);
+    if (source?.type !== SKETCH_TYPES.CMS) return source === undefined ? ERROR : WRONG_TYPE;
+    draft.set(key, { type, fields: source.fields, expiryMs });
+    return "OK";
   }
-  draft.set(key, { type, fields, expiryMs });
-  return reply;
-}
-
-function add(counts: Map<string, string>, item: string, amount: string): string {
-  return counts.set(item, String(Number(counts.get(item) ?? 0) + Number(amount))).get(item)!;
+  const { reply, counts } = runOnSketch(old?.fields, words);
+  if (counts !== old?.fields) draft.set(key, { type, fields: counts!, expiryMs });
+  return textOfReply(reply);
 }
 
 /** JSON.MSET of whole documents. */

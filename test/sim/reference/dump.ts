@@ -1,5 +1,5 @@
 // What a dump file must hold, as a text. Keys and fields with a time to live are left out, because a dump does not tell at which time it has judged them.
-import { COUNTS, FILTER } from "./documents";
+import { SKETCH_TYPES } from "./sketch-model";
 import { keysOnly, libraryVersion } from "./scripts";
 import type { State, Value } from "./state";
 
@@ -27,7 +27,7 @@ function elementsOf(value: Value): readonly string[] {
   if (value.type === "string") return [value.value];
   if (value.type === "list") return value.items;
   if (value.type === "stream") return ["stream"];
-  if (value.type === FILTER || value.type === COUNTS) return ["sketch"];
+  if (Object.values<string>(SKETCH_TYPES).includes(value.type)) return ["sketch"];
   const lasting = [...value.fields].filter(([name]) => value.times?.has(name) !== true);
   return lasting.map(([name, text]) => `${name}:${text}`).sort();
 }

@@ -2,6 +2,7 @@
 //
 // States are immutable. A `Draft` is a modified copy in the making. Reading an expired key removes it for good, so a
 // history in which such a key comes back fails the check. This file shares no code with src/.
+import type { SKETCH_TYPES, SketchFamily } from "./sketch-model";
 
 import { streamText } from "./stream-value";
 import type { StreamValue } from "./stream-value";
@@ -14,10 +15,10 @@ export interface StringValue {
 
 /**
  * A collection of named elements: the fields of a hash with their values, the members of a sorted set with their scores, or
- * those of a set with empty strings. documents.ts has the other three.
+ * those of a set with empty strings. documents.ts has the others.
  */
 export interface NamedElements {
-  readonly type: "hash" | "set" | "zset" | "ReJSON-RL" | "MBbloom--" | "CMSk-TYPE";
+  readonly type: "hash" | "set" | "zset" | "ReJSON-RL" | (typeof SKETCH_TYPES)[SketchFamily];
   readonly fields: ReadonlyMap<string, string>;
   /** When fields of a hash expire. The others are absent here. */
   readonly times?: ReadonlyMap<string, number>;

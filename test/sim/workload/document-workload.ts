@@ -1,5 +1,7 @@
-// The commands of simulated clients on JSON documents, Bloom filters and count-min sketches.
+// The commands of simulated clients on JSON documents, filters and sketches.
 import type { SeededRandom } from "../../../src/base/index";
+import { SKETCH_FAMILIES } from "../reference/sketch-model";
+import type { SketchFamily } from "../reference/sketch-model";
 import type { Workload } from "./workload";
 
 const NAMES = ["a", "a", "b", "c"];
@@ -52,30 +54,32 @@ export function jsonCommand(random: SeededRandom, key: string, value: () => stri
   return [`JSON.${name}`, key, randomPath(random), ...rest];
 }
 
+/** A command that `runOnSketch` knows. */
+export function sketchCommand(random: SeededRandom, family: SketchFamily, key: string): string[] {
+  const [one, other, digit] = [random.pick(ITEMS), random.pick(ITEMS), random.between(1, 9)];
+  const lines = {
+    BF: [`INSERT CAPACITY 2 ERROR 1e-9 ITEMS ${one} ${other}`, `MEXISTS ${one} ${other}`],
+    CF: [`INSERTNX ITEMS ${one} ${other}`, `MEXISTS ${one} ${other}`, `DEL ${one}`],
+    CMS: ["INITBYDIM 100 3", `INCRBY ${one} ${digit}`, `QUERY ${one} ${other}`],
+    TOPK: [`RESERVE ${ITEMS.length} 100 3 0.9`, `INCRBY ${one} ${digit}`, `${random.pick(["COUNT", "QUERY"])} ${one} ${other}`],
+    TDIGEST: ["CREATE", `ADD ${digit} 1`, "MAX"],
+  };
+  const [name, ...rest] = random.pick(lines[family]).split(" ");
+  return [`${family}.${name}`, key, ...rest];
+}
+
 /** Half of the commands concern these types. They take the keys of other types, so that each meets the others. */
-export function withDocuments(
-  workload: Workload,
-  documents: readonly string[],
-  filters: readonly string[],
-  sketches: readonly string[],
-): Workload {
+export function withDocuments(workload: Workload, keys: Readonly<Record<"JSON" | SketchFamily, readonly string[]>>): Workload {
   const own: Workload["command"] = (random, value) => {
-    const items = (): string[] => [random.pick(ITEMS), random.pick(ITEMS)];
-    const [document, filter, sketch] = [random.pick(documents), random.pick(filters), random.pick(sketches)];
-    if (random.chance(0.6)) return jsonCommand(random, document, value);
+    const family = random.pick(SKETCH_FAMILIES);
+    const [document, sketch] = [random.pick(keys.JSON), random.pick(keys[family])];
+    if (random.chance(0.4)) return jsonCommand(random, document, value);
+    if (random.chance(0.7)) return sketchCommand(random, family, sketch);
     return random.pick<() => string[]>([
-      () => [
-        "JSON.MSET",
-        ...[document, random.pick(documents)].flatMap((key) => [key, "$", wholeDocument(random, value)]),
-      ],
-      () => ["JSON.MGET", document, random.pick(documents), randomPath(random)],
-      () => ["BF.INSERT", filter, "CAPACITY", "2", "ERROR", "1e-9", "ITEMS", ...items()],
-      () => ["BF.MEXISTS", filter, ...items()],
-      () => ["CMS.INITBYDIM", sketch, "100", "3"],
-      () => ["CMS.INCRBY", sketch, random.pick(ITEMS), String(random.between(1, 9))],
-      () => ["CMS.QUERY", sketch, ...items()],
-      () => ["CMS.MERGE", sketch, "1", random.pick(sketches)],
-      () => ["DEL", random.pick([document, filter, sketch])],
+      () => ["JSON.MSET", ...[document, random.pick(keys.JSON)].flatMap((key) => [key, "$", wholeDocument(random, value)])],
+      () => ["JSON.MGET", document, random.pick(keys.JSON), randomPath(random)],
+      () => ["CMS.MERGE", random.pick(keys.CMS), "1", random.pick(keys.CMS)],
+      () => ["DEL", random.pick([document, sketch])],
     ])();
   };
   const mixed =
