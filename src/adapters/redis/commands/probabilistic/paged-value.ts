@@ -166,10 +166,10 @@ export class PagedValue<Name extends string = string> {
     }
   }
 
-  /** Forgets the pages that have not changed. */
-  release(): void {
+  /** Forgets the pages that have not changed, if they are more than `kept`. */
+  release(kept = 0): void {
     // Changed pages stay. So this is done only when it frees as many as it has to pass over.
-    if (this.pages.size < 2 * this.changed.size) return;
+    if (this.pages.size <= kept + 2 * this.changed.size) return;
     for (const number of this.pages.keys()) if (!this.changed.has(number)) this.pages.delete(number);
   }
 

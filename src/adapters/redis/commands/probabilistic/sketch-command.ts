@@ -23,6 +23,8 @@ import type { Facts, Range, SketchKind } from "./paged-value";
 
 /** About this many pages are loaded together. */
 const PAGES_A_STEP = 256;
+/** A command with many items loads the pages of a small value only once. */
+const KEPT_PAGES = 4096;
 
 /** The number in an argument. `name` is how an error calls it. */
 export function numberAt(args: Arguments, at: number, name: string, range: Range): number {
@@ -143,7 +145,7 @@ export function* eachItem<Name extends string, Result>(
   const results: Result[] = [];
   for (let at = first; at < args.count;) {
     if (at > first) {
-      value.release();
+      value.release(KEPT_PAGES);
       yield "pause";
     }
     const [hashes, pages]: [ItemHash[], number[]] = [[], []];
