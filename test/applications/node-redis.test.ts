@@ -57,6 +57,28 @@ describe.each([2, 3] as const)("over RESP%i", (RESP) => {
     expect([...(await redis.sMembers("set"))].sort()).toEqual(["a", "b"]);
   });
 
+  test("JSON documents", async () => {
+    const { json } = redis;
+    expect(await json.set("cart", "$", { owner: "Ada", items: [{ cents: 250 }] })).toBe("OK");
+    expect(await json.arrAppend("cart", "$.items", { cents: 900 })).toEqual([2]);
+    expect(await json.numIncrBy("cart", "$..cents", 10)).toEqual([260, 910]);
+    expect(await json.get("cart", { path: "$.items[?(@.cents > 500)]" })).toEqual([{ cents: 910 }]);
+    expect(await json.merge("cart", "$", { items: null })).toBe("OK");
+    expect(await json.mGet(["cart", "none"], "$")).toEqual([[{ owner: "Ada" }], null]);
+  });
+
+  test("filters and sketches", async () => {
+    const { bf, cf, cms, topK, tDigest } = redis;
+    expect([await bf.add("seen", "a"), await bf.mExists("seen", ["a", "b"])]).toEqual([true, [true, false]]);
+    expect(await bf.info("seen")).toMatchObject({ Capacity: 100, "Number of items inserted": 1 });
+    expect([await cf.add("cuckoo", "a"), await cf.del("cuckoo", "a")]).toEqual([true, true]);
+    await Promise.all([cms.initByProb("counts", 0.01, 0.01), topK.reserve("top", 1), tDigest.create("times")]);
+    expect(await cms.incrBy("counts", { item: "a", incrementBy: 3 })).toEqual([3]);
+    await Promise.all([topK.add("top", ["a", "a"]), tDigest.add("times", [1, 2, 9])]);
+    expect(await topK.listWithCount("top")).toEqual([{ item: "a", count: 2 }]);
+    expect(await tDigest.quantile("times", [0.5, 1])).toEqual([2, 9]);
+  });
+
   test("sorted sets and places", async () => {
     const scores = [
       { score: 1, value: "a" },
