@@ -72,7 +72,11 @@ describe.each([2, 3] as const)("over RESP%i", (RESP) => {
     expect([await bf.add("seen", "a"), await bf.mExists("seen", ["a", "b"])]).toEqual([true, [true, false]]);
     expect(await bf.info("seen")).toMatchObject({ Capacity: 100, "Number of items inserted": 1 });
     expect([await cf.add("cuckoo", "a"), await cf.del("cuckoo", "a")]).toEqual([true, true]);
-    await Promise.all([cms.initByProb("counts", 0.01, 0.01), topK.reserve("top", 1), tDigest.create("times")]);
+    await Promise.all([
+      cms.initByProb("counts", 0.01, 0.01),
+      topK.reserve("top", 1),
+      tDigest.create("times"),
+    ]);
     expect(await cms.incrBy("counts", { item: "a", incrementBy: 3 })).toEqual([3]);
     await Promise.all([topK.add("top", ["a", "a"]), tDigest.add("times", [1, 2, 9])]);
     expect(await topK.listWithCount("top")).toEqual([{ item: "a", count: 2 }]);

@@ -22,7 +22,7 @@ const EPISODES: readonly (readonly [weight: number, episode: Episode])[] = [
   [15, transaction],
   [20, writeOwnKeys],
   [5, modelledDocument],
-[3, modelledSketch],
+  [3, modelledSketch],
   [5, subscription],
   [5, slowReading],
   [3, goingAway],
@@ -117,13 +117,23 @@ async function compareWithModel(
 ): Promise<void> {
   const [key, length] = [`modelled:${client.number}`, client.random.between(2, 30)];
   const commands = Array.from({ length }, (_, at) => commandFor(key, at === length - 1));
-  const { replies, isCutShort } = await client.ask([["RESET"], ["MULTI"], ["DEL", key], ...commands, ["EXEC"]]);
+  const { replies, isCutShort } = await client.ask([
+    ["RESET"],
+    ["MULTI"],
+    ["DEL", key],
+    ...commands,
+    ["EXEC"],
+  ]);
   const results = replies.at(-1);
   if (isCutShort || !Array.isArray(results)) return;
-  const wrong = commands.findIndex((words, at) => !isDeepStrictEqual(asModelReply(results[at + 1]!), model(words)));
+  const wrong = commands.findIndex(
+    (words, at) => !isDeepStrictEqual(asModelReply(results[at + 1]!), model(words)),
+  );
   if (wrong < 0) return;
   const sent = commands.slice(0, wrong + 1).map(shortened);
-  client.workshop.alarm.raise(`${sent.join("; ")} was answered with ${outcomeOf(results[wrong + 1]!)}, unlike in the model.`);
+  client.workshop.alarm.raise(
+    `${sent.join("; ")} was answered with ${outcomeOf(results[wrong + 1])}, unlike in the model.`,
+  );
 }
 
 function asModelReply(reply: Reply): unknown {

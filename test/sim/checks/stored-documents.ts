@@ -65,23 +65,34 @@ function hashBelow(item: string, n: number, bound: number): number {
 }
 
 /** Undefined for another type. */
-export function storedSketch(rows: Rows, { type, length, rest, expiryMs }: ValueHeader): NamedElements | undefined {
+export function storedSketch(
+  rows: Rows,
+  { type, length, rest, expiryMs }: ValueHeader,
+): NamedElements | undefined {
   const [name, decode] = SKETCHES[type] ?? [];
   if (name === undefined || decode === undefined) return undefined;
-  const facts = Array.from({ length: rest.length >> 3 }, (_, at) => Buffer.from(rest, "latin1").readDoubleBE(1 + 8 * at));
+  const facts = Array.from({ length: rest.length >> 3 }, (_, at) =>
+    Buffer.from(rest, "latin1").readDoubleBE(1 + 8 * at),
+  );
   const [array, texts] = [Buffer.alloc(length), [] as string[]];
   for (const [key, row] of rows) {
     const [number, pages] = [getU32String(key, 0), Math.ceil(length / PAGE_BYTES)];
     if (type === ValueType.topK && number >= pages) texts[number - pages] = row;
-    else assert(array.write(row, number * PAGE_BYTES, "latin1") === row.length, "a page lies within its array");
+    else
+      assert(array.write(row, number * PAGE_BYTES, "latin1") === row.length, "a page lies within its array");
   }
   const fields = new Map<string, string>();
-  for (const [item, count] of decode(array, facts, texts)) if (count > 0) fields.set(item, String(Number(fields.get(item) ?? 0) + count));
+  for (const [item, count] of decode(array, facts, texts))
+    if (count > 0) fields.set(item, String(Number(fields.get(item) ?? 0) + count));
   return { type: name, fields, expiryMs };
 }
 
 /** Finds the items of the workload, with their counts. */
-type Decoder = (array: Buffer, facts: readonly number[], texts: readonly string[]) => (readonly [item: string, count: number])[];
+type Decoder = (
+  array: Buffer,
+  facts: readonly number[],
+  texts: readonly string[],
+) => (readonly [item: string, count: number])[];
 
 const upTo = (length: number): number[] => Array.from({ length }, (_, at) => at);
 
@@ -89,7 +100,8 @@ const upTo = (length: number): number[] => Array.from({ length }, (_, at) => at)
 const bloomItems: Decoder = (array, facts) =>
   upTo((facts.length - 2) / 4).flatMap((layer) => {
     const [, bytes = 0, hashes = 0, count] = facts.slice(2 + 4 * layer);
-    const isSet = (bit: number): boolean => (array[layer * PAGE_BYTES + (bit >> 3)]! & (1 << (bit & 7))) !== 0;
+    const isSet = (bit: number): boolean =>
+      (array[layer * PAGE_BYTES + (bit >> 3)]! & (1 << (bit & 7))) !== 0;
     const items = ITEMS.filter((item) => upTo(hashes).every((n) => isSet(hashBelow(item, n + 1, 8 * bytes))));
     assert(items.length === count, "a layer counts its items");
     return items.map((item) => [item, 1] as const);
@@ -97,17 +109,29 @@ const bloomItems: Decoder = (array, facts) =>
 
 /** The workload's filters have so much room that an item lies in its first bucket. */
 const cuckooItems: Decoder = (array, [buckets = 0, size = 0, , , , count]) => {
-  const bucketOf = (item: string): Buffer => array.subarray((hashBelow(item, 0, 2 ** 32) % buckets) * size).subarray(0, size);
+  const bucketOf = (item: string): Buffer =>
+    array.subarray((hashBelow(item, 0, 2 ** 32) % buckets) * size).subarray(0, size);
   const items = ITEMS.filter((item) => bucketOf(item).includes(1 + hashBelow(item, 1, 255)));
-  assert(items.length === count && array.filter((byte) => byte > 0).length === count, "a cuckoo filter counts its items");
+  assert(
+    items.length === count && array.filter((byte) => byte > 0).length === count,
+    "a cuckoo filter counts its items",
+  );
   return items.map((item) => [item, 1]);
 };
 
 const countedItems: Decoder = (array, [width = 0, depth = 0]) =>
-  ITEMS.map((item) => [item, Math.min(...upTo(depth).map((row) => array.readUInt32LE(4 * (row * width + hashBelow(item, row, width)))))]);
+  ITEMS.map((item) => [
+    item,
+    Math.min(
+      ...upTo(depth).map((row) => array.readUInt32LE(4 * (row * width + hashBelow(item, row, width)))),
+    ),
+  ]);
 
 const listedItems: Decoder = (array, [k = 0], texts) =>
-  upTo(k).map((entry) => [texts[array.readUInt32LE(16 * entry + 12) - 1] ?? "", array.readUInt32LE(16 * entry)]);
+  upTo(k).map((entry) => [
+    texts[array.readUInt32LE(16 * entry + 12) - 1] ?? "",
+    array.readUInt32LE(16 * entry),
+  ]);
 
 /** The workload adds too few for a compression. */
 const observations: Decoder = (array, [, , unmerged = 0]) =>

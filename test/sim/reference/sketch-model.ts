@@ -4,7 +4,13 @@ import { REFUSED } from "./json-model";
 import type { ModelReply } from "./json-model";
 
 /** The reply of TYPE, by the beginning of a command's name. */
-export const SKETCH_TYPES = { BF: "MBbloom--", CF: "MBbloomCF", CMS: "CMSk-TYPE", TOPK: "TopK-TYPE", TDIGEST: "TDIS-TYPE" } as const;
+export const SKETCH_TYPES = {
+  BF: "MBbloom--",
+  CF: "MBbloomCF",
+  CMS: "CMSk-TYPE",
+  TOPK: "TopK-TYPE",
+  TDIGEST: "TDIS-TYPE",
+} as const;
 export type SketchFamily = keyof typeof SKETCH_TYPES;
 
 export const SKETCH_FAMILIES = Object.keys(SKETCH_TYPES) as SketchFamily[];
@@ -21,7 +27,8 @@ export interface SketchOutcome {
 export function runOnSketch(old: Counts, [name, , ...rest]: readonly string[]): SketchOutcome {
   const counts = new Map(old);
   const countOf = (item: string): number => Number(counts.get(item) ?? 0);
-  const add = (item: string, amount: number): number => Number(counts.set(item, String(countOf(item) + amount)).get(item));
+  const add = (item: string, amount: number): number =>
+    Number(counts.set(item, String(countOf(item) + amount)).get(item));
   const read = (reply: ModelReply): SketchOutcome => ({ reply, counts: old });
   switch (name) {
     case "BF.MEXISTS":
@@ -29,7 +36,9 @@ export function runOnSketch(old: Counts, [name, , ...rest]: readonly string[]): 
       return read(rest.map(countOf));
     case "BF.INSERT":
     case "CF.INSERTNX": {
-      const reply = rest.slice(rest.indexOf("ITEMS") + 1).map((item) => (counts.has(item) ? 0 : add(item, 1)));
+      const reply = rest
+        .slice(rest.indexOf("ITEMS") + 1)
+        .map((item) => (counts.has(item) ? 0 : add(item, 1)));
       return reply.includes(1) ? { reply, counts } : read(reply);
     }
     case "CMS.INITBYDIM":

@@ -36,7 +36,18 @@ import { ShardBackups } from "./shard-backups";
 import { EAGER_BALANCER, EAGER_LIMITS, ShardBalancer } from "./shard-balancer";
 import { ShardBank } from "./shard-bank";
 import { MAX_CLOCK_ERROR_MS, ShardEnding } from "./shard-ending";
-import { ADDED_GROUPS, COUNTERS, FIRST_GROUPS, HASHES, LISTS, MOST_GROUPS, SETS, SHARD_KEYS, SORTED_SETS, STREAMS } from "./shard-keys";
+import {
+  ADDED_GROUPS,
+  COUNTERS,
+  FIRST_GROUPS,
+  HASHES,
+  LISTS,
+  MOST_GROUPS,
+  SETS,
+  SHARD_KEYS,
+  SORTED_SETS,
+  STREAMS,
+} from "./shard-keys";
 import { ShardOperator, useOffers } from "./shard-operator";
 import { ShardSearches } from "./shard-searches";
 import { ShardTables } from "./shard-tables";
@@ -193,7 +204,14 @@ export class ShardWorld extends SimulatedCluster {
       patienceMs: random.pick([600, 2500]),
       workload:
         options.hasDocuments === true
-          ? withDocuments(this.workload, { JSON: HASHES, BF: SETS, CF: LISTS, CMS: SORTED_SETS, TOPK: STREAMS, TDIGEST: COUNTERS })
+          ? withDocuments(this.workload, {
+              JSON: HASHES,
+              BF: SETS,
+              CF: LISTS,
+              CMS: SORTED_SETS,
+              TOPK: STREAMS,
+              TDIGEST: COUNTERS,
+            })
           : this.workload,
       oneByOne: true,
       pipelined: SHARD_PIPELINES,

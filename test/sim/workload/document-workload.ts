@@ -61,7 +61,11 @@ export function sketchCommand(random: SeededRandom, family: SketchFamily, key: s
     BF: [`INSERT CAPACITY 2 ERROR 1e-9 ITEMS ${one} ${other}`, `MEXISTS ${one} ${other}`],
     CF: [`INSERTNX ITEMS ${one} ${other}`, `MEXISTS ${one} ${other}`, `DEL ${one}`],
     CMS: ["INITBYDIM 100 3", `INCRBY ${one} ${digit}`, `QUERY ${one} ${other}`],
-    TOPK: [`RESERVE ${ITEMS.length} 100 3 0.9`, `INCRBY ${one} ${digit}`, `${random.pick(["COUNT", "QUERY"])} ${one} ${other}`],
+    TOPK: [
+      `RESERVE ${ITEMS.length} 100 3 0.9`,
+      `INCRBY ${one} ${digit}`,
+      `${random.pick(["COUNT", "QUERY"])} ${one} ${other}`,
+    ],
     TDIGEST: ["CREATE", `ADD ${digit} 1`, "MAX"],
   };
   const [name, ...rest] = random.pick(lines[family]).split(" ");
@@ -69,14 +73,20 @@ export function sketchCommand(random: SeededRandom, family: SketchFamily, key: s
 }
 
 /** Half of the commands concern these types. They take the keys of other types, so that each meets the others. */
-export function withDocuments(workload: Workload, keys: Readonly<Record<"JSON" | SketchFamily, readonly string[]>>): Workload {
+export function withDocuments(
+  workload: Workload,
+  keys: Readonly<Record<"JSON" | SketchFamily, readonly string[]>>,
+): Workload {
   const own: Workload["command"] = (random, value) => {
     const family = random.pick(SKETCH_FAMILIES);
     const [document, sketch] = [random.pick(keys.JSON), random.pick(keys[family])];
     if (random.chance(0.4)) return jsonCommand(random, document, value);
     if (random.chance(0.7)) return sketchCommand(random, family, sketch);
     return random.pick<() => string[]>([
-      () => ["JSON.MSET", ...[document, random.pick(keys.JSON)].flatMap((key) => [key, "$", wholeDocument(random, value)])],
+      () => [
+        "JSON.MSET",
+        ...[document, random.pick(keys.JSON)].flatMap((key) => [key, "$", wholeDocument(random, value)]),
+      ],
       () => ["JSON.MGET", document, random.pick(keys.JSON), randomPath(random)],
       () => ["CMS.MERGE", random.pick(keys.CMS), "1", random.pick(keys.CMS)],
       () => ["DEL", random.pick([document, sketch])],
