@@ -5,6 +5,7 @@ import type { Server } from "node:net";
 import { availableParallelism, loadavg } from "node:os";
 import * as path from "node:path";
 import { openArchive } from "../archive/index";
+import type { ArchivePlace } from "../archive/index";
 import { loadAddon } from "../addon/index";
 import { SeededRandom, coreOf } from "../base/index";
 import type { Clock, Scheduler, Tracer } from "../base/index";
@@ -284,7 +285,7 @@ async function openNode(
       network: await loadNetwork(withPeers, disk.start, clock, logger),
       hotRowsBytes,
       users,
-      openArchive,
+      openArchive: (place: ArchivePlace) => openArchive(place, redisProcess.dataDirectory),
     };
     return assembleNode(machine, allProtocols(redisProcess, readArchivedItems));
   } catch (error) {

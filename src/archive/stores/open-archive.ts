@@ -21,17 +21,21 @@ export type OpenArchive = (place: ArchivePlace) => Promise<ArchiveFiles>;
 const S3_TARGET = /^s3:\/\/[a-z0-9][a-z0-9.-]{1,61}[a-z0-9](\/[^\0-\x1f]{0,512})?$/;
 const MIN_KEY_BYTES = 32;
 
-export const openArchive: OpenArchive = async ({ target, endpoint, keyFile }) => {
+/** A node gives its data directory. */
+export async function openArchive(place: ArchivePlace, dataDirectory?: string): Promise<ArchiveFiles> {
+  const { target, endpoint, keyFile } = place;
   const isS3 = S3_TARGET.test(target);
   if (!isS3 && !isAbsolute(target))
     throw unusable(`\`${target}\` is neither s3://BUCKET/PREFIX nor the absolute path of a folder.`);
+  if (dataDirectory !== undefined && `${target}/`.startsWith(`${dataDirectory}/`))
+    throw unusable(`${target} lies in the data directory, and would be lost with it.`);
   if (endpoint !== "" && !isS3) throw unusable("--s3-endpoint needs an archive at s3://BUCKET/PREFIX.");
   const key = keyFile === "" ? undefined : await readKey(keyFile);
   const store = isS3
     ? new (await import("./s3-store.js")).S3Store(target, endpoint)
     : new FolderStore(target);
   return new ArchiveFiles(store, target, key && { key, randomBytes });
-};
+}
 
 async function readKey(path: string): Promise<Buffer> {
   const bytes = await readFile(path, "latin1").catch((error: unknown) => {

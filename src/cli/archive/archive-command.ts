@@ -71,7 +71,7 @@ export function placeOf(
   { s3Endpoint = "", keyFile }: Pick<Options, "s3Endpoint" | "keyFile">,
 ): ArchivePlace {
   return {
-    target: /^\w+:\/\//.test(target) ? target.replace(/\/+$/, "") : resolve(target),
+    target: /^\w+:/.test(target) ? target.replace(/\/+$/, "") : resolve(target),
     endpoint: s3Endpoint,
     keyFile: keyFile === undefined ? "" : resolve(keyFile),
   };

@@ -53,7 +53,7 @@ export async function momentBeforeEntry(
   const { text, ...rest } = within(spans, found.moment);
   return {
     ...rest,
-    text: `${text}, just before ${action} by ${user || "an unknown user"}${ip && ` from ${ip}`} (entry ${id})`,
+    text: `${text}, just before ${action} by ${user || "an unknown user"}${ip && ` from ${ip}`} (entry ${id}${id === name ? "" : ", the last of its kind"})`,
   };
 }
 

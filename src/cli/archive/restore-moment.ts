@@ -1,4 +1,5 @@
 // `basalt restore FROM --at TIME`: builds a data directory with one moment of an archive. With --into, that directory is only temporary.
+import { rmSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, rename, rm, rmdir } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -25,6 +26,7 @@ interface Source extends FoundMoment {
 const DEFAULT_DIRECTORY = "restored";
 /** The directory is built in this subfolder, so no node can start on half of it. */
 const INCOMPLETE = "incomplete";
+const ENDING_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /** Returns whether everything is back. */
 export async function restoreMoment(call: RestoreCall, from: string): Promise<boolean> {
@@ -45,11 +47,18 @@ export async function restoreMoment(call: RestoreCall, from: string): Promise<bo
     if (part === undefined) return restoreWhole(source, dir ?? DEFAULT_DIRECTORY, progress);
     await part.check();
     const directory = await mkdtemp(join(tmpdir(), "basalt-restore-"));
+    // It has all data, and unencrypted.
+    const removeAndEnd = (signal: NodeJS.Signals): void => {
+      rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
+      process.kill(process.pid, signal);
+    };
+    for (const signal of ENDING_SIGNALS) process.once(signal, removeAndEnd);
     try {
       await build(source, directory, true, progress);
       return await part.copy(directory, timeInEra(found.moment.ms), progress);
     } finally {
       await rm(directory, { recursive: true, force: true });
+      for (const signal of ENDING_SIGNALS) process.off(signal, removeAndEnd);
     }
   });
 }

@@ -172,9 +172,19 @@ export class RedisConnection {
   private received(bytes: Buffer): void {
     if (this.receiveBytes !== undefined) return this.receiveBytes(bytes);
     this.parser.push(bytes);
-    for (let reply = this.parser.next(); reply !== undefined; reply = this.parser.next()) {
+    for (let reply = this.nextReply(); reply !== undefined; reply = this.nextReply()) {
       if (reply instanceof PushReply) continue;
       this.requests.shift()?.done(reply);
+    }
+  }
+
+  private nextReply(): ReturnType<ReplyParser["next"]> {
+    try {
+      return this.parser.next();
+    } catch (error) {
+      if (!(error instanceof BasaltError)) throw error;
+      this.lost("it does not speak Redis's protocol");
+      return undefined;
     }
   }
 

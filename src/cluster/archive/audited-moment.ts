@@ -5,7 +5,7 @@
 //
 //   log of group 1     … SET a ─── prepare ─── end, with the row of databases ─── audit entry "database.flush_all"
 //                               ▲ the moment
-import { auditEntryOf } from "../../access/index";
+import { USERS_VERSION, USER_PREFIX, auditEntryOf } from "../../access/index";
 import type { StoredEntry as AuditEntry } from "../../access/index";
 import { filesOf, momentOf, pagesOf } from "../../archive/index";
 import type { ArchiveFiles, Moment, ShardFile } from "../../archive/index";
@@ -31,13 +31,6 @@ interface Change {
   readonly value: ByteString | undefined;
 }
 
-/** By the first word of the action. */
-const CHANGED_ROWS: Readonly<Record<string, ByteString | undefined>> = {
-  database: metaKey(MetaField.databases),
-  table: metaKey(MetaField.table),
-  user: metaKey(MetaField.user),
-  config: metaKey(MetaField.settings),
-};
 const PREPARED = String.fromCharCode(Space.transaction, PREPARED_RECORD);
 const SEARCHED_SPACES: readonly number[] = [Space.meta, Space.groupRow, Space.transaction];
 /** A command may wait for locks and leaders before its entry is made. */
@@ -55,10 +48,19 @@ export async function momentBefore(
   if (found === undefined) return undefined;
   const { entry, stored } = found;
   const ms = eraOf(stored.moment.ms) * ERA_MS + entry.timeMs;
-  const row = entry.error === "" || entry.error === "UNKNOWN" ? CHANGED_ROWS[entry.resource] : undefined;
-  const start =
-    row === undefined ? undefined : await lastStart(changesIn(files, near(segments, ms)), row, stored);
+  const rows = entry.error === "" || entry.error === "UNKNOWN" ? rowsOf(entry) : [];
+  const start = await lastStart(changesIn(files, near(segments, ms)), rows, stored);
   return { entry, moment: previous(start ?? { ms, counter: 0 }) };
+}
+
+/** The rows that show the change. They are named exactly, or a change beside it would be taken for it. */
+function rowsOf({ action, resource, resourceId }: AuditEntry): readonly ByteString[] {
+  if (resource === "database") return [metaKey(MetaField.databases)];
+  if (resource === "table") return [`${metaKey(MetaField.table)}\x01${resourceId}`];
+  if (action === "config.set") return [metaKey(MetaField.settings)];
+  if (resource !== "user" || action === "user.save") return [];
+  if (resourceId === "" || resourceId.endsWith("…")) return [USERS_VERSION];
+  return resourceId.split(" ").map((name) => USER_PREFIX + Buffer.from(name).toString("latin1"));
 }
 
 async function findEntry(
@@ -87,7 +89,7 @@ function near(segments: readonly ShardFile[], ms: number): readonly ShardFile[] 
 /** The time of the log entry with which the last change of these rows began, before the audit entry was stored. */
 async function lastStart(
   changes: AsyncIterable<Change>,
-  rows: ByteString,
+  rows: readonly ByteString[],
   audit: Change,
 ): Promise<Moment | undefined> {
   const prepared = new Map<ByteString, Moment>();
@@ -100,7 +102,7 @@ async function lastStart(
       endEntry();
       entry = { index, start: moment, changesRows: false };
     }
-    entry.changesRows ||= key.startsWith(rows);
+    entry.changesRows ||= rows.includes(key);
     if (!key.startsWith(PREPARED)) continue;
     const began = prepared.get(key);
     if (value !== undefined) prepared.set(key, moment);

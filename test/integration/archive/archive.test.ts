@@ -48,7 +48,11 @@ test("a place that cannot work is refused, and the archive stays off", async () 
   expect(await inCluster("start", join(pathOf("short"), "below"))).toMatch(
     /^1 .*cannot be read: ENOTDIR.*Nothing was changed/,
   );
-  expect(await inCluster("start", "gs://bucket")).toMatch(/^1 .*neither s3:/);
+  for (const target of ["gs://bucket", "s3:/bucket"])
+    expect(await inCluster("start", target)).toMatch(/^1 .*neither s3:/);
+  expect(await inCluster("start", join(pathOf("live"), "archive"))).toMatch(
+    /^1 .*lies in the data directory/,
+  );
   expect(await inCluster("start", ARCHIVE, "--key-file", pathOf("short"))).toMatch(
     /^1 .*fewer than 32 bytes/,
   );
@@ -84,6 +88,7 @@ test("after a FLUSHALL and a deleted table, everything comes back: into the live
   await redis.send("MSET", "user:1", "a", "user:2", "b", "user:3", "c", "other", "x".repeat(100_000));
   await redis.send("HSET", "user:4", "f", "v");
   await redis.send("SET", "user:brief", "1", "PX", "3000");
+  await redis.send("ACL", "DELUSER", "nobody");
   await redis.send("FLUSHALL");
   await dynamoDb.deleteTable({ TableName: "orders" });
   await redis.send("SET", "user:1", "later");
@@ -96,6 +101,14 @@ test("after a FLUSHALL and a deleted table, everything comes back: into the live
   expect(await redis.send("MGET", "user:1", "user:3", "other", "user:brief")).toEqual(["a", "c", null, null]);
   expect(await restore(...into, "--keys", "user:b*", "--keep-expired")).toMatch(/^0 [^]*1 key is stored/);
   expect(await redis.send("TTL", "user:brief")).toBe(-1);
+
+  // That entry has changed nothing. It must not be taken for the change of a user before it.
+  expect(await restore("--before", "user.delete", ...into.slice(2), "--keys", "user:4")).toMatch(
+    /^0 [^]*1 key is stored/,
+  );
+  expect(
+    await restore("--at", "latest", "--keys", "*", "--into", `127.0.0.1:${live.ports["dynamodb"]}`),
+  ).toMatch(/^1 .*does not speak Redis's protocol\.\n$/);
 
   const table = ["--table", "orders", "--into", `http://127.0.0.1:${live.ports["dynamodb"]}`];
   expect(await restore("--at", "latest", ...table)).toMatch(/^1 [^]*did not exist at that moment/);

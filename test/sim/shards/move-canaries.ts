@@ -93,8 +93,10 @@ export const MOVE_CANARIES: readonly ShardCanary[] = [
   },
   {
     name: "a target does not raise its clock",
-    sabotage: onRequests(({ name, request }) => {
-      if (name === "own") Object.assign(request, { clock: { ms: 0, counter: 0 } });
+    sabotage: onRequests((envelope) => {
+      const clock = { ms: 0, counter: 0 };
+      Object.assign(envelope, { clock });
+      if (envelope.name === "own") Object.assign(envelope.request, { clock });
     }),
   },
   {
