@@ -9,6 +9,7 @@ import type { ModelReply } from "../sim/reference/json-model";
 import { SKETCH_FAMILIES, runOnSketch } from "../sim/reference/sketch-model";
 import type { Counts } from "../sim/reference/sketch-model";
 import { jsonCommand, sketchCommand } from "../sim/workload/document-workload";
+import { hashOf, randomItem, randomQuery, schemaOf } from "../unit/search/plain-model";
 import type { GeneratedCommand, KeySpace } from "./commands/command-generator";
 import type { CommandFilter, HammerClient } from "./hammer-client";
 import { outcomeOf, shortened } from "./journal";
@@ -23,6 +24,7 @@ const EPISODES: readonly (readonly [weight: number, episode: Episode])[] = [
   [20, writeOwnKeys],
   [5, modelledDocument],
   [3, modelledSketch],
+  [3, modelledSearch],
   [5, subscription],
   [5, slowReading],
   [3, goingAway],
@@ -134,6 +136,29 @@ async function compareWithModel(
   client.workshop.alarm.raise(
     `${sent.join("; ")} was answered with ${outcomeOf(results[wrong + 1])}, unlike in the model.`,
   );
+}
+
+/** Each result of a random query must fit it in a plain model. Results may be missing, because other clients delete keys and indexes. */
+async function modelledSearch(client: HammerClient): Promise<void> {
+  const { random, workshop } = client;
+  const { text, holds } = randomQuery(random);
+  const { replies, isCutShort } = await client.ask([
+    ["RESET"],
+    ...(random.chance(0.2)
+      ? [["FT.CREATE", "items", "PREFIX", "1", "item:", "SCHEMA", ...schemaOf("HASH")]]
+      : []),
+    ...Array.from({ length: 5 }, () => ["HSET", `item:${random.below(50)}`, ...hashOf(randomItem(random))]),
+    ["FT.SEARCH", "items", text, "DIALECT", "2", "LIMIT", "0", "50"],
+  ]);
+  const results = replies.at(-1);
+  if (isCutShort || !Array.isArray(results)) return;
+  for (const pairs of results.filter((each) => Array.isArray(each)).map((each) => each.map(String))) {
+    const fields = Object.fromEntries(
+      pairs.flatMap((name, at) => (at % 2 === 0 ? [[name, pairs[at + 1]!]] : [])),
+    );
+    if (!holds({ ...fields, price: Number(fields["price"]) }))
+      workshop.alarm.raise(`The query ${text} has found ${JSON.stringify(fields)}, unlike the model.`);
+  }
 }
 
 function asModelReply(reply: Reply): unknown {

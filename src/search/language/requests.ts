@@ -8,6 +8,7 @@ import { parseReducer } from "./reducers";
 import type { NamedReducer } from "./reducers";
 import { languageOf } from "./text";
 import { Words, refusal } from "./words";
+import type { OptionTable } from "./words";
 
 export const DEFAULT_TIMEOUT_MS = 10_000;
 /** TIMEOUT 0 means this. */
@@ -101,13 +102,21 @@ export interface AggregateRequest extends QueryOptions {
 
 function queryOptions(words: Words): QueryOptions {
   return {
-    ...{ text: words.next("the query"), parameters: new Map(), dialect: 1, timeoutMs: DEFAULT_TIMEOUT_MS },
-    ...{ scorer: "BM25", isVerbatim: false, keepsStopwords: false, ranges: [], circles: [] },
+    text: words.next("the query"),
+    parameters: new Map(),
+    dialect: 1,
+    timeoutMs: DEFAULT_TIMEOUT_MS,
+    scorer: "BM25",
+    isVerbatim: false,
+    keepsStopwords: false,
+    ranges: [],
+    circles: [],
   };
 }
 
-function sharedOptions(words: Words, request: QueryOptions): Parameters<Words["options"]>[0] {
-  return {
+/** Reads the options of one command, and those that both have. */
+function readOptions(words: Words, request: QueryOptions, own: OptionTable): void {
+  const shared: OptionTable = {
     VERBATIM: () => (request.isVerbatim = true),
     NOSTOPWORDS: () => (request.keepsStopwords = true),
     DIALECT: (option) => (request.dialect = words.integer(option, 1, 4)),
@@ -121,6 +130,7 @@ function sharedOptions(words: Words, request: QueryOptions): Parameters<Words["o
       while (!pairs.isOver) request.parameters.set(pairs.next(option), pairs.next(option));
     },
   };
+  words.options([own, shared]);
 }
 
 function property(word: ByteString): ByteString {
@@ -143,12 +153,11 @@ function sortKeyOf(words: Words): SortKey {
 /** `list` has the words after the name of the index. Throws a refusal. */
 export function parseSearch(list: readonly ByteString[]): SearchRequest {
   const words = new Words(list);
-  const request: SearchRequest = { ...queryOptions(words), offset: 0, count: 10 };
+  const request: SearchRequest = Object.assign(queryOptions(words), { offset: 0, count: 10 });
   const several = (option: string, length: number): ByteString[] =>
     Array.from({ length }, () => words.next(option));
   let hasContent = true as boolean;
-  words.options({
-    ...sharedOptions(words, request),
+  readOptions(words, request, {
     NOCONTENT: () => (hasContent = false),
     WITHSCORES: () => (request.withScores = true),
     WITHPAYLOADS: () => (request.withPayloads = true),
@@ -203,12 +212,11 @@ export function parseSpellCheck(list: readonly ByteString[]): SpellRequest {
 /** The same for FT.AGGREGATE. */
 export function parseAggregate(list: readonly ByteString[]): AggregateRequest {
   const words = new Words(list);
-  const request: AggregateRequest = { ...queryOptions(words), loaded: [], steps: [] };
+  const request: AggregateRequest = Object.assign(queryOptions(words), { loaded: [], steps: [] });
   // Expressions may use parameters that come later.
   const steps: (() => Step)[] = [];
   const add = (step: Step): number => steps.push(() => step);
-  words.options({
-    ...sharedOptions(words, request),
+  readOptions(words, request, {
     ADDSCORES: () => (request.addsScores = true),
     LOAD(option) {
       if (words.take("*")) request.loadsAll = true;

@@ -44,11 +44,14 @@ export function compareValues(one: Value, other: Value, isDescending = false): n
   return isDescending ? -order : order;
 }
 
+function isPlain(value: unknown): boolean {
+  if (typeof value !== "object" || value === null) return typeof value !== "number" || Number.isFinite(value);
+  return (Array.isArray(value) ? value : Object.values(value)).every(isPlain);
+}
+
 /** JSON, in which a number that is not finite is `{"n":"Infinity"}`. */
 export function encodeJson(value: unknown): ByteString {
-  const plain = JSON.stringify(value);
-  // Such a number has become null.
-  if (!plain.includes("null")) return plain;
+  if (isPlain(value)) return JSON.stringify(value);
   return JSON.stringify(value, (_, each: unknown) =>
     typeof each === "number" && !Number.isFinite(each) ? { n: String(each) } : each,
   );

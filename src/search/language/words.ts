@@ -29,6 +29,8 @@ export function numberOf(text: ByteString): number {
   return /^[+-]?inf(?:inity)?$/i.test(text) ? (text.startsWith("-") ? -Infinity : Infinity) : NaN;
 }
 
+export type OptionTable = Readonly<Record<string, (option: string) => unknown>>;
+
 export class Words {
   private at = 0;
 
@@ -88,11 +90,13 @@ export class Words {
   }
 
   /** Calls the function of each option, until the words end or `last` comes. Refuses any other word by its name. */
-  options(table: Readonly<Record<string, (option: string) => unknown>>, last?: string): void {
+  options(tables: OptionTable | readonly OptionTable[], last?: string): void {
+    const all = Array.isArray(tables) ? (tables as readonly OptionTable[]) : [tables as OptionTable];
     while (!this.isOver && this.keyword !== last) {
       const { keyword } = this;
       const word = this.next(keyword);
-      if (!Object.hasOwn(table, keyword)) throw refusal(`Unknown or unsupported argument ${shown(word)}`);
+      const table = all.find((each) => Object.hasOwn(each, keyword));
+      if (table === undefined) throw refusal(`Unknown or unsupported argument ${shown(word)}`);
       table[keyword]!(keyword);
     }
   }

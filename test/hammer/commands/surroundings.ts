@@ -12,12 +12,16 @@ interface Surroundings {
   readonly missing?: readonly (readonly string[])[];
 }
 
+const FIRST_DATABASE = ["SELECT", "0"];
 const NO_INDEX = ["FT.DROPINDEX", "index:0"];
 const INDEX = ["FT.CREATE", "index:0", "SCHEMA", "field:0", "TAG", "field:1", "TEXT"];
 const ON_INDEX = [
   "aggregate",
   "aliasupdate",
+  "del",
   "dropindex",
+  "get",
+  "mget",
   "explain",
   "info",
   "search",
@@ -46,11 +50,11 @@ const SURROUNDINGS: Readonly<Record<string, Surroundings>> = {
   debug: { missing: [["DIGEST"], ["HELP"], ["SLEEP", "0.01"], ["DIGEST-VALUE", "string:0", "hash:0"]] },
   discard: { before: [["MULTI"]] },
   exec: { before: [["MULTI"]] },
-  ...Object.fromEntries(ON_INDEX.map((name) => [`ft.${name}`, { before: [INDEX] }])),
-  "ft.aliasadd": { before: [INDEX, ["FT.ALIASDEL", "alias:0"]] },
-  "ft.aliasdel": { before: [INDEX, ["FT.ALIASADD", "alias:0", "index:0"]] },
-  "ft.alter": { before: [NO_INDEX, ["FT.CREATE", "index:0", "SCHEMA", "other", "TAG"]] },
-  "ft.create": { before: [NO_INDEX] },
+  ...Object.fromEntries(ON_INDEX.map((name) => [`ft.${name}`, { before: [FIRST_DATABASE, INDEX] }])),
+  "ft.aliasadd": { before: [FIRST_DATABASE, INDEX, ["FT.ALIASDEL", "alias:0"]] },
+  "ft.aliasdel": { before: [FIRST_DATABASE, INDEX, ["FT.ALIASADD", "alias:0", "index:0"]] },
+  "ft.alter": { before: [FIRST_DATABASE, NO_INDEX, ["FT.CREATE", "index:0", "SCHEMA", "other", "TAG"]] },
+  "ft.create": { before: [FIRST_DATABASE, NO_INDEX] },
   "latency|graph": {
     // A graph needs a sample: something that lasted longer than a threshold.
     before: [
@@ -84,6 +88,7 @@ export function standsAlone({ command }: GeneratedCommand): boolean {
 }
 
 const CREATORS: Readonly<Record<string, (key: string) => string[]>> = {
+  "ft.get": (key) => ["HSET", key, "field:0", "one"],
   json: (key) => ["JSON.SET", key, "$", DOCUMENTS[0]!],
   bf: (key) => ["BF.ADD", key, "item"],
   cf: (key) => ["CF.ADD", key, "item"],
@@ -94,7 +99,7 @@ const CREATORS: Readonly<Record<string, (key: string) => string[]>> = {
 
 /** The commands of documents and sketches need keys that exist, and those that create one need a free key. */
 export function preparationOf({ command, keys }: GeneratedCommand): string[][] {
-  const create = CREATORS[command.group];
+  const create = CREATORS[command.name] ?? CREATORS[command.group];
   if (create === undefined) return [];
   const needsFreeKey = /reserve|initby|create/.test(command.name);
   return keys.slice(0, 4).flatMap((key) => [["DEL", key], ...(needsFreeKey ? [] : [create(key)])]);

@@ -241,6 +241,47 @@ test("FT.SPELLCHECK suggests words of visible documents, and of dictionaries", (
   expect(run("FT.SPELLCHECK books king")).toEqual([["TERM", "king", [["1", "ring"]]]]);
 });
 
+test("FT.GET and FT.DEL reach only the documents of the index", () => {
+  const { run } = newShop();
+  for (const key of ["b:4", "other"]) run(`HSET ${key} price 1`);
+  expect(run("FT.MGET books other b:4 b:5")).toEqual([null, ["price", "1"], null]);
+  expect(["FT.DEL books other", "FT.DEL books b:4", "FT.GET books b:4", "DBSIZE"].map(run)).toEqual([
+    0,
+    1,
+    null,
+    4,
+  ]);
+});
+
+test.each([0, 2000])("suggestions among %d others", (others) => {
+  const { node, client, run } = newShop();
+  client.pipeline(...Array.from({ length: others }, (_, at) => ["FT.SUGADD", "s", `other${at}`, 1]), [
+    "PING",
+  ]);
+  let reads = 0;
+  node.isInMemory = () => ++reads % 3 !== 0;
+  const added = ["Help 2 PAYLOAD p", "hello 1", "helicopter 1", "kelp 1", "Help 2 INCR"].map((words) =>
+    run(`FT.SUGADD s ${words}`),
+  );
+  expect(added).toEqual([1, 2, 3, 4, 4].map((count) => others + count));
+  expect(run("FT.SUGGET s HEL")).toEqual(["Help", "hello", "helicopter"]);
+  expect(run("FT.SUGGET s help FUZZY MAX 2 WITHSCORES WITHPAYLOADS")).toEqual([
+    "Help",
+    "4",
+    "p",
+    "kelp",
+    "0.5",
+    null,
+  ]);
+  expect(["FT.SUGDEL s help", "FT.SUGDEL s Help", "FT.SUGLEN s", "FT.SUGGET none a"].map(run)).toEqual([
+    0,
+    1,
+    others + 3,
+    [],
+  ]);
+  expect(run("FT.SUGADD b:1 a 1")).toMatch(/^WRONGTYPE/);
+});
+
 test("an index needs cluster level 5", () => {
   const client = new RedisNode({ level: fixedLevel(4) }).connect();
   expect(client.call("FT.CREATE", "i", "SCHEMA", "a", "TAG")).toContain("level 5");

@@ -53,6 +53,14 @@ export function randomItem(random: SeededRandom): Item {
   return Object.fromEntries(Object.entries(all).filter(([name]) => name === kept || random.chance(0.7)));
 }
 
+/** The arguments of HSET. */
+export function hashOf(item: Item): string[] {
+  return Object.entries(item).flatMap(([name, value]) => [
+    name,
+    name === "vector" ? blobOf(item.vector!) : String(value),
+  ]);
+}
+
 export function squaredDistance(one: readonly number[], other: readonly number[]): number {
   return (one[0]! - other[0]!) ** 2 + (one[1]! - other[1]!) ** 2;
 }

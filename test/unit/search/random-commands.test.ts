@@ -3,7 +3,15 @@ import { SeededRandom } from "../../../src/base/index";
 import type { Reply } from "../../../src/resp/index";
 import { newShardedCluster } from "../adapters/redis/redis-cluster";
 import { RedisNode } from "../adapters/redis/redis-node";
-import { blobOf, randomItem, randomQuery, randomVector, schemaOf, squaredDistance } from "./plain-model";
+import {
+  blobOf,
+  hashOf,
+  randomItem,
+  randomQuery,
+  randomVector,
+  schemaOf,
+  squaredDistance,
+} from "./plain-model";
 import type { Item } from "./plain-model";
 
 const SEED = Number(process.env["BASALT_TEST_SEED"] ?? 1);
@@ -81,11 +89,7 @@ class Run {
     const old = this.items.get(key);
     if (old === undefined) call("DEL", key);
     this.items.set(key, { ...old, ...item });
-    const pairs = Object.entries(item).flatMap(([name, value]) => [
-      name,
-      name === "vector" ? blobOf(item.vector!) : String(value),
-    ]);
-    if (this.on === "HASH") call("HSET", key, ...pairs);
+    if (this.on === "HASH") call("HSET", key, ...hashOf(item));
     else call(old === undefined ? "JSON.SET" : "JSON.MERGE", key, "$", JSON.stringify(item));
   }
 

@@ -17,7 +17,11 @@ export interface StepSurroundings {
 export function runSteps({ clock, scheduler, isStopped }: StepSurroundings, steps: Steps): void {
   const nothing = (): void => undefined;
   const scope = {
-    ...{ clock, scheduler, turnBegins: nothing, turnEnds: nothing, ended: nothing },
+    clock,
+    scheduler,
+    turnBegins: nothing,
+    turnEnds: nothing,
+    ended: nothing,
     get mustEnd() {
       return isStopped();
     },

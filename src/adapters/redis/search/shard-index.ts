@@ -74,6 +74,8 @@ export class ShardIndex {
   backlog: Backlog;
   private phase: "closed" | "opening" | "idle" | "working" | "ended" = "closed";
   private progress: Progress | undefined;
+  /** That of the last round, until the next round or tick. Queries share it while nothing is written. */
+  private view: ShardView | undefined;
   private dueMs = 0;
   private failure: BasaltError | undefined;
   private retry = { atMs: 0, afterMs: RETRY_MS.first };
@@ -117,11 +119,12 @@ export class ShardIndex {
   wait(waiter: Waiter): void {
     if (this.failure !== undefined && this.phase !== "opening") return waiter.done(this.failure);
     this.waiters.add(waiter);
-    this.work();
+    if (this.view === undefined || !this.serve(waiter, this.view)) this.work();
   }
 
   /** Call this from time to time. */
   tick(): void {
+    this.releaseView();
     const quietMs = this.surroundings.clock.monotonicMs() - this.updatedMs;
     const isOutdated = quietMs >= PROGRESS_MS && this.evaluator.appliedIndex > (this.progress?.index ?? 0);
     if (this.phase !== "idle" || this.hasWork || isOutdated) return this.work();
@@ -198,6 +201,7 @@ export class ShardIndex {
   /** Returns false if the next round has to wait until more is applied. */
   private *round(): Steps<boolean> {
     const { evaluator, backlog } = this;
+    this.releaseView();
     const applied = this.surroundings.storage.readApplied(evaluator.group);
     const view = new ShardView(evaluator.views.pinApplied(timeInEra(applied.hlcMs)));
     try {
@@ -214,17 +218,25 @@ export class ShardIndex {
         });
         yield* this.send(view, keys, {}, this.progress!);
       }
-      const waiters = [...this.waiters].filter(
-        (waiter) => waiter.index <= index && (waiter.acceptsUnfinished || this.builtShare === 1),
-      );
-      for (const waiter of waiters) {
-        const isDue = this.dueMs !== 0 && this.dueMs <= waiter.nowMs;
-        if (this.waiters.delete(waiter)) waiter.done(isDue ? "due" : view.retain());
-      }
-      return hasUpdated || waiters.length > 0;
+      const served = [...this.waiters].filter((waiter) => this.serve(waiter, view));
+      if (served.length > 0) this.view = view.retain();
+      return hasUpdated || served.length > 0;
     } finally {
       view.release();
     }
+  }
+
+  /** The index must be equal to the view. Returns false if that is not enough for the waiter. */
+  private serve(waiter: Waiter, view: ShardView): boolean {
+    if (waiter.index > view.pinned.index || (!waiter.acceptsUnfinished && this.builtShare < 1)) return false;
+    const isDue = this.dueMs !== 0 && this.dueMs <= waiter.nowMs;
+    if (this.waiters.delete(waiter)) waiter.done(isDue ? "due" : view.retain());
+    return true;
+  }
+
+  private releaseView(): void {
+    this.view?.release();
+    this.view = undefined;
   }
 
   /** Steps 2 and 3. Returns whether there was anything to do. */
@@ -342,6 +354,7 @@ export class ShardIndex {
   private close(reason: BasaltError, deletes: boolean, done?: () => void): void {
     const { thread, store, directory } = this.place;
     this.failure = reason;
+    this.releaseView();
     thread.call("close", { store, deleted: deletes ? directory : undefined }, (outcome) => {
       this.warnOf(outcome);
       done?.();

@@ -2,12 +2,15 @@
 
 import { BasaltError } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
-import { Flags, NO_KEYS, evaluated, inGroup, local } from "../../table/rows";
+import type { DataContext } from "../../table/data-context";
+import { Access, Flags, NO_KEYS, evaluated, inGroup, key, keyRange, local } from "../../table/rows";
 import type { Row } from "../../table/rows";
 import * as definitions from "./definitions";
 import * as dictionaries from "./dictionaries";
 import * as queries from "./queries";
 import type { SearchContext } from "./search-context";
+import * as single from "./single-documents";
+import * as suggestions from "./suggestions";
 
 type Run = (context: SearchContext) => Steps;
 
@@ -20,7 +23,9 @@ const CODES: Readonly<Record<string, string>> = {
 };
 
 /** The function throws its errors before it has any effect, and before it replies. */
-function withErrors(run: Run): Run {
+function withErrors<Context extends Pick<DataContext, "args" | "reply">>(
+  run: (context: Context) => Steps,
+): (context: Context) => Steps {
   return function* (context) {
     const { args, reply } = context;
     try {
@@ -51,7 +56,7 @@ function query(name: string, arity: number, run: Run): Row<SearchContext> {
   });
 }
 
-export const SEARCH_COMMANDS = inGroup("search", [
+export const SEARCH_COMMANDS = inGroup<SearchContext & DataContext>("search", [
   change("ft.create", -2, definitions.create),
   change("ft.alter", -5, definitions.alter),
   change("ft.dropindex", -2, definitions.dropIndex, false),
@@ -64,6 +69,13 @@ export const SEARCH_COMMANDS = inGroup("search", [
   listing("ft.dictdump", 2, dictionaries.dumpWords),
   listing("ft._list", 1, definitions.list),
   listing("ft.syndump", 2, definitions.dumpSynonyms),
+  evaluated("ft.get", 3, Flags.read, key(Access.read, 2), withErrors(single.reading(true))),
+  evaluated("ft.mget", -3, Flags.read, keyRange(Access.read, 2), withErrors(single.reading(false))),
+  evaluated("ft.del", -3, Flags.write, key(Access.delete, 2), withErrors(single.remove)),
+  evaluated("ft.sugadd", -4, Flags.add, key(Access.update), withErrors(suggestions.add)),
+  evaluated("ft.sugdel", 3, Flags.write, key(Access.delete), withErrors(suggestions.remove)),
+  evaluated("ft.sugget", -3, Flags.read, key(Access.read), withErrors(suggestions.get)),
+  evaluated("ft.suglen", 2, Flags.read, key(Access.inspect), withErrors(suggestions.count)),
   query("ft.search", -3, queries.search),
   query("ft.aggregate", -3, queries.aggregate),
   query("ft.cursor", -4, queries.cursor),
