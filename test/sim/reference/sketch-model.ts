@@ -24,7 +24,7 @@ export interface SketchOutcome {
   readonly counts: Counts;
 }
 
-export function runOnSketch(old: Counts, [name, , ...rest]: readonly string[]): SketchOutcome {
+export function runOnSketch(old: Counts, [name = "", , ...rest]: readonly string[]): SketchOutcome {
   const counts = new Map(old);
   const countOf = (item: string): number => Number(counts.get(item) ?? 0);
   const add = (item: string, amount: number): number =>
