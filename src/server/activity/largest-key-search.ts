@@ -1,7 +1,7 @@
 // Searches the groups that this node leads for their largest Redis keys. Sizes are those of MEMORY USAGE.
 //
-// It reads the headers page by page, and pauses in between, so it takes about 2 % of the thread's time. Most headers tell their size. For the
-// other keys it runs the command.
+// It reads the headers page by page, and pauses in between: much longer if clients keep the thread busy. Most headers tell their size. For
+// the other keys it runs the command.
 import { setTimeout as sleep } from "node:timers/promises";
 import { ParsedCommand, typeName } from "../../adapters/redis/index";
 import type { CommandRequests } from "../../adapters/redis/index";
@@ -34,6 +34,8 @@ const PAGE = {
 } as const;
 const PAGE_PAUSE_MS = 20;
 const COMMAND_PAUSE_MS = 2;
+/** Above this share of the thread's time, a pause is longer by this factor. */
+const BUSY = { share: 0.5, factor: 10 } as const;
 const COMMAND_TIMEOUT_MS = 2000;
 /** The search rests this long after the last question. */
 const ASKED_MS = 15_000;
@@ -76,7 +78,7 @@ export class LargestKeySearch {
     while (!found.isFinished && !stopped.aborted && redis.clock.monotonicMs() < this.untilMs) {
       const step = await this.steps.next();
       if (step.done === true) found.isFinished = true;
-      else await sleep(step.value, undefined, { ref: false });
+      else await pause(step.value);
     }
     this.isRunning = false;
   }
@@ -142,4 +144,11 @@ export class LargestKeySearch {
     const entry = { ...rest, key: key.slice(0, MAX_KEY_BYTES), isCut: key.length > MAX_KEY_BYTES, bytes };
     found.keys = [...found.keys, entry].sort((a, b) => b.bytes - a.bytes).slice(0, LISTED_KEYS);
   }
+}
+
+async function pause(ms: number): Promise<void> {
+  const before = performance.eventLoopUtilization();
+  await sleep(ms, undefined, { ref: false });
+  if (performance.eventLoopUtilization(before).utilization > BUSY.share)
+    await sleep((BUSY.factor - 1) * ms, undefined, { ref: false });
 }

@@ -3,10 +3,11 @@ import { statfsSync } from "node:fs";
 import { Client } from "../../../src/client/index";
 import { eventually } from "../../cluster/deadlines";
 import { ProcessCluster } from "../../cluster/process-cluster";
+import { BasaltProcess, temporaryDirectory } from "../support/basalt-process";
 import { KvClient } from "../support/kv-client";
 
 const WAIT_MS = 40_000;
-const KEYS = Array.from({ length: 200 }, (_, at) => `key:${at}`);
+const KEYS = Array.from({ length: 500 }, (_, at) => `key:${at}`);
 let cluster: ProcessCluster;
 
 function clientOf(node: number): Client {
@@ -14,32 +15,37 @@ function clientOf(node: number): Client {
   return new Client({ routers: address, managers: address, retryMs: 0 });
 }
 
-function sizeAbove(least: number): Promise<number> {
-  return eventually(WAIT_MS, `the shards never have ${least} bytes`, async () => {
-    // An idle node would flush.
-    await clientOf(1).query(
-      "MSET",
-      KEYS.slice(0, 8).flatMap((key) => [`busy:${key}`, ""]),
-    );
-    const bytes = (await clientOf(1).manager.listShards()).reduce((sum, shard) => sum + shard.bytes, 0);
-    return bytes > least ? bytes : undefined;
-  });
-}
-
 beforeAll(async () => {
-  cluster = await ProcessCluster.found({ shards: 2, flags: ["--manager-port", "0", "--kv-port", "0"] });
+  cluster = await ProcessCluster.found({ shards: 2, flags: ["--manager-port", "0"] });
 });
 afterAll(() => cluster.close());
 
+// Large values are counted at once, and a cluster of several shards has flushed when it began.
 test("a shard has a size before its rows are flushed", async () => {
-  const kv = new KvClient(cluster.processOf(1).ports["kv"]!);
-  await kv.put("ordered", "x".repeat(30_000));
-  kv.close();
-  await clientOf(1).query(
-    "MSET",
-    KEYS.flatMap((key) => [key, "x".repeat(1000)]),
-  );
-  expect(await sizeAbove(230_000)).toBeLessThan(500_000);
+  const directory = temporaryDirectory("sizes");
+  const node = await BasaltProcess.start({
+    directory: directory.path,
+    flags: ["--manager-port", "0", "--kv-port", "0"],
+  });
+  try {
+    const address = `127.0.0.1:${node.ports["manager"]}`;
+    const client = new Client({ routers: address, managers: address });
+    const kv = new KvClient(node.ports["kv"]!);
+    await Promise.all(KEYS.map((key) => kv.put(key, "x".repeat(100))));
+    kv.close();
+    await client.query(
+      "MSET",
+      KEYS.flatMap((key) => [key, "x".repeat(100)]),
+    );
+    const size = await eventually(WAIT_MS / 2, "the shard has no size", async () => {
+      const { bytes } = await client.manager.getShard("1");
+      return bytes > 100_000 ? bytes : undefined;
+    });
+    expect(size).toBeLessThan(200_000);
+  } finally {
+    await node.kill();
+    directory.remove();
+  }
 });
 
 test("a disk that several nodes share counts once", async () => {

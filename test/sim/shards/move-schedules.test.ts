@@ -305,3 +305,18 @@ test("a split that cannot ask its shard can be cancelled", async () => {
   await cluster.until(cluster.process(1).cluster.jobs.steer(stuck, "cancel"));
   expect((await cluster.ended(stuck)).state).toBe("cancelled");
 });
+
+test("a merged group keeps its receipts only while a node may ask for them", async () => {
+  const cluster = await ScriptedCluster.start();
+  const { jobs } = cluster.process(1).cluster;
+  const { forwarder } = cluster.process(3).cluster;
+  await cluster.send(3, `SET ${KEY} 1`);
+  const awaits = jest.spyOn(forwarder, "awaits").mockImplementation((group) => group === 2);
+  const merge = await cluster.submit({ kind: "merge", shard: 2, into: 3 });
+  const hasEnded = (): boolean => jobs.list().find(({ id }) => id === merge)?.endedMs !== undefined;
+  await cluster.world.runFor(8000);
+  expect([cluster.world.groupOf(KEY), hasEnded()]).toEqual([3, false]);
+  awaits.mockRestore();
+  await cluster.world.runFor(8000);
+  expect(hasEnded()).toBe(true);
+});

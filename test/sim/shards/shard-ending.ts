@@ -59,7 +59,7 @@ const OTHER_ROWS = [
 ];
 /** The observed order is almost always valid. So a search that needs more attempts than this will find nothing. */
 const MAX_DETOURS = 1000;
-/** A merge waits a minute for the receipts of its group, and a rollback may follow it. */
+/** A merge may wait a minute for the receipts of its group, and a rollback may follow it. */
 const LONGER_THAN_ANY_JOB_MS = 240_000;
 const LONGER_THAN_ANY_MESSAGE_MS = 1_500;
 const LONGER_THAN_ANY_TIME_TO_LIVE_MS = 2_000;
