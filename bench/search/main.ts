@@ -119,7 +119,8 @@ async function compareVectors(client: Redis, options: Options): Promise<void> {
     }
     return [found, (performance.now() - beganMs) / queryCount];
   };
-  await search("*");
+  // Both threads of a query need some thousands of runs until V8 has compiled their code.
+  for (let pass = 0; pass < 4; pass++) await search("*");
   const [[found, queryMs], [filtered, filteredMs]] = [await search("*"), await search("@part:{0}")];
   const times = (own: number, other: number): string =>
     `${own.toFixed(2)} against ${other.toFixed(2)}, ${(own / other).toFixed(2)} ×`;
