@@ -56,7 +56,7 @@ export function decodeValue(
     );
     return hashWithTimes(header, own, rowsBehind(companion));
   }
-  if (type === ValueType.json) return documentValue(storedDocument(own, header), expiryMs);
+  if (type === ValueType.json) return documentValue(storedDocument(joined(own), header), expiryMs);
   const sketch = storedSketch(own, header);
   if (sketch !== undefined) return sketch;
   const isPacked = encoding === ValueEncoding.packed;

@@ -20,6 +20,7 @@ import { ShardReplica } from "../cluster/nodes/shard-replica";
 import type { NotedGroup, ShardRecords, Sharding } from "../cluster/nodes/shard-replica";
 import { usesTrunks } from "../cluster/nodes/wired-links";
 import { SimulatedCluster } from "../cluster/simulated-cluster";
+import { limitDocuments } from "../collection-limits";
 import { randomLimits } from "../node-limits";
 import type { NodeLimits } from "../node-limits";
 import { Proposals } from "../checks/proposals";
@@ -64,7 +65,7 @@ export interface ShardOptions {
   readonly isShort?: boolean;
   /** Further clients use a DynamoDB table. */
   readonly hasTables?: boolean;
-  /** Half of the commands concern JSON documents, filters and sketches. */
+  /** Most commands concern JSON documents, filters and sketches. */
   readonly hasDocuments?: boolean;
   /** The only Redis clients write and search hashes. */
   readonly searches?: boolean;
@@ -165,6 +166,7 @@ export class ShardWorld extends SimulatedCluster {
     this.transactions = new TransactionNotes(this.order, () => this.processes);
     // The catalog needs a batch of some size.
     const limits = { ...randomLimits(random), maxEffectsBytes: 1 << 30, ...(isScripted && WIDE_LIMITS) };
+    if (options.hasDocuments === true) limitDocuments(options.seed % 4 !== 0);
     this.history = new ClusterHistory(agenda, (order) => this.order.survived(order), limits);
     this.network = new Network(
       agenda,
@@ -205,7 +207,7 @@ export class ShardWorld extends SimulatedCluster {
       workload:
         options.hasDocuments === true
           ? withDocuments(this.workload, {
-              JSON: HASHES,
+              JSON: HASHES.slice(0, 2),
               BF: SETS,
               CF: LISTS,
               CMS: SORTED_SETS,

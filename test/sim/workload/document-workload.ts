@@ -72,7 +72,7 @@ export function sketchCommand(random: SeededRandom, family: SketchFamily, key: s
   return [`${family}.${name}`, key, ...rest];
 }
 
-/** Half of the commands concern these types. They take the keys of other types, so that each meets the others. */
+/** Most commands concern these types. They take the keys of other types, so that each meets the others. */
 export function withDocuments(
   workload: Workload,
   keys: Readonly<Record<"JSON" | SketchFamily, readonly string[]>>,
@@ -80,7 +80,9 @@ export function withDocuments(
   const own: Workload["command"] = (random, value) => {
     const family = random.pick(SKETCH_FAMILIES);
     const [document, sketch] = [random.pick(keys.JSON), random.pick(keys[family])];
-    if (random.chance(0.4)) return jsonCommand(random, document, value);
+    // A short run must create its documents early, or it changes none.
+    if (random.chance(0.2)) return ["JSON.SET", document, "$", wholeDocument(random, value)];
+    if (random.chance(0.5)) return jsonCommand(random, document, value);
     if (random.chance(0.7)) return sketchCommand(random, family, sketch);
     return random.pick<() => string[]>([
       () => [
@@ -95,7 +97,7 @@ export function withDocuments(
   const mixed =
     (usual: Workload["command"]): Workload["command"] =>
     (random, value) =>
-      (random.chance(0.5) ? own : usual)(random, value);
+      (random.chance(0.75) ? own : usual)(random, value);
   return {
     key: workload.key,
     counter: workload.counter,
