@@ -12,6 +12,7 @@ test.each(["v1", "v1alpha"])("tools find RaftAdmin without a leading dot (%s)", 
   const reflection = new GrpcReflection(address, credentials.createInsecure(), {}, version);
   expect(await reflection.listServices()).toEqual([
     "RaftAdmin",
+    "basalt.archive.v1.Archive",
     "basalt.backups.v1.Backups",
     "basalt.balancer.v1.Balancer",
     "basalt.admin.v1.Replicas",
