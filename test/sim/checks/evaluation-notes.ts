@@ -197,7 +197,9 @@ export class EvaluationNotes {
   private goesOnWaiting({ connection, session }: CommandContext): boolean {
     if (connection.awaited === undefined) return false;
     const operation = this.process.operationOf(connection as Connection);
-    const wasWaiting = this.waitingIn.get(operation) === this.process.epoch;
+    // What was certain under an earlier leader stays so.
+    const isCertain = (connection as Connection)["execution"].waits.blocked?.["hasFoundNothing"] === true;
+    const wasWaiting = isCertain || this.waitingIn.get(operation) === this.process.epoch;
     this.waitingIn.set(operation, this.process.epoch);
     return wasWaiting && !session.hasWritten;
   }
