@@ -42,7 +42,7 @@ const ESCAPES =
 /** Two escapes that make one character. */
 const LONGEST_ESCAPE = 12;
 
-/** What may come next. */
+/** The tokens that may come next. */
 const enum Next {
   value,
   valueOrEnd,

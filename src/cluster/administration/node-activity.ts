@@ -1,4 +1,4 @@
-// What the Redis clients of one node do. server/activity/ finds it out. All of it travels as JSON: add optional fields, but change none.
+// The activity of one node's Redis clients. server/activity/ records it. All of it travels as JSON: add optional fields, but change none.
 import type { ByteString } from "../../base/index";
 
 export interface NodeActivity {

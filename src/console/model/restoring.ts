@@ -20,7 +20,7 @@ export interface RestoredPart {
   readonly into: string;
 }
 
-/** What the command says while a field is empty. */
+/** The command's placeholders for empty fields. */
 export const PART_DEFAULTS = {
   all: { name: "", into: "restored" },
   keys: { name: "*", into: "redis://USER:PASSWORD@HOST:PORT" },

@@ -15,7 +15,7 @@ import type { Found, Pairs } from "./document";
 import { partsOf } from "./query-run";
 import type { QueryRun } from "./query-run";
 
-/** What the node has read of one document: the values of some sources, and the whole document if that was asked for. */
+/** The loaded parts of one document: the values of some sources, and the whole document if that was asked for. */
 export interface Loaded {
   readonly found: readonly Found[];
   readonly whole: Pairs;

@@ -61,7 +61,7 @@ export interface Definition {
   readonly options: string[];
   stopwords: readonly ByteString[];
   readonly fields: Field[];
-  /** What is read from a document: the sources of the fields in their order, then those that the options name. */
+  /** The sources to read from a document: those of the fields in their order, then those that the options name. */
   readonly sources: ByteString[];
 }
 

@@ -1,4 +1,4 @@
-// What the commands on documents share: their arguments, their errors, and the two forms of their replies.
+// The shared parts of the commands on documents: their arguments, their errors, and the two forms of their replies.
 //
 // With a JSONPath, the reply is an array with an element for each match, which is null if the command does not apply to that value.
 // With a legacy path it is one such element, and an error if there is none.

@@ -30,7 +30,7 @@ import {
 import { textBytesOf } from "./references";
 import type { StoredDocument } from "./stored-document";
 
-/** What a command tells of each match. */
+/** A command's answer for each match. */
 interface Inspection {
   /** The first byte of the values to which it applies, and their name in an error. Absent for all values. */
   readonly kind?: readonly [opening: string, name: string];

@@ -30,7 +30,7 @@ const BY_NUMBER = "\x01";
 const BY_NAME = "\x02";
 const NAME_AT = 1 + NUMBER_BYTES;
 
-/** What a container needs from its document. */
+/** The parts of its document that a container needs. */
 export interface ValueStore {
   readonly work: Work;
   readonly rows: TreeRows;

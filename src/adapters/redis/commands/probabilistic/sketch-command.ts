@@ -1,4 +1,4 @@
-// What the commands on filters and sketches share. They throw a `refusal` for bad input, which is safe until they call `saveSketch`.
+// Helpers for the commands on filters and sketches. These throw a `refusal` for bad input, which is safe until they call `saveSketch`.
 import { BasaltError, Level } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import { loaded } from "../../../../kv/index";

@@ -1,4 +1,4 @@
-// What the search commands share.
+// The shared parts of the search commands.
 
 import type { ByteString } from "../../../../base/index";
 import type { Arguments } from "../../../../resp/index";
