@@ -98,6 +98,10 @@ test("flushes are in the audit log, also if the node is killed right after its r
     script,
     "MULTI",
     "SWAPDB 1 2",
+    "SELECT 5",
+    "SELECT 99",
+    "FLUSHDB",
+    "SELECT 3",
     "EXEC",
     "FLUSHDB ASYNC",
     "FLUSHALL",
@@ -108,6 +112,7 @@ test("flushes are in the audit log, also if the node is killed right after its r
   expect(await admin.audit("action=database")).toMatchObject([
     { action: "database.flush_all", user: "default", via: "redis", ip: "127.0.0.1", success: true },
     { action: "database.flush", resource_id: "3" },
+    { action: "database.flush", resource_id: "5" },
     { action: "database.swap", resource_id: "1 2" },
     { action: "database.flush", resource_id: "3", detail: "in a script" },
   ]);

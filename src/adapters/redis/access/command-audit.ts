@@ -47,7 +47,9 @@ export function auditRefused(client: ClientContext, command: Command, error: str
 export function auditQueued(client: ClientContext, command: Command): void {
   if (!(command.name in ACTIONS)) return;
   const queued = queuedOf.get(client) ?? new Map<number, Described>();
-  queued.set(client.transaction.queued.length - 1, describe(client, command, client.args));
+  const { args, server, transaction } = client;
+  const database = server.settings.clusterMode ? 0 : (transaction.selected ?? client.database);
+  queued.set(transaction.queued.length - 1, describe({ server, database }, command, args));
   queuedOf.set(client, queued);
 }
 
@@ -119,7 +121,11 @@ function record(client: ClientContext, described: Described, error: string | und
   });
 }
 
-function describe({ server, database }: ScriptClient, { name }: Command, args: Arguments): Described {
+function describe(
+  { server, database }: Pick<ScriptClient, "server" | "database">,
+  { name }: Command,
+  args: Arguments,
+): Described {
   const action = ACTIONS[name]!;
   if (name === "flushall") return { action };
   if (name === "flushdb") return { action, resourceId: String(database) };

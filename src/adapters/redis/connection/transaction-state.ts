@@ -3,6 +3,7 @@
 import { Watcher } from "../../../kv/index";
 import type { TransactionKey, WatchedKeys } from "../../../transactions/index";
 import type { Arguments, ReplyWriter } from "../../../resp/index";
+import { isDatabase } from "../commands/integer-arguments";
 import type { Command } from "../table/command";
 import { ERR_NOT_IN_TRANSACTION, ERR_TRANSACTION_TOO_LARGE } from "../errors";
 
@@ -37,6 +38,8 @@ export class TransactionState<Context> {
   private watchIsLost = false;
   /** A queued command changes the state of the client, such as its database. */
   changesClient = false;
+  /** The last database that a queued SELECT has named. */
+  selected: number | undefined;
   /** A queued command must not run twice, so the evaluation of EXEC must not be taken back and repeated. */
   mustRunOnce = false;
   /** A queued command counts as a write for CLIENT PAUSE. */
@@ -52,6 +55,7 @@ export class TransactionState<Context> {
 
   open(): void {
     this.isOpen = true;
+    this.selected = undefined;
     this.changesClient = this.mustRunOnce = this.mayReplicate = this.addsData = false;
   }
 
@@ -76,6 +80,8 @@ export class TransactionState<Context> {
     if (!this.isAborted) {
       this.queuedBytes += bytes;
       this.changesClient ||= command.changesClient;
+      const index = command.name === "select" ? args.safeInteger(1) : undefined;
+      if (index !== undefined && isDatabase(index)) this.selected = index;
       this.mustRunOnce ||= command.changesClient || command.isAdministrative;
       this.mayReplicate ||= command.mayReplicate;
       this.addsData ||= command.addsData;
