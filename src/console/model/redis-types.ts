@@ -63,7 +63,7 @@ const TYPES: Readonly<Record<string, RedisType>> = {
   },
   [JSON_TYPE]: {
     title: "JSON",
-    size: "MEMORY USAGE",
+    size: "JSON.DEBUG MEMORY",
     read: 'JSON.GET $1 INDENT "  " NEWLINE "\\n" SPACE " "',
   },
   "MBbloom--": { title: "Bloom filter", read: "BF.INFO $1", columns: PROPERTIES },

@@ -173,6 +173,7 @@ test("a JSON document is edited, and filters and sketches are shown", async () =
   expect(await rowsOf("JSON.GET doc")).toEqual(['{"name":"Zoë"}']);
   await tab.page.getByText("1234567890123456789").waitFor({ state: "detached" });
   await loseRace("Edit the value", "Value", "1", () => client.query("JSON.SET doc .name 2"));
+  expect(await rowsOf("JSON.GET doc")).toEqual(['{"name":2}']);
 
   await client.query("TOPK.RESERVE top 3");
   const sketches = {

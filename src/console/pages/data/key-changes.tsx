@@ -1,12 +1,16 @@
 // The changes of one Redis key, each as the question that precedes it. They are ordinary commands, so the user's rules apply.
 //
-// An edit must not overwrite what a client has written while the dialog was open. For a string, SET IFEQ makes sure of that. Other values
-// are read again just before the write.
+// An edit must not overwrite what a client has written while the dialog was open. For a string, SET IFEQ makes sure of that, and for a
+// document a script. Other values are read again just before the write.
 import type { Client, Param } from "../../../client/index";
 import type { Question } from "../../app/session";
 import { CHANGED, JSON_TYPE, duration, redisType, shown } from "../../model/index";
 import type { ChosenKey, RedisType } from "../../model/index";
 import { Field, TextField } from "../../parts/index";
+
+const SET_DOCUMENT_IF_EQUAL = `
+  if redis.call("JSON.GET", KEYS[1], "INDENT", "  ", "NEWLINE", "\\n", "SPACE", " ") ~= ARGV[2] then return false end
+  return redis.pcall("JSON.SET", KEYS[1], "$", ARGV[1])`;
 
 export interface ElementRow {
   readonly at: number;
@@ -68,8 +72,7 @@ export class KeyChanges {
     return this.edit("Value", before, async (after) => {
       if (this.typeName !== JSON_TYPE)
         return (await this.run("SET $1 $2 IFEQ $3 KEEPTTL", after, before)) !== undefined;
-      if ((await this.run(this.type.read!)) !== before) return false;
-      return (await this.run("JSON.SET $1 $ $2 XX", after)) !== undefined;
+      return (await this.run("EVAL $2 1 $1 $3 $4", SET_DOCUMENT_IF_EQUAL, after, before)) !== undefined;
     });
   }
 
