@@ -112,3 +112,15 @@ test("the changes of filters are refused, because their earlier items are missin
   expect(() => translated("bf.add seen item")).toThrow(/filters and sketches/);
   expect(translated("json.set k $ 1")).toBe("json.set k $ 1");
 });
+
+test.each(["JSON.CLEAR k $", "JSON.DEL k $.a[?(@>1)]"])(
+  "%s may have another effect, so it warns once",
+  (sent) => {
+    const warnings: string[] = [];
+    const translator = newTranslator(false, (sentence) => warnings.push(sentence));
+    translated('JSON.SET k $ "[?"', translator);
+    expect(warnings).toEqual([]);
+    expect([translated(sent, translator), translated(sent, translator)]).toEqual([sent, sent]);
+    expect(warnings).toEqual([expect.stringContaining("--check")]);
+  },
+);

@@ -22,6 +22,8 @@ const OF_SKETCHES = /^(BF|CF|CMS|TOPK|TDIGEST)\./;
 
 const WITHOUT_PRODUCERS =
   "Warning: the source uses XADD with IDMP, which Basalt does not have. The entries are copied, but not the producers' ids for them.";
+const OTHER_JSON_EFFECTS =
+  "Warning: the source changes JSON documents with JSON.CLEAR or with filters, whose effects differ between servers. Compare the keys with --check before you switch.";
 export const SLOTS_HAVE_MOVED = "Slots have moved between the masters.";
 
 /** The changes cannot bring Basalt up to date. The message is a sentence that says why. */
@@ -43,7 +45,7 @@ export interface TranslatorOptions {
 export class Translator {
   /** Whether a field of a hash may have got a deferred time. */
   defersFields = false;
-  private hasWarned = false;
+  private readonly warnings = new Set<string>();
 
   constructor(private readonly options: TranslatorOptions) {}
 
@@ -57,6 +59,8 @@ export class Translator {
         "UNSUPPORTED",
         "Basalt cannot continue the filters and sketches of another server",
       );
+    if (name === "JSON.CLEAR" || (name.startsWith("JSON.") && words[2]?.includes("[?") === true))
+      this.warnOnce(OTHER_JSON_EFFECTS);
     return {
       database: OF_ALL_DATABASES.has(name) ? 0 : databases.targetOf(database),
       commands: this.commandsFor(name, words, nowMs),
@@ -103,10 +107,12 @@ export class Translator {
     );
   }
 
-  private readonly warnOfProducers = (): void => {
-    if (!this.hasWarned) this.options.warn(WITHOUT_PRODUCERS);
-    this.hasWarned = true;
-  };
+  private readonly warnOfProducers = (): void => this.warnOnce(WITHOUT_PRODUCERS);
+
+  private warnOnce(sentence: string): void {
+    if (!this.warnings.has(sentence)) this.options.warn(sentence);
+    this.warnings.add(sentence);
+  }
 }
 
 /** Another master of the cluster may have brought the same library. */
