@@ -18,8 +18,17 @@ export {
   unquoted,
 } from "./json-text";
 export type { Json, JsonKind } from "./json-text";
-export { JsonError, MAX_DEPTH, MAX_MATCHES, Work, checkDocumentBytes, tooDeep } from "./limits";
-export { parsePath } from "./path-parser";
+export {
+  JsonError,
+  MAX_DEPTH,
+  MAX_DOCUMENT_BYTES,
+  MAX_MATCHES,
+  Work,
+  checkDocumentBytes,
+  checkHeldBytes,
+  tooDeep,
+} from "./limits";
+export { isLegacyPath, parsePath } from "./path-parser";
 export type { JsonPath } from "./path-parser";
 export { selectMatches, selectInText } from "./selection";
 export type { Match } from "./selection";

@@ -7,13 +7,13 @@ export type Json = ByteString;
 
 export type JsonKind = "object" | "array" | "string" | "integer" | "number" | "boolean" | "null";
 
-export const QUOTE = 0x22;
-export const COMMA = 0x2c;
-export const BACKSLASH = 0x5c;
-export const OPENING_BRACE = 0x7b;
-export const CLOSING_BRACE = 0x7d;
+const QUOTE = 0x22;
+const COMMA = 0x2c;
+const BACKSLASH = 0x5c;
+const OPENING_BRACE = 0x7b;
+const CLOSING_BRACE = 0x7d;
 /** A bracket differs from its brace only in this bit. */
-export const BRACE_BIT = 0x20;
+const BRACE_BIT = 0x20;
 
 const KINDS: Readonly<Record<string, JsonKind>> = {
   "{": "object",
@@ -57,12 +57,14 @@ export function endOfValue(text: ByteString, at: number, limit = text.length): n
 }
 
 function endOfString(text: ByteString, at: number, limit: number): number {
-  while (at <= limit) {
-    at = text.indexOf('"', at + 1);
-    if (at < 0) throw corruptRow("a JSON string has no end");
-    let backslashes = 0;
-    while (text.charCodeAt(at - 1 - backslashes) === BACKSLASH) backslashes++;
-    if (backslashes % 2 === 0) break;
+  const quote = text.indexOf('"', at + 1);
+  if (quote < 0) throw corruptRow("a JSON string has no end");
+  if (text.charCodeAt(quote - 1) !== BACKSLASH) return quote + 1;
+  // A search for each of many escaped quotes would be slower.
+  for (at++; at <= limit; at++) {
+    const byte = text.charCodeAt(at);
+    if (byte === QUOTE) break;
+    if (byte === BACKSLASH) at++;
   }
   return at + 1;
 }

@@ -1,7 +1,7 @@
 // Parses paths. docs/json.md shows their syntax. A legacy path is the same without its beginning: `a.b` and `.a.b` mean `$.a.b`.
 import { bytesOf } from "../base/index";
 import type { ByteString } from "../base/index";
-import { BRACE_BIT, CLOSING_BRACE, OPENING_BRACE, isContainer, quoted } from "./json-text";
+import { isContainer, quoted } from "./json-text";
 import type { Json } from "./json-text";
 import { JsonError, MAX_PATH_BYTES, MAX_PATH_NESTING } from "./limits";
 import { parseShortJson } from "./text-parser";
@@ -55,11 +55,15 @@ const SCALAR = /true|false|null|-?\d[\d.eE+-]*/y;
 const STRING = /"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'/sy;
 const BLANKS = /[ \t\r\n]*/y;
 
+export function isLegacyPath(text: ByteString): boolean {
+  return !/^\$(?:$|[.[])/.test(text);
+}
+
 /** Throws a JsonError. */
 export function parsePath(text: ByteString): JsonPath {
   if (text.length > MAX_PATH_BYTES)
     throw new JsonError(`a JSON path may have at most ${MAX_PATH_BYTES} bytes`);
-  const isLegacy = !/^\$(?:$|[.[])/.test(text);
+  const isLegacy = isLegacyPath(text);
   return { text, isLegacy, segments: text === "." ? [] : new PathParser(text, isLegacy ? 0 : 1).whole() };
 }
 
@@ -147,9 +151,11 @@ class PathParser {
     const { text, at } = this;
     for (let depth = 0; this.at < text.length;) {
       if (this.match(STRING) !== undefined) continue;
-      const byte = text.charCodeAt(this.at++) | BRACE_BIT;
-      if (byte === OPENING_BRACE) depth++;
-      else if (byte === CLOSING_BRACE && --depth === 0) break;
+      const byte = text[this.at]!;
+      if (`"'`.includes(byte)) throw this.unexpected();
+      this.at++;
+      if (isContainer(byte)) depth++;
+      else if ("]}".includes(byte) && --depth === 0) break;
     }
     return text.slice(at, this.at);
   }

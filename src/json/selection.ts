@@ -7,7 +7,7 @@ import { eachMember, memberAt, textSource, withoutPauses } from "./containers";
 import type { Container, JsonSource, Member } from "./containers";
 import { isContainer, unquoted } from "./json-text";
 import type { Json } from "./json-text";
-import { JsonError, MAX_MATCHES } from "./limits";
+import { JsonError, MAX_MATCHES, checkHeldBytes } from "./limits";
 import type { Condition, JsonPath, Operand, Query, Segment, Selector } from "./path-parser";
 import { Patterns } from "./patterns";
 
@@ -15,6 +15,10 @@ import { Patterns } from "./patterns";
 export interface Match extends Member {
   readonly parent: Match | undefined;
 }
+
+const MATCH_BYTES = 100;
+/** A value may be a copy from a row. A longer one is a part of a text that is in memory anyway. */
+const MAX_COPIED_BYTES = 4096;
 
 /** Throws a JsonError if the path exceeds a limit. */
 export function selectMatches(
@@ -35,6 +39,8 @@ class Selection {
   /** A query that begins at the root has the same matches for every tested value. */
   private absolute: Map<Query, readonly Match[]> | undefined;
   private patterns: Patterns | undefined;
+  /** The memory of the matches. Those of earlier segments count, too, because they are the parents. */
+  private heldBytes = 0;
 
   constructor(
     private readonly source: JsonSource,
@@ -55,9 +61,8 @@ class Selection {
   private *apply(segment: Segment, parent: Match, found: Match[]): Steps {
     const { source } = this;
     const container = yield* source.open(parent.value);
-    const matchOf = ({ index, name, value }: Member): Match => ({ parent, index, name, value });
     const add = (member: Member): void => {
-      if (found.push(matchOf(member)) > MAX_MATCHES)
+      if (found.push(this.matchOf(parent, member)) > MAX_MATCHES)
         throw new JsonError(`a JSON path may match at most ${MAX_MATCHES} values`);
     };
     for (const selector of segment.selectors) {
@@ -66,8 +71,21 @@ class Selection {
     }
     if (!segment.isDeep) return;
     yield* eachMember(container, source.work, (member) =>
-      isContainer(member.value) ? this.apply(segment, matchOf(member), found) : true,
+      isContainer(member.value) ? this.descend(segment, parent, member, found) : true,
     );
+  }
+
+  private *descend(segment: Segment, parent: Match, member: Member, found: Match[]): Steps {
+    const { heldBytes } = this;
+    const { length } = found;
+    yield* this.apply(segment, this.matchOf(parent, member), found);
+    if (found.length === length) this.heldBytes = heldBytes;
+  }
+
+  private matchOf(parent: Match, { index, name, value }: Member): Match {
+    this.heldBytes += MATCH_BYTES + name.length + Math.min(value.length, MAX_COPIED_BYTES);
+    checkHeldBytes(this.heldBytes, "matches");
+    return { parent, index, name, value };
   }
 
   private *choose(selector: Selector, container: Container, add: (member: Member) => void): Steps {
@@ -137,11 +155,14 @@ class Selection {
   }
 
   private *query(query: Query, tested: Match): Steps<readonly Match[]> {
-    if (!query.isAbsolute) return yield* this.follow(tested, query.segments);
-    const known = (this.absolute ??= new Map<Query, readonly Match[]>());
+    const known = this.absolute?.get(query);
+    if (known !== undefined) return known;
+    const { heldBytes } = this;
+    const matches = yield* this.follow(query.isAbsolute ? this.root : tested, query.segments);
+    this.heldBytes = heldBytes;
     // Two matches tell all that a condition asks.
-    if (!known.has(query)) known.set(query, (yield* this.follow(this.root, query.segments)).slice(0, 2));
-    return known.get(query)!;
+    if (query.isAbsolute) (this.absolute ??= new Map()).set(query, matches.slice(0, 2));
+    return matches;
   }
 
   /** A query has a value only if it has exactly one match. */

@@ -2,25 +2,16 @@
 //
 //   { "a" : 1.50, "b" : "\u00e9", "a" : 2e0 }      →      {"a":2.0,"b":"é"}
 //
+// Most of a text is canonical already. So the pass only reads, and copies a run of bytes when something after it must be replaced.
 // Repeated names are rare. So the pass only compares the hashes of names, and an object with two equal hashes is rebuilt at its end.
 import { isUtf8 } from "node:buffer";
 import { textOf, writeText } from "../base/index";
 import type { ByteString } from "../base/index";
 import type { Steps } from "../kv/index";
 import { TextContainer, eachMember, openText, withoutPauses } from "./containers";
-import {
-  BACKSLASH,
-  BRACE_BIT,
-  CLOSING_BRACE,
-  COMMA,
-  OPENING_BRACE,
-  QUOTE,
-  doubleText,
-  isJsonInteger,
-  quoted,
-} from "./json-text";
+import { doubleText, isJsonInteger, quoted } from "./json-text";
 import type { Json } from "./json-text";
-import { JsonError, MAX_DEPTH, Work, checkDocumentBytes, tooDeep } from "./limits";
+import { JsonError, MAX_DEPTH, MAX_DIGITS, Work, checkDocumentBytes, tooDeep } from "./limits";
 
 export interface ParsedJson {
   readonly text: Json;
@@ -28,36 +19,42 @@ export interface ParsedJson {
   readonly depth: number;
 }
 
-/** A text of this size is parsed in one step, which takes less than a millisecond. */
+/** A text of this size is parsed in one step, which takes about a millisecond. */
 const STEP_BYTES = 128 * 1024;
 /** An object with more names keeps their hashes in a set. */
 const FEW_NAMES = 48;
+/** A longer run is copied by a call into Node.js. */
+const LOOP_BYTES = 64;
 /** Every decimal number with this many digits is the shortest text of its double. */
 const EXACT_DIGITS = 15;
 const SAFE_INTEGER_DIGITS = 18;
-const [SPACE, PLUS, MINUS, POINT, ZERO, COLON, LOWER_E] = [0x20, 0x2b, 0x2d, 0x2e, 0x30, 0x3a, 0x65];
-const [LOWER_F, LOWER_T] = [0x66, 0x74];
-const ESCAPES =
-  /^(?:\\["\\/bfnrt]|\\u[dD][89abAB][\da-fA-F]{2}\\u[dD][c-fC-F][\da-fA-F]{2}|\\u(?![dD][89a-fA-F])[\da-fA-F]{4})/;
-/** Two escapes that make one character. */
-const LONGEST_ESCAPE = 12;
+// Imported constants and enums are properties, which V8 loads each time. With these, the parser takes a fifth less time.
+const [QUOTE, COMMA, BACKSLASH, OPENING_BRACE, CLOSING_BRACE] = [0x22, 0x2c, 0x5c, 0x7b, 0x7d];
+/** A bracket differs from its brace only in this bit. */
+const BRACE_BIT = 0x20;
+const [SPACE, PLUS, MINUS, POINT, SLASH, ZERO, COLON] = [0x20, 0x2b, 0x2d, 0x2e, 0x2f, 0x30, 0x3a];
+const [LOWER_A, LOWER_E, LOWER_F, LOWER_T, LOWER_U] = [0x61, 0x65, 0x66, 0x74, 0x75];
+/** The canonical form of each ASCII character inside a string. */
+const ASCII_TEXTS = Array.from({ length: 0x80 }, (_, code) => quoted(String.fromCharCode(code)).slice(1, -1));
+/** By the letter after the backslash. */
+const SHORT_ESCAPES = new Map(
+  ASCII_TEXTS.filter(({ length }) => length === 2).map((text) => [text.charCodeAt(1), text]),
+);
+/** As in `\u00e9`. */
+const LONG_ESCAPE_BYTES = 6;
 
 /** The tokens that may come next. */
-const enum Next {
-  value,
-  valueOrEnd,
-  name,
-  nameOrEnd,
-  colon,
-  commaOrEnd,
-}
+const [VALUE, VALUE_OR_END, NAME, NAME_OR_END, AFTER_NAME, AFTER_VALUE] = [0, 1, 2, 3, 4, 5];
 
 /** An open array or object. */
 interface Frame {
+  readonly outer: Frame | undefined;
+  readonly depth: number;
   readonly isObject: boolean;
   /** Where it begins in the output. */
   readonly start: number;
-  readonly hashes: number[];
+  /** Where its names begin among the hashes of all open objects. */
+  readonly firstHash: number;
   manyHashes: Set<number> | undefined;
   mayRepeat: boolean;
 }
@@ -79,12 +76,21 @@ export function parseShortJson(input: Buffer, start = 0, end = input.length): Pa
 }
 
 class TextParser {
-  private readonly frames: Frame[] = [];
+  private frame: Frame | undefined;
   private at: number;
+  private next = VALUE;
+  /** The input before `copied` has become the output before `written`. From there up to `at`, it is canonical. */
+  private copied: number;
   private written = 0;
-  private next = Next.value;
   private depth = 0;
-  private isAscii = true;
+  /** Of all bytes inside strings. */
+  private bits = 0;
+  /** A step has ended inside a string. */
+  private isInString = false;
+  /** Of that string so far. */
+  private hash = 0;
+  private readonly hashes: number[] = [];
+  private hashCount = 0;
   /** Where the object begins that has just ended and may repeat a name. */
   private suspectAt: number | undefined;
 
@@ -95,195 +101,245 @@ class TextParser {
     private readonly end: number,
     private output: Buffer,
   ) {
-    this.at = start;
+    this.at = this.copied = start;
   }
 
   *steps(): Steps<ParsedJson> {
-    do {
-      checkDocumentBytes(this.written);
-      if (this.suspectAt !== undefined) yield* this.removeRepetitions(this.suspectAt);
-      yield "pause";
-    } while (!this.advance(Math.min(this.end, this.at + STEP_BYTES)));
-    return this.result();
+    const work = new Work();
+    for (;;) {
+      if (this.suspectAt !== undefined) yield* this.removeRepetitions(this.suspectAt, work);
+      const { at } = this;
+      if (this.advance(Math.min(this.end, at + STEP_BYTES))) return this.result();
+      checkDocumentBytes(this.outputAt(this.at));
+      if (work.isSpent(2 * (this.at - at))) yield "pause";
+    }
   }
 
   result(): ParsedJson {
-    if (this.frames.length > 0 || this.next !== Next.commaOrEnd) throw this.unexpected(this.end);
-    if (!this.isAscii && !isUtf8(this.input.subarray(this.start, this.end)))
+    const { input, start, end, depth } = this;
+    if (this.frame !== undefined || this.next !== AFTER_VALUE || this.isInString) throw this.unexpected(end);
+    checkDocumentBytes(this.outputAt(end));
+    if (this.bits >= 0x80 && !isUtf8(input.subarray(start, end)))
       throw new JsonError("invalid JSON: the text is not UTF-8");
-    checkDocumentBytes(this.written);
-    return { text: textOf(this.output, 0, this.written), depth: this.depth };
+    if (this.copied === start) return { text: textOf(input, start, end), depth };
+    this.copyUpTo(end);
+    return { text: textOf(this.output, 0, this.written), depth };
   }
 
-  /** Reads the tokens that begin before `stop`, or up to a suspect object. Returns true if nothing is left to do. */
+  /** Reads about as far as `stop`, or up to a suspect object. Returns true if nothing is left to do. */
   advance(stop: number): boolean {
     const { input } = this;
-    while (this.at < stop) {
-      const byte = input[this.at]!;
-      const { next } = this;
-      if (byte === QUOTE && next <= Next.nameOrEnd) {
-        const from = this.written;
-        this.string();
-        if (next >= Next.name) this.noteName(from);
-        this.next = next >= Next.name ? Next.colon : Next.commaOrEnd;
-      } else if (byte === COLON && next === Next.colon) {
-        this.copyByte(byte, Next.value);
-      } else if (byte === COMMA && next === Next.commaOrEnd && this.frames.length > 0) {
-        this.copyByte(byte, this.frames[this.frames.length - 1]!.isObject ? Next.name : Next.value);
+    let { at, next } = this;
+    if (this.isInString) at = this.string(at, stop, this.hash, next === AFTER_NAME);
+    while (at < stop) {
+      const byte = input[at]!;
+      if (byte === QUOTE && next <= NAME_OR_END) {
+        at = this.string(at + 1, stop, 0, next >= NAME);
+        next = next >= NAME ? AFTER_NAME : AFTER_VALUE;
+      } else if (byte === COLON && next === AFTER_NAME) {
+        next = VALUE;
+        at++;
+      } else if (byte === COMMA && next === AFTER_VALUE && this.frame !== undefined) {
+        next = this.frame.isObject ? NAME : VALUE;
+        at++;
       } else if (byte === SPACE || byte === 0x0a || byte === 0x0d || byte === 0x09) {
-        this.at++;
+        this.copyUpTo(at);
+        this.copied = ++at;
       } else if ((byte | BRACE_BIT) === CLOSING_BRACE) {
-        this.close(byte);
-        if (this.suspectAt !== undefined) return false;
-      } else if (next > Next.valueOrEnd) {
-        throw this.unexpected(this.at);
+        this.close(at++, next);
+        next = AFTER_VALUE;
+        if (this.suspectAt !== undefined) break;
+      } else if (next > VALUE_OR_END) {
+        throw this.unexpected(at);
       } else if ((byte | BRACE_BIT) === OPENING_BRACE) {
-        this.open(byte);
+        this.open(at++, byte === OPENING_BRACE);
+        next = byte === OPENING_BRACE ? NAME_OR_END : VALUE_OR_END;
       } else {
-        if (byte > COLON) this.word(byte === LOWER_T ? "true" : byte === LOWER_F ? "false" : "null");
-        else this.number();
-        this.next = Next.commaOrEnd;
+        if (byte <= COLON) at = this.number(at);
+        else at = this.word(at, byte === LOWER_T ? "true" : byte === LOWER_F ? "false" : "null");
+        next = AFTER_VALUE;
       }
     }
-    return this.at === this.end;
-  }
-
-  private copyByte(byte: number, next: Next): void {
-    this.output[this.written++] = byte;
-    this.at++;
+    this.at = at;
     this.next = next;
+    return at === this.end && this.suspectAt === undefined;
   }
 
-  private open(byte: number): void {
-    const isObject = byte === OPENING_BRACE;
-    const depth = this.frames.push({
-      isObject,
-      start: this.written,
-      hashes: [],
-      manyHashes: undefined,
-      mayRepeat: false,
-    });
+  // ── Arrays and objects ────────────────────────────────────────────────────────────────────────────────────────────
+
+  private open(at: number, isObject: boolean): void {
+    const { frame: outer, hashCount: firstHash } = this;
+    const depth = outer === undefined ? 1 : outer.depth + 1;
     if (depth > MAX_DEPTH) throw tooDeep();
     if (depth > this.depth) this.depth = depth;
-    this.copyByte(byte, isObject ? Next.nameOrEnd : Next.valueOrEnd);
+    const start = this.outputAt(at);
+    this.frame = { outer, depth, isObject, start, firstHash, manyHashes: undefined, mayRepeat: false };
   }
 
-  private close(byte: number): void {
-    const { next } = this;
-    const frame = this.frames.pop();
-    const mayEnd = next === Next.commaOrEnd || next === Next.nameOrEnd || next === Next.valueOrEnd;
-    if (!mayEnd || frame?.isObject !== (byte === CLOSING_BRACE)) throw this.unexpected(this.at);
-    this.copyByte(byte, Next.commaOrEnd);
+  private close(at: number, next: number): void {
+    const { frame } = this;
+    const mayEnd = next === AFTER_VALUE || next === NAME_OR_END || next === VALUE_OR_END;
+    if (!mayEnd || frame?.isObject !== (this.input[at] === CLOSING_BRACE)) throw this.unexpected(at);
+    this.frame = frame.outer;
+    this.hashCount = frame.firstHash;
     if (frame.mayRepeat) this.suspectAt = frame.start;
   }
 
-  private string(): void {
-    const { input, output, end } = this;
-    let { at, written } = this;
-    let bits = 0;
-    output[written++] = input[at++]!;
-    for (;;) {
-      const byte = at < end ? input[at]! : 0;
-      if (byte === QUOTE) break;
-      if (byte < SPACE) throw this.unexpected(at);
-      if (byte === BACKSLASH) {
-        const escape = ESCAPES.exec(textOf(input, at, Math.min(end, at + LONGEST_ESCAPE)))?.[0];
-        if (escape === undefined) throw this.unexpected(at);
-        written = writeCharacter(escape, output, written);
-        at += escape.length;
-      } else {
-        bits |= byte;
-        output[written++] = byte;
-        at++;
-      }
-    }
-    if (bits >= 0x80) this.isAscii = false;
-    output[written] = QUOTE;
-    this.at = at + 1;
-    this.written = written + 1;
-  }
-
-  private noteName(from: number): void {
-    const { output, written } = this;
-    const frame = this.frames[this.frames.length - 1]!;
-    let hash = 0;
-    for (let at = from + 1; at < written - 1; at++) hash = Math.imul(hash ^ output[at]!, 0x01000193) + 1;
-    // V8 stores integers of 31 bits without an allocation.
-    hash >>= 1;
-    const { hashes } = frame;
-    if (hashes.length < FEW_NAMES) {
-      for (let at = 0; at < hashes.length; at++) if (hashes[at] === hash) frame.mayRepeat = true;
-      hashes.push(hash);
+  private noteName(hash: number): void {
+    const { hashes, hashCount } = this;
+    const frame = this.frame!;
+    if (hashCount - frame.firstHash < FEW_NAMES) {
+      for (let at = frame.firstHash; at < hashCount; at++) if (hashes[at] === hash) frame.mayRepeat = true;
+      hashes[this.hashCount++] = hash;
     } else if (!frame.mayRepeat) {
-      const many = (frame.manyHashes ??= new Set(hashes));
+      const many = (frame.manyHashes ??= new Set(hashes.slice(frame.firstHash, hashCount)));
       frame.mayRepeat = many.size === many.add(hash).size;
     }
   }
 
   /** A repeated name keeps its first place and its last value. */
-  private *removeRepetitions(start: number): Steps {
-    const work = new Work();
+  private *removeRepetitions(start: number, work: Work): Steps {
+    this.suspectAt = undefined;
+    this.copyUpTo(this.at);
     const object = yield* openText(textOf(this.output, start, this.written), work);
     const byName = new Map<Json, Json>();
     yield* eachMember(object, work, ({ name, value }) => void byName.set(name, value));
-    this.suspectAt = undefined;
     if (byName.size === object.length) return;
     const text = new TextContainer(true, [...byName.keys()], [...byName.values()]).close();
     writeText(text, this.output, start);
     this.written = start + text.length;
   }
 
-  private word(word: string): void {
-    const { at } = this;
-    for (let letter = 0; letter < word.length; letter++) {
-      if (this.byteAt(at + letter) !== word.charCodeAt(letter)) throw this.unexpected(at);
-      this.output[this.written++] = word.charCodeAt(letter);
+  // ── Other values. Each method returns where its token ends. ───────────────────────────────────────────────────────
+
+  /** Begins after the quote. A long string takes several steps. */
+  private string(at: number, stop: number, hash: number, isName: boolean): number {
+    const { input } = this;
+    let bits = 0;
+    while (at < stop) {
+      const byte = input[at]!;
+      if (byte === QUOTE) break;
+      if (byte < SPACE) throw this.unexpected(at);
+      if (byte === BACKSLASH) {
+        this.hash = hash;
+        at = this.escape(at);
+        hash = this.hash;
+      } else {
+        bits |= byte;
+        hash = hashWith(hash, byte);
+        at++;
+      }
     }
-    this.at += word.length;
+    this.bits |= bits;
+    this.hash = hash;
+    this.isInString = at >= stop;
+    if (at >= stop) return at;
+    // V8 stores integers of 31 bits without an allocation.
+    if (isName) this.noteName(hash & 0x3fff_ffff);
+    return at + 1;
   }
 
-  private number(): void {
-    const { input, at: start } = this;
+  private escape(at: number): number {
+    const letter = this.byteAt(at + 1);
+    let text = SHORT_ESCAPES.get(letter);
+    let end = at + 2;
+    if (letter === SLASH) this.replace(at, end, (text = "/"));
+    else if (text === undefined) {
+      let code = this.escapedCode(at);
+      end = at + LONG_ESCAPE_BYTES;
+      // Beyond 16 bits, a character is a pair of surrogates.
+      if (code >> 11 === 0x1b) {
+        const low = this.escapedCode(end);
+        if (code >> 10 !== 0x36 || low >> 10 !== 0x37) throw this.unexpected(at);
+        code = 0x10000 + ((code & 0x3ff) << 10) + (low & 0x3ff);
+        end += LONG_ESCAPE_BYTES;
+      }
+      this.replace(at, end, (text = ASCII_TEXTS[code] ?? utf8Of(code)));
+    }
+    for (let i = 0; i < text.length; i++) this.hash = hashWith(this.hash, text.charCodeAt(i));
+    return end;
+  }
+
+  private escapedCode(at: number): number {
+    if (this.byteAt(at) !== BACKSLASH || this.byteAt(at + 1) !== LOWER_U) throw this.unexpected(at);
+    let code = 0;
+    for (let i = at + 2; i < at + LONG_ESCAPE_BYTES; i++) {
+      const byte = this.byteAt(i);
+      const letter = (byte | 0x20) - LOWER_A;
+      if ((byte ^ ZERO) > 9 && (letter < 0 || letter > 5)) throw this.unexpected(at);
+      code = 16 * code + (byte < COLON ? byte - ZERO : 10 + letter);
+    }
+    return code;
+  }
+
+  private word(at: number, word: string): number {
+    for (let letter = 0; letter < word.length; letter++)
+      if (this.byteAt(at + letter) !== word.charCodeAt(letter)) throw this.unexpected(at);
+    return at + word.length;
+  }
+
+  private number(start: number): number {
+    const { input } = this;
     const first = input[start] === MINUS ? start + 1 : start;
-    const point = this.byteAt(first) === ZERO ? first + 1 : this.endOfDigits(first);
+    const beginsWithZero = this.byteAt(first) === ZERO;
+    const point = beginsWithZero ? first + 1 : this.endOfDigits(first);
     const mark = this.byteAt(point) === POINT ? this.endOfDigits(point + 1) : point;
     let end = mark;
     if ((this.byteAt(mark) | 0x20) === LOWER_E) {
       const sign = this.byteAt(mark + 1);
       end = this.endOfDigits(sign === PLUS || sign === MINUS ? mark + 2 : mark + 1);
     }
-    this.at = end;
-    const beginsWithZero = input[first] === ZERO;
     const isCanonical =
       end === point
         ? end - first <= SAFE_INTEGER_DIGITS && !(beginsWithZero && first > start)
         : end === mark &&
           end - first <= EXACT_DIGITS + 1 &&
           (end === point + 2 || (input[end - 1] !== ZERO && !(beginsWithZero && input[point + 1] === ZERO)));
-    if (!isCanonical) return this.rewriteNumber(textOf(input, start, end), end === point);
-    for (let at = start; at < end; at++) this.output[this.written++] = input[at]!;
-  }
-
-  private rewriteNumber(given: ByteString, isWhole: boolean): void {
-    const value = Number(given);
-    if (!Number.isFinite(value)) throw new JsonError("invalid JSON: a number is out of range");
-    const text = isWhole && value !== 0 && isJsonInteger(BigInt(given)) ? given : doubleText(value);
-    const needed = this.written + text.length + this.end - this.at;
-    if (needed > this.output.length) this.output = Buffer.concat([this.output], Math.ceil(needed * 1.5));
-    writeText(text, this.output, this.written);
-    this.written += text.length;
+    if (!isCanonical) this.replace(start, end, numberText(textOf(input, start, end), end === point));
+    return end;
   }
 
   /** There must be at least one. */
   private endOfDigits(from: number): number {
     let at = from;
-    while ((this.byteAt(at) ^ ZERO) < 10) at++;
+    while ((this.byteAt(at) ^ ZERO) < 10)
+      if (++at - from > MAX_DIGITS)
+        throw new JsonError(`a JSON number may have at most ${MAX_DIGITS} digits in a row`);
     if (at === from) throw this.unexpected(at);
     return at;
   }
 
+  // ── Input and output ──────────────────────────────────────────────────────────────────────────────────────────────
+
   private byteAt(at: number): number {
     return at < this.end ? this.input[at]! : 0;
+  }
+
+  /** The place of a byte of the current run. */
+  private outputAt(at: number): number {
+    return this.written + at - this.copied;
+  }
+
+  private copyUpTo(to: number): void {
+    const { input, output } = this;
+    let { copied, written } = this;
+    if (to - copied > LOOP_BYTES) written += input.copy(output, written, copied, to);
+    else while (copied < to) output[written++] = input[copied++]!;
+    this.copied = to;
+    this.written = written;
+  }
+
+  private replace(from: number, to: number, text: ByteString): void {
+    this.copyUpTo(from);
+    const needed = this.written + text.length + this.end - to;
+    if (needed > this.output.length) {
+      const { output } = this;
+      this.output = Buffer.allocUnsafeSlow(Math.ceil(needed * 1.5));
+      output.copy(this.output, 0, 0, this.written);
+    }
+    writeText(text, this.output, this.written);
+    this.written += text.length;
+    this.copied = to;
   }
 
   private unexpected(at: number): JsonError {
@@ -293,13 +349,21 @@ class TextParser {
   }
 }
 
-/** Writes the canonical form of an escaped character, which is never longer. Returns the offset after it. */
-function writeCharacter(escape: string, output: Buffer, at: number): number {
-  if (escape[1] === "u") {
-    const character = JSON.parse(`"${escape}"`) as string;
-    return at + output.write(character > "\\" ? character : quoted(character).slice(1, -1), at);
-  }
-  if (escape[1] !== "/") output[at++] = BACKSLASH;
-  output[at] = escape.charCodeAt(1);
-  return at + 1;
+function hashWith(hash: number, byte: number): number {
+  return ((hash << 7) - hash + byte) | 0;
+}
+
+function numberText(given: ByteString, isWhole: boolean): Json {
+  const value = Number(given);
+  if (!Number.isFinite(value)) throw new JsonError("invalid JSON: a number is out of range");
+  return isWhole && value !== 0 && isJsonInteger(BigInt(given)) ? given : doubleText(value);
+}
+
+/** For a character beyond ASCII. */
+function utf8Of(code: number): ByteString {
+  const last = 0x80 | (code & 0x3f);
+  if (code < 0x800) return String.fromCharCode(0xc0 | (code >> 6), last);
+  const middle = 0x80 | ((code >> 6) & 0x3f);
+  if (code < 0x10000) return String.fromCharCode(0xe0 | (code >> 12), middle, last);
+  return String.fromCharCode(0xf0 | (code >> 18), 0x80 | ((code >> 12) & 0x3f), middle, last);
 }

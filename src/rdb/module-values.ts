@@ -4,11 +4,11 @@
 //
 // The id is the name of the type, in nine letters of six bits, and ten bits for the version of its encoding.
 import type { ByteString } from "../base/index";
-import { damaged, unsupported } from "./errors";
+import { damaged, tooLong, unsupported } from "./errors";
 import type { LzfDecoder } from "./lzf";
 import { RdbInput } from "./rdb-input";
 import type { ByteRange } from "./rdb-input";
-import type { RdbOutput } from "./rdb-output";
+import { RdbOutput } from "./rdb-output";
 
 const LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 const Part = { end: 0, signed: 1, unsigned: 2, float: 3, double: 4, string: 5 } as const;
@@ -18,9 +18,25 @@ export interface ModuleType {
   readonly version: number;
 }
 
-/** A JSON document, in Redis and in Valkey. From version 2 on, its first part is its text. */
+/** A JSON document, in Redis and in Valkey. From version 2 on, its first part is its text. Version 0 is a tree. */
 export const JSON_MODULE: ModuleType = { name: "ReJSON-RL", version: 3 };
 const FIRST_JSON_TEXT_VERSION = 2;
+const JSON_TREE_VERSION = 0;
+/** In a tree, each value follows its tag. A container has its length and then its members. Those of an object begin with `pair` and a name. */
+const Tag = {
+  null: 1,
+  string: 2,
+  double: 4,
+  integer: 8,
+  boolean: 16,
+  object: 32,
+  array: 64,
+  pair: 128,
+} as const;
+/** Bounds the recursion. The parser of the text has a lower limit. */
+const MAX_TREE_DEPTH = 256;
+/** About a millisecond of work. */
+const TREE_STEP_BYTES = 8 * 1024;
 
 /** Begins the names of Basalt's filters and sketches. Those of Redis have other hash functions, so neither can use the other's. */
 export const SKETCH_MODULE_PREFIX = "Basalt-";
@@ -31,9 +47,9 @@ export function readModuleType(input: RdbInput): ModuleType {
   return { name: letters.join(""), version: Number(id & 1023n) };
 }
 
-/** The name of the type of a payload with `RdbType.module`, whose value begins at `at`. */
-export function moduleNameAt(bytes: Buffer, at = 1): string {
-  return readModuleType(new RdbInput(bytes, at)).name;
+/** The name of the type of a payload with `RdbType.module`. */
+export function moduleNameAt(payload: Buffer): string {
+  return readModuleType(new RdbInput(payload, 1)).name;
 }
 
 /** `writeParts` writes what lies between the id and the end. */
@@ -63,15 +79,64 @@ export function nextModuleString(input: RdbInput): ByteString | undefined {
   return kind === Part.end ? undefined : input.string();
 }
 
-/** Reads a whole value of `JSON_MODULE`, and returns its text. */
-export function jsonModuleText(input: RdbInput): ByteRange | LzfDecoder {
+/** Reads a whole value of `JSON_MODULE`, and returns its text, which is not checked. That of a tree may have `maxBytes`. */
+export function* jsonModuleText(
+  input: RdbInput,
+  maxBytes: number,
+): Generator<"pause", ByteRange | LzfDecoder, void> {
   const { version } = readModuleType(input);
+  if (version === JSON_TREE_VERSION) {
+    const output = new RdbOutput(false);
+    let pauseAt = TREE_STEP_BYTES;
+    for (const piece of treePieces(input, 0)) {
+      if (output.size + piece.length > maxBytes) throw tooLong("A JSON document", maxBytes);
+      output.raw(piece);
+      if (output.size < pauseAt) continue;
+      pauseAt = output.size + TREE_STEP_BYTES;
+      yield "pause";
+    }
+    nextPart(input, Part.end);
+    const bytes = output.take();
+    return { bytes, start: 0, end: bytes.length };
+  }
   if (version < FIRST_JSON_TEXT_VERSION || version > JSON_MODULE.version)
     throw unsupported(`A JSON document in the encoding ${version}`);
-  if (input.length() !== Part.string) throw damaged("a JSON document has no text");
-  const text = input.blob();
+  const text = nextPart(input, Part.string).blob();
   skipModule(input);
   return text;
+}
+
+function* treePieces(input: RdbInput, depth: number): Generator<ByteString, void, void> {
+  const number = (): number => nextPart(input, Part.unsigned).length();
+  const string = (): ByteString => JSON.stringify(nextPart(input, Part.string).string());
+  const tag = number();
+  if (tag === Tag.null) yield "null";
+  else if (tag === Tag.string) yield string();
+  else if (tag === Tag.boolean) yield String(string() === '"1"');
+  // Servers write a signed integer as a part of the unsigned kind.
+  else if (tag === Tag.integer) yield String(BigInt.asIntN(64, nextPart(input, Part.unsigned).length64()));
+  else if (tag === Tag.double) {
+    const value = nextPart(input, Part.double).double();
+    yield Object.is(value, -0) ? "-0.0" : value.toExponential();
+  } else if (tag === Tag.array || tag === Tag.object) {
+    if (depth === MAX_TREE_DEPTH) throw unsupported(`A JSON document with more than ${depth} levels`);
+    yield tag === Tag.array ? "[" : "{";
+    for (let [at, length] = [0, number()]; at < length; at++) {
+      if (at > 0) yield ",";
+      if (tag === Tag.object) {
+        if (number() !== Tag.pair) throw damaged("a member of a JSON object has no name");
+        yield `${string()}:`;
+      }
+      yield* treePieces(input, depth + 1);
+    }
+    yield tag === Tag.array ? "]" : "}";
+  } else throw damaged("a JSON value has an unknown tag");
+}
+
+/** Reads the kind of a part, which must be this one. */
+function nextPart(input: RdbInput, kind: number): RdbInput {
+  if (input.length() !== kind) throw damaged("a part of a JSON document has the wrong kind");
+  return input;
 }
 
 /** Passes over all parts, and their end. */

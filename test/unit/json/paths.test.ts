@@ -59,6 +59,7 @@ test.each([
   "$[?(@.a]",
   "$..",
   "$[1:2:3:4]",
+  '$[?(@ == ["a)]',
   '$.books[?(@.title =~ "(")]',
 ])("%s is refused", (path) => {
   expect(() => selected(path)).toThrow(JsonError);
@@ -69,6 +70,13 @@ test("the length and the nesting of a path, and its matches, are limited", () =>
   expect(() => parsePath(`$[?${"(".repeat(40)}@${")".repeat(40)}]`)).toThrow(JsonError);
   const hundredTimes = `[${Array<number>(101).fill(0).join()}]`;
   expect(() => selected(`$${hundredTimes.repeat(3)}`, "[[[1]]]")).toThrow(/1000000/);
+});
+
+test("the memory of matches is limited, with that of their parents, but a filter frees its own", () => {
+  const often = (times: number): string => `[${Array<number>(times).fill(0).join()}]`;
+  const text = `${"[".repeat(100)}"${"x".repeat(4000)}"${"]".repeat(100)}`;
+  expect(() => selected(`$${often(2000)}${"[0]".repeat(99)}`, text)).toThrow(/matches .* 512 MiB/);
+  expect(selectInText(text, parsePath(`$${often(500)}[?(@${often(300)})]`))).toHaveLength(500);
 });
 
 test("a regular expression does not backtrack", () => {

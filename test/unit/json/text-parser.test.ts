@@ -50,10 +50,50 @@ test.each([
     '"\\u12"',
     '"\\ud83d"',
     '"\\ude00"',
+    '"\\ud83d\\u0041"',
+    '"\\ude00\\ude00"',
+    '"\\u00g0"',
+    '"\\u00:0"',
+    '"a\\',
     `${"[".repeat(129)}${"]".repeat(129)}`,
   ],
 ])("%j is refused", (text) => {
   expect(() => canonical(text)).toThrow(JsonError);
+});
+
+test("a number has a limit, because it is read in one step", () => {
+  expect(canonical(`0.${"1".repeat(4096)}`)).toBe("0.1111111111111111");
+  expect(() => canonical(`0.${"1".repeat(4097)}`)).toThrow(/4096 digits/);
+});
+
+test("every escaped character gets its canonical form", () => {
+  const codes = Array.from({ length: 0x110000 }, (_, code) => code).filter((code) =>
+    code > 0xffff ? code % 85 === 0 : code < 0xd800 || code > 0xdfff,
+  );
+  const text = codes.map((code) => String.fromCodePoint(code)).join("");
+  const escaped = text.replace(/./gs, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`);
+  expect(canonical(`"${escaped}"`) === JSON.stringify(text)).toBe(true);
+});
+
+test("the parser pauses inside a long string, but not for each repeated name", () => {
+  const stepsOf = (text: string): number => [...parseJson(Buffer.from(text))].length;
+  expect(stepsOf(`"${"\\n".repeat(2 ** 20)}"`)).toBeGreaterThan(10);
+  expect(stepsOf(`[${'{"a":1,"a":2},'.repeat(10_000)}1]`)).toBeLessThan(100);
+});
+
+test("a step may end at any byte", () => {
+  const tail = '{"a\\u00e9\\"b": "\\ud83d\\ude00", "n":[1E2,true], "aé\\u0022b":""}';
+  for (let cut = 0; cut <= tail.length + 1; cut++) {
+    const head = `["${"x".repeat(128 * 1024 - 4 - cut)}",`;
+    expect(canonical(`${head}${tail}]`).slice(head.length)).toBe('{"aé\\"b":"","n":[100.0,true]}]');
+  }
+  expect(() => canonical(`"${"x".repeat(200_000)}`)).toThrow(/too early/);
+});
+
+test("a repeated name is found among many, and a text may grow", () => {
+  const members = Array.from({ length: 20_000 }, (_, at) => `"k${at}":{"k0":1e15}`).join();
+  const expected = `{${members.replace('{"k0":1e15}', "2").replaceAll("1e15", "1000000000000000.0")}}`;
+  expect(canonical(`{${members},"k0":2}`) === expected).toBe(true);
 });
 
 test("bytes that are not UTF-8 are refused", () => {

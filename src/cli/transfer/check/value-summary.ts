@@ -3,7 +3,15 @@
 import { createHash } from "node:crypto";
 import type { Hash } from "node:crypto";
 import type { ByteString } from "../../../base/index";
-import { JsonError, Work, isContainer, openText, parseJson, withoutPauses } from "../../../json/index";
+import {
+  JsonError,
+  MAX_DOCUMENT_BYTES,
+  Work,
+  isContainer,
+  openText,
+  parseJson,
+  withoutPauses,
+} from "../../../json/index";
 import type { Json } from "../../../json/index";
 import {
   JSON_MODULE,
@@ -83,7 +91,7 @@ function bytesIn(blob: ByteRange | LzfDecoder): Buffer {
 function moduleSummary(input: RdbInput, kind: string): ValueSummary | undefined {
   const hash = createHash("sha256");
   if (kind === JSON_MODULE.name) {
-    const text = bytesIn(jsonModuleText(input));
+    const text = bytesIn(withoutPauses(jsonModuleText(input, MAX_DOCUMENT_BYTES)));
     try {
       hash.update(withSortedMembers(withoutPauses(parseJson(text)).text), "latin1");
     } catch (error) {

@@ -4,6 +4,7 @@ import {
   JsonError,
   MAX_DEPTH,
   checkDocumentBytes,
+  checkHeldBytes,
   doubleText,
   editMatches,
   immediately,
@@ -23,16 +24,7 @@ import { eachInSteps } from "../many-arguments";
 import { writeReply } from "../nested-replies";
 import { Pace } from "../pace";
 import { checkArity } from "../refusals";
-import {
-  checkReplyBytes,
-  documentToChange,
-  integerAt,
-  jsonAt,
-  noSuchKey,
-  pathAt,
-  save,
-  unfitPath,
-} from "./document-command";
+import { documentToChange, integerAt, jsonAt, noSuchKey, pathAt, save, unfitPath } from "./document-command";
 import { replyWithNumber } from "./inspections";
 import type { StoredDocument } from "./stored-document";
 
@@ -60,8 +52,9 @@ function* change<Result>(
   const last = results.findLast((result) => result !== undefined);
   if (path.isLegacy && last === undefined) throw unfitPath(path, matches, expected);
   if (typeof root === "string") {
-    checkReplyBytes(
+    checkHeldBytes(
       results.reduce((sum, result) => sum + (typeof result === "string" ? result.length : 0), 0),
+      "reply",
     );
     yield* document.setRoot(root);
     if (!(yield* save(context, [document], context.args.string(0).toLowerCase()))) return undefined;
@@ -157,7 +150,9 @@ export function* appendToString(context: DataContext): Steps {
 
 function* joined(document: StoredDocument, old: Json, end: Json): Steps<Edited<number>> {
   const value = (yield* document.text(old)).slice(0, -1) + end.slice(1);
-  return { value, result: unquoted(value).length };
+  const result = unquoted(value).length;
+  if (document.work.isSpent(value.length)) yield "pause";
+  return { value, result };
 }
 
 /** Changes an opened array, and returns the result. The array counts as changed if its length has. */

@@ -3,7 +3,7 @@
 // With a JSONPath, the reply is an array with an element for each match, which is null if the command does not apply to that value.
 // With a legacy path it is one such element, and an error if there is none.
 import { Level } from "../../../../base/index";
-import { JsonError, kindOfJson, parseJson, parsePath } from "../../../../json/index";
+import { JsonError, checkHeldBytes, kindOfJson, parseJson, parsePath } from "../../../../json/index";
 import type { JsonPath, Match, ParsedJson, Work } from "../../../../json/index";
 import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
@@ -20,8 +20,6 @@ import { STEP_BYTES } from "../pace";
 import { textBytesOf } from "./references";
 import { StoredDocument } from "./stored-document";
 
-/** A command may read each part of a document several times, as `$..*` does. */
-const MAX_READ_BYTES = 512 * 1024 * 1024;
 const ROOT_PATH = parsePath(".");
 
 /** The path in an argument. Without that argument, it is the root in the legacy form. */
@@ -75,14 +73,9 @@ export function* documentToChange(
 /** Call this before the texts of these matches are read. Returns their length. */
 export function* announceRead(matches: readonly Match[], bytesBefore = 0): Steps<number> {
   const bytes = matches.reduce((sum, { value }) => sum + textBytesOf(value), bytesBefore);
-  checkReplyBytes(bytes);
+  checkHeldBytes(bytes, "reply");
   if (bytes > STEP_BYTES / 4) yield "long";
   return bytes;
-}
-
-export function checkReplyBytes(bytes: number): void {
-  if (bytes > MAX_READ_BYTES)
-    throw new JsonError(`a JSON reply may have at most ${MAX_READ_BYTES / 2 ** 20} MiB`);
 }
 
 /** The error for a new document; undefined if the cluster can store one. */

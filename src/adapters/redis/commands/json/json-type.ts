@@ -2,7 +2,7 @@
 // and Valkey write it.
 import { Level, bytesOf } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
-import { JsonError, isContainer, parseJson, withoutPauses } from "../../../../json/index";
+import { JsonError, MAX_DOCUMENT_BYTES, isContainer, parseJson, withoutPauses } from "../../../../json/index";
 import type { Steps } from "../../../../kv/index";
 import {
   JSON_MODULE,
@@ -71,7 +71,7 @@ function* restoredDocument(
   { session, prefix, levelRefusal }: RestoreTarget,
   input: RdbInput,
 ): Steps<RestoredValue | string> {
-  const { bytes, start, end } = yield* unpacked(jsonModuleText(input));
+  const { bytes, start, end } = yield* unpacked(yield* jsonModuleText(input, MAX_DOCUMENT_BYTES));
   const document = new StoredDocument(session, { database: 0, key: "", header: null });
   try {
     yield* document.setRoot((yield* parseJson(bytes, start, end)).text);

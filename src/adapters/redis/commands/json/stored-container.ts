@@ -44,12 +44,16 @@ export function memberElement(number: ByteString, name: Json, value: Json): Byte
   return BY_NUMBER + number + name + value;
 }
 
-export function nameElement(name: Json, number = ""): ByteString {
-  return BY_NAME + u32String(keyHashOfString(name)) + number;
+export function hashOfName(name: Json): number {
+  return keyHashOfString(name) >>> 0;
+}
+
+export function nameElement(hash: number, number = ""): ByteString {
+  return BY_NAME + u32String(hash) + number;
 }
 
 /** The bytes that a member adds to the text of its container, with a comma. */
-export function weightOf(name: Json, value: Json): number {
+function weightOf(name: Json, value: Json): number {
   return (name === "" ? 1 : name.length + 2) + textBytesOf(value);
 }
 
@@ -84,7 +88,7 @@ export class StoredContainer implements Container {
   }
 
   *find(name: Json): Steps<Member | undefined> {
-    const hashed = nameElement(name);
+    const hashed = nameElement(hashOfName(name));
     let place = yield* this.placeOf(hashed);
     for (let { rank } = place; rank < 2 * this.length; rank++) {
       if (rank > place.rank || place.element === undefined) place = yield* this.placeAt(rank);
@@ -119,7 +123,7 @@ export class StoredContainer implements Container {
     const value = yield* this.document.store(given);
     const last = this.length === 0 ? 0 : getNumber(numberAt(yield* this.placeAt(this.length - 1)), 0);
     const number = numberString(last + 1);
-    for (const element of [memberElement(number, name, value), nameElement(name, number)]) {
+    for (const element of [memberElement(number, name, value), nameElement(hashOfName(name), number)]) {
       this.tree.insert(yield* this.placeOf(element), element);
     }
     this.length++;
@@ -136,7 +140,9 @@ export class StoredContainer implements Container {
   private *forget({ index, name, value }: Member, withName: boolean): Steps {
     if (isReference(value)) yield* this.document.drop(value);
     if (this.isObject && withName)
-      this.tree.remove(yield* this.placeOf(nameElement(name, numberAt(yield* this.placeAt(index)))));
+      this.tree.remove(
+        yield* this.placeOf(nameElement(hashOfName(name), numberAt(yield* this.placeAt(index)))),
+      );
     this.weight -= weightOf(name, value);
   }
 

@@ -35,8 +35,11 @@ import {
   referenceTo,
   textBytesOf,
 } from "./references";
-import { StoredContainer, memberElement, nameElement } from "./stored-container";
+import { StoredContainer, hashOfName, memberElement, nameElement } from "./stored-container";
 import type { ValueStore } from "./stored-container";
+
+/** The memory of a `StoredDocument`, and of each changed row, besides their texts. */
+const [DOCUMENT_BYTES, CHANGE_BYTES] = [400, 100];
 
 /** The whole canonical text of a document. src/json/README.md shows how to evaluate a path on it. */
 export function documentText(reader: Pick<Reader, "get">, value: StoredValue): Steps<ByteString> {
@@ -54,6 +57,7 @@ export class StoredDocument implements JsonSource, ValueStore {
   private version: Version | undefined;
   /** By their keys without the prefix. null for a deleted row. */
   private readonly changes = new Map<ByteString, ByteString | null>();
+  private changedBytes = 0;
   private partedRows: PartedRows | undefined;
 
   constructor(
@@ -75,9 +79,19 @@ export class StoredDocument implements JsonSource, ValueStore {
         : this.reader.get(this.prefix + key);
     return (this.partedRows ??= new PartedRows({
       get,
-      put: (key, row) => void changes.set(key, row),
-      delete: (key) => void changes.set(key, null),
+      put: (key, row) => this.change(key, row),
+      delete: (key) => this.change(key, null),
     }));
+  }
+
+  private change(key: ByteString, row: ByteString | null): void {
+    this.changedBytes += (row?.length ?? 0) - (this.changes.get(key)?.length ?? 0);
+    this.changes.set(key, row);
+  }
+
+  /** The memory that the document takes until it is written. */
+  get heldBytes(): number {
+    return DOCUMENT_BYTES + this.root.length + this.changedBytes + CHANGE_BYTES * this.changes.size;
   }
 
   // ── Reading ───────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -138,6 +152,7 @@ export class StoredDocument implements JsonSource, ValueStore {
     if (!isReference(root)) {
       this.prefix = this.partedRows = undefined;
       this.changes.clear();
+      this.changedBytes = 0;
     }
     this.root = root.length > PACKED_DOCUMENT_BYTES ? yield* this.store(root) : root;
   }
@@ -155,11 +170,12 @@ export class StoredDocument implements JsonSource, ValueStore {
     if (opening === '"') {
       const end = endOfValue(text, start);
       this.rows.put(id, text.slice(start, end));
+      if (this.work.isSpent(end - start)) yield "pause";
       return { reference: referenceTo(opening, id, end - start), end };
     }
     const isObject = opening === "{";
     const tree = new TreeBuilder(this.rows, id, isObject);
-    const names: ByteString[] = [];
+    const hashes: number[] = [];
     let at = start;
     do {
       const valueAt = isObject ? endOfValue(text, at + 1) + 1 : at + 1;
@@ -167,16 +183,17 @@ export class StoredDocument implements JsonSource, ValueStore {
       let value = text.slice(valueAt, end);
       if (value.length > PART_TEXT_BYTES) ({ reference: value, end } = yield* this.split(text, valueAt));
       if (isObject) {
-        const [name, number] = [text.slice(at + 1, valueAt - 1), numberString(tree.length + 1)];
-        tree.add(memberElement(number, name, value));
-        names.push(nameElement(name, number));
+        const name = text.slice(at + 1, valueAt - 1);
+        tree.add(memberElement(numberString(hashes.push(hashOfName(name))), name, value));
       } else tree.add(value);
       if (this.work.isSpent(value.length)) yield "pause";
       at = end;
     } while (text[at] === ",");
-    yield* eachInSteps(yield* sorted(names, (one, other) => (one < other ? -1 : 1)), (element) =>
-      tree.add(element),
+    const byHash = yield* sorted(
+      hashes.map((_, index) => index),
+      (one, other) => hashes[one]! - hashes[other]!,
     );
+    yield* eachInSteps(byHash, (index) => tree.add(nameElement(hashes[index]!, numberString(index + 1))));
     return { reference: referenceTo(opening, id, at + 1 - start, tree.finish()), end: at + 1 };
   }
 

@@ -1,6 +1,16 @@
 // JSON.GET and JSON.MGET reply with JSON texts. The length of a text is known before it is read, so a long one is sent in parts.
 import type { ByteString } from "../../../../base/index";
-import { Indenter, JsonError, MAX_MATCHES, quoted, selectMatches } from "../../../../json/index";
+import {
+  Indenter,
+  JsonError,
+  MAX_MATCHES,
+  Work,
+  checkHeldBytes,
+  isLegacyPath,
+  parsePath,
+  quoted,
+  selectMatches,
+} from "../../../../json/index";
 import type { Json, JsonPath, Match, Spacing } from "../../../../json/index";
 import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
@@ -12,14 +22,16 @@ import type { UseSteps } from "../../table/command";
 import type { DataContext } from "../../table/data-context";
 import { countLookup, loadHeaders, pauseForHeaders, placeOfKey } from "../lookup";
 import { isPauseDue } from "../many-arguments";
-import { Pace } from "../pace";
+import { Pace, STEP_BYTES } from "../pace";
 import { replyOfRefusal } from "../refusals";
-import { announceRead, checkReplyBytes, documentToRead, noSuchPath, pathAt } from "./document-command";
+import { announceRead, documentToRead, noSuchPath, pathAt } from "./document-command";
 import { isReference, textBytesOf } from "./references";
 import { StoredDocument } from "./stored-document";
 import { isRootAt } from "./whole-values";
 
 const MAX_SPACING_BYTES = 256;
+/** Parsing a byte of a path takes as long as copying this many. */
+const PATH_BYTE_COST = 128;
 const SPACINGS = ["indent", "newline", "space"] as const;
 
 /** JSON.GET of a whole document that has one row. It creates no text. */
@@ -45,9 +57,10 @@ export function getShortDocument(context: DataContext): void | NotReady | UseSte
 export function* getTexts(context: DataContext): Steps {
   const { args, reply } = context;
   const spacing = { indent: "", newline: "", space: "" };
-  const paths = new Map<ByteString, JsonPath>();
+  // A parsed path is far larger than its text, so only one is kept at a time.
+  const paths = new Set<ByteString>();
   const pace = new Pace();
-  let pathCount = 0;
+  let [pathCount, isLegacy] = [0, true];
   for (let at = 2; at < args.count; at++) {
     const option = SPACINGS.find((name) => args.isWord(at, name.toUpperCase()));
     if (option !== undefined) {
@@ -57,19 +70,21 @@ export function* getTexts(context: DataContext): Steps {
       spacing[option] = args.string(at);
       // NOESCAPE asks for characters beyond ASCII as they are. They always are.
     } else if (!args.isWord(at, "NOESCAPE")) {
-      paths.set(args.string(at), pathAt(args, at));
+      const text = args.string(at);
+      paths.add(text);
+      isLegacy &&= isLegacyPath(text);
       pathCount++;
     }
-    if (pace.isSpentByItem(64 * args.length(at))) yield "pause";
+    if (pace.isSpentByItem(args.length(at))) yield "pause";
   }
-  if (pathCount === 0) paths.set(".", pathAt(args, args.count));
+  if (pathCount === 0) paths.add(".");
   const document = yield* documentToRead(context);
   if (!document) return document === null ? reply.null() : undefined;
 
-  const isLegacy = [...paths.values()].every((path) => path.isLegacy);
   const parts: Json[] = [];
   let bytes = 0;
-  for (const path of paths.values()) {
+  for (const text of paths) {
+    const path = parsePath(text);
     const matches = yield* shownMatches(document, path, isLegacy);
     if (isLegacy && matches.length === 0) throw noSuchPath(path);
     bytes = yield* announceRead(matches, bytes);
@@ -77,6 +92,7 @@ export function* getTexts(context: DataContext): Steps {
     addParts(parts, matches, isLegacy);
     if (parts.length > 4 * MAX_MATCHES)
       throw new JsonError(`the paths of a command may match at most ${2 * MAX_MATCHES} values`);
+    if (pace.isSpentByItem(PATH_BYTE_COST * text.length)) yield "pause";
   }
   if (pathCount > 1) parts.push("}");
   const isSpaced = SPACINGS.some((name) => spacing[name] !== "");
@@ -95,11 +111,11 @@ export function* getTextsOfKeys(context: DataContext): Steps {
   for (let at = 1; at < last; at++) {
     const place = yield* loaded(() => placeOfKey(context, at));
     countLookup(context, place.header !== null, at);
-    const mark = reply.length;
+    const work = new Work();
     if (place.header?.type !== ValueType.json) reply.null();
-    else yield* replyForKey(reply, new StoredDocument(reader, place), path);
+    else yield* replyForKey(reply, new StoredDocument(reader, place, work), path);
     if (isPauseDue(at)) yield* pauseForHeaders(context, database, at + 1, last);
-    else if (pace.isSpent(Math.max(place.header?.length ?? 0, reply.length - mark))) yield "pause";
+    else if (pace.isSpent(work.steps * STEP_BYTES)) yield "pause";
   }
 }
 
@@ -156,7 +172,7 @@ function* replySpaced(
   }
   document.work.lift();
   let bytes = 0;
-  yield* layOut(({ length }) => checkReplyBytes((bytes += length)));
+  yield* layOut(({ length }) => checkHeldBytes((bytes += length), "reply"));
   reply.raw(`$${bytes}\r\n`);
   yield* layOut((text) => reply.raw(text));
   reply.raw("\r\n");

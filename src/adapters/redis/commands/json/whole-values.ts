@@ -4,6 +4,7 @@ import {
   JsonError,
   MAX_DEPTH,
   Work,
+  checkHeldBytes,
   deleted,
   editMatches,
   immediately,
@@ -92,13 +93,16 @@ export function* setValues(context: DataContext): Steps {
   if (args.count % 3 !== 1) return reply.error(wrongArity("json.mset"));
   const documents = new Map<ByteString, StoredDocument>();
   const work = new Work();
+  let heldBytes = 0;
   for (let at = 1; at < args.count; at += 3) {
     const [path, value] = [pathAt(args, at + 1), yield* jsonAt(args, at + 2)];
     const document = documents.get(args.string(at)) ?? (yield* documentToChange(context, at, work));
     if (document === undefined) return;
+    if (documents.has(document.place.key)) heldBytes -= document.heldBytes;
     documents.set(document.place.key, document);
     if (!(yield* assign(document, path, value))) throw noSuchPath(path);
-    if (work.isSpent(PAIR_BYTES + args.length(at + 1) + value.text.length)) yield "pause";
+    checkHeldBytes((heldBytes += document.heldBytes), "changes");
+    if (work.isSpent(PAIR_BYTES + 32 * args.length(at + 1) + args.length(at + 2))) yield "pause";
   }
   if (yield* save(context, [...documents.values()], "json.mset")) reply.ok();
 }

@@ -9,6 +9,7 @@ import { ValueType } from "../../../../storage/index";
 import type { DataCommand, DataContext } from "../../table/data-context";
 import { Flags, inGroup } from "../../table/rows";
 import { writeReply } from "../nested-replies";
+import { Pace } from "../pace";
 import { checkArity, refusal } from "../refusals";
 import { loadingChunks, scanningChunks } from "./chunks";
 import { mix } from "./item-hash";
@@ -42,7 +43,8 @@ const RANGES = {
 } as const;
 const CAPACITY: Range = [1, MAX_SKETCH_BYTES];
 const DEFAULT_CAPACITY = 1024;
-const KICKS_A_STEP = 500;
+/** Reading a slot, and a kick besides its slots, take as long as copying this many bytes. */
+const [SLOT_COST, KICK_COST] = [32, 1024];
 type Name = keyof typeof RANGES;
 type Filter = PagedValue<Name>;
 
@@ -125,14 +127,20 @@ function slotsOfItem(filter: Filter, hash: ItemHash): number[] {
 }
 
 /** Returns 1, or 0 if `onlyNew` has left the item out, or -1 if the filter is full. */
-function* put(filter: Filter, hash: ItemHash, onlyNew: boolean, random: SeededRandom): Steps<number> {
+function* put(
+  filter: Filter,
+  hash: ItemHash,
+  onlyNew: boolean,
+  random: SeededRandom,
+  pace: Pace,
+): Steps<number> {
   const { facts } = filter;
   // An earlier item may have added a table.
   yield* filter.loadPages(pagesOfItem(filter, hash));
   if (onlyNew && slotsOfItem(filter, hash).length > 0) return 0;
   const [free] = slotsWith(filter, bucketsOf(filter, hash), 0);
   if (free !== undefined) filter.setByte(free, fingerprintOf(hash));
-  else if (!(yield* kick(filter, hash, random))) {
+  else if (!(yield* kick(filter, hash, random, pace))) {
     if (!areValid(CUCKOO, { ...facts, tables: facts.tables + 1 })) return -1;
     facts.tables++;
     yield* filter.loadPages(pagesOfItem(filter, hash));
@@ -143,7 +151,7 @@ function* put(filter: Filter, hash: ItemHash, onlyNew: boolean, random: SeededRa
 }
 
 /** Makes room in the newest table by moving fingerprints to their other buckets. Changes nothing if that fails. */
-function* kick(filter: Filter, hash: ItemHash, random: SeededRandom): Steps<boolean> {
+function* kick(filter: Filter, hash: ItemHash, random: SeededRandom, pace: Pace): Steps<boolean> {
   const { bucketSize, maxIterations } = filter.facts;
   const table = tablesOf(filter.facts)[0]!;
   const moved = new Map<number, number>();
@@ -160,7 +168,7 @@ function* kick(filter: Filter, hash: ItemHash, random: SeededRandom): Steps<bool
       for (const [at, fingerprint] of moved.set(free, homeless)) filter.setByte(at, fingerprint);
       return true;
     }
-    if (kicks % KICKS_A_STEP === 0) yield "pause";
+    if (pace.isSpent(KICK_COST + SLOT_COST * bucketSize)) yield "pause";
   }
   return false;
 }
@@ -203,7 +211,7 @@ function reserveFilter(context: DataContext): Steps {
   );
 }
 
-/** Adds the items from argument `first`  on. */
+/** Adds the items from argument `first` on. */
 function* add(
   context: DataContext,
   first: number,
@@ -214,8 +222,9 @@ function* add(
   const filter =
     capacity === undefined ? existing(CUCKOO, old) : (old ?? newSketch(context, CUCKOO, factsOf(capacity)));
   const pagesOf = (hash: ItemHash): number[] => pagesOfItem(filter, hash);
+  const pace = new Pace();
   const results = yield* eachItem(context, filter, { first, pagesOf }, (hash) =>
-    put(filter, hash, onlyNew, context.connection.random),
+    put(filter, hash, onlyNew, context.connection.random, pace),
   );
   if (results.includes(1)) yield* saveSketch(context, filter);
   return results;

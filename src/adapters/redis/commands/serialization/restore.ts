@@ -128,9 +128,13 @@ function* restored(target: RestoreTarget, args: Arguments): Steps<RestoredValue 
   const input = new RdbInput(args.buffer, start + 1, args.end(3) - PAYLOAD_END_BYTES);
   try {
     const rdbType = payloadType(args.buffer, start, args.end(3));
-    const module = rdbType === RdbType.module ? moduleNameAt(args.buffer, start + 1) : undefined;
+    const module =
+      rdbType === RdbType.module ? moduleNameAt(args.buffer.subarray(start, input.end)) : undefined;
     const type = ALL_TYPES.find((each) => each.canRestore(rdbType, module));
-    return type === undefined ? ERR_BAD_DATA : yield* type.restore(target, input, rdbType);
+    if (type !== undefined) return yield* type.restore(target, input, rdbType);
+    return module === undefined
+      ? ERR_BAD_DATA
+      : `${ERR_BAD_DATA}: Basalt cannot read the module type ${module}`;
   } catch (error) {
     if (!(error instanceof BasaltError) || !error.code.startsWith("RDB_")) throw error;
     if (error.code === "RDB_TOO_LONG") return ERR_TOO_LARGE;

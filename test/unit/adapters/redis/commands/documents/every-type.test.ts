@@ -1,12 +1,12 @@
 // What JSON documents, filters and sketches have in common with other keys, and their formats.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { Level, SeededRandom } from "../../../../../../src/base/index";
+import { Level } from "../../../../../../src/base/index";
 import { Crc64, PAYLOAD_END_BYTES, payloadEnd } from "../../../../../../src/rdb/index";
 import { fixedLevel } from "../../../../../support/fixed-level";
 import { textOf, vectorsFolder } from "../../../../vectors";
 import { RedisNode } from "../../redis-node";
-import { ask, storedRows } from "./stored-rows";
+import { ask, damagedPayloads, storedRows } from "./stored-rows";
 
 const LONG = "x".repeat(17_000);
 
@@ -137,24 +137,19 @@ describe.each(TYPES)("$name", ({ name, category, create, change, read }) => {
   });
 
   test("a damaged payload is refused, or gives a value on which commands work", () => {
-    const random = new SeededRandom(2);
     const client = new RedisNode().connect();
     ask(client, `${create}; ${change}`);
-    const payload = Buffer.from(client.call("DUMP", "k") as string, "latin1").subarray(0, -PAYLOAD_END_BYTES);
-    for (let round = 0; round < 100; round++) {
-      const damaged = Buffer.from(payload);
-      damaged[random.below(Math.min(damaged.length, 200))] = random.below(256);
-      const restored = client.call(
-        "RESTORE",
-        "k",
-        0,
-        Buffer.concat([damaged, payloadEnd(new Crc64().add(damaged))]).toString("latin1"),
-        "REPLACE",
-      );
-      expect(restored).toMatch(/^(OK|ERR )/);
+    for (const damaged of damagedPayloads(client.call("DUMP", "k") as string)) {
+      expect(client.call("RESTORE", "k", 0, damaged, "REPLACE")).toMatch(/^(OK|ERR )/);
       expect(JSON.stringify(ask(client, `${change}; ${read}`))).not.toMatch(/internal/i);
     }
   });
+});
+
+test("RESTORE names a module type that it cannot read", () => {
+  const value = Buffer.concat([Buffer.of(7, 0x81), Buffer.from("MBbloom--AQ", "base64url"), Buffer.of(0)]);
+  const payload = Buffer.concat([value, payloadEnd(new Crc64().add(value))]).toString("latin1");
+  expect(new RedisNode().connect().call("RESTORE", "k", 0, payload)).toMatch(/^ERR Bad data .* MBbloom--$/);
 });
 
 interface Vector {

@@ -1,10 +1,13 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { SeededRandom } from "../../../../../../src/base/index";
 import { storedDocument } from "../../../../../sim/checks/stored-documents";
 import { limitDocuments } from "../../../../../sim/collection-limits";
 import { REFUSED, runOnDocument } from "../../../../../sim/reference/json-model";
 import { jsonCommand } from "../../../../../sim/workload/document-workload";
+import { textOf, vectorsFolder } from "../../../../vectors";
 import { RedisNode } from "../../redis-node";
-import { ask, changedRows, storedRows } from "./stored-rows";
+import { ask, changedRows, damagedPayloads, storedRows, pausesOf } from "./stored-rows";
 
 afterEach(() => limitDocuments(false));
 
@@ -138,4 +141,45 @@ test("a string may be longer than a row, and a document has a limit", () => {
   expect(client.call("JSON.SET", "k", "$[*]", long)).toMatch(/^ERR .* 64 MiB/);
   expect(ask(client, "JSON.DEL k $[0]; JSON.GET k")).toEqual([1, "[1,2,3]"]);
   expect([...storedRows(node, "k").rows.values()].join("").length).toBeLessThan(100);
+});
+
+test("JSON.MSET cannot fill the memory with copies of its values", () => {
+  const client = new RedisNode().connect();
+  const keys = [..."abcdefghi"];
+  const text = JSON.stringify(Array<string>(1000).fill("x".repeat(20)));
+  client.call("JSON.MSET", ...keys.flatMap((key) => [key, "$", text]));
+  const long = `"${"y".repeat(62_000)}"`;
+  expect(client.call("JSON.MSET", ...keys.flatMap((key) => [key, "$[*]", long]))).toMatch(
+    /changes .* 512 MiB/,
+  );
+  expect(client.call("JSON.GET", "a")).toBe(text);
+});
+
+test("JSON.MGET pauses for the work of its path on short documents", () => {
+  const node = new RedisNode();
+  node.connect().call("JSON.SET", "k", "$", "[1]");
+  const path = `$[${Array<number>(2000).fill(9).join()}]`;
+  expect(pausesOf(node, ["JSON.MGET", ...Array<string>(100).fill("k"), path])).toBeGreaterThan(40);
+});
+
+describe.each(
+  JSON.parse(readFileSync(join(vectorsFolder(), "json-payloads.json"), "utf8")) as readonly Record<
+    "name" | "payload" | "text",
+    string
+  >[],
+)("$name", ({ payload, text }) => {
+  test("is restored", () => {
+    const client = new RedisNode().connect();
+    expect(client.call("RESTORE", "k", 0, textOf(payload))).toBe("OK");
+    expect(client.call("JSON.GET", "k")).toBe(Buffer.from(text).toString("latin1"));
+  });
+
+  test("is refused if it is damaged, or gives a valid document", () => {
+    const client = new RedisNode().connect();
+    for (const damaged of damagedPayloads(textOf(payload))) {
+      const reply = client.call("RESTORE", "k", 0, damaged, "REPLACE");
+      if (reply === "OK") JSON.parse(client.call("JSON.GET", "k") as string);
+      else expect(reply).toMatch(/^ERR (Bad data|invalid JSON|The effects)/);
+    }
+  });
 });

@@ -2,7 +2,7 @@
 import { SeededRandom } from "../../../../../../src/base/index";
 import type { Reply } from "../../../../../../src/resp/index";
 import { RedisNode } from "../../redis-node";
-import { ask, changedRows } from "./stored-rows";
+import { ask, changedRows, pausesOf } from "./stored-rows";
 
 const itemsOf = (prefix: string, count: number): string[] =>
   Array.from({ length: count }, (_, at) => prefix + at);
@@ -79,6 +79,14 @@ test("a full filter says so, and keeps what it has", () => {
   expect(
     shareOfOnes(client.call("CF.MEXISTS", "cuckoo", ...items.filter((_, at) => results[at] === 1))),
   ).toBe(1);
+});
+
+test("a full cuckoo filter pauses for the kicks of many items", () => {
+  const node = new RedisNode();
+  const client = node.connect();
+  ask(client, "CF.RESERVE k 255 BUCKETSIZE 255 MAXITERATIONS 400 EXPANSION 0");
+  client.call("CF.INSERT", "k", "ITEMS", ...itemsOf("in", 255));
+  expect(pausesOf(node, ["CF.INSERT", "k", "ITEMS", ...itemsOf("out", 20)])).toBeGreaterThan(40);
 });
 
 test("a count-min sketch is never too low, and seldom too high by more than its error", () => {

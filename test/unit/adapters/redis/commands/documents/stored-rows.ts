@@ -1,5 +1,7 @@
-// Reads the rows of a key for the tests of this folder. This file holds no test.
+// Reads the rows of a key, and runs commands, for the tests of this folder. This file holds no test.
+import { SeededRandom } from "../../../../../../src/base/index";
 import type { ByteString } from "../../../../../../src/base/index";
+import { Crc64, PAYLOAD_END_BYTES, payloadEnd } from "../../../../../../src/rdb/index";
 import type { Reply } from "../../../../../../src/resp/index";
 import {
   decodeValueHeader,
@@ -13,6 +15,23 @@ import type { CommandClient, RedisNode } from "../../redis-node";
 /** Runs commands that are separated by "; ". */
 export function ask(client: CommandClient, lines: string): Reply[] {
   return lines.split("; ").map((line) => client.call(...line.split(" ")));
+}
+
+/** About how often a command pauses. The node reads its clock at each pause, to decide whether the turn ends. */
+export function pausesOf(node: RedisNode, words: readonly string[]): number {
+  const reading = jest.spyOn(node.kv.clock, "monotonicMs");
+  node.connect().call(...words);
+  return reading.mock.calls.length;
+}
+
+/** Each has one changed byte, and the right checksum. */
+export function damagedPayloads(payload: ByteString): ByteString[] {
+  const random = new SeededRandom(2);
+  return Array.from({ length: 100 }, () => {
+    const damaged = Buffer.from(payload.slice(0, -PAYLOAD_END_BYTES), "latin1");
+    damaged[random.below(Math.min(damaged.length, 200))] = random.below(256);
+    return Buffer.concat([damaged, payloadEnd(new Crc64().add(damaged))]).toString("latin1");
+  });
 }
 
 /** The rows are listed by the ends of their keys. */

@@ -111,7 +111,7 @@ test("repeated names and empty collections are refused and leave nothing behind"
         output.double(score);
       }
     }),
-    payloadOf(RdbType.module, (output) => output.length(0)),
+    payloadOf(RdbType.module, (output) => output.raw("\x81")),
     payloadOf(99, () => undefined),
     // A string that says it is longer than it is, and one that claims 4 GB.
     payloadOf(RdbType.string, (output) => output.raw("\x05abc")),
