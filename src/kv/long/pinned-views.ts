@@ -28,7 +28,14 @@ export interface ViewScope {
   readonly batches: { judgedMsUpTo(index: number): number };
 }
 
-type Receiver = (view: PinnedView | undefined) => void;
+/** The last log entry that a view shows, and the time by which it judges expiry. */
+interface ViewPoint {
+  readonly index: number;
+  readonly nowMs: number;
+  release?(): void;
+}
+
+type TimeAt = (index: number) => number;
 
 export class PinnedViews {
   /** Views that wait until a batch is applied, in this order. */
@@ -45,14 +52,28 @@ export class PinnedViews {
    * that is applied. So it holds only committed state, and a reply from it waits for no commit. The view is undefined if
    * leadership was lost. The receiver must release it.
    */
-  pin(ready: Receiver): void {
-    const { scope } = this;
-    // The clients of prepared transactions may have their OK already, so the view must show the effects.
-    const pin = (): void => (scope.available ? this.pinNow(ready) : ready(undefined));
-    if (scope.locks.count === 0 || !scope.locks.whenEffectsShow(pin)) this.pinNow(ready);
+  pin(ready: (view: PinnedView | undefined) => void): void {
+    const { storage, group } = this.scope;
+    this.whenShown((judgedMs) => new PinnedView(storage, group, judgedMs, this.ownership), ready);
   }
 
-  private pinNow(ready: Receiver): void {
+  /** Waits like `pin`, but gives only the entry and the time of the view. That saves a snapshot and its reads. */
+  locate(ready: (point: ViewPoint | undefined) => void): void {
+    const pointOf = (judgedMs: TimeAt): ViewPoint => {
+      const index = this.scope.appliedIndex;
+      return { index, nowMs: judgedMs(index) };
+    };
+    this.whenShown(pointOf, ready);
+  }
+
+  private whenShown<View extends ViewPoint>(make: (judgedMs: TimeAt) => View, ready: (view: View | undefined) => void): void {
+    const { scope } = this;
+    // The clients of prepared transactions may have their OK already, so the view must show the effects.
+    const begin = (): void => (scope.available ? this.makeNow(make, ready) : ready(undefined));
+    if (scope.locks.count === 0 || !scope.locks.whenEffectsShow(begin)) this.makeNow(make, ready);
+  }
+
+  private makeNow<View extends ViewPoint>(make: (judgedMs: TimeAt) => View, ready: (view: View | undefined) => void): void {
     const { scope } = this;
     const { hlc, locks, busy, longWrites } = scope;
     const { open, appliedSequence } = scope.overlay;
@@ -74,10 +95,10 @@ export class PinnedViews {
       }
       const judgedMs = (index: number): number =>
         timeInEra(Math.max(stampMs, scope.batches.judgedMsUpTo(index)));
-      const view = new PinnedView(scope.storage, scope.group, judgedMs, this.ownership);
-      const again = (): void => this.pin(ready);
+      const view = make(judgedMs);
+      const again = (): void => this.whenShown(make, ready);
       if (locks.agreesWithView(view.nowMs, scope.overlay.appliedSequence, again)) ready(view);
-      else view.release();
+      else view.release?.();
     };
     if (sequence <= appliedSequence) return run(scope.available);
     scope.storage.hurryApply?.();

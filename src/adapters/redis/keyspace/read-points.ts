@@ -85,7 +85,7 @@ export function pointsHere(
   }
 }
 
-/** Runs a long read that reads nothing, because it waits for everything that the real one would have to wait for. */
+/** Waits for everything that the real read would have to wait for. To log the time, it runs a long read that reads nothing. */
 function pointOf(
   client: LongReadClient,
   group: number,
@@ -94,16 +94,18 @@ function pointOf(
   done: (point: ReadPoint | undefined) => void,
 ): void {
   const term = evaluator.leadershipTerm;
+  const pointAt = (nowMs: number): ReadPoint => {
+    const { appliedIndex, statistics } = evaluator;
+    return { group, index: appliedIndex, nowMs: Math.floor(nowMs), term, operationsTotal: statistics.operationsTotal };
+  };
+  const end = (point: ReadPoint | undefined): void => done(evaluator.leadershipTerm === term ? point : undefined);
+  if (time === "read") return evaluator.views.locate((view) => end(view && pointAt(view.nowMs)));
   let point: ReadPoint | undefined;
   const steps = function* (reader: Reader): Steps {
-    if (time === "log") reader.fixTime();
-    const { appliedIndex, statistics } = evaluator;
-    const nowMs = Math.floor(reader.nowMs);
-    point = { group, index: appliedIndex, nowMs, term, operationsTotal: statistics.operationsTotal };
+    reader.fixTime();
+    point = pointAt(reader.nowMs);
   };
-  evaluator.longReads.run(client, steps, (sequence) => {
-    done(sequence >= 0 && evaluator.leadershipTerm === term ? point : undefined);
-  });
+  evaluator.longReads.run(client, steps, (sequence) => end(sequence >= 0 ? point : undefined));
 }
 
 /** No key can change, so the entry that logs the time comes after all writes. */
