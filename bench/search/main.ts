@@ -8,13 +8,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { Redis } from "ioredis";
-import { BasaltError, SeededRandom } from "../../src/base/index";
+import { BasaltError } from "../../src/base/index";
 import { Children } from "../children";
 import { runProgram, say } from "../command-line";
 import type { GivenOptions, ProgramHelp } from "../command-line";
 import { diskDirectory } from "../measure/index";
 import { thousands } from "../report/index";
 import { ServerProcess, serverKinds } from "../servers/index";
+import { caughtUp, compareWrites } from "./writes";
 
 /** This file is compiled to build/bench/search/main.js. */
 const ROOT = join(__dirname, "../../..");
@@ -23,8 +24,6 @@ const PIXELS = 784;
 const GRAPH = { links: 16, buildBreadth: 200, searchBreadth: 64 };
 /** The filter keeps one vector of so many. */
 const MODULUS = 100;
-const WRITERS = 50;
-const WRITTEN_KEYS = 100_000;
 
 const help = {
   command: "npm run bench:search",
@@ -33,7 +32,7 @@ const help = {
     part: { placeholder: "P", meaning: "vectors, writes or all", fallback: "all" },
     vectors: { placeholder: "N", meaning: "number of images in the index", fallback: "60000" },
     queries: { placeholder: "N", meaning: "number of queries", fallback: "1000" },
-    seconds: { placeholder: "S", meaning: "duration of each load of HSET", fallback: "10" },
+    seconds: { placeholder: "S", meaning: "duration of each turn of HSET", fallback: "6" },
     python: { placeholder: "FILE", meaning: "a Python that has faiss-cpu", fallback: "python3" },
   },
 } as const satisfies ProgramHelp<string>;
@@ -57,11 +56,6 @@ function imagesOf(name: string, length: number): Buffer[] {
 function recall(found: Neighbours, nearest: Neighbours): string {
   const right = found.flatMap((ids, at) => ids.filter((id) => nearest[at]!.includes(id)));
   return (right.length / nearest.flat().length).toFixed(4);
-}
-
-/** A query waits for the index. */
-async function caughtUp(client: Redis): Promise<void> {
-  await client.call("FT.SEARCH", "i", "*", "LIMIT", 0, 0, "TIMEOUT", 0);
 }
 
 async function compareVectors(client: Redis, options: Options): Promise<void> {
@@ -136,43 +130,6 @@ async function compareVectors(client: Redis, options: Options): Promise<void> {
   await client.flushall();
 }
 
-/** Each writer has one command under way. The time includes that which the index needs to catch up. */
-async function compareWrites(client: Redis, options: Options): Promise<void> {
-  const writers = Array.from({ length: WRITERS }, () => client.duplicate());
-  const random = new SeededRandom(1);
-  const word = (): string => `word${random.below(random.between(1, 20_000))}`;
-  const rate = async (seconds: number, end?: () => Promise<void>): Promise<number> => {
-    const startMs = performance.now();
-    let writes = 0;
-    const write = async (writer: Redis): Promise<void> => {
-      for (; performance.now() < startMs + 1000 * seconds; writes++) {
-        const fields = {
-          title: [word(), word(), word(), word(), word()].join(" "),
-          color: `c${random.below(50)}`,
-          price: random.below(10_000),
-        };
-        await writer.hset(`item:${random.below(WRITTEN_KEYS)}`, fields);
-      }
-    };
-    await Promise.all(writers.map(write));
-    await end?.();
-    return (1000 * writes) / (performance.now() - startMs);
-  };
-  try {
-    const seconds = options.integer("seconds", 1, 3600);
-    await rate(seconds / 2);
-    const without = await rate(seconds);
-    await client.call("FT.CREATE", ..."i SCHEMA title TEXT color TAG price NUMERIC".split(" "));
-    await caughtUp(client);
-    const indexed = await rate(seconds, () => caughtUp(client));
-    say(
-      `HSET a second, ${WRITERS} clients: ${thousands(indexed)} with an index of three fields, ${thousands(without)} without, ${(indexed / without).toFixed(2)} ×`,
-    );
-  } finally {
-    for (const writer of writers) writer.disconnect();
-  }
-}
-
 async function compare(options: Options): Promise<number> {
   const part = options.choice("part", ["vectors", "writes", "all"]);
   const { path } = diskDirectory([tmpdir(), join(ROOT, "data-bench")]);
@@ -184,7 +141,7 @@ async function compare(options: Options): Promise<number> {
   const client = new Redis({ host: "127.0.0.1", port, protocol: 2 });
   try {
     if (part !== "writes") await compareVectors(client, options);
-    if (part !== "vectors") await compareWrites(client, options);
+    if (part !== "vectors") await compareWrites(client, port, options.integer("seconds", 1, 3600));
   } finally {
     client.disconnect();
     await children.stop();

@@ -6,8 +6,15 @@ import { addonPath, loadAddonFile } from "./native-addon";
 
 export type SqlValue = ByteString | number;
 
-/** A connection to an SQLite file. A statement runs once for each set of its parameters, which follow one another in one list. */
-export interface NativeDatabase {
+interface Shareable {
+  /** With this number, a constructor on another thread makes a second user of the same native object. */
+  handle(): number;
+  /** The native object ends with its last user. Later calls throw SEARCH_CLOSED. */
+  close(): void;
+}
+
+/** A connection to an SQLite file, for one thread at a time. A statement runs once for each set of its parameters, which follow one another in one list. */
+export interface NativeDatabase extends Shareable {
   /** Several statements without parameters or results. */
   run(sql: string): void;
   /** All columns of all rows, in one list. */
@@ -16,7 +23,6 @@ export interface NativeDatabase {
   numbers(sql: string, parameters: readonly SqlValue[] | Float64Array): Float64Array;
   /** Statements fail with SEARCH_TIMEOUT after this time. -1 ends the limit. */
   limit(ms: number): void;
-  close(): void;
 }
 
 export interface VectorOptions {
@@ -31,7 +37,7 @@ export interface VectorOptions {
 }
 
 /** The vectors of one field, by the ids of their documents. Results are pairs of an id and a distance. */
-export interface NativeVectors {
+export interface NativeVectors extends Shareable {
   /** The ids must be new. Their vectors follow one another in `vectors`. */
   add(ids: Float64Array, vectors: Float32Array): void;
   remove(ids: Float64Array): void;
@@ -49,17 +55,18 @@ export interface NativeVectors {
   save(path: string): void;
   /** The file is not checked. */
   load(path: string): void;
-  close(): void;
 }
 
 export interface SearchAddon {
-  readonly Database: new (path: string) => NativeDatabase;
-  readonly Vectors: new (options: VectorOptions) => NativeVectors;
+  readonly Database: new (pathOrHandle: string | number) => NativeDatabase;
+  readonly Vectors: new (optionsOrHandle: VectorOptions | number) => NativeVectors;
   /** `language` is the name of a Snowball stemmer. */
   stem(language: string, word: ByteString): ByteString;
 }
 
+let addon: SearchAddon | undefined;
+
 /** Throws BasaltError ADDON_MISSING. */
 export function searchAddon(): SearchAddon {
-  return loadAddonFile(addonPath("basalt_search"), "search", "libsqlite3-dev") as SearchAddon;
+  return (addon ??= loadAddonFile(addonPath("basalt_search"), "search", "libsqlite3-dev") as SearchAddon);
 }

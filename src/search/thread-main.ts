@@ -1,10 +1,10 @@
 // The entry point of a search thread.
 
-import { parentPort } from "node:worker_threads";
+import { parentPort, workerData } from "node:worker_threads";
 import { Engine, runJob } from "./engine/engine";
 import type { JobName } from "./engine/engine";
 
-const engine = new Engine();
+const engine = new Engine(workerData as number);
 
 parentPort!.on("message", ([name, input, sentMs]: [JobName, { timeoutMs?: number }, number]) => {
   // The wait for the thread counts, so a queue of slow queries ends with the last timeout, and not with their sum.

@@ -1,9 +1,10 @@
-// A connection to one SQLite file. It belongs to the thread that has opened it.
+// A connection to one SQLite file. Several threads may share it, but only one may use it at a time.
 #include <sqlite3.h>
 
 #include <chrono>
 #include <unordered_map>
 
+#include "search/shared.h"
 #include "search/values.h"
 
 namespace basalt::search {
@@ -42,24 +43,49 @@ bool AddTokenizer(sqlite3* connection) {
   return api != nullptr && api->xCreateTokenizer(api, "given", connection, &methods, nullptr) == SQLITE_OK;
 }
 
+struct Connection {
+  ~Connection() {
+    for (const auto& [sql, statement] : statements) sqlite3_finalize(statement);
+    sqlite3_close(sqlite);
+  }
+
+  /** Statements are constants of the caller, so there are only a few. */
+  sqlite3_stmt* Prepared(const std::string& sql) {
+    sqlite3_stmt*& statement = statements[sql];
+    if (statement == nullptr) sqlite3_prepare_v2(sqlite, sql.c_str(), -1, &statement, nullptr);
+    return statement;
+  }
+
+  bool IsLate() const { return Clock::now() > deadline; }
+
+  sqlite3* sqlite = nullptr;
+  std::unordered_map<std::string, sqlite3_stmt*> statements;
+  Clock::time_point deadline = Clock::time_point::max();
+};
+
 class Database : public Napi::ObjectWrap<Database> {
  public:
   explicit Database(const Napi::CallbackInfo& info) : ObjectWrap(info) {
+    if (info[0].IsNumber()) {
+      connection_ = Shared<Connection>::Find(info[0].As<Napi::Number>());
+      return;
+    }
     const std::string path = info[0].As<Napi::String>();
     const int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX;
-    if (sqlite3_open_v2(path.c_str(), &connection_, flags, nullptr) != SQLITE_OK || !AddTokenizer(connection_)) {
+    connection_ = std::make_shared<Connection>();
+    // Only this process uses the file. With unix-excl, its connections lock each other without system calls.
+    if (sqlite3_open_v2(path.c_str(), &connection_->sqlite, flags, "unix-excl") != SQLITE_OK || !AddTokenizer(connection_->sqlite)) {
       Failure(info.Env());
       return;
     }
-    const auto is_late = [](void* self) -> int { return Clock::now() > static_cast<Database*>(self)->deadline_; };
-    sqlite3_progress_handler(connection_, kStepsPerCheck, is_late, this);
+    const auto is_late = [](void* connection) -> int { return static_cast<Connection*>(connection)->IsLate(); };
+    sqlite3_progress_handler(connection_->sqlite, kStepsPerCheck, is_late, connection_.get());
   }
 
-  ~Database() override { Release(); }
+  Napi::Value Handle(const Napi::CallbackInfo& info) { return Napi::Number::New(info.Env(), Shared<Connection>::HandleOf(connection_)); }
 
-  Napi::Value Run(const Napi::CallbackInfo& info) {
-    if (sqlite3_exec(connection_, BytesOf(info[0]).c_str(), nullptr, nullptr, nullptr) != SQLITE_OK) Failure(info.Env());
-    return {};
+  void Run(const Napi::CallbackInfo& info) {
+    if (!connection_ || sqlite3_exec(connection_->sqlite, BytesOf(info[0]).c_str(), nullptr, nullptr, nullptr) != SQLITE_OK) Failure(info.Env());
   }
 
   Napi::Value Rows(const Napi::CallbackInfo& info) {
@@ -67,7 +93,6 @@ class Database : public Napi::ObjectWrap<Database> {
     auto values = Napi::Array::New(env);
     uint32_t count = 0;
     const bool is_done = Each(info, [&](sqlite3_stmt* statement, int column) {
-      const Napi::HandleScope scope(env);
       if (sqlite3_column_type(statement, column) < SQLITE_TEXT) {
         values.Set(count++, sqlite3_column_double(statement, column));
       } else {
@@ -86,27 +111,29 @@ class Database : public Napi::ObjectWrap<Database> {
 
   void Limit(const Napi::CallbackInfo& info) {
     const int64_t ms = info[0].As<Napi::Number>().Int64Value();
-    deadline_ = ms < 0 ? Clock::time_point::max() : Clock::now() + std::chrono::milliseconds(ms);
+    if (connection_) connection_->deadline = ms < 0 ? Clock::time_point::max() : Clock::now() + std::chrono::milliseconds(ms);
   }
 
-  void Close(const Napi::CallbackInfo&) { Release(); }
+  void Close(const Napi::CallbackInfo&) { connection_.reset(); }
 
  private:
   /** Runs the statement once for each set of its parameters, and passes on all columns of all rows. */
   template <typename Take>
   bool Each(const Napi::CallbackInfo& info, Take take) {
-    sqlite3_stmt* statement = Prepared(BytesOf(info[0]));
+    sqlite3_stmt* statement = connection_ ? connection_->Prepared(BytesOf(info[0])) : nullptr;
     if (statement == nullptr) return Failure(info.Env());
     const size_t width = sqlite3_bind_parameter_count(statement);
     const int columns = sqlite3_column_count(statement);
     const double* numbers = info[1].IsTypedArray() ? info[1].As<Napi::Float64Array>().Data() : nullptr;
     const auto list = info[1].As<Napi::Object>();
     const size_t runs = width == 0 ? 1 : list.Get("length").As<Napi::Number>().Uint32Value() / width;
+    std::vector<std::string> buffers(width);
     size_t taken = 0;
     for (size_t run = 0; run < runs; run++) {
+      const Napi::HandleScope scope(info.Env());
       for (uint32_t at = 0; at < width; at++) {
         if (numbers != nullptr) sqlite3_bind_double(statement, at + 1, numbers[run * width + at]);
-        else Bind(statement, at + 1, list, run * width + at);
+        else Bind(statement, at + 1, list.Get(static_cast<uint32_t>(run * width + at)), buffers[at]);
       }
       int status;
       while ((status = sqlite3_step(statement)) == SQLITE_ROW && (taken += columns) <= kMaxValues) {
@@ -115,17 +142,19 @@ class Database : public Napi::ObjectWrap<Database> {
       if (status == SQLITE_ROW) Fail(info.Env(), "The query reads too many entries of the index", "SEARCH_REFUSED");
       else if (status != SQLITE_DONE) Failure(info.Env());
       sqlite3_reset(statement);
+      if (status != SQLITE_DONE || run + 1 == runs) sqlite3_clear_bindings(statement);
       if (status != SQLITE_DONE) return false;
     }
     return true;
   }
 
-  static void Bind(sqlite3_stmt* statement, int position, Napi::Object list, uint32_t at) {
-    const Napi::HandleScope scope(list.Env());
-    const Napi::Value value = list.Get(at);
-    if (value.IsString()) {
-      const std::string bytes = BytesOf(value);
-      sqlite3_bind_text64(statement, position, bytes.data(), bytes.size(), SQLITE_TRANSIENT, SQLITE_UTF8);
+  /** A text stays in `buffer`, which SQLite reads without a copy. */
+  static void Bind(sqlite3_stmt* statement, int position, Napi::Value value, std::string& buffer) {
+    size_t length = 0;
+    if (napi_get_value_string_latin1(value.Env(), value, nullptr, 0, &length) == napi_ok) {
+      if (buffer.size() < length) buffer.resize(length);
+      napi_get_value_string_latin1(value.Env(), value, buffer.data(), length + 1, &length);
+      sqlite3_bind_text64(statement, position, buffer.data(), length, SQLITE_STATIC, SQLITE_UTF8);
       return;
     }
     // FTS5 takes only integers as ids of rows.
@@ -134,37 +163,28 @@ class Database : public Napi::ObjectWrap<Database> {
     else sqlite3_bind_double(statement, position, number);
   }
 
-  /** Statements are constants of the caller, so there are only a few. */
-  sqlite3_stmt* Prepared(const std::string& sql) {
-    sqlite3_stmt*& statement = statements_[sql];
-    if (statement == nullptr) sqlite3_prepare_v2(connection_, sql.c_str(), -1, &statement, nullptr);
-    return statement;
-  }
-
   bool Failure(Napi::Env env) {
-    if (connection_ == nullptr) Fail(env, "the index is closed");
-    else if (Clock::now() > deadline_) Fail(env, "the time is over", "SEARCH_TIMEOUT");
-    else Fail(env, sqlite3_errmsg(connection_), sqlite3_errcode(connection_) == SQLITE_CORRUPT ? "SEARCH_DAMAGED" : "SEARCH_FAILED");
+    if (!connection_) {
+      Fail(env, "The index is closed", "SEARCH_CLOSED");
+      return false;
+    }
+    const int code = sqlite3_errcode(connection_->sqlite);
+    Fail(env, sqlite3_errmsg(connection_->sqlite),
+         connection_->IsLate() ? "SEARCH_TIMEOUT" : code == SQLITE_CORRUPT ? "SEARCH_DAMAGED" : "SEARCH_FAILED");
     return false;
   }
 
-  void Release() {
-    for (const auto& [sql, statement] : statements_) sqlite3_finalize(statement);
-    statements_.clear();
-    sqlite3_close(connection_);
-    connection_ = nullptr;
-  }
-
-  sqlite3* connection_ = nullptr;
-  std::unordered_map<std::string, sqlite3_stmt*> statements_;
-  Clock::time_point deadline_ = Clock::time_point::max();
+  std::shared_ptr<Connection> connection_;
 };
 
 }  // namespace
 
 Napi::Function DefineDatabase(Napi::Env env) {
+  // The statistics take a global lock for each allocation. Only the first thread may change the setting.
+  [[maybe_unused]] static const int configured = sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
   return Database::DefineClass(env, "Database",
-                               {Database::InstanceMethod<&Database::Run>("run"),
+                               {Database::InstanceMethod<&Database::Handle>("handle"),
+                                Database::InstanceMethod<&Database::Run>("run"),
                                 Database::InstanceMethod<&Database::Rows>("rows"),
                                 Database::InstanceMethod<&Database::Numbers>("numbers"),
                                 Database::InstanceMethod<&Database::Limit>("limit"),

@@ -2,6 +2,7 @@
 
 import { rmSync } from "node:fs";
 import { asBasaltError } from "../../addon/index";
+import type { NativeDatabase } from "../../addon/index";
 import { BasaltError, errorText } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import type { Definition } from "../language/definition";
@@ -18,8 +19,10 @@ import { Pipeline, linesIn, rowsIn, toLines } from "../results/pipeline";
 import { AggregationRows } from "./aggregation-rows";
 import type { Pairs } from "./document";
 import { decorator } from "./highlights";
+import { IndexReader } from "./index-reader";
+import type { Snapshot, StoreState } from "./index-reader";
 import { IndexStore } from "./index-store";
-import type { StoreState, Update } from "./index-store";
+import type { Update } from "./index-store";
 import { QueryRun, partsOf, visibleCounter } from "./query-run";
 import type { Visibility } from "./query-run";
 import { bestHits } from "./ranking";
@@ -36,6 +39,8 @@ export interface Timed {
   /** The words of the command after the name of the index. */
   readonly words: readonly ByteString[];
   readonly timeoutMs: number;
+  /** A slow job is repeated on a spare thread, which reads this in place of the store. */
+  readonly snapshot?: Snapshot | undefined;
 }
 
 export interface QueryJob extends Handle, Timed, Visibility {
@@ -60,14 +65,26 @@ export type OutputOf<Name extends JobName> = ReturnType<Engine[Name]>;
 export type Outcome<Output> =
   { readonly output: Output } | { readonly code: string; readonly message: string };
 
+/** In place of an outcome: the job has used up its turn, and should be repeated on a spare thread. */
+export interface Slow {
+  readonly snapshot: Snapshot | undefined;
+}
+
+class TurnIsOver extends Error {
+  constructor(readonly snapshot?: Snapshot) {
+    super();
+  }
+}
+
 /** The clock is read once in this many checks. */
 const CHECKS_PER_READING = 16;
 const MAX_TAGS = 100_000;
 
-export function runJob(engine: Engine, name: JobName, input: unknown): Outcome<unknown> {
+export function runJob(engine: Engine, name: JobName, input: unknown): Outcome<unknown> | Slow {
   try {
     return { output: engine[name](input as never) };
   } catch (thrown) {
+    if (thrown instanceof TurnIsOver) return { snapshot: thrown.snapshot };
     const error = asBasaltError(thrown);
     if (!(error instanceof BasaltError)) return { code: "SEARCH_FAILED", message: errorText(error) };
     return { code: error.code, message: error.code === "SEARCH_TIMEOUT" ? timeout().message : error.message };
@@ -76,6 +93,11 @@ export function runJob(engine: Engine, name: JobName, input: unknown): Outcome<u
 
 export class Engine {
   private readonly stores = new Map<number, IndexStore>();
+  /** The connections of the snapshots that spare threads read, by their handles. */
+  private readonly lent = new Map<number, NativeDatabase>();
+
+  /** A query may keep the thread for `turnMs`. */
+  constructor(private readonly turnMs = Infinity) {}
 
   open({
     store,
@@ -112,6 +134,11 @@ export class Engine {
     this.storeOf(job).save();
   }
 
+  release({ database }: Pick<Snapshot, "database">): void {
+    this.lent.get(database)?.close();
+    this.lent.delete(database);
+  }
+
   due(job: Handle & { nowMs: number; most: number }): readonly ByteString[] {
     return this.storeOf(job).dueKeys(job.nowMs, job.most);
   }
@@ -127,7 +154,7 @@ export class Engine {
   }
 
   explain(job: QueryJob): ByteString {
-    return explanationOf(this.queryOf(job, parseSearch(job.words)));
+    return explanationOf(parseQuery(this.storeOf(job).definition, parseSearch(job.words), job.synonyms));
   }
 
   /** The tags of the field that the first word names. */
@@ -149,53 +176,37 @@ export class Engine {
 
   spellcheck(job: QueryJob & { dictionaries: Synonyms }): Spelling {
     const request = parseSpellCheck(job.words);
-    const query = this.queryOf({ ...job, synonyms: [] }, request);
-    return this.timed(job, (store, check) => spellingOf(store, query, request, job, check));
+    return this.timed(job, (store, check) => spellingOf(store, parseQuery(store.definition, request, []), request, job, check));
   }
 
   /** Applies HIGHLIGHT and SUMMARIZE to the names and values of each hit. */
   decorate(job: QueryJob & { contents: readonly Pairs[] }): Pairs[] {
     const request = parseSearch(job.words);
-    const decorate = decorator(
-      this.storeOf(job).definition,
-      request,
-      this.queryOf(job, request),
-      checker(job),
-    );
-    return job.contents.map((pairs) => pairs.map(([name, text]) => [name, decorate(name, text)]));
+    return this.querying(job, request, ({ definition }, query, check) => {
+      const decorate = decorator(definition, request, query, check);
+      return job.contents.map((pairs) => pairs.map(([name, text]) => [name, decorate(name, text)]));
+    });
   }
 
   search(job: QueryJob): Hits {
     const request = parseSearch(job.words);
-    const forbidding = this.storeOf(job).definition.options.find(
-      (option) => option === "NOHL" || option === "NOOFFSETS",
-    );
-    if (forbidding !== undefined && (request.highlight ?? request.summary) !== undefined)
-      throw refusal(`An index with ${forbidding} has no HIGHLIGHT or SUMMARIZE`);
-    const query = this.queryOf(job, request);
-    const ranksByScore = request.sort === undefined && query.nearest === undefined && request.count > 0;
-    const scorer = ranksByScore || request.withScores === true ? request.scorer : undefined;
-    return this.timed(job, (store, check) =>
-      bestHits(new QueryRun(store, query, job, scorer, check), request),
-    );
+    return this.querying(job, request, (store, query, check) => {
+      const forbidding = store.definition.options.find((option) => option === "NOHL" || option === "NOOFFSETS");
+      if (forbidding !== undefined && (request.highlight ?? request.summary) !== undefined)
+        throw refusal(`An index with ${forbidding} has no HIGHLIGHT or SUMMARIZE`);
+      const ranksByScore = request.sort === undefined && query.nearest === undefined && request.count > 0;
+      const scorer = ranksByScore || request.withScores === true ? request.scorer : undefined;
+      return bestHits(new QueryRun(store, query, job, scorer, check), request);
+    });
   }
 
   aggregate(job: QueryJob): ShardRows {
     const request = parseAggregate(job.words);
-    const query = this.queryOf(job, request);
-    const nearest = query.nearest?.count;
-    return this.timed(job, (store, check) => {
-      const [maker, pipeline] = [
-        new AggregationRows(store.definition, request, query),
-        new Pipeline(request, nearest, check),
-      ];
-      const run = new QueryRun(
-        store,
-        query,
-        job,
-        request.addsScores === true ? request.scorer : undefined,
-        check,
-      );
+    return this.querying(job, request, (store, query, check) => {
+      const nearest = query.nearest?.count;
+      const maker = new AggregationRows(store.definition, request, query);
+      const pipeline = new Pipeline(request, nearest, check);
+      const run = new QueryRun(store, query, job, request.addsScores === true ? request.scorer : undefined, check);
       const { sources } = maker;
       if (sources === undefined)
         return { nearest, lines: pipeline.onShard(maker.of(run, pipeline.mostRows)) };
@@ -209,17 +220,19 @@ export class Engine {
   /** `loaded` has a line for each of the rows. */
   reduce(job: QueryJob & { rows: Uint8Array; loaded: Uint8Array }): Uint8Array {
     const request = parseAggregate(job.words);
-    const query = this.queryOf(job, request);
-    const rows = new AggregationRows(this.storeOf(job).definition, request, query).withLoaded(
-      rowsIn([job.rows]),
-      linesIn(job.loaded),
-    );
-    return new Pipeline(request, query.nearest?.count, checker(job)).onShard(rows);
+    return this.querying(job, request, ({ definition }, query, check) => {
+      const rows = new AggregationRows(definition, request, query).withLoaded(rowsIn([job.rows]), linesIn(job.loaded));
+      return new Pipeline(request, query.nearest?.count, check).onShard(rows);
+    });
   }
 
   /** Joins the rows of all shards. */
   finish(job: Timed & { parts: readonly Uint8Array[]; nearest: number | undefined }): Uint8Array {
-    return new Pipeline(parseAggregate(job.words), job.nearest, checker(job)).finish(job.parts);
+    const request = parseAggregate(job.words);
+    const run = (ms: number): Uint8Array => new Pipeline(request, job.nearest, checker(ms)).finish(job.parts);
+    const finished = this.withinTurn(job, run);
+    if (finished === undefined) throw new TurnIsOver();
+    return finished;
   }
 
   private storeOf({ store }: Handle): IndexStore {
@@ -228,24 +241,55 @@ export class Engine {
     return found;
   }
 
-  private queryOf(job: QueryJob, options: QueryOptions): Query {
-    return parseQuery(this.storeOf(job).definition, options, job.synonyms);
+  private querying<Result>(
+    job: QueryJob,
+    options: QueryOptions,
+    run: (store: IndexReader, query: Query, check: () => void) => Result,
+  ): Result {
+    return this.timed(job, (store, check) => run(store, parseQuery(store.definition, options, job.synonyms), check));
   }
 
-  private timed<Result>(job: QueryJob, run: (store: IndexStore, check: () => void) => Result): Result {
+  private timed<Result>(job: QueryJob, run: (store: IndexReader, check: () => void) => Result): Result {
+    const limited = (reader: IndexReader, ms: number): Result => {
+      reader.database.limit(Math.max(0, ms));
+      try {
+        return run(reader, checker(ms));
+      } finally {
+        reader.database.limit(-1);
+      }
+    };
+    if (job.snapshot !== undefined) {
+      const reader = IndexReader.of(job.snapshot);
+      try {
+        return limited(reader, job.timeoutMs);
+      } finally {
+        reader.close();
+      }
+    }
     const store = this.storeOf(job);
     store.commit();
-    store.database.limit(Math.max(0, job.timeoutMs));
+    const result = this.withinTurn(job, (ms) => limited(store, ms));
+    if (result !== undefined) return result;
+    const [snapshot, connection] = store.snapshot() ?? [];
+    if (snapshot === undefined) return limited(store, job.timeoutMs - this.turnMs);
+    this.lent.set(snapshot.database, connection!);
+    throw new TurnIsOver(snapshot);
+  }
+
+  /** undefined if the turn is over before the job's own time. */
+  private withinTurn<Result>({ timeoutMs }: Timed, run: (ms: number) => Result): Result | undefined {
     try {
-      return run(store, checker(job));
-    } finally {
-      store.database.limit(-1);
+      return run(Math.min(timeoutMs, this.turnMs));
+    } catch (error) {
+      if (timeoutMs > this.turnMs && (error as { code?: unknown }).code === "SEARCH_TIMEOUT") return undefined;
+      throw error;
     }
   }
 }
 
-function checker({ timeoutMs }: Timed): () => void {
-  const endMs = performance.now() + timeoutMs;
+/** Returns a function that throws after this time. */
+function checker(ms: number): () => void {
+  const endMs = performance.now() + ms;
   let checks = 0;
   return () => {
     if (checks++ % CHECKS_PER_READING === 0 && performance.now() >= endMs) throw timeout();

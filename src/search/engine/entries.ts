@@ -5,10 +5,11 @@
 //   01 "  wkings"   02 "  sking"   01 "  wsing"        01: the next position; 02: the same position
 
 import { createHash } from "node:crypto";
+import { bytesOf } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import type { Definition, Field } from "../language/definition";
 import { placeOf } from "../language/places";
-import { isLanguage, lowerCase, newStemmer, toUtf8, wordsOf } from "../language/text";
+import { isLanguage, lowerCase, stemOf, toUtf8, unescaped, writtenWords } from "../language/text";
 import { vectorOfBlob, vectorOfList } from "../language/vectors";
 import { numberOf } from "../language/words";
 import { firstText, parseJson } from "./document";
@@ -21,14 +22,19 @@ const [NEXT, SAME] = ["\x01", "\x02"];
 /** FTS5 cuts tokens at 32 KiB. So the rest of a long one is replaced by a digest. */
 const MAX_TEXT_BYTES = 8192;
 const DIGEST_BYTES = 28;
-const MAX_KNOWN_STEMS = 100_000;
+const MAX_KNOWN_WORDS = 100_000;
 
-export function tokenOf({ number }: Field, kind: string, text: ByteString): ByteString {
-  const short =
-    text.length > MAX_TEXT_BYTES + DIGEST_BYTES ? text.slice(0, MAX_TEXT_BYTES) + digestOf(text) : text;
+export function tokenOf(field: Field, kind: string, text: ByteString): ByteString {
+  return headOf(field, kind) + tokenText(text);
+}
 
-  const safe = short.replace(/[\0-\x03]/g, (byte) => `\x03${byte.charCodeAt(0)}`);
-  return String.fromCharCode(0x20 + (number >> 6), 0x20 + (number & 63)) + kind + safe;
+function headOf({ number }: Field, kind: string): ByteString {
+  return String.fromCharCode(0x20 + (number >> 6), 0x20 + (number & 63)) + kind;
+}
+
+function tokenText(text: ByteString): ByteString {
+  const short = text.length > MAX_TEXT_BYTES + DIGEST_BYTES ? text.slice(0, MAX_TEXT_BYTES) + digestOf(text) : text;
+  return short.replace(/[\0-\x03]/g, (byte) => `\x03${byte.charCodeAt(0)}`);
 }
 
 /** The text of a token. */
@@ -48,19 +54,32 @@ export type NumberEntry = readonly [field: number, value: number, other: number]
 export class Entries {
   tokens: ByteString = "";
   readonly numbers: NumberEntry[] = [];
-  readonly vectors = new Map<number, Float32Array>();
+  /** By the numbers of their fields. */
+  readonly vectors: (Float32Array | undefined)[] = [];
   /** The number of words, and that of the most frequent one. */
   length = 0;
   peak = 1;
   score = 1;
 }
 
+/** Everything about a word that does not depend on its field. The texts are those of tokens. */
+interface KnownWord {
+  readonly isStopword: boolean;
+  readonly text: ByteString;
+  /** undefined if the word is its own stem. */
+  readonly stem: ByteString | undefined;
+  /** The number of the last document with this word, and how often it occurs there. */
+  document: number;
+  frequency: number;
+}
+
 export class EntryMaker {
   private readonly stopwords: ReadonlySet<ByteString>;
-  /** Of the index's own language. */
-  private readonly stems = new Map<ByteString, ByteString>();
-  private readonly stemmer = newStemmer();
-  private readonly frequencies = new Map<ByteString, number>();
+  /** By language, and then as they are written, in lower case. */
+  private readonly known = new Map<string, Map<ByteString, KnownWord>>();
+  /** A long word counts as several. */
+  private knownCount = 0;
+  private document = 0;
 
   constructor(private readonly definition: Definition) {
     this.stopwords = new Set(definition.stopwords);
@@ -69,14 +88,18 @@ export class EntryMaker {
   /** Returns a sentence if a value does not fit its field. */
   entriesOf(found: readonly Found[]): Entries | string {
     const { definition } = this;
-    const option = (source: ByteString | undefined): ByteString =>
-      (source === undefined ? undefined : firstText(definition, found[definition.sources.indexOf(source)])) ??
-      "";
-    const [given, score] = [option(definition.languageField), numberOf(option(definition.scoreField))];
+    const { languageField, scoreField, sources } = definition;
+    const option = (source: ByteString): ByteString => firstText(definition, found[sources.indexOf(source)]) ?? "";
+    const given = languageField === undefined ? "" : option(languageField);
+    const score = scoreField === undefined ? NaN : numberOf(option(scoreField));
     const language = isLanguage(given) ? given.toLowerCase() : definition.language;
     const entries = new Entries();
     entries.score = Number.isFinite(score) ? score : definition.score;
-    this.frequencies.clear();
+    this.document++;
+    if (this.knownCount > MAX_KNOWN_WORDS) {
+      this.known.clear();
+      this.knownCount = 0;
+    }
     for (const field of definition.fields) {
       const problem = this.add(entries, field, found[field.number]!, language);
       if (problem !== undefined) return `field ${field.name}: ${problem}`;
@@ -100,9 +123,10 @@ export class EntryMaker {
     const values = isJson ? found.flatMap(parseJson).filter((each) => each !== null) : found;
     if (field.vector !== undefined && values.length > 0) {
       const vector = isJson ? vectorOfList(field.vector, values) : vectorOfBlob(field.vector, found[0]!);
-      return typeof vector === "string" ? vector : void entries.vectors.set(field.number, vector);
+      return typeof vector === "string" ? vector : void (entries.vectors[field.number] = vector);
     }
-    for (const [position, value] of values.entries()) {
+    for (let position = 0; position < values.length; position++) {
+      const value = values[position];
       const text = typeof value === "string" ? (isJson ? toUtf8(value) : value) : undefined;
       if (field.type === "NUMERIC") {
         const number = isJson ? value : numberOf(text!);
@@ -144,27 +168,36 @@ export class EntryMaker {
     if (position > 0) entries.tokens += `${NEXT}-`;
     if (text === "" && flags.includes("INDEXEMPTY"))
       entries.tokens += NEXT + tokenOf(field, TokenKind.word, "");
-    for (const word of wordsOf(text, language, this.stopwords)) {
-      const stem = flags.includes("NOSTEM") ? word : this.stemOf(word, language);
-      entries.tokens += NEXT + tokenOf(field, TokenKind.word, word);
-      if (stem !== word) entries.tokens += SAME + tokenOf(field, TokenKind.stem, stem);
-      const frequency = (this.frequencies.get(word) ?? 0) + 1;
-      this.frequencies.set(word, frequency);
-      entries.peak = Math.max(entries.peak, frequency);
+    const [wordHead, stemHead] = [NEXT + headOf(field, TokenKind.word), SAME + headOf(field, TokenKind.stem)];
+    const hasStems = !flags.includes("NOSTEM");
+    const known = this.known.get(language) ?? this.known.set(language, new Map()).get(language)!;
+    for (const written of writtenWords(text, language)) {
+      const word = known.get(written) ?? this.learn(known, written, language);
+      if (word.isStopword) continue;
+      entries.tokens += wordHead + word.text;
+      if (hasStems && word.stem !== undefined) entries.tokens += stemHead + word.stem;
+      word.frequency = word.document === this.document ? word.frequency + 1 : 1;
+      word.document = this.document;
+      entries.peak = Math.max(entries.peak, word.frequency);
       entries.length++;
     }
   }
 
-  private stemOf(word: ByteString, language: string): ByteString {
+  private learn(known: Map<ByteString, KnownWord>, cut: ByteString, language: string): KnownWord {
     // V8 cuts a longer word out of its text without a copy, so the cache would keep the whole text alive.
-    if (language !== this.definition.language || word.length > 12) return this.stemmer(word, language);
-    const { stems } = this;
-    let stem = stems.get(word);
-    if (stem === undefined) {
-      if (stems.size === MAX_KNOWN_STEMS) stems.clear();
-      stems.set(word, (stem = this.stemmer(word, language)));
-    }
-    return stem;
+    const written = cut.length > 12 ? bytesOf(cut).toString("latin1") : cut;
+    const plain = unescaped(written);
+    const stem = stemOf(plain, language);
+    const word = {
+      isStopword: this.stopwords.has(plain),
+      text: tokenText(plain),
+      stem: stem === plain ? undefined : tokenText(stem),
+      document: 0,
+      frequency: 0,
+    };
+    this.knownCount += 1 + (written.length >> 5);
+    known.set(written, word);
+    return word;
   }
 }
 

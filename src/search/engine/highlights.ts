@@ -5,7 +5,7 @@ import type { Definition } from "../language/definition";
 import { termsOf } from "../language/query";
 import type { Query } from "../language/query";
 import type { Highlight, SearchRequest, Summary } from "../language/requests";
-import { lowerCase, newStemmer, unescaped, wordsIn } from "../language/text";
+import { lowerCase, stemOf, unescaped, wordsIn } from "../language/text";
 import { MAX_ANSWER_BYTES, tooLarge } from "../results/pipeline";
 import { matcherOf } from "./term-search";
 
@@ -44,7 +44,6 @@ export function decorator(
       ? option
       : undefined;
   };
-  const stemOf = newStemmer();
   let bytes = 0;
   return (name, text) => {
     const [highlight, summary] = [decoration(request.highlight, name), decoration(request.summary, name)];

@@ -1,40 +1,44 @@
 // One shard's part of an index: an SQLite file, and the vectors in memory. A transaction has whole updates, and their progress. So
 // after a crash, the file says from where it has to catch up.
 
-import { mkdirSync, rmSync } from "node:fs";
+import { mkdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { searchAddon } from "../../addon/index";
-import type { NativeDatabase, SqlValue } from "../../addon/index";
-import { BasaltError, errorText, slotOfString } from "../../base/index";
+import type { NativeDatabase } from "../../addon/index";
+import { BasaltError, errorText } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import type { Definition } from "../language/definition";
+import { Changes, storedDocuments } from "./changes";
+import type { StoredDocument } from "./changes";
 import { membership } from "./document";
 import type { Document, Found } from "./document";
 import { EntryMaker, digestOf } from "./entries";
-import type { Entries } from "./entries";
+import { IndexReader } from "./index-reader";
+import type { SlotRange, Snapshot } from "./index-reader";
+import { spliced } from "./matches";
 import { VectorField } from "./vector-field";
 
 /** Raise it when tables or tokens change. A file of another format is deleted, and built again. */
-export const INDEX_FORMAT = 1;
+const INDEX_FORMAT = 2;
+const FILE = "index.sqlite";
+const MAX_LOG_BYTES = 1024 ** 3;
 const CACHE_KIB = 32 * 1024;
 /** A commit writes every changed page. So under load, many updates share one. */
-const COMMIT_MS = 2000;
+const COMMIT_MS = 5000;
+const REMOVED_AT_ONCE = 1000;
 
 const SCHEMA = `BEGIN;
   CREATE TABLE state (json TEXT);
   CREATE TABLE docs (id INTEGER PRIMARY KEY, key TEXT UNIQUE, slot INTEGER, due INTEGER, pass INTEGER, length INTEGER, peak INTEGER, score REAL);
   CREATE INDEX expiring ON docs (due) WHERE due > 0;
-  CREATE TABLE contents (id INTEGER PRIMARY KEY, json TEXT);
+  CREATE TABLE contents (id INTEGER PRIMARY KEY, json TEXT, tokens TEXT);
   CREATE TABLE numbers (field INTEGER, value REAL, id INTEGER, other REAL, PRIMARY KEY (field, value, id, other)) WITHOUT ROWID;
   CREATE TABLE vectors (place INTEGER PRIMARY KEY, bytes TEXT);
-  CREATE VIRTUAL TABLE tokens USING fts5 (text, tokenize = given, columnsize = 0);
+  CREATE VIRTUAL TABLE tokens USING fts5 (text, tokenize = given, content = '', columnsize = 0);
   CREATE VIRTUAL TABLE occurrences USING fts5vocab (tokens, instance);
   CREATE VIRTUAL TABLE vocabulary USING fts5vocab (tokens, row);
   PRAGMA user_version = ${INDEX_FORMAT};
   COMMIT`;
-
-/** Slots from the first up to, but without, the second. */
-export type SlotRange = readonly [from: number, to: number];
 
 export interface Update {
   /** A pass over all keys begins. It ends by removing the documents that it has not met. */
@@ -47,68 +51,35 @@ export interface Update {
   readonly progress: string;
 }
 
-export interface StoreState {
-  progress: string | undefined;
-  documents: number;
-  words: number;
-  lastId: number;
-  pass: number;
-  /** Documents whose entries were made, and documents with a value that does not fit its field. */
-  indexedTotal: number;
-  failuresTotal: number;
-  lastFailure?: readonly [key: ByteString, problem: ByteString];
-}
-
-interface Added {
-  readonly id: number;
-  readonly document: Document;
-  readonly content: ByteString;
-  readonly entries: Entries;
-  readonly keepsVectors: boolean;
-}
-
-export class IndexStore {
-  readonly database: NativeDatabase;
-  readonly state: StoreState;
-  readonly vectorFields = new Map<number, VectorField>();
+export class IndexStore extends IndexReader {
+  private readonly vectorFields = new Map<number, VectorField>();
   private readonly maker: EntryMaker;
   private readonly isMember: (document: Document) => boolean;
-  /** When the open transaction began. */
+  /** When the open transaction began to write. Queries share a transaction, too, because beginning one costs more than a lookup. */
   private beganMs: number | undefined;
-  private allIds: Float64Array | undefined;
 
   /** Without a directory, everything is in memory. */
   constructor(
-    readonly definition: Definition,
-    directory: string | undefined,
+    definition: Definition,
+    private readonly directory: string | undefined,
   ) {
-    this.database = openDatabase(directory);
+    const figures = { documents: 0, words: 0, lastId: 0, pass: 0, indexedTotal: 0, failuresTotal: 0 };
+    super(definition, openDatabase(directory), { progress: undefined, ...figures });
     this.maker = new EntryMaker(definition);
     this.isMember = membership(definition);
     try {
-      const [stored] = this.database.rows("SELECT json FROM state", []);
-      const first = {
-        progress: undefined,
-        documents: 0,
-        words: 0,
-        lastId: 0,
-        pass: 0,
-        indexedTotal: 0,
-        failuresTotal: 0,
-      };
-      this.state = stored === undefined ? first : (JSON.parse(stored as string) as StoreState);
-      for (const field of definition.fields)
-        if (field.type === "VECTOR")
-          this.vectorFields.set(field.number, new VectorField(field, this.database, directory));
+      this.database.run("BEGIN");
+      const [stored = "{}"] = this.database.rows("SELECT json FROM state", []);
+      Object.assign(this.state, JSON.parse(stored as string));
+      for (const field of definition.fields.filter(({ type }) => type === "VECTOR")) {
+        const own = new VectorField(field, this.database, directory);
+        this.vectorFields.set(field.number, own);
+        this.vectors.set(field.number, own.vectors);
+      }
     } catch (error) {
       this.close();
       throw error;
     }
-  }
-
-  /** Of all documents, rising. */
-  get ids(): Float64Array {
-    return (this.allIds ??= this.database.numbers("SELECT id FROM contents ORDER BY id", []));
   }
 
   /** When the next document changes by expiry. 0: never. */
@@ -123,21 +94,10 @@ export class IndexStore {
     ]) as ByteString[];
   }
 
-  keysOf(ids: Float64Array): readonly ByteString[] {
-    return this.database.rows("SELECT key FROM docs WHERE id = ?", ids) as ByteString[];
-  }
-
-  /** In place of a vector, they have its digest. */
-  contentsOf(ids: Float64Array): (readonly Found[])[] {
-    return this.database
-      .rows("SELECT json FROM contents WHERE id = ?", ids)
-      .map((json) => JSON.parse(json as string) as Found[]);
-  }
-
   /** If this throws, the object must be closed. */
   update({ pass, emptiedSlots = [], documents, progress }: Update): void {
     const { database, state } = this;
-    if (this.beganMs === undefined) database.run("BEGIN");
+    if (this.beganMs === undefined) database.run("COMMIT; BEGIN");
     const beganMs = (this.beganMs ??= performance.now());
     if (pass === "begins") state.pass++;
     if (emptiedSlots.length > 0) this.remove(this.idsInSlots(emptiedSlots));
@@ -153,7 +113,7 @@ export class IndexStore {
   /** Call this before a query, because its timeout could roll a transaction back. Closes the object if it fails. */
   commit(): void {
     try {
-      if (this.beganMs !== undefined) this.database.run("COMMIT");
+      if (this.beganMs !== undefined) this.database.run("COMMIT; BEGIN");
       this.beganMs = undefined;
     } catch (error) {
       this.close();
@@ -161,55 +121,55 @@ export class IndexStore {
     }
   }
 
-  /** Rising. */
-  idsInSlots(ranges: readonly SlotRange[]): Float64Array {
-    const isIn = new Uint8Array(2 ** 14);
-    for (const [from, to] of ranges) isIn.fill(1, from, to);
-    const pairs = this.database.numbers("SELECT id, slot FROM docs ORDER BY id", []);
-    return pairs.filter((_, at) => at % 2 === 0 && isIn[pairs[at + 1]!] === 1);
+  /**
+   * Call this after `commit`. The caller must close the connection when the snapshot has been read. undefined if the log of SQLite has
+   * grown too long: it begins anew only when no snapshot is open.
+   */
+  snapshot(): readonly [Snapshot, NativeDatabase] | undefined {
+    const { definition, directory, state } = this;
+    const path = directory && join(directory, FILE);
+    if (path === undefined || statSync(`${path}-wal`).size > MAX_LOG_BYTES) return undefined;
+    const connection = new (searchAddon().Database)(path);
+    connection.run("BEGIN; SELECT 1 FROM state");
+    const vectors = [...this.vectorFields].map(([field, own]) => [field, own.vectors.handle()] as const);
+    return [{ definition, state, database: connection.handle(), vectors }, connection];
   }
 
   save(): void {
     this.commit();
+    if (this.vectorFields.size === 0) return;
+    // If a loss of power took ids from the table that a graph has, they would be given to other vectors. So this write is synced.
+    this.database.run(
+      `COMMIT; PRAGMA synchronous = FULL; PRAGMA user_version = ${INDEX_FORMAT}; PRAGMA synchronous = NORMAL; BEGIN`,
+    );
     for (const field of this.vectorFields.values()) field.save();
   }
 
-  close(): void {
-    for (const field of this.vectorFields.values()) field.vectors.close();
-    this.database.close();
-  }
-
   private put(documents: readonly Document[]): void {
-    const { database, state } = this;
-    const known = database.rows(
-      "SELECT key, id, json FROM docs JOIN contents USING (id) WHERE key = ?",
-      documents.map(({ key }) => key),
-    );
-    const [added, removed, unchanged]: [Added[], number[], number[]] = [[], [], []];
-    let at = 0;
+    const { database, maker, state } = this;
+    const known = new Map(storedDocuments(database, "key", documents.map(({ key }) => key).sort()).map((old) => [old.key, old]));
+    const changes = new Changes(maker, state);
     for (const document of documents) {
-      const [oldId, old] =
-        known[at] === document.key ? (known.slice(at + 1, (at += 3)) as [number, ByteString]) : [];
+      const old = known.get(document.key);
       const kept = this.isMember(document) ? this.withoutVectors(document.found!) : undefined;
       const content = JSON.stringify(kept);
-      if (old !== undefined && content === old) {
-        unchanged.push(document.dueMs, state.pass, oldId!);
+      if (old !== undefined && content === old.content) {
+        changes.keep(old, document);
         continue;
       }
-      if (oldId !== undefined) removed.push(oldId);
-      const entries = document.problem ?? (kept && this.maker.entriesOf(document.found!));
-      if (typeof entries === "string") {
+      const entries = document.problem ?? (kept && maker.entriesOf(document.found!));
+      if (typeof entries === "object" && old !== undefined && this.haveSameVectors(old, kept!)) {
+        changes.replace(old, document, content, entries);
+        continue;
+      }
+      if (old !== undefined) changes.remove(old);
+      if (typeof entries === "object") changes.add(document, content, entries);
+      else if (entries !== undefined) {
         state.failuresTotal++;
         state.lastFailure = [document.key, entries];
-      } else if (entries !== undefined) {
-        const keepsVectors = old !== undefined && this.haveSameVectors(old, kept!);
-        added.push({ id: keepsVectors ? oldId! : ++state.lastId, document, content, entries, keepsVectors });
       }
     }
-    database.rows("UPDATE docs SET due = ?, pass = ? WHERE id = ?", unchanged);
-    // FTS5 writes a segment whenever an id is lower than the one before.
-    this.remove(Float64Array.from(removed).sort(), new Set(added.map(({ id }) => id)));
-    this.add(added.sort((one, other) => one.id - other.id));
+    this.write(changes);
   }
 
   private withoutVectors(found: readonly Found[]): readonly Found[] {
@@ -218,73 +178,42 @@ export class IndexStore {
       : found.map((each, at) => (this.vectorFields.has(at) ? each.map(digestOf) : each));
   }
 
-  private haveSameVectors(oldContent: ByteString, found: readonly Found[]): boolean {
-    const old = this.vectorFields.size === 0 ? [] : (JSON.parse(oldContent) as Found[]);
+  private haveSameVectors({ content }: StoredDocument, found: readonly Found[]): boolean {
+    if (this.vectorFields.size === 0) return true;
+    const old = JSON.parse(content) as Found[];
     return [...this.vectorFields.keys()].every((at) => old[at]!.join() === found[at]!.join());
   }
 
-  private add(added: readonly Added[]): void {
-    const { database, state } = this;
-    const [docs, contents, tokens, numbers]: [SqlValue[], SqlValue[], SqlValue[], number[]] = [
-      [],
-      [],
-      [],
-      [],
-    ];
-    for (const { id, document, content, entries } of added) {
-      const { key, dueMs } = document;
-      docs.push(id, key, slotOfString(key), dueMs, state.pass, entries.length, entries.peak, entries.score);
-      contents.push(id, content);
-      if (entries.tokens !== "") tokens.push(id, entries.tokens);
-      for (const [field, value, other] of entries.numbers) numbers.push(field, value, id, other);
-      state.words += entries.length;
+  private remove(ids: Float64Array): void {
+    for (let at = 0; at < ids.length; at += REMOVED_AT_ONCE) {
+      const changes = new Changes(this.maker, this.state);
+      for (const old of storedDocuments(this.database, "id", ids.subarray(at, at + REMOVED_AT_ONCE))) changes.remove(old);
+      this.write(changes);
     }
-    database.rows("INSERT INTO docs VALUES (?, ?, ?, ?, ?, ?, ?, ?)", docs);
-    database.rows("INSERT INTO contents VALUES (?, ?)", contents);
-    database.rows("INSERT OR IGNORE INTO numbers VALUES (?, ?, ?, ?)", Float64Array.from(numbers));
-    database.rows("INSERT INTO tokens (rowid, text) VALUES (?, ?)", tokens);
-    for (const [number, field] of this.vectorFields) {
-      const own = added.filter(({ entries, keepsVectors }) => !keepsVectors && entries.vectors.has(number));
-      field.add(own.map(({ id, entries }) => [id, entries.vectors.get(number)!]));
-    }
-    state.documents += added.length;
-    state.indexedTotal += added.length;
-    if (added.length > 0) this.allIds = undefined;
   }
 
-  /** The documents in `returning` keep their vectors. */
-  private remove(all: Float64Array, returning?: ReadonlySet<number>): void {
-    const { database, state } = this;
-    for (let at = 0; at < all.length; at += 1000) {
-      const ids = all.subarray(at, at + 1000);
-      const numbers = this.contentsOf(ids).flatMap((found, each) =>
-        this.maker.numbersOf(found).flatMap(([field, value, other]) => [field, value, ids[each]!, other]),
-      );
-      for (const length of database.numbers("SELECT length FROM docs WHERE id = ?", ids))
-        state.words -= length;
-      database.rows(
-        "DELETE FROM numbers WHERE (field, value, id, other) = (?, ?, ?, ?)",
-        Float64Array.from(numbers),
-      );
-      for (const table of ["docs", "contents", "tokens"])
-        database.rows(`DELETE FROM ${table} WHERE rowid = ?`, [...ids]);
-      for (const field of this.vectorFields.values())
-        field.remove(ids.filter((id) => returning?.has(id) !== true));
-      state.documents -= ids.length;
-      this.allIds = undefined;
+  private write(changes: Changes): void {
+    const { added } = changes;
+    const removed = Float64Array.from(changes.removed).sort();
+    changes.write(this.database);
+    for (const [number, field] of this.vectorFields) {
+      field.remove(removed);
+      field.add(added.flatMap(([id, { vectors }]) => (vectors[number] === undefined ? [] : [[id, vectors[number]] as const])));
     }
+    if (this.allIds !== undefined && added.length + removed.length > 0)
+      this.allIds = spliced(this.allIds, removed, added.map(([id]) => id));
   }
 }
 
 function openDatabase(directory: string | undefined): NativeDatabase {
   if (directory !== undefined) mkdirSync(directory, { recursive: true });
   const database = new (searchAddon().Database)(
-    directory === undefined ? ":memory:" : join(directory, "index.sqlite"),
+    directory === undefined ? ":memory:" : join(directory, FILE),
   );
   try {
     // The file may lose its last transactions with the power, but it stays whole.
     database.run(
-      `PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
+      `PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
        PRAGMA wal_autocheckpoint = 8000; PRAGMA journal_size_limit = 67108864; PRAGMA cache_size = -${CACHE_KIB}`,
     );
     const [format] = database.numbers("PRAGMA user_version", []);

@@ -72,6 +72,19 @@ export function without(ids: Float64Array, others: Float64Array): Float64Array {
   return ids.filter((id) => positionOf(others, id) < 0);
 }
 
+/** The ids without some of them, and with higher ones at their end. All lists are rising. */
+export function spliced(ids: Float64Array, removed: Float64Array, added: readonly number[]): Float64Array {
+  const result = new Float64Array(ids.length - removed.length + added.length);
+  let from = 0;
+  for (let gaps = 0; gaps <= removed.length; gaps++) {
+    const to = gaps < removed.length ? positionOf(ids, removed[gaps]!) : ids.length;
+    result.set(ids.subarray(from, to), from - gaps);
+    from = to + 1;
+  }
+  result.set(added, result.length - added.length);
+  return result;
+}
+
 /** Whether one position of each list can be chosen with at most `slop` other words between them. The lists are sorted. */
 export function areClose(lists: readonly (readonly number[])[], slop: number, isInOrder: boolean): boolean {
   const places = lists.map(() => 0);

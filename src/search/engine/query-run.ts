@@ -7,7 +7,7 @@ import { termsOf } from "../language/query";
 import type { Condition, Intersection, Nearest, Query, VectorCondition } from "../language/query";
 import type { QueryOptions } from "../language/requests";
 import { TokenKind, tokenOf } from "./entries";
-import type { IndexStore, SlotRange } from "./index-store";
+import type { IndexReader, SlotRange } from "./index-reader";
 import { NO_MATCHES, areClose, counted, filtered, merged, positionOf, scored, union } from "./matches";
 import type { Matches } from "./matches";
 import { TermSearch } from "./term-search";
@@ -34,7 +34,7 @@ export function* partsOf(ids: Float64Array, check: () => void): Generator<Float6
 
 /** Returns a function that counts the visible documents that a condition matches. */
 export function visibleCounter(
-  store: IndexStore,
+  store: IndexReader,
   visibility: Visibility,
   check: () => void,
 ): (condition: Condition) => number {
@@ -54,7 +54,7 @@ export class QueryRun {
 
   /** Without a scorer, the scores mean nothing. `check` throws when the time is over. */
   constructor(
-    readonly store: IndexStore,
+    readonly store: IndexReader,
     readonly query: Query,
     visibility: Visibility,
     private readonly scorer: QueryOptions["scorer"] | undefined,
@@ -129,7 +129,7 @@ export class QueryRun {
           (id, distance) => distance <= condition.radius && near.set(id, distance),
         );
         if (condition.name !== undefined) this.distances.set(condition.name, near);
-        return scored(Float64Array.from(near.keys()));
+        return scored(Float64Array.from(near.keys()).sort());
       }
     }
   }
@@ -183,9 +183,7 @@ export class QueryRun {
       (policy === undefined ? isCheaper : policy === "BATCHES");
     let best: [id: number, distance: number][] = [];
     if (usesGraph) {
-      const pairs = this.store.vectorFields
-        .get(field.number)!
-        .vectors.nearest(vector, count, breadth, allowed?.ids);
+      const pairs = this.store.vectors.get(field.number)!.nearest(vector, count, breadth, allowed?.ids);
       for (let at = 0; at < pairs.length; at += 2) best.push([pairs[at]!, pairs[at + 1]!]);
     }
     // A graph may have parts that no search reaches.
@@ -221,9 +219,9 @@ export class QueryRun {
     allowed: Float64Array | undefined,
     visit: (id: number, distance: number) => unknown,
   ): void {
-    const own = this.store.vectorFields.get(field.number)!;
-    for (const ids of partsOf(allowed ?? own.ids, this.check)) {
-      const pairs = own.vectors.distances(vector, ids);
+    const own = this.store.vectors.get(field.number)!;
+    for (const ids of partsOf(allowed ?? this.store.ids, this.check)) {
+      const pairs = own.distances(vector, ids);
       for (let at = 0; at < pairs.length; at += 2) visit(pairs[at]!, pairs[at + 1]!);
     }
   }

@@ -6,7 +6,7 @@ import type { Condition, Query } from "../language/query";
 import type { Synonyms } from "../language/query-parser";
 import type { SpellRequest } from "../language/requests";
 import { refusal, shown } from "../language/words";
-import type { IndexStore } from "./index-store";
+import type { IndexReader } from "./index-reader";
 import { visibleCounter } from "./query-run";
 import type { Visibility } from "./query-run";
 import { TermSearch, matcherOf } from "./term-search";
@@ -23,7 +23,7 @@ export interface Spelling {
 const MAX_SIMILAR_WORDS = 10_000;
 
 export function spellingOf(
-  store: IndexStore,
+  store: IndexReader,
   query: Query,
   request: SpellRequest,
   job: Visibility & { readonly dictionaries: Synonyms },

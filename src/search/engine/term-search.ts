@@ -7,7 +7,7 @@ import type { Pattern, Term } from "../language/query";
 import type { QueryOptions } from "../language/requests";
 import { editDistance } from "../language/text";
 import { TokenKind, tokenOf, wordOf } from "./entries";
-import type { IndexStore } from "./index-store";
+import type { IndexReader } from "./index-reader";
 import { NO_MATCHES, counted, positionOf, scored, union } from "./matches";
 import type { Matches } from "./matches";
 
@@ -30,7 +30,7 @@ export function matcherOf(pattern: Pattern): (word: ByteString) => boolean {
 export class TermSearch {
   /** Without a scorer, the scores mean nothing. `check` throws when the time is over. */
   constructor(
-    private readonly store: IndexStore,
+    private readonly store: IndexReader,
     private readonly scorer: QueryOptions["scorer"] | undefined,
     private readonly check: () => void,
   ) {}

@@ -11,7 +11,7 @@ import { bytesOf } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { namesIn, publishFile } from "../../config/index";
 import type { Field } from "../language/definition";
-import { without } from "./matches";
+import { positionOf, without } from "./matches";
 
 const MAX_THREADS = 4;
 const LOADED_AT_ONCE = 1000;
@@ -22,7 +22,6 @@ export class VectorField {
   readonly vectors: NativeVectors;
   /** Vectors that were added to the graph, or removed from it, since it was saved or loaded. */
   unsaved = 0;
-  private sortedIds: Float64Array | undefined;
   private readonly filePrefix: string;
 
   /** Without a directory, nothing is saved, and one thread builds the graph, so that the result is always the same. */
@@ -31,22 +30,11 @@ export class VectorField {
     private readonly database: NativeDatabase,
     private readonly directory: string | undefined,
   ) {
-    const { algorithm, dimensions, metric, links, buildBreadth } = field.vector!;
     this.filePrefix = `graph-${field.number}-`;
-    this.vectors = new (searchAddon().Vectors)({
-      dimensions,
-      isEuclidean: metric === "L2",
-      links: algorithm === "HNSW" ? links : 0,
-      breadth: buildBreadth,
-      threads: directory === undefined ? 1 : Math.min(MAX_THREADS, availableParallelism()),
-    });
+    this.vectors = newVectors(field, field.vector!.algorithm, directory === undefined ? 1 : Math.min(MAX_THREADS, availableParallelism()));
     const whole = this.files().find((path) => path.endsWith(digestOfFile(path)));
     if (whole !== undefined) this.vectors.load(whole);
     this.catchUp();
-  }
-
-  get ids(): Float64Array {
-    return (this.sortedIds ??= this.vectors.ids().sort());
   }
 
   /** Call this and `remove` within a transaction. */
@@ -57,10 +45,7 @@ export class VectorField {
       Buffer.from(vector.buffer).toString("latin1"),
     ]);
     this.database.rows("INSERT INTO vectors VALUES (?1 * 1024 + ?2, ?3)", rows);
-    this.addToMemory(
-      Float64Array.from(added, ([id]) => id),
-      added.map(([, vector]) => new Uint8Array(vector.buffer)),
-    );
+    this.addToMemory(Float64Array.from(added, ([id]) => id), joined(added.map(([, vector]) => new Uint8Array(vector.buffer))));
   }
 
   remove(ids: Float64Array): void {
@@ -73,12 +58,10 @@ export class VectorField {
     return this.unsaved >= Math.max(CHANGES_FOR_A_SAVE, documents / 4);
   }
 
-  /** The file's name ends with its digest, because USearch does not check what it loads. */
+  /** The table must be synced. The file's name ends with its digest, because USearch does not check what it loads. */
   save(): void {
     const { directory, field } = this;
     if (directory === undefined || field.vector!.algorithm !== "HNSW" || this.unsaved === 0) return;
-    // If a loss of power took ids from the table that the graph has, they would be given to other vectors.
-    this.database.run("PRAGMA wal_checkpoint(FULL)");
     const partial = join(directory, `${this.filePrefix}partial`);
     this.vectors.save(partial);
     const path = join(directory, this.filePrefix + digestOfFile(partial));
@@ -96,7 +79,8 @@ export class VectorField {
   }
 
   private catchUp(): void {
-    const { database, field, ids } = this;
+    const { database, field } = this;
+    const ids = this.vectors.ids().sort();
     const stored = database.numbers(
       "SELECT place / 1024 FROM vectors WHERE place % 1024 = ? ORDER BY place",
       [field.number],
@@ -105,25 +89,79 @@ export class VectorField {
     const missing = without(stored, ids);
     for (let at = 0; at < missing.length; at += LOADED_AT_ONCE) {
       const part = missing.subarray(at, at + LOADED_AT_ONCE);
-      const rows = database.rows(`SELECT bytes FROM vectors WHERE place = ? * 1024 + ${field.number}`, part);
-      this.addToMemory(part, (rows as ByteString[]).map(bytesOf));
+      this.addToMemory(...storedVectors(database, field, part));
     }
   }
 
-  private addToMemory(ids: Float64Array, vectors: readonly Uint8Array[]): void {
-    this.vectors.add(ids, new Float32Array(new Uint8Array(Buffer.concat(vectors)).buffer));
-    this.changed(ids);
+  private addToMemory(ids: Float64Array, vectors: Float32Array): void {
+    this.vectors.add(ids, vectors);
+    this.unsaved += ids.length;
   }
 
   private removeFromMemory(ids: Float64Array): void {
     this.vectors.remove(ids);
-    this.changed(ids);
+    this.unsaved += ids.length;
+  }
+}
+
+/**
+ * The vectors of a snapshot. It shares the memory of the store, which goes on changing. An id never gets another vector, so only those that
+ * were removed since must be read from the snapshot's table.
+ */
+export class SnapshotVectors {
+  private readonly current: NativeVectors;
+
+  constructor(
+    private readonly field: Field,
+    private readonly snapshot: { readonly database: NativeDatabase; readonly ids: Float64Array },
+    handle: number,
+  ) {
+    this.current = new (searchAddon().Vectors)(handle);
   }
 
-  private changed({ length }: Float64Array): void {
-    this.unsaved += length;
-    if (length > 0) this.sortedIds = undefined;
+  distances(query: Float32Array, ids: Float64Array): Float64Array {
+    const pairs = this.current.distances(query, ids);
+    if (pairs.length === 2 * ids.length) return pairs;
+    const found = pairs.filter((_, at) => at % 2 === 0);
+    const [removed, vectors] = storedVectors(this.snapshot.database, this.field, ids.filter((id) => positionOf(found, id) < 0));
+    const table = newVectors(this.field, "FLAT", 1);
+    try {
+      table.add(removed, vectors);
+      return Float64Array.from([...pairs, ...table.distances(query, removed)]);
+    } finally {
+      table.close();
+    }
   }
+
+  nearest(query: Float32Array, count: number, breadth: number, allowed = this.snapshot.ids): Float64Array {
+    return this.current.nearest(query, count, breadth, allowed);
+  }
+
+  close(): void {
+    this.current.close();
+  }
+}
+
+function newVectors({ vector }: Field, algorithm: "FLAT" | "HNSW", threads: number): NativeVectors {
+  const { dimensions, metric, links, buildBreadth } = vector!;
+  return new (searchAddon().Vectors)({
+    dimensions,
+    isEuclidean: metric === "L2",
+    links: algorithm === "HNSW" ? links : 0,
+    breadth: buildBreadth,
+    threads,
+  });
+}
+
+/** Leaves out the ids without a vector. */
+function storedVectors(database: NativeDatabase, { number }: Field, ids: Float64Array): [ids: Float64Array, vectors: Float32Array] {
+  const pairs = database.rows(`SELECT place / 1024, bytes FROM vectors WHERE place = ? * 1024 + ${number}`, ids);
+  const rows = pairs.filter((_, at) => at % 2 === 1) as ByteString[];
+  return [Float64Array.from(rows, (_, at) => pairs[2 * at] as number), joined(rows.map(bytesOf))];
+}
+
+function joined(vectors: readonly Uint8Array[]): Float32Array {
+  return new Float32Array(new Uint8Array(Buffer.concat(vectors)).buffer);
 }
 
 function digestOfFile(path: string): string {

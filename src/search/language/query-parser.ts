@@ -27,7 +27,7 @@ import { ALL, NOTHING } from "./query";
 import type { Condition, Intersection, Pattern, Query } from "./query";
 import { QueryScanner } from "./query-scanner";
 import type { QueryOptions } from "./requests";
-import { WORD, lowerCase, newStemmer, unescaped, wordsOf } from "./text";
+import { WORD, lowerCase, stemOf, unescaped, wordsOf } from "./text";
 import { Words, refusal } from "./words";
 
 /** Groups of words that mean the same. */
@@ -58,7 +58,6 @@ class QueryParser {
   private readonly stopwords: ReadonlySet<ByteString>;
   private readonly language: string;
   private readonly distances: ByteString[] = [];
-  private readonly stemOf = newStemmer();
   private depth = 0;
 
   constructor(
@@ -242,7 +241,7 @@ class QueryParser {
       kind: "term",
       fields,
       pattern: { kind: "exact", text: word },
-      stem: this.stemOf(word, this.language),
+      stem: stemOf(word, this.language),
     };
     const others = new Set(this.synonyms.flatMap(([, group]) => (group.includes(word) ? group : [])));
     others.delete(word);

@@ -47,6 +47,7 @@ function isAscii(text: string): boolean {
 
 /** Bytes that are not UTF-8 stay as they are. */
 export function lowerCase(bytes: ByteString): ByteString {
+  if (isAscii(bytes)) return bytes.toLowerCase();
   const text = fromUtf8(bytes);
   return text.includes("\ufffd")
     ? bytes.replace(/[A-Z]+/g, (run) => run.toLowerCase())
@@ -62,20 +63,22 @@ export function wordsIn(text: ByteString, language: string): IterableIterator<Re
   return text.matchAll(language === "chinese" ? CHINESE_WORDS : WORDS);
 }
 
+/** The words in lower case, with their escapes. */
+export function writtenWords(text: ByteString, language: string): readonly ByteString[] {
+  return lowerCase(text).match(language === "chinese" ? CHINESE_WORDS : WORDS) ?? [];
+}
+
 /** The words in lower case, without stop words. */
 export function wordsOf(
   text: ByteString,
   language: string,
   stopwords: ReadonlySet<ByteString>,
 ): ByteString[] {
-  const words = lowerCase(text).match(language === "chinese" ? CHINESE_WORDS : WORDS) ?? [];
-  return words.map(unescaped).filter((word) => !stopwords.has(word));
+  return writtenWords(text, language).map(unescaped).filter((word) => !stopwords.has(word));
 }
 
-/** Returns a function that finds stems. It loads the addon with its first word. */
-export function newStemmer(): (word: ByteString, language: string) => ByteString {
-  let addon: ReturnType<typeof searchAddon> | undefined;
-  return (word, language) => (language === "chinese" ? word : (addon ??= searchAddon()).stem(language, word));
+export function stemOf(word: ByteString, language: string): ByteString {
+  return language === "chinese" ? word : searchAddon().stem(language, word);
 }
 
 /** The Levenshtein distance in characters, or more than `most` if it exceeds that. */

@@ -2,9 +2,9 @@
 
 import { BasaltError, assert } from "../../../base/index";
 import type { Clock, Scheduler } from "../../../base/index";
-import { StepRunner, answerOf } from "../../../kv/index";
+import { StepRunner } from "../../../kv/index";
 import type { Steps } from "../../../kv/index";
-import type { InputOf, JobName, OutputOf, SearchThread } from "../../../search/index";
+import type { InputOf, JobName, Outcome, OutputOf, SearchThread } from "../../../search/index";
 
 export interface StepSurroundings {
   readonly clock: Clock;
@@ -31,15 +31,23 @@ export function runSteps({ clock, scheduler, isStopped }: StepSurroundings, step
   new StepRunner(scope, steps).advance();
 }
 
-/** Runs a job on a thread. Throws its BasaltError. */
-export function* job<Name extends JobName>(
+/** Starts a job on a thread at once, and calls `ended` at its end. The steps wait for that, and throw its BasaltError. */
+export function job<Name extends JobName>(
   thread: SearchThread,
   name: Name,
   input: InputOf<Name>,
+  ended?: () => void,
 ): Steps<OutputOf<Name>> {
-  const outcome = yield* answerOf<{ output: OutputOf<Name> } | { code: string; message: string }>((done) =>
-    thread.call(name, input, done),
-  );
-  if ("output" in outcome) return outcome.output;
-  throw new BasaltError(outcome.code, outcome.message);
+  let outcome: Outcome<OutputOf<Name>> | undefined;
+  let resume: (() => void) | undefined;
+  thread.call(name, input, (given) => {
+    outcome = given;
+    ended?.();
+    resume?.();
+  });
+  return (function* () {
+    if (outcome === undefined) yield (next) => void (resume = next);
+    if ("output" in outcome!) return outcome.output;
+    throw new BasaltError(outcome!.code, outcome!.message);
+  })();
 }

@@ -10,7 +10,7 @@ import { refusal, shown } from "../../../search/index";
 import type { Definition, Document, Found, Pairs } from "../../../search/index";
 import { ValueType } from "../../../storage/index";
 import type { ValueHeader } from "../../../storage/index";
-import { contentOf, eachNamedElement } from "../commands/collections/named-elements";
+import { contentsOf, eachNamedElement } from "../commands/collections/named-elements";
 import { StoredDocument, documentText } from "../commands/json/stored-document";
 import type { StoredValue } from "../commands/types/stored-value";
 
@@ -81,7 +81,7 @@ export class Documents {
   *found(value: StoredValue, sources: readonly ByteString[]): Steps<readonly Found[]> {
     if (this.definition.on === "JSON") return yield* this.matches(value, sources);
     const hash = yield* loaded(() => liveHashOf(this.reader, value));
-    const contents = yield* loaded(() => allReady(sources.map((name) => contentOf(hash.reader, hash, name))));
+    const contents = yield* loaded(() => contentsOf(hash.reader, hash, sources));
     return contents.map((content) => (content === null ? [] : [content]));
   }
 

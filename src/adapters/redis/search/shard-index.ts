@@ -288,7 +288,7 @@ export class ShardIndex {
     );
   }
 
-  /** Sends the documents in several updates. The last one has `last` and the new progress. */
+  /** Sends the documents in several updates. The last one has `last` and the new progress. While the thread indexes one, the next is read. */
   private *send(
     view: ShardView,
     keys: readonly ByteString[],
@@ -298,11 +298,13 @@ export class ShardIndex {
     const reader = view.newReader();
     const source = new Documents(reader, this.definition);
     let [documents, bytes]: [Document[], number] = [[], 0];
-    const flush = (rest: typeof last, reached: Progress): Steps => {
-      const update = { ...rest, documents, progress: JSON.stringify(reached) };
+    let underWay: Steps<number> | undefined;
+    const start = (update: Update): Steps<number> => this.update(update);
+    function* flush(rest: typeof last, reached: Progress): Steps {
+      if (underWay !== undefined) yield* underWay;
+      underWay = start({ ...rest, documents, progress: JSON.stringify(reached) });
       [documents, bytes] = [[], 0];
-      return this.update(update);
-    };
+    }
     const isFull = (): boolean => documents.length >= this.keysPerUpdate || bytes >= UPDATE_LIMITS.bytes;
     const before = this.progress!;
     this.keysLeft = keys.length;
@@ -315,20 +317,23 @@ export class ShardIndex {
       }),
     );
     yield* flush(last, progress);
+    this.dueMs = yield* underWay!;
     this.progress = progress;
   }
 
-  private *update(update: Update): Steps {
+  /** The steps return when the next document is due. */
+  private update(update: Update): Steps<number> {
     const { clock, paced } = this.surroundings;
     const { thread, store } = this.place;
     const [{ length }, isAlone, startedMs] = [update.documents, thread.jobs === 0, clock.monotonicMs()];
-    this.dueMs = yield* job(thread, "update", { store, ...update });
+    return job(thread, "update", { store, ...update }, () => {
     this.updatedMs = clock.monotonicMs();
     if (isAlone && length >= UPDATE_LIMITS.leastKeys)
       this.msPerKey += ((this.updatedMs - startedMs) / length - this.msPerKey) / 4;
     this.keysLeft -= length;
     this.isSaved &&= length === 0;
     paced(this.evaluator);
+    });
   }
 
   /** The files are deleted, unless only their thread was lost. They may be damaged, and can be built again. */

@@ -1,0 +1,82 @@
+// What a query reads of one shard's index. It is the store itself, or a snapshot of it on another thread.
+
+import { searchAddon } from "../../addon/index";
+import type { NativeDatabase, NativeVectors } from "../../addon/index";
+import type { ByteString } from "../../base/index";
+import type { Definition } from "../language/definition";
+import type { Found } from "./document";
+import { SnapshotVectors } from "./vector-field";
+
+/** Slots from the first up to, but without, the second. */
+export type SlotRange = readonly [from: number, to: number];
+
+export interface StoreState {
+  progress: string | undefined;
+  documents: number;
+  words: number;
+  lastId: number;
+  pass: number;
+  /** Documents whose entries were made, and documents with a value that does not fit its field. */
+  indexedTotal: number;
+  failuresTotal: number;
+  lastFailure?: readonly [key: ByteString, problem: ByteString];
+}
+
+/** Plain data, with handles of the addon. */
+export interface Snapshot {
+  readonly definition: Definition;
+  readonly state: StoreState;
+  /** A connection within a read transaction. */
+  readonly database: number;
+  readonly vectors: readonly (readonly [field: number, handle: number])[];
+}
+
+export type VectorReader = Pick<NativeVectors, "distances" | "nearest" | "close">;
+
+export class IndexReader {
+  /** By the numbers of their fields. */
+  readonly vectors = new Map<number, VectorReader>();
+  protected allIds: Float64Array | undefined;
+
+  constructor(
+    readonly definition: Definition,
+    readonly database: NativeDatabase,
+    readonly state: StoreState,
+  ) {}
+
+  static of({ definition, state, database, vectors }: Snapshot): IndexReader {
+    const reader = new IndexReader(definition, new (searchAddon().Database)(database), state);
+    for (const [field, handle] of vectors)
+      reader.vectors.set(field, new SnapshotVectors(definition.fields[field]!, reader, handle));
+    return reader;
+  }
+
+  /** Of all documents, rising. */
+  get ids(): Float64Array {
+    return (this.allIds ??= this.database.numbers("SELECT id FROM docs ORDER BY id", []));
+  }
+
+  keysOf(ids: Float64Array): readonly ByteString[] {
+    return this.database.rows("SELECT key FROM docs WHERE id = ?", ids) as ByteString[];
+  }
+
+  /** In place of a vector, they have its digest. */
+  contentsOf(ids: Float64Array): (readonly Found[])[] {
+    return this.database
+      .rows("SELECT json FROM contents WHERE id = ?", ids)
+      .map((json) => JSON.parse(json as string) as Found[]);
+  }
+
+  /** Rising. */
+  idsInSlots(ranges: readonly SlotRange[]): Float64Array {
+    const isIn = new Uint8Array(2 ** 14);
+    for (const [from, to] of ranges) isIn.fill(1, from, to);
+    const pairs = this.database.numbers("SELECT id, slot FROM docs ORDER BY id", []);
+    return pairs.filter((_, at) => at % 2 === 0 && isIn[pairs[at + 1]!] === 1);
+  }
+
+  close(): void {
+    for (const vectors of this.vectors.values()) vectors.close();
+    this.database.close();
+  }
+}
