@@ -25,8 +25,21 @@ function requestMaker(): () => Buffer {
   const random = new SeededRandom(1);
   const word = (): string => `word${random.below(random.between(1, 20_000))}`;
   const requests = Array.from({ length: CONTENTS }, () => {
-    const [title, color, price] = [Array.from({ length: 5 }, word).join(" "), `c${random.below(50)}`, random.below(10_000)];
-    return encodeCommand(["HSET", PREFIX + "0".repeat(DIGITS), "title", title, "color", color, "price", String(price)]);
+    const [title, color, price] = [
+      Array.from({ length: 5 }, word).join(" "),
+      `c${random.below(50)}`,
+      random.below(10_000),
+    ];
+    return encodeCommand([
+      "HSET",
+      PREFIX + "0".repeat(DIGITS),
+      "title",
+      title,
+      "color",
+      color,
+      "price",
+      String(price),
+    ]);
   });
   const digitsAt = requests[0]!.indexOf(PREFIX) + PREFIX.length;
   let count = 0;
@@ -42,12 +55,15 @@ async function write(port: number, next: () => Buffer, endMs: number): Promise<n
   let writes = 0;
   const buffer = Buffer.alloc(1024);
   const callback = (bytes: number): boolean => {
-    if (buffer[0] !== ":".charCodeAt(0)) socket.destroy(new Error(`HSET has failed: ${buffer.toString("latin1", 0, bytes)}`));
+    if (buffer[0] !== ":".charCodeAt(0))
+      socket.destroy(new Error(`HSET has failed: ${buffer.toString("latin1", 0, bytes)}`));
     else if (++writes > 0 && performance.now() < endMs) socket.write(next());
     else socket.end();
     return true;
   };
-  const socket = connect({ host: "127.0.0.1", port, noDelay: true, onread: { buffer, callback } }, () => socket.write(next()));
+  const socket = connect({ host: "127.0.0.1", port, noDelay: true, onread: { buffer, callback } }, () =>
+    socket.write(next()),
+  );
   await once(socket, "close");
   return writes;
 }
@@ -57,7 +73,9 @@ export async function compareWrites(client: Redis, port: number, seconds: number
   const next = requestMaker();
   const rate = async (end?: () => Promise<void>): Promise<number> => {
     const startMs = performance.now();
-    const counts = await Promise.all(Array.from({ length: WRITERS }, () => write(port, next, startMs + 1000 * seconds)));
+    const counts = await Promise.all(
+      Array.from({ length: WRITERS }, () => write(port, next, startMs + 1000 * seconds)),
+    );
     await end?.();
     return (1000 * counts.reduce((sum, count) => sum + count)) / (performance.now() - startMs);
   };

@@ -61,7 +61,19 @@ const TABLE: readonly Line[] = [
   { rooms: [room("json", "free", "node:buffer", "re2js")] },
   { rooms: [room("transactions", "deterministic")] },
   {
-    rooms: [room("search", "free", "node:crypto", "node:fs", "node:os", "node:path", "node:worker_threads")],
+    rooms: [
+      room(
+        "search",
+        "free",
+        "node:crypto",
+        "node:fs",
+        "node:os",
+        "node:path",
+        "node:worker_threads",
+        "double-metaphone",
+        "jsts",
+      ),
+    ],
   },
   { rooms: [room("dispatch", "deterministic")] },
   { rooms: [room("access", "deterministic", "node:crypto", "jose")] },

@@ -64,9 +64,14 @@ export interface SearchAddon {
   stem(language: string, word: ByteString): ByteString;
 }
 
-let addon: SearchAddon | undefined;
+/** Node keeps a loaded addon, but finding it again costs more than a short query. */
+const loaded: { addon?: SearchAddon } = {};
 
 /** Throws BasaltError ADDON_MISSING. */
 export function searchAddon(): SearchAddon {
-  return (addon ??= loadAddonFile(addonPath("basalt_search"), "search", "libsqlite3-dev") as SearchAddon);
+  return (loaded.addon ??= loadAddonFile(
+    addonPath("basalt_search"),
+    "search",
+    "libsqlite3-dev",
+  ) as SearchAddon);
 }

@@ -3,7 +3,7 @@
 export { coversKey, parseDefinition } from "./language/definition";
 export type { Definition, Field } from "./language/definition";
 export type { Synonyms } from "./language/query-parser";
-export { DEFAULT_TIMEOUT_MS, parseAggregate, parseSearch, parseSpellCheck } from "./language/requests";
+export { limitOf, parseAggregate, parseSearch, parseSpellCheck } from "./language/requests";
 export type { SearchRequest } from "./language/requests";
 export { editDistance, fromUtf8, lowerCase, toUtf8 } from "./language/text";
 export { asText, decodeJson, encodeJson, isList, numberText } from "./language/values";
@@ -12,6 +12,8 @@ export { Words, refusal, shown, timeout } from "./language/words";
 export { firstOf, pageOf } from "./results/hits";
 export type { Hit, Hits } from "./results/hits";
 export { MAX_ANSWER_BYTES, linesIn, tooLarge } from "./results/pipeline";
+export { joinedProfile } from "./results/profile";
+export type { ProfileNode } from "./results/profile";
 export { sourceOf } from "./engine/aggregation-rows";
 export type { Loaded } from "./engine/aggregation-rows";
 export { firstText, membership } from "./engine/document";

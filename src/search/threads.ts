@@ -53,7 +53,10 @@ class EngineWorker {
   private isStopped = false;
 
   /** `lostCode` is the error of its jobs when the thread ends. */
-  constructor(private readonly turnMs: number, private readonly lostCode: string) {}
+  constructor(
+    private readonly turnMs: number,
+    private readonly lostCode: string,
+  ) {}
 
   post(name: JobName, input: object, sentMs: number, done: Reported): void {
     if (this.isStopped) return void setImmediate(done, { code: "SEARCH_CLOSED", message: "The node stops" });
@@ -98,7 +101,8 @@ class WorkerThread extends SearchThread {
       const { snapshot } = first;
       const spare = spares.reduce((best, each) => (each.waiting.length < best.waiting.length ? each : best));
       spare.post(name, { ...input, snapshot }, sentMs, (outcome) => {
-        if (snapshot !== undefined) own.post("release", { database: snapshot.database }, sentMs, () => undefined);
+        if (snapshot !== undefined)
+          own.post("release", { database: snapshot.database }, sentMs, () => undefined);
         done(outcome as Outcome<unknown>);
       });
     });

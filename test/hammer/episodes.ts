@@ -9,7 +9,7 @@ import type { ModelReply } from "../sim/reference/json-model";
 import { SKETCH_FAMILIES, runOnSketch } from "../sim/reference/sketch-model";
 import type { Counts } from "../sim/reference/sketch-model";
 import { jsonCommand, sketchCommand } from "../sim/workload/document-workload";
-import { hashOf, randomItem, randomQuery, schemaOf } from "../unit/search/plain-model";
+import { SHAPE_PARAMETERS, hashOf, randomItem, randomQuery, schemaOf } from "../unit/search/plain-model";
 import type { GeneratedCommand, KeySpace } from "./commands/command-generator";
 import type { CommandFilter, HammerClient } from "./hammer-client";
 import { outcomeOf, shortened } from "./journal";
@@ -148,7 +148,7 @@ async function modelledSearch(client: HammerClient): Promise<void> {
       ? [["FT.CREATE", "items", "PREFIX", "1", "item:", "SCHEMA", ...schemaOf("HASH")]]
       : []),
     ...Array.from({ length: 5 }, () => ["HSET", `item:${random.below(50)}`, ...hashOf(randomItem(random))]),
-    ["FT.SEARCH", "items", text, "DIALECT", "2", "LIMIT", "0", "50"],
+    ["FT.SEARCH", "items", text, "DIALECT", "2", "PARAMS", "4", ...SHAPE_PARAMETERS, "LIMIT", "0", "50"],
   ]);
   const results = replies.at(-1);
   if (isCutShort || !Array.isArray(results)) return;

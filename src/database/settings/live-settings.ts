@@ -77,6 +77,9 @@ export class LiveSettings {
   /** Whether new users may use all channels (acl-pubsub-default). */
   newUsersHaveChannels = false;
   aclLogMaxEntries = 128;
+  /** For queries without TIMEOUT or DIALECT. */
+  searchTimeoutMs = 10_000;
+  searchDialect = 1;
   /** How many keys are remembered for CLIENT TRACKING; 0 means no limit. */
   trackingTableMaxKeys = 1_000_000;
   /** While no password is set, only clients from this machine are accepted. */

@@ -23,7 +23,7 @@ export interface Parameter {
   readonly option?: string;
   /** In a cluster, CONFIG SET changes it on all nodes. */
   readonly isShared?: boolean;
-  /** Releases below this level have the parameter, but accept only this value. */
+  /** Releases below this level accept only this value, or lack the parameter. */
   readonly fixedBelow?: { readonly level: number; readonly value: ByteString };
   get(): ByteString;
   /** For a value that names only a part of the setting: a value that names all of it. */

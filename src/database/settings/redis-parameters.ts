@@ -49,6 +49,7 @@ function allParameters(settings: LiveSettings, listener: ParameterListener): rea
     ...encodingParameters(settings),
     ...observationParameters(settings, listener),
     ...dataLimitParameters(settings, listener),
+    ...searchParameters(settings),
     ...FIXED,
     immutableParameter("databases", () => "16"),
     // Redis counts the main thread, too.
@@ -156,6 +157,13 @@ function encodingParameters(settings: LiveSettings): readonly Parameter[] {
     memoryParameter(settings, "stream-node-max-bytes", "streamBlockBytes", 0),
     integerParameter(settings, "stream-node-max-entries", "streamBlockEntries", 0),
   ];
+}
+
+function searchParameters(settings: LiveSettings): readonly Parameter[] {
+  return [
+    integerParameter(settings, "search-timeout", "searchTimeoutMs", 0, INT32_MAX),
+    integerParameter(settings, "search-default-dialect", "searchDialect", 1, 4),
+  ].map((parameter) => ({ ...parameter, fixedBelow: { level: Level.search, value: parameter.get() } }));
 }
 
 function observationParameters(settings: LiveSettings, listener: ParameterListener): readonly Parameter[] {

@@ -66,14 +66,20 @@ export class PinnedViews {
     this.whenShown(pointOf, ready);
   }
 
-  private whenShown<View extends ViewPoint>(make: (judgedMs: TimeAt) => View, ready: (view: View | undefined) => void): void {
+  private whenShown<View extends ViewPoint>(
+    make: (judgedMs: TimeAt) => View,
+    ready: (view: View | undefined) => void,
+  ): void {
     const { scope } = this;
     // The clients of prepared transactions may have their OK already, so the view must show the effects.
     const begin = (): void => (scope.available ? this.makeNow(make, ready) : ready(undefined));
     if (scope.locks.count === 0 || !scope.locks.whenEffectsShow(begin)) this.makeNow(make, ready);
   }
 
-  private makeNow<View extends ViewPoint>(make: (judgedMs: TimeAt) => View, ready: (view: View | undefined) => void): void {
+  private makeNow<View extends ViewPoint>(
+    make: (judgedMs: TimeAt) => View,
+    ready: (view: View | undefined) => void,
+  ): void {
     const { scope } = this;
     const { hlc, locks, busy, longWrites } = scope;
     const { open, appliedSequence } = scope.overlay;

@@ -5,7 +5,7 @@ import type { ByteString } from "../../base/index";
 import { fieldNamed } from "../language/definition";
 import type { Definition } from "../language/definition";
 import type { Query } from "../language/query";
-import { ROW_ID } from "../language/reducers";
+import { ROW_BIRTH, ROW_ID } from "../language/reducers";
 import type { AggregateRequest, Wanted } from "../language/requests";
 import type { Row } from "../language/values";
 import { refusal } from "../language/words";
@@ -29,6 +29,7 @@ export function sourceOf(definition: Definition, source: ByteString): ByteString
 export class AggregationRows {
   /** Those that LOAD names, and the fields that the steps use. */
   private readonly wanted: readonly Wanted[];
+  private readonly needsBirths: boolean;
 
   /** Throws a refusal. */
   constructor(
@@ -42,7 +43,9 @@ export class AggregationRows {
       ...distances,
       ...(addsScores === true ? ["__score"] : []),
     ]);
-    const used = propertiesRead(request).filter((name) => !given.has(name));
+    const read = propertiesRead(request);
+    this.needsBirths = read.includes(ROW_BIRTH);
+    const used = read.filter((name) => !given.has(name) && name !== ROW_BIRTH);
     const isKnown = (name: ByteString): boolean =>
       name === "__key" || fieldNamed(definition, name) !== undefined;
     const unknown = used.find((name) => !isKnown(name));
@@ -73,8 +76,12 @@ export class AggregationRows {
     let position = 0;
     for (const ids of partsOf(matches.ids.subarray(0, Math.min(most, matches.ids.length)), run.check)) {
       const contents = isStored ? store.contentsOf(ids) : undefined;
+      const births = this.needsBirths
+        ? store.database.numbers("SELECT birth FROM docs WHERE id = ?", ids)
+        : undefined;
       for (const [at, key] of store.keysOf(ids).entries()) {
         const row: Row = new Map().set(ROW_ID, key) as Row;
+        if (births !== undefined) row.set(ROW_BIRTH, births[at]!);
         if (this.request.addsScores === true) row.set("__score", matches.scores[position++]!);
         for (const [name, distances] of run.distances)
           if (distances.has(ids[at]!)) row.set(name, distances.get(ids[at]!)!);

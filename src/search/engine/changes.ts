@@ -19,8 +19,15 @@ export interface StoredDocument {
 }
 
 /** Leaves out those that the index lacks. */
-export function storedDocuments(database: NativeDatabase, by: "id" | "key", wanted: readonly ByteString[] | Float64Array): StoredDocument[] {
-  const values = database.rows(`SELECT id, key, length, json, tokens FROM docs JOIN contents USING (id) WHERE ${by} = ?`, wanted);
+export function storedDocuments(
+  database: NativeDatabase,
+  by: "id" | "key",
+  wanted: readonly ByteString[] | Float64Array,
+): StoredDocument[] {
+  const values = database.rows(
+    `SELECT id, key, length, json, tokens FROM docs JOIN contents USING (id) WHERE ${by} = ?`,
+    wanted,
+  );
   return Array.from({ length: values.length / 5 }, (_, row) => ({
     id: values[5 * row] as number,
     key: values[5 * row + 1] as ByteString,
@@ -41,21 +48,32 @@ export class Changes {
   private readonly docs: SqlValue[] = [];
   private readonly oldNumbers: number[] = [];
   private readonly newNumbers: number[] = [];
-  private readonly texts: { id: number; oldTokens: ByteString; tokens: ByteString; content?: ByteString }[] = [];
+  private readonly texts: { id: number; oldTokens: ByteString; tokens: ByteString; content?: ByteString }[] =
+    [];
 
   constructor(
     private readonly maker: EntryMaker,
     private readonly state: StoreState,
   ) {}
 
-  keep({ id }: StoredDocument, { dueMs }: Document): void {
-    this.kept.push(dueMs, this.state.pass, id);
+  keep({ id }: StoredDocument, { birth = 0, dueMs }: Document): void {
+    this.kept.push(birth, dueMs, this.state.pass, id);
   }
 
-  add({ key, dueMs }: Document, content: ByteString, entries: Entries): void {
+  add({ key, birth = 0, dueMs }: Document, content: ByteString, entries: Entries): void {
     const { state } = this;
     const id = ++state.lastId;
-    this.docs.push(id, key, slotOfString(key), dueMs, state.pass, entries.length, entries.peak, entries.score);
+    this.docs.push(
+      id,
+      key,
+      slotOfString(key),
+      birth,
+      dueMs,
+      state.pass,
+      entries.length,
+      entries.peak,
+      entries.score,
+    );
     this.texts.push({ id, oldTokens: "", tokens: entries.tokens, content });
     this.changeNumbers(id, [], entries.numbers);
     this.added.push([id, entries]);
@@ -65,9 +83,9 @@ export class Changes {
   }
 
   /** The vectors must be the same. */
-  replace(old: StoredDocument, { dueMs }: Document, content: ByteString, entries: Entries): void {
+  replace(old: StoredDocument, { birth = 0, dueMs }: Document, content: ByteString, entries: Entries): void {
     const { state } = this;
-    this.replaced.push(dueMs, state.pass, entries.length, entries.peak, entries.score, old.id);
+    this.replaced.push(birth, dueMs, state.pass, entries.length, entries.peak, entries.score, old.id);
     this.texts.push({ id: old.id, oldTokens: old.tokens, tokens: entries.tokens, content });
     this.changeNumbers(old.id, this.numbersOf(old), entries.numbers);
     state.indexedTotal++;
@@ -91,19 +109,23 @@ export class Changes {
       if (text.oldTokens !== "") tokens.push("delete", text.id, text.oldTokens);
       if (text.tokens !== "") tokens.push("", text.id, text.tokens);
     }
-    const run = (sql: string, numbers: readonly number[]): unknown => database.rows(sql, new Float64Array(numbers));
+    const run = (sql: string, numbers: readonly number[]): unknown =>
+      database.rows(sql, new Float64Array(numbers));
     run("DELETE FROM docs WHERE id = ?", this.removed);
     run("DELETE FROM contents WHERE id = ?", this.removed);
     run("DELETE FROM numbers WHERE (field, value, id, other) = (?, ?, ?, ?)", this.oldNumbers);
     run("INSERT OR IGNORE INTO numbers VALUES (?, ?, ?, ?)", this.newNumbers);
-    run("UPDATE docs SET due = ?, pass = ? WHERE id = ?", this.kept);
+    run("UPDATE docs SET birth = ?, due = ?, pass = ? WHERE id = ?", this.kept);
     run(
-      `UPDATE docs SET (due, pass, length, peak, score) = (?1, ?2, ?3, ?4, ?5)
-       WHERE id = ?6 AND (due, pass, length, peak, score) != (?1, ?2, ?3, ?4, ?5)`,
+      `UPDATE docs SET (birth, due, pass, length, peak, score) = (?1, ?2, ?3, ?4, ?5, ?6)
+       WHERE id = ?7 AND (birth, due, pass, length, peak, score) != (?1, ?2, ?3, ?4, ?5, ?6)`,
       this.replaced,
     );
-    database.rows("INSERT INTO docs VALUES (?, ?, ?, ?, ?, ?, ?, ?)", this.docs);
-    database.rows("INSERT INTO contents VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE SET json = ?2, tokens = ?3", contents);
+    database.rows("INSERT INTO docs VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)", this.docs);
+    database.rows(
+      "INSERT INTO contents VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE SET json = ?2, tokens = ?3",
+      contents,
+    );
     database.rows("INSERT INTO tokens (tokens, rowid, text) VALUES (nullif(?, ''), ?, ?)", tokens);
   }
 
@@ -112,7 +134,8 @@ export class Changes {
   }
 
   private changeNumbers(id: number, old: readonly NumberEntry[], numbers: readonly NumberEntry[]): void {
-    const isSame = (entry: NumberEntry, at: number): boolean => entry.every((part, each) => part === old[at]![each]);
+    const isSame = (entry: NumberEntry, at: number): boolean =>
+      entry.every((part, each) => part === old[at]![each]);
     if (old.length === numbers.length && numbers.every(isSame)) return;
     for (const [field, value, other] of old) this.oldNumbers.push(field, value, id, other);
     for (const [field, value, other] of numbers) this.newNumbers.push(field, value, id, other);

@@ -21,6 +21,8 @@ export interface Document {
   readonly problem?: string;
   /** When the key or one of its fields expires next. 0: never. */
   readonly dueMs: number;
+  /** Orders keys by their creation. */
+  readonly birth?: number;
 }
 
 export function parseJson(text: ByteString): unknown {

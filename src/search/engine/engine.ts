@@ -6,8 +6,8 @@ import type { NativeDatabase } from "../../addon/index";
 import { BasaltError, errorText } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import type { Definition } from "../language/definition";
+import { explanationOf } from "../language/explanation";
 import { knownField } from "../language/field-conditions";
-import { explanationOf } from "../language/query";
 import type { Query } from "../language/query";
 import { parseQuery } from "../language/query-parser";
 import type { Synonyms } from "../language/query-parser";
@@ -16,6 +16,8 @@ import type { QueryOptions } from "../language/requests";
 import { refusal, timeout } from "../language/words";
 import type { Hits } from "../results/hits";
 import { Pipeline, linesIn, rowsIn, toLines } from "../results/pipeline";
+import { Profiler } from "../results/profile";
+import type { ProfileNode } from "../results/profile";
 import { AggregationRows } from "./aggregation-rows";
 import type { Pairs } from "./document";
 import { decorator } from "./highlights";
@@ -45,12 +47,14 @@ export interface Timed {
 
 export interface QueryJob extends Handle, Timed, Visibility {
   readonly synonyms: Synonyms;
+  readonly isProfiled?: boolean | undefined;
 }
 
 export interface ShardRows {
   readonly lines: Uint8Array;
   /** The count of KNN. */
   readonly nearest: number | undefined;
+  readonly profile: ProfileNode | undefined;
   /** The rows are not complete. The node must read these sources of these keys (lines of lists), and call `reduce`. */
   readonly missing?: {
     readonly keys: Uint8Array;
@@ -154,7 +158,8 @@ export class Engine {
   }
 
   explain(job: QueryJob): ByteString {
-    return explanationOf(parseQuery(this.storeOf(job).definition, parseSearch(job.words), job.synonyms));
+    const { definition } = this.storeOf(job);
+    return explanationOf(definition, parseQuery(definition, parseSearch(job.words), job.synonyms));
   }
 
   /** The tags of the field that the first word names. */
@@ -176,7 +181,9 @@ export class Engine {
 
   spellcheck(job: QueryJob & { dictionaries: Synonyms }): Spelling {
     const request = parseSpellCheck(job.words);
-    return this.timed(job, (store, check) => spellingOf(store, parseQuery(store.definition, request, []), request, job, check));
+    return this.timed(job, (store, check) =>
+      spellingOf(store, parseQuery(store.definition, request, []), request, job, check),
+    );
   }
 
   /** Applies HIGHLIGHT and SUMMARIZE to the names and values of each hit. */
@@ -191,12 +198,14 @@ export class Engine {
   search(job: QueryJob): Hits {
     const request = parseSearch(job.words);
     return this.querying(job, request, (store, query, check) => {
-      const forbidding = store.definition.options.find((option) => option === "NOHL" || option === "NOOFFSETS");
+      const forbidding = store.definition.options.find(
+        (option) => option === "NOHL" || option === "NOOFFSETS",
+      );
       if (forbidding !== undefined && (request.highlight ?? request.summary) !== undefined)
         throw refusal(`An index with ${forbidding} has no HIGHLIGHT or SUMMARIZE`);
       const ranksByScore = request.sort === undefined && query.nearest === undefined && request.count > 0;
       const scorer = ranksByScore || request.withScores === true ? request.scorer : undefined;
-      return bestHits(new QueryRun(store, query, job, scorer, check), request);
+      return bestHits(new QueryRun(store, query, job, scorer, check, profilerFor(job)), request);
     });
   }
 
@@ -206,14 +215,21 @@ export class Engine {
       const nearest = query.nearest?.count;
       const maker = new AggregationRows(store.definition, request, query);
       const pipeline = new Pipeline(request, nearest, check);
-      const run = new QueryRun(store, query, job, request.addsScores === true ? request.scorer : undefined, check);
-      const { sources } = maker;
+      const run = new QueryRun(
+        store,
+        query,
+        job,
+        request.addsScores === true ? request.scorer : undefined,
+        check,
+        profilerFor(job),
+      );
+      const [{ sources }, { profile }] = [maker, run];
       if (sources === undefined)
-        return { nearest, lines: pipeline.onShard(maker.of(run, pipeline.mostRows)) };
+        return { nearest, profile, lines: pipeline.onShard(maker.of(run, pipeline.mostRows)) };
       const lines = toLines(maker.of(run, pipeline.mostRows));
       const ids = run.matches.ids.subarray(0, pipeline.mostRows);
       const keys = toLines(Array.from(partsOf(ids, check), (part) => store.keysOf(part)));
-      return { nearest, lines, missing: { keys, sources, loadsAll: request.loadsAll === true } };
+      return { nearest, profile, lines, missing: { keys, sources, loadsAll: request.loadsAll === true } };
     });
   }
 
@@ -221,7 +237,10 @@ export class Engine {
   reduce(job: QueryJob & { rows: Uint8Array; loaded: Uint8Array }): Uint8Array {
     const request = parseAggregate(job.words);
     return this.querying(job, request, ({ definition }, query, check) => {
-      const rows = new AggregationRows(definition, request, query).withLoaded(rowsIn([job.rows]), linesIn(job.loaded));
+      const rows = new AggregationRows(definition, request, query).withLoaded(
+        rowsIn([job.rows]),
+        linesIn(job.loaded),
+      );
       return new Pipeline(request, query.nearest?.count, check).onShard(rows);
     });
   }
@@ -246,7 +265,9 @@ export class Engine {
     options: QueryOptions,
     run: (store: IndexReader, query: Query, check: () => void) => Result,
   ): Result {
-    return this.timed(job, (store, check) => run(store, parseQuery(store.definition, options, job.synonyms), check));
+    return this.timed(job, (store, check) =>
+      run(store, parseQuery(store.definition, options, job.synonyms), check),
+    );
   }
 
   private timed<Result>(job: QueryJob, run: (store: IndexReader, check: () => void) => Result): Result {
@@ -281,10 +302,15 @@ export class Engine {
     try {
       return run(Math.min(timeoutMs, this.turnMs));
     } catch (error) {
-      if (timeoutMs > this.turnMs && (error as { code?: unknown }).code === "SEARCH_TIMEOUT") return undefined;
+      if (timeoutMs > this.turnMs && (error as { code?: unknown }).code === "SEARCH_TIMEOUT")
+        return undefined;
       throw error;
     }
   }
+}
+
+function profilerFor({ isProfiled }: QueryJob): Profiler | undefined {
+  return isProfiled === true ? new Profiler() : undefined;
 }
 
 /** Returns a function that throws after this time. */

@@ -9,14 +9,15 @@ import { bytesOf } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import type { Definition, Field } from "../language/definition";
 import { placeOf } from "../language/places";
-import { isLanguage, lowerCase, stemOf, toUtf8, unescaped, writtenWords } from "../language/text";
+import { shapeOf } from "../language/shapes";
+import { isLanguage, lowerCase, soundOf, stemOf, toUtf8, unescaped, writtenWords } from "../language/text";
 import { vectorOfBlob, vectorOfList } from "../language/vectors";
 import { numberOf } from "../language/words";
 import { firstText, parseJson } from "./document";
 import type { Found } from "./document";
 
 /** A tag counts as a word. */
-export const TokenKind = { word: "w", stem: "s", missing: "m" } as const;
+export const TokenKind = { word: "w", stem: "s", sound: "p", missing: "m" } as const;
 const TOKEN_HEAD_BYTES = 3;
 const [NEXT, SAME] = ["\x01", "\x02"];
 /** FTS5 cuts tokens at 32 KiB. So the rest of a long one is replaced by a digest. */
@@ -33,7 +34,8 @@ function headOf({ number }: Field, kind: string): ByteString {
 }
 
 function tokenText(text: ByteString): ByteString {
-  const short = text.length > MAX_TEXT_BYTES + DIGEST_BYTES ? text.slice(0, MAX_TEXT_BYTES) + digestOf(text) : text;
+  const short =
+    text.length > MAX_TEXT_BYTES + DIGEST_BYTES ? text.slice(0, MAX_TEXT_BYTES) + digestOf(text) : text;
   return short.replace(/[\0-\x03]/g, (byte) => `\x03${byte.charCodeAt(0)}`);
 }
 
@@ -48,8 +50,16 @@ export function digestOf(bytes: ByteString): string {
   return createHash("sha1").update(bytes, "latin1").digest("base64");
 }
 
-/** `other` is the longitude of a place, whose latitude is the value. For a number, it is its position among those of the field. */
+/**
+ * `other` is the longitude of a place, whose latitude is the value. For a number, it is its position among those of the field.
+ * A shape has an entry for each axis, with its lowest and its highest coordinate.
+ */
 export type NumberEntry = readonly [field: number, value: number, other: number];
+
+/** The number under which a field has the extents of its shapes on one axis. */
+export function axisOf({ number }: Field, axis: number): number {
+  return number + 1024 * axis;
+}
 
 export class Entries {
   tokens: ByteString = "";
@@ -68,6 +78,8 @@ interface KnownWord {
   readonly text: ByteString;
   /** undefined if the word is its own stem. */
   readonly stem: ByteString | undefined;
+  /** Found when a field needs it. null if the word has none. */
+  sound: ByteString | null | undefined;
   /** The number of the last document with this word, and how often it occurs there. */
   document: number;
   frequency: number;
@@ -89,7 +101,8 @@ export class EntryMaker {
   entriesOf(found: readonly Found[]): Entries | string {
     const { definition } = this;
     const { languageField, scoreField, sources } = definition;
-    const option = (source: ByteString): ByteString => firstText(definition, found[sources.indexOf(source)]) ?? "";
+    const option = (source: ByteString): ByteString =>
+      firstText(definition, found[sources.indexOf(source)]) ?? "";
     const given = languageField === undefined ? "" : option(languageField);
     const score = scoreField === undefined ? NaN : numberOf(option(scoreField));
     const language = isLanguage(given) ? given.toLowerCase() : definition.language;
@@ -111,7 +124,7 @@ export class EntryMaker {
   numbersOf(found: readonly Found[]): readonly NumberEntry[] {
     const entries = new Entries();
     for (const field of this.definition.fields)
-      if (field.type === "NUMERIC" || field.type === "GEO")
+      if (field.type === "NUMERIC" || field.type === "GEO" || field.type === "GEOSHAPE")
         this.add(entries, field, found[field.number]!, "");
     return entries.numbers;
   }
@@ -137,7 +150,12 @@ export class EntryMaker {
       else if (text === undefined) return "a value is no string";
       else if (field.type === "TAG") this.addTags(entries, field, text);
       else if (field.type === "TEXT") this.addText(entries, field, text, language, position);
-      else {
+      else if (field.type === "GEOSHAPE") {
+        const shape = shapeOf(text, field.coordinates!);
+        if (typeof shape === "string") return shape;
+        for (const [axis, extent] of shape.extents.entries())
+          entries.numbers.push([axisOf(field, axis), ...extent]);
+      } else {
         const place = placeOf(text);
         if (place === undefined) return "a value is no longitude and latitude";
         entries.numbers.push([field.number, place[1], place[0]]);
@@ -176,6 +194,8 @@ export class EntryMaker {
       if (word.isStopword) continue;
       entries.tokens += wordHead + word.text;
       if (hasStems && word.stem !== undefined) entries.tokens += stemHead + word.stem;
+      if (field.phonetic !== undefined && (word.sound ??= soundOf(unescaped(written)) ?? null) !== null)
+        entries.tokens += SAME + tokenOf(field, TokenKind.sound, word.sound);
       word.frequency = word.document === this.document ? word.frequency + 1 : 1;
       word.document = this.document;
       entries.peak = Math.max(entries.peak, word.frequency);
@@ -192,6 +212,7 @@ export class EntryMaker {
       isStopword: this.stopwords.has(plain),
       text: tokenText(plain),
       stem: stem === plain ? undefined : tokenText(stem),
+      sound: undefined,
       document: 0,
       frequency: 0,
     };

@@ -5,7 +5,7 @@ import type { Definition } from "../language/definition";
 import { termsOf } from "../language/query";
 import type { Query } from "../language/query";
 import type { Highlight, SearchRequest, Summary } from "../language/requests";
-import { lowerCase, stemOf, unescaped, wordsIn } from "../language/text";
+import { lowerCase, soundOf, stemOf, unescaped, wordsIn } from "../language/text";
 import { MAX_ANSWER_BYTES, tooLarge } from "../results/pipeline";
 import { matcherOf } from "./term-search";
 
@@ -31,6 +31,7 @@ export function decorator(
     terms.map(({ pattern }) => matcherOf(pattern)),
     new Set(terms.flatMap(({ stem }) => stem ?? [])),
   ];
+  const sounds = new Set(terms.flatMap(({ sound }) => sound ?? []));
   const decoration = <Option extends { fields: readonly ByteString[] }>(
     option: Option | undefined,
     name: ByteString,
@@ -51,7 +52,10 @@ export function decorator(
     const words = Array.from(wordsIn(text, language), ({ 0: written, index = 0 }) => {
       check();
       const word = unescaped(lowerCase(written));
-      const isFound = matchers.some((fits) => fits(word)) || stems.has(stemOf(word, language));
+      const isFound =
+        matchers.some((fits) => fits(word)) ||
+        stems.has(stemOf(word, language)) ||
+        (sounds.size > 0 && sounds.has(soundOf(word) ?? ""));
       if (isFound) bytes += (highlight?.open.length ?? 0) + (highlight?.close.length ?? 0);
       return { start: index, end: index + written.length, isFound };
     });

@@ -29,7 +29,7 @@ const REMOVED_AT_ONCE = 1000;
 
 const SCHEMA = `BEGIN;
   CREATE TABLE state (json TEXT);
-  CREATE TABLE docs (id INTEGER PRIMARY KEY, key TEXT UNIQUE, slot INTEGER, due INTEGER, pass INTEGER, length INTEGER, peak INTEGER, score REAL);
+  CREATE TABLE docs (id INTEGER PRIMARY KEY, key TEXT UNIQUE, slot INTEGER, birth REAL, due INTEGER, pass INTEGER, length INTEGER, peak INTEGER, score REAL);
   CREATE INDEX expiring ON docs (due) WHERE due > 0;
   CREATE TABLE contents (id INTEGER PRIMARY KEY, json TEXT, tokens TEXT);
   CREATE TABLE numbers (field INTEGER, value REAL, id INTEGER, other REAL, PRIMARY KEY (field, value, id, other)) WITHOUT ROWID;
@@ -147,7 +147,9 @@ export class IndexStore extends IndexReader {
 
   private put(documents: readonly Document[]): void {
     const { database, maker, state } = this;
-    const known = new Map(storedDocuments(database, "key", documents.map(({ key }) => key).sort()).map((old) => [old.key, old]));
+    const known = new Map(
+      storedDocuments(database, "key", documents.map(({ key }) => key).sort()).map((old) => [old.key, old]),
+    );
     const changes = new Changes(maker, state);
     for (const document of documents) {
       const old = known.get(document.key);
@@ -187,7 +189,8 @@ export class IndexStore extends IndexReader {
   private remove(ids: Float64Array): void {
     for (let at = 0; at < ids.length; at += REMOVED_AT_ONCE) {
       const changes = new Changes(this.maker, this.state);
-      for (const old of storedDocuments(this.database, "id", ids.subarray(at, at + REMOVED_AT_ONCE))) changes.remove(old);
+      for (const old of storedDocuments(this.database, "id", ids.subarray(at, at + REMOVED_AT_ONCE)))
+        changes.remove(old);
       this.write(changes);
     }
   }
@@ -198,18 +201,24 @@ export class IndexStore extends IndexReader {
     changes.write(this.database);
     for (const [number, field] of this.vectorFields) {
       field.remove(removed);
-      field.add(added.flatMap(([id, { vectors }]) => (vectors[number] === undefined ? [] : [[id, vectors[number]] as const])));
+      field.add(
+        added.flatMap(([id, { vectors }]) =>
+          vectors[number] === undefined ? [] : [[id, vectors[number]] as const],
+        ),
+      );
     }
     if (this.allIds !== undefined && added.length + removed.length > 0)
-      this.allIds = spliced(this.allIds, removed, added.map(([id]) => id));
+      this.allIds = spliced(
+        this.allIds,
+        removed,
+        added.map(([id]) => id),
+      );
   }
 }
 
 function openDatabase(directory: string | undefined): NativeDatabase {
   if (directory !== undefined) mkdirSync(directory, { recursive: true });
-  const database = new (searchAddon().Database)(
-    directory === undefined ? ":memory:" : join(directory, FILE),
-  );
+  const database = new (searchAddon().Database)(directory === undefined ? ":memory:" : join(directory, FILE));
   try {
     // The file may lose its last transactions with the power, but it stays whole.
     database.run(

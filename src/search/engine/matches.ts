@@ -57,6 +57,10 @@ export function filtered({ ids, scores }: Matches, keeps: (id: number, at: numbe
   return { ids: keptIds.subarray(0, count), scores: keptScores.subarray(0, count) };
 }
 
+export function except(matches: Matches, others: Float64Array): Matches {
+  return filtered(matches, (id) => positionOf(others, id) < 0);
+}
+
 /** -1 if the id is absent. */
 export function positionOf(ids: Float64Array, id: number): number {
   let low = 0;

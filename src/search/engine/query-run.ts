@@ -6,10 +6,22 @@ import { degreesOf, metersBetween } from "../language/places";
 import { termsOf } from "../language/query";
 import type { Condition, Intersection, Nearest, Query, VectorCondition } from "../language/query";
 import type { QueryOptions } from "../language/requests";
+import type { ProfileNode, Profiler } from "../results/profile";
 import { TokenKind, tokenOf } from "./entries";
 import type { IndexReader, SlotRange } from "./index-reader";
-import { NO_MATCHES, areClose, counted, filtered, merged, positionOf, scored, union } from "./matches";
+import {
+  NO_MATCHES,
+  areClose,
+  counted,
+  except,
+  filtered,
+  merged,
+  positionOf,
+  scored,
+  union,
+} from "./matches";
 import type { Matches } from "./matches";
+import { shapeMatches } from "./shape-search";
 import { TermSearch } from "./term-search";
 
 /** The documents that a query must not see, although the index has them. */
@@ -59,6 +71,7 @@ export class QueryRun {
     visibility: Visibility,
     private readonly scorer: QueryOptions["scorer"] | undefined,
     readonly check: () => void,
+    private readonly profiler?: Profiler,
   ) {
     this.terms = new TermSearch(store, scorer, check);
     const { condition, nearest } = query;
@@ -66,10 +79,37 @@ export class QueryRun {
       condition.kind !== "all" || visibility.readable !== undefined || visibility.hiddenSlots.length > 0;
     const found =
       isFiltered || nearest === undefined ? this.visible(this.find(condition), visibility) : undefined;
-    this.matches = this.withDocumentScores(nearest === undefined ? found! : this.nearest(nearest, found));
+    this.matches = this.withDocumentScores(
+      nearest === undefined ? found! : this.measured(nearest, () => this.nearest(nearest, found)),
+    );
+  }
+
+  /** undefined without a profiler. */
+  get profile(): ProfileNode | undefined {
+    const { profiler, query, terms } = this;
+    const { condition, nearest } = query;
+    const root = profiler?.nodeOf(condition, (term) => terms.wordsOf(term));
+    if (root === undefined || nearest === undefined) return root;
+    const { ms, count } = profiler!.figuresOf(nearest);
+    return {
+      type: "VECTOR",
+      title: undefined,
+      ms: ms + root.ms,
+      count,
+      most: nearest.count,
+      children: condition.kind === "all" ? [] : [root],
+    };
+  }
+
+  private measured(part: object, run: () => Matches): Matches {
+    return this.profiler?.measure(part, run) ?? run();
   }
 
   private find(condition: Condition): Matches {
+    return this.measured(condition, () => this.evaluate(condition));
+  }
+
+  private evaluate(condition: Condition): Matches {
     const { store } = this;
     const idsOf = (sql: string, ...parameters: (ByteString | number)[]): Matches =>
       counted(store.database.numbers(sql, parameters), 0);
@@ -121,6 +161,8 @@ export class QueryRun {
           0,
         );
       }
+      case "shape":
+        return shapeMatches(store, condition, this.check);
       case "near": {
         const near = new Map<number, number>();
         this.eachDistance(
@@ -140,10 +182,10 @@ export class QueryRun {
     for (const child of required.slice(1))
       if (all.ids.length > 0) all = merged(all, this.find(child), false, false);
     for (const child of children) {
-      if (child.kind === "optional") all = merged(all, this.find(child.child), true, false);
-      if (child.kind !== "not") continue;
-      const { ids } = this.find(child.child);
-      all = filtered(all, (id) => positionOf(ids, id) < 0);
+      const before = all;
+      if (child.kind === "optional")
+        all = this.measured(child, () => merged(before, this.find(child.child), true, false));
+      if (child.kind === "not") all = this.measured(child, () => except(before, this.find(child.child).ids));
     }
     if ((slop === undefined && !isInOrder) || all.ids.length === 0) return all;
     const texts = required.map((child) => termsOf(child).filter(({ fields }) => fields[0]?.type === "TEXT"));
@@ -157,7 +199,7 @@ export class QueryRun {
 
   private visible(matches: Matches, { hiddenSlots, readable }: Visibility): Matches {
     const hidden = hiddenSlots.length > 0 ? this.store.idsInSlots(hiddenSlots) : undefined;
-    const owned = hidden === undefined ? matches : filtered(matches, (id) => positionOf(hidden, id) < 0);
+    const owned = hidden === undefined ? matches : except(matches, hidden);
     if (readable === undefined) return owned;
     const globs = readable.map((pattern) => new Glob(pattern));
     const areReadable = [...partsOf(owned.ids, this.check)].flatMap((ids) => {

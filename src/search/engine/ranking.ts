@@ -43,7 +43,7 @@ export function bestHits(run: QueryRun, request: SearchRequest): Hits {
     wanted,
     nearest === undefined ? orderOf(request) : byDistance,
   );
-  return { total: matches.ids.length, hits, distances: query.distances, nearest };
+  return { total: matches.ids.length, hits, distances: query.distances, nearest, profile: run.profile };
 }
 
 function* hitsOf(

@@ -6,6 +6,7 @@ import type { Field } from "../language/definition";
 import type { Pattern, Term } from "../language/query";
 import type { QueryOptions } from "../language/requests";
 import { editDistance } from "../language/text";
+import { refusal } from "../language/words";
 import { TokenKind, tokenOf, wordOf } from "./entries";
 import type { IndexReader } from "./index-reader";
 import { NO_MATCHES, counted, positionOf, scored, union } from "./matches";
@@ -92,8 +93,16 @@ export class TermSearch {
     }
   }
 
+  /** The same in all fields of a term. */
+  wordsOf({ fields, pattern }: Term): (readonly [word: ByteString, documents: number])[] {
+    const found = fields.flatMap((field) => [...this.words(field, pattern)]);
+    if (found.length > WORDS_A_PAGE)
+      throw refusal(`A profile has at most ${WORDS_A_PAGE} words for a pattern`);
+    return found;
+  }
+
   /** For each variant of the term, one lookup for each field. */
-  private variantsOf({ fields, pattern, stem }: Term): readonly (readonly Lookup[])[] {
+  private variantsOf({ fields, pattern, stem, sound }: Term): readonly (readonly Lookup[])[] {
     const written = fields.map((field): Lookup => {
       const token = tokenOf(field, TokenKind.word, pattern.text);
       if (pattern.kind === "exact") return ["term = ?", [token]];
@@ -113,7 +122,9 @@ export class TermSearch {
     });
     // A word that is its own stem has no second token. It counts in both variants all the same.
     const withOwn = stemmed.map(([where, tokens], at): Lookup => [where, [...tokens, ...written[at]![1]]]);
-    return [written, stem === pattern.text ? withOwn : stemmed];
+    const variants = [written, stem === pattern.text ? withOwn : stemmed];
+    if (sound === undefined) return variants;
+    return [...variants, fields.map((field) => ["term = ?", [tokenOf(field, TokenKind.sound, sound)]])];
   }
 
   private withScores({ ids, scores: frequencies }: Matches): Matches {

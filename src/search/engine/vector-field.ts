@@ -31,7 +31,11 @@ export class VectorField {
     private readonly directory: string | undefined,
   ) {
     this.filePrefix = `graph-${field.number}-`;
-    this.vectors = newVectors(field, field.vector!.algorithm, directory === undefined ? 1 : Math.min(MAX_THREADS, availableParallelism()));
+    this.vectors = newVectors(
+      field,
+      field.vector!.algorithm,
+      directory === undefined ? 1 : Math.min(MAX_THREADS, availableParallelism()),
+    );
     const whole = this.files().find((path) => path.endsWith(digestOfFile(path)));
     if (whole !== undefined) this.vectors.load(whole);
     this.catchUp();
@@ -45,7 +49,10 @@ export class VectorField {
       Buffer.from(vector.buffer).toString("latin1"),
     ]);
     this.database.rows("INSERT INTO vectors VALUES (?1 * 1024 + ?2, ?3)", rows);
-    this.addToMemory(Float64Array.from(added, ([id]) => id), joined(added.map(([, vector]) => new Uint8Array(vector.buffer))));
+    this.addToMemory(
+      Float64Array.from(added, ([id]) => id),
+      joined(added.map(([, vector]) => new Uint8Array(vector.buffer))),
+    );
   }
 
   remove(ids: Float64Array): void {
@@ -123,7 +130,11 @@ export class SnapshotVectors {
     const pairs = this.current.distances(query, ids);
     if (pairs.length === 2 * ids.length) return pairs;
     const found = pairs.filter((_, at) => at % 2 === 0);
-    const [removed, vectors] = storedVectors(this.snapshot.database, this.field, ids.filter((id) => positionOf(found, id) < 0));
+    const [removed, vectors] = storedVectors(
+      this.snapshot.database,
+      this.field,
+      ids.filter((id) => positionOf(found, id) < 0),
+    );
     const table = newVectors(this.field, "FLAT", 1);
     try {
       table.add(removed, vectors);
@@ -154,8 +165,15 @@ function newVectors({ vector }: Field, algorithm: "FLAT" | "HNSW", threads: numb
 }
 
 /** Leaves out the ids without a vector. */
-function storedVectors(database: NativeDatabase, { number }: Field, ids: Float64Array): [ids: Float64Array, vectors: Float32Array] {
-  const pairs = database.rows(`SELECT place / 1024, bytes FROM vectors WHERE place = ? * 1024 + ${number}`, ids);
+function storedVectors(
+  database: NativeDatabase,
+  { number }: Field,
+  ids: Float64Array,
+): [ids: Float64Array, vectors: Float32Array] {
+  const pairs = database.rows(
+    `SELECT place / 1024, bytes FROM vectors WHERE place = ? * 1024 + ${number}`,
+    ids,
+  );
   const rows = pairs.filter((_, at) => at % 2 === 1) as ByteString[];
   return [Float64Array.from(rows, (_, at) => pairs[2 * at] as number), joined(rows.map(bytesOf))];
 }

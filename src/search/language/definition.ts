@@ -2,8 +2,10 @@
 
 import type { ByteString } from "../../base/index";
 import { parseExpression } from "./expression";
+import { COORDINATE_SYSTEMS } from "./shapes";
+import type { CoordinateSystem } from "./shapes";
 import { DEFAULT_STOPWORDS, languageOf, lowerCase } from "./text";
-import { Words, refusal, shown, unsupported } from "./words";
+import { Words, refusal, shown } from "./words";
 
 const MAX_FIELDS = 1024;
 const MAX_TEXT_FIELDS = { usual: 32, extended: 128 };
@@ -23,12 +25,14 @@ export interface VectorSpec {
   searchBreadth: number;
 }
 
+const PHONETICS = ["DM:EN", "DM:FR", "DM:PT", "DM:ES"] as const;
 const COMMON_FLAGS = ["SORTABLE", "UNF", "NOINDEX", "INDEXMISSING"] as const;
 const FLAGS = {
   TEXT: [...COMMON_FLAGS, "NOSTEM", "WITHSUFFIXTRIE", "INDEXEMPTY"],
   TAG: [...COMMON_FLAGS, "CASESENSITIVE", "WITHSUFFIXTRIE", "INDEXEMPTY"],
   NUMERIC: COMMON_FLAGS,
   GEO: COMMON_FLAGS,
+  GEOSHAPE: ["NOINDEX", "INDEXMISSING"],
   VECTOR: ["INDEXMISSING"],
 } as const;
 export type FieldType = keyof typeof FLAGS;
@@ -45,6 +49,9 @@ export interface Field {
   /** "" if tags are not divided. */
   separator: ByteString;
   readonly vector: VectorSpec | undefined;
+  readonly coordinates: CoordinateSystem | undefined;
+  /** Words that sound alike match. All languages use the same rules. */
+  phonetic?: (typeof PHONETICS)[number];
 }
 
 /** Plain data, so that it can be sent to a thread. */
@@ -118,13 +125,25 @@ function addField(definition: Definition, words: Words): void {
   const name = words.take("AS") ? words.next("AS") : source;
   const type = words.choice(`the type of ${shown(name)}`, Object.keys(FLAGS) as FieldType[]);
   const vector = type === "VECTOR" ? parseVector(words) : undefined;
+  const coordinates =
+    type === "GEOSHAPE" ? (COORDINATE_SYSTEMS.find((each) => words.take(each)) ?? "SPHERICAL") : undefined;
   const separator = on === "HASH" ? "," : "";
-  const field: Field = { number: fields.length, source, name, type, flags: [], weight: 1, separator, vector };
+  const field: Field = {
+    number: fields.length,
+    source,
+    name,
+    type,
+    flags: [],
+    weight: 1,
+    separator,
+    vector,
+    coordinates,
+  };
   for (;;) {
     const flag = FLAGS[type].find((each) => words.take(each));
     if (flag !== undefined) field.flags.push(flag);
     else if (type === "TEXT" && words.take("WEIGHT")) field.weight = words.number("WEIGHT", 0, 1e9);
-    else if (type === "TEXT" && words.take("PHONETIC")) throw unsupported("PHONETIC");
+    else if (type === "TEXT" && words.take("PHONETIC")) field.phonetic = words.choice("PHONETIC", PHONETICS);
     else if (type === "TAG" && words.take("SEPARATOR")) field.separator = words.next("SEPARATOR");
     else break;
   }

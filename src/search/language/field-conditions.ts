@@ -7,6 +7,7 @@ import { METERS_OF_UNITS, placeOf } from "./places";
 import { NOTHING } from "./query";
 import type { Bound, Condition, Nearest, Pattern } from "./query";
 import type { QueryScanner } from "./query-scanner";
+import { RELATIONS, shapeOf } from "./shapes";
 import { lowerCase, unescaped } from "./text";
 import { vectorOfBlob } from "./vectors";
 import { Words, refusal, shown } from "./words";
@@ -103,6 +104,14 @@ export function circleCondition(field: Field, words: Words): Condition {
   const radius = words.number("a radius", 0);
   const meters = radius * METERS_OF_UNITS[words.choice("a unit", ["M", "KM", "MI", "FT"])];
   return ifIndexed(field, { kind: "circle", field, center, meters });
+}
+
+/** `[WITHIN $shape]` and its like. */
+export function shapeCondition(field: Field, words: Words): Condition {
+  const relation = words.choice("a shape", RELATIONS);
+  const shape = shapeOf(words.next(relation), field.coordinates!);
+  if (typeof shape === "string") throw refusal(`Invalid shape: ${shape}`);
+  return ifIndexed(field, { kind: "shape", field, relation, shape });
 }
 
 function queryVector(field: Field, words: Words): Float32Array {

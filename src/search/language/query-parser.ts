@@ -20,14 +20,15 @@ import {
   nearCondition,
   nearestOf,
   rangeCondition,
+  shapeCondition,
   tagCondition,
   wildcardPattern,
 } from "./field-conditions";
 import { ALL, NOTHING } from "./query";
-import type { Condition, Intersection, Pattern, Query } from "./query";
+import type { Condition, Intersection, Pattern, Query, Term } from "./query";
 import { QueryScanner } from "./query-scanner";
 import type { QueryOptions } from "./requests";
-import { WORD, lowerCase, stemOf, unescaped, wordsOf } from "./text";
+import { WORD, lowerCase, soundOf, stemOf, unescaped, wordsOf } from "./text";
 import { Words, refusal } from "./words";
 
 /** Groups of words that mean the same. */
@@ -47,6 +48,7 @@ const NUMBER = /[^\s)|]+/y;
 const PUNCTUATION = /(?:[\s!#&+,./;<>?^`]|=(?!>)|(?<=[\w\x80-\xff])')+/y;
 const END_OF_SEQUENCE = /$|[)|]|=>/y;
 const ARROW = /=>/y;
+const NEEDS_DIALECT_2 = /\(\s*\*\s*\)\s*$/y;
 
 /** Throws a refusal. */
 export function parseQuery(definition: Definition, options: QueryOptions, synonyms: Synonyms): Query {
@@ -58,6 +60,8 @@ class QueryParser {
   private readonly stopwords: ReadonlySet<ByteString>;
   private readonly language: string;
   private readonly distances: ByteString[] = [];
+  /** All terms with a sound. */
+  private readonly sounding: Term[] = [];
   private depth = 0;
 
   constructor(
@@ -65,7 +69,7 @@ class QueryParser {
     private readonly options: QueryOptions,
     private readonly synonyms: Synonyms,
   ) {
-    this.scanner = new QueryScanner(options.text, options.parameters);
+    this.scanner = new QueryScanner(options);
     this.stopwords = new Set(options.keepsStopwords ? [] : definition.stopwords);
     this.language = options.language ?? definition.language;
   }
@@ -130,12 +134,14 @@ class QueryParser {
     if (++this.depth > MAX_DEPTH) throw refusal("The query is nested too deeply");
     scanner.takeHere(PUNCTUATION);
     const kind = scanner.skip("-") ? "not" : scanner.skip("~") ? "optional" : undefined;
-    const child = kind === undefined ? this.withAttributes(this.primary(fields)) : this.unary(fields);
+    const child = kind === undefined ? this.withAttributes(fields) : this.unary(fields);
     this.depth--;
     return kind === undefined || child === undefined ? child : { kind, child };
   }
 
-  private withAttributes(part: Part): Part {
+  private withAttributes(fields: readonly Field[]): Part {
+    const firstSounding = this.sounding.length;
+    const part = this.primary(fields);
     const words = this.scanner.attributes();
     if (words.isOver) return part;
     let weight = 1;
@@ -144,6 +150,12 @@ class QueryParser {
       WEIGHT: (option) => (weight = words.number(option, 0, 1e9)),
       SLOP: (option) => (order.slop = words.integer(option)),
       INORDER: (option) => (order.isInOrder = words.choice(option, ["TRUE", "FALSE"]) === "TRUE"),
+      PHONETIC: (option) => {
+        if (words.choice(option, ["TRUE", "FALSE"]) === "FALSE")
+          for (const term of this.sounding.splice(firstSounding)) term.sound = undefined;
+        else if (!this.definition.fields.some(({ phonetic }) => phonetic !== undefined))
+          throw refusal("Use `PHONETIC` in field creation in order to query for sounds");
+      },
     });
     const child = part?.kind === "and" ? this.intersection({ ...part, ...order }) : part;
     return child && { kind: "weighted", child, weight };
@@ -151,6 +163,7 @@ class QueryParser {
 
   private primary(fields: readonly Field[]): Part {
     const { scanner } = this;
+    if (this.options.dialect === 1 && scanner.sees(NEEDS_DIALECT_2)) throw scanner.mistake();
     if (scanner.skip("(")) {
       const inner = this.expression(fields);
       if (!scanner.skip(")")) throw scanner.mistake();
@@ -175,8 +188,13 @@ class QueryParser {
     const [, list, operator] = scanner.expect(FIELDS);
     const names = list!.match(new RegExp(WORD, "g"))!.map(unescaped);
     const first = knownField(definition, names[0]!, operator === ":" ? undefined : "NUMERIC");
-    if (first.type === "TEXT" || names.length > 1) {
-      const fields = names.map((name) => knownField(definition, name, "TEXT"));
+    // In dialect 1, any field may stand before brackets. It concerns only the words in them.
+    if (
+      first.type === "TEXT" ||
+      names.length > 1 ||
+      (this.options.dialect === 1 && operator === ":" && scanner.next === "(")
+    ) {
+      const fields = names.map((name) => knownField(definition, name));
       return this.options.dialect === 1 ? this.union(() => this.unary(fields)) : this.unary(fields);
     }
     if (operator !== ":")
@@ -187,7 +205,12 @@ class QueryParser {
     }
     const words = scanner.bracketed();
     const near = first.type === "VECTOR" ? nearCondition(first, words, scanner.attributes()) : undefined;
-    const condition = near ?? (first.type === "GEO" ? circleCondition : rangeCondition)(first, words);
+    const condition =
+      near ??
+      (first.type === "GEO" ? circleCondition : first.type === "GEOSHAPE" ? shapeCondition : rangeCondition)(
+        first,
+        words,
+      );
     if (!words.isOver) throw scanner.mistake();
     if (near?.name !== undefined) this.distances.push(near.name);
     return condition;
@@ -195,6 +218,7 @@ class QueryParser {
 
   private text(given: readonly Field[]): Part {
     const { scanner } = this;
+    for (const { name, type } of given) if (type !== "TEXT") knownField(this.definition, name, "TEXT");
     const fields = given.filter(({ flags }) => !flags.includes("NOINDEX"));
     const term = (pattern: Pattern): Condition => ({ kind: "term", fields, pattern });
     const filled = (word: string): ByteString =>
@@ -237,12 +261,14 @@ class QueryParser {
       return { kind: "or", children: fields.map(inField) };
     }
     if (!expands) return exact(word);
-    const stemmed: Condition = {
+    const stemmed: Term = {
       kind: "term",
       fields,
       pattern: { kind: "exact", text: word },
       stem: stemOf(word, this.language),
+      sound: fields.some(({ phonetic }) => phonetic !== undefined) ? soundOf(word) : undefined,
     };
+    if (stemmed.sound !== undefined) this.sounding.push(stemmed);
     const others = new Set(this.synonyms.flatMap(([, group]) => (group.includes(word) ? group : [])));
     others.delete(word);
     return others.size === 0

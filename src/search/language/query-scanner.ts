@@ -8,13 +8,18 @@ const BLANKS = /\s*/y;
 const BRACKETS = /\[([^\]]*)\]/y;
 const ATTRIBUTES = /=>\s*\{([^}]*)\}/y;
 
+export interface QueryText {
+  readonly text: ByteString;
+  readonly parameters: Map<ByteString, ByteString>;
+  dialect: number;
+}
+
 export class QueryScanner {
   private at = 0;
+  private readonly text: ByteString;
 
-  constructor(
-    private readonly text: ByteString,
-    private readonly parameters: ReadonlyMap<ByteString, ByteString>,
-  ) {
+  constructor(private readonly options: QueryText) {
+    const text = (this.text = options.text);
     if (text.length > MAX_QUERY_BYTES) throw refusal(`A query has at most ${MAX_QUERY_BYTES} bytes`);
   }
 
@@ -67,8 +72,9 @@ export class QueryScanner {
   filled(word: ByteString): ByteString {
     const [, marks, name] = /^([(+-]*)\$(.+)$/.exec(word) ?? [];
     if (name === undefined) return word;
-    const value = this.parameters.get(name);
-    if (value === undefined) throw refusal(`No such parameter ${shown(name)}`);
+    const value = this.options.parameters.get(name);
+    if (value === undefined)
+      throw refusal(`${this.options.dialect === 1 ? "Syntax error: " : ""}No such parameter ${shown(name)}`);
     return marks! + value;
   }
 

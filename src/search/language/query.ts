@@ -3,6 +3,7 @@
 import type { ByteString } from "../../base/index";
 import type { Field } from "./definition";
 import type { Place } from "./places";
+import type { Relation, Shape } from "./shapes";
 
 /** Which words or tags match. A glob has `*`, `?` and escapes. */
 export type Pattern =
@@ -16,6 +17,8 @@ export interface Term {
   readonly pattern: Pattern;
   /** Words with this stem match, too. */
   readonly stem?: ByteString | undefined;
+  /** So do words with this sound, in fields with PHONETIC. */
+  sound?: ByteString | undefined;
 }
 
 export interface Intersection {
@@ -44,6 +47,7 @@ export type Condition =
   | { readonly kind: "keys"; readonly keys: readonly ByteString[] }
   | NumberRange
   | { readonly kind: "circle"; readonly field: Field; readonly center: Place; readonly meters: number }
+  | ShapeCondition
   | ({ readonly kind: "near"; readonly radius: number } & VectorCondition);
 
 export interface Bound {
@@ -56,6 +60,13 @@ export interface NumberRange {
   readonly field: Field;
   readonly min: Bound;
   readonly max: Bound;
+}
+
+export interface ShapeCondition {
+  readonly kind: "shape";
+  readonly field: Field;
+  readonly relation: Relation;
+  readonly shape: Shape;
 }
 
 export interface Nearest extends VectorCondition {
@@ -80,56 +91,4 @@ export function termsOf(condition: Condition): readonly Term[] {
   if (condition.kind === "term") return [condition];
   if ("children" in condition) return condition.children.flatMap(termsOf);
   return "child" in condition && condition.kind !== "not" ? termsOf(condition.child) : [];
-}
-
-/** The tree as indented text, for FT.EXPLAIN. */
-export function explanationOf({ condition, nearest }: Query): ByteString {
-  const tree = linesOf(condition);
-  const lines =
-    nearest === undefined ? tree : block(`VECTOR ${nearest.count} nearest in @${nearest.field.name}`, tree);
-  return lines.map((line) => `${line}\n`).join("");
-}
-
-function block(title: string, lines: readonly string[]): readonly string[] {
-  return [`${title} {`, ...lines.map((line) => `  ${line}`), "}"];
-}
-
-function linesOf(condition: Condition): readonly string[] {
-  switch (condition.kind) {
-    case "all":
-      return ["<WILDCARD>"];
-    case "term": {
-      const { fields, pattern, stem } = condition;
-      const word = pattern.kind === "exact" ? pattern.text : `${pattern.kind.toUpperCase()}{${pattern.text}}`;
-      return [
-        `@${fields.map(({ name }) => name).join("|")}:${word}${stem === undefined ? "" : ` +${stem}(expanded)`}`,
-      ];
-    }
-    case "and": {
-      const { slop, isInOrder, children } = condition;
-      const title = `INTERSECT${slop === undefined ? "" : ` slop ${slop}`}${isInOrder === true ? " in order" : ""}`;
-      return block(title, children.flatMap(linesOf));
-    }
-    case "or":
-      return block("UNION", condition.children.flatMap(linesOf));
-    case "not":
-    case "optional":
-      return block(condition.kind.toUpperCase(), linesOf(condition.child));
-    case "weighted":
-      return block(`WEIGHT ${condition.weight}`, linesOf(condition.child));
-    case "missing":
-      return [`ISMISSING {@${condition.field.name}}`];
-    case "keys":
-      return block("KEYS", condition.keys);
-    case "range": {
-      const { min, max, field } = condition;
-      return [
-        `NUMERIC {${min.value} ${min.isOpen ? "<" : "<="} @${field.name} ${max.isOpen ? "<" : "<="} ${max.value}}`,
-      ];
-    }
-    case "circle":
-      return [`GEO {@${condition.field.name} within ${condition.meters} m of ${condition.center.join()}}`];
-    case "near":
-      return [`VECTOR {@${condition.field.name} within ${condition.radius}}`];
-  }
 }

@@ -9,6 +9,9 @@ import { Words, refusal, shown } from "./words";
 /** The property of a row that has its document's key, or the values of its group. It breaks ties, and is never sent. */
 export const ROW_ID = "\0id";
 
+/** When the row's key was created. Without BY, FIRST_VALUE takes the oldest key, so that shards and replicas do not matter. SORTBY removes it. */
+export const ROW_BIRTH = "\0birth";
+
 /** A state is JSON. */
 interface Reducer<State> {
   /** The state of a group with only this row. */
@@ -24,8 +27,8 @@ export interface NamedReducer extends Reducer<unknown> {
   readonly names: readonly ByteString[];
 }
 
-/** `property` reads the next argument as the name of a property. */
-type Maker = (property: () => (row: Row) => Value, words: Words) => Reducer<unknown>;
+/** `property` reads the next argument as the name of a property, unless it gets one. */
+type Maker = (property: (name?: ByteString) => (row: Row) => Value, words: Words) => Reducer<unknown>;
 
 const MAX_SAMPLE = 1000;
 
@@ -102,7 +105,7 @@ const MAKERS: Readonly<Record<string, Maker>> = {
   },
   FIRST_VALUE(property, words): Reducer<readonly [value: Value, by: Value]> {
     const read = property();
-    const by = words.take("BY") ? property() : (): Value => 0;
+    const by = words.take("BY") ? property() : property(ROW_BIRTH);
     const isDescending = !words.take("ASC") && words.take("DESC");
     return {
       of: (row) => [read(row), by(row)],
@@ -131,8 +134,7 @@ export function parseReducer(outer: Words): NamedReducer {
   const list = outer.counted(kind).map((word) => word.replace(/^@/, ""));
   const words = new Words(list);
   const names: ByteString[] = [];
-  const property = (): ((row: Row) => Value) => {
-    const name = words.next(kind);
+  const property = (name = words.next(kind)): ((row: Row) => Value) => {
     names.push(name);
     return (row) => row.get(name) ?? null;
   };

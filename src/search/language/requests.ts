@@ -4,23 +4,20 @@ import type { ByteString } from "../../base/index";
 import { parseExpression } from "./expression";
 import type { Expression } from "./expression";
 import { MAX_RESULTS } from "./field-conditions";
+import type { QueryText } from "./query-scanner";
 import { parseReducer } from "./reducers";
 import type { NamedReducer } from "./reducers";
 import { languageOf } from "./text";
 import { Words, refusal } from "./words";
 import type { OptionTable } from "./words";
 
-export const DEFAULT_TIMEOUT_MS = 10_000;
 /** TIMEOUT 0 means this. */
 const MAX_TIMEOUT_MS = 120_000;
 const MAX_IDLE_MS = 300_000;
 const MAX_STEPS = 100;
 const SCORERS = ["BM25", "BM25STD", "TFIDF", "TFIDF.DOCNORM", "DISMAX", "DOCSCORE"] as const;
 
-export interface QueryOptions {
-  readonly text: ByteString;
-  readonly parameters: Map<ByteString, ByteString>;
-  dialect: number;
+export interface QueryOptions extends QueryText {
   timeoutMs: number;
   scorer: (typeof SCORERS)[number];
   language?: string;
@@ -100,12 +97,17 @@ export interface AggregateRequest extends QueryOptions {
   cursor?: { count: number; idleMs: number };
 }
 
+/** The time that TIMEOUT allows. */
+export function limitOf(timeoutMs: number): number {
+  return Math.min(timeoutMs || Infinity, MAX_TIMEOUT_MS);
+}
+
 function queryOptions(words: Words): QueryOptions {
   return {
     text: words.next("the query"),
     parameters: new Map(),
     dialect: 1,
-    timeoutMs: DEFAULT_TIMEOUT_MS,
+    timeoutMs: MAX_TIMEOUT_MS,
     scorer: "BM25",
     isVerbatim: false,
     keepsStopwords: false,
@@ -114,13 +116,19 @@ function queryOptions(words: Words): QueryOptions {
   };
 }
 
+/** The options for which the node has defaults. */
+function settingOptions(words: Words, request: QueryOptions): OptionTable {
+  return {
+    DIALECT: (option) => (request.dialect = words.integer(option, 1, 4)),
+    TIMEOUT: (option) => (request.timeoutMs = limitOf(words.integer(option))),
+  };
+}
+
 /** Reads the options of one command, and those that both have. */
 function readOptions(words: Words, request: QueryOptions, own: OptionTable): void {
   const shared: OptionTable = {
     VERBATIM: () => (request.isVerbatim = true),
     NOSTOPWORDS: () => (request.keepsStopwords = true),
-    DIALECT: (option) => (request.dialect = words.integer(option, 1, 4)),
-    TIMEOUT: (option) => (request.timeoutMs = Math.min(words.integer(option) || Infinity, MAX_TIMEOUT_MS)),
     SCORER: (option) => (request.scorer = words.choice(option, SCORERS)),
     LANGUAGE: (option) => (request.language = languageOf(words.next(option))),
     SLOP: (option) => (request.slop = words.integer(option)),
@@ -130,7 +138,7 @@ function readOptions(words: Words, request: QueryOptions, own: OptionTable): voi
       while (!pairs.isOver) request.parameters.set(pairs.next(option), pairs.next(option));
     },
   };
-  words.options([own, shared]);
+  words.options([own, shared, settingOptions(words, request)]);
 }
 
 function property(word: ByteString): ByteString {
@@ -199,7 +207,7 @@ export function parseSpellCheck(list: readonly ByteString[]): SpellRequest {
   const words = new Words(list);
   const request: SpellRequest = { ...queryOptions(words), distance: 1, included: [], excluded: [] };
   words.options({
-    DIALECT: (option) => (request.dialect = words.integer(option, 1, 4)),
+    ...settingOptions(words, request),
     DISTANCE: (option) => (request.distance = words.integer(option, 1, 4)),
     TERMS: (option) =>
       request[words.choice(option, ["INCLUDE", "EXCLUDE"]) === "INCLUDE" ? "included" : "excluded"].push(

@@ -24,6 +24,8 @@ const WORDS = new RegExp(WORD.replace(/\+$/, "{1,4096}"), "g");
 /** Chinese has no spaces, so each character counts as a word. A query finds them as a phrase. */
 const CHINESE_WORDS = /[\xe3-\xe9][\x80-\xbf]{2}|(?:[\w\xc2-\xe2\xea-\xf4][\x80-\xbf]{0,3}|\\[^]){1,4096}/g;
 
+const SOUNDING_BYTES = { least: 3, most: 100 };
+
 export function isLanguage(name: ByteString): boolean {
   return LANGUAGES.has(name.toLowerCase());
 }
@@ -74,11 +76,21 @@ export function wordsOf(
   language: string,
   stopwords: ReadonlySet<ByteString>,
 ): ByteString[] {
-  return writtenWords(text, language).map(unescaped).filter((word) => !stopwords.has(word));
+  return writtenWords(text, language)
+    .map(unescaped)
+    .filter((word) => !stopwords.has(word));
 }
 
 export function stemOf(word: ByteString, language: string): ByteString {
   return language === "chinese" ? word : searchAddon().stem(language, word);
+}
+
+/** The first code of Double Metaphone. undefined for a word that is too short or too long to be mistaken by its sound. */
+export function soundOf(word: ByteString): ByteString | undefined {
+  if (word.length < SOUNDING_BYTES.least || word.length > SOUNDING_BYTES.most) return undefined;
+  // eslint-disable-next-line @typescript-eslint/no-require-imports -- Most indexes never need it, and a job cannot wait for `import()`.
+  const metaphone = require("double-metaphone") as (word: string) => [string, string];
+  return metaphone(fromUtf8(word))[0] || undefined;
 }
 
 /** The Levenshtein distance in characters, or more than `most` if it exceeds that. */

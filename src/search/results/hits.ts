@@ -4,6 +4,7 @@ import type { ByteString } from "../../base/index";
 import type { SearchRequest } from "../language/requests";
 import { compareValues } from "../language/values";
 import type { Value } from "../language/values";
+import type { ProfileNode } from "./profile";
 
 export interface Hit {
   readonly key: ByteString;
@@ -23,6 +24,7 @@ export interface Hits {
   readonly distances: readonly ByteString[];
   /** The count of KNN, whose distance is the last one. Then `hits` has the nearest documents, in the order of that distance. */
   readonly nearest?: number | undefined;
+  readonly profile?: ProfileNode | undefined;
 }
 
 export type Order = (one: Hit, other: Hit) => number;

@@ -9,7 +9,7 @@
 
 import { bytesOf } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import { ROW_ID } from "../language/reducers";
+import { ROW_BIRTH, ROW_ID } from "../language/reducers";
 import type { AggregateRequest, SortKey, Step } from "../language/requests";
 import { compareValues, decodeJson, encodeJson, isList, isTrue } from "../language/values";
 import type { Row, Value } from "../language/values";
@@ -66,7 +66,7 @@ export function propertiesRead({ steps }: AggregateRequest): readonly ByteString
     for (const name of step.kind === "group"
       ? [...step.by, ...step.reducers.flatMap(({ names }) => names)]
       : used) {
-      if (made.has(name)) continue;
+      if (made.has(name) || (isGrouped && name === ROW_BIRTH)) continue;
       if (isGrouped) throw refusal(`Property \`${name}\` not loaded nor in schema`);
       read.add(name);
     }
@@ -128,7 +128,10 @@ export class Pipeline {
     if (step.kind === "group") return yield* this.groupRows(step, groupsOf(step, rows));
     if (step.kind === "sort") {
       const wanted = Math.min(step.max, next?.kind === "limit" ? next.offset + next.count : Infinity);
-      yield* firstOf(wanted > MAX_ROWS ? bounded(rows) : rows, wanted, this.orderOf(step.keys));
+      for (const row of firstOf(wanted > MAX_ROWS ? bounded(rows) : rows, wanted, this.orderOf(step.keys))) {
+        row.delete(ROW_BIRTH);
+        yield row;
+      }
       return;
     }
     for (const row of rows) {

@@ -102,18 +102,44 @@ describe("one node", () => {
     expect(await recall()).toBeGreaterThan(0.95);
   });
 
-  test("a slow query ends with its timeout, and other clients go on meanwhile", async () => {
+  test("a slow query ends with its timeout, and other clients write and search meanwhile", async () => {
     const other = await RedisClient.connect(server.redisPort);
     const query = Array<string>(50_000).fill("@n:[0 inf]").join("|");
-    const slow = client.send("FT.SEARCH", "i", query, "DIALECT", 2, "TIMEOUT", 1500);
-    let replies = 0;
-    while (
-      (await Promise.race([slow, other.send("HSET", "d:0", "other", replies)])) instanceof ReplyError ===
-      false
-    )
-      replies++;
+    let isOver = false as boolean;
+    const slow = client
+      .send("FT.SEARCH", "i", query, "DIALECT", 2, "TIMEOUT", 3000)
+      .finally(() => (isOver = true));
+    const ends: number[] = [];
+    for (let n = -1; !isOver; n--) {
+      await other.send("HSET", "d:0", "n", n);
+      expect(await other.send("FT.SEARCH", "i", `@n:[${n} ${n}]`, "NOCONTENT")).toEqual([1, "d:0"]);
+      ends.push(performance.now());
+    }
     expect(await slow).toEqual(new ReplyError("ERR Timeout limit was reached"));
-    expect(replies).toBeGreaterThan(1);
+    expect(ends.filter((ms) => ms > ends.at(-1)! - 1500).length).toBeGreaterThan(2);
+    await other.close();
+  });
+
+  test("a slow query answers for the moment at which it began", async () => {
+    const other = await RedisClient.connect(server.redisPort);
+    const all = `(${Array<string>(500).fill("@n:[-inf inf]").join("|")})=>[KNN ${DOCUMENTS} @v $v AS d]`;
+    const slow = (): Promise<Reply> =>
+      client.send(
+        "FT.AGGREGATE",
+        "i",
+        all,
+        ..."GROUPBY 0 REDUCE COUNT 0 AS c REDUCE MAX 1 @d AS m DIALECT 2 PARAMS 2 v".split(" "),
+        vectorOf(0),
+        ...PATIENT,
+      );
+    const before = await slow();
+    const during = slow();
+    // The query may begin before or after this transaction, which replaces every vector.
+    await sleep(100);
+    await Promise.all([other.send("MULTI"), write(other, DOCUMENTS, 5), other.send("EXEC")]);
+    await other.send("FT.SEARCH", "i", "*", ...PATIENT);
+    expect([before, await slow()]).toContainEqual(await during);
+    expect((before as Reply[][])[1]![1]).toBe(String(DOCUMENTS));
     await other.close();
   });
 

@@ -71,8 +71,12 @@ describe("queries", () => {
     ["FT.SEARCH none *", "Unknown index name"],
     ["FT.CREATE books SCHEMA a TEXT", "Index already exists"],
     ["FT.CREATE i TEMPORARY 5 SCHEMA a TEXT", "`TEMPORARY`"],
-    ["FT.CREATE i SCHEMA a GEOSHAPE", "`GEOSHAPE`"],
-    ["FT.CREATE i SCHEMA a TEXT PHONETIC dm:en", "`PHONETIC`"],
+    ["FT.CREATE i SCHEMA a TEXT PHONETIC dm:de", "`dm:de`"],
+    ["FT.SEARCH books king=>{$phonetic:true}", "`PHONETIC`"],
+    ["FT.SEARCH books @kind:(king)", "`kind` is no TEXT field"],
+    ["FT.PROFILE books AGGREGATE QUERY * WITHCURSOR", "`WITHCURSOR`"],
+    ["FT.CONFIG SET MINPREFIX 1", "search-minprefix"],
+    ["FT.CONFIG SET DEFAULT_DIALECT 5", "between 1 and 4"],
     ["FT.CREATE i SCHEMA a TEXT a TAG", "Duplicate field"],
     ["FT.CREATE i SCHEMA v VECTOR HNSW 2 DIM 4", "needs TYPE"],
     ["FT.CREATE i ON JSON SCHEMA $.a[ TEXT", "`$.a[`"],
@@ -105,6 +109,97 @@ test("a query sees the writes before it in its pipeline", () => {
     2,
     [2],
   ]);
+});
+
+test("FT.CONFIG sets the dialect of queries that name none", () => {
+  const { run } = newShop();
+  expect(run("FT.CONFIG SET default_dialect 2")).toBe("OK");
+  expect(run("FT.CONFIG GET *")).toEqual([
+    ["DEFAULT_DIALECT", "2"],
+    ["TIMEOUT", "10000"],
+  ]);
+  expect(run("CONFIG GET search-default-dialect")).toEqual(["search-default-dialect", "2"]);
+  expect(run("FT.SEARCH books '-north winter' NOCONTENT")).toEqual([1, "b:3"]);
+  expect(run("FT.SEARCH books '-north winter' NOCONTENT DIALECT 1")).toEqual([2, "b:2", "b:3"]);
+});
+
+test("FT.EXPLAINCLI shows the tree of a query", () => {
+  expect(newShop().run("FT.EXPLAINCLI books 'kings @title:no* @price:[(1 inf]' DIALECT 2")).toEqual([
+    ...["INTERSECT {", "  UNION {", "    kings", "    +king(expanded)", "  }", "  @title:PREFIX{no}"],
+    ...["  NUMERIC {1.000000 < @price <= inf}", "}", ""],
+  ]);
+});
+
+test("FT.PROFILE counts the matches of each condition", () => {
+  const [found, profile] = newShop().run(
+    "FT.PROFILE books SEARCH QUERY 'win* -@price:[20 20]' NOCONTENT DIALECT 2",
+  ) as Reply[][];
+  const node = (head: Reply[], count: number, ...children: Reply[]): unknown[] => [
+    ...["Type", ...head, "Time", expect.any(String), "Counter", count],
+    ...(children.length === 0 ? [] : ["Child iterators", ...children]),
+  ];
+  expect(found).toEqual([1, "b:1"]);
+  expect(profile![4]).toEqual([
+    "Iterators profile",
+    node(
+      ["INTERSECT"],
+      1,
+      node(["UNION", "Query type", "PREFIX - win"], 2, [
+        "Type",
+        "TEXT",
+        "Term",
+        "winter",
+        "Counter",
+        2,
+      ]) as Reply,
+      node(["NOT"], 1, node(["NUMERIC", "Term", "price"], 1) as Reply) as Reply,
+    ),
+  ]);
+});
+
+test("FIRST_VALUE takes the oldest key, or the first row after SORTBY", () => {
+  const { run } = newShop();
+  const first = (steps: string): Reply =>
+    run(`FT.AGGREGATE books * ${steps} GROUPBY 0 REDUCE FIRST_VALUE 1 @price AS p`);
+  expect([first(""), first("SORTBY 2 @price DESC")]).toEqual([
+    [1, ["p", "12"]],
+    [1, ["p", "20"]],
+  ]);
+  run("RENAME b:1 gone");
+  run("HSET b:1 price 5");
+  expect(first("")).toEqual([1, ["p", "8"]]);
+});
+
+describe("shapes on the sphere", () => {
+  const { run } = newShop();
+  run("FT.CREATE map PREFIX 1 m: SCHEMA g GEOSHAPE");
+  run("HSET m:fiji g 'POLYGON ((177 -19, -178 -19, -178 -16, 177 -16, 177 -19))'");
+  run("HSET m:north g 'POINT (0 62)'");
+  run("HSET m:ring g 'POLYGON ((10 0, 20 0, 20 10, 10 10, 10 0), (14 4, 16 4, 16 6, 14 6, 14 4))'");
+  const find = (relation: string, shape: string): Reply =>
+    run(`FT.SEARCH map '@g:[${relation} $s]' NOCONTENT PARAMS 2 s '${shape}'`);
+
+  test.each([
+    ["across the date line", "CONTAINS", "POINT (180 -17)", ["m:fiji"]],
+    ["and not around the earth", "CONTAINS", "POINT (0 -17)", []],
+    [
+      "an edge bends towards the pole",
+      "WITHIN",
+      "POLYGON ((-30 50, 30 50, 30 60, -30 60, -30 50))",
+      ["m:north"],
+    ],
+    ["a hole", "INTERSECTS", "POINT (15 5)", []],
+    ["far shapes", "DISJOINT", "POINT (11 5)", ["m:fiji", "m:north"]],
+  ])("%s", (_, relation, shape, keys) => expect(find(relation, shape)).toEqual([keys.length, ...keys]));
+
+  test.each([
+    ["LINESTRING (0 0, 1 1)", "a POINT or a POLYGON"],
+    ["POINT (0 91)", "up to 180 and 90"],
+    ["POINT (1)", "two numbers"],
+    ["POLYGON ((0 0, 1 0, 1 1, 0 1))", "ends with its first"],
+    ["POLYGON ((0 0, 1 1, 1 0, 0 1, 0 0))", "crosses itself"],
+    ["POLYGON ((0 0, 90 0, 0 80, 0 0))", "km wide"],
+  ])("%s is refused", (shape, problem) => expect(find("WITHIN", shape)).toContain(problem));
 });
 
 test("a document with a bad value is left out and counted", () => {

@@ -4,9 +4,12 @@ import type { SeededRandom } from "../../../src/base/index";
 /** A field may be absent. */
 export interface Item {
   title?: string;
+  name?: string;
   color?: string;
   price?: number;
   place?: string;
+  /** A square with a side of 2. */
+  area?: string;
   vector?: readonly [number, number];
 }
 
@@ -22,9 +25,27 @@ const STEMS: Readonly<Record<string, string>> = {
 };
 const WORDS = Object.keys(STEMS);
 const COLORS = ["red", "green", "dark blue"];
+const NAMES = [
+  ...["jon", "john"].map((name) => ({ name, sound: 1 })),
+  ...["smith", "smyth"].map((name) => ({ name, sound: 2 })),
+];
+
+function squareAt(at: number, side: number): string {
+  return `POLYGON ((${at} ${at}, ${at + side} ${at}, ${at + side} ${at + side}, ${at} ${at + side}, ${at} ${at}))`;
+}
+
+/** The shapes that random queries name. */
+export const SHAPE_PARAMETERS = ["wide", squareAt(1, 4), "point", "POINT (3 3)"];
 
 export function schemaOf(on: "HASH" | "JSON"): readonly string[] {
-  const fields = ["title TEXT", "color TAG SEPARATOR , INDEXMISSING", "price NUMERIC SORTABLE", "place GEO"];
+  const fields = [
+    "title TEXT",
+    "name TEXT PHONETIC dm:en",
+    "area GEOSHAPE FLAT",
+    "color TAG SEPARATOR , INDEXMISSING",
+    "price NUMERIC SORTABLE",
+    "place GEO",
+  ];
   return [...fields, "vector VECTOR FLAT 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2"].flatMap((field) =>
     (on === "HASH" ? field : field.replace(/^\w+/, "$$.$& AS $&")).split(" "),
   );
@@ -47,6 +68,8 @@ export function randomItem(random: SeededRandom): Item {
     color: several([...COLORS, "Red"], 2).join(),
     price: random.between(-5, 20) / 2,
     place: `0,${random.below(5)}`,
+    name: random.pick(NAMES).name,
+    area: squareAt(random.below(6), 2),
     vector: randomVector(random),
   };
   const kept = random.pick(Object.keys(all));
@@ -79,7 +102,23 @@ function leaf(random: SeededRandom): RandomQuery {
     text,
     holds: (item) => wordsOf(item).some(fits),
   });
+  const { name, sound } = random.pick(NAMES);
+  const byCorner = (text: string, corners: readonly number[]): RandomQuery => ({
+    text: `@area:[${text}]`,
+    holds: ({ area }) => corners.includes(Number(area?.charAt(10))),
+  });
   return random.pick<RandomQuery>([
+    {
+      text: `@name:${name}`,
+      holds: (item) => NAMES.some((each) => each.name === item.name && each.sound === sound),
+    },
+    { text: `(@name:${name})=>{$phonetic:false}`, holds: (item) => item.name === name },
+    random.pick([
+      byCorner("WITHIN $wide", [1, 2, 3]),
+      byCorner("CONTAINS $point", [2]),
+      byCorner("INTERSECTS $point", [1, 2, 3]),
+      byCorner("DISJOINT $point", [0, 4, 5]),
+    ]),
     byWord(word, (each) => STEMS[each] === STEMS[word]),
     byWord(`@title:"${word}"`, (each) => each === word),
     byWord(`${word.slice(0, 3)}*`, (each) => each.startsWith(word.slice(0, 3))),
@@ -104,7 +143,7 @@ function leaf(random: SeededRandom): RandomQuery {
   ]);
 }
 
-/** In dialect 2. */
+/** In dialect 2, and with `SHAPE_PARAMETERS`. */
 export function randomQuery(random: SeededRandom, depth = 3): RandomQuery {
   if (depth === 0 || random.chance(0.3)) return leaf(random);
   const [one, other] = [randomQuery(random, depth - 1), randomQuery(random, depth - 1)];

@@ -4,6 +4,7 @@ import type { Reply } from "../../../src/resp/index";
 import { newShardedCluster } from "../adapters/redis/redis-cluster";
 import { RedisNode } from "../adapters/redis/redis-node";
 import {
+  SHAPE_PARAMETERS,
   blobOf,
   hashOf,
   randomItem,
@@ -102,7 +103,17 @@ class Run {
     this.found += matches.length;
     const ask = (command: string, query: string, ...options: Word[]): [string, Reply[]] => [
       text,
-      this.target.call(command, "i", query, ...options, "DIALECT", 2) as Reply[],
+      this.target.call(
+        command,
+        "i",
+        query,
+        ...options,
+        "DIALECT",
+        2,
+        "PARAMS",
+        4,
+        ...SHAPE_PARAMETERS,
+      ) as Reply[],
     ];
 
     const [, all] = ask("FT.SEARCH", text, "NOCONTENT", "LIMIT", 0, 100);

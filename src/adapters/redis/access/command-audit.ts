@@ -19,6 +19,7 @@ const ACTIONS: Readonly<Record<string, string>> = {
   "acl|load": "user.load",
   "acl|save": "user.save",
   "config|set": "config.set",
+  "ft.config|set": "config.set",
   "config|rewrite": "config.rewrite",
   "config|resetstat": "config.resetstat",
   flushall: "database.flush_all",

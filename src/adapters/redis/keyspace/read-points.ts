@@ -96,9 +96,16 @@ function pointOf(
   const term = evaluator.leadershipTerm;
   const pointAt = (nowMs: number): ReadPoint => {
     const { appliedIndex, statistics } = evaluator;
-    return { group, index: appliedIndex, nowMs: Math.floor(nowMs), term, operationsTotal: statistics.operationsTotal };
+    return {
+      group,
+      index: appliedIndex,
+      nowMs: Math.floor(nowMs),
+      term,
+      operationsTotal: statistics.operationsTotal,
+    };
   };
-  const end = (point: ReadPoint | undefined): void => done(evaluator.leadershipTerm === term ? point : undefined);
+  const end = (point: ReadPoint | undefined): void =>
+    done(evaluator.leadershipTerm === term ? point : undefined);
   if (time === "read") return evaluator.views.locate((view) => end(view && pointAt(view.nowMs)));
   let point: ReadPoint | undefined;
   const steps = function* (reader: Reader): Steps {

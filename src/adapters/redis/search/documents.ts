@@ -15,6 +15,8 @@ import { StoredDocument, documentText } from "../commands/json/stored-document";
 import type { StoredValue } from "../commands/types/stored-value";
 
 const HEADERS_AT_ONCE = 256;
+/** A double has no more room beside the milliseconds. */
+const BIRTHS_PER_MS = 2048;
 
 /** Throws a refusal. */
 export function pathOf(source: ByteString): JsonPath {
@@ -69,8 +71,10 @@ export class Documents {
       this.definition.on === "JSON"
         ? value.header.expiryMs
         : yield* loaded(() => nextExpiryOf(this.reader, value));
+    const birth =
+      value.header.versionMs + Math.min(value.header.versionCounter, BIRTHS_PER_MS - 1) / BIRTHS_PER_MS;
     try {
-      return { key, dueMs, found: yield* this.found(value, this.definition.sources) };
+      return { key, dueMs, birth, found: yield* this.found(value, this.definition.sources) };
     } catch (error) {
       if (!(error instanceof BasaltError) || error.code !== "SEARCH_REFUSED") throw error;
       return { key, dueMs, problem: error.message };

@@ -15,6 +15,7 @@ export interface ShardQuestion {
   readonly timeoutMs: number;
   /** The globs of the keys that the user may read. Absent if these are all. */
   readonly readable?: readonly ByteString[] | undefined;
+  readonly isProfiled?: boolean | undefined;
   /** This shard is the only one, so it need not read the documents before the page. */
   readonly isOnly: boolean;
 }

@@ -1,7 +1,7 @@
 // Answers a question about one shard, on its leader. The strings of an answer:
 //
 //   search       the hits as JSON; then for each hit, packed: its payload, and the names and values of its content
-//   aggregate    the count of KNN, or ""; the lines of the rows
+//   aggregate    the count of KNN and the profile as JSON; the lines of the rows
 //   others       their result as JSON
 
 import { BasaltError, bytesOf } from "../../../base/index";
@@ -95,6 +95,7 @@ export class ShardRun {
         hiddenSlots,
         readable,
         synonyms: listed.synonyms,
+        isProfiled: question.isProfiled,
       };
       const reader = view.newReader();
       const strings = yield* reader.during(this.run(index, query, reader));
@@ -254,8 +255,8 @@ export class ShardRun {
     query: QueryJob,
     documents: Documents,
   ): Steps<readonly ByteString[]> {
-    const { lines, nearest = "", missing } = yield* job(thread, "aggregate", query);
-    if (missing === undefined) return [String(nearest), textOfLines(lines)];
+    const { lines, missing, ...head } = yield* job(thread, "aggregate", query);
+    if (missing === undefined) return [encodeJson(head), textOfLines(lines)];
     const { count } = this;
     const loaded: ByteString[] = [];
     for (const [keys] of linesIn(missing.keys)) {
@@ -273,6 +274,6 @@ export class ShardRun {
       rows: lines,
       loaded: bytesOf(loaded.join("")),
     });
-    return [String(nearest), textOfLines(reduced)];
+    return [encodeJson(head), textOfLines(reduced)];
   }
 }

@@ -327,12 +327,12 @@ export class ShardIndex {
     const { thread, store } = this.place;
     const [{ length }, isAlone, startedMs] = [update.documents, thread.jobs === 0, clock.monotonicMs()];
     return job(thread, "update", { store, ...update }, () => {
-    this.updatedMs = clock.monotonicMs();
-    if (isAlone && length >= UPDATE_LIMITS.leastKeys)
-      this.msPerKey += ((this.updatedMs - startedMs) / length - this.msPerKey) / 4;
-    this.keysLeft -= length;
-    this.isSaved &&= length === 0;
-    paced(this.evaluator);
+      this.updatedMs = clock.monotonicMs();
+      if (isAlone && length >= UPDATE_LIMITS.leastKeys)
+        this.msPerKey += ((this.updatedMs - startedMs) / length - this.msPerKey) / 4;
+      this.keysLeft -= length;
+      this.isSaved &&= length === 0;
+      paced(this.evaluator);
     });
   }
 

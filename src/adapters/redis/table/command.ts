@@ -172,6 +172,7 @@ const CHANGING_FIRST_GROUP: ReadonlySet<string> = new Set([
   "acl|deluser",
   "acl|load",
   "config|set",
+  "ft.config|set",
 ]);
 
 /** A command or subcommand of a running server: its row of the table, and its statistics. */

@@ -3,7 +3,7 @@
 import type { DocumentationRow } from "../../documentation/documented-command";
 
 const QUERY = "<index> <query> <option>?*";
-const FIELDS = "fields{<field> type(TEXT | TAG | NUMERIC | GEO)}*";
+const FIELDS = "fields{<field> type(TEXT | TAG | NUMERIC | GEO | GEOSHAPE)}*";
 
 export const SEARCH_DOCUMENTATION: readonly DocumentationRow[] = [
   ["ft._list", "2.0.0", "O(N), N: indexes", "Lists the search indexes.", ""],
@@ -18,6 +18,10 @@ export const SEARCH_DOCUMENTATION: readonly DocumentationRow[] = [
     "Adds fields to an index.",
     `<index> SCHEMA ADD ${FIELDS}`,
   ],
+  ["ft.config", "1.0.0", "Depends on the subcommand", "The parameters of search.", ""],
+  ["ft.config|get", "1.0.0", "O(1)", "Returns the parameters of search that match a pattern.", "<pattern>"],
+  ["ft.config|help", "1.0.0", "O(1)", "Lists the subcommands.", ""],
+  ["ft.config|set", "1.0.0", "O(1)", "Sets a parameter of search.", "<parameter> <value>"],
   [
     "ft.create",
     "1.0.0",
@@ -38,9 +42,17 @@ export const SEARCH_DOCUMENTATION: readonly DocumentationRow[] = [
   ["ft.dictdump", "1.4.0", "O(N), N: all words", "Lists the words of a dictionary.", "<dictionary>"],
   ["ft.dropindex", "2.0.0", "O(1); with DD O(N), N: all keys", "Deletes an index.", "<index> DD?"],
   ["ft.explain", "1.0.0", "O(1)", "Shows how a query is understood.", QUERY],
+  ["ft.explaincli", "1.0.0", "O(1)", "Shows how a query is understood, line by line.", QUERY],
   ["ft.get", "1.0.0", "O(N), N: fields", "Returns a document of an index.", "<index> <key#0>"],
   ["ft.info", "1.0.0", "O(1)", "Describes an index and the progress of its build.", "<index>"],
   ["ft.mget", "1.0.0", "O(N), N: fields", "Returns documents of an index.", "<index> <key#0>*"],
+  [
+    "ft.profile",
+    "2.2.0",
+    "That of the query",
+    "Runs a query, and shows the time and the matches of each condition.",
+    "<index> command(SEARCH | AGGREGATE) LIMITED? QUERY=<query> <option>?*",
+  ],
   ["ft.search", "1.0.0", "O(N), N: entries of the query's terms", "Finds documents.", QUERY],
   [
     "ft.spellcheck",

@@ -18,12 +18,14 @@ function double(value: number): NestedReply {
 
 /** The flags follow the pairs in RESP2. */
 function attributeOf(
-  { source, name, type, weight, separator, vector, flags }: Field,
+  { source, name, type, weight, separator, vector, coordinates, phonetic, flags }: Field,
   protocol: number,
 ): NestedReply {
   const pairs = {
     ...{ identifier: source, attribute: name, type },
     ...(type === "TEXT" && { WEIGHT: protocol === 3 ? double(weight) : numberText(weight) }),
+    ...(phonetic && { PHONETIC: phonetic.toLowerCase() }),
+    ...(coordinates && { coord_system: coordinates }),
     ...(type === "TAG" && { SEPARATOR: separator }),
     ...(vector && {
       algorithm: vector.algorithm,

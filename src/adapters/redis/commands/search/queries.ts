@@ -5,9 +5,9 @@ import type { ByteString } from "../../../../base/index";
 import { answerOf } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import {
-  DEFAULT_TIMEOUT_MS,
   Words,
   decodeJson,
+  limitOf,
   numberText,
   pageOf,
   parseAggregate,
@@ -25,23 +25,50 @@ import type { ShardInfo } from "../../search/shard-answers";
 import { setOf, writeReply } from "../nested-replies";
 import type { NestedReply } from "../nested-replies";
 import { infoOf } from "./index-info";
+import { profileReply } from "./profile-reply";
 import { mapOf, writeHits, writeRows } from "./replies";
 import { ERR_UNKNOWN_INDEX, wordsFrom } from "./search-context";
 import type { SearchContext } from "./search-context";
+
+const CURSOR_TIMEOUT_MS = 10_000;
+
+/** A query as its node asks it. */
+interface Asked {
+  readonly words: readonly ByteString[];
+  /** Only for FT.PROFILE. */
+  readonly profiled?: (shards: readonly Pick<Hits, "profile">[]) => NestedReply;
+}
+
+/** The words of a query, from this argument on. The node's settings stand before the client's options, which replace them. */
+function askedFrom({ args, server: { settings } }: SearchContext, first: number): Asked {
+  const [text = "", ...options] = wordsFrom(args, first);
+  return {
+    words: [
+      text,
+      "DIALECT",
+      String(settings.searchDialect),
+      "TIMEOUT",
+      String(settings.searchTimeoutMs),
+      ...options,
+    ],
+  };
+}
 
 /** undefined after the reply that there is no such index. */
 function* askShards(
   context: SearchContext,
   kind: QuestionKind,
-  timeoutMs = DEFAULT_TIMEOUT_MS,
+  { words, profiled }: Asked = { words: wordsFrom(context.args, 2) },
+  timeoutMs = limitOf(context.server.settings.searchTimeoutMs),
 ): Steps<readonly Answer[] | undefined> {
   const { args, connection, reply, server } = context;
   if (connection.database !== 0) throw refusal("Indexes belong to database 0");
   const readable = keysAllowed(connection.user, args.string(0).toLowerCase(), "mayRead");
+  const question = { kind, timeoutMs, readable, isProfiled: profiled && true };
   // Older nodes would not answer.
   const mayExist = !server.level.isKnown || server.level.current >= Level.search;
   const answers = mayExist
-    ? yield* server.search.loaded.gather({ kind, timeoutMs, readable }, wordsFrom(args, 1), connection)
+    ? yield* server.search.loaded.gather(question, [args.string(1), ...words], connection)
     : undefined;
   if (answers === undefined) reply.error(ERR_UNKNOWN_INDEX);
   return answers;
@@ -52,37 +79,60 @@ function resultsOf<Result>(answers: readonly Answer[]): Result[] {
   return answers.map(({ strings }) => decodeJson(strings[0]!) as Result);
 }
 
-export function* search(context: SearchContext): Steps {
-  const request = parseSearch(wordsFrom(context.args, 2));
-  const answers = yield* askShards(context, "search", request.timeoutMs);
+export function* search(context: SearchContext, asked = askedFrom(context, 2)): Steps {
+  const request = parseSearch(asked.words);
+  const answers = yield* askShards(context, "search", asked, request.timeoutMs);
   if (answers === undefined) return;
   const shards = resultsOf<Hits>(answers);
   shards.forEach(({ hits }, shard) =>
     hits.forEach((hit, at) => (hit.content = answers[shard]!.strings[at + 1]!)),
   );
-  yield* writeHits(context, pageOf(shards, request), request);
+  yield* writeHits(context, pageOf(shards, request), request, asked.profiled?.(shards));
 }
 
-export function* aggregate(context: SearchContext): Steps {
+export function* aggregate(context: SearchContext, asked = askedFrom(context, 2)): Steps {
   const { args, connection, server } = context;
-  const words = wordsFrom(args, 2);
+  const { words, profiled } = asked;
   const { timeoutMs, cursor: wanted } = parseAggregate(words);
-  const answers = yield* askShards(context, "aggregate", timeoutMs);
+  if (wanted !== undefined && profiled !== undefined)
+    throw refusal("FT.PROFILE does not support `WITHCURSOR`");
+  const answers = yield* askShards(context, "aggregate", asked, timeoutMs);
   if (answers === undefined) return;
   const { indexes, cursors } = server.search.loaded;
-  const [count] = answers[0]!.strings;
+  const shards = resultsOf<Pick<Hits, "nearest" | "profile">>(answers);
   const parts = answers.map(({ strings }) => bytesOf(strings[1]!));
   const rows = yield* job(indexes.leastBusy("jobs"), "finish", {
     words,
     timeoutMs,
     parts,
-    nearest: count === "" ? undefined : Number(count),
+    nearest: shards[0]!.nearest,
   });
   const lines = Buffer.from(rows.buffer, rows.byteOffset, rows.length);
-  if (wanted === undefined) return yield* writeRows(context, lines, undefined);
+  if (wanted === undefined) return yield* writeRows(context, lines, undefined, profiled?.(shards));
   const owner = [args.string(1), connection.user.name];
   const first = cursors.read(cursors.add(lines, { ...wanted, owner }), owner, undefined)!;
   yield* writeRows(context, first.lines, first.cursor);
+}
+
+/** FT.PROFILE index SEARCH|AGGREGATE [LIMITED] QUERY query … */
+export function profile(context: SearchContext): Steps {
+  const { args, connection, server } = context;
+  const words = new Words(wordsFrom(args, 2));
+  const run = words.choice("FT.PROFILE", ["SEARCH", "AGGREGATE"]) === "SEARCH" ? search : aggregate;
+  const form = { protocol: connection.protocol, isLimited: words.take("LIMITED") };
+  words.choice("FT.PROFILE", ["QUERY"]);
+  words.next("QUERY");
+  const { clock } = server.search.loaded.options;
+  const startMs = clock.monotonicMs();
+  return run(context, {
+    ...askedFrom(context, form.isLimited ? 5 : 4),
+    profiled: (shards) =>
+      profileReply(
+        shards.map((shard) => shard.profile!),
+        clock.monotonicMs() - startMs,
+        form,
+      ),
+  });
 }
 
 /** READ index id [COUNT count], and DEL index id. */
@@ -95,7 +145,7 @@ export function* cursor(context: SearchContext): Steps {
   words.options(isRead ? { COUNT: (option) => (count = words.integer(option, 1)) } : {});
   const question = { head: { kind: "cursor", id, count }, strings: [index, connection.user.name] } as const;
   const answer = yield* answerOf(
-    server.search.loaded.ask(nodeOfCursor(id) || server.nodeId, question, DEFAULT_TIMEOUT_MS),
+    server.search.loaded.ask(nodeOfCursor(id) || server.nodeId, question, CURSOR_TIMEOUT_MS),
   );
   if (answer === undefined) throw refusal(isRead ? `Cursor not found, id: ${id}` : "Cursor does not exist");
   if (isRead) yield* writeRows(context, bytesOf(answer.strings[0]!), answer.head.cursor);
@@ -111,9 +161,13 @@ export function* info(context: SearchContext): Steps {
     );
 }
 
-export function* explain(context: SearchContext): Steps {
-  const answers = yield* askShards(context, "explain");
-  if (answers !== undefined) context.reply.bulk(resultsOf<ByteString>(answers)[0]!);
+/** FT.EXPLAINCLI has a string for each line. */
+export function explaining(isByLine: boolean): (context: SearchContext) => Steps {
+  return function* (context) {
+    const answers = yield* askShards(context, "explain", askedFrom(context, 2));
+    const [text] = resultsOf<ByteString>(answers ?? []);
+    if (text !== undefined) writeReply(context.reply, isByLine ? text.split("\n") : text);
+  };
 }
 
 export function* tagValues(context: SearchContext): Steps {
@@ -123,9 +177,9 @@ export function* tagValues(context: SearchContext): Steps {
 }
 
 export function* spellCheck(context: SearchContext): Steps {
-  const { args, connection, reply } = context;
-  parseSpellCheck(wordsFrom(args, 2));
-  const answers = yield* askShards(context, "spellcheck");
+  const { connection, reply } = context;
+  const asked = askedFrom(context, 2);
+  const answers = yield* askShards(context, "spellcheck", asked, parseSpellCheck(asked.words).timeoutMs);
   if (answers === undefined) return;
   const terms = suggestionsOf(resultsOf<Spelling>(answers));
   if (connection.protocol === 2)

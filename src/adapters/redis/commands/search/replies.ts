@@ -24,13 +24,15 @@ function* writeResults(
   { connection, reply }: SearchContext,
   { total, count, width }: Readonly<Record<"total" | "count" | "width", number>>,
   results: Iterable<Readonly<Record<string, NestedReply | undefined>>>,
+  profile: NestedReply | undefined,
 ): Steps {
   const isMap = connection.protocol === 3;
   if (isMap) {
-    reply.map(5);
+    reply.map(profile === undefined ? 5 : 6);
     for (const each of ["attributes", [], "format", "STRING", "results"]) writeReply(reply, each);
     reply.array(count);
   } else {
+    if (profile !== undefined) reply.array(2);
     reply.array(1 + count * width);
     reply.integer(total);
   }
@@ -43,9 +45,16 @@ function* writeResults(
     yield "pause";
   }
   if (isMap) for (const each of ["total_results", total, "warning", []]) writeReply(reply, each);
+  if (profile !== undefined)
+    for (const each of isMap ? ["profile", profile] : [profile]) writeReply(reply, each);
 }
 
-export function writeHits(context: SearchContext, { total, hits }: Hits, request: SearchRequest): Steps {
+export function writeHits(
+  context: SearchContext,
+  { total, hits }: Hits,
+  request: SearchRequest,
+  profile?: NestedReply,
+): Steps {
   const { withScores = false, withPayloads = false, withSortKeys = false } = request;
   const hasContent = request.returned?.length !== 0;
   const resultOf = ({
@@ -66,11 +75,16 @@ export function writeHits(context: SearchContext, { total, hits }: Hits, request
     };
   };
   const width = 1 + [withScores, withPayloads, withSortKeys, hasContent].filter(Boolean).length;
-  return writeResults(context, { total, count: hits.length, width }, mapped(hits, resultOf));
+  return writeResults(context, { total, count: hits.length, width }, mapped(hits, resultOf), profile);
 }
 
 /** With a cursor, the reply is a pair of the rows and its id. */
-export function* writeRows(context: SearchContext, lines: Buffer, cursor: number | undefined): Steps {
+export function* writeRows(
+  context: SearchContext,
+  lines: Buffer,
+  cursor: number | undefined,
+  profile?: NestedReply,
+): Steps {
   const { reply } = context;
   const shown = (value: Value): NestedReply =>
     isList(value) ? value.map(shown) : value === null ? null : asText(value);
@@ -80,7 +94,7 @@ export function* writeRows(context: SearchContext, lines: Buffer, cursor: number
   const results = mapped(linesIn(lines), ([row]) => ({
     extra_attributes: mapOf((row as [ByteString, Value][]).flat().map(shown)),
   }));
-  yield* writeResults(context, { total: count, count, width: 1 }, results);
+  yield* writeResults(context, { total: count, count, width: 1 }, results, profile);
   if (cursor !== undefined) reply.integer(cursor);
 }
 

@@ -5,6 +5,8 @@ import type { Steps } from "../../../../kv/index";
 import type { DataContext } from "../../table/data-context";
 import { Access, Flags, NO_KEYS, evaluated, inGroup, key, keyRange, local } from "../../table/rows";
 import type { Row } from "../../table/rows";
+import type { ConfigContext } from "../server/config-set";
+import { FT_CONFIG } from "./config";
 import * as definitions from "./definitions";
 import * as dictionaries from "./dictionaries";
 import * as queries from "./queries";
@@ -56,7 +58,7 @@ function query(name: string, arity: number, run: Run): Row<SearchContext> {
   });
 }
 
-export const SEARCH_COMMANDS = inGroup<SearchContext & DataContext>("search", [
+export const SEARCH_COMMANDS = inGroup<SearchContext & ConfigContext & DataContext>("search", [
   change("ft.create", -2, definitions.create),
   change("ft.alter", -5, definitions.alter),
   change("ft.dropindex", -2, definitions.dropIndex, false),
@@ -80,7 +82,10 @@ export const SEARCH_COMMANDS = inGroup<SearchContext & DataContext>("search", [
   query("ft.aggregate", -3, queries.aggregate),
   query("ft.cursor", -4, queries.cursor),
   query("ft.info", 2, queries.info),
-  query("ft.explain", -3, queries.explain),
+  query("ft.explain", -3, queries.explaining(false)),
+  query("ft.explaincli", -3, queries.explaining(true)),
+  query("ft.profile", -5, queries.profile),
   query("ft.spellcheck", -3, queries.spellCheck),
   query("ft.tagvals", 3, queries.tagValues),
+  FT_CONFIG,
 ]);

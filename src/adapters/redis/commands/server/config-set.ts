@@ -19,10 +19,12 @@ export type ConfigContext = AllCoresContext &
   ContextWith<"awaitsAllNodes" | "homeNode", "broadcasts" | "database" | "nodeId">;
 
 type Pair = readonly [name: ByteString, value: ByteString];
+/** Finds the name of a parameter for the client's word. */
+type Naming = (word: ByteString) => ByteString;
 
-function pairsOf({ args }: ConfigContext): readonly Pair[] {
+function pairsOf({ args }: ConfigContext, parameterOf: Naming): readonly Pair[] {
   const pairs: Pair[] = [];
-  for (let i = 2; i + 1 < args.count; i += 2) pairs.push([args.string(i), args.string(i + 1)]);
+  for (let i = 2; i + 1 < args.count; i += 2) pairs.push([parameterOf(args.string(i)), args.string(i + 1)]);
   return pairs;
 }
 
@@ -51,9 +53,8 @@ function errorOf({ name, problem }: SetFailure): string {
 }
 
 /** Runs the command unless it stores a value. Errors need no leader either. */
-function withoutLeader(context: ConfigContext): boolean {
+function withoutLeader(context: ConfigContext, pairs: readonly Pair[]): boolean {
   const { args, reply, server } = context;
-  const pairs = pairsOf(context);
   const failure = args.count % 2 === 1 ? undefined : server.database.parameters.check(pairs);
   if (args.count % 2 === 1) reply.error(ERR_SYNTAX);
   else if (failure !== undefined) reply.error(errorOf(failure));
@@ -65,10 +66,9 @@ function withoutLeader(context: ConfigContext): boolean {
   return true;
 }
 
-function* store(context: ConfigContext): Steps {
-  if (withoutLeader(context)) return;
+function* store(context: ConfigContext, pairs: readonly Pair[]): Steps {
+  if (withoutLeader(context, pairs)) return;
   const { connection, reply, server, session } = context;
-  const pairs = pairsOf(context);
   const failure = levelFailure(context, pairs);
   if (failure !== undefined) return reply.error(errorOf(failure));
   server.level.use(Level.sharedState);
@@ -105,4 +105,9 @@ function setOnHomeNode({ connection, server }: ConfigContext, pairs: readonly Pa
   if (machine === machineOf(server.nodeId)) server.database.parameters.set(pairs);
 }
 
-export const CONFIG_SET: Evaluation<ConfigContext> = { run: store, withoutLeader };
+export function configSet(parameterOf: Naming = (word) => word): Evaluation<ConfigContext> {
+  return {
+    run: (context) => store(context, pairsOf(context, parameterOf)),
+    withoutLeader: (context) => withoutLeader(context, pairsOf(context, parameterOf)),
+  };
+}

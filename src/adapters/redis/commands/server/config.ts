@@ -9,7 +9,7 @@ import { container } from "../introspection/containers";
 import { mapOf, writeReply } from "../nested-replies";
 import { atOnceIfFewPatterns, eachPattern, patternOf } from "../patterns";
 import { onAllCores } from "./all-cores";
-import { CONFIG_SET } from "./config-set";
+import { configSet } from "./config-set";
 import type { ConfigContext } from "./config-set";
 
 const GLOB_CHARS = /[*?[]/;
@@ -52,7 +52,7 @@ function* rewrite({ reply, server }: ConfigContext): Steps {
 
 export const CONFIG: Row<ConfigContext> = container("config", [
   local("get", -3, Flags.administration, get),
-  evaluated("set", -4, Flags.administration, NO_KEYS, CONFIG_SET, Tips.allNodes),
+  evaluated("set", -4, Flags.administration, NO_KEYS, configSet(), Tips.allNodes),
   local("resetstat", 2, Flags.administration, resetstat),
   local("rewrite", 2, Flags.administration, rewrite),
 ]);
