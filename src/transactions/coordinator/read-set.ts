@@ -96,6 +96,8 @@ export class ReadSet implements RowStorage {
   private readonly pages = new Map<string, ScanPage>();
   /** The names of those pages that have headers, the oldest first. */
   private readonly headerPages: string[] = [];
+  /** The group that was first asked about each key. */
+  private readonly sources = new Map<ByteString, number>();
   private wantedRows = new Set<ByteString>();
   private wantedPages = new Map<string, ScanRequest>();
   private waiting: (() => void)[] = [];
@@ -334,7 +336,7 @@ export class ReadSet implements RowStorage {
   }
 
   private takeWanted(): Map<number, Wanted> {
-    const { routes, allGroups } = this.scope;
+    const { allGroups } = this.scope;
     const byGroup = new Map<number, Wanted>();
     const wantedOf = (group: number): Wanted => {
       let wanted = byGroup.get(group);
@@ -342,17 +344,28 @@ export class ReadSet implements RowStorage {
       return wanted;
     };
     for (const key of this.wantedRows) {
-      const { headers, rows } = wantedOf(ownerOfRow(key, routes));
+      const { headers, rows } = wantedOf(this.sourceOf(key));
       (isKeyRow(key) ? headers : rows).push(key);
     }
     for (const request of this.wantedPages.values()) {
       const { reverse = false, valuePrefixBytes = 0 } = request;
-      const groups = isOfHeaders(request) ? allGroups() : [ownerOfRow(request.lower, routes)];
+      const groups = isOfHeaders(request) ? allGroups() : [this.sourceOf(request.lower)];
       for (const group of groups) wantedOf(group).ranges.push({ ...request, reverse, valuePrefixBytes });
     }
     this.wantedRows = new Set();
     this.wantedPages = new Map();
     return byGroup;
+  }
+
+  /**
+   * All rows of a key come from one group, because only that group watches the key, and refuses once the key has left. After a move, the
+   * new owner would show elements that contradict the header.
+   */
+  private sourceOf(row: ByteString): number {
+    const key = row.charCodeAt(0) === Space.element ? headerKeyOfElement(row) : row;
+    let group = this.sources.get(key);
+    if (group === undefined) this.sources.set(key, (group = ownerOfRow(row, this.scope.routes)));
+    return group;
   }
 
   private addHeader(key: ByteString, value: ByteString | null): void {
