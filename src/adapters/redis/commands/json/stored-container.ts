@@ -133,6 +133,8 @@ export class StoredContainer implements Container {
   *remove(from: number, to: number): Steps {
     const removesAll = to - from === this.length;
     yield* eachMember(this, this.document.work, (member) => this.forget(member, !removesAll), from, to);
+    // A row must be read before it is deleted (`PartedRows`).
+    if (removesAll) yield* this.tree.eachPage(to, this.tree.length, false, () => true);
     yield* this.tree.removeRange(from, removesAll ? this.tree.length : to);
     this.length -= to - from;
   }
