@@ -31,6 +31,8 @@ const SEARCH_ADDON = `basalt_search.${PLATFORM}.node`;
 const BUILD_TOOLS = ["node-addon-api", "node-api-headers", "node-gyp", "typescript", "esbuild", "usearch"];
 /** These are part of the console's bundle. */
 const BUNDLED = ["@fontsource-variable/geist", "preact", "uplot"];
+/** A server reads none of these. They would be almost half of the files, and npm's time to install grows with their number. */
+const TYPES_AND_MAPS = /\.d\.[cm]?ts$|\.[cm]?[jt]s\.map$/;
 const FILES = [
   "LICENSE",
   "README.md",
@@ -84,18 +86,14 @@ function makePlatformPackage(work: string, source: Manifest): string {
 }
 
 function makeMainPackage(folder: string, source: Manifest, platformFolder: string): void {
-  for (const name of FILES) {
-    cpSync(join(ROOT, name), join(folder, name), {
-      recursive: true,
-      filter: (path) => !path.endsWith(".map"),
-    });
-  }
+  const options = { recursive: true, filter: (path: string) => !TYPES_AND_MAPS.test(path) };
+  for (const name of FILES) cpSync(join(ROOT, name), join(folder, name), options);
   // `npm pack` takes only those that the bundled dependencies need.
   for (const path of run(ROOT, "npm", "ls", "--omit=dev", "--all", "--parseable")
     .trim()
     .split("\n")
     .slice(1)) {
-    cpSync(path, join(folder, path.slice(path.indexOf("node_modules", ROOT.length))), { recursive: true });
+    cpSync(path, join(folder, path.slice(path.indexOf("node_modules", ROOT.length))), options);
   }
   const platform = readManifest(platformFolder);
   cpSync(platformFolder, join(folder, "node_modules", platform.name), { recursive: true });
