@@ -24,6 +24,21 @@ test.each([
   expect(await runCommands(textOf(page))).toContain(output);
 });
 
+/** Pages about data types assume a running server. */
+const SERVER = `\`\`\`sh
+basalt serve > server.log &
+until curl -fso /dev/null http://127.0.0.1:9090/ready; do sleep 0.2; done
+\`\`\`
+`;
+
+test.each([
+  ["json.md", "OK\n2\n"],
+  ["probabilistic.md", "OK\nOK\nOK\n"],
+  ["search.md", "The Kings of Winter"],
+])("the commands of %s work on a new server", async (page, output) => {
+  expect(await runCommands(SERVER + textOf(page))).toContain(output);
+});
+
 test("the commands of grpc.md work with grpcurl and Python", async () => {
   const folders = [checker("grpcurl"), checker("python-with-grpc")].map((program) => dirname(program));
   const path = `\`\`\`sh\nPATH=$\{PATH%%:*}:${folders.join(":")}:$PATH\n\`\`\`\n`;

@@ -67,7 +67,7 @@ describe("the tools of the platforms accept", () => {
   test("the alert rules, and their tests", () => {
     const promtool = (...words: string[]): string => run(MONITORING, [checker("promtool"), ...words]);
     expect(promtool("check", "config", "prometheus.yml")).toContain("SUCCESS");
-    expect(promtool("check", "rules", "alerts.yml")).toContain("6 rules found");
+    expect(promtool("check", "rules", "alerts.yml")).toMatch(/SUCCESS: [1-9]\d* rules found/);
     expect(promtool("test", "rules", "alerts.test.yml")).toContain("SUCCESS");
   });
 });

@@ -65,10 +65,10 @@ const SOURCES = {
   },
 } as const;
 
-/** The environment of a user's shell: without the settings that `npm run` passes on to its scripts. */
+/** The environment of a user's shell: without the settings that `npm run` passes on to its scripts, and those of the tests. */
 export const USER_ENVIRONMENT: NodeJS.ProcessEnv = Object.fromEntries(
   Object.entries(process.env).filter(
-    ([name]) => !/^npm_(config_(local_)?prefix|package_|lifecycle_)/.test(name),
+    ([name]) => !/^npm_(config_(local_)?prefix|package_|lifecycle_)|^BASALT_RELEASED_TREE$/.test(name),
   ),
 );
 

@@ -20,6 +20,13 @@ const SESSION = String.raw`
   tr '\0' ' ' </proc/$!/cmdline
   node -e 'fetch("http://127.0.0.1:8081/").then((page) => page.text()).then(console.log)'
   basalt raft status
+  basalt archive start /tmp/archive
+  ask 'FT.CREATE books ON JSON SCHEMA $.title TEXT $.place AS place VECTOR HNSW 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2'
+  ask "JSON.SET book $ '"'{"title":"Kings","place":[1,2]}'"'"
+  ask 'FT.SEARCH books "king=>[KNN 1 @place $near]" NOCONTENT PARAMS 2 near 12345678 DIALECT 2'
+  ask "JSON.GET book '"'$[?(@ =~ "^K")]'"'"
+  until basalt archive status | grep 'The window is from'; do sleep 0.2; done
+  basalt restore /tmp/archive --at latest --dir /tmp/restored
   kill -TERM $!
   wait $!
   echo "stopped cleanly"
@@ -69,9 +76,13 @@ test("a release answers within 15 seconds on a Debian 12 that has only Node.js",
   console.log(`From the package to the first PONG: ${elapsedMs} ms`);
   expect(elapsedMs).toBeLessThan(15_000);
   expect(said).toContain("\n[3]\n");
+  expect(said).toContain("\n*2\n:1\n$4\nbook\n");
+  expect(said).toContain('\n["Kings"]\n');
+  expect(said).toContain("Restored 1 shard");
   expect(said).toContain("<title>Basalt</title>");
   expect(said).toContain("mem_allocator:jemalloc-");
   expect(said).toContain("--min-semi-space-size");
   expect(said).toContain("stopped cleanly\nrefused with 1\n");
   expect(said).toMatch(/^Apache-2\.0$[^]*^librocksdb\.so\.[\d.]+txt$/m);
+  expect(said).toMatch(/^libsqlite3\.so[^]*^libstemmer\.so[^]*^usearch$/m);
 });

@@ -2,6 +2,7 @@
 // The test of git installs the last commit, not the working tree.
 import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { freePort } from "../../cluster/free-ports";
 import { REPOSITORY, temporaryDirectory } from "../../integration/support/basalt-process";
 import { RedisClient } from "../../integration/support/redis-client";
 import { StartedCommand, run } from "./programs";
@@ -13,6 +14,17 @@ const READ_ONLY = [
   "basalt",
 ];
 const SERVE = ["serve", "--redis-port", "0", "--router-metrics-port", "off", "--manager-port", "0"];
+const CREATE_INDEX = [
+  ..."FT.CREATE books ON JSON SCHEMA $.title TEXT".split(" "),
+  ..."$.place AS place VECTOR HNSW 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2".split(" "),
+];
+/** It needs all libraries of the search addon: the word is stemmed, and the vector has a graph. */
+const SEARCH = [
+  "FT.SEARCH",
+  "books",
+  "king=>[KNN 1 @place $near]",
+  ..."NOCONTENT PARAMS 2 near 12345678 DIALECT 2".split(" "),
+];
 
 const directory = temporaryDirectory("package");
 const started: StartedCommand[] = [];
@@ -37,8 +49,9 @@ test.each([
   run(folder, ["npm", "install", "--ignore-scripts", "--prefix", ".", source()]);
   const environment = { XDG_CACHE_HOME: join(folder, "my cache"), BASALT_INSTALL: "no" };
   const basalt = (...words: string[]): string => run(folder, [...READ_ONLY, ...words], environment);
+  const grpcPort = String(await freePort());
   const serve = async (): Promise<[StartedCommand, RedisClient]> => {
-    const server = new StartedCommand(folder, [...READ_ONLY, ...SERVE], environment);
+    const server = new StartedCommand(folder, [...READ_ONLY, ...SERVE, "--grpc-port", grpcPort], environment);
     started.push(server);
     return [server, await RedisClient.connect(await server.ready)];
   };
@@ -53,7 +66,12 @@ test.each([
   expect(first.output).toContain("setup: compiling C++, part 1 of");
   expect(readFileSync(`/proc/${first.pid}/cmdline`, "utf8")).toContain("--min-semi-space-size");
   await writer.send("SET", "greeting", "hello");
+  await writer.send(...CREATE_INDEX);
+  await writer.send("JSON.SET", "book", "$", '{"title":"Kings","place":[1,2]}');
   await writer.close();
+  expect(basalt("archive", "start", join(folder, "archive"), "--address", `127.0.0.1:${grpcPort}`)).toContain(
+    "The cluster archives to",
+  );
   const page = await fetch(`http://127.0.0.1:${/"manager":(\d+)/.exec(first.output)![1]}/console.js`);
   expect(await page.text()).toContain("has stopped answering");
   first.signal("SIGTERM");
@@ -62,6 +80,7 @@ test.each([
   const [second, reader] = await serve();
   expect(second.output).not.toContain("setup:");
   expect(String(await reader.send("GET", "greeting"))).toBe("hello");
+  expect(String(await reader.send(...SEARCH))).toBe("1,book");
   expect(() => basalt(...SERVE)).toThrow(/failed \(1\)/);
   await reader.close();
   second.signal("SIGINT");
