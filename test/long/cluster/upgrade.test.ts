@@ -27,6 +27,12 @@ async function send(cluster: ProcessCluster, node: number, ...words: string[]): 
   return reply;
 }
 
+/** ACL GETUSER follows Redis 7.4, which lists a flag that the first release did not. */
+function withoutNewFlag(reply: unknown): unknown {
+  if (!Array.isArray(reply)) return reply;
+  return reply.filter((item) => item !== "sanitize-payload").map(withoutNewFlag);
+}
+
 test("three nodes with three shards are upgraded one by one, and no write is lost", async () => {
   await withCluster({ shards: 3, entry: release.entry }, async (cluster) => {
     const writer = await cluster.connect(1);
@@ -71,7 +77,7 @@ test("three nodes with three shards are upgraded one by one, and no write is los
 
     for (const node of cluster.running) {
       const reader = await cluster.connect(node);
-      expect((await readSample(reader)).slice(1)).toEqual(sample);
+      expect(withoutNewFlag((await readSample(reader)).slice(1))).toEqual(sample);
       await reader.close();
     }
     await cluster.raft("check");
