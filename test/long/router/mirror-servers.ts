@@ -1,6 +1,6 @@
 // Real servers of etcd and PostgreSQL on loopback, from Debian's packages etcd-server and postgresql. Both need a password, and keep their
 // data when they restart. This file is shared by tests and holds no test.
-import { execFile, spawn } from "node:child_process";
+import { execFile, spawn, spawnSync } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { chownSync, existsSync, readdirSync, writeFileSync } from "node:fs";
@@ -50,7 +50,7 @@ export abstract class MirrorServer {
 }
 
 export class EtcdServer extends MirrorServer {
-  static readonly isInstalled = existsSync("/usr/bin/etcd");
+  static readonly isInstalled = spawnSync("etcd", ["--version"]).status === 0;
   private peerPort = 0;
   private hasPassword = false;
 
@@ -97,7 +97,7 @@ export class EtcdServer extends MirrorServer {
         `default=${peers}`,
       ],
     ];
-    return spawn("/usr/bin/etcd", flags, { stdio: "ignore" });
+    return spawn("etcd", flags, { stdio: "ignore" });
   }
 
   protected prepare(): Promise<unknown> {
