@@ -74,10 +74,8 @@ test("the cluster bench compares loads, and measures how long clients wait for a
     ...["cluster", "--repeat", "1", "--seconds", "0.1", "--keys", "1000", "--kills", "1", "--stops", "1"],
     ...["--loads", "set,getFollower,get", "--no-report", "--dir", dataDir],
   );
-  const rows = stdout.split("\n").filter((line) => / (aim|floor|\*\*no\*\*|not measured) \|$/.test(line));
-  expect(rows).toHaveLength(14);
-  const measured = rows.filter((row) => !row.includes("not measured"));
-  expect(measured.map((row) => row.split(" | ")[0])).toEqual([
+  const rows = stdout.split("\n").filter((line) => / (aim|floor|\*\*no\*\*) \|$/.test(line));
+  expect(rows.map((row) => row.split(" | ")[0])).toEqual([
     "| GET through a follower, against the leader",
     "| p99 of SET, 50 clients",
     "| `kill -9` of the leader to the next write, median",
@@ -87,7 +85,7 @@ test("the cluster bench compares loads, and measures how long clients wait for a
   ]);
 });
 
-test("the soak drives all protocols, moves keys, and writes a report with five charts", () => {
+test("the soak drives all protocols, moves keys, and writes a report with six charts", () => {
   const out = join(directory, "reports");
   const { status, stderr, stdout } = run(
     ...["soak", "--minutes", "0.1", "--keys", "500", "--rate", "1000", "--clients", "8"],
@@ -99,7 +97,7 @@ test("the soak drives all protocols, moves keys, and writes a report with five c
   expect(stderr).toBe("");
   expect(readdirSync(dataDir)).toEqual([]);
   const files = readdirSync(out);
-  expect(files.filter((name) => name.endsWith(".svg"))).toHaveLength(5);
+  expect(files.filter((name) => name.endsWith(".svg"))).toHaveLength(6);
   const page = readFileSync(join(out, files.find((name) => name.endsWith(".md")) ?? ""), "utf8");
   expect(stdout).toContain(page);
   expect(page).not.toMatch(/[1-9]\d* requests or moves have failed/);
