@@ -5,7 +5,7 @@ export type { Definition, Field } from "./language/definition";
 export type { Synonyms } from "./language/query-parser";
 export { limitOf, parseAggregate, parseSearch, parseSpellCheck } from "./language/requests";
 export type { SearchRequest } from "./language/requests";
-export { editDistance, fromUtf8, lowerCase, toUtf8 } from "./language/text";
+export { DEFAULT_STOPWORDS, editDistance, fromUtf8, lowerCase, toUtf8 } from "./language/text";
 export { asText, decodeJson, encodeJson, isList, numberText } from "./language/values";
 export type { Value } from "./language/values";
 export { Words, refusal, shown, timeout } from "./language/words";

@@ -1,5 +1,6 @@
 // A document, as its node has read it for an index.
 
+import { errorText } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { coversKey, fieldNamed } from "../language/definition";
 import type { Definition, Field } from "../language/definition";
@@ -29,6 +30,12 @@ export function parseJson(text: ByteString): unknown {
   return JSON.parse(fromUtf8(text));
 }
 
+/** As the index sees them: an array of JSON stands for its items, and null for nothing. */
+export function itemsOf({ on }: Definition, found: Found): Found {
+  if (on === "HASH" || !found.some((text) => text === "null" || text.startsWith("["))) return found;
+  return found.flatMap(parseJson).flatMap((item) => (item === null ? [] : toUtf8(JSON.stringify(item))));
+}
+
 /** The first value as a reply shows it: a JSON string has no quotes. */
 export function firstText({ on }: Definition, [first]: Found = []): ByteString | undefined {
   return on === "JSON" && first?.startsWith('"') === true ? toUtf8(parseJson(first) as string) : first;
@@ -42,8 +49,11 @@ export function firstValue(definition: Definition, field: Field | undefined, fou
   return isNumber ? numberOf(text) : text;
 }
 
-/** Returns a function that tells whether a document belongs to the index, by its prefixes and its FILTER. */
-export function membership(definition: Definition): (document: Document) => boolean {
+/** Returns a function that tells whether a document belongs to the index, by its prefixes and its FILTER. If that fails, it does not. */
+export function membership(
+  definition: Definition,
+  failed?: (key: ByteString, problem: string) => void,
+): (document: Document) => boolean {
   const { filter, sources } = definition;
   const expression = filter === undefined ? undefined : parseExpression(filter);
   return ({ key, found }) => {
@@ -57,6 +67,11 @@ export function membership(definition: Definition): (document: Document) => bool
         name === "__key" ? key : firstValue(definition, field, found[field?.number ?? sources.indexOf(name)]),
       );
     }
-    return Boolean(expression.evaluate(row));
+    try {
+      return Boolean(expression.evaluate(row));
+    } catch (error) {
+      failed?.(key, `FILTER: ${errorText(error)}`);
+      return false;
+    }
   };
 }

@@ -15,7 +15,7 @@ import { parseAggregate, parseSearch, parseSpellCheck } from "../language/reques
 import type { QueryOptions } from "../language/requests";
 import { refusal, timeout } from "../language/words";
 import type { Hits } from "../results/hits";
-import { Pipeline, linesIn, rowsIn, toLines } from "../results/pipeline";
+import { MAX_ANSWER_BYTES, Pipeline, linesIn, rowsIn, toLines, tooLarge } from "../results/pipeline";
 import { Profiler } from "../results/profile";
 import type { ProfileNode } from "../results/profile";
 import { AggregationRows } from "./aggregation-rows";
@@ -25,7 +25,7 @@ import { IndexReader } from "./index-reader";
 import type { Snapshot, StoreState } from "./index-reader";
 import { IndexStore } from "./index-store";
 import type { Update } from "./index-store";
-import { QueryRun, partsOf, visibleCounter } from "./query-run";
+import { QueryRun, partsOf, visibleCounter, visibleIds } from "./query-run";
 import type { Visibility } from "./query-run";
 import { bestHits } from "./ranking";
 import { spellingOf } from "./spelling";
@@ -147,19 +147,25 @@ export class Engine {
     return this.storeOf(job).dueKeys(job.nowMs, job.most);
   }
 
-  info(job: Handle & Pick<Visibility, "hiddenSlots">): StoreState & { readonly bytes: number } {
+  info(job: QueryJob): StoreState & { readonly bytes: number } {
+    if (job.readable !== undefined)
+      return this.timed(job, (store, check) => {
+        const lengths = store.database.numbers(
+          "SELECT length FROM docs WHERE id = ?",
+          visibleIds(store, job, check),
+        );
+        const words = lengths.reduce((sum, length) => sum + length, 0);
+        return { ...store.state, documents: lengths.length, words, bytes: store.fileBytes };
+      });
     const store = this.storeOf(job);
-    const [bytes] = store.database.numbers(
-      "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size",
-      [],
-    );
     const hidden = job.hiddenSlots.length === 0 ? 0 : store.idsInSlots(job.hiddenSlots).length;
-    return { ...store.state, documents: store.state.documents - hidden, bytes: bytes! };
+    return { ...store.state, documents: store.state.documents - hidden, bytes: store.fileBytes };
   }
 
   explain(job: QueryJob): ByteString {
-    const { definition } = this.storeOf(job);
-    return explanationOf(definition, parseQuery(definition, parseSearch(job.words), job.synonyms));
+    return this.querying(job, parseSearch(job.words), ({ definition }, query, check) =>
+      explanationOf(definition, query, check),
+    );
   }
 
   /** The tags of the field that the first word names. */
@@ -182,7 +188,7 @@ export class Engine {
   spellcheck(job: QueryJob & { dictionaries: Synonyms }): Spelling {
     const request = parseSpellCheck(job.words);
     return this.timed(job, (store, check) =>
-      spellingOf(store, parseQuery(store.definition, request, []), request, job, check),
+      spellingOf(store, parseQuery(store.definition, request, [], check), request, job, check),
     );
   }
 
@@ -203,6 +209,8 @@ export class Engine {
       );
       if (forbidding !== undefined && (request.highlight ?? request.summary) !== undefined)
         throw refusal(`An index with ${forbidding} has no HIGHLIGHT or SUMMARIZE`);
+      for (const name of [request.highlight, request.summary].flatMap((option) => option?.fields ?? []))
+        knownField(store.definition, name, "TEXT");
       const ranksByScore = request.sort === undefined && query.nearest === undefined && request.count > 0;
       const scorer = ranksByScore || request.withScores === true ? request.scorer : undefined;
       return bestHits(new QueryRun(store, query, job, scorer, check, profilerFor(job)), request);
@@ -266,7 +274,7 @@ export class Engine {
     run: (store: IndexReader, query: Query, check: () => void) => Result,
   ): Result {
     return this.timed(job, (store, check) =>
-      run(store, parseQuery(store.definition, options, job.synonyms), check),
+      run(store, parseQuery(store.definition, options, job.synonyms, check), check),
     );
   }
 
@@ -274,7 +282,10 @@ export class Engine {
     const limited = (reader: IndexReader, ms: number): Result => {
       reader.database.limit(Math.max(0, ms));
       try {
-        return run(reader, checker(ms));
+        const result = run(reader, checker(ms));
+        // The node makes one string of it.
+        if (bytesIn(result) > MAX_ANSWER_BYTES) throw tooLarge();
+        return result;
       } finally {
         reader.database.limit(-1);
       }
@@ -307,6 +318,15 @@ export class Engine {
       throw error;
     }
   }
+}
+
+/** Roughly. Lines of rows have their own bound. */
+function bytesIn(value: unknown): number {
+  if (typeof value === "string") return value.length;
+  if (typeof value !== "object" || value === null || value instanceof Uint8Array) return 8;
+  let bytes = 8;
+  for (const each of Array.isArray(value) ? value : Object.values(value)) bytes += bytesIn(each);
+  return bytes;
 }
 
 function profilerFor({ isProfiled }: QueryJob): Profiler | undefined {

@@ -31,7 +31,9 @@ export interface Snapshot {
   readonly vectors: readonly (readonly [field: number, handle: number])[];
 }
 
-export type VectorReader = Pick<NativeVectors, "distances" | "nearest" | "close">;
+/** A snapshot has no `nearest`. */
+export type VectorReader = Pick<NativeVectors, "distances" | "close"> &
+  Partial<Pick<NativeVectors, "nearest">>;
 
 export class IndexReader {
   /** By the numbers of their fields. */
@@ -47,13 +49,20 @@ export class IndexReader {
   static of({ definition, state, database, vectors }: Snapshot): IndexReader {
     const reader = new IndexReader(definition, new (searchAddon().Database)(database), state);
     for (const [field, handle] of vectors)
-      reader.vectors.set(field, new SnapshotVectors(definition.fields[field]!, reader, handle));
+      reader.vectors.set(field, new SnapshotVectors(definition.fields[field]!, reader.database, handle));
     return reader;
   }
 
   /** Of all documents, rising. */
   get ids(): Float64Array {
     return (this.allIds ??= this.database.numbers("SELECT id FROM docs ORDER BY id", []));
+  }
+
+  get fileBytes(): number {
+    return this.database.numbers(
+      "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size",
+      [],
+    )[0]!;
   }
 
   keysOf(ids: Float64Array): readonly ByteString[] {

@@ -66,13 +66,13 @@ export class IndexStore extends IndexReader {
     const figures = { documents: 0, words: 0, lastId: 0, pass: 0, indexedTotal: 0, failuresTotal: 0 };
     super(definition, openDatabase(directory), { progress: undefined, ...figures });
     this.maker = new EntryMaker(definition);
-    this.isMember = membership(definition);
+    this.isMember = membership(definition, (key, problem) => this.noteFailure(key, problem));
     try {
       this.database.run("BEGIN");
       const [stored = "{}"] = this.database.rows("SELECT json FROM state", []);
       Object.assign(this.state, JSON.parse(stored as string));
       for (const field of definition.fields.filter(({ type }) => type === "VECTOR")) {
-        const own = new VectorField(field, this.database, directory);
+        const own = new VectorField(field, this.database, directory, this.state.lastId);
         this.vectorFields.set(field.number, own);
         this.vectors.set(field.number, own.vectors);
       }
@@ -166,12 +166,14 @@ export class IndexStore extends IndexReader {
       }
       if (old !== undefined) changes.remove(old);
       if (typeof entries === "object") changes.add(document, content, entries);
-      else if (entries !== undefined) {
-        state.failuresTotal++;
-        state.lastFailure = [document.key, entries];
-      }
+      else if (entries !== undefined) this.noteFailure(document.key, entries);
     }
     this.write(changes);
+  }
+
+  private noteFailure(key: ByteString, problem: string): void {
+    this.state.failuresTotal++;
+    this.state.lastFailure = [key, problem];
   }
 
   private withoutVectors(found: readonly Found[]): readonly Found[] {

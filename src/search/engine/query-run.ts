@@ -2,10 +2,12 @@
 
 import { Glob } from "../../base/index";
 import type { ByteString } from "../../base/index";
+import { MAX_BREADTH } from "../language/definition";
 import { degreesOf, metersBetween } from "../language/places";
-import { termsOf } from "../language/query";
-import type { Condition, Intersection, Nearest, Query, VectorCondition } from "../language/query";
+import { ALL, termsOf } from "../language/query";
+import type { Condition, Intersection, Nearest, Query, Term, VectorCondition } from "../language/query";
 import type { QueryOptions } from "../language/requests";
+import { refusal } from "../language/words";
 import type { ProfileNode, Profiler } from "../results/profile";
 import { TokenKind, tokenOf } from "./entries";
 import type { IndexReader, SlotRange } from "./index-reader";
@@ -33,8 +35,11 @@ export interface Visibility {
 }
 
 const AT_ONCE = 4096;
+const MAX_PROFILED_WORDS = 10_000;
 /** A search of the graph computes about this many distances for each candidate that it keeps. */
 const DISTANCES_PER_CANDIDATE = 20;
+/** A search of the graph cannot be interrupted. So a query can ask for the dearer way only up to here. */
+const MAX_FORCED_DISTANCES = 200_000;
 
 /** The ids in parts, between which the time is checked. */
 export function* partsOf(ids: Float64Array, check: () => void): Generator<Float64Array> {
@@ -44,18 +49,28 @@ export function* partsOf(ids: Float64Array, check: () => void): Generator<Float6
   }
 }
 
+/** Rising. */
+export function visibleIds(
+  store: IndexReader,
+  visibility: Visibility,
+  check: () => void,
+  condition = ALL,
+): Float64Array {
+  const query = { condition, nearest: undefined, distances: [] };
+  return new QueryRun(store, query, visibility, undefined, check).matches.ids;
+}
+
 /** Returns a function that counts the visible documents that a condition matches. */
 export function visibleCounter(
   store: IndexReader,
   visibility: Visibility,
   check: () => void,
 ): (condition: Condition) => number {
-  const run = (condition: Condition, given: Visibility): Matches =>
-    new QueryRun(store, { condition, nearest: undefined, distances: [] }, given, undefined, check).matches;
-  const { ids } = run({ kind: "all" }, visibility);
+  const ids = visibleIds(store, visibility, check);
   return (condition) =>
-    run(condition, { hiddenSlots: [], readable: undefined }).ids.filter((id) => positionOf(ids, id) >= 0)
-      .length;
+    visibleIds(store, { hiddenSlots: [], readable: undefined }, check, condition).filter(
+      (id) => positionOf(ids, id) >= 0,
+    ).length;
 }
 
 export class QueryRun {
@@ -63,6 +78,8 @@ export class QueryRun {
   /** By the names of their properties, and then by id. */
   readonly distances = new Map<ByteString, ReadonlyMap<number, number>>();
   private readonly terms: TermSearch;
+  /** The visible documents, if a profile must not count the others. */
+  private readonly shown: Float64Array | undefined;
 
   /** Without a scorer, the scores mean nothing. `check` throws when the time is over. */
   constructor(
@@ -75,8 +92,9 @@ export class QueryRun {
   ) {
     this.terms = new TermSearch(store, scorer, check);
     const { condition, nearest } = query;
-    const isFiltered =
-      condition.kind !== "all" || visibility.readable !== undefined || visibility.hiddenSlots.length > 0;
+    const hidesSome = visibility.readable !== undefined || visibility.hiddenSlots.length > 0;
+    this.shown = profiler !== undefined && hidesSome ? visibleIds(store, visibility, check) : undefined;
+    const isFiltered = condition.kind !== "all" || hidesSome;
     const found =
       isFiltered || nearest === undefined ? this.visible(this.find(condition), visibility) : undefined;
     this.matches = this.withDocumentScores(
@@ -86,9 +104,9 @@ export class QueryRun {
 
   /** undefined without a profiler. */
   get profile(): ProfileNode | undefined {
-    const { profiler, query, terms } = this;
+    const { profiler, query } = this;
     const { condition, nearest } = query;
-    const root = profiler?.nodeOf(condition, (term) => terms.wordsOf(term));
+    const root = profiler?.nodeOf(condition, (term) => this.wordsOf(term));
     if (root === undefined || nearest === undefined) return root;
     const { ms, count } = profiler!.figuresOf(nearest);
     return {
@@ -101,8 +119,28 @@ export class QueryRun {
     };
   }
 
+  /** The words that a pattern stands for, each with the number of its documents. */
+  private wordsOf({ fields, pattern }: Term): (readonly [word: ByteString, documents: number])[] {
+    const found = fields.flatMap((field) =>
+      [...this.terms.words(field, pattern)].flatMap(([text, all]) => {
+        this.check();
+        const word: Term = { kind: "term", fields: [field], pattern: { kind: "exact", text } };
+        const documents = this.shown === undefined ? all : this.onlyShown(this.evaluate(word)).ids.length;
+        return documents === 0 ? [] : [[text, documents] as const];
+      }),
+    );
+    if (found.length > MAX_PROFILED_WORDS)
+      throw refusal(`A profile has at most ${MAX_PROFILED_WORDS} words for a pattern`);
+    return found;
+  }
+
+  private onlyShown(matches: Matches): Matches {
+    const { shown } = this;
+    return shown === undefined ? matches : filtered(matches, (id) => positionOf(shown, id) >= 0);
+  }
+
   private measured(part: object, run: () => Matches): Matches {
-    return this.profiler?.measure(part, run) ?? run();
+    return this.profiler?.measure(part, () => this.onlyShown(run())) ?? run();
   }
 
   private find(condition: Condition): Matches {
@@ -218,16 +256,17 @@ export class QueryRun {
     const { documents } = this.store.state;
     const breadth = Math.max(nearest.breadth, count);
     const candidates = allowed?.ids.length ?? documents;
-    const isCheaper = breadth * DISTANCES_PER_CANDIDATE * documents < candidates ** 2;
+    const cost = (breadth * DISTANCES_PER_CANDIDATE * documents) / candidates;
     const usesGraph =
       field.vector!.algorithm === "HNSW" &&
+      policy !== "ADHOC_BF" &&
       count > 0 &&
-      (policy === undefined ? isCheaper : policy === "BATCHES");
+      breadth <= MAX_BREADTH &&
+      cost < Math.max(candidates, policy === "BATCHES" ? MAX_FORCED_DISTANCES : 0);
+    const own = this.store.vectors.get(field.number)!;
+    const pairs = (usesGraph ? own.nearest?.(vector, count, breadth, allowed?.ids) : undefined) ?? [];
     let best: [id: number, distance: number][] = [];
-    if (usesGraph) {
-      const pairs = this.store.vectors.get(field.number)!.nearest(vector, count, breadth, allowed?.ids);
-      for (let at = 0; at < pairs.length; at += 2) best.push([pairs[at]!, pairs[at + 1]!]);
-    }
+    for (let at = 0; at < pairs.length; at += 2) best.push([pairs[at]!, pairs[at + 1]!]);
     // A graph may have parts that no search reaches.
     if (best.length < count) best = this.exactlyNearest(nearest, allowed?.ids);
     this.distances.set(nearest.name!, new Map(best));

@@ -6,10 +6,10 @@ import { knownField } from "../language/field-conditions";
 import type { SearchRequest } from "../language/requests";
 import { lowerCase } from "../language/text";
 import type { Value } from "../language/values";
-import { refusal } from "../language/words";
+import { refusal, shown } from "../language/words";
 import { byDistance, firstOf, orderOf } from "../results/hits";
 import type { Hit, Hits } from "../results/hits";
-import { firstValue } from "./document";
+import { firstValue, itemsOf } from "./document";
 import { filtered, positionOf } from "./matches";
 import { partsOf } from "./query-run";
 import type { QueryRun } from "./query-run";
@@ -26,6 +26,7 @@ export function bestHits(run: QueryRun, request: SearchRequest): Hits {
     sort === undefined || query.distances.includes(sort.name)
       ? undefined
       : knownField(store.definition, sort.name);
+  if (field?.type === "VECTOR") throw refusal(`The vectors of ${shown(field.name)} cannot be sorted`);
   const nearest = query.nearest?.count;
   const wanted = nearest ?? (count === 0 ? 0 : offset + count);
   let { ids } = matches;
@@ -68,7 +69,9 @@ function* hitsOf(
         sortValue:
           field === undefined
             ? distanceOf(sortName ?? "", id)
-            : normalized(firstValue(store.definition, field, contents![at]![field.number])),
+            : normalized(
+                firstValue(store.definition, field, itemsOf(store.definition, contents![at]![field.number]!)),
+              ),
       };
     }
   }

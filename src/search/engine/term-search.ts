@@ -6,7 +6,6 @@ import type { Field } from "../language/definition";
 import type { Pattern, Term } from "../language/query";
 import type { QueryOptions } from "../language/requests";
 import { editDistance } from "../language/text";
-import { refusal } from "../language/words";
 import { TokenKind, tokenOf, wordOf } from "./entries";
 import type { IndexReader } from "./index-reader";
 import { NO_MATCHES, counted, positionOf, scored, union } from "./matches";
@@ -91,14 +90,6 @@ export class TermSearch {
       // No token has this byte.
       from = `${page.at(-2) as ByteString}\x01`;
     }
-  }
-
-  /** The same in all fields of a term. */
-  wordsOf({ fields, pattern }: Term): (readonly [word: ByteString, documents: number])[] {
-    const found = fields.flatMap((field) => [...this.words(field, pattern)]);
-    if (found.length > WORDS_A_PAGE)
-      throw refusal(`A profile has at most ${WORDS_A_PAGE} words for a pattern`);
-    return found;
   }
 
   /** For each variant of the term, one lookup for each field. */

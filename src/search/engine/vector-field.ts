@@ -29,6 +29,7 @@ export class VectorField {
     private readonly field: Field,
     private readonly database: NativeDatabase,
     private readonly directory: string | undefined,
+    lastId: number,
   ) {
     this.filePrefix = `graph-${field.number}-`;
     this.vectors = newVectors(
@@ -38,7 +39,10 @@ export class VectorField {
     );
     const whole = this.files().find((path) => path.endsWith(digestOfFile(path)));
     if (whole !== undefined) this.vectors.load(whole);
-    this.catchUp();
+    const ids = this.vectors.ids().sort();
+    // The table has been damaged, and will give these ids to other vectors.
+    if (ids.length > 0 && ids.at(-1)! > lastId) rmSync(whole!);
+    this.catchUp(ids);
   }
 
   /** Call this and `remove` within a transaction. */
@@ -85,9 +89,8 @@ export class VectorField {
     );
   }
 
-  private catchUp(): void {
+  private catchUp(ids: Float64Array): void {
     const { database, field } = this;
-    const ids = this.vectors.ids().sort();
     const stored = database.numbers(
       "SELECT place / 1024 FROM vectors WHERE place % 1024 = ? ORDER BY place",
       [field.number],
@@ -113,14 +116,14 @@ export class VectorField {
 
 /**
  * The vectors of a snapshot. It shares the memory of the store, which goes on changing. An id never gets another vector, so only those that
- * were removed since must be read from the snapshot's table.
+ * were removed since must be read from the snapshot's table. The graph cannot be used, because it has lost those vectors.
  */
 export class SnapshotVectors {
   private readonly current: NativeVectors;
 
   constructor(
     private readonly field: Field,
-    private readonly snapshot: { readonly database: NativeDatabase; readonly ids: Float64Array },
+    private readonly database: NativeDatabase,
     handle: number,
   ) {
     this.current = new (searchAddon().Vectors)(handle);
@@ -131,7 +134,7 @@ export class SnapshotVectors {
     if (pairs.length === 2 * ids.length) return pairs;
     const found = pairs.filter((_, at) => at % 2 === 0);
     const [removed, vectors] = storedVectors(
-      this.snapshot.database,
+      this.database,
       this.field,
       ids.filter((id) => positionOf(found, id) < 0),
     );
@@ -142,10 +145,6 @@ export class SnapshotVectors {
     } finally {
       table.close();
     }
-  }
-
-  nearest(query: Float32Array, count: number, breadth: number, allowed = this.snapshot.ids): Float64Array {
-    return this.current.nearest(query, count, breadth, allowed);
   }
 
   close(): void {

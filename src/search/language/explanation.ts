@@ -7,8 +7,12 @@ import { numberText } from "./values";
 
 type Lines = readonly string[];
 
-export function explanationOf(definition: Definition, { condition, nearest }: Query): ByteString {
-  const tree = linesOf(definition, condition);
+export function explanationOf(
+  definition: Definition,
+  { condition, nearest }: Query,
+  check: () => void,
+): ByteString {
+  const tree = linesOf(definition, condition, check);
   const lines =
     nearest === undefined ? tree : block(`VECTOR ${nearest.count} nearest in @${nearest.field.name}`, tree);
   return lines.map((line) => `${line}\n`).join("");
@@ -32,8 +36,9 @@ function termLines(definition: Definition, { fields, pattern, stem, sound }: Ter
   return lines.length === 1 ? lines : block(`${place}UNION`, lines);
 }
 
-function linesOf(definition: Definition, condition: Condition): Lines {
-  const inner = (child: Condition): Lines => linesOf(definition, child);
+function linesOf(definition: Definition, condition: Condition, check: () => void): Lines {
+  check();
+  const inner = (child: Condition): Lines => linesOf(definition, child, check);
   switch (condition.kind) {
     case "all":
       return ["<WILDCARD>"];

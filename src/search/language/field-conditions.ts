@@ -148,11 +148,13 @@ export function nearestOf(definition: Definition, given: Words, attributes: Word
     breadth: field.vector!.searchBreadth,
   };
   const rename = (option: string): ByteString => (nearest.name = words.next(option));
+  const hasGraph = field.vector!.algorithm === "HNSW";
   words.options({
     AS: rename,
     YIELD_DISTANCE_AS: rename,
-    EF_RUNTIME: (option) => (nearest.breadth = words.integer(option, 1, MAX_BREADTH)),
-    HYBRID_POLICY: (option) => (nearest.policy = words.choice(option, ["ADHOC_BF", "BATCHES"])),
+    ...(hasGraph && { EF_RUNTIME: (option) => (nearest.breadth = words.integer(option, 1, MAX_BREADTH)) }),
+    HYBRID_POLICY: (option) =>
+      (nearest.policy = words.choice(option, hasGraph ? ["ADHOC_BF", "BATCHES"] : ["ADHOC_BF"])),
   });
   return nearest;
 }

@@ -37,6 +37,8 @@ export type Synonyms = readonly (readonly [group: ByteString, words: readonly By
 type Part = Condition | undefined;
 
 const MAX_DEPTH = 100;
+/** A word counts once for each field in which it is searched. */
+const MAX_LOOKUPS = 250_000;
 const sticky = (source: string): RegExp => new RegExp(source, "y");
 const TERM = sticky(String.raw`(\*?)(\$?${WORD})(\*?)`);
 const PLAIN_TERM = sticky(`(?!ismissing\\()${WORD}`);
@@ -50,9 +52,14 @@ const END_OF_SEQUENCE = /$|[)|]|=>/y;
 const ARROW = /=>/y;
 const NEEDS_DIALECT_2 = /\(\s*\*\s*\)\s*$/y;
 
-/** Throws a refusal. */
-export function parseQuery(definition: Definition, options: QueryOptions, synonyms: Synonyms): Query {
-  return new QueryParser(definition, options, synonyms).query();
+/** Throws a refusal. `check` throws when the time is over. */
+export function parseQuery(
+  definition: Definition,
+  options: QueryOptions,
+  synonyms: Synonyms,
+  check: () => void,
+): Query {
+  return new QueryParser(definition, options, synonyms, check).query();
 }
 
 class QueryParser {
@@ -63,11 +70,13 @@ class QueryParser {
   /** All terms with a sound. */
   private readonly sounding: Term[] = [];
   private depth = 0;
+  private lookups = 0;
 
   constructor(
     private readonly definition: Definition,
     private readonly options: QueryOptions,
     private readonly synonyms: Synonyms,
+    private readonly check: () => void,
   ) {
     this.scanner = new QueryScanner(options);
     this.stopwords = new Set(options.keepsStopwords ? [] : definition.stopwords);
@@ -131,6 +140,7 @@ class QueryParser {
 
   private unary(fields: readonly Field[]): Part {
     const { scanner } = this;
+    this.check();
     if (++this.depth > MAX_DEPTH) throw refusal("The query is nested too deeply");
     scanner.takeHere(PUNCTUATION);
     const kind = scanner.skip("-") ? "not" : scanner.skip("~") ? "optional" : undefined;
@@ -157,8 +167,12 @@ class QueryParser {
           throw refusal("Use `PHONETIC` in field creation in order to query for sounds");
       },
     });
-    const child = part?.kind === "and" ? this.intersection({ ...part, ...order }) : part;
-    return child && { kind: "weighted", child, weight };
+    const ordered = (given: Condition): Condition => {
+      if (given.kind === "or") return { ...given, children: given.children.map(ordered) };
+      if (given.kind === "weighted") return { ...given, child: ordered(given.child) };
+      return given.kind === "and" ? this.intersection({ ...given, ...order }) : given;
+    };
+    return part && { kind: "weighted", child: ordered(part), weight };
   }
 
   private primary(fields: readonly Field[]): Part {
@@ -220,7 +234,7 @@ class QueryParser {
     const { scanner } = this;
     for (const { name, type } of given) if (type !== "TEXT") knownField(this.definition, name, "TEXT");
     const fields = given.filter(({ flags }) => !flags.includes("NOINDEX"));
-    const term = (pattern: Pattern): Condition => ({ kind: "term", fields, pattern });
+    const term = (pattern: Pattern): Condition => this.term(fields, pattern);
     const filled = (word: string): ByteString =>
       lowerCase(word.startsWith("$") ? scanner.filled(word) : unescaped(word));
     const wildcard = scanner.take(WILDCARD);
@@ -236,13 +250,16 @@ class QueryParser {
     return this.phrase(fields, scanner.filled(word!), !this.options.isVerbatim);
   }
 
+  private term(fields: readonly Field[], pattern: Pattern): Term {
+    this.check();
+    if ((this.lookups += fields.length) > MAX_LOOKUPS)
+      throw refusal(`The query has too many words: at most ${MAX_LOOKUPS}, counted once for each field`);
+    return { kind: "term", fields, pattern };
+  }
+
   /** Words that follow one another in one field. A single word may be expanded. */
   private phrase(fields: readonly Field[], text: ByteString, expands: boolean): Part {
-    const exact = (word: ByteString, where = fields): Condition => ({
-      kind: "term",
-      fields: where,
-      pattern: { kind: "exact", text: word },
-    });
+    const exact = (word: ByteString, where = fields): Term => this.term(where, { kind: "exact", text: word });
     if (text === "") {
       checkEmptyIsIndexed(fields);
       return exact("");
@@ -262,9 +279,7 @@ class QueryParser {
     }
     if (!expands) return exact(word);
     const stemmed: Term = {
-      kind: "term",
-      fields,
-      pattern: { kind: "exact", text: word },
+      ...exact(word),
       stem: stemOf(word, this.language),
       sound: fields.some(({ phonetic }) => phonetic !== undefined) ? soundOf(word) : undefined,
     };

@@ -45,6 +45,8 @@ describe("queries", () => {
     ["'north kings' SLOP 0 INORDER", ""],
     ["'-north winter'", "2 3"],
     ["'-north winter' DIALECT 2", "3"],
+    ["'\"south north\"=>{$inorder:false}' DIALECT 2", "2"],
+    ["'(cotton north | x y)=>{$inorder:true}' DIALECT 2", ""],
     ["'@kind:{cook*|saga}'", "1 3"],
     ["'@price:[$low +inf]' PARAMS 2 low 12 DIALECT 2", "1 3"],
     ["'(@title:winter)=>{$weight:0.01} | @body:winter' DIALECT 2", "1 3"],
@@ -81,6 +83,8 @@ describe("queries", () => {
     ["FT.CREATE i SCHEMA v VECTOR HNSW 2 DIM 4", "needs TYPE"],
     ["FT.CREATE i ON JSON SCHEMA $.a[ TEXT", "`$.a[`"],
     ["FT.SEARCH books * EXPANDER x", "`EXPANDER`"],
+    ["FT.SEARCH books king HIGHLIGHT FIELDS 1 kind", "`kind` is no TEXT field"],
+    ["FT.SEARCH books king SUMMARIZE FIELDS 1 text", "Unknown field `text`"],
     ["FT.SEARCH books (king", "Syntax error at offset 5"],
     ["FT.SEARCH books @year:1", "Unknown field `year`"],
     ["FT.SEARCH books $word", "No such parameter"],
@@ -209,6 +213,25 @@ test("a document with a bad value is left out and counted", () => {
   expect(infoOf(run("FT.INFO books"))).toMatchObject({ num_docs: 2, hash_indexing_failures: 1, indexing: 0 });
 });
 
+test("a document for which FILTER fails is left out and counted", () => {
+  const { run } = newShop();
+  run("FT.CREATE f FILTER format(@kind) SCHEMA price NUMERIC");
+  run("HSET b:2 kind 100%");
+  expect(run("FT.SEARCH f * NOCONTENT")).toEqual([2, "b:1", "b:3"]);
+  expect(infoOf(run("FT.INFO f"))["hash_indexing_failures"]).toBe(1);
+  expect([run("FT.DROPINDEX f DD"), run("KEYS *")]).toEqual(["OK", ["b:2"]]);
+});
+
+// RedisVL compares its schema with that of FT.INFO whenever it opens a cache.
+test("FT.INFO lists stop words only if the definition names them", () => {
+  const { run } = newShop();
+  run("FT.CREATE none STOPWORDS 0 SCHEMA a TEXT");
+  expect(["books", "none"].map((name) => infoOf(run(`FT.INFO ${name}`))["stopwords_list"])).toEqual([
+    undefined,
+    [],
+  ]);
+});
+
 test("FT.ALTER adds a field to old documents, and aliases and synonyms stay", () => {
   const { run } = newShop();
   for (const line of [
@@ -251,6 +274,51 @@ test("a user finds, counts and deletes no key that he may not", () => {
   expect(run("FT.TAGVALS books kind")).toEqual(["cooking", "novel"]);
   expect(run(`FT.CURSOR READ books ${cursor}`)).toContain("Cursor not found");
   expect(run("FT.DROPINDEX books DD")).toMatch(/^NOPERM/);
+});
+
+test("FT.PROFILE and FT.INFO show a user the same as if the forbidden keys did not exist", () => {
+  const [whole, part] = [newShop(), newShop()];
+  whole.run("ACL SETUSER reader on nopass +@search %R~b:[23]");
+  whole.run("AUTH reader any");
+  part.run("DEL b:1");
+  for (const query of ["lo*", "%winter%", "long north", "-cotton", "@kind:{sa*}|@price:[0 99]"]) {
+    const [seen, wanted] = [whole, part].map(({ run }) =>
+      JSON.stringify(run(`FT.PROFILE books SEARCH QUERY '${query}' NOCONTENT DIALECT 2`)).replace(
+        /(ime",)"[^"]*"/g,
+        "$1",
+      ),
+    );
+    expect(seen).toBe(wanted);
+  }
+  const { num_docs, num_records } = infoOf(part.run("FT.INFO books"));
+  expect(infoOf(whole.run("FT.INFO books"))).toMatchObject({ num_docs, num_records });
+});
+
+test("the names of RETURN count for the size of an answer", () => {
+  const name = "n".repeat(22 * 2 ** 20);
+  const reply = newShop().client.pipeline(["FT.SEARCH", "books", "*", "RETURN", 3, "price", "AS", name])[0];
+  expect(typeof reply === "string" && reply).toContain("The result exceeds");
+});
+
+test("SORTBY takes the first value of an array", () => {
+  const { run } = newShop();
+  run("FT.CREATE j ON JSON SCHEMA $.sizes AS size NUMERIC");
+  for (const [key, sizes] of ["[10,1]", "[null,9]", "20", "[]"].entries())
+    run(`JSON.SET ${key} $ {"sizes":${sizes}}`);
+  expect(run("FT.SEARCH j * SORTBY size NOCONTENT")).toEqual([4, "1", "0", "2", "3"]);
+});
+
+test.each([
+  ["*=>[KNN 1 @v $v EF_RUNTIME 5]", 1, "`EF_RUNTIME`"],
+  ["*=>[KNN 1 @v $v HYBRID_POLICY BATCHES]", 1, "`BATCHES`"],
+  ["*=>[KNN 1 @v $v]", 1e30, "too long"],
+  ["*", 1, "`v` cannot be sorted"],
+])("a FLAT field refuses %s with %d", (query, number, error) => {
+  const { client, run } = newShop();
+  run("FT.CREATE v SCHEMA v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC IP");
+  expect(client.call("FT.SEARCH", "v", query, "SORTBY", "v", "PARAMS", 2, "v", blobOf([number]))).toContain(
+    error,
+  );
 });
 
 test("a cursor keeps the rows of its moment, until it is idle for too long", () => {

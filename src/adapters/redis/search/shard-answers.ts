@@ -209,6 +209,7 @@ export class ShardRun {
     const shown = (texts: Found): ByteString | undefined =>
       on === "JSON" && dialect >= 3 && texts.length > 0 ? `[${texts.join()}]` : firstText(definition, texts);
     const { count } = this;
+    const nameBytes = returned?.reduce((sum, { name }) => sum + name.length, 0) ?? 0;
 
     function* contentOf(value: StoredValue, own: readonly (number | null)[]): Steps<Pairs> {
       const distanceOf = (name: ByteString): ByteString | undefined => {
@@ -225,7 +226,7 @@ export class ShardRun {
         ];
       }
       const read = [...(yield* documents.found(value, sources!))];
-      count(read.flat().reduce((sum, { length }) => sum + length, 0));
+      count(read.flat().reduce((sum, { length }) => sum + length, nameBytes));
       return returned.flatMap(({ source, name }) =>
         named(name, distances.includes(source) ? distanceOf(source) : shown(read.shift()!)),
       );
@@ -263,7 +264,8 @@ export class ShardRun {
       yield* documents.each(keys as ByteString[], function* (_key, value) {
         const whole = missing.loadsAll ? yield* documents.whole(value!, count) : [];
         const found = yield* documents.found(value!, missing.sources);
-        count(found.flat().reduce((sum, { length }) => sum + length, 0));
+        // A source without a value takes room, too.
+        count(found.flat().reduce((sum, { length }) => sum + length, found.length));
         loaded.push(`${JSON.stringify({ found, whole } satisfies Loaded)}\n`);
       });
       yield "pause";

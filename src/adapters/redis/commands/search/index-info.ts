@@ -1,6 +1,6 @@
 // The reply of FT.INFO.
 
-import { numberText, parseDefinition } from "../../../../search/index";
+import { DEFAULT_STOPWORDS, numberText, parseDefinition } from "../../../../search/index";
 import type { Field } from "../../../../search/index";
 import type { ListedIndex } from "../../search/index-list";
 import type { ShardInfo } from "../../search/shard-answers";
@@ -77,7 +77,7 @@ export function infoOf(
     hash_indexing_failures: sum("failuresTotal"),
     indexing: Number(shards.some(({ builtShare }) => builtShare < 1)),
     percent_indexed: double(sum("builtShare") / shards.length),
-    stopwords_list: definition.stopwords,
+    stopwords_list: definition.stopwords === DEFAULT_STOPWORDS ? undefined : definition.stopwords,
     "Index Errors": {
       "indexing failures": sum("failuresTotal"),
       "last indexing error": problem,

@@ -164,7 +164,8 @@ export function* info(context: SearchContext): Steps {
 /** FT.EXPLAINCLI has a string for each line. */
 export function explaining(isByLine: boolean): (context: SearchContext) => Steps {
   return function* (context) {
-    const answers = yield* askShards(context, "explain", askedFrom(context, 2));
+    const asked = askedFrom(context, 2);
+    const answers = yield* askShards(context, "explain", asked, parseSearch(asked.words).timeoutMs);
     const [text] = resultsOf<ByteString>(answers ?? []);
     if (text !== undefined) writeReply(context.reply, isByLine ? text.split("\n") : text);
   };
