@@ -2,6 +2,7 @@
 
 export { coversKey, parseDefinition } from "./language/definition";
 export type { Definition, Field } from "./language/definition";
+export { parseHybrid } from "./language/hybrid";
 export type { Synonyms } from "./language/query-parser";
 export { limitOf, parseAggregate, parseSearch, parseSpellCheck } from "./language/requests";
 export type { SearchRequest } from "./language/requests";
@@ -9,9 +10,10 @@ export { DEFAULT_STOPWORDS, editDistance, fromUtf8, lowerCase, toUtf8 } from "./
 export { asText, decodeJson, encodeJson, isList, numberText } from "./language/values";
 export type { Value } from "./language/values";
 export { Words, refusal, shown, timeout } from "./language/words";
+export { fusedRows } from "./results/fusion";
 export { firstOf, pageOf } from "./results/hits";
 export type { Hit, Hits } from "./results/hits";
-export { MAX_ANSWER_BYTES, linesIn, tooLarge } from "./results/pipeline";
+export { MAX_ANSWER_BYTES, linesIn, toLines, tooLarge } from "./results/pipeline";
 export { joinedProfile } from "./results/profile";
 export type { ProfileNode } from "./results/profile";
 export { sourceOf } from "./engine/aggregation-rows";

@@ -125,7 +125,7 @@ function settingOptions(words: Words, request: QueryOptions): OptionTable {
 }
 
 /** Reads the options of one command, and those that both have. */
-function readOptions(words: Words, request: QueryOptions, own: OptionTable): void {
+function readOptions(words: Words, request: QueryOptions, own: OptionTable, only?: readonly string[]): void {
   const shared: OptionTable = {
     VERBATIM: () => (request.isVerbatim = true),
     NOSTOPWORDS: () => (request.keepsStopwords = true),
@@ -138,7 +138,10 @@ function readOptions(words: Words, request: QueryOptions, own: OptionTable): voi
       while (!pairs.isOver) request.parameters.set(pairs.next(option), pairs.next(option));
     },
   };
-  words.options([own, shared, settingOptions(words, request)]);
+  const tables = [own, shared, settingOptions(words, request)];
+  const kept = (table: OptionTable): OptionTable =>
+    Object.fromEntries(Object.entries(table).filter(([option]) => only!.includes(option)));
+  words.options(only === undefined ? tables : tables.map(kept));
 }
 
 function property(word: ByteString): ByteString {
@@ -217,14 +220,14 @@ export function parseSpellCheck(list: readonly ByteString[]): SpellRequest {
   return request;
 }
 
-/** The same for FT.AGGREGATE. */
-export function parseAggregate(list: readonly ByteString[]): AggregateRequest {
+/** The same for FT.AGGREGATE. With `only`, all other options are refused. */
+export function parseAggregate(list: readonly ByteString[], only?: readonly string[]): AggregateRequest {
   const words = new Words(list);
   const request: AggregateRequest = Object.assign(queryOptions(words), { loaded: [], steps: [] });
   // Expressions may use parameters that come later.
   const steps: (() => Step)[] = [];
   const add = (step: Step): number => steps.push(() => step);
-  readOptions(words, request, {
+  const own: OptionTable = {
     ADDSCORES: () => (request.addsScores = true),
     LOAD(option) {
       if (words.take("*")) request.loadsAll = true;
@@ -259,7 +262,8 @@ export function parseAggregate(list: readonly ByteString[]): AggregateRequest {
         else break;
       }
     },
-  });
+  };
+  readOptions(words, request, own, only);
   if (steps.length > MAX_STEPS) throw refusal(`An aggregation has at most ${MAX_STEPS} steps`);
   request.steps.push(...steps.map((make) => make()));
   return request;

@@ -4,7 +4,7 @@ import { bytesOf } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import type { VectorSpec } from "./definition";
 
-/** The distance of longer vectors could be infinite, or no number. */
+/** The inner product of longer vectors could be no number. */
 const MAX_SQUARES = 8e37;
 const SCRATCH = Buffer.alloc(4);
 
@@ -50,7 +50,7 @@ function prepared({ metric }: VectorSpec, vector: Float32Array): Float32Array | 
   let squares = 0;
   for (let at = 0; at < vector.length; at++) squares += vector[at]! * vector[at]!;
   if (!Number.isFinite(squares)) return "the vector has a number that is not finite";
-  if (metric !== "COSINE" && squares > MAX_SQUARES) return "the vector is too long for distances of 32 bits";
+  if (metric === "IP" && squares > MAX_SQUARES) return "the vector is too long for distances of 32 bits";
   if (metric !== "COSINE" || squares === 0) return vector;
   const length = Math.sqrt(squares);
   return vector.map((each) => each / length);

@@ -15,6 +15,8 @@ interface Surroundings {
 const FIRST_DATABASE = ["SELECT", "0"];
 const NO_INDEX = ["FT.DROPINDEX", "index:0"];
 const INDEX = ["FT.CREATE", "index:0", "SCHEMA", "field:0", "TAG", "field:1", "TEXT"];
+const VECTORS =
+  "FT.CREATE vectors PREFIX 1 v: SCHEMA v VECTOR FLAT 6 TYPE INT8 DIM 4 DISTANCE_METRIC L2".split(" ");
 const ON_INDEX = [
   "aggregate",
   "aliasupdate",
@@ -55,6 +57,7 @@ const SURROUNDINGS: Readonly<Record<string, Surroundings>> = {
   "ft.aliasdel": { before: [FIRST_DATABASE, INDEX, ["FT.ALIASADD", "alias:0", "index:0"]] },
   "ft.alter": { before: [FIRST_DATABASE, NO_INDEX, ["FT.CREATE", "index:0", "SCHEMA", "other", "TAG"]] },
   "ft.create": { before: [FIRST_DATABASE, NO_INDEX] },
+  "ft.hybrid": { before: [FIRST_DATABASE, VECTORS] },
   "latency|graph": {
     // A graph needs a sample: something that lasted longer than a threshold.
     before: [

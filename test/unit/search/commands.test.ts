@@ -351,6 +351,46 @@ test.each([
   expect(ask(`@v:[VECTOR_RANGE ${near} $v]=>{$yield_distance_as:d}`)).toEqual([1, "v:2", ["d", near]]);
 });
 
+describe("FT.HYBRID", () => {
+  const { client, run } = newShop();
+  run("FT.ALTER books SCHEMA ADD v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2");
+  for (const [at, number] of [3, 0, 1].entries()) client.call("HSET", `b:${at + 1}`, "v", blobOf([number]));
+  const ask = (line: string): Reply =>
+    client.call("FT.HYBRID", "books", ...wordsOf(line), "PARAMS", 2, "v", blobOf([0]));
+
+  // The text finds b:3 and then b:1. The distances are 0 for b:2, 1 for b:3, and 9 for b:1.
+  test.each([
+    [
+      "KNN 2 K 2 COMBINE RRF 2 CONSTANT 0",
+      "__key b:3 __score 1.5, __key b:2 __score 1, __key b:1 __score 0.5",
+    ],
+    ["COMBINE RRF 2 WINDOW 1 LOAD 3 @__key AS k", "k b:2, k b:3"],
+    ["COMBINE LINEAR 6 ALPHA 0 BETA 2 YIELD_SCORE_AS s LIMIT 1 2", "__key b:3 s 1, __key b:1 s 0.2"],
+    ["RANGE 2 RADIUS 1 FILTER '@price > 8' YIELD_SCORE_AS s LOAD 1 @year", "year 2001 s 0.5, year 1990"],
+    ["LOAD 1 @price SORTBY 2 @price DESC", "price 20, price 12, price 8"],
+    ["LOAD 1 @price GROUPBY 0 REDUCE SUM 1 @price AS s", "s 40"],
+  ])("%s", (options, rows) => {
+    expect(infoOf(ask(`SEARCH winter VSIM @v $v ${options}`))["results"]).toEqual(
+      rows.split(", ").map((row) => row.split(" ")),
+    );
+  });
+
+  test.each([
+    ["SEARCH winter VSIM @v $v WITHCURSOR", "`WITHCURSOR`"],
+    ["SEARCH winter VSIM @v $v COMBINE RRF 2 ALPHA 1", "`ALPHA`"],
+    ["SEARCH winter VSIM @v $v SORTBY 1 @price", "`price` is not loaded"],
+    ["SEARCH winter VSIM @v $w", "must be a parameter"],
+    ["SEARCH winter VSIM @price $v", "no VECTOR field"],
+    ["SEARCH '*=>[KNN 1 @v $v]' VSIM @v $v", "belong to VSIM"],
+  ])("refuses %s", (line, error) => expect(ask(line)).toContain(error));
+
+  test("a user finds no key that he may not read", () => {
+    run("ACL SETUSER reader on nopass +@search %R~b:1");
+    run("AUTH reader any");
+    expect(infoOf(ask("SEARCH winter VSIM @v $v LOAD 1 @__key"))["results"]).toEqual([["__key", "b:1"]]);
+  });
+});
+
 test("arrays of JSON give several values, and paths can be returned", () => {
   const { run } = newShop();
   run(`JSON.SET j $ '{"tags":["a,b","c"],"sizes":[1,9],"inner":{"name":"Ann"}}'`);

@@ -16,6 +16,7 @@ export interface ShardQuestion {
   /** The globs of the keys that the user may read. Absent if these are all. */
   readonly readable?: readonly ByteString[] | undefined;
   readonly isProfiled?: boolean | undefined;
+  readonly wantsDefinition?: boolean | undefined;
   /** This shard is the only one, so it need not read the documents before the page. */
   readonly isOnly: boolean;
 }
@@ -35,7 +36,7 @@ export interface Failure {
 /** shard-answers.ts says which strings follow. Without `index`, the shard has none of that name. */
 export interface ShardAnswer {
   readonly index?: string;
-  /** Only for `info`. */
+  /** Only for `info`, and if the question wants it. */
   readonly listed?: ListedIndex;
   readonly owned?: KeyBorders | undefined;
   readonly failure?: Failure;

@@ -99,7 +99,8 @@ export class ShardRun {
       };
       const reader = view.newReader();
       const strings = yield* reader.during(this.run(index, query, reader));
-      return { head: { index: listed.id, owned, ...(question.kind === "info" && { listed }) }, strings };
+      const isListed = question.kind === "info" || question.wantsDefinition === true;
+      return { head: { index: listed.id, owned, ...(isListed && { listed }) }, strings };
     } catch (error) {
       if (!(error instanceof BasaltError) || !/^(SEARCH|ADDON)_/.test(error.code)) throw error;
       if (error.code === "SEARCH_CLOSED" || error.code === "SEARCH_DAMAGED") index.reportFailure(error);

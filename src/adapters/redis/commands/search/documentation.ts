@@ -44,6 +44,13 @@ export const SEARCH_DOCUMENTATION: readonly DocumentationRow[] = [
   ["ft.explain", "1.0.0", "O(1)", "Shows how a query is understood.", QUERY],
   ["ft.explaincli", "1.0.0", "O(1)", "Shows how a query is understood, line by line.", QUERY],
   ["ft.get", "1.0.0", "O(N), N: fields", "Returns a document of an index.", "<index> <key#0>"],
+  [
+    "ft.hybrid",
+    "8.4.0",
+    "That of both searches",
+    "Ranks documents by a text and a vector together.",
+    "<index> SEARCH=<query> VSIM=<field> <vector> PARAMS=<count:integer> <name> <value>",
+  ],
   ["ft.info", "1.0.0", "O(1)", "Describes an index and the progress of its build.", "<index>"],
   ["ft.mget", "1.0.0", "O(N), N: fields", "Returns documents of an index.", "<index> <key#0>*"],
   [

@@ -7,16 +7,21 @@ import type { Steps } from "../../../../kv/index";
 import {
   Words,
   decodeJson,
+  fusedRows,
   limitOf,
   numberText,
   pageOf,
   parseAggregate,
+  parseDefinition,
+  parseHybrid,
   parseSearch,
   parseSpellCheck,
   refusal,
   suggestionsOf,
+  toLines,
 } from "../../../../search/index";
-import type { Hits, Spelling } from "../../../../search/index";
+import type { Hit, Hits, Spelling } from "../../../../search/index";
+import { unpackStrings } from "../../../../storage/index";
 import { job } from "../../search/background-steps";
 import { nodeOfCursor } from "../../search/cursors";
 import { keysAllowed } from "../../search/key-rights";
@@ -26,7 +31,7 @@ import { setOf, writeReply } from "../nested-replies";
 import type { NestedReply } from "../nested-replies";
 import { infoOf } from "./index-info";
 import { profileReply } from "./profile-reply";
-import { mapOf, writeHits, writeRows } from "./replies";
+import { mapOf, writeFused, writeHits, writeRows } from "./replies";
 import { ERR_UNKNOWN_INDEX, wordsFrom } from "./search-context";
 import type { SearchContext } from "./search-context";
 
@@ -35,6 +40,7 @@ const CURSOR_TIMEOUT_MS = 10_000;
 /** A query as its node asks it. */
 interface Asked {
   readonly words: readonly ByteString[];
+  readonly wantsDefinition?: boolean;
   /** Only for FT.PROFILE. */
   readonly profiled?: (shards: readonly Pick<Hits, "profile">[]) => NestedReply;
 }
@@ -58,13 +64,13 @@ function askedFrom({ args, server: { settings } }: SearchContext, first: number)
 function* askShards(
   context: SearchContext,
   kind: QuestionKind,
-  { words, profiled }: Asked = { words: wordsFrom(context.args, 2) },
+  { words, profiled, wantsDefinition }: Asked = { words: wordsFrom(context.args, 2) },
   timeoutMs = limitOf(context.server.settings.searchTimeoutMs),
 ): Steps<readonly Answer[] | undefined> {
   const { args, connection, reply, server } = context;
   if (connection.database !== 0) throw refusal("Indexes belong to database 0");
   const readable = keysAllowed(connection.user, args.string(0).toLowerCase(), "mayRead");
-  const question = { kind, timeoutMs, readable, isProfiled: profiled && true };
+  const question = { kind, timeoutMs, readable, isProfiled: profiled && true, wantsDefinition };
   // Older nodes would not answer.
   const mayExist = !server.level.isKnown || server.level.current >= Level.search;
   const answers = mayExist
@@ -79,14 +85,19 @@ function resultsOf<Result>(answers: readonly Answer[]): Result[] {
   return answers.map(({ strings }) => decodeJson(strings[0]!) as Result);
 }
 
-export function* search(context: SearchContext, asked = askedFrom(context, 2)): Steps {
-  const request = parseSearch(asked.words);
-  const answers = yield* askShards(context, "search", asked, request.timeoutMs);
-  if (answers === undefined) return;
+function hitsOf(answers: readonly Answer[]): Hits[] {
   const shards = resultsOf<Hits>(answers);
   shards.forEach(({ hits }, shard) =>
     hits.forEach((hit, at) => (hit.content = answers[shard]!.strings[at + 1]!)),
   );
+  return shards;
+}
+
+export function* search(context: SearchContext, asked = askedFrom(context, 2)): Steps {
+  const request = parseSearch(asked.words);
+  const answers = yield* askShards(context, "search", asked, request.timeoutMs);
+  if (answers === undefined) return;
+  const shards = hitsOf(answers);
   yield* writeHits(context, pageOf(shards, request), request, asked.profiled?.(shards));
 }
 
@@ -112,6 +123,42 @@ export function* aggregate(context: SearchContext, asked = askedFrom(context, 2)
   const owner = [args.string(1), connection.user.name];
   const first = cursors.read(cursors.add(lines, { ...wanted, owner }), owner, undefined)!;
   yield* writeRows(context, first.lines, first.cursor);
+}
+
+export function* hybrid(context: SearchContext): Steps {
+  const { args, server } = context;
+  const request = parseHybrid(wordsFrom(args, 2), server.settings.searchTimeoutMs);
+  const { indexes, options } = server.search.loaded;
+  const startMs = options.clock.monotonicMs();
+  const usedMs = (): number => options.clock.monotonicMs() - startMs;
+  const leftMs = (): number => request.later.timeoutMs - usedMs();
+  const sides: (readonly Hit[])[] = [];
+  let definition: readonly ByteString[] = [];
+  for (const words of request.searches) {
+    const parsed = parseSearch(words);
+    const answers = yield* askShards(
+      context,
+      "search",
+      { words, wantsDefinition: sides.length > 0 },
+      leftMs(),
+    );
+    if (answers === undefined) return;
+    const shards = hitsOf(answers);
+    if (sides.length === 0 && shards[0]!.distances.length > 0)
+      throw refusal("Vectors belong to VSIM, not to SEARCH");
+    sides.push(pageOf(shards, parsed).hits);
+    definition = answers[0]!.head.listed?.words ?? [];
+  }
+  const fused = fusedRows(parseDefinition(definition), request, sides, ({ content = "" }) =>
+    unpackStrings(content).slice(1),
+  );
+  const rows = yield* job(indexes.leastBusy("jobs"), "finish", {
+    words: request.laterWords,
+    timeoutMs: leftMs(),
+    parts: [toLines(fused)],
+    nearest: fused.length,
+  });
+  writeFused(context, rows, fused.length, usedMs());
 }
 
 /** FT.PROFILE index SEARCH|AGGREGATE [LIMITED] QUERY query … */

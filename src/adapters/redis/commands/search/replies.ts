@@ -1,11 +1,11 @@
-// Writes the replies of FT.SEARCH and FT.AGGREGATE. They are flat lists in RESP2, and maps in RESP3.
+// Writes the replies of FT.SEARCH, FT.AGGREGATE and FT.HYBRID. They are flat lists in RESP2, and maps in RESP3.
 
 import type { ByteString } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
 import { asText, isList, linesIn } from "../../../../search/index";
 import type { Hit, Hits, SearchRequest, Value } from "../../../../search/index";
 import { unpackStrings } from "../../../../storage/index";
-import { writeReply } from "../nested-replies";
+import { double, writeReply } from "../nested-replies";
 import type { NestedReply } from "../nested-replies";
 import type { SearchContext } from "./search-context";
 
@@ -86,16 +86,24 @@ export function* writeRows(
   profile?: NestedReply,
 ): Steps {
   const { reply } = context;
-  const shown = (value: Value): NestedReply =>
-    isList(value) ? value.map(shown) : value === null ? null : asText(value);
   let count = 0;
   for (let end = lines.indexOf(10); end >= 0; end = lines.indexOf(10, end + 1)) count++;
   if (cursor !== undefined) reply.array(2);
-  const results = mapped(linesIn(lines), ([row]) => ({
-    extra_attributes: mapOf((row as [ByteString, Value][]).flat().map(shown)),
-  }));
+  const results = mapped(linesIn(lines), ([row]) => ({ extra_attributes: rowReply(row) }));
   yield* writeResults(context, { total: count, count, width: 1 }, results, profile);
   if (cursor !== undefined) reply.integer(cursor);
+}
+
+/** The reply of FT.HYBRID. */
+export function writeFused({ reply }: SearchContext, lines: Uint8Array, total: number, ms: number): void {
+  const results = Array.from(linesIn(lines), ([row]) => rowReply(row));
+  writeReply(reply, { total_results: total, results, warnings: [], execution_time: double(ms) });
+}
+
+function rowReply(row: unknown): NestedReply {
+  const shown = (value: Value): NestedReply =>
+    isList(value) ? value.map(shown) : value === null ? null : asText(value);
+  return mapOf((row as [ByteString, Value][]).flat().map(shown));
 }
 
 function* mapped<Item, Result>(items: Iterable<Item>, map: (item: Item) => Result): Generator<Result> {

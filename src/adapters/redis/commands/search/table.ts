@@ -80,6 +80,7 @@ export const SEARCH_COMMANDS = inGroup<SearchContext & ConfigContext & DataConte
   evaluated("ft.suglen", 2, Flags.read, key(Access.inspect), withErrors(suggestions.count)),
   query("ft.search", -3, queries.search),
   query("ft.aggregate", -3, queries.aggregate),
+  query("ft.hybrid", -7, queries.hybrid),
   query("ft.cursor", -4, queries.cursor),
   query("ft.info", 2, queries.info),
   query("ft.explain", -3, queries.explaining(false)),
