@@ -130,17 +130,6 @@ napi_value EngineObject::GetBehind(napi_env env, const napi_value* arguments) {
   return Throw(env, engine_->events().failure());
 }
 
-/** multiGet(group, keys, count, tier): a page of values with empty keys. */
-Napi::Value EngineObject::MultiGet(const Info& info) {
-  const napi_env env = info.Env();
-  Page page;
-  const std::vector<Slice> keys = UnpackKeys(ToBytes(env, info[1]), ToU32(env, info[2]));
-  if (!engine_->reader().MultiGet(ToU32(env, info[0]), keys, TierOf(env, info[3]), &page)) {
-    return Value(env, Throw(env, engine_->events().failure()));
-  }
-  return FromPage(page);
-}
-
 /** The pinned snapshot with this id. Empty for 0. */
 SnapshotHandle EngineObject::SnapshotOf(napi_env env, napi_value id) {
   const uint64_t snapshot = ToU64(env, id);

@@ -72,7 +72,6 @@ Napi::Function EngineObject::Define(Napi::Env env) {
           InstanceMethod<&EngineObject::FinishClose>("finishClose"),
           InstanceMethod<&EngineObject::Getter>("getter"),
           InstanceMethod<&EngineObject::GetterBehind>("getterBehind"),
-          InstanceMethod<&EngineObject::MultiGet>("multiGet"),
           InstanceMethod<&EngineObject::Scan>("scan"),
           InstanceMethod<&EngineObject::PinSnapshot>("pinSnapshot"),
           InstanceMethod<&EngineObject::ReleaseSnapshot>("releaseSnapshot"),

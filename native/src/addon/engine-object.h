@@ -67,7 +67,6 @@ class EngineObject : public Napi::ObjectWrap<EngineObject> {
   static napi_value CallGetBehind(napi_env env, napi_callback_info info);
   napi_value GetBehind(napi_env env, const napi_value* arguments);
   Value PlainFunction(const Info& info, const char* name, napi_callback callback);
-  Value MultiGet(const Info& info);
   Value Scan(const Info& info);
   Value PinSnapshot(const Info& info);
   Value ReleaseSnapshot(const Info& info);

@@ -72,35 +72,6 @@ ReadResult Reader::GetInto(Slice row_key, Tier tier, std::span<char> room, size_
   });
 }
 
-bool Reader::MultiGet(uint32_t group, const std::vector<Slice>& keys, Tier tier, Page* page) const {
-  // For a row that may exist outside memory, RocksDB's MultiGet reports an empty value (7.8.3).
-  return tier == Tier::kMemory ? GetEach(group, keys, page) : GetTogether(group, keys, nullptr, page);
-}
-
-bool Reader::GetEach(uint32_t group, const std::vector<Slice>& keys, Page* page) const {
-  std::string row_key = GroupPrefix(group);
-  PinnableSlice value;
-  for (const Slice& key : keys) {
-    row_key.resize(kGroupBytes);
-    row_key.append(key.data(), key.size());
-    value.Reset();
-    switch (Get(row_key, Tier::kMemory, &value)) {
-      case ReadResult::kFound:
-        page->AddRow(Slice(), value);
-        break;
-      case ReadResult::kAbsent:
-        page->AddMissing(kAbsentLength);
-        break;
-      case ReadResult::kNotInMemory:
-        page->AddMissing(kNotInMemoryLength);
-        break;
-      case ReadResult::kFailed:
-        return false;
-    }
-  }
-  return true;
-}
-
 bool Reader::GetTogether(uint32_t group, const std::vector<Slice>& keys, const SnapshotHandle& snapshot,
                          Page* page) const {
   const size_t count = keys.size();
@@ -127,7 +98,7 @@ bool Reader::GetTogether(uint32_t group, const std::vector<Slice>& keys, const S
     if (statuses[at].ok()) {
       page->AddRow(Slice(), value);
     } else if (statuses[at].IsNotFound()) {
-      page->AddMissing(kAbsentLength);
+      page->AddAbsent();
     } else {
       Failed(statuses[at]);
       return false;

@@ -19,9 +19,8 @@ namespace basalt {
 enum class Tier : uint8_t { kMemory = 0, kAnywhere = 1 };
 enum class ReadResult : uint8_t { kFound, kAbsent, kNotInMemory, kFailed };
 
-/** Lengths that mark a row without a value. */
+/** The length that marks a row without a value. */
 constexpr uint32_t kAbsentLength = 0xffffffff;
-constexpr uint32_t kNotInMemoryLength = 0xfffffffe;
 
 /**
  * Rows in the packed form that crosses to JavaScript in one piece. Little-endian u32 words come first: the number of
@@ -36,10 +35,9 @@ class Page {
     bytes_.append(key.data(), key.size());
     bytes_.append(value.data(), value.size());
   }
-  /** Adds a row without bytes. `length` is kAbsentLength or kNotInMemoryLength. */
-  void AddMissing(uint32_t length) {
+  void AddAbsent() {
     lengths_.push_back(0);
-    lengths_.push_back(length);
+    lengths_.push_back(kAbsentLength);
   }
   void set_done(bool done) { done_ = done; }
 
@@ -79,10 +77,8 @@ class Reader {
   ReadResult GetInto(Slice row_key, Tier tier, std::span<char> room, size_t* value_bytes) const;
   /**
    * Adds one row with an empty key for each of `keys`, in their order. Returns false after a failure, which is already
-   * reported.
+   * reported. It may wait for the disk. Without a snapshot, it reads the latest rows.
    */
-  bool MultiGet(uint32_t group, const std::vector<Slice>& keys, Tier tier, Page* page) const;
-  /** The same, and it may wait for the disk. Without a snapshot, it reads the latest rows. */
   bool GetTogether(uint32_t group, const std::vector<Slice>& keys, const SnapshotHandle& snapshot, Page* page) const;
   ReadResult Scan(const ScanRequest& request, Tier tier, Page* page) const;
 
@@ -93,7 +89,6 @@ class Reader {
   /** Reads the row as RocksDB holds it. Then `take` gets its reference, if it is one, and may read the value. */
   template <typename Take>
   ReadResult GetRow(Slice row_key, Tier tier, rocksdb::PinnableSlice* row, Take take) const;
-  bool GetEach(uint32_t group, const std::vector<Slice>& keys, Page* page) const;
   ReadResult Walk(const ScanRequest& request, Tier tier, Page* page) const;
 
   const Instances* instances_;
