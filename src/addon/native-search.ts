@@ -21,6 +21,8 @@ export interface NativeDatabase extends Shareable {
   rows(sql: string, parameters: readonly SqlValue[] | Float64Array): SqlValue[];
   /** The same for columns of numbers. */
   numbers(sql: string, parameters: readonly SqlValue[] | Float64Array): Float64Array;
+  /** For each occurrence of each phrase in the FTS5 table `tokens`: the id of its row, and perhaps its position. */
+  occurrences(phrases: readonly ByteString[], withPositions: boolean): Float64Array;
   /** Statements fail with SEARCH_TIMEOUT after this time. -1 ends the limit. */
   limit(ms: number): void;
 }

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <unordered_map>
+#include <utility>
 
 #include "search/shared.h"
 #include "search/values.h"
@@ -28,21 +29,6 @@ int Tokenize(Fts5Tokenizer*, void* context, int, const char* text, int length,
   return SQLITE_OK;
 }
 
-bool AddTokenizer(sqlite3* connection) {
-  fts5_api* api = nullptr;
-  sqlite3_stmt* statement = nullptr;
-  if (sqlite3_prepare_v2(connection, "SELECT fts5(?)", -1, &statement, nullptr) != SQLITE_OK) return false;
-  sqlite3_bind_pointer(statement, 1, &api, "fts5_api_ptr", nullptr);
-  sqlite3_step(statement);
-  sqlite3_finalize(statement);
-  const auto create = [](void* context, const char**, int, Fts5Tokenizer** made) {
-    *made = static_cast<Fts5Tokenizer*>(context);
-    return SQLITE_OK;
-  };
-  fts5_tokenizer methods{create, [](Fts5Tokenizer*) {}, Tokenize};
-  return api != nullptr && api->xCreateTokenizer(api, "given", connection, &methods, nullptr) == SQLITE_OK;
-}
-
 struct Connection {
   ~Connection() {
     for (const auto& [sql, statement] : statements) sqlite3_finalize(statement);
@@ -61,7 +47,46 @@ struct Connection {
   sqlite3* sqlite = nullptr;
   std::unordered_map<std::string, sqlite3_stmt*> statements;
   Clock::time_point deadline = Clock::time_point::max();
+  /** The result of `collect`, and whether it has positions. */
+  std::vector<double> occurrences;
+  bool with_positions = false;
 };
+
+/** FTS5's function `collect`. Its one call walks all rows of the phrase, which is five times as fast as a step of SQL for each. */
+void Collect(const Fts5ExtensionApi* api, Fts5Context* fts, sqlite3_context* result, int, sqlite3_value**) {
+  const auto take = [](const Fts5ExtensionApi* api, Fts5Context* row, void* own) {
+    auto& connection = *static_cast<Connection*>(own);
+    Fts5PhraseIter phrase;
+    int column = 0;
+    int position = 0;
+    const int status = api->xPhraseFirst(row, 0, &phrase, &column, &position);
+    for (; status == SQLITE_OK && column >= 0; api->xPhraseNext(row, &phrase, &column, &position)) {
+      connection.occurrences.push_back(api->xRowid(row));
+      if (connection.with_positions) connection.occurrences.push_back(position);
+      const size_t count = connection.occurrences.size();
+      if (count > kMaxValues) return SQLITE_TOOBIG;
+      if (count % kStepsPerCheck == 0 && connection.IsLate()) return SQLITE_ABORT;
+    }
+    return status;
+  };
+  if (const int status = api->xQueryPhrase(fts, 0, api->xUserData(fts), take); status != SQLITE_OK) sqlite3_result_error_code(result, status);
+}
+
+bool ExtendFts(Connection* connection) {
+  fts5_api* api = nullptr;
+  sqlite3_stmt* statement = nullptr;
+  if (sqlite3_prepare_v2(connection->sqlite, "SELECT fts5(?)", -1, &statement, nullptr) != SQLITE_OK) return false;
+  sqlite3_bind_pointer(statement, 1, &api, "fts5_api_ptr", nullptr);
+  sqlite3_step(statement);
+  sqlite3_finalize(statement);
+  const auto create = [](void* context, const char**, int, Fts5Tokenizer** made) {
+    *made = static_cast<Fts5Tokenizer*>(context);
+    return SQLITE_OK;
+  };
+  fts5_tokenizer methods{create, [](Fts5Tokenizer*) {}, Tokenize};
+  return api != nullptr && api->xCreateTokenizer(api, "given", connection, &methods, nullptr) == SQLITE_OK &&
+         api->xCreateFunction(api, "collect", connection, Collect, nullptr) == SQLITE_OK;
+}
 
 class Database : public Napi::ObjectWrap<Database> {
  public:
@@ -74,7 +99,7 @@ class Database : public Napi::ObjectWrap<Database> {
     const int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX;
     connection_ = std::make_shared<Connection>();
     // Only this process uses the file. With unix-excl, its connections lock each other without system calls.
-    if (sqlite3_open_v2(path.c_str(), &connection_->sqlite, flags, "unix-excl") != SQLITE_OK || !AddTokenizer(connection_->sqlite)) {
+    if (sqlite3_open_v2(path.c_str(), &connection_->sqlite, flags, "unix-excl") != SQLITE_OK || !ExtendFts(connection_.get())) {
       Failure(info.Env());
       return;
     }
@@ -92,7 +117,7 @@ class Database : public Napi::ObjectWrap<Database> {
     const Napi::Env env = info.Env();
     auto values = Napi::Array::New(env);
     uint32_t count = 0;
-    const bool is_done = Each(info, [&](sqlite3_stmt* statement, int column) {
+    const bool is_done = Each(BytesOf(info[0]), info[1], [&](sqlite3_stmt* statement, int column) {
       if (sqlite3_column_type(statement, column) < SQLITE_TEXT) {
         values.Set(count++, sqlite3_column_double(statement, column));
       } else {
@@ -106,7 +131,14 @@ class Database : public Napi::ObjectWrap<Database> {
   Napi::Value Numbers(const Napi::CallbackInfo& info) {
     std::vector<double> numbers;
     const auto take = [&](sqlite3_stmt* statement, int at) { numbers.push_back(sqlite3_column_double(statement, at)); };
-    return Each(info, take) ? ArrayOf(info.Env(), numbers) : Napi::Value();
+    return Each(BytesOf(info[0]), info[1], take) ? ArrayOf(info.Env(), numbers) : Napi::Value();
+  }
+
+  Napi::Value Occurrences(const Napi::CallbackInfo& info) {
+    if (connection_) connection_->with_positions = info[1].ToBoolean();
+    const bool is_done = Each("SELECT collect(tokens) FROM tokens WHERE tokens MATCH ? LIMIT 1", info[0], [](sqlite3_stmt*, int) {});
+    const std::vector<double> found = connection_ ? std::exchange(connection_->occurrences, {}) : std::vector<double>();
+    return is_done ? ArrayOf(info.Env(), found) : Napi::Value();
   }
 
   void Limit(const Napi::CallbackInfo& info) {
@@ -119,18 +151,19 @@ class Database : public Napi::ObjectWrap<Database> {
  private:
   /** Runs the statement once for each set of its parameters, and passes on all columns of all rows. */
   template <typename Take>
-  bool Each(const Napi::CallbackInfo& info, Take take) {
-    sqlite3_stmt* statement = connection_ ? connection_->Prepared(BytesOf(info[0])) : nullptr;
-    if (statement == nullptr) return Failure(info.Env());
+  bool Each(const std::string& sql, Napi::Value parameters, Take take) {
+    const Napi::Env env = parameters.Env();
+    sqlite3_stmt* statement = connection_ ? connection_->Prepared(sql) : nullptr;
+    if (statement == nullptr) return Failure(env);
     const size_t width = sqlite3_bind_parameter_count(statement);
     const int columns = sqlite3_column_count(statement);
-    const double* numbers = info[1].IsTypedArray() ? info[1].As<Napi::Float64Array>().Data() : nullptr;
-    const auto list = info[1].As<Napi::Object>();
+    const double* numbers = parameters.IsTypedArray() ? parameters.As<Napi::Float64Array>().Data() : nullptr;
+    const auto list = parameters.As<Napi::Object>();
     const size_t runs = width == 0 ? 1 : list.Get("length").As<Napi::Number>().Uint32Value() / width;
     std::vector<std::string> buffers(width);
     size_t taken = 0;
     for (size_t run = 0; run < runs; run++) {
-      const Napi::HandleScope scope(info.Env());
+      const Napi::HandleScope scope(env);
       for (uint32_t at = 0; at < width; at++) {
         if (numbers != nullptr) sqlite3_bind_double(statement, at + 1, numbers[run * width + at]);
         else Bind(statement, at + 1, list.Get(static_cast<uint32_t>(run * width + at)), buffers[at]);
@@ -139,8 +172,8 @@ class Database : public Napi::ObjectWrap<Database> {
       while ((status = sqlite3_step(statement)) == SQLITE_ROW && (taken += columns) <= kMaxValues) {
         for (int column = 0; column < columns; column++) take(statement, column);
       }
-      if (status == SQLITE_ROW) Fail(info.Env(), "The query reads too many entries of the index", "SEARCH_REFUSED");
-      else if (status != SQLITE_DONE) Failure(info.Env());
+      if (status == SQLITE_ROW || (status == SQLITE_TOOBIG && sqlite3_stmt_readonly(statement))) Fail(env, "The query reads too many entries of the index", "SEARCH_REFUSED");
+      else if (status != SQLITE_DONE) Failure(env);
       sqlite3_reset(statement);
       if (status != SQLITE_DONE || run + 1 == runs) sqlite3_clear_bindings(statement);
       if (status != SQLITE_DONE) return false;
@@ -187,6 +220,7 @@ Napi::Function DefineDatabase(Napi::Env env) {
                                 Database::InstanceMethod<&Database::Run>("run"),
                                 Database::InstanceMethod<&Database::Rows>("rows"),
                                 Database::InstanceMethod<&Database::Numbers>("numbers"),
+                                Database::InstanceMethod<&Database::Occurrences>("occurrences"),
                                 Database::InstanceMethod<&Database::Limit>("limit"),
                                 Database::InstanceMethod<&Database::Close>("close")});
 }

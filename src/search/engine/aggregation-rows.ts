@@ -3,7 +3,7 @@
 
 import type { ByteString } from "../../base/index";
 import { fieldNamed } from "../language/definition";
-import type { Definition } from "../language/definition";
+import type { Definition, Field } from "../language/definition";
 import type { Query } from "../language/query";
 import { ROW_BIRTH, ROW_ID } from "../language/reducers";
 import type { AggregateRequest, Wanted } from "../language/requests";
@@ -29,13 +29,16 @@ export function sourceOf(definition: Definition, source: ByteString): ByteString
 export class AggregationRows {
   /** Those that LOAD names, and the fields that the steps use. */
   private readonly wanted: readonly Wanted[];
+  /** Those of the wanted properties. */
+  private readonly fields: readonly (Field | undefined)[];
   private readonly needsBirths: boolean;
+  private readonly needsKeys: boolean;
 
   /** Throws a refusal. */
   constructor(
     private readonly definition: Definition,
     private readonly request: AggregateRequest,
-    { distances }: Query,
+    { distances, nearest }: Query,
   ) {
     const { loaded, loadsAll, addsScores } = request;
     const given = new Set([
@@ -45,7 +48,7 @@ export class AggregationRows {
     ]);
     const read = propertiesRead(request);
     this.needsBirths = read.includes(ROW_BIRTH);
-    const used = read.filter((name) => !given.has(name) && name !== ROW_BIRTH);
+    const used = read.filter((name) => !given.has(name) && name !== ROW_BIRTH && name !== ROW_ID);
     const isKnown = (name: ByteString): boolean =>
       name === "__key" || fieldNamed(definition, name) !== undefined;
     const unknown = used.find((name) => !isKnown(name));
@@ -55,6 +58,16 @@ export class AggregationRows {
       ...loaded.filter(({ source }) => !distances.includes(source)),
       ...used.filter(isKnown).map((name) => ({ source: name, name })),
     ];
+    this.fields = this.wanted.map(({ source }) =>
+      source === "__key" ? undefined : fieldNamed(definition, source),
+    );
+    // Keys break the ties of a sort, until a GROUPBY replaces the rows.
+    const isSorted = request.steps.find(({ kind }) => kind === "sort" || kind === "group")?.kind === "sort";
+    this.needsKeys =
+      isSorted ||
+      nearest !== undefined ||
+      read.includes(ROW_ID) ||
+      this.wanted.some(({ source }) => source === "__key");
   }
 
   /** The sources that the node has to read. undefined if the index has everything. */
@@ -72,15 +85,17 @@ export class AggregationRows {
   *of(run: QueryRun, most: number): Generator<Row> {
     const { store, matches, query } = run;
     const isStored = this.sources === undefined && this.wanted.length > 0;
-    const fields = this.wanted.map(({ source }) => fieldNamed(this.definition, source));
+    const numbers = this.fields.flatMap((field) => field?.number ?? []);
     let position = 0;
     for (const ids of partsOf(matches.ids.subarray(0, Math.min(most, matches.ids.length)), run.check)) {
       const contents = isStored ? store.contentsOf(ids) : undefined;
+      const keys = this.needsKeys ? store.keysOf(ids) : undefined;
       const births = this.needsBirths
         ? store.database.numbers("SELECT birth FROM docs WHERE id = ?", ids)
         : undefined;
-      for (const [at, key] of store.keysOf(ids).entries()) {
-        const row: Row = new Map().set(ROW_ID, key) as Row;
+      for (let at = 0; at < ids.length; at++) {
+        const row: Row = new Map();
+        if (keys !== undefined) row.set(ROW_ID, keys[at]!);
         if (births !== undefined) row.set(ROW_BIRTH, births[at]!);
         if (this.request.addsScores === true) row.set("__score", matches.scores[position++]!);
         for (const [name, distances] of run.distances)
@@ -89,7 +104,7 @@ export class AggregationRows {
         if (contents !== undefined)
           this.fill(
             row,
-            fields.flatMap((field) => (field === undefined ? [] : [contents[at]![field.number]!])),
+            numbers.map((number) => contents[at]![number]!),
           );
         yield row;
       }
@@ -107,13 +122,10 @@ export class AggregationRows {
 
   /** `found` has the values of the wanted properties other than the key. */
   private fill(row: Row, found: readonly Found[]): void {
-    const { definition } = this;
-    let at = 0;
-    for (const { source, name } of this.wanted) {
-      const value =
-        source === "__key"
-          ? row.get(ROW_ID)!
-          : firstValue(definition, fieldNamed(definition, source), found[at++]);
+    const { definition, fields, wanted } = this;
+    for (let each = 0, at = 0; each < wanted.length; each++) {
+      const { source, name } = wanted[each]!;
+      const value = source === "__key" ? row.get(ROW_ID)! : firstValue(definition, fields[each], found[at++]);
       if (value !== null) row.set(name, value);
     }
   }

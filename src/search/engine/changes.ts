@@ -42,6 +42,7 @@ export class Changes {
   readonly removed: number[] = [];
   /** Rising. */
   readonly added: (readonly [id: number, entries: Entries])[] = [];
+  readonly lengths: (readonly [id: number, length: number])[] = [];
   // The parameters of statements.
   private readonly kept: number[] = [];
   private readonly replaced: number[] = [];
@@ -77,6 +78,7 @@ export class Changes {
     this.texts.push({ id, oldTokens: "", tokens: entries.tokens, content });
     this.changeNumbers(id, [], entries.numbers);
     this.added.push([id, entries]);
+    this.lengths.push([id, entries.length]);
     state.documents++;
     state.indexedTotal++;
     state.words += entries.length;
@@ -89,6 +91,7 @@ export class Changes {
     this.texts.push({ id: old.id, oldTokens: old.tokens, tokens: entries.tokens, content });
     this.changeNumbers(old.id, this.numbersOf(old), entries.numbers);
     state.indexedTotal++;
+    if (entries.length !== old.length) this.lengths.push([old.id, entries.length]);
     state.words += entries.length - old.length;
   }
 

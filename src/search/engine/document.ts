@@ -37,7 +37,8 @@ export function itemsOf({ on }: Definition, found: Found): Found {
 }
 
 /** The first value as a reply shows it: a JSON string has no quotes. */
-export function firstText({ on }: Definition, [first]: Found = []): ByteString | undefined {
+export function firstText({ on }: Definition, found: Found = []): ByteString | undefined {
+  const first = found[0];
   return on === "JSON" && first?.startsWith('"') === true ? toUtf8(parseJson(first) as string) : first;
 }
 

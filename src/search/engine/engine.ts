@@ -150,10 +150,7 @@ export class Engine {
   info(job: QueryJob): StoreState & { readonly bytes: number } {
     if (job.readable !== undefined)
       return this.timed(job, (store, check) => {
-        const lengths = store.database.numbers(
-          "SELECT length FROM docs WHERE id = ?",
-          visibleIds(store, job, check),
-        );
+        const lengths = store.lengthsOf(visibleIds(store, job, check));
         const words = lengths.reduce((sum, length) => sum + length, 0);
         return { ...store.state, documents: lengths.length, words, bytes: store.fileBytes };
       });

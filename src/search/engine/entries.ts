@@ -19,7 +19,8 @@ import type { Found } from "./document";
 /** A tag counts as a word. */
 export const TokenKind = { word: "w", stem: "s", sound: "p", missing: "m" } as const;
 const TOKEN_HEAD_BYTES = 3;
-const [NEXT, SAME] = ["\x01", "\x02"];
+export const NEXT = "\x01";
+const SAME = "\x02";
 /** FTS5 cuts tokens at 32 KiB. So the rest of a long one is replaced by a digest. */
 const MAX_TEXT_BYTES = 8192;
 const DIGEST_BYTES = 28;

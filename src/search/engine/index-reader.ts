@@ -5,6 +5,7 @@ import type { NativeDatabase, NativeVectors } from "../../addon/index";
 import type { ByteString } from "../../base/index";
 import type { Definition } from "../language/definition";
 import type { Found } from "./document";
+import { DocumentLengths } from "./document-lengths";
 import { SnapshotVectors } from "./vector-field";
 
 /** Slots from the first up to, but without, the second. */
@@ -35,10 +36,14 @@ export interface Snapshot {
 export type VectorReader = Pick<NativeVectors, "distances" | "close"> &
   Partial<Pick<NativeVectors, "nearest">>;
 
+/** The lengths of less than one document in so many are looked up one by one. */
+const FEW = 50;
+
 export class IndexReader {
   /** By the numbers of their fields. */
   readonly vectors = new Map<number, VectorReader>();
-  protected allIds: Float64Array | undefined;
+  /** Read when a query first needs many. */
+  protected lengths: DocumentLengths | undefined;
 
   constructor(
     readonly definition: Definition,
@@ -55,7 +60,14 @@ export class IndexReader {
 
   /** Of all documents, rising. */
   get ids(): Float64Array {
-    return (this.allIds ??= this.database.numbers("SELECT id FROM docs ORDER BY id", []));
+    return this.allLengths().ids;
+  }
+
+  /** The ids are rising. */
+  lengthsOf(ids: Float64Array): Float64Array {
+    if (this.lengths === undefined && FEW * ids.length < this.state.documents)
+      return this.database.numbers("SELECT length FROM docs WHERE id = ?", ids);
+    return this.allLengths().of(ids);
   }
 
   get fileBytes(): number {
@@ -87,5 +99,11 @@ export class IndexReader {
   close(): void {
     for (const vectors of this.vectors.values()) vectors.close();
     this.database.close();
+  }
+
+  private allLengths(): DocumentLengths {
+    return (this.lengths ??= new DocumentLengths(
+      this.database.numbers("SELECT id, length FROM docs ORDER BY id", []),
+    ));
   }
 }

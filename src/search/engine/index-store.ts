@@ -15,7 +15,6 @@ import type { Document, Found } from "./document";
 import { EntryMaker, digestOf } from "./entries";
 import { IndexReader } from "./index-reader";
 import type { SlotRange, Snapshot } from "./index-reader";
-import { spliced } from "./matches";
 import { VectorField } from "./vector-field";
 
 /** Raise it when tables or tokens change. A file of another format is deleted, and built again. */
@@ -35,7 +34,6 @@ const SCHEMA = `BEGIN;
   CREATE TABLE numbers (field INTEGER, value REAL, id INTEGER, other REAL, PRIMARY KEY (field, value, id, other)) WITHOUT ROWID;
   CREATE TABLE vectors (place INTEGER PRIMARY KEY, bytes TEXT);
   CREATE VIRTUAL TABLE tokens USING fts5 (text, tokenize = given, content = '', columnsize = 0);
-  CREATE VIRTUAL TABLE occurrences USING fts5vocab (tokens, instance);
   CREATE VIRTUAL TABLE vocabulary USING fts5vocab (tokens, row);
   PRAGMA user_version = ${INDEX_FORMAT};
   COMMIT`;
@@ -130,7 +128,7 @@ export class IndexStore extends IndexReader {
     const path = directory && join(directory, FILE);
     if (path === undefined || statSync(`${path}-wal`).size > MAX_LOG_BYTES) return undefined;
     const connection = new (searchAddon().Database)(path);
-    connection.run("BEGIN; SELECT 1 FROM state");
+    connection.run(`PRAGMA cache_size = -${CACHE_KIB}; BEGIN; SELECT 1 FROM state`);
     const vectors = [...this.vectorFields].map(([field, own]) => [field, own.vectors.handle()] as const);
     return [{ definition, state, database: connection.handle(), vectors }, connection];
   }
@@ -209,12 +207,8 @@ export class IndexStore extends IndexReader {
         ),
       );
     }
-    if (this.allIds !== undefined && added.length + removed.length > 0)
-      this.allIds = spliced(
-        this.allIds,
-        removed,
-        added.map(([id]) => id),
-      );
+    this.lengths?.remove(removed);
+    for (const [id, length] of changes.lengths) this.lengths?.set(id, length);
   }
 }
 

@@ -1,4 +1,4 @@
-// Sets of documents with a number for each, and their algebra. Pure.
+// Sets of documents with a number for each, and their algebra. Pure. The loops are written out, because the methods of typed arrays are slow.
 
 export interface Matches {
   /** Rising, and each once. */
@@ -13,17 +13,24 @@ export function scored(ids: Float64Array, score = 0): Matches {
 export const NO_MATCHES = scored(new Float64Array());
 
 /** Sorts the ids in place. Each gets `weight` for every time that it occurs. */
-export function counted(occurrences: Float64Array, weight: number): Matches {
-  const ids = occurrences.every((id, at) => at === 0 || id >= occurrences[at - 1]!)
-    ? occurrences
-    : occurrences.sort();
+export function counted(ids: Float64Array, weight: number): Matches {
+  let rising = 1;
+  while (rising < ids.length && ids[rising - 1]! <= ids[rising]!) rising++;
+  if (rising < ids.length) ids.sort();
   const scores = new Float64Array(ids.length);
   let last = -1;
-  for (const id of ids) {
-    if (id !== ids[last]) ids[++last] = id;
+  for (let at = 0, previous = 0; at < ids.length; at++) {
+    if (ids[at] !== previous) ids[++last] = previous = ids[at]!;
     scores[last]! += weight;
   }
   return { ids: ids.subarray(0, last + 1), scores: scores.subarray(0, last + 1) };
+}
+
+export function scaled(matches: Matches, factor: number): Matches {
+  if (factor === 1) return matches;
+  const scores = matches.scores.slice();
+  for (let at = 0; at < scores.length; at++) scores[at]! *= factor;
+  return { ids: matches.ids, scores };
 }
 
 /** The documents of both sets, and those of only one if that is kept. Scores are added. */
@@ -40,6 +47,14 @@ export function merged(one: Matches, other: Matches, keepsOne: boolean, keepsOth
     scores[count++] = score;
   }
   return { ids: ids.subarray(0, count), scores: scores.subarray(0, count) };
+}
+
+/** Few documents are looked up in many. */
+export function common(one: Matches, other: Matches): Matches {
+  const [few, many] = one.ids.length < other.ids.length ? [one, other] : [other, one];
+  if (16 * few.ids.length > many.ids.length) return merged(one, other, false, false);
+  const { ids, scores } = filtered(few, (id) => positionOf(many.ids, id) >= 0);
+  return { ids, scores: scores.map((score, at) => score + many.scores[positionOf(many.ids, ids[at]!)]!) };
 }
 
 export function union(one: Matches, other: Matches): Matches {
@@ -62,9 +77,9 @@ export function except(matches: Matches, others: Float64Array): Matches {
 }
 
 /** -1 if the id is absent. */
-export function positionOf(ids: Float64Array, id: number): number {
-  let low = 0;
-  for (let high = ids.length; low < high;) {
+export function positionOf(ids: Float64Array, id: number, from = 0, to = ids.length): number {
+  let low = from;
+  for (let high = to; low < high;) {
     const middle = (low + high) >>> 1;
     if (ids[middle]! < id) low = middle + 1;
     else high = middle;
@@ -74,19 +89,6 @@ export function positionOf(ids: Float64Array, id: number): number {
 
 export function without(ids: Float64Array, others: Float64Array): Float64Array {
   return ids.filter((id) => positionOf(others, id) < 0);
-}
-
-/** The ids without some of them, and with higher ones at their end. All lists are rising. */
-export function spliced(ids: Float64Array, removed: Float64Array, added: readonly number[]): Float64Array {
-  const result = new Float64Array(ids.length - removed.length + added.length);
-  let from = 0;
-  for (let gaps = 0; gaps <= removed.length; gaps++) {
-    const to = gaps < removed.length ? positionOf(ids, removed[gaps]!) : ids.length;
-    result.set(ids.subarray(from, to), from - gaps);
-    from = to + 1;
-  }
-  result.set(added, result.length - added.length);
-  return result;
 }
 
 /** Whether one position of each list can be chosen with at most `slop` other words between them. The lists are sorted. */

@@ -14,17 +14,19 @@ import type { IndexReader, SlotRange } from "./index-reader";
 import {
   NO_MATCHES,
   areClose,
+  common,
   counted,
   except,
   filtered,
   merged,
-  positionOf,
+  scaled,
   scored,
   union,
 } from "./matches";
 import type { Matches } from "./matches";
+import { rangeMatches } from "./range-search";
 import { shapeMatches } from "./shape-search";
-import { TermSearch } from "./term-search";
+import { TermSearch, occurrencesOf } from "./term-search";
 
 /** The documents that a query must not see, although the index has them. */
 export interface Visibility {
@@ -66,11 +68,9 @@ export function visibleCounter(
   visibility: Visibility,
   check: () => void,
 ): (condition: Condition) => number {
-  const ids = visibleIds(store, visibility, check);
-  return (condition) =>
-    visibleIds(store, { hiddenSlots: [], readable: undefined }, check, condition).filter(
-      (id) => positionOf(ids, id) >= 0,
-    ).length;
+  const visible = scored(visibleIds(store, visibility, check));
+  const everything = { hiddenSlots: [], readable: undefined };
+  return (condition) => common(visible, scored(visibleIds(store, everything, check, condition))).ids.length;
 }
 
 export class QueryRun {
@@ -136,21 +136,20 @@ export class QueryRun {
 
   private onlyShown(matches: Matches): Matches {
     const { shown } = this;
-    return shown === undefined ? matches : filtered(matches, (id) => positionOf(shown, id) >= 0);
+    return shown === undefined ? matches : common(matches, scored(shown));
   }
 
   private measured(part: object, run: () => Matches): Matches {
     return this.profiler?.measure(part, () => this.onlyShown(run())) ?? run();
   }
 
-  private find(condition: Condition): Matches {
-    return this.measured(condition, () => this.evaluate(condition));
+  /** Matches outside `within` may be left out. */
+  private find(condition: Condition, within?: Float64Array): Matches {
+    return this.measured(condition, () => this.evaluate(condition, within));
   }
 
-  private evaluate(condition: Condition): Matches {
+  private evaluate(condition: Condition, within?: Float64Array): Matches {
     const { store } = this;
-    const idsOf = (sql: string, ...parameters: (ByteString | number)[]): Matches =>
-      counted(store.database.numbers(sql, parameters), 0);
     this.check();
     switch (condition.kind) {
       case "all":
@@ -164,27 +163,14 @@ export class QueryRun {
       case "not":
       case "optional":
         return this.intersection({ kind: "and", children: [condition] });
-      case "weighted": {
-        const { ids, scores } = this.find(condition.child);
-        return { ids, scores: scores.map((score) => score * condition.weight) };
-      }
+      case "weighted":
+        return scaled(this.find(condition.child), condition.weight);
       case "missing":
-        return idsOf(
-          "SELECT doc FROM occurrences WHERE term = ?",
-          tokenOf(condition.field, TokenKind.missing, ""),
-        );
+        return counted(occurrencesOf(store, [[tokenOf(condition.field, TokenKind.missing, "")]]), 0);
       case "keys":
         return counted(store.database.numbers("SELECT id FROM docs WHERE key = ?", condition.keys), 0);
-      case "range": {
-        const { field, min, max } = condition;
-        const bounds = `value ${min.isOpen ? ">" : ">="} ? AND value ${max.isOpen ? "<" : "<="} ?`;
-        return idsOf(
-          `SELECT id FROM numbers WHERE field = ? AND ${bounds}`,
-          field.number,
-          min.value,
-          max.value,
-        );
-      }
+      case "range":
+        return rangeMatches(store, condition, within);
       case "circle": {
         const { field, center, meters } = condition;
         const band = [field.number, center[1] - degreesOf(meters), center[1] + degreesOf(meters)];
@@ -216,14 +202,18 @@ export class QueryRun {
 
   private intersection({ children, slop, isInOrder = false }: Intersection): Matches {
     const required = children.filter(({ kind }) => kind !== "not" && kind !== "optional");
-    let all = required.length === 0 ? scored(this.store.ids) : this.find(required[0]!);
-    for (const child of required.slice(1))
-      if (all.ids.length > 0) all = merged(all, this.find(child), false, false);
+    // A range is cheaper when there are few candidates.
+    const [first, ...rest] = required.toSorted(
+      (one, other) => Number(one.kind === "range") - Number(other.kind === "range"),
+    );
+    let all = first === undefined ? scored(this.store.ids) : this.find(first);
+    for (const child of rest) if (all.ids.length > 0) all = common(all, this.find(child, all.ids));
     for (const child of children) {
       const before = all;
       if (child.kind === "optional")
         all = this.measured(child, () => merged(before, this.find(child.child), true, false));
-      if (child.kind === "not") all = this.measured(child, () => except(before, this.find(child.child).ids));
+      if (child.kind === "not")
+        all = this.measured(child, () => except(before, this.find(child.child, before.ids).ids));
     }
     if ((slop === undefined && !isInOrder) || all.ids.length === 0) return all;
     const texts = required.map((child) => termsOf(child).filter(({ fields }) => fields[0]?.type === "TEXT"));
@@ -271,7 +261,7 @@ export class QueryRun {
     if (best.length < count) best = this.exactlyNearest(nearest, allowed?.ids);
     this.distances.set(nearest.name!, new Map(best));
     const found = scored(Float64Array.from(best, ([id]) => id).sort());
-    return allowed === undefined ? scored(found.ids, 1) : merged(found, allowed, false, false);
+    return allowed === undefined ? scored(found.ids, 1) : common(found, allowed);
   }
 
   /** Keeps all vectors that are as near as the last one. Their keys decide later, so the result does not depend on the shards. */
@@ -307,17 +297,17 @@ export class QueryRun {
     }
   }
 
-  private withDocumentScores({ ids, scores }: Matches): Matches {
+  private withDocumentScores(matches: Matches): Matches {
     const { scorer, store } = this;
     const { score, scoreField } = store.definition;
-    if (scorer === undefined) return { ids, scores };
-    const own =
-      scoreField === undefined
-        ? undefined
-        : store.database.numbers("SELECT score FROM docs WHERE id = ?", ids);
+    if (scorer === undefined) return matches;
+    const { ids, scores } = scorer === "DOCSCORE" ? scored(matches.ids, 1) : matches;
+    if (scoreField === undefined) return scaled({ ids, scores }, score);
     return {
       ids,
-      scores: scores.map((found, at) => (scorer === "DOCSCORE" ? 1 : found) * (own?.[at] ?? score)),
+      scores: store.database
+        .numbers("SELECT score FROM docs WHERE id = ?", ids)
+        .map((own, at) => own * scores[at]!),
     };
   }
 }

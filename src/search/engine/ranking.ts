@@ -16,6 +16,8 @@ import type { QueryRun } from "./query-run";
 
 /** With fewer matches, all are read. */
 const MANY = 200;
+/** Making a hit costs as much as passing this many keys. */
+const KEYS_PER_HIT = 8;
 /** The node joins the hits of all shards in one turn. */
 const MAX_HITS = 100_000;
 
@@ -79,18 +81,44 @@ function* hitsOf(
 
 /** Many matches may have the score of the last wanted one, as all do for `*`. The first of these are found in the order of the keys. */
 function bestByScore({ matches, store, check }: QueryRun, wanted: number): Float64Array {
-  const { scores } = matches;
-  const lowest = scores.every((score) => score === scores[0]) ? scores[0]! : scores.toSorted().at(-wanted)!;
-  const better = filtered(matches, (_, at) => scores[at]! > lowest).ids;
-  const tied = filtered(matches, (_, at) => scores[at] === lowest).ids;
-  for (let rows = 2 * wanted; rows < tied.length; rows *= 8) {
+  const { ids, scores } = matches;
+  const lowest = highest(scores, wanted);
+  const better: number[] = [];
+  let ties = 0;
+  for (let at = 0; at < ids.length; at++) {
+    if (scores[at]! > lowest) better.push(ids[at]!);
+    else if (scores[at] === lowest) ties++;
+  }
+  // With evenly spread ties, the first try is enough.
+  for (
+    let rows = Math.ceil((2 * wanted * store.state.documents) / ties);
+    rows < KEYS_PER_HIT * ties;
+    rows *= 4
+  ) {
     check();
     const first = store.database
       .numbers("SELECT id FROM docs ORDER BY key LIMIT ?", [rows])
-      .filter((id) => positionOf(tied, id) >= 0);
-    if (better.length + first.length >= wanted) return Float64Array.from([...better, ...first]);
+      .filter((id) => scores[positionOf(ids, id)] === lowest);
+    if (better.length + first.length >= wanted)
+      return Float64Array.from([...better, ...first.subarray(0, wanted)]);
   }
   return filtered(matches, (_, at) => scores[at]! >= lowest).ids;
+}
+
+/** The score of this rank. The highest has the rank 1. */
+function highest(scores: Float64Array, rank: number): number {
+  const kept = new Float64Array(2 * rank + 256);
+  let [count, limit] = [0, -Infinity];
+  const trim = (): number => {
+    kept.subarray(0, count).sort().reverse();
+    count = rank;
+    return kept[rank - 1]!;
+  };
+  for (let at = 0; at < scores.length; at++) {
+    if (scores[at]! > limit) kept[count++] = scores[at]!;
+    if (count === kept.length) limit = trim();
+  }
+  return trim();
 }
 
 /** Walks the numbers in their order until it has passed enough matches, and all that are tied with the last one. */

@@ -6,7 +6,7 @@ import type { Shape } from "../language/shapes";
 import { parseJson } from "./document";
 import { axisOf } from "./entries";
 import type { IndexReader } from "./index-reader";
-import { counted, except, filtered, merged } from "./matches";
+import { common, counted, except, filtered } from "./matches";
 import type { Matches } from "./matches";
 
 /** A document with several shapes matches if one of them does. It is DISJOINT if none of them intersects. */
@@ -26,7 +26,7 @@ export function shapeMatches(
     );
   const candidates = shape.extents
     .map((extent, axis) => overlapping(axis, ...extent))
-    .reduce((all, each) => merged(all, each, false, false));
+    .reduce((all, each) => common(all, each));
   const holds = relationTest(relation === "DISJOINT" ? "INTERSECTS" : relation, shape);
   const found = filtered(candidates, (id) => {
     const texts = store.contentsOf(Float64Array.of(id))[0]![field.number]!;

@@ -6,17 +6,29 @@ import type { Field } from "../language/definition";
 import type { Pattern, Term } from "../language/query";
 import type { QueryOptions } from "../language/requests";
 import { editDistance } from "../language/text";
-import { TokenKind, tokenOf, wordOf } from "./entries";
+import { NEXT, TokenKind, tokenOf, wordOf } from "./entries";
 import type { IndexReader } from "./index-reader";
-import { NO_MATCHES, counted, positionOf, scored, union } from "./matches";
+import { NO_MATCHES, counted, positionOf, scaled, scored, union } from "./matches";
 import type { Matches } from "./matches";
 
 /** The usual parameters of Okapi BM25. */
 const [K1, B] = [1.2, 0.75];
 const WORDS_A_PAGE = 10_000;
 
-/** A condition on the table `occurrences`, and its parameters. */
-type Lookup = readonly [where: string, parameters: readonly ByteString[]];
+/** Some tokens, or all that begin with one. */
+type Lookup = readonly [tokens: readonly ByteString[], isPrefix?: boolean];
+
+/** The ids of documents, each as often as it has a token. With `withPositions`, each is followed by the position. */
+export function occurrencesOf(
+  { database }: IndexReader,
+  [tokens, isPrefix]: Lookup,
+  withPositions = false,
+): Float64Array {
+  const phrases = tokens.map(
+    (token) => `"${NEXT}${token.replaceAll('"', '""')}"${isPrefix === true ? "*" : ""}`,
+  );
+  return database.occurrences(phrases, withPositions);
+}
 
 /** Tells whether a word fits a pattern. */
 export function matcherOf(pattern: Pattern): (word: ByteString) => boolean {
@@ -35,31 +47,31 @@ export class TermSearch {
     private readonly check: () => void,
   ) {}
 
-  /** The word as it is written and the words of its stem count as two terms, so the former ranks higher. */
+  /** The word as it is written, the words of its stem and those of its sound count as separate terms. So the first ranks highest. */
   matches(term: Term): Matches {
-    const { fields } = term;
-    const ofVariant = (lookups: readonly Lookup[]): Matches => {
-      const found = lookups.map(([where, parameters], at) =>
-        counted(
-          this.store.database.numbers(`SELECT doc FROM occurrences WHERE ${where}`, parameters),
-          fields[at]!.weight,
-        ),
-      );
-      const frequencies = found.reduce(union, NO_MATCHES);
-      return fields[0]?.type === "TAG" ? scored(frequencies.ids) : this.withScores(frequencies);
-    };
-    return this.variantsOf(term).map(ofVariant).reduce(union);
+    const { fields, pattern, stem } = term;
+    const [written, ...others] = this.variantsOf(term).map((lookups) =>
+      lookups
+        .map((lookup, at) => counted(occurrencesOf(this.store, lookup), fields[at]!.weight))
+        .reduce(union, NO_MATCHES),
+    ) as [Matches, ...Matches[]];
+    if (fields[0]?.type === "TAG") return scored(written.ids);
+    const own = this.withScores(written);
+    return others.reduce((all, frequencies, at) => {
+      // A word that is its own stem has no second token. It counts in both variants all the same.
+      if (at > 0 || stem !== pattern.text) return union(all, this.withScores(frequencies));
+      return frequencies.ids.length === 0
+        ? scaled(own, 2)
+        : union(own, this.withScores(union(written, frequencies)));
+    }, own);
   }
 
   /** The sorted positions of these terms in each of the documents. */
   positions(terms: readonly Term[], ids: Float64Array): number[][] {
     const positions = Array.from(ids, (): number[] => []);
-    for (const [where, parameters] of terms.flatMap((term) => this.variantsOf(term).flat())) {
+    for (const lookup of terms.flatMap((term) => this.variantsOf(term).flat())) {
       this.check();
-      const pairs = this.store.database.numbers(
-        `SELECT doc, offset FROM occurrences WHERE ${where}`,
-        parameters,
-      );
+      const pairs = occurrencesOf(this.store, lookup, true);
       for (let at = 0; at < pairs.length; at += 2)
         positions[positionOf(ids, pairs[at]!)]?.push(pairs[at + 1]!);
     }
@@ -95,48 +107,41 @@ export class TermSearch {
   /** For each variant of the term, one lookup for each field. */
   private variantsOf({ fields, pattern, stem, sound }: Term): readonly (readonly Lookup[])[] {
     const written = fields.map((field): Lookup => {
-      const token = tokenOf(field, TokenKind.word, pattern.text);
-      if (pattern.kind === "exact") return ["term = ?", [token]];
-      if (pattern.kind === "prefix") return ["term >= ? AND term < ?", [token, prefixEnd(token)!]];
-      return [
-        "term = ?",
-        Array.from(this.words(field, pattern).keys(), (word) => tokenOf(field, TokenKind.word, word)),
-      ];
+      const isSingle = pattern.kind === "exact" || pattern.kind === "prefix";
+      const words = isSingle ? [pattern.text] : [...this.words(field, pattern).keys()];
+      return [words.map((word) => tokenOf(field, TokenKind.word, word)), pattern.kind === "prefix"];
     });
     if (stem === undefined) return [written];
-    const stemmed = fields.map((field): Lookup => {
-      const kinds = stem === pattern.text ? [TokenKind.stem] : [TokenKind.stem, TokenKind.word];
-      return [
-        "term = ?",
-        field.flags.includes("NOSTEM") ? [] : kinds.map((kind) => tokenOf(field, kind, stem)),
-      ];
-    });
-    // A word that is its own stem has no second token. It counts in both variants all the same.
-    const withOwn = stemmed.map(([where, tokens], at): Lookup => [where, [...tokens, ...written[at]![1]]]);
-    const variants = [written, stem === pattern.text ? withOwn : stemmed];
-    if (sound === undefined) return variants;
-    return [...variants, fields.map((field) => ["term = ?", [tokenOf(field, TokenKind.sound, sound)]])];
+    const kinds = stem === pattern.text ? [TokenKind.stem] : [TokenKind.stem, TokenKind.word];
+    const stemmed = fields.map((field): Lookup => [
+      field.flags.includes("NOSTEM") ? [] : kinds.map((kind) => tokenOf(field, kind, stem)),
+    ]);
+    if (sound === undefined) return [written, stemmed];
+    return [written, stemmed, fields.map((field) => [[tokenOf(field, TokenKind.sound, sound)]])];
   }
 
-  private withScores({ ids, scores: frequencies }: Matches): Matches {
+  private withScores(matches: Matches): Matches {
     const { scorer, store } = this;
-    if (store.definition.options.includes("NOFREQS")) frequencies.fill(1);
+    const { ids, scores: frequencies } = store.definition.options.includes("NOFREQS")
+      ? scored(matches.ids, 1)
+      : matches;
     if (scorer === undefined || scorer === "DISMAX" || scorer === "DOCSCORE")
       return { ids, scores: frequencies };
     const { documents, words } = store.state;
-    const sizes = store.database.numbers(
-      `SELECT ${scorer === "TFIDF" ? "peak" : "length"} FROM docs WHERE id = ?`,
-      ids,
-    );
+    const sizes =
+      scorer === "TFIDF"
+        ? store.database.numbers("SELECT peak FROM docs WHERE id = ?", ids)
+        : store.lengthsOf(ids);
     if (scorer.startsWith("TFIDF")) {
       const rarity = Math.log2(1 + documents / ids.length);
       return { ids, scores: frequencies.map((frequency, at) => (rarity * frequency) / (sizes[at]! || 1)) };
     }
     const rarity = Math.log(1 + (documents - ids.length + 0.5) / (ids.length + 0.5));
-    const damping = (at: number): number => K1 * (1 - B + (B * sizes[at]! * documents) / (words || 1));
-    return {
-      ids,
-      scores: frequencies.map((frequency, at) => (rarity * frequency * (K1 + 1)) / (frequency + damping(at))),
-    };
+    const scores = new Float64Array(ids.length);
+    for (let at = 0; at < ids.length; at++) {
+      const damping = K1 * (1 - B + (B * sizes[at]! * documents) / (words || 1));
+      scores[at] = (rarity * frequencies[at]! * (K1 + 1)) / (frequencies[at]! + damping);
+    }
+    return { ids, scores };
   }
 }

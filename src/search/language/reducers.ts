@@ -33,6 +33,7 @@ type Maker = (property: (name?: ByteString) => (row: Row) => Value, words: Words
 const MAX_SAMPLE = 1000;
 
 function numbersIn(value: Value): number[] {
+  if (typeof value === "number") return Number.isNaN(value) ? [] : [value];
   return (isList(value) ? value : [value]).map(asNumber).filter((each) => !Number.isNaN(each));
 }
 
@@ -116,8 +117,9 @@ const MAKERS: Readonly<Record<string, Maker>> = {
   // The rows with the lowest hashes are a fair sample, however they are divided among the shards.
   RANDOM_SAMPLE(property, words): Reducer<(readonly [rank: number, value: Value])[]> {
     const [read, size] = [property(), words.integer("RANDOM_SAMPLE", 1, MAX_SAMPLE)];
+    const idOf = property(ROW_ID);
     return {
-      of: (row) => (read(row) === null ? [] : [[keyHashOfString(asText(row.get(ROW_ID)!)), read(row)]]),
+      of: (row) => (read(row) === null ? [] : [[keyHashOfString(asText(idOf(row))), read(row)]]),
       merge: (one, other) =>
         one.length === size && other.every(([rank]) => rank >= one[size - 1]![0])
           ? one

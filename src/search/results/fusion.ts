@@ -59,7 +59,7 @@ function sourcesOf({ fusion: { scoreName }, later, scoreNames }: HybridRequest):
   if (isBare) sources.set("__key", "__key");
   if (isBare || scoreName !== "__score") sources.set(scoreName, "__score");
   for (const name of propertiesRead(later)) {
-    if (sources.has(name) || scoreNames.includes(name) || name === ROW_BIRTH) continue;
+    if (sources.has(name) || scoreNames.includes(name) || name === ROW_BIRTH || name === ROW_ID) continue;
     if (name === "__key" || name === "__score") sources.set(name, name);
     else if (later.loadsAll !== true) throw refusal(`Property \`${name}\` is not loaded`);
   }

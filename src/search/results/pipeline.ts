@@ -66,7 +66,7 @@ export function propertiesRead({ steps }: AggregateRequest): readonly ByteString
     for (const name of step.kind === "group"
       ? [...step.by, ...step.reducers.flatMap(({ names }) => names)]
       : used) {
-      if (made.has(name) || (isGrouped && name === ROW_BIRTH)) continue;
+      if (made.has(name) || (isGrouped && (name === ROW_BIRTH || name === ROW_ID))) continue;
       if (isGrouped) throw refusal(`Property \`${name}\` not loaded nor in schema`);
       read.add(name);
     }
@@ -157,7 +157,8 @@ export class Pipeline {
     const merged = new Map<ByteString, Group>();
     for (const group of groups) {
       this.check();
-      const name = encodeJson(group[0]);
+      const only = group[0].length === 1 ? group[0][0] : undefined;
+      const name = typeof only === "string" ? `"${only}` : encodeJson(group[0]);
       const states = merged.get(name)?.[1];
       if (states !== undefined)
         reducers.forEach((reducer, at) => (states[at] = reducer.merge(states[at], group[1][at])));
@@ -182,8 +183,11 @@ function* groupsOf({ by, reducers }: Grouping, rows: Iterable<Row>): Generator<G
     const value = row.get(by[chosen.length]!) ?? null;
     for (const item of isList(value) ? value : [value]) yield* combinations(row, [...chosen, item]);
   }
-  for (const row of rows)
-    for (const values of combinations(row, [])) yield [values, reducers.map((reducer) => reducer.of(row))];
+  for (const row of rows) {
+    const own = by.map((name) => row.get(name) ?? null);
+    for (const values of own.some(isList) ? combinations(row, []) : [own])
+      yield [values, reducers.map((reducer) => reducer.of(row))];
+  }
 }
 
 function* limited(rows: Iterable<Row>, offset: number, count: number): Generator<Row, void> {

@@ -115,6 +115,35 @@ test("a query sees the writes before it in its pipeline", () => {
   ]);
 });
 
+test("ranks and counts stay right while many documents come, change and go", () => {
+  const { run } = newShop();
+  const lengths = new Map<string, number>();
+  for (let step = 0; step < 1500; step++) {
+    const [key, length] = [`m:${String((step * 37) % 600).padStart(3, "0")}`, 1 + ((step * 11) % 7)];
+    if (step === 0) run("FT.CREATE many PREFIX 1 m: SCHEMA t TEXT n NUMERIC");
+    if (step % 11 === 4) lengths.delete(key);
+    else lengths.set(key, length);
+    run(
+      step % 11 === 4
+        ? `DEL ${key}`
+        : `HSET ${key} t 'word${" more".repeat(length - 1)} ${key.slice(2)}' n ${length}`,
+    );
+    if (step % 100 !== 99) continue;
+    const shortest = [...lengths]
+      .sort(([a, one], [b, other]) => one - other || (a < b ? -1 : 1))
+      .map(([each]) => each);
+    expect(run("FT.SEARCH many word NOCONTENT")).toEqual([lengths.size, ...shortest.slice(0, 10)]);
+    expect(run("FT.SEARCH many * NOCONTENT")).toEqual([
+      lengths.size,
+      ...[...lengths.keys()].sort().slice(0, 10),
+    ]);
+    const [first] = shortest;
+    expect(
+      ["[1 9]", "[(1 9]"].map((range) => run(`FT.SEARCH many '${first!.slice(2)} @n:${range}' NOCONTENT`)),
+    ).toEqual([[1, first], [0]]);
+  }
+});
+
 test("FT.CONFIG sets the dialect of queries that name none", () => {
   const { run } = newShop();
   expect(run("FT.CONFIG SET default_dialect 2")).toBe("OK");
