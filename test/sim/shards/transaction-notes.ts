@@ -48,6 +48,7 @@ export class TransactionNotes {
   /** Commands that have joined the transaction of an earlier one. */
   private readonly followers = new WeakSet<Operation>();
   private readonly firstWaits = new WeakMap<Operation, Pick<Operation, "nowMs" | "order">>();
+  private readonly running = new WeakMap<ClusterProcess, Set<TransactionCommand>>();
   /** The read that is being answered. */
   private answering: OptimisticRead | undefined;
 
@@ -56,13 +57,18 @@ export class TransactionNotes {
     private readonly processes: () => readonly ClusterProcess[],
   ) {}
 
-  /** No group has a record or a lock of a transaction any more. */
+  /**
+   * No group has a record or a lock of a transaction any more, and no node tries one. After a leap of the clocks, a shared transaction
+   * may be put off for seconds, and take effect when all its clients have left.
+   */
   get haveEnded(): boolean {
-    return this.processes().every((process) =>
-      process.replicas.every(
-        ({ group, evaluator }) =>
-          participantOf(process, group.id).records.isEmpty && evaluator.locks.count === 0,
-      ),
+    return this.processes().every(
+      (process) =>
+        this.running.get(process)!.size === 0 &&
+        process.replicas.every(
+          ({ group, evaluator }) =>
+            participantOf(process, group.id).records.isEmpty && evaluator.locks.count === 0,
+        ),
     );
   }
 
@@ -153,6 +159,8 @@ export class TransactionNotes {
       return runBlind(command, done);
     };
     const followersOf = watchFollowers(process);
+    const running = new Set<TransactionCommand>();
+    this.running.set(process, running);
     const run = coordinator.run.bind(coordinator);
     coordinator.run = (command, done, earlier) => {
       if (command instanceof AllKeysLock || command instanceof SpanningRun)
@@ -168,7 +176,9 @@ export class TransactionNotes {
         shareNotes(operation, follower, at + 1);
       });
       if (command.short !== undefined) this.followShortForm(command.short, operation);
+      running.add(command);
       const ended: typeof done = (end) => {
+        running.delete(command);
         if (end === "waiting" || end === "leaderless") this.keepFirstWait(operation, end === "waiting");
         done(end);
       };
