@@ -1,11 +1,13 @@
 // `npm run bench:search`: compares the vector search with Faiss's HNSW, and measures what an index costs a writer.
 //
 // The vectors are the images of Debian's package `dataset-fashion-mnist`. Faiss runs in Python: `pip install faiss-cpu`.
-// Faiss is called in its own process, while Basalt's times include the protocol and the writing of the index's files.
-import { execFileSync } from "node:child_process";
+// Faiss is called in its own process, while Basalt's times include the protocol and the writing of the index's files. Their queries take turns.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
 import { gunzipSync } from "node:zlib";
 import { Redis } from "ioredis";
 import { BasaltError } from "../../src/base/index";
@@ -15,6 +17,7 @@ import type { GivenOptions, ProgramHelp } from "../command-line";
 import { diskDirectory } from "../measure/index";
 import { thousands } from "../report/index";
 import { ServerProcess, serverKinds } from "../servers/index";
+import { median } from "../statistics";
 import { caughtUp, compareWrites } from "./writes";
 
 /** This file is compiled to build/bench/search/main.js. */
@@ -24,6 +27,8 @@ const PIXELS = 784;
 const GRAPH = { links: 16, buildBreadth: 200, searchBreadth: 64 };
 /** The filter keeps one vector of so many. */
 const MODULUS = 100;
+/** Both threads of a query need some thousands of runs until V8 has compiled their code. */
+const PASSES = { warming: 10, timed: 9 };
 
 const help = {
   command: "npm run bench:search",
@@ -43,7 +48,6 @@ type Neighbours = readonly (readonly number[])[];
 interface FaissResult extends Readonly<Record<"found" | "nearest" | "nearestFiltered", Neighbours>> {
   readonly version: string;
   readonly buildMs: number;
-  readonly queryMs: number;
 }
 
 function imagesOf(name: string, length: number): Buffer[] {
@@ -76,9 +80,17 @@ async function compareVectors(client: Redis, options: Options): Promise<void> {
     searchBreadth,
     MODULUS,
   ];
-  const faiss = JSON.parse(
-    execFileSync(options.text("python")!, words.map(String), { encoding: "utf8", maxBuffer: 2 ** 26 }),
-  ) as FaissResult;
+  // It ends with its input, also when this process dies.
+  const python = spawn(options.text("python")!, words.map(String), { stdio: ["pipe", "pipe", "inherit"] });
+  await once(python, "spawn");
+  const lines = createInterface(python.stdout)[Symbol.asyncIterator]();
+  const answer = async (): Promise<unknown> => {
+    const line = await lines.next();
+    if (line.done === true)
+      throw new BasaltError("NOT_INSTALLED", "Python has failed. Does it have faiss-cpu?");
+    return JSON.parse(line.value);
+  };
+  const faiss = (await answer()) as FaissResult;
 
   const vectors = imagesOf("train", count);
   for (let first = 0; first < count; first += 500)
@@ -113,17 +125,23 @@ async function compareVectors(client: Redis, options: Options): Promise<void> {
     }
     return [found, (performance.now() - beganMs) / queryCount];
   };
-  // Both threads of a query need some thousands of runs until V8 has compiled their code.
-  for (let pass = 0; pass < 4; pass++) await search("*");
-  const [[found, queryMs], [filtered, filteredMs]] = [await search("*"), await search("@part:{0}")];
-  const times = (own: number, other: number): string =>
-    `${own.toFixed(2)} against ${other.toFixed(2)}, ${(own / other).toFixed(2)} ×`;
+  for (let pass = 0; pass < PASSES.warming; pass++) await search("*");
+  const [own, others]: [number[], number[]] = [[], []];
+  for (let pass = 0; pass < PASSES.timed; pass++) {
+    own.push((await search("*"))[1]);
+    python.stdin.write("\n");
+    others.push((await answer()) as number);
+  }
+  python.stdin.end();
+  const [[found], [filtered, filteredMs]] = [await search("*"), await search("@part:{0}")];
+  const times = (one: number, other: number): string =>
+    `${one.toFixed(2)} against ${other.toFixed(2)}, ${(one / other).toFixed(2)} ×`;
   say(`${thousands(count)} vectors, Basalt against Faiss ${faiss.version}`);
   say(
     `  recall of the nearest ten: ${recall(found, faiss.nearest)} against ${recall(faiss.found, faiss.nearest)}`,
   );
   say(`  seconds of the build: ${times(buildMs / 1000, faiss.buildMs / 1000)}`);
-  say(`  milliseconds of a query: ${times(queryMs, faiss.queryMs)}`);
+  say(`  milliseconds of a query: ${times(median(own), median(others))}`);
   say(
     `  with a filter that keeps 1 %: recall ${recall(filtered, faiss.nearestFiltered)}, ${filteredMs.toFixed(2)} ms`,
   );

@@ -1,4 +1,5 @@
-"""Measures Faiss's HNSW for main.ts, and finds the true neighbours. Prints JSON.
+"""Measures Faiss's HNSW for main.ts, and finds the true neighbours. Prints a line of JSON.
+Then, for each line of its input, it runs all queries, and prints the milliseconds of one.
 
 Arguments: the folder of the images, the numbers of vectors and queries, M, the breadths of build and search, and the filter's modulus.
 """
@@ -25,13 +26,20 @@ graph.hnsw.efConstruction, graph.hnsw.efSearch = build_breadth, search_breadth
 start = time.perf_counter()
 graph.add(vectors)
 built = time.perf_counter()
-found = [graph.search(query[None], 10)[1][0].tolist() for query in queries]
-searched = time.perf_counter()
+
+
+def search():
+    return [graph.search(query[None], 10)[1][0].tolist() for query in queries]
+
+
 print(json.dumps({
     "version": faiss.__version__,
     "buildMs": 1000 * (built - start),
-    "queryMs": 1000 * (searched - built) / len(queries),
-    "found": found,
+    "found": search(),
     "nearest": faiss.knn(queries, vectors, 10)[1].tolist(),
     "nearestFiltered": (faiss.knn(queries, vectors[::modulus].copy(), 10)[1] * modulus).tolist(),
-}))
+}), flush=True)
+for _ in sys.stdin:
+    start = time.perf_counter()
+    search()
+    print(1000 * (time.perf_counter() - start) / len(queries), flush=True)
