@@ -11,7 +11,7 @@ export { asText, decodeJson, encodeJson, isList, numberText } from "./language/v
 export type { Value } from "./language/values";
 export { Words, refusal, shown, timeout } from "./language/words";
 export { fusedRows } from "./results/fusion";
-export { firstOf, pageOf } from "./results/hits";
+export { decodeHits, firstOf, pageOf } from "./results/hits";
 export type { Hit, Hits } from "./results/hits";
 export { MAX_ANSWER_BYTES, linesIn, toLines, tooLarge } from "./results/pipeline";
 export { joinedProfile } from "./results/profile";

@@ -14,7 +14,7 @@ import type { Synonyms } from "../language/query-parser";
 import { parseAggregate, parseSearch, parseSpellCheck } from "../language/requests";
 import type { QueryOptions } from "../language/requests";
 import { refusal, timeout } from "../language/words";
-import type { Hits } from "../results/hits";
+import { encodeHits } from "../results/hits";
 import { MAX_ANSWER_BYTES, Pipeline, linesIn, rowsIn, toLines, tooLarge } from "../results/pipeline";
 import { Profiler } from "../results/profile";
 import type { ProfileNode } from "../results/profile";
@@ -121,11 +121,12 @@ export class Engine {
     const open = this.stores.get(store);
     this.stores.delete(store);
     try {
+      // SQLite neither writes nor syncs a deleted file when it closes it.
       if (deleted === undefined) open?.save();
+      else rmSync(deleted, { recursive: true, force: true });
     } finally {
       open?.close();
     }
-    if (deleted !== undefined) rmSync(deleted, { recursive: true, force: true });
   }
 
   /** Returns when the next document is due. */
@@ -198,7 +199,8 @@ export class Engine {
     });
   }
 
-  search(job: QueryJob): Hits {
+  /** Returns the encoded hits. */
+  search(job: QueryJob): ByteString {
     const request = parseSearch(job.words);
     return this.querying(job, request, (store, query, check) => {
       const forbidding = store.definition.options.find(
@@ -210,7 +212,14 @@ export class Engine {
         knownField(store.definition, name, "TEXT");
       const ranksByScore = request.sort === undefined && query.nearest === undefined && request.count > 0;
       const scorer = ranksByScore || request.withScores === true ? request.scorer : undefined;
-      return bestHits(new QueryRun(store, query, job, scorer, check, profilerFor(job)), request);
+      const found = bestHits(new QueryRun(store, query, job, scorer, check, profilerFor(job)), request);
+      // A longer string might not be possible at all.
+      if (
+        found.hits.reduce((sum, { key, sortValue }) => sum + key.length + bytesIn(sortValue), 0) >
+        MAX_ANSWER_BYTES
+      )
+        throw tooLarge();
+      return encodeHits(found);
     });
   }
 

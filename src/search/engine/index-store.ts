@@ -216,9 +216,10 @@ function openDatabase(directory: string | undefined): NativeDatabase {
   if (directory !== undefined) mkdirSync(directory, { recursive: true });
   const database = new (searchAddon().Database)(directory === undefined ? ":memory:" : join(directory, FILE));
   try {
-    // The file may lose its last transactions with the power, but it stays whole.
+    // The file may lose its last transactions with the power, but it stays whole. A new file has nothing to lose, and its syncs
+    // would delay the first query.
     database.run(
-      `PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
+      `PRAGMA synchronous = OFF; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
        PRAGMA wal_autocheckpoint = 8000; PRAGMA journal_size_limit = 67108864; PRAGMA cache_size = -${CACHE_KIB}`,
     );
     const [format] = database.numbers("PRAGMA user_version", []);

@@ -64,7 +64,8 @@ export function parseQuery(
 
 class QueryParser {
   private readonly scanner: QueryScanner;
-  private readonly stopwords: ReadonlySet<ByteString>;
+  /** Made for the first word. */
+  private stopwords: ReadonlySet<ByteString> | undefined;
   private readonly language: string;
   private readonly distances: ByteString[] = [];
   /** All terms with a sound. */
@@ -79,7 +80,6 @@ class QueryParser {
     private readonly check: () => void,
   ) {
     this.scanner = new QueryScanner(options);
-    this.stopwords = new Set(options.keepsStopwords ? [] : definition.stopwords);
     this.language = options.language ?? definition.language;
   }
 
@@ -264,6 +264,7 @@ class QueryParser {
       checkEmptyIsIndexed(fields);
       return exact("");
     }
+    this.stopwords ??= new Set(this.options.keepsStopwords ? [] : this.definition.stopwords);
     const words = wordsOf(text, this.language, this.stopwords);
     const [word] = words;
     if (word === undefined) return undefined;

@@ -2,7 +2,7 @@
 
 import type { ByteString } from "../../base/index";
 import type { SearchRequest } from "../language/requests";
-import { compareValues } from "../language/values";
+import { compareValues, decodeJson, encodeJson } from "../language/values";
 import type { Value } from "../language/values";
 import type { ProfileNode } from "./profile";
 
@@ -25,6 +25,28 @@ export interface Hits {
   /** The count of KNN, whose distance is the last one. Then `hits` has the nearest documents, in the order of that distance. */
   readonly nearest?: number | undefined;
   readonly profile?: ProfileNode | undefined;
+}
+
+type PackedHit = readonly [key: ByteString, score: number, sortValue: Value, ...distances: (number | null)[]];
+
+/** JSON, with a list for each hit. One string passes between threads and nodes much faster than many objects. */
+export function encodeHits({ hits, ...head }: Hits): ByteString {
+  return encodeJson([
+    head,
+    hits.map(({ key, score, sortValue, distances }): PackedHit => [key, score, sortValue, ...distances]),
+  ]);
+}
+
+export function decodeHits(text: ByteString): Hits {
+  const [head, packed] = decodeJson(text) as [Omit<Hits, "hits">, PackedHit[]];
+  const hitOf = (hit: PackedHit): Hit => ({
+    key: hit[0],
+    score: hit[1],
+    distances: hit.slice(3) as number[],
+    sortValue: hit[2],
+    content: "",
+  });
+  return Object.assign(head, { hits: packed.map(hitOf) });
 }
 
 export type Order = (one: Hit, other: Hit) => number;

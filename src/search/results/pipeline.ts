@@ -178,16 +178,20 @@ export class Pipeline {
 
 /** A row with a list belongs to a group for each of its items. */
 function* groupsOf({ by, reducers }: Grouping, rows: Iterable<Row>): Generator<Group> {
-  function* combinations(row: Row, chosen: readonly Value[]): Generator<readonly Value[], void, void> {
-    if (chosen.length === by.length) return yield chosen;
-    const value = row.get(by[chosen.length]!) ?? null;
-    for (const item of isList(value) ? value : [value]) yield* combinations(row, [...chosen, item]);
-  }
   for (const row of rows) {
     const own = by.map((name) => row.get(name) ?? null);
-    for (const values of own.some(isList) ? combinations(row, []) : [own])
+    for (const values of own.some(isList) ? combinations(own, []) : [own])
       yield [values, reducers.map((reducer) => reducer.of(row))];
   }
+}
+
+function* combinations(
+  all: readonly Value[],
+  chosen: readonly Value[],
+): Generator<readonly Value[], void, void> {
+  if (chosen.length === all.length) return yield chosen;
+  const value = all[chosen.length]!;
+  for (const item of isList(value) ? value : [value]) yield* combinations(all, [...chosen, item]);
 }
 
 function* limited(rows: Iterable<Row>, offset: number, count: number): Generator<Row, void> {

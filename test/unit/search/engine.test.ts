@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync, truncateSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseDefinition } from "../../../src/search/index";
-import type { Hits, JobName } from "../../../src/search/index";
+import { decodeHits, parseDefinition } from "../../../src/search/index";
+import type { JobName } from "../../../src/search/index";
 import { Engine, runJob } from "../../../src/search/engine/engine";
 import type { Slow } from "../../../src/search/engine/engine";
 import { blobOf } from "./plain-model";
@@ -42,7 +42,7 @@ function ask(name: JobName, words: readonly string[], more: object = {}): unknow
 }
 
 function keysOf(outcome: unknown): string[] {
-  return (outcome as { output: Hits }).output.hits.map(({ key }) => key);
+  return decodeHits((outcome as { output: string }).output).hits.map(({ key }) => key);
 }
 
 test("a slow query finds the neighbours that were replaced after it began", () => {

@@ -13,22 +13,39 @@ export interface StepSurroundings {
   readonly isStopped: () => boolean;
 }
 
+class BackgroundScope {
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+
+  constructor(private readonly surroundings: StepSurroundings) {
+    this.clock = surroundings.clock;
+    this.scheduler = surroundings.scheduler;
+  }
+
+  get mustEnd(): boolean {
+    return this.surroundings.isStopped();
+  }
+
+  turnBegins = nothing;
+  turnEnds = nothing;
+  ended = nothing;
+
+  load(): void {
+    assert(false, "background steps load their own rows");
+  }
+
+  pause(_request: unknown, resume: () => void): void {
+    resume();
+  }
+}
+
+function nothing(): void {
+  // No command waits for these steps.
+}
+
 /** The steps load their rows by `PinnedReader.during`. */
-export function runSteps({ clock, scheduler, isStopped }: StepSurroundings, steps: Steps): void {
-  const nothing = (): void => undefined;
-  const scope = {
-    clock,
-    scheduler,
-    turnBegins: nothing,
-    turnEnds: nothing,
-    ended: nothing,
-    get mustEnd() {
-      return isStopped();
-    },
-    load: () => assert(false, "background steps load their own rows"),
-    pause: (_request: unknown, resume: () => void) => resume(),
-  };
-  new StepRunner(scope, steps).advance();
+export function runSteps(surroundings: StepSurroundings, steps: Steps): void {
+  new StepRunner(new BackgroundScope(surroundings), steps).advance();
 }
 
 /** Starts a job on a thread at once, and calls `ended` at its end. The steps wait for that, and throw its BasaltError. */
@@ -38,16 +55,23 @@ export function job<Name extends JobName>(
   input: InputOf<Name>,
   ended?: () => void,
 ): Steps<OutputOf<Name>> {
-  let outcome: Outcome<OutputOf<Name>> | undefined;
-  let resume: (() => void) | undefined;
-  thread.call(name, input, (given) => {
-    outcome = given;
+  const pending: Pending<OutputOf<Name>> = { outcome: undefined, resume: undefined };
+  thread.call(name, input, (outcome) => {
+    pending.outcome = outcome;
     ended?.();
-    resume?.();
+    pending.resume?.();
   });
-  return (function* () {
-    if (outcome === undefined) yield (next) => void (resume = next);
-    if ("output" in outcome!) return outcome.output;
-    throw new BasaltError(outcome!.code, outcome!.message);
-  })();
+  return outputOf(pending);
+}
+
+interface Pending<Output> {
+  outcome: Outcome<Output> | undefined;
+  resume: (() => void) | undefined;
+}
+
+function* outputOf<Output>(pending: Pending<Output>): Steps<Output> {
+  if (pending.outcome === undefined) yield (resume) => void (pending.resume = resume);
+  const outcome = pending.outcome!;
+  if ("output" in outcome) return outcome.output;
+  throw new BasaltError(outcome.code, outcome.message);
 }

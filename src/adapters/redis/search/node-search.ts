@@ -26,6 +26,16 @@ export interface NodeSearchOptions extends NodeIndexesOptions {
   readonly calls: PeerCalls | undefined;
 }
 
+/** A generator function within a method would be costly: V8 makes a new prototype and hidden class for it at each call. */
+function* answering(steps: Steps<Answer | undefined>, done: (answer: Answer | undefined) => void): Steps {
+  let answer: Answer | undefined;
+  try {
+    answer = yield* steps;
+  } finally {
+    done(answer);
+  }
+}
+
 export class NodeSearch {
   readonly indexes: NodeIndexes;
   readonly cursors: Cursors;
@@ -45,15 +55,7 @@ export class NodeSearch {
     const site = options.placement.all.find(({ group }) => group === head.group);
     if (site === undefined || options.isStopped()) return done(undefined);
     const run = new ShardRun(options, site, head);
-    let answer: Answer | undefined;
-    function* steps(): Steps {
-      try {
-        answer = yield* run.answer(indexes, strings);
-      } finally {
-        done(answer);
-      }
-    }
-    runSteps(options, steps());
+    runSteps(options, answering(run.answer(indexes, strings), done));
   }
 
   /** Asks a node, which may be this one. */

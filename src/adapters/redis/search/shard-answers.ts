@@ -1,6 +1,6 @@
 // Answers a question about one shard, on its leader. The strings of an answer:
 //
-//   search       the hits as JSON; then for each hit, packed: its payload, and the names and values of its content
+//   search       the encoded hits; unless only keys are wanted, then for each hit, packed: its payload, and the names and values of its content
 //   aggregate    the count of KNN and the profile as JSON; the lines of the rows
 //   others       their result as JSON
 
@@ -10,22 +10,20 @@ import { answerOf } from "../../../kv/index";
 import type { LongReadClient, Reader, Site, Steps } from "../../../kv/index";
 import {
   MAX_ANSWER_BYTES,
+  decodeHits,
   encodeJson,
-  firstText,
   linesIn,
-  numberText,
   parseSearch,
-  sourceOf,
   timeout,
   tooLarge,
 } from "../../../search/index";
-import type { Found, Hits, Loaded, Pairs, QueryJob } from "../../../search/index";
+import type { Loaded, QueryJob } from "../../../search/index";
 import { packStrings } from "../../../storage/index";
-import type { StoredValue } from "../commands/types/stored-value";
 import { pointsHere } from "../keyspace/read-points";
 import type { ReadPoint, TimeUse } from "../keyspace/read-points";
 import { job } from "./background-steps";
 import { Documents } from "./documents";
+import { HitContents } from "./hit-contents";
 import { DICTIONARIES_ROW, decodeDictionaries, indexNamed } from "./index-list";
 import type { NodeIndexes } from "./node-indexes";
 import { coversPrefixes } from "./key-rights";
@@ -36,8 +34,8 @@ import { ShardView } from "./shard-view";
 const NO_CLIENT: LongReadClient = { hasLeft: false, sendPart: (next) => next(), announce: () => undefined };
 /** FT.INFO waits this long for the end of a build. So it shows a small index complete. */
 const INFO_WAIT_MS = 200;
-/** The answer must reach the asking node before that gives up. */
-const ANSWER_MS = 50;
+/** A very short timeout should not fail only because one round of the index is under way. */
+const LEAST_WAIT_MS = 50;
 
 export interface ShardInfo {
   readonly documents: number;
@@ -123,14 +121,14 @@ export class ShardRun {
   /** Waits until the index has reached the point. undefined if this node has lost its leadership. */
   private *viewAt(index: ShardIndex, point: ReadPoint): Steps<ShardView | undefined> {
     const isInfo = this.question.kind === "info";
-    let turn = yield* this.turn(index, point, false, isInfo ? INFO_WAIT_MS : this.leftMs - ANSWER_MS);
-    if (turn === undefined && isInfo) turn = yield* this.turn(index, point, true, this.leftMs - ANSWER_MS);
+    let turn = yield* this.turn(index, point, false, isInfo ? INFO_WAIT_MS : this.leftMs);
+    if (turn === undefined && isInfo) turn = yield* this.turn(index, point, true, this.leftMs);
     if (turn === "due") {
       // A reply may leave out an expired key only if its time is logged (kv/long/long-reads.ts).
       if ((yield* this.point("log"))?.term !== point.term) return undefined;
       const logged = yield* this.point("read");
       if (logged === undefined) return undefined;
-      turn = yield* this.turn(index, { ...logged, nowMs: point.nowMs }, isInfo, this.leftMs - ANSWER_MS);
+      turn = yield* this.turn(index, { ...logged, nowMs: point.nowMs }, isInfo, this.leftMs);
     }
     if (turn instanceof ShardView || turn === "due") return turn === "due" ? undefined : turn;
     if (turn !== undefined) throw turn;
@@ -149,16 +147,18 @@ export class ShardRun {
     waitMs: number,
   ): Steps<Turn | undefined> {
     return answerOf((resume) => {
-      const cancel = this.surroundings.scheduler.after(
-        Math.max(waitMs, ANSWER_MS),
-        () => index.waiters.delete(waiter) && resume(undefined),
-      );
+      let cancel = (): void => undefined;
       const done = (turn: Turn): void => {
         cancel();
         resume(turn);
       };
       const waiter = { index: point.index, nowMs: point.nowMs, acceptsUnfinished, done };
       index.wait(waiter);
+      if (!index.waiters.has(waiter)) return;
+      cancel = this.surroundings.scheduler.after(
+        Math.max(waitMs, LEAST_WAIT_MS),
+        () => index.waiters.delete(waiter) && resume(undefined),
+      );
     });
   }
 
@@ -194,62 +194,20 @@ export class ShardRun {
 
   private *withContents(
     { definition, place }: ShardIndex,
-    found: Hits,
+    encoded: ByteString,
     query: QueryJob,
     documents: Documents,
   ): Steps<readonly ByteString[]> {
-    const { hits, distances } = found;
-    const { returned, withPayloads, offset, dialect, highlight, summary } = parseSearch(query.words);
-    const { payloadField, on } = definition;
-    const payloads = hits.map(() => "");
-    if (returned?.length === 0 && withPayloads !== true) return [encodeJson(found), ...payloads];
-    let contents = hits.map((): Pairs => []);
-    const sources = returned
-      ?.filter(({ source }) => !distances.includes(source))
-      .map(({ source }) => sourceOf(definition, source));
-    const shown = (texts: Found): ByteString | undefined =>
-      on === "JSON" && dialect >= 3 && texts.length > 0 ? `[${texts.join()}]` : firstText(definition, texts);
-    const { count } = this;
-    const nameBytes = returned?.reduce((sum, { name }) => sum + name.length, 0) ?? 0;
-
-    function* contentOf(value: StoredValue, own: readonly (number | null)[]): Steps<Pairs> {
-      const distanceOf = (name: ByteString): ByteString | undefined => {
-        const distance = own[distances.indexOf(name)] ?? undefined;
-        return distance === undefined ? undefined : numberText(distance);
-      };
-      const named = (name: ByteString, text: ByteString | undefined): Pairs =>
-        text === undefined ? [] : [[name, text]];
-      if (returned === undefined) {
-        const whole = (yield* documents.whole(value, count)).filter(([name]) => name !== payloadField);
-        return [
-          ...distances.flatMap((name) => named(name, distanceOf(name))),
-          ...whole.flatMap(([name, text]) => named(name, shown([text]))),
-        ];
-      }
-      const read = [...(yield* documents.found(value, sources!))];
-      count(read.flat().reduce((sum, { length }) => sum + length, nameBytes));
-      return returned.flatMap(({ source, name }) =>
-        named(name, distances.includes(source) ? distanceOf(source) : shown(read.shift()!)),
-      );
-    }
-
-    const first = this.question.isOnly && found.nearest === undefined ? offset : 0;
-    yield* documents.each(
-      hits.slice(first).map(({ key }) => key),
-      function* (_key, value, at) {
-        const [payload] =
-          withPayloads === true && payloadField !== undefined
-            ? yield* documents.found(value!, [payloadField])
-            : [];
-        const text = firstText(definition, payload);
-        if (text !== undefined) payloads[first + at] = `+${text}`;
-        count(text?.length ?? 0);
-        contents[first + at] = yield* contentOf(value!, hits[first + at]!.distances);
-      },
-    );
+    const request = parseSearch(query.words);
+    const { returned, withPayloads, offset, highlight, summary } = request;
+    if (returned?.length === 0 && withPayloads !== true) return [encoded];
+    const found = decodeHits(encoded);
+    const reader = new HitContents(definition, request, found, documents, this.count);
+    yield* reader.read(this.question.isOnly && found.nearest === undefined ? offset : 0);
+    let { contents } = reader;
     if ((highlight ?? summary) !== undefined)
       contents = yield* job(place.thread, "decorate", { ...query, timeoutMs: this.leftMs, contents });
-    return [encodeJson(found), ...contents.map((pairs, at) => packStrings([payloads[at]!, ...pairs.flat()]))];
+    return [encoded, ...contents.map((pairs, at) => packStrings([reader.payloads[at]!, ...pairs.flat()]))];
   }
 
   private *aggregate(

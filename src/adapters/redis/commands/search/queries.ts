@@ -6,6 +6,7 @@ import { answerOf } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import {
   Words,
+  decodeHits,
   decodeJson,
   fusedRows,
   limitOf,
@@ -86,11 +87,11 @@ function resultsOf<Result>(answers: readonly Answer[]): Result[] {
 }
 
 function hitsOf(answers: readonly Answer[]): Hits[] {
-  const shards = resultsOf<Hits>(answers);
-  shards.forEach(({ hits }, shard) =>
-    hits.forEach((hit, at) => (hit.content = answers[shard]!.strings[at + 1]!)),
-  );
-  return shards;
+  return answers.map(({ strings }) => {
+    const shard = decodeHits(strings[0]!);
+    for (let at = 1; at < strings.length; at++) shard.hits[at - 1]!.content = strings[at]!;
+    return shard;
+  });
 }
 
 export function* search(context: SearchContext, asked = askedFrom(context, 2)): Steps {

@@ -14,5 +14,7 @@ export const ERR_INDEX_EXISTS = "Index already exists";
 
 /** The words of the command, from this one on. */
 export function wordsFrom(args: Arguments, first: number): ByteString[] {
-  return Array.from({ length: args.count - first }, (_, at) => args.string(first + at));
+  const words: ByteString[] = [];
+  for (let at = first; at < args.count; at++) words.push(args.string(at));
+  return words;
 }
