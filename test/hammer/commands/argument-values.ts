@@ -240,6 +240,8 @@ const BY_NAME: Readonly<Record<string, Maker>> = {
   "cluster|slot-stats:start-slot": between(0, 100),
   "command-name": ({ facts, random }) => random.pick(facts.commandNames),
   "config|set:value": ({ facts, words }) => facts.settings.get(String(words.at(-1))) ?? "",
+  "ft.config|set:parameter": () => "TIMEOUT",
+  "ft.config|set:value": oneOf("10000", "20000"),
   count: between(1, 1000),
   "hrandfield:count": draws,
   "srandmember:count": draws,
