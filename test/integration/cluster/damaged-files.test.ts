@@ -101,7 +101,8 @@ test("a node keeps its files and its vote while a shard needs them", async () =>
     await cluster.kill(2);
     const file = damage(cluster, 3, "a table of the data");
     await cluster.start(3);
-    await logs(cluster, 3, "is damaged");
+    // The check of the files finds it, or a read of the sweeper if the node leads.
+    await logs(cluster, 3, " damaged");
     // Each read of the damaged block restarts the node, and any key may lie there. So the byte returns, as after a disk's passing fault.
     flipByte(file, DAMAGE_AT);
     await logs(cluster, 3, "has no majority without node 3");
