@@ -31,8 +31,13 @@ const SEARCH_ADDON = `basalt_search.${PLATFORM}.node`;
 const BUILD_TOOLS = ["node-addon-api", "node-api-headers", "node-gyp", "typescript", "esbuild", "usearch"];
 /** These are part of the console's bundle. */
 const BUNDLED = ["@fontsource-variable/geist", "preact", "uplot"];
-/** A server reads none of these. They would be almost half of the files, and npm's time to install grows with their number. */
-const TYPES_AND_MAPS = /\.d\.[cm]?ts$|\.[cm]?[jt]s\.map$/;
+/** Types, source maps, and second copies as ES modules. They would be more than half of the files, and npm's time to install grows with their number. */
+const UNREAD = [
+  /\.d\.[cm]?ts$/,
+  /\.[cm]?[jt]s\.map$/,
+  /\/@(aws-sdk|smithy)\/[^/]+\/dist-es$/,
+  /\/jsts\/(org|java)$/,
+];
 const FILES = [
   "LICENSE",
   "README.md",
@@ -86,7 +91,7 @@ function makePlatformPackage(work: string, source: Manifest): string {
 }
 
 function makeMainPackage(folder: string, source: Manifest, platformFolder: string): void {
-  const options = { recursive: true, filter: (path: string) => !TYPES_AND_MAPS.test(path) };
+  const options = { recursive: true, filter: (path: string) => !UNREAD.some((form) => form.test(path)) };
   for (const name of FILES) cpSync(join(ROOT, name), join(folder, name), options);
   // `npm pack` takes only those that the bundled dependencies need.
   for (const path of run(ROOT, "npm", "ls", "--omit=dev", "--all", "--parseable")
