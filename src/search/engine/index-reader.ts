@@ -1,4 +1,4 @@
-// What a query reads of one shard's index. It is the store itself, or a snapshot of it on another thread.
+// Reads one shard's index for a query: either the store itself, or a snapshot of it on another thread.
 
 import { searchAddon } from "../../addon/index";
 import type { NativeDatabase, NativeVectors } from "../../addon/index";
