@@ -61,10 +61,12 @@ export const Level = {
   documents: 5,
   /** Search indexes. */
   search: 5,
+  /** Archives whose files belong to named histories. */
+  histories: 6,
 } as const;
 
 /** The highest level that this release can run. */
-export const HIGHEST_LEVEL = 5;
+export const HIGHEST_LEVEL = 6;
 
 export interface ClusterLevel {
   /** The level that the cluster has reached, as far as this node knows. It never falls. */

@@ -23,13 +23,13 @@ test("a node can go back until the level rises, old and new nodes survive each o
         await clientsGoOn(load);
         expect(await cluster.administer("nodes", "health").catch(String)).toMatch(/Shards: \d+ healthy/);
       }
-      expect(await cluster.administer("upgrade", "finish")).toContain("has level 5");
+      expect(await cluster.administer("upgrade", "finish")).toContain("has level 6");
       await clientsGoOn(load);
     });
     expect(broken).toEqual([]);
     await cluster.raft("check");
     await cluster.stop(3);
-    await expect(cluster.start(3, release.entry)).rejects.toThrow(/has level 5/);
+    await expect(cluster.start(3, release.entry)).rejects.toThrow(/has level 6/);
     expect(cluster.surprises.splice(0)).toHaveLength(1);
   }).finally(() => release.remove());
 });
