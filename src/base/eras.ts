@@ -1,7 +1,7 @@
 // Eras let a cluster's time go back while its timestamps go on rising.
 //
 // The milliseconds of a timestamp are `era × 2^42 + time`. Timestamps are ordered by the whole number, and keys expire by the time alone.
-// A cluster stays in era 0 unless an operator resets its time. The time lasts until the year 2109, and 48 bits hold 64 eras.
+// A cluster stays in era 0 unless its time is reset. The time lasts until the year 2109, and 48 bits hold 64 eras.
 //
 // Example: wrong clocks have taken a group to the year 2031, where its time stands still. A reset in 2027 logs "era 1, 2027". That
 // timestamp is above "era 0, 2031", so no version is used twice. But keys now expire by 2027.

@@ -131,7 +131,7 @@ export { ReplicaAdministration } from "./replicas/replica-administration";
 export type { PlacedShard, PlacementMessage } from "./replicas/replica-administration";
 export type { ReplicaControl } from "./replicas/replica-control";
 export { Replication } from "./replicas/replication";
-export { ClusterReports } from "./reports/cluster-reports";
+export { ClusterReports, SILENT_MS } from "./reports/cluster-reports";
 export { Reporter } from "./reports/reporter";
 export type { Processor, ReportedDisk, ReporterOptions } from "./reports/reporter";
 export { REMOVAL_SERVICE, RemovalChecks } from "./shards/removal-checks";

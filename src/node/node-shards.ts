@@ -1,7 +1,7 @@
 // The data side of a node: its Raft groups with their evaluators, their part in transactions, and the catalog that says which keys they own.
 //
 //   catalog ──changes──▶ groups (opens and deletes replicas) ──▶ sites ──▶ placement (the group of a key) ◀──released slots── offers
-import { Level } from "../base/index";
+import { Level, machineCount } from "../base/index";
 import {
   ClusterReports,
   GroupSites,
@@ -9,10 +9,12 @@ import {
   JoinPoint,
   NodeMoves,
   RoutePlacement,
+  SILENT_MS,
   ShardCatalog,
   ShardGroups,
   SlotOffers,
   TransactionGroups,
+  TroubleKind,
 } from "../cluster/index";
 import type { MoveNetwork, OpenGroup } from "../cluster/index";
 import type { GroupState } from "../database/index";
@@ -70,7 +72,21 @@ export class NodeShards {
     const { storage, start } = options.disk;
     const shared = { storage, clock, scheduler, logger, level: options.disk.level };
     this.reports = new ClusterReports(clock);
-    this.times = new GroupTimes({ ...shared, groups: () => this.groups.all });
+    this.times = new GroupTimes({
+      ...shared,
+      groups: () => this.groups.all,
+      isOneMachine: () => {
+        const { voters, votersOutgoing, learners } = this.first.raft.configuration;
+        return machineCount([...voters, ...votersOutgoing, ...learners]) === 1;
+      },
+      isAheadElsewhere: () =>
+        [...this.reports.nodes.values()].some(
+          ({ node, troubles = [], heardMs }) =>
+            node !== config.nodeId &&
+            heardMs > clock.monotonicMs() - SILENT_MS &&
+            troubles.some(({ kind }) => kind === TroubleKind.timeAhead),
+        ),
+    });
     const transactions = (this.transactions = new TransactionGroups({
       ...shared,
       node: config.nodeId,

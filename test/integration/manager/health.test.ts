@@ -62,7 +62,7 @@ test("a crash loop and a read-only shard are red", async () => {
   });
 });
 
-test("`basalt time reset` lets keys expire again; timestamps rise, and streams and the audit log keep their records", async () => {
+test("a lone node heals a time that was ahead; timestamps rise, and streams and the audit log keep their records", async () => {
   const putItem = (id: string) =>
     dynamoDbAt(server.ports["dynamodb"]!).putItem({ TableName: "orders", Item: { id: { S: id } } });
   await start();
@@ -76,6 +76,11 @@ test("`basalt time reset` lets keys expire again; timestamps rise, and streams a
   await server.stop();
   await start(YEAR_MS);
   await (await RedisClient.connect(server.redisPort)).send("SET", "tick", 1);
+  await putItem("before");
+  await new ManagerClient(server.ports["manager"]!).ok("POST", "/balancer/disable");
+  const wrongKv = new KvClient(server.ports["kv"]!);
+  const before = await wrongKv.timestamp();
+  wrongKv.close();
   await server.stop();
 
   const manager = await start();
@@ -86,23 +91,17 @@ test("`basalt time reset` lets keys expire again; timestamps rise, and streams a
     await sleep(200);
     return redis.send("EXISTS", key);
   };
-  expect(await outlives("before")).toBe(1);
-  await putItem("before");
-  await manager.ok("POST", "/balancer/disable");
-  const before = await kv.timestamp();
-  expect((await healthWith(manager, /far ahead/)).problems![0]!.next_step).toContain("basalt time reset");
-
-  expect(await basalt("time", "reset", "--endpoint", `http://127.0.0.1:${manager.port}`)).toContain(
-    "these shards: 1.",
-  );
-  await healthWith(manager, /^All is well/);
-  expect(server.output).toContain("the time of some shards is far ahead");
   expect(await outlives("after")).toBe(0);
+  await healthWith(manager, /^All is well/);
+  expect(server.output).toContain("was set back to that clock");
+  expect(await basalt("time", "reset", "--endpoint", `http://127.0.0.1:${manager.port}`)).toContain(
+    "Nothing has changed",
+  );
   expect(await redis.send("SET", "dated", 1, "PXAT", Date.now() + 60_000)).toBe("OK");
   expect(await redis.send("TTL", "dated")).toBeGreaterThan(30);
   expect(await kv.timestamp()).toBeGreaterThan(before);
   expect((await manager.audit()).map(({ action }) => action)).toEqual(
-    expect.arrayContaining(["time.reset", "balancer.disable"]),
+    expect.arrayContaining(["balancer.disable"]),
   );
 
   await putItem("after");
