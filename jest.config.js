@@ -3,6 +3,7 @@
 const { readFileSync } = require("node:fs");
 
 // Many servers of tests run at once. None of them opens the default port for ordered keys unless its test asks for it.
+process.env.BASALT_ADMIN_PORT = "off";
 process.env.BASALT_KV_PORT = "off";
 process.env.BASALT_DYNAMODB_PORT = "off";
 process.env.BASALT_ROUTER_PORT = "off";

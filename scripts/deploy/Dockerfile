@@ -18,7 +18,7 @@ USER 1000:1000
 ENV BASALT_HOST=0.0.0.0 BASALT_DATA_DIR=/data
 VOLUME /data
 # docs/deploying.md says what each port is for.
-EXPOSE 6379 7379 8000 8080 8081 9090 9091 50051
+EXPOSE 6379 7378 7379 8000 8080 8081 9090 9091 50051
 HEALTHCHECK --interval=10s --start-period=60s \
     CMD ["node", "-e", "fetch('http://127.0.0.1:9090/health').then((answer) => process.exit(answer.ok ? 0 : 1))"]
 ENTRYPOINT ["basalt"]

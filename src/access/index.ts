@@ -34,7 +34,7 @@ export {
   encodeAccessKey,
 } from "./access-key-rows";
 export type { AccessKey } from "./access-key-rows";
-export { RIGHTS, ROLES, rolesWith } from "./roles";
+export { RIGHTS, ROLES, grants, rolesWith } from "./roles";
 export type { Right } from "./roles";
 export { AuditLog } from "./audit/audit-log";
 export type { Audit, AuditEvent } from "./audit/audit-log";

@@ -1,15 +1,16 @@
 // Calls the unary services of another node, for the command line.
-import { Client, logVerbosity, setLogVerbosity, status as Status } from "@grpc/grpc-js";
+import { ChannelCredentials, status as Status } from "@grpc/grpc-js";
 import type { Metadata, ServiceError } from "@grpc/grpc-js";
 import { BasaltError } from "../base/index";
 import type { OperationMethods } from "../cluster/index";
 import type { TlsFiles } from "../config/index";
 import {
+  AdminCalls,
   CLIENT_HEADER,
   CLIENT_OPTIONS,
+  NODE_HEADER,
   adminSchemas,
   channelCredentials,
-  definitionOf,
   secretMetadata,
 } from "../peers/index";
 import type { ServiceMethod } from "../proto/index";
@@ -17,6 +18,10 @@ import type { ServiceMethod } from "../proto/index";
 export interface AdminClientOptions {
   readonly secret: string;
   readonly tls: TlsFiles | undefined;
+  /** For an admin port with TLS that asks for no certificate. The port's certificate must have the name of its host. */
+  readonly authority?: Buffer | undefined;
+  /** For an admin port. */
+  readonly login?: { readonly user: string; readonly password: string } | undefined;
   /** The sentence for a node that lacks a call. */
   readonly ifOlder?: ((address: string) => string) | undefined;
 }
@@ -25,17 +30,37 @@ export type AdminMethods = OperationMethods;
 export type RequestOf<Name extends keyof AdminMethods> = Partial<AdminMethods[Name]["request"]>;
 export type ResponseOf<Name extends keyof AdminMethods> = Promise<AdminMethods[Name]["response"]>;
 
+/** No connection could be made, or it has broken. */
+export class NoAnswer extends BasaltError {
+  constructor(
+    address: string,
+    /** In the words of gRPC. */
+    readonly reason: string,
+    advice = "Check the address, and whether the node runs.",
+  ) {
+    super("UNAVAILABLE", `No node answers at ${address}: ${reason}. ${advice}`);
+  }
+}
+
 /** Connections to the nodes of one cluster. */
 export class AdminClient {
   private readonly methods: ReadonlyMap<string, ServiceMethod>;
   private readonly metadata: Metadata;
-  private readonly clients = new Map<string, Client>();
+  private readonly calls: AdminCalls;
 
-  constructor(private readonly options: AdminClientOptions) {
-    // Every failure is returned. Without this line, gRPC would also write it to standard error.
-    setLogVerbosity(logVerbosity.NONE);
-    this.metadata = secretMetadata(options.secret);
+  constructor(protected readonly options: AdminClientOptions) {
+    const { secret, tls, authority, login } = options;
+    const { "grpc.ssl_target_name_override": _, ...checkingNames } = CLIENT_OPTIONS;
+    this.calls =
+      authority === undefined
+        ? new AdminCalls(channelCredentials(tls))
+        : new AdminCalls(ChannelCredentials.createSsl(authority), checkingNames);
+    this.metadata = secretMetadata(secret);
     this.metadata.set(CLIENT_HEADER, "cli");
+    if (login !== undefined) {
+      const encoded = Buffer.from(`${login.user}:${login.password}`).toString("base64");
+      this.metadata.set("authorization", `Basic ${encoded}`);
+    }
     const methods = adminSchemas().flatMap((schema) => schema.methods);
     this.methods = new Map(methods.map((method) => [method.name, method]));
   }
@@ -50,39 +75,33 @@ export class AdminClient {
     request: RequestOf<Name>,
     timeoutMs: number,
   ): ResponseOf<Name> {
-    const method = this.methods.get(name);
-    if (method === undefined) throw new TypeError(`there is no method ${name}`);
-    const { path, requestSerialize, responseDeserialize } = definitionOf(method);
-    const deadline = Date.now() + timeoutMs;
-    return new Promise((resolve, reject) => {
-      this.clientTo(address).makeUnaryRequest(
-        path,
-        requestSerialize,
-        responseDeserialize,
-        request,
-        this.metadata,
-        { deadline },
-        (error, response) => {
-          if (error !== null) reject(failureOf(error, address, this.options));
-          // The schema has decoded the response, so it has the type that AdminMethods gives it.
-          else resolve(response);
-        },
-      );
-    });
+    return this.callThrough(address, address, name, request, timeoutMs);
   }
 
   close(): void {
-    for (const client of this.clients.values()) client.close();
-    this.clients.clear();
+    this.calls.close();
   }
 
-  private clientTo(address: string): Client {
-    let client = this.clients.get(address);
-    if (client === undefined) {
-      client = new Client(address, channelCredentials(this.options.tls), CLIENT_OPTIONS);
-      this.clients.set(address, client);
-    }
-    return client;
+  /** The same through the admin port at `entrance`, if that differs from `address`. */
+  protected async callThrough<Name extends keyof AdminMethods>(
+    entrance: string,
+    address: string,
+    name: Name,
+    request: RequestOf<Name>,
+    timeoutMs: number,
+  ): ResponseOf<Name> {
+    const method = this.methods.get(name);
+    if (method === undefined) throw new TypeError(`there is no method ${name}`);
+    const metadata = this.metadata.clone();
+    if (address !== entrance) metadata.set(NODE_HEADER, address);
+    const response = await this.calls
+      .call(entrance, method, request, metadata, timeoutMs)
+      .catch((error: ServiceError) => {
+        // A node without a network has the port 0.
+        throw failureOf(error, address.endsWith(":0") ? entrance : address, this.options);
+      });
+    // The schema has decoded the response, so it has the type that AdminMethods gives it.
+    return response as AdminMethods[Name]["response"];
   }
 }
 
@@ -92,11 +111,11 @@ function failureOf(
   { ifOlder }: AdminClientOptions,
 ): BasaltError {
   const name = Status[code] ?? "UNKNOWN";
-  if (code === Status.UNAVAILABLE) {
-    const reason = /Last error: (?:Error: )?(.*?)\.? Resolution note/s.exec(details)?.[1] ?? details;
-    const advice = "Check the address, and whether the cluster uses TLS.";
-    return new BasaltError(name, `No node answers at ${address}: ${reason}. ${advice}`);
-  }
+  if (code === Status.UNAVAILABLE)
+    return new NoAnswer(
+      address,
+      /Last error: (?:Error: )?(.*?)\.? Resolution note/s.exec(details)?.[1] ?? details,
+    );
   if (code === Status.UNIMPLEMENTED && ifOlder !== undefined) return new BasaltError(name, ifOlder(address));
   if (code === Status.DEADLINE_EXCEEDED) {
     const sentence = `${address} has not answered in time. A change that was requested may still take effect.`;

@@ -1,11 +1,10 @@
-// Commands that talk to a running cluster through the gRPC port of any node, such as `basalt raft`.
+// Commands that talk to a running cluster through the gRPC port or the admin port of any node, such as `basalt raft`.
 import { BasaltError } from "../base/index";
-import { readTlsFiles } from "../config/index";
 import type { ValuesOf, clientOptions, clusterOptions, jobOptions } from "../config/index";
 import type { PlacementMessage } from "../cluster/index";
 import { FIRST_GROUP } from "../routing/index";
-import { AdminClient } from "./admin-client";
 import type { AdminClientOptions, AdminMethods, RequestOf, ResponseOf } from "./admin-client";
+import { EntranceClient } from "./entrance";
 import { RaftGroupClient } from "./raft/raft-group";
 import { epilogueOf, subcommand } from "./subcommand";
 import type { Actions, Described, Invocation, Outcome, Subcommand } from "./subcommand";
@@ -61,16 +60,9 @@ export async function withCluster(
   { ifOlder, timeoutMs = TIMEOUT_MS }: ClusterSettings,
   use: (cluster: ClusterClient) => Promise<Outcome>,
 ): Promise<Outcome> {
-  const admin = new AdminClient({
-    secret: call.options.clusterSecret,
-    tls: readTlsFiles(call.options, Date.now()),
-    ifOlder,
-  });
+  const admin = new EntranceClient(call.options, ifOlder);
   try {
     return await use(new ClusterClient(admin, call, timeoutMs));
-  } catch (error) {
-    if (!(error instanceof BasaltError) || error.code !== "UNAUTHENTICATED") throw error;
-    throw new BasaltError(error.code, "The cluster secret is missing or wrong: check --cluster-secret.");
   } finally {
     admin.close();
   }
@@ -82,11 +74,11 @@ export class ClusterClient {
   readonly wantsJson: boolean;
 
   constructor(
-    readonly admin: AdminClient,
+    readonly admin: EntranceClient,
     readonly call: ClusterCall,
     private readonly timeoutMs: number,
   ) {
-    this.address = call.options.address;
+    this.address = admin.address;
     this.wantsJson = call.switches.has("--json");
   }
 

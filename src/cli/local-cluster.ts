@@ -4,9 +4,9 @@ import type { ChildProcess } from "node:child_process";
 import { createWriteStream, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { DEFAULT_API_PORTS, localClusterOptions, optionName } from "../config/index";
+import { DEFAULT_API_PORTS, badOption, localClusterOptions, optionName } from "../config/index";
 import type { PortSetting, ValuesOf } from "../config/index";
-import { whyTaken } from "../ports/index";
+import { runningBasaltOn, whyTaken } from "../ports/index";
 import { ExitCode } from "./serve";
 import { subcommand } from "./subcommand";
 import type { Terminal } from "./subcommand";
@@ -37,6 +37,7 @@ const HOST = "127.0.0.1";
 const PROGRAM = join(__dirname, "main.js");
 /** Finds a text such as "node 1 leads shard 2; node 3 leads shards 1, 3" in a line of the log. */
 const NEW_LEADERS = /"leaders":"([^"]*)".*"msg":"new leaders"/;
+const IGNORED_SHARDS = /"msg":"(--shards \d+ is ignored[^"]*)"/;
 
 export const LOCAL_CLUSTER = subcommand({
   usage: "[OPTIONS]",
@@ -45,8 +46,9 @@ export const LOCAL_CLUSTER = subcommand({
   async run(line) {
     const { options } = line;
     const memory = options.memory ?? (await import("../server/index.js")).defaultMemory(options.nodes);
-    mkdirSync(options.dataDir, { recursive: true });
     const nodes = nodesOf(options);
+    refuseRunningBasalt(nodes, options);
+    mkdirSync(options.dataDir, { recursive: true });
     for (const key of API_PORTS) if (options[key] === undefined) await closeTakenPorts(nodes, key, line);
     line.print(introduction(nodes));
     return new LocalCluster(nodes, { ...options, memory }, line).run();
@@ -67,6 +69,14 @@ function nodesOf(options: Options): LocalNode[] {
     dataDir: join(dataDir, `n${at + 1}`),
     logFile: join(dataDir, `n${at + 1}.log`),
   }));
+}
+
+function refuseRunningBasalt(nodes: readonly LocalNode[], options: Options): void {
+  const needed = nodes.flatMap(({ ports }) =>
+    Object.entries(ports).flatMap(([key, port]) => (options[key as keyof Ports] === undefined ? [] : [port])),
+  );
+  const running = runningBasaltOn(HOST, needed);
+  if (running !== undefined) throw badOption(`The cluster cannot start. ${running}`);
 }
 
 /** The user has not asked for these ports, so one that is taken must not stop its node. */
@@ -183,6 +193,9 @@ class LocalCluster {
   /** Reports new leaders, which the nodes' logs name. All nodes log the same ones, so only the first living node counts. */
   private read({ id, ports: { redisPort, managerPort } }: LocalNode, text: string): void {
     const leaders = NEW_LEADERS.exec(text)?.[1];
+    const ignored = IGNORED_SHARDS.exec(text)?.[1];
+    if (ignored !== undefined && id === 1 && this.options.shards !== undefined)
+      this.line.complain(`Warning: ${ignored}.`);
     if (!this.isIntroduced && (leaders !== undefined || text.includes('"msg":"this node leads"'))) {
       this.isIntroduced = true;
       const consoleLine = managerPort === "off" ? "" : `The console is at http://${HOST}:${managerPort}/\n`;

@@ -4,9 +4,10 @@
 // standard error says why. Stack traces go to the log only.
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError, errorText } from "../base/index";
-import { startWarnings } from "../config/index";
+import { DEFAULT_GRPC_PORT, startWarnings } from "../config/index";
 import type { ServerConfig } from "../config/index";
 import type { Logger } from "../observability/index";
+import { runningBasaltOn } from "../ports/index";
 import type { RunningServer } from "../server/index";
 
 export const ExitCode = { stopped: 0, cannotStart: 1, failed: 70, interrupted: 130 } as const;
@@ -44,7 +45,25 @@ export interface ServeOptions extends RunOptions {
 export function serve(options: ServeOptions): Promise<number> {
   const { config, logger } = options;
   for (const warning of startWarnings(config)) logger.warn(warning);
-  return run(() => options.startServer(config, logger), { host: config.host, node: config.nodeId }, options);
+  const start = (): Promise<RunningServer> =>
+    options.startServer(config, logger).catch((error: unknown) => {
+      throw withRunningBasalt(error, config);
+    });
+  return run(start, { host: config.host, node: config.nodeId }, options);
+}
+
+/** These come from a port or a data directory that is taken. A core reports its own errors as CORE_FAILED. */
+const CONFLICTS = ["LISTEN_FAILED", "PORT_UNAVAILABLE", "GRPC_PORT_UNAVAILABLE", "CORE_FAILED", "DIR_IN_USE"];
+
+function withRunningBasalt(error: unknown, config: ServerConfig): unknown {
+  if (!(error instanceof BasaltError) || !CONFLICTS.includes(error.code)) return error;
+  const given = Object.entries(config).flatMap(([key, port]) => (key.endsWith("Port") ? [port] : []));
+  const asMember = Number(config.cluster?.get(config.nodeId)?.split(":").at(-1) ?? DEFAULT_GRPC_PORT);
+  const running = runningBasaltOn(
+    config.host,
+    error.code === "GRPC_PORT_UNAVAILABLE" ? [...given, config.grpcPort ?? asMember] : given,
+  );
+  return running === undefined ? error : new BasaltError(error.code, `${sentenceOf(error)} ${running}`);
 }
 
 /** The same for any process with ports. `details` go into the line that says "ready". */

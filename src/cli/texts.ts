@@ -10,6 +10,16 @@ export function tableText(head: readonly string[], rows: readonly (readonly (str
   return padded.map((row) => `${row.join("  ").trimEnd()}\n`).join("");
 }
 
+/** For a command that finds the cluster as the user wants it. `state` is a clause, such as "The balancer is on". */
+export function unchangedText(state: string): string {
+  return `${state} already. Nothing was changed.\n`;
+}
+
+/** A node without a port for other nodes has the port 0. */
+export function nodeAddressText(address: string): string {
+  return address.endsWith(":0") ? "-" : address;
+}
+
 /** "2026-03-01 14:05:09Z" */
 export function timeText(atMs: number): string {
   return new Date(atMs).toISOString().replace("T", " ").replace(/\.\d+/, "");

@@ -1,7 +1,7 @@
 // The door of cluster/: the control plane: nodes, membership, the catalog and levels.
 export { addressOf, endpointOf, isLoopback, redisAddressOf, redisEndpointOf } from "./addresses";
 export type { RedisPorts } from "./addresses";
-export type { AdministeredNode } from "./administration/administered-node";
+export type { AdministeredNode, OpenPorts } from "./administration/administered-node";
 export { listReplicas } from "./administration/group-status";
 export type { MemberMessage, NodeReplicas, StatusResponse } from "./administration/group-status";
 export { OPERATIONS } from "./administration/operations";
@@ -142,6 +142,7 @@ export { ShardGroups } from "./shards/shard-groups";
 export type { OpenGroup, ShardGroupsOptions } from "./shards/shard-groups";
 export { TransactionGroups } from "./shards/transaction-groups";
 export { snapshotLog } from "./snapshot-log";
+export { eventually } from "./membership/membership-change";
 export { closedPort, clusterStart, grpcPortOf } from "./start/cluster-start";
 export type { ClusterStart, StartSurroundings } from "./start/cluster-start";
 export { FirstMeeting, messageOf } from "./start/first-meeting";

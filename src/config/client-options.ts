@@ -4,16 +4,25 @@ import {
   fileKind,
   httpUrlKind,
   secondsKind,
+  passwordKind,
   textKind,
   bytesKind,
   integerKind,
   secretKind,
 } from "./option-kinds";
 import { option, optional, secretFileOption } from "./option-table";
+import { DEFAULT_ADMIN_PORT, DEFAULT_GRPC_PORT } from "./server-options";
 import { tlsOptions } from "./tls-options";
 
 export const clusterOptions = {
-  address: option(addressKind, "127.0.0.1:7379", "gRPC port of any node of the cluster"),
+  address: optional(
+    addressKind,
+    "gRPC port or admin port of any node",
+    `127.0.0.1:${DEFAULT_GRPC_PORT}, or else :${DEFAULT_ADMIN_PORT}`,
+  ),
+  user: option(textKind("NAME"), "default", "user who logs in, unless the port is the gRPC port"),
+  password: option(passwordKind, "", "that user's password"),
+  passwordFile: secretFileOption("password"),
   clusterSecret: option(secretKind, "", "the cluster's secret"),
   clusterSecretFile: secretFileOption("clusterSecret"),
   ...tlsOptions,

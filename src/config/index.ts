@@ -24,7 +24,7 @@ export type { ResetAnswer, ResetRequest } from "./password-reset";
 export { nearest } from "./nearest-name";
 export { defaultOf, environmentName, optionName, optional } from "./option-table";
 export type { Option, OptionTable, ValuesOf } from "./option-table";
-export { DEFAULT_API_PORTS, serverOptions } from "./server-options";
+export { DEFAULT_ADMIN_PORT, DEFAULT_API_PORTS, DEFAULT_GRPC_PORT, serverOptions } from "./server-options";
 export { fileKind } from "./option-kinds";
 export type { PortSetting } from "./option-kinds";
 export { mirrorUrlOf } from "./mirror-url";

@@ -131,6 +131,32 @@ export const membersKind: OptionKind<ReadonlyMap<number, string>> = {
   show: (members) => [...members].map(([id, address]) => `${id}=${address}`).join(","),
 };
 
+/** Names, divided by commas. */
+export const namesKind: OptionKind<readonly string[]> = {
+  placeholder: "NAME,…",
+  parse(text) {
+    if (text === "none") return { value: [] };
+    const names = text.split(",");
+    return names.every((name) => /^[!-~]+$/.test(name))
+      ? { value: names }
+      : { expected: "names without spaces, divided by commas, or none" };
+  },
+  show: (names) => names.join() || "none",
+};
+
+/** The kernel would cut a longer path. */
+export const socketPathKind = checkedTextKind(
+  "PATH",
+  (text) => /^[^\0\s]+$/.test(text) && Buffer.byteLength(text) <= 107,
+  "a path of at most 107 bytes, without spaces",
+);
+
+/** The rights of a file, as chmod takes them. */
+export const fileModeKind = {
+  ...checkedTextKind("OCTAL", (text) => /^0?[0-7]{3}$/.test(text), "three octal digits, such as 770"),
+  takesNumber: true,
+};
+
 /** A whole number from `minimum` to `maximum`. */
 export function integerKind(minimum: number, maximum: number, placeholder = "N"): OptionKind<number> {
   return {

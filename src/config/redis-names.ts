@@ -3,6 +3,8 @@
 export const OPTIONS_BY_REDIS_NAME: ReadonlyMap<string, string> = new Map([
   ["port", "redis-port"],
   ["bind", "host"],
+  ["unixsocket", "unix-socket"],
+  ["unixsocketperm", "unix-socket-mode"],
   ["dir", "data-dir"],
   ["appendfsync", "fsync"],
   ["loglevel", "log-level"],
@@ -56,7 +58,10 @@ const REASONS: readonly (readonly [RegExp, string])[] = [
     "Basalt runs in the foreground. Leave the process to systemd or to a container.",
   ],
   [/^(logfile|syslog-|crash-|log-format|log-timestamp|hide-user-data)/, "The log goes to standard output."],
-  [/^unixsocket/, "Basalt has no Unix socket. Use a port on 127.0.0.1."],
+  [
+    /^unixsocketgroup$/,
+    "The Unix socket gets the group of the process, or that of a folder with the setgid bit.",
+  ],
   [
     /^io-threads/,
     "Basalt chooses its I/O threads by the number of cores. Its own option io-threads does not count the main thread.",

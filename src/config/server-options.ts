@@ -7,16 +7,19 @@ import {
   addressKind,
   bytesKind,
   fileKind,
+  fileModeKind,
   hostKind,
   httpUrlKind,
   integerKind,
   membersKind,
+  namesKind,
   orAuto,
   originsKind,
   passwordKind,
   portKind,
   secondsKind,
   secretKind,
+  socketPathKind,
   textKind,
   wordKind,
   yesNoKind,
@@ -40,6 +43,10 @@ export const DEFAULT_API_PORTS = {
   managerPort: 8081,
   managerMetricsPort: 9091,
 } as const;
+
+export const DEFAULT_GRPC_PORT = 7379;
+/** It differs from the gRPC port, so that a node alone never keeps the member of a cluster on its machine from starting. */
+export const DEFAULT_ADMIN_PORT = 7378;
 
 export const serverOptions = {
   dataDir: option(textKind("DIR"), "./data", "directory for all data; only one process can use it at a time"),
@@ -69,7 +76,14 @@ export const serverOptions = {
   },
   redisPort: option(portKind, 6379, "port for Redis clients (RESP2 and RESP3)"),
   ...redisTlsOptions,
+  unixSocket: optional(socketPathKind, "Unix socket for Redis clients"),
+  unixSocketMode: option(fileModeKind, "700", "who may connect to that socket; 770 lets its group in"),
   grpcPort: optional(portKind, "port for other nodes and administration", "7379 in a cluster, else off"),
+  adminPort: optional(
+    portKind,
+    "port for administration by users with roles",
+    `${DEFAULT_ADMIN_PORT} if it is free, on a node alone without --grpc-port`,
+  ),
   kvPort: optionalPort(DEFAULT_API_PORTS.kvPort, "port for gRPC clients of ordered keys"),
   dynamodbPort: optionalPort(DEFAULT_API_PORTS.dynamodbPort, "port for DynamoDB clients"),
   dynamodbOrigins: option(originsKind, [], "web pages that may call the DynamoDB port (CORS)", "none"),
@@ -140,6 +154,11 @@ export const serverOptions = {
     yesNoKind,
     "no",
     "yes: call this node a master even if it does not lead, for clients that refuse replicas",
+  ),
+  standaloneClients: option(
+    namesKind,
+    ["rueidis", "valkey", "SE.Redis*", "NRedisStack"],
+    "outside cluster mode, client libraries that are told that there is no cluster, or none",
   ),
   crossSlot: option(
     yesNoKind,

@@ -25,7 +25,8 @@ export function badOption(sentence: string, cause?: unknown): BasaltError {
 /** Reads the variables `BASALT_…`. An empty variable counts as not set. */
 export function readEnvironment(table: OptionTable, environment: NodeJS.ProcessEnv): GivenValue[] {
   const values: GivenValue[] = [];
-  for (const key of Object.keys(table)) {
+  for (const [key, { isFlagOnly }] of Object.entries(table)) {
+    if (isFlagOnly === true) continue;
     const place = environmentName(key);
     const text = environment[place];
     if (text !== undefined && text !== "" && !isServiceLink(place, text)) values.push({ key, text, place });

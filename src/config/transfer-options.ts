@@ -1,4 +1,5 @@
 // The options of `basalt import`, `export`, `access-keys`, `tokens`, `reset-password` and `config`.
+import { clusterOptions } from "./client-options";
 import { fileKind, integerKind, passwordKind, textKind, wordKind, yesNoKind } from "./option-kinds";
 import type { OptionKind } from "./option-kinds";
 import { option, optional, secretFileOption } from "./option-table";
@@ -35,16 +36,26 @@ const certificates = {
   tlsKey: optional(fileKind, "private key of that certificate"),
 };
 
-const dynamoDbLogin = {
-  endpoint: option(textKind("URL"), "http://127.0.0.1:8000", "DynamoDB port of any node"),
-  user: option(textKind("NAME"), "default", "user who logs in at that port"),
-  password: option(passwordKind, "", "that user's password"),
-  passwordFile: secretFileOption("password"),
+const endpoint = option(textKind("URL"), "http://127.0.0.1:8000", "DynamoDB port of any node");
+
+const login = {
+  // A script may set BASALT_ADDRESS for other commands. That must not send its import to another cluster.
+  address: {
+    ...clusterOptions.address,
+    meaning: "gRPC port or admin port of any node; the node names the port that this command needs",
+    shownDefault: undefined,
+    isFlagOnly: true,
+  },
+  user: option(textKind("NAME"), "default", "user who logs in at Basalt"),
+  password: clusterOptions.password,
+  passwordFile: clusterOptions.passwordFile,
+  clusterSecret: { ...clusterOptions.clusterSecret, meaning: "with --address: the cluster's secret" },
+  clusterSecretFile: clusterOptions.clusterSecretFile,
 };
 
-export const accessKeyOptions = { ...dynamoDbLogin, ...certificates };
+export const accessKeyOptions = { endpoint, ...login, ...certificates };
 
-export const exportOptions = { server, ...certificates };
+export const exportOptions = { server, ...login, ...certificates };
 
 export const importOptions = {
   server,
@@ -78,7 +89,8 @@ export const importOptions = {
     textKind("KEY"),
     "with --table: the table's key, such as id:S,day:N; a missing table is created with it",
   ),
-  ...dynamoDbLogin,
+  endpoint,
+  ...login,
   ...certificates,
 };
 

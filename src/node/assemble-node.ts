@@ -223,6 +223,7 @@ function newCluster(
     access: () => above.node!.database.access,
     audit: (event) => above.node!.access.audit.record(event),
     activity: () => above.node!.activity?.(),
+    openPorts: () => above.node!.openPorts,
     traffic: () => above.node!.traffic,
     spread: (index) => above.node!.spread(index),
     balancerTuning: tuning?.balancer,

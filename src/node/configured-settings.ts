@@ -23,6 +23,8 @@ export function settingsOf(config: ServerConfig): LiveSettings {
     protectedMode: config.protectedMode === "yes",
     clusterMode: config.clusterMode === "yes",
     isAlwaysMaster: config.alwaysMaster === "yes",
+    standaloneClients: config.standaloneClients,
+    unixSocket: config.unixSocket ?? "",
     allowsCrossSlot: config.crossSlot === "yes",
   });
 }
@@ -68,6 +70,7 @@ export function parametersOf(config: ServerConfig, logger: Logger): readonly Par
     shown("appendfsync", config.fsync === "always" ? "always" : "no"),
     shown("port", config.redisPort === "off" ? 0 : config.redisPort),
     shown("tls-port", config.redisTlsPort === "off" ? 0 : config.redisTlsPort),
+    shown("unixsocketperm", config.unixSocket === undefined ? 0 : config.unixSocketMode.slice(-3)),
     shown("bind", config.host),
     shown("dir", config.dataDir, "protected"),
     wordParameter("loglevel", Object.keys(LEVELS), levelOf, (word) => {

@@ -10,7 +10,7 @@ import {
   readJobs,
   refuseIncompleteCheckpoint,
 } from "../cluster/index";
-import type { NodeActivity, RedisPorts, TrafficHistory, Trouble } from "../cluster/index";
+import type { NodeActivity, OpenPorts, RedisPorts, TrafficHistory, Trouble } from "../cluster/index";
 import type { Database } from "../database/index";
 import type { Operations } from "../dispatch/index";
 import type { Cluster } from "./cluster/cluster";
@@ -26,6 +26,8 @@ export class Node {
   /** The server takes these samples, and watches the clients. A simulated node has neither. */
   traffic: TrafficHistory = { traffic: [], trafficByMinute: [] };
   activity: (() => Promise<NodeActivity>) | undefined;
+  /** The server notes the ports that it has opened for clients. */
+  openPorts: OpenPorts = {};
   /** Resolves only if the node cannot continue: its disk has failed, or the cluster does not accept it. */
   readonly failed: Promise<Error>;
   /** Set at once when the storage fails. `failed` waits until the clients have their error replies. */

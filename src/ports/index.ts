@@ -4,4 +4,6 @@ export type { ApiProtocol, PortLogin } from "./api-port";
 export { HTTP_LIMITS, HttpConnections, closeIfStranger } from "./http-connections";
 export type { HttpConnection, HttpLimits } from "./http-connections";
 export { TurnEndReplies, rawReply, sendUncached } from "./http-replies";
+export { runningBasaltOn } from "./running-basalt";
 export { STRANGER_LIMITS } from "./strangers";
+export { listenOnPath } from "./unix-socket";

@@ -1,17 +1,26 @@
 // Finds out whether a node can start, before it asks a cluster to add it. A node that failed later would stay behind as a member.
+import { once } from "node:events";
 import { rm } from "node:fs/promises";
+import { createServer } from "node:net";
 import { join } from "node:path";
 import { BasaltError, errorText } from "../base/index";
 import { DEFAULT_API_PORTS, optionName } from "../config/index";
 import type { ServerConfig } from "../config/index";
-import { whyTaken } from "../ports/index";
+import { listenOnPath, whyTaken } from "../ports/index";
 import { checkProtection } from "./grpc-network";
 import { grpcPortOf } from "../cluster/index";
 
 type StartAlone = (config: ServerConfig) => Promise<{ stop(): Promise<void> }>;
 
 const API_PORTS = Object.keys(DEFAULT_API_PORTS) as (keyof typeof DEFAULT_API_PORTS)[];
-const PORTS = ["redisPort", "redisTlsPort", "routerMetricsPort", ...API_PORTS, "grpcPort"] as const;
+const PORTS = [
+  "redisPort",
+  "redisTlsPort",
+  "routerMetricsPort",
+  ...API_PORTS,
+  "adminPort",
+  "grpcPort",
+] as const;
 
 /** Rejects with the BasaltError that the start would end with. */
 export async function checkBeforeJoining(config: ServerConfig, startAlone: StartAlone): Promise<void> {
@@ -23,6 +32,11 @@ export async function checkBeforeJoining(config: ServerConfig, startAlone: Start
   for (const key of PORTS) {
     const port = ports[key] ?? "off";
     if (port !== "off" && !isShared(key)) await checkPort(config.host, port, `--${optionName(key)}`);
+  }
+  if (config.unixSocket !== undefined && config.core === undefined) {
+    const server = createServer((socket) => socket.destroy());
+    await listenOnPath(server, config.unixSocket, config.unixSocketMode);
+    await once(server.close(), "close");
   }
   const tables = (config.redisParameters?.size ?? 0) + (config.redisUsers?.size ?? 0);
   if (tables > 0 || config.aclfile !== undefined) await checkRedisSettings(config, startAlone);
@@ -42,7 +56,14 @@ async function checkRedisSettings(config: ServerConfig, startAlone: StartAlone):
   const closed = { ...Object.fromEntries(PORTS.map((key) => [key, "off"])), catalogMirror: "" };
   await rm(dataDir, { recursive: true, force: true });
   try {
-    const server = await startAlone({ ...config, ...closed, dataDir, join: undefined, core: undefined });
+    const server = await startAlone({
+      ...config,
+      ...closed,
+      dataDir,
+      unixSocket: undefined,
+      join: undefined,
+      core: undefined,
+    });
     await server.stop();
   } finally {
     await rm(dataDir, { recursive: true, force: true });

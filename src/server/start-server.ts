@@ -16,6 +16,7 @@ import type { ServerConfig } from "../config/index";
 import { assembleNode } from "../node/index";
 import type { DiskReading, NodeDisk, NodeTuning } from "../node/index";
 import type { Logger, Metrics } from "../observability/index";
+import { listenOnPath } from "../ports/index";
 import type { FullNode } from "../protocols/index";
 import { allProtocols } from "../protocols/index";
 import { OutputBlockPool } from "../resp/index";
@@ -169,8 +170,10 @@ export async function startServer(
     }
     // Only in cluster mode do clients connect to a core's own port.
     const isHidden = config.core !== undefined && config.clusterMode === "no";
-    const announced = (name: "redis" | "redisTls" | "router", isShared = isHidden): number | undefined =>
-      ports[name] && (isShared ? Number(config[`${name}Port`]) : ports[name]);
+    const announced = (
+      name: "redis" | "redisTls" | "router" | "dynamodb",
+      isShared = isHidden,
+    ): number | undefined => ports[name] && (isShared ? Number(config[`${name}Port`]) : ports[name]);
     const redisHost = isHidden ? LOOPBACK : config.host;
     if (config.redisPort !== "off")
       listeners.set("redis", await redis.ports.listen(redisHost, config.core?.redisPort ?? config.redisPort));
@@ -179,10 +182,22 @@ export async function startServer(
       listeners.set("redisTls", await redis.ports.listenTls(redisHost, port, certificates));
     }
     for (const [name, { port }] of listeners) ports[name] = port;
+    if (config.unixSocket !== undefined) {
+      const server = redis.ports.serveUnix(path.resolve(config.unixSocket));
+      listeners.set("redisUnix", { port: 0, server });
+      // A core gets its connections from the supervisor.
+      if (config.core === undefined) await listenOnPath(server, config.unixSocket, config.unixSocketMode);
+    }
     await node.listen({ plain: announced("redis"), tls: announced("redisTls") });
     if (cluster !== undefined) ports["grpc"] = cluster.port;
     Object.assign(ports, await apis.listen());
     for (const [name, { server }] of apis.open) listeners.set(name, { port: ports[name]!, server });
+    node.openPorts = {
+      redis: announced("redis", config.core !== undefined),
+      redisTls: announced("redisTls", config.core !== undefined),
+      dynamodb: announced("dynamodb", config.core !== undefined),
+      manager: ports["manager"],
+    };
     traffic.start("manager" in ports);
     void servePasswordResets(node, config.dataDir, logger, stopping.signal);
     scrubber.start();

@@ -146,6 +146,7 @@ export {
   ORDERED_SPACES,
   SLOTTED_SPACES,
   Space,
+  TABLE_DEFINITIONS,
   USER_ROWS,
   hasDatabase,
   kindOfSpace,

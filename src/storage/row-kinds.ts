@@ -100,6 +100,12 @@ export function metaKey(field: number): ByteString {
   return String.fromCharCode(Space.meta, field);
 }
 
+/** One row for each table of the DynamoDB API. */
+export const TABLE_DEFINITIONS: RowRange = {
+  lower: `${metaKey(MetaField.table)}\x01`,
+  upper: `${metaKey(MetaField.table)}\x02`,
+};
+
 /** The prefixes of the rows that belong to no key, but to the user. Backups include them. */
 export const USER_ROWS = {
   /** Every group has a copy, so commands find them in the group of their keys. */

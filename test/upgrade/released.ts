@@ -6,6 +6,8 @@ import { REPOSITORY } from "../integration/support/basalt-process";
 const FIRST_RELEASE = "aee16c34";
 /** It has cluster level 4. */
 export const SECOND_RELEASE = "ed03675b";
+/** It has cluster level 5. */
+export const THIRD_RELEASE = "fdbd39e8";
 
 export interface Release {
   /** The program's entry point. */

@@ -19,10 +19,10 @@ import { reflectionServices } from "./reflection-service";
 import type { StatusName } from "./server/method";
 
 type UnaryCall = ServerUnaryCall<Fields, unknown>;
-type Failure = Omit<Refusal, "status"> & { readonly status: StatusName };
-type Outcome = { readonly value?: unknown; readonly refusal?: Failure };
+export type Failure = Omit<Refusal, "status"> & { readonly status: StatusName };
+export type Outcome = { readonly value?: unknown; readonly refusal?: Failure };
 
-const SECRET_NEEDED: Failure = {
+export const SECRET_NEEDED: Failure = {
   status: "UNAUTHENTICATED",
   reason: `The cluster secret is missing or wrong. Send it as the metadata ${SECRET_HEADER}.`,
 };
@@ -45,24 +45,31 @@ function unary(
   operation: AdminOperation | undefined,
 ): handleUnaryCall<Fields, unknown> {
   assert(operation !== undefined, "each method of the schemas has an operation");
-  const run = async ({ metadata, request }: UnaryCall): Promise<Outcome> => {
-    if (!isAuthorized(metadata, secret)) return { refusal: SECRET_NEEDED };
-    try {
-      // The schema has decoded the request, so it has the operation's type.
-      return await operation.run(node, request as never);
-    } catch (error) {
-      // It stops the process.
-      if (error instanceof AssertionFailure) throw error;
-      return { refusal: { status: "INTERNAL", reason: `Unexpected error: ${errorText(error)}` } };
-    }
-  };
+  const run = async ({ metadata, request }: UnaryCall): Promise<Outcome> =>
+    isAuthorized(metadata, secret) ? runOperation(operation, node, request) : { refusal: SECRET_NEEDED };
   return (call, done) =>
     void run(call).then(async (outcome) => {
-      const event = auditEventOf(operation, call, outcome);
-      if (event !== undefined) await node.audit?.(event);
+      const event = auditEventOf(operation, call.request, outcome, call.metadata.get(CLIENT_HEADER)[0]);
+      const [ip, user] = [call.getPeer().replace(/:\d+$/, ""), event?.isStranger ? "" : "(administrator)"];
+      if (event !== undefined) await node.audit?.({ ...event, ip, user });
       if (outcome.refusal === undefined) done(null, outcome.value ?? {});
       else done(errorOf(outcome.refusal));
     });
+}
+
+export async function runOperation(
+  operation: AdminOperation,
+  node: AdministeredNode,
+  request: Fields,
+): Promise<Outcome> {
+  try {
+    // The schema has decoded the request, so it has the operation's type.
+    return await operation.run(node, request as never);
+  } catch (error) {
+    // It stops the process.
+    if (error instanceof AssertionFailure) throw error;
+    return { refusal: { status: "INTERNAL", reason: `Unexpected error: ${errorText(error)}` } };
+  }
 }
 
 function watching({ distribution }: AdministeredNode, secret: string) {
@@ -81,22 +88,22 @@ function errorOf({ status, reason }: Failure): { code: Status; details: string }
   return { code: Status[status], details: reason };
 }
 
-function auditEventOf(
+/** `client` is the caller's name for itself. undefined if the call has no entry. */
+export function auditEventOf(
   { audit }: AdminOperation,
-  call: UnaryCall,
+  request: Fields,
   { value = {}, refusal }: Outcome,
-): AuditEvent | undefined {
-  const [action, id = ""] = audit?.(call.request, value as Fields) ?? [];
+  client: unknown,
+): Omit<AuditEvent, "user" | "ip"> | undefined {
+  const [action, id = ""] = audit?.(request, value as Fields) ?? [];
   // The command line follows a redirection to the leader, which records the call.
   if (action === undefined || refusal?.code === "NOT_LEADER") return undefined;
   const isStranger = refusal === SECRET_NEEDED;
   return {
-    via: call.metadata.get(CLIENT_HEADER)[0] === "cli" ? "cli" : "grpc",
-    ip: call.getPeer().replace(/:\d+$/, ""),
-    user: isStranger ? "" : "(administrator)",
+    via: client === "cli" ? "cli" : "grpc",
     action,
     resourceId: isStranger ? "" : String(id),
-    detail: isStranger ? "" : detailOf(call.request),
+    detail: isStranger ? "" : detailOf(request),
     error: refusal?.reason,
     mayHaveRun: refusal?.status === "UNKNOWN",
     isStranger,

@@ -1,3 +1,4 @@
 // The door of adapters/grpc/: the gRPC services that clients call.
 export { adminServices } from "./admin-services";
 export { kvServer } from "./kv-server";
+export { AdminServer } from "./admin-server";

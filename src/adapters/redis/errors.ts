@@ -237,6 +237,7 @@ export const ERR_TRACKING_MODES = "ERR You can't specify both OPTIN mode and OPT
 // Of Redis Cluster.
 export const ERR_CLUSTER_DOWN = "CLUSTERDOWN The cluster is down";
 export const ERR_CROSS_SLOT = "CROSSSLOT Keys in request don't hash to the same slot";
+export const ERR_NO_CLUSTER = "ERR This instance has cluster support disabled";
 export const ERR_SELECT_IN_CLUSTER = "ERR SELECT is not allowed in cluster mode";
 export const ERR_SWAPDB_IN_CLUSTER = "ERR SWAPDB is not allowed in cluster mode";
 export const ERR_MOVE_IN_CLUSTER = "ERR MOVE is not allowed in cluster mode";

@@ -1,8 +1,11 @@
 // `basalt access-keys`: creates, lists and deletes the keys with which clients of the DynamoDB API sign their requests.
 import { accessKeyOptions } from "../../config/index";
+import type { ValuesOf } from "../../config/index";
 import { epilogueOf, subcommand } from "../subcommand";
+import type { Invocation } from "../subcommand";
 import { tableText } from "../texts";
 import { DynamoDbClient } from "./dynamodb-client";
+import { withPortOf } from "./node-ports";
 
 interface KeyPage {
   readonly AccessKeys: readonly {
@@ -26,17 +29,18 @@ user. These commands need a user that may run ACL SETUSER. Any node will do.`,
   actions: {
     "create USER": {
       meaning: "make a key that has the rights of this user; its secret is shown only once",
-      async run({ options, print }, UserName) {
-        const key: NewKey = await new DynamoDbClient(options).call(`${SERVICE}.CreateAccessKey`, {
+      async run(call, UserName) {
+        const client = await clientOf(call);
+        const key: NewKey = await client.call(`${SERVICE}.CreateAccessKey`, {
           UserName,
         });
-        print(`AWS_ACCESS_KEY_ID=${key.AccessKeyId}\nAWS_SECRET_ACCESS_KEY=${key.SecretAccessKey}\n`);
+        call.print(`AWS_ACCESS_KEY_ID=${key.AccessKeyId}\nAWS_SECRET_ACCESS_KEY=${key.SecretAccessKey}\n`);
       },
     },
     list: {
       meaning: "show all keys and their users",
-      async run({ options, print }) {
-        const client = new DynamoDbClient(options);
+      async run(call) {
+        const client = await clientOf(call);
         const rows: string[][] = [];
         let Marker: string | undefined;
         do {
@@ -47,17 +51,22 @@ user. These commands need a user that may run ACL SETUSER. Any node will do.`,
           }
           Marker = page.Marker;
         } while (Marker !== undefined);
-        print(
+        call.print(
           rows.length === 0 ? "There are no access keys.\n" : tableText(["key", "created", "user"], rows),
         );
       },
     },
     "delete KEY": {
       meaning: "delete a key; afterwards no node accepts it",
-      async run({ options, print }, AccessKeyId) {
-        await new DynamoDbClient(options).call(`${SERVICE}.DeleteAccessKey`, { AccessKeyId });
-        print(`The key ${AccessKeyId} is deleted.\n`);
+      async run(call, AccessKeyId) {
+        const client = await clientOf(call);
+        await client.call(`${SERVICE}.DeleteAccessKey`, { AccessKeyId });
+        call.print(`The key ${AccessKeyId} is deleted.\n`);
       },
     },
   },
 });
+
+async function clientOf(call: Invocation<ValuesOf<typeof accessKeyOptions>>): Promise<DynamoDbClient> {
+  return new DynamoDbClient(await withPortOf(call, "dynamodb"));
+}

@@ -1,9 +1,10 @@
 // The commands that call the manager's port: `basalt tokens` and `basalt time`.
 import { tokenOptions } from "../../config/index";
+import type { ValuesOf } from "../../config/index";
 import { epilogueOf, subcommand } from "../subcommand";
 import type { Invocation } from "../subcommand";
 import { askManager } from "./api-client";
-import type { ApiClientOptions } from "./api-client";
+import { withPortOf } from "./node-ports";
 
 /** Replaces the key that signs the tokens of the HTTP APIs. */
 export const TOKENS = subcommand({
@@ -24,11 +25,12 @@ export const TOKENS = subcommand({
 });
 
 async function rotateKeys(
-  call: Invocation<ApiClientOptions>,
+  call: Invocation<ValuesOf<typeof tokenOptions>>,
   revoke: boolean,
   effect: string,
 ): Promise<void> {
-  const id = String(await askManager(call.options, "/api/v1/auth/rotate-keys", { revoke }, "key_id"));
+  const options = await withPortOf(call, "manager");
+  const id = String(await askManager(options, "/api/v1/auth/rotate-keys", { revoke }, "key_id"));
   call.print(`Key ${id} signs all new tokens. ${effect}\n`);
 }
 
@@ -41,9 +43,10 @@ This command needs a user with the role admin. Any node will do.`,
   actions: {
     reset: {
       meaning: "set the time of all shards back to the clocks of the machines",
-      async run({ options, print }) {
+      async run(call) {
+        const options = await withPortOf(call, "manager");
         const shards = (await askManager(options, "/api/v1/time/reset", {}, "shards")) as string[];
-        print(
+        call.print(
           shards.length === 0
             ? "No shard's time is far ahead. Nothing has changed.\n"
             : `Keys expire again. The time was ahead in these shards: ${shards.join(", ")}.\n`,

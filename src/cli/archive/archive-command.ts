@@ -25,7 +25,7 @@ const ifOlder = (): string =>
 export const ARCHIVE = subcommand({
   description: `Continuous backup sends copies of all shards, and then their logs, to S3 or to a folder that all nodes share. From there,
 \`basalt restore FROM --at TIME\` brings back any moment. The nodes take the credentials for S3 from their environment.`,
-  epilogue: `A node that runs alone needs --grpc-port for this.\n${epilogueOf("clusterSecret", ", if the archive is behind, or if it is damaged")}`,
+  epilogue: epilogueOf("clusterSecret", ", if the archive is behind, or if it is damaged"),
   options: archiveOptions,
   switches: JSON_SWITCH,
   actions: {

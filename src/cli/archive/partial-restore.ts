@@ -18,7 +18,7 @@ import { count } from "../texts";
 import { DatabaseMap } from "../transfer/database-map";
 import { DumpLoad } from "../transfer/dump-reading";
 import { allKeys } from "../transfer/key-scan";
-import { readCertificates, redisAddress } from "../transfer/redis-address";
+import { readCertificates, redisAddress, withLogin } from "../transfer/redis-address";
 import type { RedisAddress } from "../transfer/redis-address";
 import { RedisConnection } from "../transfer/redis-connection";
 
@@ -35,6 +35,7 @@ export const STANDARD_OUTPUT = "-";
 const CONNECTIONS = 4;
 const PORTS = [
   "redisPort",
+  "adminPort",
   "kvPort",
   "dynamodbPort",
   "routerPort",
@@ -56,7 +57,11 @@ export function partOf(call: RestoreCall): Part | undefined {
     );
   if (into === undefined) return undefined;
   if (keys === undefined) return tablePart(call, into, table!);
-  return keysPart(redisAddress(into, readCertificates(call.options)), keys, keepsExpired);
+  return keysPart(
+    withLogin(redisAddress(into, readCertificates(call.options)), call.options),
+    keys,
+    keepsExpired,
+  );
 }
 
 function keysPart(address: RedisAddress, pattern: string, keepsExpired: boolean): Part {
@@ -119,7 +124,10 @@ function tablePart({ options }: RestoreCall, into: string, table: string): Part 
   const url = /^https?:\/\//.test(into) && URL.canParse(into) ? new URL(into) : undefined;
   if (url === undefined)
     throw badOption("With --table, --into is the DynamoDB port, such as http://127.0.0.1:8000.");
-  const login = { user: unescape(url.username) || "default", password: unescape(url.password) };
+  const login = {
+    user: unescape(url.username) || options.user,
+    password: unescape(url.password) || options.password,
+  };
   const client = new DynamoDbClient({ ...options, ...login, endpoint: url.origin });
   const target = { client, table: options.as ?? table, key: undefined, connections: CONNECTIONS };
   return {

@@ -15,14 +15,12 @@ import { restoreBackup } from "./restore-backup";
 import { RestoreClient } from "./restore-client";
 import { takeBackup } from "./take-backup";
 
-const EPILOGUE = "A node that runs alone needs --grpc-port for this.";
 const OF_ARCHIVES = ["dir", "keys", "table", "as", "into", "s3Endpoint", "keyFile"] as const;
 
 export const BACKUP = subcommand({
   usage: "DIR [OPTIONS]",
   description: `Writes all data of a running cluster, as of one moment, to a new or empty folder: Redis keys, tables, ordered keys, users,
 access keys, settings, functions and scripts. Clients go on meanwhile.`,
-  epilogue: EPILOGUE,
   options: clusterOptions,
   argument: "DIR",
   run: (call, folder) =>
@@ -38,7 +36,7 @@ export const RESTORE = subcommand({
        basalt restore FROM (--at TIME | --before ENTRY) [--dir DIR]
        basalt restore FROM (--at TIME | --before ENTRY) (--keys PATTERN | --table NAME) --into ADDRESS`,
   description: `Loads a backup into a running, empty cluster with any number of nodes and shards. It reads the whole backup first, and
-refuses a damaged one. If it is interrupted, run it again. ${EPILOGUE}
+refuses a damaged one. If it is interrupted, run it again.
 
 With --at or --before, FROM is the archive of \`basalt archive\`: s3://BUCKET/PREFIX or a folder. The command builds a new data
 directory with that moment of all shards, and needs no cluster. With --into, it brings only some keys or one table back into a

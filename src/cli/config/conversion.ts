@@ -103,6 +103,8 @@ export class Conversion {
       case "port":
       case "tls-port":
         return value === "0" ? "off" : value;
+      case "unixsocketperm":
+        return value === "0" ? "" : value;
       case "loglevel":
         return LOG_LEVELS[word] ?? word;
       case "tls-auth-clients":

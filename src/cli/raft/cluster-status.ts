@@ -2,7 +2,7 @@
 import { BasaltError } from "../../base/index";
 import type { MemberMessage, NodeReplicas, PlacementMessage } from "../../cluster/index";
 import { FIRST_GROUP } from "../../routing/index";
-import { listText, tableText } from "../texts";
+import { listText, nodeAddressText, tableText } from "../texts";
 
 type ReplicaDescription = NodeReplicas["replicas"][number];
 
@@ -82,7 +82,7 @@ function rowOf(
   // In a large cluster, most nodes have no vote in group 1. That says nothing about their part in the others.
   const isPlaced = shards.some(({ isEverywhere }) => !isEverywhere) && votingNodes.includes(Number(id));
   const counted = isPlaced ? replicas.filter(({ groupId }) => groupId !== FIRST_GROUP) : replicas;
-  return [id, address, roleOf(Number(id), counted, leaders), String(leads), String(behind)];
+  return [id, nodeAddressText(address), roleOf(Number(id), counted, leaders), String(leads), String(behind)];
 }
 
 /** A node that is joining or leaving has different roles in different groups. Their leaders know best. */

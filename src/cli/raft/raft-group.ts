@@ -40,8 +40,8 @@ export class RaftGroupClient {
     return this.client.call(address, "status", { groupId: this.id }, STATUS_TIMEOUT_MS);
   }
 
-  async configuration(): Promise<readonly MemberMessage[]> {
-    const { client, address, id: groupId } = this;
+  async configuration(address = this.address): Promise<readonly MemberMessage[]> {
+    const { client, id: groupId } = this;
     return (await client.call(address, "configuration", { groupId }, STATUS_TIMEOUT_MS)).servers;
   }
 

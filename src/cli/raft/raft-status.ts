@@ -2,7 +2,7 @@
 import { BasaltError, RaftState } from "../../base/index";
 import type { StatusResponse } from "../../cluster/index";
 import type { MemberStatus } from "./raft-group";
-import { tableText } from "../texts";
+import { nodeAddressText, tableText } from "../texts";
 
 const ROLES: Readonly<Record<number, string>> = {
   [RaftState.follower]: "follower",
@@ -45,7 +45,7 @@ function rowOf({ member, status }: MemberStatus, commitIndex: number | undefined
   const role = isLearner ? "learner" : (ROLES[status.state] ?? "unknown");
   // The answers are not of the same moment, so a follower may seem to be ahead.
   const behind = commitIndex === undefined ? "?" : String(Math.max(0, commitIndex - status.appliedIndex));
-  return [member.id, member.address, role, String(status.appliedIndex), behind];
+  return [member.id, nodeAddressText(member.address), role, String(status.appliedIndex), behind];
 }
 
 function answerOf(status: StatusResponse | BasaltError | undefined): StatusResponse | undefined {

@@ -1,9 +1,10 @@
-// `basalt raft`: shows and changes the members of a running cluster, through the gRPC port of any node.
+// `basalt raft`: shows and changes the members of a running cluster, through any node.
 import { BasaltError, RaftState } from "../../base/index";
 import { badOption, clientOptions } from "../../config/index";
 import type { PlacementMessage } from "../../cluster/index";
 import { JSON_SWITCH, LIST_TIMEOUT_MS, clusterCommand } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
+import { unchangedText } from "../texts";
 import { clusterStatus } from "./cluster-status";
 import { checkReplicas } from "./raft-check";
 import type { Comparison } from "./raft-check";
@@ -31,8 +32,18 @@ export const RAFT = clusterCommand({
       async run(cluster, id, address, role?: string) {
         if (role !== undefined && role !== "learner")
           throw cluster.call.misuse(`\`${role}\` is not \`learner\``);
-        await membership(cluster).change(role === undefined ? "addVoter" : "addLearner", { id, address });
-        cluster.say(`Node ${id} is now a ${role ?? "voter"}.\n`);
+        const group = membership(cluster);
+        const before = (await group.configuration(await group.leader())).find((member) => member.id === id);
+        if (role !== undefined && before?.suffrage === "voter") {
+          const sentence = `Node ${id} is a voter, and cannot become a learner. Remove it first. Nothing was changed.`;
+          throw new BasaltError("FAILED_PRECONDITION", sentence);
+        }
+        await group.change(role === undefined ? "addVoter" : "addLearner", { id, address });
+        const suffrage = role ?? "voter";
+        const isSame = before?.suffrage === suffrage && before.address === address;
+        cluster.say(
+          isSame ? unchangedText(`Node ${id} is a ${suffrage}`) : `Node ${id} is now a ${suffrage}.\n`,
+        );
       },
     },
     "promote ID": {
@@ -107,9 +118,10 @@ async function checkAll(cluster: ClusterClient): Promise<boolean> {
 
 /** Returns a line that names the new leader. */
 async function transfer(group: RaftGroupClient, targetId: string): Promise<string> {
+  const leaderOf = async (): Promise<string> => (await group.statusAt(await group.leader())).leaderId;
+  if (targetId !== "" && targetId === (await leaderOf())) return unchangedText(`Node ${targetId} leads`);
   await group.change("transferLeadership", { targetId });
-  const { leaderId } = await group.statusAt(await group.leader());
-  return `Node ${leaderId} leads now.\n`;
+  return `Node ${await leaderOf()} leads now.\n`;
 }
 
 /** Prints one line in total, and one for each group whose leadership could not be transferred. */
@@ -123,14 +135,23 @@ async function transferAll(cluster: ClusterClient, targetId = ""): Promise<boole
     ({ isEverywhere, voters }) => !isEverywhere && targetId !== "" && !voters.includes(Number(targetId)),
   );
   const possible = groups.filter(({ id }) => !absent.some(({ shard }) => shard === id));
+  if (possible.length === 0)
+    throw new BasaltError(
+      "FAILED_PRECONDITION",
+      `Node ${targetId} has no voting copy of any group. Nothing was changed.`,
+    );
+  const ledBefore = placement.shards.filter(({ leader }) => String(leader) === targetId).length;
   for (const group of possible) {
     const answer = await group.change("transferLeadership", { targetId }).catch(reasonOf);
     if (answer instanceof BasaltError) cluster.say(`Group ${group.id}: ${answer.message}\n`);
     else moved++;
   }
   const leader = targetId === "" ? "Another node" : `Node ${targetId}`;
-  cluster.say(
-    `${leader} leads ${moved} of ${groups.length} groups now. The nodes will balance them again.\n`,
-  );
+  const state = `${leader} leads ${moved} of ${groups.length} groups`;
+  if (moved === 0) cluster.say("No leader has changed.\n");
+  else
+    cluster.say(
+      moved === ledBefore ? unchangedText(state) : `${state} now. The nodes will balance them again.\n`,
+    );
   return moved === possible.length;
 }

@@ -2,8 +2,8 @@
 import type { BalancerStatus } from "../../cluster/index";
 import { clusterOptions } from "../../config/index";
 import { JSON_SWITCH, clusterCommand } from "../cluster-client";
-import type { ClusterSettings } from "../cluster-client";
-import { listText, timeText } from "../texts";
+import type { ClusterClient, ClusterSettings } from "../cluster-client";
+import { listText, timeText, unchangedText } from "../texts";
 
 const NAMED_SHARDS = 8;
 const IS_OFF =
@@ -31,15 +31,21 @@ It is on in a new cluster, and off after an upgrade. Any node will do.`,
     },
     on: {
       meaning: "let it replace lost nodes, and even out disks, leaders and shards",
-      run: async (cluster) =>
-        cluster.show(await cluster.askLeader("setBalancer", { isOn: true }), "The balancer is on.\n"),
+      run: (cluster) => turn(cluster, true),
     },
     off: {
       meaning: "let it start nothing more; changes that have begun go on",
-      run: async (cluster) => cluster.show(await cluster.askLeader("setBalancer", { isOn: false }), IS_OFF),
+      run: (cluster) => turn(cluster, false),
     },
   },
 });
+
+async function turn(cluster: ClusterClient, isOn: boolean): Promise<void> {
+  const before = await cluster.askLeader("getBalancer", {});
+  const status = await cluster.askLeader("setBalancer", { isOn });
+  if (before.isOn === isOn) cluster.show(status, unchangedText(`The balancer is ${isOn ? "on" : "off"}`));
+  else cluster.show(status, isOn ? "The balancer is on.\n" : IS_OFF);
+}
 
 function statusText({ isOn, node, hasJob, changingShards, obstacles, latestSteps }: BalancerStatus): string {
   const doing = [

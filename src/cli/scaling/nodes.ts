@@ -4,11 +4,11 @@ import type { HealthList, NodeList, NodeMessage } from "../../cluster/index";
 import { clusterOptions } from "../../config/index";
 import { JSON_SWITCH, clusterCommand } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
-import { count, duration, size, tableText, timeText } from "../texts";
+import { count, duration, nodeAddressText, size, tableText, timeText, unchangedText } from "../texts";
 import { BALANCER_CALLS, obstacleLines } from "./balancer";
 
 const POLL_MS = 1000;
-/** Of more shards, only those that are not healthy are listed. `--json` has all. */
+/** `--json` has all. */
 const MAX_LISTED_SHARDS = 32;
 const LISTED_FAILOVERS = 10;
 
@@ -32,12 +32,7 @@ export const NODES = clusterCommand({
       async run(cluster) {
         const list = await cluster.ask("getHealth", {});
         cluster.show(list, healthText(list));
-        // A node of an earlier release lists no problems.
-        const states = [
-          ...list.shards.map(({ health }) => health),
-          ...list.problems.map(({ state }) => state),
-        ];
-        return !states.includes("unhealthy");
+        return stateOf(list) !== "unhealthy";
       },
     },
     "drain ID": {
@@ -55,8 +50,11 @@ export const NODES = clusterCommand({
       meaning: "end a drain, so that the node takes replicas again",
       async run(cluster, id) {
         const node = nodeId(cluster, id);
+        const { nodes } = await cluster.askLeader("listNodes", {});
         const list = await cluster.askLeader("drainNode", { node, undo: true });
-        cluster.show(list, `Node ${node} takes replicas and leaders again.\n`);
+        const wasDraining = nodes.some((each) => each.node === node && each.drain !== "");
+        const state = `Node ${node} takes replicas and leaders`;
+        cluster.show(list, wasDraining ? `${state} again.\n` : unchangedText(state));
       },
     },
   },
@@ -87,10 +85,10 @@ function drainText(node: number, drain: NodeMessage["drain"] | undefined): strin
     : `Node ${node} is draining. When \`basalt nodes list\` shows it as drained, run: ${remove}\n`;
 }
 
-function nodesText({ copies, nodes }: NodeList): string {
+export function nodesText({ copies, nodes }: NodeList): string {
   const rows = nodes.map((each) => [
     each.node,
-    each.address,
+    nodeAddressText(each.address),
     each.zone || "-",
     each.diskBytes === 0
       ? "-"
@@ -122,11 +120,28 @@ function stateText({ state, silentMs, drain, isShort }: NodeMessage): string {
   return parts.filter((part) => part !== "").join(", ");
 }
 
+export function stateOf({ shards, problems }: HealthList): string {
+  // A node of an earlier release lists no problems.
+  const states = [...shards.map(({ health }) => health), ...problems.map(({ state }) => state)];
+  return (["unhealthy", "degraded"] as const).find((state) => states.includes(state)) ?? "healthy";
+}
+
 function healthText({ shards, failovers, problems }: HealthList): string {
+  return `${problemsText(problems)}${shardsText(shards, MAX_LISTED_SHARDS)}\n${failoversText(failovers)}`;
+}
+
+export function problemsText(problems: HealthList["problems"]): string {
+  return problems
+    .map(({ state, text, nextStep }) => `${state.toUpperCase()}: ${text}.\n  ${nextStep}\n\n`)
+    .join("");
+}
+
+/** Of more than `most` shards, only those that are not healthy are listed. */
+export function shardsText(shards: HealthList["shards"], most: number): string {
   const counts = (["healthy", "degraded", "unhealthy"] as const).map(
     (state) => `${count(shards.filter(({ health }) => health === state).length)} ${state}`,
   );
-  const listed = shards.filter(({ health }) => shards.length <= MAX_LISTED_SHARDS || health !== "healthy");
+  const listed = shards.filter(({ health }) => shards.length <= most || health !== "healthy");
   const rows = listed.map(({ shard, leader, replicas, bytes, rowsPerSecond, health, reason }) => {
     const nodes = [...replicas].sort((one, other) => one - other).join(",");
     const state = reason === "" ? health : `${health}: ${reason}`;
@@ -134,10 +149,7 @@ function healthText({ shards, failovers, problems }: HealthList): string {
   });
   const table =
     rows.length === 0 ? "" : `\n${tableText(["shard", "leader", "nodes", "size", "rows/s", "health"], rows)}`;
-  const steps = problems.map(
-    ({ state, text, nextStep }) => `${state.toUpperCase()}: ${text}.\n  ${nextStep}\n\n`,
-  );
-  return `${steps.join("")}Shards: ${counts.join(", ")}.\n${table}\n${failoversText(failovers)}`;
+  return `Shards: ${counts.join(", ")}.\n${table}`;
 }
 
 function failoversText(failovers: HealthList["failovers"]): string {

@@ -3,7 +3,7 @@ import type { PlacedShard, PlacementMessage } from "../../cluster/index";
 import { clusterOptions } from "../../config/index";
 import { JSON_SWITCH, clusterCommand } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
-import { tableText } from "../texts";
+import { tableText, unchangedText } from "../texts";
 
 const MAX_NUMBER = 2 ** 32 - 1;
 const WATCH = "To watch it, run: basalt replicas list\n";
@@ -23,10 +23,11 @@ export const REPLICAS = clusterCommand({
     "set N": {
       meaning: "keep N copies of each shard; the cluster adds or deletes copies by itself",
       async run(cluster, text) {
-        const placement = await cluster.askLeader("setReplicationFactor", {
-          factor: numberOf(cluster, text),
-        });
-        show(cluster, placement, `${headline(placement)}\n${WATCH}`);
+        const factor = numberOf(cluster, text);
+        const before = await cluster.askLeader("getPlacement", {});
+        const placement = await cluster.askLeader("setReplicationFactor", { factor });
+        const effect = before.factor === factor ? unchangedText("That was the setting") : WATCH;
+        show(cluster, placement, `${headline(placement)}\n${effect}`);
       },
     },
     "move SHARD FROM TO": {

@@ -1,9 +1,10 @@
 // `basalt reshard`: moves keys between shards, and steers the jobs that do so.
 import { BasaltError, SLOT_COUNT } from "../../base/index";
-import type { KeysMessage } from "../../cluster/index";
+import type { JobMessage, KeysMessage } from "../../cluster/index";
 import { jobOptions } from "../../config/index";
 import { JSON_SWITCH, LIST_TIMEOUT_MS, clusterCommand } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
+import { unchangedText } from "../texts";
 import { JOB_SWITCHES, listJobs, refuseJobOptions, runJob } from "./job-client";
 import { jobsText } from "./job-text";
 
@@ -39,11 +40,14 @@ nodes fail. Any node will do. JOB may be left out while only one job is unfinish
         cluster.show({ jobs }, jobsText(jobs));
       },
     },
-    "pause [JOB]": { meaning: "stop copying; nothing changes hands meanwhile", run: steering("is paused") },
-    "resume [JOB]": { meaning: "go on with a paused job", run: steering("goes on") },
+    "pause [JOB]": {
+      meaning: "stop copying; nothing changes hands meanwhile",
+      run: steering("is paused", "paused"),
+    },
+    "resume [JOB]": { meaning: "go on with a paused job", run: steering("goes on", "running", "waiting") },
     "cancel [JOB]": {
       meaning: "end a job; keys that have moved stay where they are",
-      run: steering("is being cancelled"),
+      run: steering("is being cancelled", "cancelling"),
     },
     "rollback JOB": {
       meaning: "cancel a job if it runs, and move its keys back",
@@ -52,16 +56,22 @@ nodes fail. Any node will do. JOB may be left out while only one job is unfinish
   },
 });
 
-function steering(result: string): (cluster: ClusterClient, text?: string) => Promise<void> {
+/** A job in one of the states `reached` needs no steering. */
+function steering(
+  result: string,
+  ...reached: readonly JobMessage["state"][]
+): (cluster: ClusterClient, text?: string) => Promise<void> {
   return async (cluster, text) => {
     refuseJobOptions(cluster);
     const job = text === undefined ? await onlyUnfinishedJob(cluster) : jobOf(cluster, text);
+    const before = (await listJobs(cluster)).find(({ id }) => id === job);
     const steered = await cluster.askLeader(
       "steerJob",
       { job, action: cluster.call.action },
       LIST_TIMEOUT_MS,
     );
-    cluster.show(steered, `Job ${job} ${result}.\n`);
+    const hadNoEffect = before !== undefined && reached.includes(before.state);
+    cluster.show(steered, hadNoEffect ? unchangedText(`Job ${job} ${result}`) : `Job ${job} ${result}.\n`);
   };
 }
 

@@ -1,4 +1,4 @@
-// `basalt export dump.rdb`: asks Basalt for all data as a dump file, which redis-server can load. The data are those of one
+// `basalt export dump.rdb`: asks Basalt for its Redis keys as a dump file, which redis-server can load. The data are those of one
 // moment. The file gets its name when it is complete and synced, so a failed export leaves an earlier file as it was.
 import { createWriteStream } from "node:fs";
 import { rm, stat } from "node:fs/promises";
@@ -6,6 +6,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { BasaltError, bytesOf, errorText } from "../../base/index";
 import { badOption, publishFile } from "../../config/index";
+import { ReplyError } from "../../resp/index";
 import { duration, size } from "../texts";
 import type { ProgressLine } from "../progress-line";
 import { RedisConnection } from "./redis-connection";
@@ -20,9 +21,12 @@ const NOT_OF_ONE_MOMENT =
   "Warning: this cluster exports each shard at a moment of its own, so the file may have one half of a transaction. " +
   "Stop all writers, or upgrade all nodes and run `basalt upgrade finish`.";
 
-const WITHOUT_ORDERED_KEYS =
-  "Warning: the file leaves out the ordered keys of the gRPC port, because Redis's format has no place for them. " +
-  "A checkpoint (SAVE) has them.";
+/** Data that a dump file lacks, and the command that tells whether there are any: by the reply 1, or by a list. */
+const OMISSIONS = [
+  ["the ordered keys of the gRPC port", ["REPLCONF", "ordered-keys", 1]],
+  ["the DynamoDB tables", ["REPLCONF", "tables", 1]],
+  ["the search indexes", ["FT._LIST"]],
+] as const;
 
 export async function exportFile(path: string, address: RedisAddress, progress: ProgressLine): Promise<void> {
   const replaces = await isExistingFile(path);
@@ -32,7 +36,7 @@ export async function exportFile(path: string, address: RedisAddress, progress: 
   try {
     await connection.demand("REPLCONF", "rdb-only", 1);
     if ((await connection.call("REPLCONF", "one-moment", 1)) !== "OK") progress.say(NOT_OF_ONE_MOMENT);
-    if ((await connection.call("REPLCONF", "ordered-keys", 1)) === 1) progress.say(WITHOUT_ORDERED_KEYS);
+    await warnOfOmissions(connection, progress);
     const bytes = await receive(connection, partial, progress);
     publishFile(partial, path);
     const replaced = replaces ? " It has replaced the earlier file of that name." : "";
@@ -42,6 +46,18 @@ export async function exportFile(path: string, address: RedisAddress, progress: 
     throw isSystemError(error) ? unwritable(path, error) : error;
   } finally {
     connection.close();
+  }
+}
+
+async function warnOfOmissions(connection: RedisConnection, progress: ProgressLine): Promise<void> {
+  for (const [what, question] of OMISSIONS) {
+    const reply = await connection.call(...question);
+    const isKnown = !(reply instanceof ReplyError);
+    if (isKnown && reply !== 1 && !(Array.isArray(reply) && reply.length > 0)) continue;
+    const doubt = isKnown ? "" : " The server has not said whether there are any.";
+    progress.say(
+      `Warning: the file leaves out ${what}, because Redis's format has no place for them.${doubt} \`basalt backup\` has them.`,
+    );
   }
 }
 

@@ -48,6 +48,15 @@ export function redisAddress(text: string, certificates?: Certificates): RedisAd
   };
 }
 
+/** Adds --user and --password, unless the address has a login of its own. */
+export function withLogin(
+  address: RedisAddress,
+  { user, password }: Pick<RedisAddress, "user" | "password">,
+): RedisAddress {
+  if (address.user !== "" || address.password !== "") return address;
+  return { ...address, user: user === "default" ? "" : user, password };
+}
+
 function decoded(part: string, address: string): string {
   try {
     return decodeURIComponent(part);

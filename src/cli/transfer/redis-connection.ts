@@ -125,7 +125,10 @@ export class RedisConnection {
     const reply = await this.call(...words);
     if (!(reply instanceof ReplyError)) return reply;
     const place = shownAddress(this.address);
-    const hint = reply.code === "NOAUTH" ? " Give the address as redis://default:PASSWORD@HOST:PORT." : "";
+    const hint =
+      reply.code === "NOAUTH"
+        ? " Give the address as redis://default:PASSWORD@HOST:PORT. For Basalt, --password-file works, too."
+        : "";
     throw new BasaltError(
       "REFUSED",
       `${place} refuses ${String(words[0])}: ${reply.message.replace(/\.$/, "")}.${hint}`,

@@ -3,6 +3,7 @@ import type { BasaltError } from "../../base/index";
 import { badOption, exportOptions, importOptions } from "../../config/index";
 import type { ValuesOf } from "../../config/index";
 import { DynamoDbClient } from "../apis/dynamodb-client";
+import { withPortOf } from "../apis/node-ports";
 import { ProgressLine } from "../progress-line";
 import { subcommand } from "../subcommand";
 import type { Invocation, Subcommand } from "../subcommand";
@@ -13,7 +14,8 @@ import { checkLive } from "./check/check-live";
 import { DatabaseMap } from "./database-map";
 import { exportFile } from "./export-file";
 import { importFile } from "./files/import-file";
-import { isRedisAddress, readCertificates, redisAddress } from "./redis-address";
+import { isRedisAddress, readCertificates, redisAddress, withLogin } from "./redis-address";
+import type { RedisAddress } from "./redis-address";
 import { importLive } from "./servers/live-copy";
 
 type ImportCall = Invocation<ValuesOf<typeof importOptions>>;
@@ -63,7 +65,7 @@ export function importCommand(loadTables = () => import("../tables/import-table.
       if (mode === "check") throw badOption("--check compares the keys of Redis, and no tables.");
       if (mode === "follow" || isRedisAddress(source))
         throw badOption("--table takes the files of an export, and neither an address nor --follow.");
-      const client = new DynamoDbClient(call.options);
+      const client = new DynamoDbClient(await withPortOf(call, "dynamodb"));
       return (await loadTables()).importTable(source, { client, table, key, connections }, call);
     },
   });
@@ -71,19 +73,22 @@ export function importCommand(loadTables = () => import("../tables/import-table.
 
 export const EXPORT = subcommand({
   usage: "FILE [OPTIONS]",
-  description: `Writes all data of a running Basalt, as they are at one moment, to a dump file. With several shards, writes wait for
-a few round trips at the beginning. redis-server 7.0 and later can load the file: stop that server, put the file in place of its
-dump.rdb, and start it again with \`--appendonly no\`. If FILE exists, it is replaced when the new file is complete.`,
+  description: `Writes the Redis keys and functions of a running Basalt, as they are at one moment, to a dump file. With several shards, writes
+wait for a few round trips at the beginning. redis-server 7.0 and later can load the file: stop that server, put the file in place
+of its dump.rdb, and start it again with \`--appendonly no\`. If FILE exists, it is replaced when the new file is complete.
+
+The file has no users, settings or scripts. It also lacks DynamoDB tables, ordered keys and search indexes, and the command warns
+if there are any. \`basalt backup\` has everything.`,
   options: exportOptions,
   argument: "FILE",
   misused: misuseOf("export"),
-  run: (call, path) =>
-    exportFile(
-      path,
-      redisAddress(call.options.server, readCertificates(call.options)),
-      new ProgressLine(call),
-    ),
+  run: async (call, path) => exportFile(path, await serverOf(call), new ProgressLine(call)),
 });
+
+async function serverOf(call: Invocation<ValuesOf<typeof exportOptions>>): Promise<RedisAddress> {
+  const options = await withPortOf(call, "redis");
+  return withLogin(redisAddress(options.server, readCertificates(options)), options);
+}
 
 function misuseOf(command: string): (given: readonly string[]) => string {
   return ([, extra]) => {
@@ -98,7 +103,7 @@ function modeOf(switches: ReadonlySet<string>): Mode {
   throw badOption("--check only compares. Run it as a second command, beside the one with --follow.");
 }
 
-function importRedis(given: string, mode: Mode, call: ImportCall): Promise<boolean> {
+async function importRedis(given: string, mode: Mode, call: ImportCall): Promise<boolean> {
   const { options, onInterrupt = () => undefined } = call;
   const { connections, copyBy, masterName, masterUser, masterPassword } = options;
   if (
@@ -108,7 +113,7 @@ function importRedis(given: string, mode: Mode, call: ImportCall): Promise<boole
     throw badOption("An export of DynamoDB needs the name of its table. Give --table.");
   const [certificates, progress] = [readCertificates(options), new ProgressLine(call)];
   const target = {
-    address: redisAddress(options.server, certificates),
+    address: await serverOf(call),
     connections,
     databases: new DatabaseMap(options.databaseMap),
     mayDelete: options.replaceAll === "yes",

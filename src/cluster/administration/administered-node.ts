@@ -16,7 +16,17 @@ import type { NodeActivity } from "./node-activity";
 import type { GroupAdministration } from "./raft-administration";
 import type { ReplicaDigests } from "./replica-digests";
 
+/** basalt-admin.proto explains the fields. */
+export interface OpenPorts {
+  readonly redis?: number | undefined;
+  readonly redisTls?: number | undefined;
+  readonly dynamodb?: number | undefined;
+  readonly manager?: number | undefined;
+  readonly relays?: boolean;
+}
+
 export interface AdministeredNode {
+  readonly openPorts: () => OpenPorts;
   readonly audit?: Audit;
   /** undefined if nobody watches the clients of this node. */
   readonly activity: () => Promise<NodeActivity> | undefined;

@@ -25,7 +25,7 @@ import type { Answered } from "./refusals";
 export type Fields = Readonly<Record<string, unknown>>;
 
 export interface AdminOperation {
-  /** The right that a user of the manager needs. Without one, only holders of the cluster's secret may call the operation. */
+  /** The right that a user of the manager needs. Without one, the manager does not offer the operation. */
   readonly right?: Right;
   /** The audit entry of a change, or undefined if this call changes nothing. Fields may be missing, because refusals are recorded, too. */
   readonly audit?: (input: Fields, output: Fields) => readonly [action: string, id?: unknown] | undefined;
@@ -155,6 +155,8 @@ export const OPERATIONS = {
     audit: ({ isOn }) => [isOn === true ? "failover.enable" : "failover.disable"],
     run: ({ balancer }, { isOn }: { isOn: boolean }) => balancer.setRepairs(isOn),
   },
+
+  listPorts: { run: ({ openPorts }) => ({ value: openPorts() }) },
 
   // The clients of one node. The manager asks each node.
   slowCommands: { right: "operate", run: (node) => watch(node, (each) => each.slowCommands()) },

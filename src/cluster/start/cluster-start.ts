@@ -2,6 +2,7 @@
 //
 // The data directory decides. --cluster and --join only matter while it belongs to no cluster.
 import { BasaltError, HIGHEST_LEVEL, coreOf, machineOf } from "../../base/index";
+import { DEFAULT_GRPC_PORT } from "../../config/index";
 import type { PortSetting, ServerConfig } from "../../config/index";
 import { noteFoundedLevel } from "../level/node-level";
 import { storeNodes, storedNodes } from "../nodes/node-directory";
@@ -17,7 +18,6 @@ import type { AskToJoin } from "./joining";
 import { joinCluster } from "./joining";
 
 const RECORD = "cluster";
-const DEFAULT_GRPC_PORT = 7379;
 
 /** The first members of the cluster by id. */
 export type Addresses = ReadonlyMap<number, string>;

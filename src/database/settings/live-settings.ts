@@ -93,6 +93,8 @@ export class LiveSettings {
   allowsCrossSlot = false;
   /** The node calls itself a master, also while it does not lead. */
   isAlwaysMaster = false;
+  /** Outside cluster mode, these client libraries are told that there is no cluster. A name may end with a star. */
+  standaloneClients: readonly string[] = [];
   /** The name by which clients ask for the master in SENTINEL commands. Empty: every name is accepted. */
   sentinelMaster: ByteString = "";
 
@@ -100,6 +102,8 @@ export class LiveSettings {
   checkpointsKept = 2;
   /** Fixed at the start. */
   ioThreads = 0;
+  /** Its path; empty if there is none. */
+  unixSocket = "";
   /** With less free disk space, the leader refuses commands that add data; 0 turns this off. */
   minFreeDiskBytes = 0;
   /** The size of all Redis keys with their values, in all groups together; 0 means no limit. */

@@ -63,7 +63,7 @@ function allParameters(settings: LiveSettings, listener: ParameterListener): rea
     immutableParameter("tcp-backlog", () => "511"),
     immutableParameter("daemonize", () => "no"),
     immutableParameter("supervised", () => "no"),
-    immutableParameter("unixsocket", () => ""),
+    immutableParameter("unixsocket", () => shownText(settings.unixSocket)),
     immutableParameter("pidfile", () => ""),
     immutableParameter("logfile", () => ""),
     {

@@ -1,4 +1,5 @@
 // The parts of a node that only a cluster needs. A node that has always been alone, and whose gRPC port is closed, has none.
+import { Level } from "../../base/index";
 import type { BasaltError, ByteString, Tracer } from "../../base/index";
 import {
   ARCHIVE_SERVICE,
@@ -31,6 +32,7 @@ import {
   ShardChanges,
   ShardDistribution,
   Upgrade,
+  eventually,
   leave,
   listReplicas,
   notLeading,
@@ -79,7 +81,7 @@ export interface ClusterOptions
     Pick<ManagementOptions, "traffic" | "spread">,
     Pick<StoreUserOptions, "access">,
     Pick<ArchivingOptions, "openArchive" | "archiveLimits">,
-    Pick<AdministeredNode, "activity"> {
+    Pick<AdministeredNode, "activity" | "openPorts"> {
   readonly times: GroupTimes;
   readonly diskSpace: DiskSpace & ReportedDisk;
   readonly moves: NodeMoves;
@@ -96,6 +98,7 @@ export interface ClusterOptions
 }
 
 const WATCH_EVERY_MS = 500;
+const FIRST_REPORT_MS = 2000;
 
 export class Cluster {
   readonly view: ClusterView;
@@ -108,6 +111,10 @@ export class Cluster {
   readonly balancing: Balancing;
   readonly management: Management;
   readonly archiving: Archiving;
+  readonly administered: AdministeredNode;
+  /** The members' addresses for other nodes. After a start, the stored one of this node may differ from its current one. */
+  readonly addresses: () => Readonly<Record<"own" | "others", readonly string[]>>;
+  private readonly directory: NodeDirectory;
   private readonly backups: Backups;
   private readonly network: ClusterNetwork;
   /** Parts that work from time to time. */
@@ -129,6 +136,7 @@ export class Cluster {
       group: group.id,
       changed: (row) => this.network.connect(row),
     });
+    this.directory = directory;
     const isConnected = (node: number): boolean => this.network.links.isConnected(node);
     /** Most parts need some of these. */
     const shared = {
@@ -201,6 +209,7 @@ export class Cluster {
     const administered: AdministeredNode = {
       times: options.times,
       activity: options.activity,
+      openPorts: options.openPorts,
       storeUser: (change) => storeUser(shared, change),
       shardChanges: new ShardChanges({ ...shared, jobs, shards, replicaControl: placed.control }),
       audit: options.audit,
@@ -216,6 +225,11 @@ export class Cluster {
       resharding: new JobAdministration(jobs, () => catalog.routes.catalog, bytesOf),
       distribution: shared,
     };
+    this.administered = administered;
+    this.addresses = () => ({
+      own: [this.network.address, shared.addressOf(self)],
+      others: membership.nodes.filter((node) => node !== self).map(shared.addressOf),
+    });
     this.management = new Management({ ...shared, administered, jobs, balancing });
     options.receiver.offer(CONTROL_SERVICE, this.management.calls.serve);
     const memberLogs = new MemberLogs(shared);
@@ -297,6 +311,15 @@ export class Cluster {
   /** Resolves with true when this node may take part in elections, or with false if it was stopped before. */
   connected(): Promise<boolean> {
     return this.network.connected();
+  }
+
+  /** Waits a moment for this node's row and its first report. A control plane that was built just now has neither. */
+  async listsItself(): Promise<void> {
+    const { config, level, reports, scheduler } = this.options;
+    const isListed = (): boolean =>
+      this.directory.nodes.has(config.nodeId) &&
+      (level.current < Level.reports || reports.nodes.has(config.nodeId));
+    await eventually(scheduler, FIRST_REPORT_MS, isListed);
   }
 
   /** Prepares a stop: another node takes over, and clients get replies to everything that they have sent. */

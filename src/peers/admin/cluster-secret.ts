@@ -6,6 +6,8 @@ import { BasaltError } from "../../base/index";
 export const SECRET_HEADER = "basalt-secret";
 /** Tells the audit log that a call comes from the command line. */
 export const CLIENT_HEADER = "basalt-client";
+/** Tells the admin port which node a call is for. */
+export const NODE_HEADER = "basalt-node";
 
 /** gRPC sends other texts only in a different encoding, which people could not enter in their tools. */
 export function isValidSecret(secret: string): boolean {

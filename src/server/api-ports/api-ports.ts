@@ -5,8 +5,8 @@ import type { TlsCertificates } from "../../adapters/redis/index";
 import { BasaltError, machineOf } from "../../base/index";
 import type { Clock } from "../../base/index";
 import { endpointOf, notLeading } from "../../cluster/index";
-import { DEFAULT_API_PORTS, optionName } from "../../config/index";
-import type { ServerConfig } from "../../config/index";
+import { DEFAULT_ADMIN_PORT, DEFAULT_API_PORTS, optionName, readTlsFiles } from "../../config/index";
+import type { PortSetting, ServerConfig } from "../../config/index";
 import { CallStatistics } from "../../observability/index";
 import type { Logger } from "../../observability/index";
 import { ApiPort, STRANGER_LIMITS } from "../../ports/index";
@@ -18,7 +18,7 @@ import type { NodeRouter } from "../router/node-router";
 
 interface Api {
   /** In the log, and in metrics. */
-  readonly name: "kv" | "dynamodb" | "router" | "manager" | "managerMetrics";
+  readonly name: "kv" | "dynamodb" | "router" | "manager" | "managerMetrics" | "admin";
   /** In the audit log. */
   readonly via: AuditEvent["via"];
   readonly load: (statistics: CallStatistics) => Promise<ApiProtocol<ApiLogin>>;
@@ -103,11 +103,41 @@ function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptio
         return managerMetricsServer(managerMetrics(node, managerCalls), { whyUnhealthy, logger });
       },
     },
+    {
+      name: "admin",
+      via: "grpc",
+      async load() {
+        const { AdminServer } = await import("../../adapters/grpc/index.js");
+        return new AdminServer({
+          control: () => node.control,
+          secret: (config.core?.server ?? config).clusterSecret,
+          hasGrpcPort: hasGrpcPort(node),
+          peers: {
+            secret: node.options.config.clusterSecret,
+            tls: node.cluster && readTlsFiles(config, clock.wallMs()),
+          },
+          statistics: managerCalls,
+          clock,
+          tracer,
+        });
+      },
+    },
   ];
 }
 
+/** The port on which the cores of one server meet does not count. */
+function hasGrpcPort({ cluster, options }: FullNode): boolean {
+  return cluster !== undefined && options.config.peerHost === undefined;
+}
+
+/** `--grpc-port` opens or closes the way for administration. The admin port is for nodes that were told neither. */
+function defaultPortOf({ name }: Api, node: FullNode, { grpcPort }: ServerConfig): PortSetting {
+  if (name !== "admin") return DEFAULT_API_PORTS[`${name}Port`];
+  return grpcPort === undefined && !hasGrpcPort(node) ? DEFAULT_ADMIN_PORT : "off";
+}
+
 export class ApiPorts {
-  /** Of all ports but the manager's. */
+  /** Of all ports but those for administration. */
   readonly statistics = new CallStatistics();
   /** By name. */
   readonly open = new Map<string, ApiPort<ApiLogin>>();
@@ -131,7 +161,7 @@ export class ApiPorts {
     );
     for (const api of apis) {
       const { name } = api;
-      const port = given(api) ?? DEFAULT_API_PORTS[`${name}Port`];
+      const port = given(api) ?? defaultPortOf(api, this.node, config);
       if (port === "off") continue;
       const warn = (why: string): void =>
         logger.warn(
@@ -160,7 +190,7 @@ export class ApiPorts {
       });
       try {
         // A core gets the connections of shared ports from its supervisor.
-        const isShared = config.core !== undefined && !name.startsWith("manager");
+        const isShared = config.core !== undefined && !name.startsWith("manager") && name !== "admin";
         ports[name] = await (isShared ? opened.listen(LOOPBACK, 0) : opened.listen(config.host, port));
         this.open.set(name, opened);
       } catch (error) {

@@ -3,7 +3,7 @@ import type { CoreQuestion } from "../../adapters/redis/index";
 import type { ServerConfig } from "../../config/index";
 import type { TcpHandle } from "./channel";
 
-export type SharedPort = "redis" | "redisTls" | "kv" | "dynamodb" | "router";
+export type SharedPort = "redis" | "redisTls" | "redisUnix" | "kv" | "dynamodb" | "router";
 
 export interface StartedCore {
   readonly ports: Readonly<Record<string, number>>;

@@ -55,6 +55,7 @@ export function configOfCore(
   const withPorts: ServerConfig = {
     ...(first.isPrivate ? withPrivatePeers(config) : config),
     grpcPort: peerPort,
+    adminPort: portOf("admin"),
     managerPort: portOf("manager"),
     managerMetricsPort: portOf("managerMetrics"),
     routerMetricsPort: portOf("routerMetrics"),

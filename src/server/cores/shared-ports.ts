@@ -9,11 +9,14 @@ import { errorText, listenFailure } from "../../base/index";
 import { DEFAULT_API_PORTS, optionName } from "../../config/index";
 import type { PortSetting, ServerConfig } from "../../config/index";
 import type { Logger } from "../../observability/index";
+import { listenOnPath } from "../../ports/index";
 import type { SharedPort } from "./calls";
 import type { TcpHandle } from "./channel";
 import type { CoreProcess } from "./core-process";
 
-const NAMES: readonly SharedPort[] = ["redis", "redisTls", "kv", "dynamodb", "router"];
+type TcpPort = Exclude<SharedPort, "redisUnix">;
+
+const NAMES: readonly TcpPort[] = ["redis", "redisTls", "kv", "dynamodb", "router"];
 const DEFAULTS: Partial<Record<SharedPort, number>> = {
   kv: DEFAULT_API_PORTS.kvPort,
   dynamodb: DEFAULT_API_PORTS.dynamodbPort,
@@ -44,7 +47,7 @@ export class SharedPorts {
 
   /** Returns the configuration with the real numbers. Throws BasaltError LISTEN_FAILED. */
   async listen(config: ServerConfig): Promise<ServerConfig> {
-    const settings: Partial<Record<`${SharedPort}Port`, PortSetting>> = {};
+    const settings: Partial<Record<`${TcpPort}Port`, PortSetting>> = {};
     for (const name of NAMES) {
       const key = `${name}Port` as const;
       const port = config[key] ?? DEFAULTS[name]!;
@@ -60,6 +63,11 @@ export class SharedPorts {
       }
       settings[key] = this.numbers[name] ?? "off";
     }
+    if (config.unixSocket !== undefined) {
+      const server = this.serverOf("redisUnix");
+      await listenOnPath(server, config.unixSocket, config.unixSocketMode);
+      this.keep(server);
+    }
     return { ...config, ...settings };
   }
 
@@ -69,16 +77,25 @@ export class SharedPorts {
   }
 
   private async open(name: SharedPort, host: string, port: number): Promise<number> {
-    const server = createServer(SOCKET_OPTIONS, (socket) => void this.handOver(name, socket));
-    server.maxConnections = MAX_WAITING;
+    const server = this.serverOf(name);
     await once(server.listen({ host, port, backlog: MAX_WAITING }), "listening").catch(
       (error: NodeJS.ErrnoException) => {
         throw listenFailure(host, port, error.code, errorText(error), error);
       },
     );
+    this.keep(server);
+    return (server.address() as AddressInfo).port;
+  }
+
+  private serverOf(name: SharedPort): Server {
+    const server = createServer(SOCKET_OPTIONS, (socket) => void this.handOver(name, socket));
+    server.maxConnections = MAX_WAITING;
+    return server;
+  }
+
+  private keep(server: Server): void {
     server.on("error", (error) => this.logger.warn({ err: error }, "a connection could not be accepted"));
     this.servers.push(server);
-    return (server.address() as AddressInfo).port;
   }
 
   private async handOver(name: SharedPort, socket: Socket): Promise<void> {

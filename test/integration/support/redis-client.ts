@@ -42,9 +42,10 @@ export class RedisClient {
     });
   }
 
-  static connect(port: number, host = "127.0.0.1"): Promise<RedisClient> {
+  /** `port` may be the path of a Unix socket. */
+  static connect(port: number | string, host = "127.0.0.1"): Promise<RedisClient> {
     return new Promise((resolve, reject) => {
-      const socket = connect({ port, host, noDelay: true });
+      const socket = connect(typeof port === "string" ? { path: port } : { port, host, noDelay: true });
       socket.once("error", reject);
       socket.once("connect", () => {
         socket.off("error", reject);

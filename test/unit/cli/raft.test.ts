@@ -155,6 +155,23 @@ test("changes go to the leader, whichever node is asked", async () => {
   ]);
 });
 
+test("a change that changes nothing says so, and a voter is not called a learner", async () => {
+  const cluster = await FakeCluster.start(2);
+  const address = cluster.addressOf(2);
+  expect(await cluster.run(1, "add", "2", address)).toMatchObject({
+    code: 0,
+    printed: "Node 2 is a voter already. Nothing was changed.\n",
+  });
+  expect(await cluster.run(1, "add", "2", address, "learner")).toMatchObject({
+    code: 1,
+    complaints: expect.stringContaining("cannot become a learner") as unknown,
+  });
+  expect(await cluster.run(2, "transfer", "1")).toMatchObject({
+    code: 0,
+    printed: "Node 1 leads already. Nothing was changed.\n",
+  });
+});
+
 test("to remove the leader, another node takes over and removes it", async () => {
   const cluster = await FakeCluster.start(2);
   expect(await cluster.run(1, "remove", "1")).toEqual({
@@ -198,7 +215,7 @@ test.each([
     /^Unknown option --adress: did you mean --address\? See raft --help\.$/,
     /^$/,
   ],
-  [["status", "--tls-ca", "ca.pem"], /belong together/, /^$/],
+  [["status", "--tls-cert", "node.pem"], /belong together/, /^$/],
   [["status", "--address=127.0.0.1:1"], /^No node answers at 127\.0\.0\.1:1: .*Check the address/, /^$/],
 ])("%j fails with a sentence that says what to do", async (words, complaint, printed) => {
   let output = "";

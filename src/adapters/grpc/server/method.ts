@@ -23,6 +23,8 @@ export interface Call {
   readonly user: User;
   /** Monotonic. The work must end by then. The client's own deadline may end the call earlier. */
   readonly deadlineMs: number;
+  /** A field of the metadata; "" if it is missing. */
+  header(name: string): string;
   /** Sends the only answer, and ends the call. A long answer is refused while memory is short, so it must not report a change. */
   reply(message: Uint8Array): void;
   /** Sends one of many answers. After false, wait for `whenDrained`. */
@@ -32,7 +34,7 @@ export interface Call {
   /** Fails the call and returns true if there is a denial. */
   isDenied(denial: DeniedCall | undefined): boolean;
   /** Records a change of the control plane by this call. */
-  audit(event: Omit<AuditEvent, "user" | "via" | "ip">): Promise<void>;
+  audit(event: Omit<AuditEvent, "user" | "via" | "ip"> & Partial<Pick<AuditEvent, "via">>): Promise<void>;
   /** Counts memory until the call ends. Returns false if the server has none left. */
   mayKeep(bytes: number): boolean;
   /** `work` is cancelled when the call ends, also by the client or by its deadline. */

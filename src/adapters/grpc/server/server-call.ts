@@ -121,6 +121,10 @@ export class ServerCall implements Call {
     return this.method.responseStreams;
   }
 
+  header(name: string): string {
+    return String(this.headers[name] ?? "");
+  }
+
   reply(message: Uint8Array): void {
     if (this.phase === "ended" || this.isGone) return;
     this.release();
@@ -165,7 +169,7 @@ export class ServerCall implements Call {
   }
 
   audit(event: Parameters<Call["audit"]>[0]): Promise<void> {
-    return this.connection.login.audit(this.user, { ...event, via: "grpc" }, this.headers);
+    return this.connection.login.audit(this.user, { via: "grpc", ...event }, this.headers);
   }
 
   mayKeep(bytes: number): boolean {

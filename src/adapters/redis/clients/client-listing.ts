@@ -3,6 +3,7 @@
 // Where Basalt has no such figure, the field shows the closest one. `obl` counts reply bytes not yet handed to the
 // socket, `omem` those that the kernel has not taken yet.
 import type { ClientContext } from "../connection/client-context";
+import { isUnixAddress } from "../sockets/socket-layer";
 
 export type ClientType = "normal" | "master" | "replica" | "pubsub";
 
@@ -42,6 +43,7 @@ function flagsOf(connection: ClientContext): string {
     connection.isBlocked ? "b" : "",
     transaction.watcher?.touched === true ? "d" : "",
     connection.isClosing ? "c" : "",
+    isUnixAddress(connection.socket.remoteAddress) ? "U" : "",
     connection.acceptsStaleReads ? "r" : "",
     connection.noEvict ? "e" : "",
     connection.noTouch ? "T" : "",

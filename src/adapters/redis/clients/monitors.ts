@@ -10,6 +10,7 @@ import type { Broadcasts } from "../../../database/index";
 import type { AwaitedBatch } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
 import type { Command } from "../table/command";
+import { isUnixAddress } from "../sockets/socket-layer";
 
 /** A client that sent MONITOR. */
 export interface Monitor {
@@ -105,7 +106,9 @@ export class Monitors {
   private line(client: MonitoredClient, database: number, words: string): Buffer {
     const microseconds = Math.floor(this.clock.wallMs() * 1000);
     const time = `${Math.floor(microseconds / 1e6)}.${String(microseconds % 1e6).padStart(6, "0")}`;
-    return Buffer.from(`+${time} [${database} ${client.socket.remoteAddress}] ${words}\r\n`, "latin1");
+    const { remoteAddress } = client.socket;
+    const origin = isUnixAddress(remoteAddress) ? `unix:${remoteAddress.replace(/:0$/, "")}` : remoteAddress;
+    return Buffer.from(`+${time} [${database} ${origin}] ${words}\r\n`, "latin1");
   }
 
   /** Shows the line of a command that has run on this node. */

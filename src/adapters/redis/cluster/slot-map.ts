@@ -61,6 +61,14 @@ export class SlotMap {
     return ranges;
   }
 
+  /** All slots as one range of the master. Outside cluster mode, every member serves them. */
+  get asOneRange(): readonly SlotRange[] {
+    const { master, hasLeader: isServed } = this.topology;
+    return master === undefined
+      ? []
+      : [{ first: 0, last: SLOT_COUNT - 1, master, isServed, holders: undefined }];
+  }
+
   /** The member that leads the group, or the last one known to have led it. */
   masterOf(site: Site): ClusterMember | undefined {
     if (this.isOnly(site)) return this.topology.master;

@@ -6,6 +6,7 @@
 import { createHash } from "node:crypto";
 import { coreOf } from "../../../base/index";
 import type { ClusterMember, ClusterView } from "../../../database/index";
+import { isUnixAddress } from "../sockets/socket-layer";
 
 const ID_DIGITS = 40;
 
@@ -118,7 +119,8 @@ export class Topology {
   }
 }
 
-/** The host of `127.0.0.1:6379` or `[::1]:6379`. */
+/** The host of `127.0.0.1:6379` or `[::1]:6379`. The client of a Unix socket is on this machine. */
 function hostOf(address: string): string {
+  if (isUnixAddress(address)) return "127.0.0.1";
   return address.slice(0, Math.max(0, address.lastIndexOf(":"))).replace(/^\[(.*)\]$/, "$1");
 }

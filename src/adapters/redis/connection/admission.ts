@@ -26,6 +26,7 @@ import { severalGroups, siteOf } from "./command-site";
 import { hasTooLongKey, hasTooLongWord, hasTooManyLongNames, isLong } from "./key-limit";
 import { writesReadOnly } from "./read-only";
 import type { ClientContext } from "./client-context";
+import { isLocalAddress } from "../sockets/socket-layer";
 
 /** The commands that a RESP2 client may use while it is subscribed. */
 const WHILE_SUBSCRIBED: ReadonlySet<string> = new Set([
@@ -88,7 +89,7 @@ function mayDebug({ isStandIn, server, socket }: ClientContext): boolean {
   // The client's own node has admitted a forwarded command.
   if (isStandIn || debugCommand === "yes") return true;
   if (debugCommand === "no") return false;
-  return /^(127\.|\[::1\]|\[::ffff:127\.)/.test(socket.remoteAddress);
+  return isLocalAddress(socket.remoteAddress);
 }
 
 /**

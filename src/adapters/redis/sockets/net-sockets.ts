@@ -1,6 +1,6 @@
 // The socket layer over Node's `net`. It works wherever Node does, but each reply block is a write of its own.
 //
-// The port with TLS always uses it, also if the plain port uses the addon.
+// The port with TLS and the Unix socket always use it, also if the plain port uses the addon.
 import * as net from "node:net";
 import * as tls from "node:tls";
 import { errorText, listenFailure } from "../../../base/index";
@@ -15,11 +15,12 @@ class NetSocket implements ClientSocket {
   readonly localAddress: string;
   readonly isEncrypted: boolean;
 
-  constructor(socket: net.Socket, pool: OutputBlockPool) {
+  /** `path` is that of a Unix socket. As in Redis, both its ends have that address, with the port 0. */
+  constructor(socket: net.Socket, pool: OutputBlockPool, path?: string) {
     this.socket = socket;
     this.pool = pool;
-    this.remoteAddress = address(socket.remoteAddress, socket.remotePort);
-    this.localAddress = address(socket.localAddress, socket.localPort);
+    this.remoteAddress = path === undefined ? address(socket.remoteAddress, socket.remotePort) : `${path}:0`;
+    this.localAddress = path === undefined ? address(socket.localAddress, socket.localPort) : `${path}:0`;
     this.isEncrypted = socket instanceof tls.TLSSocket;
   }
 
@@ -62,8 +63,8 @@ const SOCKET_OPTIONS = {
   allowHalfOpen: true,
 } as const;
 
-function serve(socket: net.Socket, pool: OutputBlockPool, accept: AcceptSocket): void {
-  const client = new NetSocket(socket, pool);
+function serve(socket: net.Socket, pool: OutputBlockPool, accept: AcceptSocket, path?: string): void {
+  const client = new NetSocket(socket, pool, path);
   const handler = accept(client);
   socket.on("data", (bytes: Buffer) => handler.chunk(bytes));
   socket.on("drain", () => handler.drained());
@@ -88,6 +89,14 @@ export function listenNet(
     port,
     net.createServer(SOCKET_OPTIONS, (socket) => serve(socket, pool, accept)),
   );
+}
+
+/** The server for a Unix socket, whose path must be absolute. The caller lets it listen, or hands it connections. */
+export function unixServer(path: string, pool: OutputBlockPool, accept: AcceptSocket): net.Server {
+  const shown = Buffer.from(path).toString("latin1").replace(/\s/g, "?");
+  const server = net.createServer({ allowHalfOpen: true }, (socket) => serve(socket, pool, accept, shown));
+  // Failing to accept one connection must not stop the server.
+  return server.on("error", () => undefined);
 }
 
 function secureContext({ certificate, key, clientAuthority }: TlsCertificates): tls.SecureContextOptions {

@@ -1,9 +1,10 @@
-// The ports of a server: one for plain connections, one for clients that use TLS. Either may be missing.
+// The ports of a server: one for plain connections, one for clients that use TLS, and a Unix socket. Each may be missing.
+import type { Server } from "node:net";
 import type { Scheduler } from "../../../base/index";
 import type { OutputBlockPool } from "../../../resp/index";
 import { Handshakes } from "./handshakes";
 import { listenNative } from "./native-sockets";
-import { listenNet, listenTls } from "./net-sockets";
+import { listenNet, listenTls, unixServer } from "./net-sockets";
 import type { ClientSocket, Listener, SocketHandler, SocketLayerName, TlsCertificates } from "./socket-layer";
 
 export interface PortOptions {
@@ -21,6 +22,7 @@ export interface PortOptions {
 export class Ports {
   private plain: Listener | undefined;
   private encrypted: Listener | undefined;
+  private unix: Server | undefined;
   private closed: Promise<void> | undefined;
   private readonly handshakes: Handshakes;
 
@@ -58,6 +60,12 @@ export class Ports {
     return this.encrypted;
   }
 
+  /** See `unixServer`. */
+  serveUnix(path: string): Server {
+    this.unix = unixServer(path, this.options.pool, this.accept);
+    return this.unix;
+  }
+
   /** 0 if the port is closed. */
   get port(): number {
     return this.plain?.port ?? 0;
@@ -81,7 +89,12 @@ export class Ports {
   /** Stops accepting. Resolves when the last connection has ended. */
   close(): Promise<void> {
     this.handshakes.close();
-    const listeners = [this.plain, this.encrypted].filter((listener) => listener !== undefined);
-    return (this.closed ??= Promise.all(listeners.map((listener) => listener.close())).then(() => undefined));
+    const { plain, encrypted, unix } = this;
+    this.closed ??= Promise.all([
+      plain?.close(),
+      encrypted?.close(),
+      unix && new Promise((resolve) => unix.close(resolve)),
+    ]).then(() => undefined);
+    return this.closed;
   }
 }

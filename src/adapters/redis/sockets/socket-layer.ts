@@ -61,3 +61,13 @@ export type AcceptSocket = (socket: ClientSocket) => SocketHandler;
 
 /** `epoll` is `native` with one system call per socket, as on systems without io_uring. */
 export type SocketLayerName = "native" | "epoll" | "net";
+
+/** The address of a Unix socket is its absolute path, with the port 0. */
+export function isUnixAddress(address: string): boolean {
+  return address.startsWith("/");
+}
+
+/** Whether a client with this address is on this machine. */
+export function isLocalAddress(address: string): boolean {
+  return isUnixAddress(address) || /^(127\.|\[::1\]:|\[::ffff:127\.)/.test(address);
+}

@@ -1,7 +1,7 @@
 // The rows that describe tables. Every group has a copy of them. ../README.md has the formats.
 import { BasaltError } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
-import { MetaField, getU32String, metaKey, u32String } from "../../../../storage/index";
+import { MetaField, TABLE_DEFINITIONS, getU32String, metaKey, u32String } from "../../../../storage/index";
 import { utf8Bytes, utf8Text } from "../values/attribute-values";
 import type { KeySchema, Table } from "./table";
 
@@ -10,7 +10,7 @@ export const FORMAT = "\x01";
 
 const TABLES = metaKey(MetaField.table);
 export const HEAD_ROW: ByteString = `${TABLES}\x00`;
-export const DEFINITIONS = { lower: `${TABLES}\x01`, upper: `${TABLES}\x02` } as const;
+export const DEFINITIONS = TABLE_DEFINITIONS;
 
 export function definitionRow(name: string): ByteString {
   return DEFINITIONS.lower + name;

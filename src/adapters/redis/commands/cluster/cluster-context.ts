@@ -2,7 +2,7 @@
 import type { ContextWith } from "../../table/context";
 
 export type ClusterContext = ContextWith<
-  "acceptsStaleReads" | "socket",
+  "acceptsStaleReads" | "libraryName" | "name" | "socket",
   "clock" | "evaluator" | "failover" | "leaderChanged" | "masterNames" | "slotMap" | "topology"
 >;
 export type ClusterServer = ClusterContext["server"];

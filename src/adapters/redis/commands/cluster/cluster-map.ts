@@ -1,19 +1,29 @@
 // CLUSTER NODES, SLOTS, SHARDS and LINKS: descriptions of the members. Cluster-aware clients find the leader here.
+import { coreOf, machineOf } from "../../../../base/index";
 import type { ClusterMember } from "../../../../database/index";
 import type { SlotRange } from "../../cluster/slot-map";
 import type { ClientEnd, Topology } from "../../cluster/topology";
 import { writeReply } from "../nested-replies";
 import type { NestedReply } from "../nested-replies";
 import type { ClusterContext, ClusterServer } from "./cluster-context";
+import { clusterShownTo } from "./shown-cluster";
 
 /** The members as masters and replicas. */
 class MasterMap {
   readonly ranges: readonly SlotRange[];
+  readonly self: number;
+  /** By id. */
+  readonly members: readonly ClusterMember[];
   private readonly topology: Topology;
 
-  constructor({ topology, slotMap }: ClusterServer) {
+  constructor(context: ClusterContext) {
+    const { topology, slotMap } = context.server;
+    const hasOneMaster = clusterShownTo(context) === "oneMaster";
     this.topology = topology;
-    this.ranges = slotMap.ranges;
+    this.ranges = hasOneMaster ? slotMap.asOneRange : slotMap.ranges;
+    // Outside cluster mode, the cores of a server have the same address.
+    this.members = topology.others(0).filter(({ id }) => !hasOneMaster || coreOf(id) === 1);
+    this.self = hasOneMaster ? machineOf(topology.view.self) : topology.view.self;
   }
 
   rangesOf(member: ClusterMember): readonly SlotRange[] {
@@ -48,9 +58,7 @@ class MasterMap {
   }
 
   replicasOf(master: ClusterMember): readonly ClusterMember[] {
-    return this.topology.replicas.filter(
-      (member) => !this.isMaster(member) && this.masterOf(member)?.id === master.id,
-    );
+    return this.members.filter((member) => !this.isMaster(member) && this.masterOf(member)?.id === master.id);
   }
 }
 
@@ -73,7 +81,7 @@ function nodeLine(
   const master = map.masterOf(member);
   const isMaster = map.isMaster(member);
   const flags = [
-    ...(member.id === view.self ? ["myself"] : []),
+    ...(member.id === map.self ? ["myself"] : []),
     isMaster ? "master" : "slave",
     ...(map.isHealthy(member) ? [] : ["fail"]),
     ...(member.role === "learner" ? ["nofailover"] : []),
@@ -93,34 +101,29 @@ function nodeLine(
   return words.join(" ");
 }
 
-export function nodes({ connection, reply, server }: ClusterContext): void {
-  const map = new MasterMap(server);
-  const lines = server.topology
-    .others(0)
-    .map((member) => `${nodeLine(server, map, member, connection.socket)}\n`);
+export function nodes(context: ClusterContext): void {
+  const { connection, reply, server } = context;
+  const map = new MasterMap(context);
+  const lines = map.members.map((member) => `${nodeLine(server, map, member, connection.socket)}\n`);
   reply.verbatim("txt", lines.join(""));
 }
 
 /** The replicas of a master, as lines of CLUSTER NODES. Undefined if the member is no master. */
-export function replicaLines(
-  server: ClusterServer,
-  member: ClusterMember,
-  client: ClientEnd,
-): readonly string[] | undefined {
-  const map = new MasterMap(server);
+export function replicaLines(context: ClusterContext, member: ClusterMember): readonly string[] | undefined {
+  const { connection, server } = context;
+  const map = new MasterMap(context);
   if (!map.isMaster(member)) return undefined;
-  return map.replicasOf(member).map((replica) => nodeLine(server, map, replica, client));
+  return map.replicasOf(member).map((replica) => nodeLine(server, map, replica, connection.socket));
 }
 
 /** CLUSTER SLOTS: each range with its master, and with the other members that have it and that clients can use. */
-export function slots({ connection, reply, server }: ClusterContext): void {
+export function slots(context: ClusterContext): void {
+  const { connection, reply, server } = context;
   const { topology } = server;
-  const map = new MasterMap(server);
+  const map = new MasterMap(context);
   const client = connection.socket;
   const ranges = map.ranges.filter(({ master }) => topology.serves(master, client));
-  const usable = topology
-    .others(0)
-    .filter((member) => map.isHealthy(member) && topology.serves(member, client));
+  const usable = map.members.filter((member) => map.isHealthy(member) && topology.serves(member, client));
   reply.array(ranges.length);
   for (const range of ranges) {
     const { first, last, master } = range;
@@ -134,9 +137,10 @@ export function slots({ connection, reply, server }: ClusterContext): void {
 }
 
 /** CLUSTER SHARDS: each master with its slots and replicas. */
-export function shards({ connection, reply, server }: ClusterContext): void {
-  const map = new MasterMap(server);
-  const members = server.topology.others(0);
+export function shards(context: ClusterContext): void {
+  const { connection, reply, server } = context;
+  const map = new MasterMap(context);
+  const { members } = map;
   const masters = members.filter((member) => map.isMaster(member));
   // Before the first election, there are only members.
   const shardsOf = masters.length === 0 ? [members] : masters.map((each) => [each, ...map.replicasOf(each)]);

@@ -1,7 +1,7 @@
 // CLUSTER, except for the descriptions of the members, which are in cluster-map.ts.
 //
 // Basalt decides itself which node serves which slot, so the subcommands that do this by hand in Redis are refused. All
-// others work in every cluster, whether or not its nodes redirect clients.
+// others work in every cluster, whether or not its nodes redirect clients. shown-cluster.ts has the exceptions.
 import { SLOT_COUNT, slotOf } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import type { ClusterMember } from "../../../../database/index";
@@ -9,7 +9,14 @@ import { eachPage } from "../../../../kv/index";
 import type { Reader, Steps } from "../../../../kv/index";
 import { slotPrefix } from "../../../../storage/index";
 import { ERR_NOT_PROPOSED } from "../../dispatch-errors";
-import { ERR_NOT_A_MASTER, ERR_NOT_INTEGER, ERR_SLOT, ERR_SLOT_OR_COUNT, unknownNode } from "../../errors";
+import {
+  ERR_NOT_A_MASTER,
+  ERR_NOT_INTEGER,
+  ERR_NO_CLUSTER,
+  ERR_SLOT,
+  ERR_SLOT_OR_COUNT,
+  unknownNode,
+} from "../../errors";
 import { Flags, Tips, local } from "../../table/rows";
 import type { Row } from "../../table/rows";
 import { container, unknownTo } from "../introspection/containers";
@@ -18,6 +25,7 @@ import { readSlots } from "../read-steps";
 import { writeReply } from "../nested-replies";
 import type { ClusterContext } from "./cluster-context";
 import { links, nodes, replicaLines, shards, slots } from "./cluster-map";
+import { clusterShownTo } from "./shown-cluster";
 import { slotStatistics } from "./slot-statistics";
 import type { SlotContext } from "./slot-statistics";
 
@@ -42,10 +50,12 @@ const UNSUPPORTED: Readonly<Record<string, string>> = {
   reset: BY_RAFT,
 };
 
-function info({ reply, server }: SlotContext): void {
+function info(context: SlotContext): void {
+  const { reply, server } = context;
   const { members, term } = server.topology.view;
   const { droppedTotal, receivedTotal, sentTotal } = server.broadcasts.statistics;
-  const ranges = server.slotMap.ranges.filter(({ isServed }) => isServed);
+  const shown = clusterShownTo(context) === "leaders" ? server.slotMap.ranges : server.slotMap.asOneRange;
+  const ranges = shown.filter(({ isServed }) => isServed);
   const served = ranges.reduce((sum, { first, last }) => sum + last - first + 1, 0);
   const masters = new Set(ranges.map(({ master }) => master.id));
   const lines = [
@@ -87,10 +97,10 @@ function memberOf({ args, reply, server }: SlotContext): ClusterMember | undefin
 
 /** CLUSTER REPLICAS node-id */
 function replicas(context: SlotContext): void {
-  const { connection, reply, server } = context;
+  const { reply } = context;
   const member = memberOf(context);
   if (member === undefined) return;
-  const lines = replicaLines(server, member, connection.socket);
+  const lines = replicaLines(context, member);
   if (lines === undefined) return reply.error(ERR_NOT_A_MASTER);
   writeReply(reply, lines);
 }
@@ -153,13 +163,19 @@ function* getkeysinslot(context: SlotContext): Steps {
   writeReply(reply, found);
 }
 
+/** For the subcommands by which clients choose their mode. */
+function ifShown(describe: (context: ClusterContext) => void): (context: ClusterContext) => void {
+  return (context) =>
+    clusterShownTo(context) === "none" ? context.reply.error(ERR_NO_CLUSTER) : describe(context);
+}
+
 export const CLUSTER: Row<SlotContext> = container(
   "cluster",
   [
     local("info", 2, ["stale"], info, Tips.varying),
-    local("nodes", 2, ["stale"], nodes, Tips.varying),
-    local("slots", 2, ["stale"], slots, Tips.varying),
-    local("shards", 2, ["stale"], shards, Tips.varying),
+    local("nodes", 2, ["stale"], ifShown(nodes), Tips.varying),
+    local("slots", 2, ["stale"], ifShown(slots), Tips.varying),
+    local("shards", 2, ["stale"], ifShown(shards), Tips.varying),
     local("links", 2, ["stale"], links, Tips.varying),
     local("myid", 2, ["stale"], myid),
     local("myshardid", 2, ["stale"], myshardid, Tips.varying),

@@ -59,12 +59,16 @@ export function acceptingStaleReads(accepts: boolean): LocalRun<ClusterContext> 
   };
 }
 
-/** The section Replication of INFO. `replicationId` differs each time the server starts. */
-export function replicationLines(server: ClusterServer, replicationId: string): readonly string[] {
+/** The section Replication of INFO. `replicationId` differs each time the server starts. With `asMaster`, a follower calls itself a master, too. */
+export function replicationLines(
+  server: ClusterServer,
+  replicationId: string,
+  asMaster: boolean,
+): readonly string[] {
   const { lastIndex } = server.topology.view;
   const replicas = replicasOf(server);
   return [
-    ...(isMaster(server) ? ["role:master"] : ["role:slave", ...masterLines(server)]),
+    ...(asMaster || isMaster(server) ? ["role:master"] : ["role:slave", ...masterLines(server)]),
     `connected_slaves:${replicas.length}`,
     ...replicas.map((member, i) => {
       const { host, redisPort, redisTlsPort = 0, syncedIndex } = member;

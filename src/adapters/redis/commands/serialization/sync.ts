@@ -5,7 +5,8 @@
 import { Level } from "../../../../base/index";
 import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
-import { Space } from "../../../../storage/index";
+import { Space, TABLE_DEFINITIONS, spaceRange } from "../../../../storage/index";
+import type { RowRange } from "../../../../storage/index";
 import { ERR_NOT_PROPOSED } from "../../dispatch-errors";
 import { ERR_NO_REPLICAS, ERR_SYNTAX, unrecognizedReplconf, unsupportedDumpPart } from "../../errors";
 import type { ContextWith } from "../../table/context";
@@ -25,7 +26,7 @@ const FOR_REDIS = "7.0.0";
 const FUNCTIONS = "functions";
 
 /** The facts that replicas send about themselves. Only rdb-only and rdb-filter-only have a meaning here. With one-moment, `basalt export` asks
- * whether the file will be of one moment. With ordered-keys, it asks whether there are any, because the file lacks them. */
+ * whether the file will be of one moment. With ordered-keys and tables, it asks whether there are any, because the file lacks them. */
 const OPTIONS = new Set([
   "listening-port",
   "ip-address",
@@ -36,6 +37,7 @@ const OPTIONS = new Set([
   "rdb-filter-only",
   "one-moment",
   "ordered-keys",
+  "tables",
 ]);
 
 /** REPLCONF option value … */
@@ -61,15 +63,15 @@ export function* replconf(context: SyncContext): Steps {
     ) {
       return reply.error(belowLevel(Level.commonMoment, "A dump of one moment of several shards"));
     }
-    if (args.isWord(at, "ORDERED-KEYS")) return yield* tellOfOrderedKeys(context);
+    if (args.isWord(at, "ORDERED-KEYS")) return yield* tellOfRows(context, spaceRange(Space.ordered));
+    if (args.isWord(at, "TABLES")) return yield* tellOfRows(context, TABLE_DEFINITIONS);
     if (args.isWord(at, "RDB-ONLY")) connection.wantsDumpFile = args.safeInteger(at + 1) === 1;
   }
   reply.ok();
 }
 
-/** As far as this node has applied them. Keys that were deleted a short time ago count, too. */
-function* tellOfOrderedKeys(context: SyncContext): Steps {
-  const [lower, upper] = [String.fromCharCode(Space.ordered), String.fromCharCode(Space.ordered + 1)];
+/** Replies whether there are any, as far as this node has applied them. Ordered keys that were deleted a short time ago count, too. */
+function* tellOfRows(context: SyncContext, { lower, upper }: RowRange): Steps {
   const pages = yield* readAllGroups(context, (reader) =>
     loaded(() => reader.scan(lower, upper, { maxRows: 1, maxBytes: 1 })),
   );

@@ -19,8 +19,12 @@ export type AllCoresContext = ContextWith<"socket", "answer" | "cores" | "ports"
 const PARTS = {
   info: (
     server,
-    asked: { sections: ReadonlySet<string>; keyspace: readonly KeyspaceFigures[] | undefined },
-  ) => infoText(server, asked.sections, asked.keyspace),
+    asked: {
+      sections: ReadonlySet<string>;
+      keyspace: readonly KeyspaceFigures[] | undefined;
+      asMaster: boolean;
+    },
+  ) => infoText(server, asked.sections, asked.keyspace, asked.asMaster),
   listClients(server, { type, ids }: { type?: ClientType; ids?: readonly number[] }): ByteString {
     const clients = ids?.flatMap((id) => server.clients.get(id) ?? []) ?? shownClients(server);
     const meant = clients.filter((client) => !client.isClosed && typeOf(client) === (type ?? typeOf(client)));
@@ -77,7 +81,8 @@ export function onAllCores<Name extends keyof Parts>(
   const finish = (results: readonly unknown[]): void =>
     reply((results.length > 0 ? results : [server.answer(question)]) as ReturnType<Parts[Name]>[]);
   // A transaction cannot wait. A cluster client uses the port of each core, and adds up the replies itself.
-  const isOwnPort = (port: number): boolean => connection.socket.localAddress.endsWith(`:${port}`);
+  const isOwnPort = (port: number): boolean =>
+    port !== 0 && connection.socket.localAddress.endsWith(`:${port}`);
   if (
     cores === undefined ||
     connection.transaction.isRunning ||

@@ -55,6 +55,7 @@ export function infoText(
   server: ServerServices,
   sections: ReadonlySet<string>,
   keyspace: readonly KeyspaceFigures[] | undefined,
+  asMaster = false,
 ): string {
   const commands = server.table.everyCommand;
   const report: readonly (readonly [title: string, lines: () => readonly string[]])[] = [
@@ -63,7 +64,7 @@ export function infoText(
     ["Memory", () => memoryLines(server)],
     ["Persistence", () => persistenceLines(server)],
     ["Stats", () => statisticsLines(server)],
-    ["Replication", () => replicationLines(server, runId(server))],
+    ["Replication", () => replicationLines(server, runId(server), asMaster)],
     ["CPU", cpuLines],
     ["Modules", moduleLines],
     ["Commandstats", () => commandLines(commands)],

@@ -8,6 +8,7 @@ import type { MemoryFigures } from "../../accounting/memory-figures";
 import type { ServerServices } from "../../table/context";
 import { REDIS_VERSION } from "../../redis-version";
 import type { Program } from "../../program";
+import { shownText } from "../../../../database/index";
 
 type Lines = readonly string[];
 
@@ -37,6 +38,9 @@ export function serverLines(server: ServerServices): Lines {
     `executable:${process.execPath}`,
     `config_file:${server.program.configFile === undefined ? "" : path.resolve(server.program.configFile)}`,
     `io_threads_active:${Math.min(1, server.settings.ioThreads)}`,
+    ...(server.settings.unixSocket === ""
+      ? []
+      : [`listener1:name=unix,bind=${shownText(server.settings.unixSocket)}`]),
     `node_id:${server.nodeId}`,
     `cores:${server.cores?.count ?? 1}`,
     `data_directory:${server.program.dataDirectory}`,

@@ -3,6 +3,7 @@ import { LOGICAL_DATABASES } from "../../../../kv/index";
 import type { Reader, Steps } from "../../../../kv/index";
 import type { ContextWith } from "../../table/context";
 import { ERR_NOT_INTEGER } from "../../errors";
+import { clusterShownTo } from "../cluster/shown-cluster";
 import { writeReply } from "../nested-replies";
 import { readAllGroups, readSteps } from "../read-steps";
 import { onAllCores } from "./all-cores";
@@ -15,7 +16,10 @@ import type { ReadContext } from "../read-steps";
 
 export type InfoContext = AllCoresContext &
   ReadContext &
-  ContextWith<"isRequest", "clients" | "clock" | "peakMemoryBytes" | "program" | "scripts" | "storage">;
+  ContextWith<
+    "isRequest" | "libraryName" | "name",
+    "clients" | "clock" | "peakMemoryBytes" | "program" | "scripts" | "storage"
+  >;
 
 export function* info(context: InfoContext): Steps {
   const { args, reply } = context;
@@ -23,8 +27,10 @@ export function* info(context: InfoContext): Steps {
   const sections = sectionsOf(words);
   const keyspace = sections.has("keyspace") ? yield* countAllKeys(context) : undefined;
   if (sections.has("memory")) yield* refreshLibraries(context);
+  // StackExchange.Redis would send no write to a replica.
+  const asMaster = clusterShownTo(context) === "none";
   yield* (
-    onAllCores(context, "info", { sections, keyspace }, (texts) =>
+    onAllCores(context, "info", { sections, keyspace, asMaster }, (texts) =>
       reply.verbatim("txt", summedInfo(texts)),
     ) ?? []
   );

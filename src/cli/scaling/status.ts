@@ -1,0 +1,70 @@
+// `basalt status`: health, nodes, shards and the archive on one screen.
+import { BasaltError } from "../../base/index";
+import type { ArchiveStatus, LevelStatus } from "../../cluster/index";
+import { clusterOptions } from "../../config/index";
+import { JSON_SWITCH, LIST_TIMEOUT_MS, withCluster } from "../cluster-client";
+import type { ClusterClient } from "../cluster-client";
+import { reasonOf } from "../raft/raft-group";
+import { epilogueOf, subcommand } from "../subcommand";
+import { timeText } from "../texts";
+import { BALANCER_CALLS } from "./balancer";
+import { nodesText, problemsText, shardsText, stateOf } from "./nodes";
+
+const MAX_LISTED_SHARDS = 8;
+
+export const STATUS = subcommand({
+  usage: "[OPTIONS]",
+  description:
+    "Shows the health of a running node or cluster, with its nodes, its shards and its archive. Any node will do.",
+  epilogue: epilogueOf("passwordFile", ", or if anything is degraded, unhealthy or not known"),
+  options: clusterOptions,
+  switches: JSON_SWITCH,
+  run: (call) => withCluster(call, BALANCER_CALLS, showStatus),
+});
+
+async function showStatus(cluster: ClusterClient): Promise<boolean> {
+  const { address } = await cluster.admin.entrance();
+  // Only the archive needs a leader. The rest must show also while there is none.
+  const archive = await archiveOf(cluster);
+  const [health, list, levels] = await Promise.all([
+    cluster.ask("getHealth", {}),
+    cluster.ask("listNodes", {}),
+    cluster.ask("getLevel", {}),
+  ]);
+  const isArchiveWell =
+    archive === undefined ||
+    (!(archive instanceof BasaltError) && !archive.isBehind && archive.problems.length === 0);
+  const state = stateOf(health) === "healthy" && !isArchiveWell ? "degraded" : stateOf(health);
+  const { problems, shards } = health;
+  const parts = [
+    `Basalt at ${address} is ${state}.\n`,
+    problemsText(problems) + nodesText(list),
+    shardsText(shards, MAX_LISTED_SHARDS),
+    archiveText(archive) + upgradeText(levels),
+  ];
+  const { level } = levels;
+  cluster.show({ state, address, level, problems, nodes: list.nodes, shards, archive }, parts.join("\n"));
+  return state === "healthy";
+}
+
+/** undefined if the leader's release has no archive. */
+async function archiveOf(cluster: ClusterClient): Promise<ArchiveStatus | BasaltError | undefined> {
+  const answer = await cluster.askLeader("archiveStatus", {}, 3 * LIST_TIMEOUT_MS).catch(reasonOf);
+  return answer instanceof BasaltError && answer.code === "UNIMPLEMENTED" ? undefined : answer;
+}
+
+function archiveText(archive: ArchiveStatus | BasaltError | undefined): string {
+  if (archive instanceof BasaltError) return `Archive: not known. ${archive.message}\n`;
+  if (archive?.isOn !== true)
+    return "Archive: off. To turn it on, run: basalt archive start s3://BUCKET/PREFIX\n";
+  const { target, windows, isBehind, problems } = archive;
+  const spans = windows.map(({ fromMs, toMs }) => `from ${timeText(fromMs)} to ${timeText(toMs)}`);
+  const window = spans.length === 0 ? "Nothing can be restored yet." : `It restores ${spans.join(", and ")}.`;
+  const lines = [`Archive: ${target}. ${window}${isBehind ? " It is behind." : ""}`, ...problems];
+  return `${lines.join("\n  ")}\n`;
+}
+
+function upgradeText({ level, nodes }: LevelStatus): string {
+  const isUnfinished = nodes.some(({ highestLevel }) => highestLevel > level);
+  return isUnfinished ? "An upgrade is not finished. See: basalt upgrade status\n" : "";
+}

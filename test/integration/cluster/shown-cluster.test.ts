@@ -1,0 +1,66 @@
+// What client libraries and `basalt status` see of three nodes outside cluster mode.
+import type { Reply } from "../../../src/resp/index";
+import { eventually } from "../../cluster/deadlines";
+import { withCluster } from "../../cluster/process-cluster";
+import { ran, runBasalt } from "../support/command-line";
+import { RedisClient } from "../support/redis-client";
+
+const NO_CLUSTER = { message: "ERR This instance has cluster support disabled" };
+const library = (name: string): string[] => ["SETINFO", "LIB-NAME", name];
+
+test("libraries see no cluster or one master, tools see the leaders, and status tells the truth", async () => {
+  const flagsOf = (node: number): string[] => (node === 3 ? ["--standalone-clients", "SE.Redis*"] : []);
+  await withCluster({ shards: 3, flagsOf }, async (cluster) => {
+    const ask = async (node: number, introduction: readonly string[], ...words: string[]): Promise<Reply> => {
+      const client = await RedisClient.connect(cluster.endpoint(node)!.port);
+      await client.send("CLIENT", ...introduction);
+      return client.send(...words).finally(() => client.close());
+    };
+    const mastersAt = async (node: number, introduction: readonly string[]): Promise<string[]> =>
+      String(await ask(node, introduction, "CLUSTER", "NODES")).match(/master.*/g) ?? [];
+    await eventually(
+      60_000,
+      "the leaders do not spread",
+      async () => (await mastersAt(1, ["ID"])).length > 1 || undefined,
+    );
+
+    const standalone = [
+      ...["rueidis", "valkey", "SE.Redis-suffix", "NRedisStack(.NET_v8)"].map(library),
+      ["SETNAME", "host(SE.Redis-v2.6.66)"],
+    ];
+    for (const introduction of standalone) {
+      for (const subcommand of ["SLOTS", "NODES", "SHARDS"])
+        expect(await ask(1, introduction, "CLUSTER", subcommand)).toMatchObject(NO_CLUSTER);
+    }
+    expect(await ask(3, library("rueidis"), "CLUSTER", "SLOTS")).toHaveLength(1);
+    for (const node of [1, 2, 3]) {
+      expect(await ask(node, library("SE.Redis"), "INFO", "replication")).toContain("role:master");
+      for (const introduction of [
+        library("Lettuce"),
+        library("valkey-py"),
+        ["SETNAME", "lettuce#ClusterTopologyRefresh"],
+      ])
+        expect(await mastersAt(node, introduction)).toEqual([expect.stringMatching(/ 0-16383$/)]);
+      expect(await ask(node, library("jedis"), "CLUSTER", "SHARDS")).toHaveLength(1);
+    }
+
+    const statusBecomes = (state: string) =>
+      eventually(60_000, `the status is never ${state}`, async () => {
+        const status = await runBasalt("status", "--address", cluster.addressOf(1));
+        return status.output.includes(` is ${state}.`) ? status : undefined;
+      });
+    expect(await statusBecomes("healthy")).toEqual(ran(0, /Shards: 3 healthy/));
+    await cluster.kill(3);
+    expect(await statusBecomes("degraded")).toMatchObject({ code: 1 });
+    await cluster.kill(2);
+    expect(await statusBecomes("unhealthy")).toEqual(ran(1, /Archive: not known/));
+  });
+});
+
+test("in cluster mode, every library is shown the cluster", async () => {
+  await withCluster({ size: 1, flags: ["--cluster-mode", "yes"] }, async (cluster) => {
+    const client = await RedisClient.connect(cluster.endpoint(1)!.port);
+    await client.send("CLIENT", ...library("rueidis"));
+    expect(await client.send("CLUSTER", "NODES").finally(() => client.close())).toContain("myself");
+  });
+});
