@@ -68,6 +68,8 @@ describe("defaults", () => {
       maxData: 0,
       maxmemoryPolicy: "noeviction",
       scrubRate: 4 * 2 ** 20,
+      standaloneClients: ["rueidis", "valkey", "SE.Redis*", "NRedisStack"],
+      unixSocketMode: "700",
       sweepRate: 20_000,
       maxClients: 10_000,
       outputLimitBytes: 16 * 2 ** 20,
@@ -112,7 +114,7 @@ describe("flags", () => {
 
   test("off closes every port, even those that nothing serves yet", () => {
     const ports = Object.keys(table).filter((key) => key.endsWith("Port"));
-    expect(ports).toHaveLength(9);
+    expect(ports).toHaveLength(10);
     const config = load(ports.flatMap((key) => [`--${optionName(key)}`, "off"]));
     for (const key of ports) expect(config[key as keyof ServerConfig]).toBe("off");
   });
