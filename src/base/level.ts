@@ -63,6 +63,8 @@ export const Level = {
   search: 5,
   /** Archives whose files belong to named histories. */
   histories: 6,
+  /** A row with the level before the first upgrade. Clusters that begin at this level tell Go's clients that there is no cluster. */
+  standaloneClients: 6,
 } as const;
 
 /** The highest level that this release can run. */

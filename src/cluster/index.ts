@@ -143,6 +143,7 @@ export type { OpenGroup, ShardGroupsOptions } from "./shards/shard-groups";
 export { TransactionGroups } from "./shards/transaction-groups";
 export { snapshotLog } from "./snapshot-log";
 export { eventually } from "./membership/membership-change";
+export { firstLevelOf } from "./level/first-level";
 export { closedPort, clusterStart, grpcPortOf } from "./start/cluster-start";
 export type { ClusterStart, StartSurroundings } from "./start/cluster-start";
 export { FirstMeeting, messageOf } from "./start/first-meeting";

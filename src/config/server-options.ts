@@ -155,10 +155,10 @@ export const serverOptions = {
     "no",
     "yes: call this node a master even if it does not lead, for clients that refuse replicas",
   ),
-  standaloneClients: option(
+  standaloneClients: optional(
     namesKind,
-    ["rueidis", "valkey", "SE.Redis*", "NRedisStack"],
     "outside cluster mode, client libraries that are told that there is no cluster, or none",
+    "rueidis,valkey,SE.Redis*,NRedisStack",
   ),
   crossSlot: option(
     yesNoKind,

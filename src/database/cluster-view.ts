@@ -36,6 +36,8 @@ export interface LedGroup {
 export interface ClusterView {
   /** Any text that no other cluster has. The ids that Redis clients see are derived from it. */
   readonly clusterId: string;
+  /** The level at which it has first served clients on several machines. Absent for a node without a network. */
+  readonly firstLevel?: number;
   /** The id of this node. */
   readonly self: number;
   /** All members, this node included, in any order. */

@@ -90,6 +90,7 @@ export const MetaField = {
   failovers: 0x31,
   restore: 0x32,
   eras: 0x33,
+  firstLevel: 0x34,
   archive: 0x38,
   archiveChain: 0x39,
   shardFacts: 0x40,

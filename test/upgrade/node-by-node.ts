@@ -3,6 +3,7 @@ import { HIGHEST_LEVEL } from "../../src/base/index";
 import { clientsGoOn, runWithFaults } from "../cluster/fault-run";
 import { withCluster } from "../cluster/process-cluster";
 import { ENTRY } from "../integration/support/basalt-process";
+import { RedisClient } from "../integration/support/redis-client";
 import { buildRelease } from "./released";
 
 export async function upgradeNodeByNode(commit: string): Promise<void> {
@@ -34,6 +35,10 @@ export async function upgradeNodeByNode(commit: string): Promise<void> {
     });
     expect(broken).toEqual([]);
     await cluster.raft("check");
+    // With the addresses of several nodes, this library needs an answer.
+    const client = await RedisClient.connect(cluster.endpoint(2)!.port);
+    await client.send("CLIENT", "SETINFO", "LIB-NAME", "rueidis");
+    expect(await client.send("CLUSTER", "SLOTS").finally(() => client.close())).toHaveLength(1);
     await cluster.stop(3);
     await expect(cluster.start(3, release.entry)).rejects.toThrow(`has level ${HIGHEST_LEVEL}`);
     expect(cluster.surprises.splice(0)).toHaveLength(1);

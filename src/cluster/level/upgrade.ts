@@ -7,13 +7,16 @@ import type { Refused } from "../administration/refusals";
 import type { Needs } from "../cluster-scope";
 import type { Membership } from "../membership/membership";
 import { eventually } from "../membership/membership-change";
+import { FIRST_LEVEL_ROW, firstLevelOf } from "./first-level";
 import type { Levels } from "./node-level";
 import { LEVEL_ROW } from "./peer-levels";
 import type { PeerLevels } from "./peer-levels";
 
 export type LevelStatus = ReturnType<Upgrade["status"]>;
 
-export interface UpgradeOptions extends Needs<"self" | "level" | "evaluator" | "isConnected" | "scheduler"> {
+export interface UpgradeOptions extends Needs<
+  "self" | "level" | "storage" | "evaluator" | "isConnected" | "scheduler"
+> {
   readonly offers: { readonly areSettled: boolean };
   readonly peers: PeerLevels;
   /** Group 1, and its evaluator. */
@@ -69,7 +72,8 @@ export class Upgrade {
     const isSettled = await eventually(scheduler, ANSWER_TIMEOUT_MS, () => membership.isSettled);
     if (!isSettled || membership.nodes.join() !== nodes.join())
       return unfinished("The members are changing.");
-    if (!(await LEVEL_ROW.write(evaluator, HIGHEST_LEVEL))) {
+    const isNoted = await FIRST_LEVEL_ROW.write(evaluator, firstLevelOf(this.options, nodes));
+    if (!isNoted || !(await LEVEL_ROW.write(evaluator, HIGHEST_LEVEL))) {
       return unfinished("The leader could not log the level.");
     }
     level.raise(HIGHEST_LEVEL);

@@ -93,8 +93,8 @@ export class LiveSettings {
   allowsCrossSlot = false;
   /** The node calls itself a master, also while it does not lead. */
   isAlwaysMaster = false;
-  /** Outside cluster mode, these client libraries are told that there is no cluster. A name may end with a star. */
-  standaloneClients: readonly string[] = [];
+  /** Outside cluster mode, these client libraries are told that there is no cluster. A name may end with a star. undefined: the usual ones. */
+  standaloneClients: readonly string[] | undefined = undefined;
   /** The name by which clients ask for the master in SENTINEL commands. Empty: every name is accepted. */
   sentinelMaster: ByteString = "";
 

@@ -1,7 +1,7 @@
 // The cluster as this node sees it, for the Redis commands that describe it (CLUSTER, SENTINEL, ROLE, WAIT, INFO).
 import type { ClusterScope } from "../../cluster/index";
 import type { ClusterMember, ClusterView, LedGroup } from "../../database/index";
-import { endpointOf, redisEndpointOf } from "../../cluster/index";
+import { endpointOf, firstLevelOf, redisEndpointOf } from "../../cluster/index";
 
 export interface ServerClusterViewOptions extends ClusterScope {
   readonly clusterId: () => string;
@@ -12,6 +12,13 @@ export class ServerClusterView implements ClusterView {
 
   get clusterId(): string {
     return this.options.clusterId();
+  }
+
+  get firstLevel(): number {
+    return firstLevelOf(
+      this.options,
+      this.members.map(({ id }) => id),
+    );
   }
 
   get self(): number {

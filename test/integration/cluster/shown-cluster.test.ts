@@ -18,11 +18,12 @@ test("libraries see no cluster or one master, tools see the leaders, and status 
     };
     const mastersAt = async (node: number, introduction: readonly string[]): Promise<string[]> =>
       String(await ask(node, introduction, "CLUSTER", "NODES")).match(/master.*/g) ?? [];
-    await eventually(
-      60_000,
-      "the leaders do not spread",
-      async () => (await mastersAt(1, ["ID"])).length > 1 || undefined,
-    );
+    await eventually(60_000, "the nodes do not know all leaders and addresses", async () => {
+      const maps = await Promise.all(
+        [1, 2, 3].map(async (node) => String(await ask(node, ["ID"], "CLUSTER", "NODES"))),
+      );
+      return maps.every((map) => map.split("master").length > 2 && !map.includes(":0@")) || undefined;
+    });
 
     const standalone = [
       ...["rueidis", "valkey", "SE.Redis-suffix", "NRedisStack(.NET_v8)"].map(library),

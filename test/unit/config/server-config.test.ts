@@ -68,7 +68,6 @@ describe("defaults", () => {
       maxData: 0,
       maxmemoryPolicy: "noeviction",
       scrubRate: 4 * 2 ** 20,
-      standaloneClients: ["rueidis", "valkey", "SE.Redis*", "NRedisStack"],
       unixSocketMode: "700",
       sweepRate: 20_000,
       maxClients: 10_000,

@@ -2,6 +2,7 @@
 import { Level, bytesOf } from "../../../../src/base/index";
 import { createLogger } from "../../../../src/observability/index";
 import { LEVELS, NodeLevel } from "../../../../src/cluster/level/node-level";
+import { FIRST_LEVEL_ROW, firstLevelOf } from "../../../../src/cluster/level/first-level";
 import { LEVEL_REPORT, LEVEL_ROW, PeerLevels } from "../../../../src/cluster/level/peer-levels";
 import { Upgrade } from "../../../../src/cluster/level/upgrade";
 import { RedisCluster } from "../../adapters/redis/redis-cluster";
@@ -46,11 +47,22 @@ test("golden bytes", () => {
   expect(bytesOf(LEVELS.encode({ promised: 2, current: 1 })).toString("hex")).toBe("010000000200000001");
   expect(LEVELS.decode(LEVELS.encode({ promised: 2, current: 1 }))).toEqual({ promised: 2, current: 1 });
   expect(bytesOf(LEVEL_ROW.key + LEVEL_ROW.encode(2)).toString("hex")).toBe("000d" + "0100000002");
+  expect(bytesOf(FIRST_LEVEL_ROW.key + FIRST_LEVEL_ROW.encode(5)).toString("hex")).toBe(
+    "0034" + "0100000005",
+  );
   const report = { node: 300, promised: 2, current: 1, wantsAnswers: true };
   expect(LEVEL_REPORT.toMessage(report).toString("hex")).toBe("0301000000000000012c0000000200000001");
   expect(LEVEL_REPORT.ofMessage(LEVEL_REPORT.toMessage(report))).toEqual(report);
   expect(() => LEVELS.decode("\x01\0\0")).toThrow(/cannot be decoded/);
   expect(() => LEVEL_ROW.decode("\x02\0\0\0\x02")).toThrow(/cannot be decoded/);
+});
+
+test("every node remembers the level that the cluster had before its upgrade", async () => {
+  const { cluster, nodes, first, finish } = newCluster();
+  expect([firstLevelOf(first, [1, 2, 3]), firstLevelOf(first, [1])]).toEqual([1, 6]);
+  expect(await finish()).toBe(6);
+  cluster.pass(1000);
+  expect(nodes.map((node) => firstLevelOf(node, [1, 2, 3]))).toEqual([1, 1, 1]);
 });
 
 test("finishing marks all directories and raises the level of all nodes", async () => {

@@ -18,7 +18,7 @@ export type InfoContext = AllCoresContext &
   ReadContext &
   ContextWith<
     "isRequest" | "libraryName" | "name",
-    "clients" | "clock" | "peakMemoryBytes" | "program" | "scripts" | "storage"
+    "clients" | "clock" | "peakMemoryBytes" | "program" | "scripts" | "storage" | "topology"
   >;
 
 export function* info(context: InfoContext): Steps {
