@@ -101,7 +101,7 @@ export class AdminClient {
         throw failureOf(error, address.endsWith(":0") ? entrance : address, this.options);
       });
     // The schema has decoded the response, so it has the type that AdminMethods gives it.
-    return response as AdminMethods[Name]["response"];
+    return response;
   }
 }
 
