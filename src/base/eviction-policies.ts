@@ -6,6 +6,8 @@ export const EVICTION_POLICIES = [
   "volatile-lru",
   "volatile-random",
   "volatile-ttl",
+  "allkeys-lfu",
+  "volatile-lfu",
 ] as const;
 
 export type EvictionPolicy = (typeof EVICTION_POLICIES)[number];

@@ -65,6 +65,8 @@ export const Level = {
   histories: 6,
   /** A row with the level before the first upgrade. Clusters that begin at this level tell Go's clients that there is no cluster. */
   standaloneClients: 6,
+  /** The LFU policies and their parameters among the shared settings. */
+  frequencies: 6,
 } as const;
 
 /** The highest level that this release can run. */

@@ -48,7 +48,7 @@ const REASONS: readonly (readonly [RegExp, string])[] = [
     "A cluster is formed with --cluster or --join, and finds its leaders by itself. --zone spreads its copies.",
   ],
   [/^sentinel$/, "Every node answers Sentinel's commands. There is no Sentinel process."],
-  [/^(maxmemory|lfu-)/, "Only --max-data and --maxmemory-policy control eviction."],
+  [/^maxmemory/, "Only --max-data and --maxmemory-policy control eviction."],
   [
     /^(active-?defrag|jemalloc|lazyfree|activerehashing|disable-thp|active-expire|hz$|dynamic-hz)/,
     "Basalt manages its memory and its background work by itself.",

@@ -131,7 +131,10 @@ export class Database {
     this.coordinator = transactions && new Coordinator({ ...coordinating, ...transactions });
     this.dataLimit = new DataLimit({
       ...options,
+      usage: evaluator.usage,
       isHeld: () => this.isHeld,
+      tellRanks: (ranks) =>
+        broadcasts.peers.forEach((node) => broadcasts.tell(node, { kind: "groupRanks", ranks })),
       tell: (sizes) =>
         broadcasts.peers.forEach((node) => broadcasts.tell(node, { kind: "groupSizes", sizes })),
     });
@@ -189,6 +192,8 @@ export class Database {
         return void this.parameters.set(message.pairs);
       case "groupSizes":
         return this.dataLimit.told(message.sizes);
+      case "groupRanks":
+        return this.dataLimit.toldRanks(message.ranks);
       default:
         for (const protocol of this.protocols) protocol.receive?.(message);
     }

@@ -25,6 +25,7 @@ import { Databases } from "./databases";
 import { limitsOf } from "./evaluator-options";
 import type { EvaluatorLimits, EvaluatorOptions, GroupTransactions } from "./evaluator-options";
 import { EvaluatorStatistics } from "./evaluator-statistics";
+import type { KeyUsage } from "./eviction/key-usage";
 import { HybridClock } from "./hybrid-clock";
 import { EvaluatedChanges } from "./key-events/evaluated-changes";
 import { KeyChanges } from "./key-events/key-changes";
@@ -61,6 +62,11 @@ export class Evaluator implements GroupListener {
   readonly hlc: HybridClock;
   private readonly cache: RowCache;
   private readonly memory: NodeMemory;
+  readonly usage: KeyUsage;
+  /** Uses of keys before this time are unknown, because another leader has served them. */
+  leadsSinceMs = 0;
+  /** The last batch that has deleted orphaned elements. */
+  orphanSequence = 0;
   readonly overlay: Overlay;
   readonly batches: BatchPipeline;
   readonly awaiting = new Awaiting();
@@ -139,6 +145,7 @@ export class Evaluator implements GroupListener {
     this.scheduler = scheduler;
     this.storage = storage;
     this.memory = memory;
+    this.usage = memory.usage;
     this.statistics = options.statistics ?? new EvaluatorStatistics();
     this.hlc = new HybridClock(clock);
     this.locks = new KeyLocks(scheduler);
@@ -418,6 +425,8 @@ export class Evaluator implements GroupListener {
     const applied = this.storage.readApplied(this.group);
     this.hlc.observe(applied.hlcMs, applied.hlcCounter);
     this.leadershipTerm = term;
+    this.leadsSinceMs = this.clock.wallMs();
+    this.orphanSequence = 0;
     this.databases = new Databases(this.metaRow(MetaField.databases));
     this.leads = true;
     this.ownership.load(this.metaRow(MetaField.ownedKeys));
@@ -478,6 +487,11 @@ export class Evaluator implements GroupListener {
   listenToChanges(listener: KeyChangeListener | undefined): void {
     const isBehind = !this.leads && this.appliedIndex < this.committedIndex;
     this.keyChanges.listen(listener, isBehind ? this.committedIndex : undefined);
+  }
+
+  /** `listener` hears of the keys that each evaluation changes, before they are committed. */
+  listenToEvaluations(listener: EvaluatedChanges["listener"]): void {
+    this.evaluatedChanges.listener = listener;
   }
 
   entriesCommitted(entries: readonly (CommittedEntry & { readonly term: number })[]): void {

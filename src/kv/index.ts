@@ -14,6 +14,7 @@ export { Sweeper } from "./sweeper/sweeper";
 export { SweeperStatistics, idlePause } from "./sweeper/sweeper-options";
 export type { SharedPause } from "./sweeper/shared-pause";
 export { DataLimit } from "./eviction/data-limit";
+export type { GroupRanks } from "./eviction/ranks";
 export type { GroupSize } from "./eviction/shares";
 export { SinglePlacement, hasUsableReplica, holdsReplica } from "./placement";
 export type { Placement, Site } from "./placement";

@@ -8,6 +8,7 @@
 // (`rows/row-cache.ts`). So the rows that were not read for the longest time leave memory, whatever group they belong to.
 // Each group may grow by an *allowance* before the total is looked at again.
 import { assert } from "../base/index";
+import { KeyUsage } from "./eviction/key-usage";
 
 export interface NodeMemoryLimits {
   readonly hotRowsBytes: number;
@@ -40,6 +41,7 @@ const LEAST_ROOM = 1 / 64;
 export class NodeMemory {
   /** Effects in flight of all groups. */
   inFlightBytes = 0;
+  readonly usage = new KeyUsage();
   private readonly groups = new Set<InFlightGroup>();
   /** The groups whose adapters wait. */
   private readonly congested = new Set<InFlightGroup>();

@@ -1,5 +1,5 @@
 // What a session reads, in one of its two views (session.ts explains them).
-import { assert, textOf } from "../base/index";
+import { assert, keyHashOfString, textOf } from "../base/index";
 import type { ByteString } from "../base/index";
 import {
   MAX_KEY_BYTES,
@@ -13,7 +13,8 @@ import {
 import type { ReadTier, RowStorage, ScanRequest, SlotSample, ValueHeader } from "../storage/index";
 import { PLAIN_PHYSICAL } from "./databases";
 import type { Databases } from "./databases";
-import type { Recency } from "./eviction/recency";
+import { usageHash } from "./eviction/key-usage";
+import type { KeyUsage } from "./eviction/key-usage";
 import type { StoredHash } from "./hash-fields/stored-fields";
 import { countByPages, countByTallies } from "./long/session-counts";
 import { sampleByPages } from "./long/slot-samples";
@@ -36,6 +37,8 @@ export interface ReadScope {
   readonly locks: KeyLocks;
   readonly databases: Databases;
   readonly ownership: Ownership;
+  readonly usage: KeyUsage;
+  readonly leadsSinceMs: number;
   /** Only a transaction over several groups has `claimAllKeys`. Its storage has no tallies. */
   readonly options: Pick<EvaluatorOptions, "claimAllKeys">;
 }
@@ -60,8 +63,10 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
   /** The time at which this evaluation judges expiry. */
   nowMs = 0;
   bytesRead = 0;
-  /** Set while keys are evicted by their last use. */
-  recency: Recency | undefined = undefined;
+  /** False while a command only inspects keys. Each evaluation begins with true. */
+  countsUse = true;
+  /** A command that reads a key and then writes it has used it once. */
+  private lastUsed = 0;
 
   constructor(protected readonly scope: Scope) {
     this.overlay = scope.overlay;
@@ -77,7 +82,25 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
     if (this.missing.length > 0) this.missing.length = 0;
     if (this.missingScans.length > 0) this.missingScans.length = 0;
     this.nowMs = nowMs;
-    this.bytesRead = 0;
+    this.bytesRead = this.lastUsed = 0;
+    this.countsUse = true;
+  }
+
+  /** How long a key was not used, and its counter for the LFU policies. */
+  usageOf({ database, key, header }: StoredHash, nowMs: number): { idleMs: number; frequency: number } {
+    const { usage, leadsSinceMs } = this.scope;
+    const hash = usageHash(database, keyHashOfString(key));
+    return {
+      idleMs: usage.idleMs(hash, header.versionMs, nowMs, leadsSinceMs),
+      frequency: usage.frequency(hash, header.versionMs, nowMs),
+    };
+  }
+
+  protected use(database: number, keyHash: number, isWrite: boolean): void {
+    const hash = usageHash(database, keyHash);
+    if (!this.countsUse || hash === this.lastUsed) return;
+    this.lastUsed = hash;
+    this.scope.usage.touch(hash, this.nowMs, isWrite);
   }
 
   /** Asks for another evaluation, in the latest view. The command returns the result of this call. */
@@ -137,7 +160,7 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
     if (row.type === 0) return null;
     const { expiryMs } = row;
     if (expiryMs !== 0 && expiryMs <= this.nowMs) return this.meetExpired(database, row.userKey, row);
-    this.recency?.touch(database, row.userKey, this.nowMs);
+    this.use(database, row.keyHash, false);
     return row;
   }
 

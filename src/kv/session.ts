@@ -9,7 +9,7 @@
 // - *committed* shows only committed effects, and cannot write. The reply waits for nothing.
 //
 // Headers of Redis keys are addressed by database and user key, all other rows by their logical key.
-import { assert } from "../base/index";
+import { assert, keyHash, keyHashOfString } from "../base/index";
 import type { ByteString } from "../base/index";
 import {
   MAX_KEY_BYTES,
@@ -32,6 +32,7 @@ import {
 import type { ValueHeader } from "../storage/index";
 import type { HeldValue } from "./batches/held-value";
 import { PLAIN_PHYSICAL } from "./databases";
+import { usageHash } from "./eviction/key-usage";
 import { FIELDS_EXPIRED_BY_COMMAND, deleteExpiredFields } from "./hash-fields/expired-fields";
 import type { StoredHash } from "./hash-fields/stored-fields";
 import { authorRow } from "./key-events/key-changes";
@@ -84,6 +85,8 @@ export class Session extends SessionEffects<EffectScope & { readonly events: Key
     if (this.scope.events?.wantsCreated === true) {
       this.tellCreated(database, source.toString("latin1", keyStart, keyEnd));
     }
+    // The new version tells the time of this use.
+    if (this.scope.usage.counting !== undefined) this.use(database, keyHash(source, keyStart, keyEnd), true);
     hlc.advance();
     batch.putInlineString(
       database,
@@ -106,8 +109,14 @@ export class Session extends SessionEffects<EffectScope & { readonly events: Key
   putHeader(database: number, userKey: ByteString, header: ValueHeader): void {
     if (userKey.length > MAX_KEY_BYTES) return this.refuseAsTooLarge();
     if (this.scope.events?.wantsCreated === true) this.tellCreated(database, userKey);
+    if (this.scope.usage.counting !== undefined) this.use(database, keyHashOfString(userKey), true);
     this.batch.putHeader(database, userKey, header);
     this.wrote();
+  }
+
+  /** Gives a key that was just put the idle time or the counter that it had elsewhere. */
+  setUsage(database: number, userKey: ByteString, idleSeconds?: number, frequency?: number): void {
+    this.scope.usage.set(usageHash(database, keyHashOfString(userKey)), this.nowMs, idleSeconds, frequency);
   }
 
   /**
@@ -153,6 +162,7 @@ export class Session extends SessionEffects<EffectScope & { readonly events: Key
     if (held?.key === userKey && held.database === database) this.batch.dropHeld();
     this.batch.delete(headerKey(database, userKey));
     this.abandonElements(database, userKey, header);
+    this.scope.usage.forget(usageHash(database, keyHashOfString(userKey)));
     this.wrote();
   }
 
@@ -248,7 +258,7 @@ export class Session extends SessionEffects<EffectScope & { readonly events: Key
     const isAlive = held.expiryMs === 0 || held.expiryMs > this.nowMs;
     if (isAlive && held.key === userKey && held.database === database) {
       this.observe(batch.hasHeldChanges ? batch.sequence : batch.sequence - 1);
-      this.recency?.touch(database, userKey, this.nowMs);
+      this.use(database, keyHashOfString(userKey), false);
       return held;
     }
     batch.writeHeld();

@@ -124,8 +124,7 @@ export class Conversion {
         return Number.isNaN(bytes) ? value : String(bytes);
       }
       case "maxmemory-policy":
-        if (word.endsWith("-lfu")) remark("Basalt evicts by the last use, not by frequency.");
-        return word === "noeviction" ? "" : word.replace(/-lfu$/, "-lru");
+        return word === "noeviction" ? "" : word;
       case "bind": {
         const hosts = value.split(" ").map((each) =>
           each

@@ -28,9 +28,11 @@
 // Only with a size limit, which needs level 5 or the option. Earlier releases ignore it:
 //
 //     groupSizes      format (u8) ‖ 17 (u8) ‖ for groups that the sender leads: group (u32) ‖ bytes (u64) ‖ 1 if it can evict (u8)
+//     groupRanks      format (u8) ‖ 18 (u8) ‖ for groups that the sender leads: group (u32) ‖ keys that may be evicted (u64) ‖
+//                     number of points (u8) ‖ for each: rank (u64) ‖ keys (u64). Releases below level 6 ignore it
 import { ByteReader, Layout, bytesOf } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import type { GroupSize } from "../../kv/index";
+import type { GroupRanks, GroupSize } from "../../kv/index";
 import type { UserChanges } from "../../access/index";
 import { SETTINGS } from "../settings/stored-settings";
 import type { StoredSetting } from "../settings/stored-settings";
@@ -74,6 +76,7 @@ export type BusMessage =
       readonly counts: readonly SubscriptionCount[];
     }
   | { readonly kind: "groupSizes"; readonly sizes: readonly GroupSize[] }
+  | { readonly kind: "groupRanks"; readonly ranks: readonly GroupRanks[] }
   | { readonly kind: "sharedSettings"; readonly settings: readonly StoredSetting[] }
   | { readonly kind: "ownSettings"; readonly pairs: readonly (readonly [ByteString, ByteString])[] };
 
@@ -112,6 +115,9 @@ const FIELDS = {
   ownSettings: Layout.of({ pairs: PAIRS }),
   catchUp: Layout.of(ROUND),
   groupSizes: Layout.of({ sizes: Layout.of({ group: u32, bytes: u64, canEvict: Layout.flag }).list() }),
+  groupRanks: Layout.of({
+    ranks: Layout.of({ group: u32, keys: u64, points: Layout.of({ rank: u64, keys: u64 }).list(u8) }).list(),
+  }),
 };
 const KINDS = Object.keys(FIELDS) as (keyof typeof FIELDS)[];
 

@@ -109,6 +109,10 @@ export class LiveSettings {
   /** The size of all Redis keys with their values, in all groups together; 0 means no limit. */
   maxDataBytes = 0;
   evictionPolicy: EvictionPolicy = "noeviction";
+  /** The higher it is, the more uses the LFU counter of a key needs for each step. */
+  lfuLogFactor = 10;
+  /** The counter falls by one for each such time without a use; 0 means never. */
+  lfuDecayMinutes = 1;
 }
 
 /** The names of the settings whose type is T. */

@@ -227,7 +227,20 @@ function dataLimitParameters(
   );
   return [
     { ...size, isShared: true, fixedBelow: { level: Level.dataLimit, value: "0" } },
-    { ...policy, isShared: true, fixedBelow: { level: Level.dataLimit, value: "noeviction" } },
+    {
+      ...policy,
+      isShared: true,
+      fixedBelow: { level: Level.dataLimit, value: "noeviction" },
+      levelOf: (text) => (/-lfu$/i.test(text) ? Level.frequencies : undefined),
+    },
+    {
+      ...integerParameter(settings, "lfu-log-factor", "lfuLogFactor", 0, 2 ** 31 - 1),
+      fixedBelow: { level: Level.frequencies, value: "10" },
+    },
+    {
+      ...integerParameter(settings, "lfu-decay-time", "lfuDecayMinutes", 0, 2 ** 31 - 1),
+      fixedBelow: { level: Level.frequencies, value: "1" },
+    },
   ];
 }
 

@@ -1,31 +1,35 @@
 // Evicts keys of one group, on its leader and for one term. Followers see plain deletions.
 //
-// A round deletes victims until their bytes cover the excess. The sizes in storage show only applied rows, so the next round begins
-// when these deletions are applied. If clients add data faster than that, their writes wait.
-import { prefixEnd, timeInEra } from "../../base/index";
+// A round deletes victims until their bytes cover the group's share of the excess. The sizes in storage show only applied rows, so
+// the next round begins when these deletions are applied.
+import { prefixEnd } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import {
-  Space,
   ValueType,
   collectionTombstoneKey,
+  companionOf,
   elementPrefix,
   hasElementRows,
+  hasFieldTimes,
   headerKey,
   valueHeaderLength,
   versionBytes,
 } from "../../storage/index";
-import type { ScanPage, Tally, ValueHeader } from "../../storage/index";
+import type { ScanPage, ValueHeader } from "../../storage/index";
 import type { Evaluator } from "../evaluator";
-import type { PinnedView } from "../long/pinned-view";
 import { notReady } from "../steps";
 import type { NotReady } from "../steps";
+import { LiveSize } from "./live-size";
+import { VICTIMS_PART, pointsOf } from "./ranks";
+import type { GroupRanks } from "./ranks";
+import type { StoredSize } from "./stored-size";
+import { Upkeep } from "./upkeep";
 import { Victims } from "./victims";
-import type { Victim, VictimOptions } from "./victims";
+import type { Sample, Victim, VictimOptions } from "./victims";
 
 const MAX_SAMPLES_A_ROUND = 32;
-/** Writes wait while the excess has grown by this part of the allowed size, plus these bytes. */
-const MARGIN_SHARE = 0.05;
-const MARGIN_BYTES = 1024 * 1024;
+/** A sample is renewed at this age. One that has all keys is renewed sooner, because it lacks the new ones. */
+const [SAMPLE_MS, WHOLE_SAMPLE_MS] = [1000, 50];
 /** The size of a larger collection is estimated from its first rows. */
 const MEASURED_ELEMENTS = { maxRows: 256, maxBytes: 256 * 1024, isBulk: true };
 
@@ -38,106 +42,107 @@ export interface EvictorOptions extends VictimOptions {
 type Freed = number | Promise<number>;
 
 export class Evictor {
-  private readonly term: number;
+  readonly size: LiveSize;
+  /** The size that the present round will leave. Other groups must not evict the same excess. */
+  targetBytes = Infinity;
+  private readonly upkeep: Upkeep;
   private readonly victims: Victims;
-  private chosen: Victim[] = [];
-  private chosenAtMs = 0;
-  private phase: "idle" | "evicting" | "stopped" = "idle";
-  /** The lowest excess since the evictor began. A limit that was lowered must not stop all writes until it is reached. */
-  private leastExcessBytes = Infinity;
+  private sample: Sample = { victims: [], keys: 0, weight: 1 };
+  private sampledMs = -Infinity;
+  /** How many victims of the sample were tried. */
+  private tried = 0;
+  private summary: GroupRanks | undefined;
+  private isWorking = false;
+  private wasFruitless = false;
 
   constructor(
     readonly evaluator: Evaluator,
-    private readonly group: number,
+    private readonly stored: () => StoredSize,
     private readonly options: EvictorOptions,
   ) {
-    this.term = evaluator.leadershipTerm;
-    this.victims = new Victims(group, options);
-    evaluator.session.recency = evaluator.longWrites.session.recency = options.recency;
+    this.upkeep = new Upkeep(evaluator, options.isHeld);
+    this.victims = new Victims(evaluator.group, options);
+    this.size = new LiveSize(this.upkeep, options.storage, stored);
+    evaluator.listenToEvaluations(this.size);
   }
 
   /** If not, call `stop`. */
   get leads(): boolean {
-    return this.evaluator.available && this.evaluator.leadershipTerm === this.term;
+    return this.upkeep.leads;
+  }
+
+  /** Undefined without a recent sample. Each change makes a new object. */
+  get ranks(): GroupRanks | undefined {
+    return this.sampleAgeMs < 2 * SAMPLE_MS ? this.summary : undefined;
   }
 
   stop(): void {
-    const { evaluator } = this;
-    this.phase = "stopped";
-    evaluator.session.recency = evaluator.longWrites.session.recency = undefined;
+    this.upkeep.isStopped = true;
+    this.evaluator.listenToEvaluations(undefined);
     this.holdWrites(false);
   }
 
-  /** Call this often, with the group's applied size. */
-  limit(bytes: number, allowedBytes: number): void {
-    const excess = Math.max(0, bytes - allowedBytes);
-    this.leastExcessBytes = Math.min(this.leastExcessBytes, excess);
-    this.holdWrites(excess - this.leastExcessBytes > allowedBytes * MARGIN_SHARE + MARGIN_BYTES);
-    if (excess > 0 && this.phase === "idle" && this.mayEvict) void this.round(excess);
-  }
-
-  private get mayEvict(): boolean {
-    return this.phase !== "stopped" && this.leads && !this.options.isHeld();
-  }
-
-  private holdWrites(holds: boolean): void {
+  holdWrites(holds: boolean): void {
     const { evaluator } = this;
     if (evaluator.isOverfull === holds) return;
     evaluator.isOverfull = holds;
     if (!holds) evaluator.scheduler.atTurnEnd("evaluate", () => evaluator.relieve());
   }
 
-  private async round(excessBytes: number): Promise<void> {
-    const { evaluator } = this;
-    this.phase = "evicting";
-    let left = excessBytes;
-    let leftAtSample = Infinity;
-    // The index of times shows the same keys until their deletions are applied.
-    const isByTime = this.options.policy === "volatile-ttl";
-    if (isByTime) this.chosen = [];
-    for (let samples = isByTime ? 1 : MAX_SAMPLES_A_ROUND; left > 0 && this.mayEvict;) {
-      const victim = this.chosen.pop();
-      if (victim !== undefined) {
-        const freed = this.evict(victim);
-        left -= typeof freed === "number" ? freed : await freed;
-      } else if (samples-- > 0 && left < leftAtSample) {
-        this.chosenAtMs = evaluator.hlc.nowMs();
+  /** Evicts `bytes`, of keys up to `maxRank`, and keeps `ranks` current. Does nothing while an earlier call is at work. */
+  evict(bytes: number, maxRank: number): void {
+    if (this.isWorking || !this.upkeep.mayWrite || (bytes <= 0 && !this.needsSample)) return;
+    this.isWorking = true;
+    if (bytes > 0) this.targetBytes = Math.max(0, this.size.bytes - bytes);
+    void this.work(bytes, maxRank);
+  }
+
+  private get sampleAgeMs(): number {
+    return this.evaluator.clock.monotonicMs() - this.sampledMs;
+  }
+
+  private get needsSample(): boolean {
+    const { victims, keys } = this.sample;
+    const maxAgeMs = victims.length >= keys ? WHOLE_SAMPLE_MS : SAMPLE_MS;
+    return this.sampleAgeMs >= maxAgeMs || this.tried >= victims.length * VICTIMS_PART;
+  }
+
+  private async work(bytes: number, maxRank: number): Promise<void> {
+    if (bytes > 0) await this.round(bytes, maxRank);
+    this.targetBytes = Infinity;
+    if (this.leads && this.needsSample) await this.takeSample();
+    const { victims, keys, weight } = this.sample;
+    const ranks = victims.map(({ rank }) => rank);
+    this.summary = { group: this.evaluator.group, keys, points: pointsOf(ranks, weight, this.tried) };
+    this.isWorking = false;
+  }
+
+  private async takeSample(): Promise<void> {
+    const { hlc, clock } = this.evaluator;
+    this.sample = await this.victims.next(this.stored().headers, () => hlc.nowMs());
+    this.sampledMs = clock.monotonicMs();
+    this.tried = 0;
+  }
+
+  private async round(bytes: number, maxRank: number): Promise<void> {
+    const { upkeep } = this;
+    let [left, leftAtSample] = [bytes, Infinity];
+    for (let samples = 0; left > 0 && upkeep.mayWrite;) {
+      const victim = this.sample.victims[this.tried];
+      if (victim !== undefined && victim.rank <= maxRank) {
+        this.tried++;
+        const outcome = upkeep.evaluate(() => this.remove(victim));
+        const freed = (outcome instanceof Promise ? await outcome : outcome) ?? 0;
+        left -= freed;
+        if (freed !== Infinity) this.size.evicted(freed);
+      } else if (this.sample.weight > 1 && samples++ < MAX_SAMPLES_A_ROUND && left < leftAtSample) {
+        // A sample of weight 1 would show the same keys until their deletions are applied.
         leftAtSample = left;
-        this.chosen = await this.victims.next(this.tallies(), () => evaluator.hlc.nowMs());
+        await this.takeSample();
       } else break;
     }
-    // The victims may be locked by a transaction that itself waits to write.
-    if (left === excessBytes) this.leastExcessBytes = Infinity;
-    if (this.leads) evaluator.views.pin((view) => this.endRound(view));
-    else this.endRound(undefined);
-  }
-
-  private endRound(view: PinnedView | undefined): void {
-    view?.release();
-    if (this.phase === "evicting") this.phase = "idle";
-  }
-
-  private tallies(): readonly Tally[] {
-    const databases = this.evaluator.databases.all();
-    return this.options.storage
-      .readTallies(this.group, Space.header)
-      .filter(({ id }) => databases.includes(id));
-  }
-
-  private evict(victim: Victim, attempt = 0): Freed {
-    const { evaluator } = this;
-    if (!this.mayEvict) return 0;
-    if (evaluator.busy)
-      return new Promise((done) => evaluator.whenFree(() => done(this.evict(victim, attempt))));
-    const session = evaluator.beginLatest(attempt);
-    session.recency = undefined;
-    const freed = this.remove(victim);
-    session.recency = this.options.recency;
-    if (freed !== notReady) return evaluator.finish() < 0 ? 0 : freed;
-    if (session.awaitedLock === undefined)
-      return new Promise((done) => evaluator.loadThen(() => done(this.evict(victim, attempt + 1))));
-    evaluator.abandon();
-    return 0;
+    this.wasFruitless = left === bytes;
+    await upkeep.applied();
   }
 
   private remove(victim: Victim): Freed | NotReady {
@@ -158,10 +163,12 @@ export class Evictor {
       : undefined;
     const freed = prefix === undefined || isString ? bytes : this.measure(prefix, header.length, bytes);
     session.removeHeader(database, userKey, header);
-    if (prefix !== undefined) {
-      // Left to the sweeper, the elements would still count in the next round.
-      session.deleteGarbage(prefix, prefixEnd(prefix)!);
-      session.delete(collectionTombstoneKey(prefix));
+    // Left to the sweeper, the elements would still count in the next round.
+    for (const rows of prefix === undefined
+      ? []
+      : [prefix, ...(hasFieldTimes(header) ? [companionOf(prefix)] : [])]) {
+      session.deleteGarbage(rows, prefixEnd(rows)!);
+      session.delete(collectionTombstoneKey(rows));
     }
     statistics.evictedTotal++;
     events?.evicted(session, logical, userKey);
@@ -169,19 +176,18 @@ export class Evictor {
   }
 
   /** The key may have been used, or have lost its expiry, since it was chosen. */
-  private isSpared({ database, userKey }: Victim, { expiryMs, versionMs }: ValueHeader): boolean {
-    const { policy, recency } = this.options;
-    if (expiryMs === 0 && policy.startsWith("volatile")) return true;
+  private isSpared({ database, userKey, rank }: Victim, header: ValueHeader): boolean {
+    const { session, isOverfull } = this.evaluator;
+    if (header.expiryMs === 0 && this.options.policy.startsWith("volatile")) return true;
     // While writes wait, something has to go, even if all keys are in use.
-    if (recency === undefined || this.evaluator.isOverfull) return false;
-    const readMs = recency.lastReadMs(database, userKey, this.evaluator.session.nowMs);
-    return Math.max(readMs, timeInEra(versionMs)) > this.chosenAtMs;
+    if (isOverfull && this.wasFruitless) return false;
+    return (this.victims.rankOf(database, userKey, header, session.nowMs) ?? rank) > rank;
   }
 
   private async measure(prefix: ByteString, elements: number, headerBytes: number): Promise<number> {
     const request = { lower: prefix, upper: prefixEnd(prefix)!, ...MEASURED_ELEMENTS };
     const { keys, values, done } = await new Promise<ScanPage>((loaded) =>
-      this.options.storage.loadScan(this.group, request, loaded),
+      this.options.storage.loadScan(this.evaluator.group, request, loaded),
     );
     // The deletion was applied first. The round ends, and the next one knows the size.
     if (keys.length === 0) return Infinity;

@@ -1,23 +1,24 @@
 // Chooses the keys that one group evicts.
 //
-// A cursor circles through the headers of each database. Their order is that of hashes, so a page is a random sample, and its least
-// recently used part becomes the victims. A header's version tells when the key was written, so a new leader starts with that order.
-import { timeInEra } from "../../base/index";
+// A cursor circles through the headers of each database. Their order is that of hashes, so a page is a random sample, and its keys
+// with the lowest ranks become the victims. A header's version tells when the key was written, so a new leader starts with that order.
+import { keyHashOfString } from "../../base/index";
 import type { ByteString, EvictionPolicy } from "../../base/index";
 import {
+  LAST_EXPIRY_MS,
   Space,
   VALUE_HEADER_MAX_BYTES,
   databaseRange,
   decodeValueHeader,
   userKeyOfHeader,
 } from "../../storage/index";
-import type { Expiring, ExpiringPage, ScanPage, Storage, Tally } from "../../storage/index";
-import type { Recency } from "./recency";
+import type { Expiring, ExpiringPage, ScanPage, Storage, Tally, ValueHeader } from "../../storage/index";
+import { usageHash } from "./key-usage";
+import type { KeyUsage } from "./key-usage";
 
-const SAMPLE_KEYS = 1024;
+export const SAMPLE_KEYS = 1024;
 const SAMPLE_BYTES = 1024 * 1024;
-const VICTIMS_SHARE = 0.2;
-const SHORT_PAGE_SHARE = 0.05;
+const RANDOM_RANKS = 2 ** 32;
 /** If fewer keys of a database expire, they are taken from the index of times. */
 const RARE_SHARE = 0.05;
 
@@ -31,8 +32,7 @@ export interface Victim {
 export interface VictimOptions {
   readonly storage: Storage;
   readonly policy: EvictionPolicy;
-  /** Only for the policies that need it. */
-  readonly recency: Recency | undefined;
+  readonly usage: KeyUsage;
   readonly random: { fraction(): number };
 }
 
@@ -40,6 +40,15 @@ export interface VictimOptions {
 export function evictableKeys(policy: EvictionPolicy, { rows, expiring }: Tally): number {
   if (policy === "noeviction") return 0;
   return policy.startsWith("volatile") ? expiring : rows;
+}
+
+export interface Sample {
+  /** The lowest rank comes first. */
+  readonly victims: readonly Victim[];
+  /** All keys that the policy may evict. */
+  readonly keys: number;
+  /** The number of keys for which each victim stands. */
+  readonly weight: number;
 }
 
 /** Where the next sample of a database begins. */
@@ -56,81 +65,100 @@ export class Victims {
     private readonly options: VictimOptions,
   ) {}
 
-  /** The next victims, the first one last. Each database is sampled in proportion to its keys. */
-  async next(tallies: readonly Tally[], nowMs: () => number): Promise<Victim[]> {
+  /** Each database is sampled in proportion to its keys. With `volatile-ttl`, the result is the keys that expire first. */
+  async next(tallies: readonly Tally[], nowMs: () => number): Promise<Sample> {
     const { policy } = this.options;
     const databases = tallies.filter((tally) => evictableKeys(policy, tally) > 0);
     const total = databases.reduce((sum, tally) => sum + evictableKeys(policy, tally), 0);
     this.cursors = new Map(databases.map(({ id }) => [id, this.cursors.get(id) ?? {}]));
     const samples = databases.map((tally) => {
-      if (policy === "volatile-ttl") return this.fromIndex(tally.id, {}, SAMPLE_KEYS, nowMs);
+      if (policy === "volatile-ttl") return this.firstToExpire(tally.id);
       const keys = evictableKeys(policy, tally);
       const [cursor, rows] = [this.cursors.get(tally.id)!, Math.ceil((SAMPLE_KEYS * keys) / total)];
-      if (keys < tally.rows * RARE_SHARE) return this.fromIndex(tally.id, cursor, rows, nowMs);
-      return this.fromHeaders(tally.id, cursor, rows, nowMs);
+      if (keys < tally.rows * RARE_SHARE) return this.fromIndex(tally, cursor, rows, nowMs);
+      return this.fromHeaders(tally.id, cursor, Math.min(tally.rows, rows), nowMs);
     });
-    const sample = (await Promise.all(samples)).flat().sort((one, other) => other.rank - one.rank);
-    return sample.slice(policy === "volatile-ttl" ? -SAMPLE_KEYS : -Math.ceil(sample.length * VICTIMS_SHARE));
+    const victims = (await Promise.all(samples)).flat().sort((one, other) => one.rank - other.rank);
+    if (policy === "volatile-ttl") return { victims: victims.slice(0, SAMPLE_KEYS), keys: total, weight: 1 };
+    return { victims, keys: total, weight: Math.max(1, total / Math.max(1, victims.length)) };
+  }
+
+  /** Undefined for the random policies, whose ranks are drawn anew for each sample. */
+  rankOf(database: number, userKey: ByteString, header: ValueHeader, nowMs: number): number | undefined {
+    const { policy, usage } = this.options;
+    if (policy.endsWith("random")) return undefined;
+    if (policy === "volatile-ttl") return Math.min(header.expiryMs, LAST_EXPIRY_MS);
+    return usage.rank(usageHash(database, keyHashOfString(userKey)), header.versionMs, nowMs);
   }
 
   private async fromHeaders(
     database: number,
     cursor: Cursor,
-    maxRows: number,
+    rows: number,
     nowMs: () => number,
   ): Promise<Victim[]> {
-    const { storage, policy } = this.options;
-    const { lower, upper } = databaseRange(Space.header, database);
-    const limits = { maxRows, maxBytes: SAMPLE_BYTES, valuePrefixBytes: VALUE_HEADER_MAX_BYTES };
-    const page = await new Promise<ScanPage>((done) =>
-      storage.loadScan(this.group, { lower: cursor.header ?? lower, upper, ...limits }, done),
-    );
-    const isRest = cursor.header !== undefined && page.done;
-    cursor.header = page.done ? undefined : `${page.keys.at(-1)!}\0`;
-    // The last few keys are no fair sample: all of them may be in use.
-    if (isRest && page.keys.length < maxRows * SHORT_PAGE_SHARE) return [];
-    const [sample, isVolatile, now]: [Victim[], boolean, number] = [
-      [],
-      policy.startsWith("volatile"),
-      nowMs(),
-    ];
-    page.keys.forEach((key, at) => {
-      const { expiryMs, versionMs } = decodeValueHeader(page.values[at]!);
-      if (!isVolatile || expiryMs !== 0) sample.push(this.ranked(database, key, timeInEra(versionMs), now));
-    });
-    return sample;
+    const range = databaseRange(Space.header, database);
+    const scan = (lower: ByteString, upper: ByteString, maxRows: number): Promise<ScanPage> => {
+      const limits = { maxRows, maxBytes: SAMPLE_BYTES, valuePrefixBytes: VALUE_HEADER_MAX_BYTES };
+      return new Promise((done) =>
+        this.options.storage.loadScan(this.group, { lower, upper, ...limits }, done),
+      );
+    };
+    const start = cursor.header ?? range.lower;
+    const pages = [await scan(start, range.upper, rows)];
+    const missing = rows - pages[0]!.keys.length;
+    // The last few keys alone are no fair sample.
+    if (pages[0]!.done && missing > 0 && start !== range.lower)
+      pages.push(await scan(range.lower, start, missing));
+    const last = pages.at(-1)!;
+    cursor.header = last.done ? undefined : `${last.keys.at(-1)!}\0`;
+    return pages.flatMap(({ keys, values }) => this.ranked(database, keys, values, nowMs()));
   }
 
   private async fromIndex(
-    database: number,
+    tally: Tally,
     cursor: Cursor,
-    maxRows: number,
+    rows: number,
     nowMs: () => number,
   ): Promise<Victim[]> {
-    const { storage, policy } = this.options;
-    const request = {
-      database,
-      kind: "keys",
-      untilMs: Number.MAX_SAFE_INTEGER,
-      after: cursor.expiring,
-      maxRows,
-    } as const;
-    const page = await new Promise<ExpiringPage>((done) => storage.findExpiring(this.group, request, done));
+    // The index lacks the time of the write, so whole headers are read.
+    const maxRows = Math.min(rows, Math.ceil((SAMPLE_BYTES * tally.rows) / tally.bytes));
+    const page = await this.expiring(tally.id, cursor.expiring, maxRows);
     cursor.expiring = page.done ? undefined : page.rows.at(-1);
-    if (policy === "volatile-ttl")
-      return page.rows.map(({ key, ms }) => ({ database, userKey: userKeyOfHeader(key), rank: ms }));
-    // The index lacks the time of the write. Of the keys that were never read, those that expire first go first.
-    const now = nowMs();
-    return page.rows.map(({ key }, at) => this.ranked(database, key, at, now));
+    const keys = page.rows.map(({ key }) => key);
+    if (keys.length === 0) return [];
+    const values = await new Promise<(ByteString | null)[]>((done) =>
+      this.options.storage.loadMany(this.group, keys, done),
+    );
+    return this.ranked(tally.id, keys, values, nowMs());
   }
 
-  private ranked(database: number, key: ByteString, writtenMs: number, nowMs: number): Victim {
-    const { recency, random } = this.options;
-    const userKey = userKeyOfHeader(key);
-    const rank =
-      recency === undefined
-        ? random.fraction()
-        : Math.max(writtenMs, recency.lastReadMs(database, userKey, nowMs));
-    return { database, userKey, rank };
+  private async firstToExpire(database: number): Promise<Victim[]> {
+    const { rows } = await this.expiring(database, undefined, SAMPLE_KEYS);
+    return rows.map(({ key, ms }) => ({ database, userKey: userKeyOfHeader(key), rank: ms }));
+  }
+
+  private expiring(database: number, after: Expiring | undefined, maxRows: number): Promise<ExpiringPage> {
+    const request = { database, kind: "keys", untilMs: Number.MAX_SAFE_INTEGER, after, maxRows } as const;
+    return new Promise((done) => this.options.storage.findExpiring(this.group, request, done));
+  }
+
+  private ranked(
+    database: number,
+    keys: readonly ByteString[],
+    values: readonly (ByteString | null)[],
+    nowMs: number,
+  ): Victim[] {
+    const { policy, random } = this.options;
+    const [sample, isVolatile]: [Victim[], boolean] = [[], policy.startsWith("volatile")];
+    values.forEach((value, at) => {
+      const header = value === null ? undefined : decodeValueHeader(value);
+      if (header === undefined || (isVolatile && header.expiryMs === 0)) return;
+      const userKey = userKeyOfHeader(keys[at]!);
+      const rank =
+        this.rankOf(database, userKey, header, nowMs) ?? Math.floor(random.fraction() * RANDOM_RANKS);
+      sample.push({ database, userKey, rank });
+    });
+    return sample;
   }
 }

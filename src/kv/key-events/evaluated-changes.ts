@@ -1,5 +1,5 @@
 // Tells those who watch, await or have locked keys what an evaluation has changed. If there are none of them, an evaluation
-// pays for five comparisons.
+// pays for six comparisons.
 import type { ByteString } from "../../base/index";
 import type { ChangeListener } from "../batches/batch";
 import { PLAIN_PHYSICAL, physicalDatabases } from "../databases";
@@ -10,6 +10,9 @@ import type { RecentChanges } from "./recent-changes";
 import type { Watches } from "./watches";
 
 export class EvaluatedChanges implements ChangeListener {
+  /** Set while there is a size limit. */
+  listener: Pick<ChangeListener, "keyChanged"> | undefined = undefined;
+
   constructor(
     private readonly watches: Watches,
     private readonly keyWaits: KeyWaits,
@@ -23,6 +26,7 @@ export class EvaluatedChanges implements ChangeListener {
       !this.watches.isEmpty ||
       !this.keyWaits.isEmpty ||
       this.locks.count !== 0 ||
+      this.listener !== undefined ||
       this.recent.isNeeded ||
       !this.markerRuns.isEmpty
     );
@@ -31,6 +35,7 @@ export class EvaluatedChanges implements ChangeListener {
   keyChanged(database: number, userKey: ByteString, isHeader: boolean, isWatched: boolean): void {
     this.locks.checkChange(database, userKey);
     this.watches.touch(database, userKey, isWatched);
+    this.listener?.keyChanged(database, userKey, isHeader, isWatched);
     this.recent.touch(userKey);
     this.markerRuns.touch();
     // New data always changes the header. XREADGROUP only changes elements, and must not wake the others.

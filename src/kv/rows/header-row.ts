@@ -20,7 +20,7 @@
 //
 // A `HeaderRow` refers to a record. A command may keep it until its turn ends, and a long write until the write ends.
 // Until then nothing in the record changes, except the link.
-import { assert, textOf } from "../../base/index";
+import { assert, keyHash, textOf } from "../../base/index";
 import type { ByteString, ViewedBytes } from "../../base/index";
 import {
   expiryOfValue,
@@ -157,6 +157,11 @@ export class HeaderRow implements ValueHeader {
     return this.type === PRESENT
       ? this.bytes.subarray(this.word(RecordWord.valueAt), this.restEnd)
       : undefined;
+  }
+
+  get keyHash(): number {
+    const start = this.at + RECORD_HEAD_BYTES;
+    return keyHash(this.bytes, start, start + this.word(RecordWord.keyBytes));
   }
 
   get database(): number {

@@ -13,22 +13,17 @@ import {
   DATABASE_SPACES,
   Space,
   TombstoneKind,
-  collectionTombstoneKey,
   databaseRange,
   databaseTombstoneKey,
-  elementPrefixLength,
-  hasElementRows,
-  owningVersion,
-  parseElementKey,
   u32String,
-  versionBytes,
 } from "../../storage/index";
 import type { Garbage } from "../../storage/index";
 import type { Evaluator } from "../evaluator";
-import { notReady } from "../steps";
+import type { NotReady } from "../steps";
 import { CandidateChecks } from "./candidate-checks";
 import { Expirer } from "./expirer";
 import { GarbagePass } from "./garbage-pass";
+import { deleteOrphans } from "./orphans";
 import type { SharedPause } from "./shared-pause";
 import { IDLE_MS, SweeperStatistics, idlePause } from "./sweeper-options";
 import type { SweeperOptions } from "./sweeper-options";
@@ -144,23 +139,10 @@ export class Sweeper {
     for (const database of garbage.databases) this.checks.evaluate(() => this.deleteDatabase(database));
   }
 
-  private deleteOrphans(prefix: ByteString): boolean | typeof notReady {
-    const { session, ownership } = this.evaluator;
-    // The elements of a key that is arriving may be ahead of its header.
-    if (ownership.receives(prefix)) return false;
-    const parts = elementPrefixLength(prefix) === prefix.length ? parseElementKey(prefix) : undefined;
-    const upper = prefixEnd(prefix);
-    if (parts === undefined || upper === undefined) return false;
-    const header = ownership.hides(prefix) ? null : session.header(parts.db, parts.userKey);
-    if (header === notReady) return notReady;
-    if (header !== null && hasElementRows(header)) {
-      if (versionBytes(header.versionMs, header.versionCounter) === owningVersion(parts.version))
-        return false;
-    }
-    session.deleteGarbage(prefix, upper);
-    session.delete(collectionTombstoneKey(prefix));
-    this.statistics.orphansTotal++;
-    return true;
+  private deleteOrphans(prefix: ByteString): boolean | NotReady {
+    const outcome = deleteOrphans(this.evaluator, prefix);
+    if (outcome === true) this.statistics.orphansTotal++;
+    return outcome;
   }
 
   private deleteDatabase(database: number): boolean {

@@ -9,8 +9,6 @@ const NOT_INT32 = "ERR value is out of range, value must between -2147483648 and
 const NX = "ERR NX and XX, GT or LT options at the same time are not compatible";
 const FREQUENCY =
   "ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.";
-const IDLE_TIME =
-  "ERR An LFU maxmemory policy is selected, idle time not tracked. Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.";
 
 const KEYS: readonly ErrorText[] = [
   ...each(NO_KEY, "RENAME nosuch s", "RENAME nosuch nosuch", "RENAMENX nosuch s"),
@@ -40,7 +38,6 @@ const KEYS: readonly ErrorText[] = [
   ...each("ERR One or more scores can't be converted into double", "SORT t", "SORT_RO t", "SORT t STORE d"),
   ...each("ERR unknown subcommand 'FOO'. Try OBJECT HELP.", "OBJECT FOO", "OBJECT FOO s"),
   ...each(FREQUENCY, "OBJECT FREQ s"),
-  { request: "OBJECT IDLETIME s", text: IDLE_TIME, difference: "object-idletime" },
   ...each(SYNTAX, "MEMORY USAGE s FOO", "MEMORY USAGE s SAMPLES", "MEMORY USAGE s SAMPLES -1"),
   ...each(NOT_INTEGER, "MEMORY USAGE s SAMPLES x"),
   {

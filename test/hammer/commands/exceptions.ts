@@ -15,7 +15,7 @@ const NO_DEBUGGER = "the server has no debugger for scripts";
 
 const NO_ACL_FILE = "the server has no file of users";
 
-const NO_ACCESS_TIMES = "the server does not record when keys are read";
+const NO_LFU = "only the round with a size limit selects an LFU policy";
 
 const BY_RAFT = "Raft replicates the data, so a server cannot follow any other one";
 
@@ -38,8 +38,7 @@ export const MAY_NEVER_SUCCEED: Readonly<Record<string, string>> = {
   "script|kill": NO_SLOW_SCRIPT,
   "script|debug YES": NO_DEBUGGER,
   "script|debug SYNC": NO_DEBUGGER,
-  "object|freq": NO_ACCESS_TIMES,
-  "object|idletime": NO_ACCESS_TIMES,
+  "object|freq": NO_LFU,
   failover: NO_OTHER,
   "failover TO": NO_OTHER,
   "failover FORCE": NO_OTHER,

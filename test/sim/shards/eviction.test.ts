@@ -82,3 +82,20 @@ test("with noeviction, every node refuses data for every shard", async () => {
   await cluster.world.runFor(200);
   expect(await cluster.send(3, `SET ${STRINGS[0]!} 1`)).toBe("OK");
 });
+
+test.each(["allkeys-lru", "volatile-lfu", "volatile-ttl"])(
+  "%s takes its victims from the shard that has them",
+  async (policy) => {
+    const cluster = await ScriptedCluster.start();
+    const keysOf = (shard: number, count: number): string[] =>
+      Array.from({ length: count }, (_, at) => `{${STRINGS[shard]!}}${at}`);
+    await cluster.send(1, `CONFIG SET maxmemory ${LIMIT} maxmemory-policy ${policy}`);
+    await cluster.send(1, ...keysOf(0, 25).map((key) => `SET ${key} ${VALUE} EX 1000`));
+    await cluster.world.runFor(1000);
+    await cluster.send(3, ...keysOf(1, 60).map((key) => `SET ${key} ${VALUE} EX 2000`));
+    await cluster.world.runFor(1000);
+    expect(await cluster.send(1, `EXISTS ${keysOf(1, 60).join(" ")}`)).toBe(":60");
+    expect(usedOn(cluster, 1)).toBeLessThanOrEqual(LIMIT);
+    expect(usedOn(cluster, 1)).toBeGreaterThan(0.95 * LIMIT);
+  },
+);

@@ -29,8 +29,8 @@ async function convert(text: string | Buffer): Promise<string> {
 const loaded = (): ServerConfig => configOf(["--config", output]);
 
 test("the memory of a cache becomes the limit of the data", async () => {
-  expect(await convert("maxmemory 2gb\nmaxmemory-policy allkeys-lfu")).toContain("not by frequency");
-  expect(loaded()).toMatchObject({ maxData: 2 ** 31, maxmemoryPolicy: "allkeys-lru" });
+  expect(await convert("maxmemory 2gb\nmaxmemory-policy allkeys-lfu")).toContain("whole cluster");
+  expect(loaded()).toMatchObject({ maxData: 2 ** 31, maxmemoryPolicy: "allkeys-lfu" });
 });
 
 test("options, parameters and users keep their meaning", async () => {
@@ -71,7 +71,7 @@ test("options, parameters and users keep their meaning", async () => {
 test.each([
   ["appendfsync no", "syncs every write"],
   ["save 60 1", "durable without dump files"],
-  ["lfu-log-factor 5", "control eviction"],
+  ["maxmemory-foo 5", "control eviction"],
   ["databases 64", "16 databases"],
   ["daemonize yes", "foreground"],
   ["masterauth secret", "Raft replicates"],

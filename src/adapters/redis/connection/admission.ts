@@ -71,16 +71,16 @@ export function refusalOf(connection: ClientContext, command: Command, args: Arg
 }
 
 /** Every node knows the size of the database, so the client's own node decides. */
-function exceedsLimit(
-  { isStandIn, placement, server, transaction }: ClientContext,
-  command: Command,
-): boolean {
+function exceedsLimit(connection: ClientContext, command: Command): boolean {
+  const { isStandIn, placement, server, transaction } = connection;
   if (isStandIn || placement !== server.placement) return false;
   const grows =
     command.spec.name === "exec"
       ? transaction.queued.some((each) => each.command.growsData)
       : command.growsData;
-  return grows && server.database.dataLimit.isFull;
+  const { dataLimit } = server.database;
+  if (!grows && (command.mayReplicate || command.spec.name === "exec")) dataLimit.waits.mayFree(connection);
+  return grows && dataLimit.isFull;
 }
 
 /** The parameter enable-debug-command decides. By default, only clients on this machine may use DEBUG. */

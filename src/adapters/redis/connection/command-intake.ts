@@ -13,7 +13,7 @@ import { findNoWritesFlags, scriptsThatMayWrite } from "../scripting/no-writes";
 import type { ScriptCall } from "../scripting/no-writes";
 import { redirectionOf } from "../cluster/redirection";
 import { ALL_OR_NOTHING } from "../commands/transactions/all-or-nothing";
-import { speaksHttp, unknownCommand } from "../dispatch-errors";
+import { ERR_DATA_IS_FULL, speaksHttp, unknownCommand } from "../dispatch-errors";
 import { execAborted } from "../errors";
 import type { Pipeline } from "../forwarding/pipeline";
 import { READPOINT_COMMAND } from "../keyspace/read-point-command";
@@ -60,6 +60,8 @@ export class CommandIntake {
     }
     client.lastCommand = command.name;
     const refusal = refusalOf(client, command, args);
+    if (refusal === ERR_DATA_IS_FULL && server.database.dataLimit.waits.isWorthWaiting(client))
+      return this.takeWithRoom();
     if (refusal !== undefined) {
       command.rejectedTotal++;
       if (command.isAudited) auditRefused(client, command, refusal);
@@ -73,6 +75,15 @@ export class CommandIntake {
     const error = this.place(command);
     if (error !== undefined) this.refuse(command, error, server.rejectedCommands);
     else if (client.placement.only !== undefined || !execution.runSpread(command)) this.admit(command);
+  }
+
+  private takeWithRoom(): void {
+    const { client } = this;
+    client.server.statistics.commandsTotal--;
+    client.execution.suspend(
+      (resume) => client.server.database.dataLimit.waits.wait(client, resume),
+      () => this.take(),
+    );
   }
 
   /** Chooses the group that runs the command. Returns an error if there is none. */

@@ -142,6 +142,92 @@ test("writes wait while eviction is far behind, and then go on", async () => {
   expect(cache.client.taken()).toEqual(["OK"]);
 });
 
+test.each(["allkeys-lfu", "volatile-lfu"] as const)(
+  "%s keeps keys that are used often, although others are newer",
+  async (policy) => {
+    const cache = new Cache();
+    cache.client.call("CONFIG", "SET", "maxmemory-policy", policy);
+    cache.fill(names("h"), "EX", 1000);
+    cache.client.call("MGET", ...names("h"));
+    cache.fill(names("n"), "EX", 1000);
+    await cache.shrink(0.5, policy);
+    expect([cache.count(names("h")), cache.count(names("n"))]).toEqual([100, 0]);
+  },
+);
+
+test("OBJECT IDLETIME counts from the last use, and inspections are none", () => {
+  const { client, node } = new Cache();
+  const idle = (key = "a"): unknown => client.call("OBJECT", "IDLETIME", key);
+  client.call("SET", "a", 1);
+  node.advance(5100);
+  client.pipeline(["TTL", "a"], ["TYPE", "a"], ["EXISTS", "a"], ["OBJECT", "ENCODING", "a"]);
+  expect([idle(), idle(), client.call("TOUCH", "a"), idle()]).toEqual([5, 5, 1, 0]);
+  client.call("RESTORE", "b", 0, client.call("DUMP", "a") as string, "IDLETIME", 1000);
+  expect([idle("b"), client.call("GET", "b"), idle("b")]).toEqual([1000, "1", 0]);
+});
+
+test("OBJECT FREQ grows by lfu-log-factor, and falls by lfu-decay-time", () => {
+  const { client, node } = new Cache();
+  const after = (count: number, ...command: string[]): unknown => {
+    client.pipeline(...Array.from({ length: count }, () => command));
+    return client.call("OBJECT", "FREQ", "a");
+  };
+  client.call("CONFIG", "SET", "maxmemory-policy", "allkeys-lfu", "lfu-log-factor", 0, "lfu-decay-time", 2);
+  expect([
+    after(1, "SET", "a", "1"),
+    after(10, "GET", "a"),
+    after(3, "SET", "a", "1"),
+    after(2, "INCR", "a"),
+  ]).toEqual([5, 15, 18, 20]);
+  node.advance(7 * 60_000);
+  expect([after(1, "TTL", "a"), after(300, "GET", "a")]).toEqual([17, 255]);
+  expect(client.call("OBJECT", "IDLETIME", "a")).toMatch(/^ERR An LFU maxmemory policy is selected/);
+  expect(after(1, "RESTORE", "a", "0", client.call("DUMP", "a") as string, "REPLACE", "FREQ", "100")).toBe(
+    100,
+  );
+  client.pipeline(["DEL", "a"], ["CONFIG", "SET", "lfu-log-factor", 10]);
+  expect(after(1, "SET", "a", "1")).toBe(5);
+  // Redis documents 18 for a thousand uses.
+  expect(Math.abs((after(1000, "GET", "a") as number) - 18)).toBeLessThan(7);
+});
+
+const FIELDS = names("f", 1000).flatMap((field) => [field, VALUE]);
+const REMOVALS = [
+  ["DEL", "big"],
+  ["UNLINK", "big"],
+  ["SET", "big", "x"],
+  ["MSET", "big", "x"],
+  ["RENAME", "k1000", "big"],
+  ["PEXPIRE", "big", "1"],
+  ["HPEXPIRE", "big", "1", "FIELDS", "1000", ...names("f", 1000)],
+].map((command) => [command[0]!, command] as const);
+
+describe.each([0, 100])("beside %d other large values", (others) => {
+  test.each(REMOVALS)("the room that %s frees costs no live key", async (_name, command) => {
+    const cache = new Cache();
+    cache.fill(names("k"));
+    for (const key of names("o", others)) cache.client.call("HSET", key, ...FIELDS.slice(0, 400));
+    cache.client.call("HSET", "big", ...FIELDS);
+    await cache.shrink(1.01, "allkeys-lru");
+    cache.client.call(...command);
+    cache.node.advance(2);
+    cache.client.call("HSET", "new", ...FIELDS);
+    await cache.settle();
+    expect(cache.info("evicted_keys")).toBe(0);
+    expect(cache.info("used_data")).toBeLessThanOrEqual(cache.info("maxmemory"));
+  });
+});
+
+test("a write directly after a deletion gets its room instead of OOM", async () => {
+  const cache = new Cache();
+  cache.client.call("HSET", "big", ...FIELDS);
+  await cache.shrink(0.9, "noeviction");
+  expect(cache.client.call("SET", "a", 1)).toBe(OOM);
+  cache.client.send(["DEL", "big"], ["SET", "a", 1]);
+  await cache.settle();
+  expect(cache.client.taken()).toEqual([1, "OK"]);
+});
+
 test("noeviction refuses commands that add data, until there is room", () => {
   const cache = new Cache();
   const { client } = cache;

@@ -2,7 +2,7 @@
 // reclaims the elements.
 import { notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
-import type { DataContext } from "../../table/data-context";
+import type { DataContext, DataFunction } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { areHeadersReady, countLookup, notifyMiss, tellsMisses } from "../lookup";
 import { eachPart } from "../many-arguments";
@@ -27,7 +27,18 @@ export function del(context: DataContext): void | NotReady | Steps {
   return eachPart(context, 1, deletePart, () => reply.integer(deleted));
 }
 
-/** EXISTS and TOUCH. Basalt does not record when a key was last used, so TOUCH only counts keys. */
+/** For commands that only inspect a key. As in Redis, that is no use of it. */
+export function withoutUse(run: DataFunction): DataFunction {
+  return (context) => {
+    const { session } = context;
+    session.countsUse = false;
+    const outcome = run(context);
+    session.countsUse = true;
+    return outcome;
+  };
+}
+
+/** EXISTS and TOUCH. */
 export function exists(context: DataContext): void | NotReady | Steps {
   const { args, reader, reply } = context;
   const database = reader.database(context.connection.database);

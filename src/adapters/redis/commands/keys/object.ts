@@ -1,5 +1,4 @@
-// OBJECT reports how Redis would store a value (`encodingName` in types/type-definition.ts). Basalt does not record how often or how recently a
-// key was used.
+// OBJECT reports how Redis would store a value (`encodingName` in types/type-definition.ts), and how often or how recently a key was used.
 import { notReady } from "../../../../kv/index";
 import type { NotReady } from "../../../../kv/index";
 import { ERR_NO_FREQUENCY, ERR_NO_IDLE_TIME } from "../../errors";
@@ -10,6 +9,7 @@ import { container } from "../introspection/containers";
 import { countQuietLookup, placeOfKey } from "../lookup";
 import type { StoredValue } from "../types/stored-value";
 import { definitionOf } from "../types/value-types";
+import { withoutUse } from "./keys";
 import { storedInteger } from "../strings/string-type";
 
 /** Redis shares the objects of integers below this, and reports a fixed number of references for them. */
@@ -18,7 +18,7 @@ const SHARED_REFERENCES = 0x7fff_ffff;
 
 /** Runs `answer` for the value of the key. Replies with null if the key is absent. */
 function ofValue(answer: (context: DataContext, value: StoredValue) => void | NotReady): DataFunction {
-  return (context): void | NotReady => {
+  return withoutUse((context): void | NotReady => {
     const place = placeOfKey(context, 2);
     if (place === notReady) return notReady;
     const { header } = place;
@@ -26,7 +26,7 @@ function ofValue(answer: (context: DataContext, value: StoredValue) => void | No
     else if (answer(context, { ...place, header }) === notReady) return notReady;
     // Like Redis, publish no event of a missing key here.
     countQuietLookup(context, header !== null);
-  };
+  });
 }
 
 const encoding = ofValue(({ reader, reply, server }, value): void | NotReady => {
@@ -41,8 +41,15 @@ const refcount = ofValue(({ reply }, { header }) => {
   reply.integer(isShared ? SHARED_REFERENCES : 1);
 });
 
-const freq = ofValue(({ reply }) => reply.error(ERR_NO_FREQUENCY));
-const idletime = ofValue(({ reply }) => reply.error(ERR_NO_IDLE_TIME));
+const freq = ofValue(({ reply, reader, server, session }, value) => {
+  if (!server.settings.evictionPolicy.endsWith("lfu")) return reply.error(ERR_NO_FREQUENCY);
+  reply.integer(session.usageOf(value, reader.nowMs).frequency);
+});
+
+const idletime = ofValue(({ reply, reader, server, session }, value) => {
+  if (server.settings.evictionPolicy.endsWith("lfu")) return reply.error(ERR_NO_IDLE_TIME);
+  reply.integer(Math.floor(session.usageOf(value, reader.nowMs).idleMs / 1000));
+});
 
 export const OBJECT: Row<DataContext> = container("object", [
   evaluated("encoding", 3, Flags.read, key(Access.inspect, 2), encoding, Tips.varying),

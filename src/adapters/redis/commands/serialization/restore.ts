@@ -44,30 +44,33 @@ interface Options {
   readonly replaces: boolean;
   /** The time to live is a time since the epoch. */
   readonly isAbsolute: boolean;
+  readonly idleSeconds: number | undefined;
+  readonly counter: number | undefined;
 }
 
-/** The options after the value, or the error to reply with. A restored key counts as just used, so IDLETIME and FREQ are only checked. */
+/** The options after the value, or the error to reply with. */
 function optionsOf(args: Arguments): Options | string {
   let replaces = false;
   let isAbsolute = false;
-  let usage: "idle time" | "frequency" | undefined;
+  let idleSeconds: number | undefined;
+  let counter: number | undefined;
   for (let i = 4; i < args.count; i++) {
     const hasNext = i + 1 < args.count;
     if (args.isWord(i, "REPLACE")) replaces = true;
     else if (args.isWord(i, "ABSTTL")) isAbsolute = true;
-    else if (args.isWord(i, "IDLETIME") && hasNext && usage !== "frequency") {
+    else if (args.isWord(i, "IDLETIME") && hasNext && counter === undefined) {
       const seconds = args.bigInteger(++i);
       if (seconds === undefined) return ERR_NOT_INTEGER;
       if (seconds < 0n) return ERR_IDLE_TIME;
-      usage = "idle time";
-    } else if (args.isWord(i, "FREQ") && hasNext && usage !== "idle time") {
+      idleSeconds = Number(seconds);
+    } else if (args.isWord(i, "FREQ") && hasNext && idleSeconds === undefined) {
       const frequency = args.bigInteger(++i);
       if (frequency === undefined) return ERR_NOT_INTEGER;
       if (frequency < 0n || frequency > MAX_FREQUENCY) return ERR_FREQUENCY;
-      usage = "frequency";
+      counter = Number(frequency);
     } else return ERR_SYNTAX;
   }
-  return { replaces, isAbsolute };
+  return { replaces, isAbsolute, idleSeconds, counter };
 }
 
 /** RESTORE key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency] */
@@ -117,6 +120,7 @@ export function* restore(context: DataContext): Steps {
   if (replaced !== null) session.removeHeader(database, key, replaced);
   if (!isExpired) {
     session.putHeader(database, key, header);
+    session.setUsage(database, key, options.idleSeconds, options.counter);
     notify(context, NotificationClass.generic, "restore", key);
   } else if (replaced !== null) notify(context, NotificationClass.generic, "del", key);
   reply.ok();

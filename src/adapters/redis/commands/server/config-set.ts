@@ -40,8 +40,9 @@ function isStored({ server }: ConfigContext, [name, value]: Pair): boolean {
 function levelFailure(context: ConfigContext, pairs: readonly Pair[]): SetFailure | undefined {
   const { database, level } = context.server;
   const { parameters } = database;
-  for (const [name] of pairs.filter((pair) => isStored(context, pair))) {
-    const needed = parameters.find(name)?.fixedBelow?.level ?? Level.first;
+  for (const [name, value] of pairs.filter((pair) => isStored(context, pair))) {
+    const parameter = parameters.find(name);
+    const needed = parameter?.levelOf?.(value) ?? parameter?.fixedBelow?.level ?? Level.first;
     if (!level.use(needed))
       return { name, problem: `this value needs cluster level ${needed}. Upgrade all nodes first` };
   }

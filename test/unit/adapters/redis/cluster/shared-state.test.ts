@@ -60,6 +60,10 @@ test("golden bytes", () => {
       "011100000002000000000000013501",
       { kind: "groupSizes", sizes: [{ group: 2, bytes: 309, canEvict: true }] },
     ],
+    [
+      "0112" + "00000002" + "0000000000000009" + "01" + "0000000000000135" + "0000000000000004",
+      { kind: "groupRanks", ranks: [{ group: 2, keys: 9, points: [{ rank: 309, keys: 4 }] }] },
+    ],
     [`010e${row}`, { kind: "sharedSettings", settings }],
     ["010f01610131", { kind: "ownSettings", pairs: [["a", "1"]] }],
   ] as const;

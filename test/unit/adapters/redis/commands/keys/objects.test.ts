@@ -92,9 +92,7 @@ test("OBJECT answers null for a missing key and refuses figures that are not rec
   expect(client.call("OBJECT", "FREQ", "text")).toMatch(
     /^ERR An LFU maxmemory policy is not selected, access/,
   );
-  expect(client.call("OBJECT", "IDLETIME", "text")).toMatch(
-    /^ERR An LFU maxmemory policy is selected, idle time/,
-  );
+  expect(client.call("OBJECT", "IDLETIME", "text")).toBe(0);
   expect([client.call("OBJECT", "FREQ", "nosuch"), client.call("OBJECT", "IDLETIME", "nosuch")]).toEqual([
     null,
     null,
