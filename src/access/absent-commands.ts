@@ -22,6 +22,9 @@ const NAMES: Readonly<Record<string, string>> = {
 /** Commands that nodes below `Level.currentCommands` do not know. Such a node cannot read a user whose rules name one. */
 const CURRENT = String.raw`hp?expire(?:at|time)?|hp?ttl|hpersist|hgetdel|hgetex|hsetex|msetex|cluster\|slot-stats`;
 
+/** The same for `Level.deletingCommands`. */
+const DELETING = String.raw`xackdel|xdelex|cf\.compact`;
+
 /** The categories of the commands that Redis has in modules. */
 export const MODULE_CATEGORIES: readonly string[] = [
   "json",
@@ -38,13 +41,17 @@ const OF_MODULES = String.raw`[a-z]+\.[\w|]+|@(?:${MODULE_CATEGORIES.join("|")})
 
 /** Commands of Basalt that Redis 7.0 does not have. */
 export const LATER_COMMANDS = new RegExp(
-  String.raw`^(?:client\|(?:setinfo|no-touch)|cluster\|myshardid|waitaof|sentinel.*|${CURRENT}|${OF_MODULES})$`,
+  String.raw`^(?:client\|(?:setinfo|no-touch)|cluster\|myshardid|waitaof|sentinel.*|${CURRENT}|${OF_MODULES}|${DELETING})$`,
 );
 
 /** The rules without those that name a command which the nodes of a level do not know. Its categories then decide about it. */
 export function rulesOfLevel(rules: string, level: number): string {
-  if (level >= Level.documents) return rules;
-  const unknown = level < Level.currentCommands ? `${CURRENT}|${OF_MODULES}` : OF_MODULES;
+  if (level >= Level.deletingCommands) return rules;
+  const unknown = [
+    DELETING,
+    ...(level < Level.documents ? [OF_MODULES] : []),
+    ...(level < Level.currentCommands ? [CURRENT] : []),
+  ].join("|");
   return rules.replace(
     new RegExp(String.raw`(?:^| |(?<=\())[+-](?:${unknown})(?:\|[^ )]*)?(?=[ )]|$)`, "gi"),
     "",

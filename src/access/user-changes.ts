@@ -25,8 +25,8 @@ export function ruleAboveLevel(
   rules: readonly ByteString[],
   level: Pick<ClusterLevel, "use">,
 ): RefusedRule | undefined {
-  for (const needed of [Level.documents, Level.currentCommands]) {
-    const rule = rules.find((each) => rulesOfLevel(each, needed - 1) !== each);
+  for (const needed of [Level.deletingCommands, Level.documents, Level.currentCommands]) {
+    const rule = rules.find((each) => rulesOfLevel(each, needed - 1) !== rulesOfLevel(each, needed));
     if (rule !== undefined && !level.use(needed))
       return { rule, reason: `This command needs cluster level ${needed} to be named in a rule` };
   }

@@ -67,6 +67,8 @@ export const Level = {
   standaloneClients: 6,
   /** The LFU policies and their parameters among the shared settings. */
   frequencies: 6,
+  /** Users whose rules name XACKDEL, XDELEX or CF.COMPACT. */
+  deletingCommands: 6,
 } as const;
 
 /** The highest level that this release can run. */

@@ -79,6 +79,11 @@ export const RULES: readonly Rule[] = [
     same: (a, b) => expiriesAgree(a, b, 1000),
   },
   {
+    difference: "idle-consumers",
+    applies: (name, subcommand) => name === "XGROUP" && subcommand === "CREATECONSUMER",
+    same: (redis, basalt) => render(redis) === render(basalt) || (redis.value === 1 && basalt.value === 0),
+  },
+  {
     difference: "time-passes",
     applies: (name) => name.startsWith("X"),
     same: (a, b) => withoutTimes(a) === withoutTimes(b),

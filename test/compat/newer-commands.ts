@@ -11,7 +11,15 @@ export const ADDED_COMMANDS: readonly string[] = new CommandTable(ALL_COMMANDS).
   .map(({ name }) => name);
 
 /** These have further options. */
-const EXTENDED_COMMANDS: readonly string[] = ["zrank", "zrevrank", "hscan", "set", "client|kill"];
+const EXTENDED_COMMANDS: readonly string[] = [
+  "zrank",
+  "zrevrank",
+  "hscan",
+  "set",
+  "client|kill",
+  "xadd",
+  "xtrim",
+];
 
 export function isNewer(name: string): boolean {
   return ADDED_COMMANDS.includes(name) || EXTENDED_COMMANDS.includes(name);

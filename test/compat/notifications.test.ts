@@ -177,8 +177,11 @@ class NotificationRun {
   }
 
   private withoutDifferences(frames: readonly string[]): string[] {
+    // See `idle-consumers` in differences.json.
     return frames.filter(
-      (frame) => !this.differing.some((texts) => texts.every((text) => frame.includes(text))),
+      (frame) =>
+        !/xgroup-(create|del)consumer/.test(frame) &&
+        !this.differing.some((texts) => texts.every((text) => frame.includes(text))),
     );
   }
 

@@ -54,6 +54,7 @@ import type { StandIn } from "./forwarding/stand-in";
 import { GroupReads } from "./keyspace/group-reads";
 import { VIEW_SERVICE } from "./keyspace/view-messages";
 import { ViewService } from "./keyspace/view-service";
+import { Polls } from "./commands/streams/groups/polls";
 import { RandomPools } from "./commands/collections/random-pools";
 import { KeySampler } from "./commands/keyspace/key-sampler";
 import { Notifications } from "./pubsub/notifications";
@@ -128,6 +129,7 @@ export class RedisServer implements ConnectionServer, Protocol {
   readonly tracer: Tracer | undefined;
   readonly keySampler: KeySampler;
   readonly randomPools = new RandomPools();
+  readonly polls = new Polls();
   readonly random: SeededRandom;
   readonly statistics = newStatistics();
   readonly rates: TrafficRates;

@@ -4,6 +4,13 @@ import { NOT_INTEGER, SYNTAX, WRONG_TYPE, each, invalidExpireTime } from "./erro
 
 const FIELDS: readonly ErrorText[] = [
   ...each(
+    "ERR Number of IDs must be a positive integer",
+    "XDELEX nosuch IDS 0 1",
+    "XACKDEL nosuch g IDS x 1",
+  ),
+  ...each("ERR The `numids` parameter must match the number of arguments", "XDELEX nosuch IDS 2 1"),
+  ...each(SYNTAX, "XDELEX nosuch ACKED DELREF IDS 1 1", "XDELEX nosuch IDS 1 1 2"),
+  ...each(
     WRONG_TYPE,
     "HEXPIRE s x FIELDS 2 f",
     "HTTL s FOO 1 f",

@@ -86,7 +86,7 @@ function storedGroup(rows: Rows, row: ByteString): ConsumerGroup {
     byConsumer.sort().join() === elements.slice(pending.size).join(),
     "each pending entry is listed by its id and by its consumer",
   );
-  return { lastId: idText(row.slice(4)), consumers: new Set(consumers.values()), pending };
+  return { lastId: idText(row.slice(4)), pending };
 }
 
 function idText(id: ByteString): string {

@@ -10,7 +10,6 @@ export interface Delivery {
 export interface ConsumerGroup {
   /** The last entry that was delivered. */
   readonly lastId: string;
-  readonly consumers: ReadonlySet<string>;
   /** By the ids of the entries. */
   readonly pending: ReadonlyMap<string, Delivery>;
 }
@@ -70,9 +69,9 @@ export function streamText(stream: StreamValue): string {
   return [facts, ...written, ...[...groups].map(groupText).sort()].join(" ");
 }
 
-function groupText([name, { lastId, consumers, pending }]: readonly [string, ConsumerGroup]): string {
+function groupText([name, { lastId, pending }]: readonly [string, ConsumerGroup]): string {
   const deliveries = [...pending].map(
     ([id, { consumer, atMs, count }]) => `${id}>${consumer}@${atMs}x${count}`,
   );
-  return `(group ${name} to ${lastId}: ${[...consumers].sort().join(",")} ${deliveries.sort().join(",")})`;
+  return `(group ${name} to ${lastId}: ${deliveries.sort().join(",")})`;
 }

@@ -1,5 +1,6 @@
 // The part of the sequential specification that concerns streams and their consumer groups. Like the rest, it was written from
 // Redis's documentation and shares no code with src/. WATCH ignores changes of consumer groups.
+// Consumers appear only with their pending entries, because a blocking read creates its consumer before it takes effect.
 import { NIL, WRONG_TYPE, array, integer } from "./replies";
 import type { Draft } from "./state";
 import { LOWEST_ID, NEW_STREAM, compareIds, newId } from "./stream-value";
@@ -180,8 +181,7 @@ function readAsGroup(draft: Draft, words: readonly string[]): string {
     } else {
       entries = deliverAgain(stream, pending, { consumer, after, count, nowMs: draft.nowMs });
     }
-    const consumers = new Set(group.consumers).add(consumer);
-    changeGroup(draft, key, name, { lastId, consumers, pending });
+    changeGroup(draft, key, name, { lastId, pending });
     found.push(array([key, array(entries)]));
   }
   return found.length === 0 ? NIL : array(found);
@@ -237,6 +237,30 @@ const acknowledge = onGroup(integer(0), (draft, [, key, name, ...ids], group) =>
   return integer(count);
 });
 
+/** XDELEX key rule IDS count id …, or XACKDEL with the name of a group */
+function removeByRule(
+  draft: Draft,
+  key: string,
+  rule: string,
+  ids: readonly string[],
+  name?: string,
+): string {
+  if (streamAt(draft, key) === WRONG_TYPE) return WRONG_TYPE;
+  const groups = (): ReadonlyMap<string, ConsumerGroup> =>
+    (streamAt(draft, key) as StreamValue | undefined)?.groups ?? new Map();
+  const isAcknowledged = (group: string, id: string): boolean =>
+    acknowledge(draft, ["XACK", key, group, id]) === integer(1);
+  const results = ids.map((id) => {
+    if (name !== undefined && !isAcknowledged(name, id)) return -1;
+    const isNeeded = ({ lastId, pending }: ConsumerGroup): boolean =>
+      pending.has(id) || compareIds(lastId, id) < 0;
+    if (rule === "ACKED" && [...groups().values()].some(isNeeded)) return 2;
+    if (rule === "DELREF") for (const group of groups().keys()) isAcknowledged(group, id);
+    return remove(draft, ["XDEL", key, id]) === integer(1) || name !== undefined ? 1 : -1;
+  });
+  return array(results.map(String));
+}
+
 /** XPENDING key group */
 const summarize = onGroup(NO_GROUP, (_draft, _words, { pending }) => {
   if (pending.size === 0) return array(["0", NIL, NIL, NIL]);
@@ -251,7 +275,6 @@ const summarize = onGroup(NO_GROUP, (_draft, _words, { pending }) => {
 /** XCLAIM key group consumer 0 id … */
 const claim = onGroup(NO_GROUP, (draft, [, key, name, consumer, , ...ids], group, { entries }) => {
   const pending = new Map(group.pending);
-  const consumers = new Set(group.consumers);
   const claimed: string[] = [];
   for (const id of ids) {
     const old = pending.get(id);
@@ -262,10 +285,9 @@ const claim = onGroup(NO_GROUP, (draft, [, key, name, consumer, , ...ids], group
       continue;
     }
     pending.set(id, { consumer: consumer!, atMs: draft.nowMs, count: old.count + 1 });
-    consumers.add(consumer!);
     claimed.push(entryText([id, fields]));
   }
-  changeGroup(draft, key!, name!, { ...group, consumers, pending });
+  changeGroup(draft, key!, name!, { ...group, pending });
   return array(claimed);
 });
 
@@ -282,7 +304,7 @@ function changeGroups(draft: Draft, [, change, key, name, id, makesStream]: read
   if (old !== undefined) return "-BUSYGROUP";
   if (stream === undefined) draft.set(key!, NEW_STREAM);
   const lastId = id === "$" ? (stream?.lastId ?? LOWEST_ID) : id!;
-  changeGroup(draft, key!, name!, { lastId, consumers: new Set(), pending: new Map() });
+  changeGroup(draft, key!, name!, { lastId, pending: new Map() });
   return "OK";
 }
 
@@ -291,6 +313,8 @@ const COMMANDS: Readonly<Record<string, Run>> = {
   XLEN: onEntries((_draft, _key, { entries }) => integer(entries.size)),
   XRANGE: range,
   XDEL: remove,
+  XDELEX: (draft, [, key, rule, , , ...ids]) => removeByRule(draft, key!, rule!, ids),
+  XACKDEL: (draft, [, key, name, rule, , , ...ids]) => removeByRule(draft, key!, rule!, ids, name),
   XTRIM: trim,
   XREAD: read,
   XREADGROUP: readAsGroup,

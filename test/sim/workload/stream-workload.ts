@@ -79,6 +79,22 @@ export function streamGenerators(
       ],
     ],
     [4, (random) => ["XACK", stream(random), group(random), ...ids(random)]],
+    [
+      2,
+      (random) => {
+        const start = random.chance(0.5)
+          ? ["XDELEX", stream(random)]
+          : ["XACKDEL", stream(random), group(random)];
+        const chosen = ids(random);
+        return [
+          ...start,
+          random.pick(["KEEPREF", "DELREF", "ACKED"]),
+          "IDS",
+          String(chosen.length),
+          ...chosen,
+        ];
+      },
+    ],
     [1, (random) => ["XPENDING", stream(random), group(random)]],
     [2, (random) => ["XCLAIM", stream(random), group(random), consumer(random), "0", ...ids(random)]],
   ];

@@ -40,6 +40,8 @@ import { CommandKeeper } from "./recovery/command-keeper";
 import { SpanningExecution } from "./spanning/spanning-execution";
 import { SpreadCommands } from "./spread-commands";
 
+const BUSY_POLL_MS = 100;
+
 export class CommandExecution {
   private readonly connection: ExecutingClient;
   /** The present command waits, or takes several turns. No later command may run. */
@@ -106,6 +108,8 @@ export class CommandExecution {
       if (definition.kind === "evaluated" && definition.withoutLeader?.(this.connection) === true) {
         return this.executed(command, 0);
       }
+      if (definition.kind === "evaluated" && definition.askFirst !== undefined)
+        return this.askFirst(command, definition.askFirst);
     }
     if (this.connection.spansGroups) return this.runOverGroups(command);
     if (definition.kind === "evaluated") return this.evaluate(command, 0);
@@ -115,7 +119,24 @@ export class CommandExecution {
     else this.executed(command, 0);
   }
 
-  // The next two are separate methods, so that `run` creates no closures.
+  // The next three are separate methods, so that `run` creates no closures.
+
+  private askFirst(command: Command, ask: NonNullable<EvaluatedFunction["askFirst"]>): void {
+    const { connection } = this;
+    let [isAnswered, answer]: [boolean, string | undefined] = [false, undefined];
+    let resume: (() => void) | undefined;
+    const goOn = (): void => {
+      if (answer === undefined) return this.evaluate(command, 0);
+      connection.reply.raw(answer);
+      this.executed(command, 0);
+    };
+    ask(connection, (given) => {
+      [isAnswered, answer] = [true, given];
+      resume?.();
+    });
+    if (isAnswered) goOn();
+    else this.suspend((wake) => void (resume = wake), goOn);
+  }
 
   private runSteps(command: Command, steps: Steps): void {
     this.suspendUntilDone(command, (done) => runLocally(this.connection, steps, done));
@@ -239,6 +260,7 @@ export class CommandExecution {
     const mark = reply.length;
     // A command that may wait must see everything: nobody would tell it of earlier effects when they are committed.
     let committed = command.isRead && replies.isUngated && !command.mayBlock;
+    if (evaluator.busy && this.passesBusyScript(command, evaluator)) committed = true;
     for (;;) {
       if (!committed && evaluator.busy) return this.evaluateWhenIdle(command, attempt, evaluator);
       const outcome = this.runOnce(definition, evaluator, committed, attempt);
@@ -339,10 +361,43 @@ export class CommandExecution {
     if (kind !== undefined && !command.spec.flags.includes("allow_busy")) {
       return this.ended(command, busyWith(kind));
     }
+    const wait = (resume: () => void): void => {
+      const isWatched = scripts.running.length > 0 && command.spec.flags.includes("allow_busy");
+      evaluator.whenIdle(isWatched ? this.orWhenPassing(command, evaluator, resume) : resume);
+    };
     this.suspend(
-      (resume) => evaluator.whenIdle(waiting(this.connection.trace?.span, "wait for long write", resume)),
+      (resume) => wait(waiting(this.connection.trace?.span, "wait for long write", resume)),
       () => this.evaluateAgain(command, attempt, evaluator),
     );
+  }
+
+  /**
+   * Whether WATCH or FUNCTION STATS runs in the committed view, because a script holds the group for too long. That view must lack
+   * only the effects of the script, whose end touches the watches.
+   */
+  private passesBusyScript(command: Command, { overlay }: Evaluator): boolean {
+    const { replies, server } = this.connection;
+    if (server.scripts.busyWith === undefined || !command.spec.flags.includes("allow_busy")) return false;
+    return replies.isUngated && overlay.committedSequence === overlay.open.sequence - 1;
+  }
+
+  /** Calls `resume` once: when the command may pass, or when the returned function is called. */
+  private orWhenPassing(command: Command, evaluator: Evaluator, resume: () => void): () => void {
+    const { connection } = this;
+    let cancel: (() => void) | undefined;
+    const end = (): void => {
+      if (cancel === undefined) return;
+      cancel();
+      cancel = undefined;
+      resume();
+    };
+    const look = (): void => {
+      cancel = connection.server.scheduler.after(BUSY_POLL_MS, () =>
+        connection.isClosed || this.passesBusyScript(command, evaluator) ? end() : look(),
+      );
+    };
+    look();
+    return end;
   }
 
   private evaluateLoaded(command: Command, attempt: number, evaluator: Evaluator): void {

@@ -8,6 +8,7 @@ import { waiting } from "../../../base/index";
 import type { Evaluator, Site } from "../../../kv/index";
 import { auditRefused } from "../access/command-audit";
 import { noteRefusal } from "../clients/denials";
+import { RUNNING_FUNCTION, RUNNING_FUNCTION_COMMAND } from "../commands/scripts/function-stats";
 import { mayWrite } from "../clients/client-pause";
 import { findNoWritesFlags, scriptsThatMayWrite } from "../scripting/no-writes";
 import type { ScriptCall } from "../scripting/no-writes";
@@ -53,6 +54,8 @@ export class CommandIntake {
     if (command === undefined) {
       if (client.isStandIn && args.isWord(0, "AWAIT")) return execution.waits.awaitData(server.awaits);
       if (client.isStandIn && args.isWord(0, READPOINT)) return execution.run(READPOINT_COMMAND);
+      if (client.isStandIn && args.isWord(0, RUNNING_FUNCTION))
+        return execution.run(RUNNING_FUNCTION_COMMAND);
       if ((client.isStandIn || client.isRequest) && args.isWord(0, ALL_OR_NOTHING.word))
         return this.admit(ALL_OR_NOTHING);
       if (speaksHttp(args)) return client.closeAfterReply();

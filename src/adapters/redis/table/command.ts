@@ -15,6 +15,7 @@
 // - Nothing outside the session and the reply may change before the last "load" or "pause" of the first turn.
 // - An error is replied before any other part of the reply. A long read may already have sent that part.
 // - After effects that a client can see (a header, a deletion), a command has to reach its end.
+import type { ByteString } from "../../../base/index";
 import { LatencyHistogram } from "../../../base/index";
 import type { NotReady, Steps } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
@@ -41,6 +42,8 @@ export interface Evaluation<Context> {
   readonly onlyReads?: (args: Arguments) => boolean;
   /** Is tried first, on any node. Returns true if it has run the command, which then needs no evaluation. */
   readonly withoutLeader?: (context: Context) => boolean;
+  /** Is tried first, on the client's node. If it gives a reply, the command needs no evaluation. */
+  readonly askFirst?: (context: Context, answered: (reply: ByteString | undefined) => void) => void;
   /** For commands over all keys. Replaces `run` if the keys belong to several groups, and receives a view of each group. */
   readonly runOverGroups?: (context: Context, views: readonly GroupView[]) => Steps;
 }

@@ -5,6 +5,7 @@ import type { Evaluator, Reader, Session } from "../../../kv/index";
 import type { LiveSettings } from "../../../database/index";
 import type { ByteString, ClusterLevel, SeededRandom } from "../../../base/index";
 import type { Notifications } from "../pubsub/notifications";
+import type { Polls } from "../commands/streams/groups/polls";
 import type { RandomPools } from "../commands/collections/random-pools";
 import type { KeyWait } from "../blocking/key-wait";
 import type { CommandSpec, Evaluation } from "./command";
@@ -37,6 +38,7 @@ export interface DataServer {
   readonly statistics: ServerStatistics;
   readonly notifications: Pick<Notifications, "tell">;
   readonly randomPools: RandomPools;
+  readonly polls: Polls;
   /** The memory of all results that commands are sorting. */
   resultBytes: number;
 }

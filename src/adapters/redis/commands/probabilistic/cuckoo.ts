@@ -273,6 +273,49 @@ function* remove(context: DataContext): Steps {
   context.reply.boolean(slot !== undefined);
 }
 
+/** CF.COMPACT key. Moves fingerprints to the room that deletions have left in older tables, and drops the newest tables that become empty. */
+function* compact(context: DataContext): Steps {
+  const filter = existing(CUCKOO, yield* sketchAt(context, CUCKOO));
+  const { facts } = filter;
+  const pace = new Pace();
+  while (facts.tables > 1 && (yield* emptyNewest(filter, pace))) facts.tables--;
+  facts.deletions = 0;
+  yield* saveSketch(context, filter);
+  context.reply.ok();
+}
+
+/** Returns false if some fingerprint has found no free slot in an older table. */
+function* emptyNewest(filter: Filter, pace: Pace): Steps<boolean> {
+  const { bucketSize } = filter.facts;
+  const [newest, ...older] = tablesOf(filter.facts) as [Table, ...Table[]];
+  let isEmpty = true;
+  for (let slot = 0; slot < newest.buckets * bucketSize; slot++) {
+    const at = newest.start + slot;
+    if (slot === 0 || pageOf(at) !== pageOf(at - 1)) {
+      filter.release();
+      yield* filter.load(at, at + 1);
+    }
+    const fingerprint = filter.byte(at);
+    if (pace.isSpent(fingerprint === 0 ? SLOT_COST : (KICK_COST + SLOT_COST * bucketSize) * older.length))
+      yield "pause";
+    if (fingerprint === 0) continue;
+    const buckets = older.toReversed().flatMap((table) => {
+      const first = Math.floor(slot / bucketSize) & (table.buckets - 1);
+      return [first, otherBucket(table, first, fingerprint)].map(
+        (bucket) => table.start + bucket * bucketSize,
+      );
+    });
+    yield* filter.loadPages(buckets.flatMap((start) => [pageOf(start), pageOf(start + bucketSize - 1)]));
+    const [free] = slotsWith(filter, buckets, 0);
+    if (free === undefined) isEmpty = false;
+    else {
+      filter.setByte(free, fingerprint);
+      filter.setByte(at, 0);
+    }
+  }
+  return isEmpty;
+}
+
 function asking(isSingle: boolean, resultOf: (count: number) => ItemResult): (context: DataContext) => Steps {
   return askingFilter(CUCKOO, isSingle, resultOf(0), (filter) => ({
     pagesOf: (hash) => pagesOfItem(filter, hash),
@@ -301,6 +344,7 @@ export const CUCKOO_COMMANDS: readonly DataCommand[] = inGroup("cf", [
   sketchRow("cf.insert", -4, Flags.add, inserting(false)),
   sketchRow("cf.insertnx", -4, Flags.add, inserting(true)),
   sketchRow("cf.del", 3, Flags.fastWrite, remove),
+  sketchRow("cf.compact", 2, Flags.write, compact),
   sketchRow("cf.exists", 3, Flags.fastRead, asking(true, Boolean)),
   sketchRow("cf.mexists", -3, Flags.read, asking(false, Boolean)),
   sketchRow("cf.count", 3, Flags.fastRead, asking(true, Number)),

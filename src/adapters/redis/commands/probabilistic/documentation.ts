@@ -47,6 +47,13 @@ export const SKETCH_DOCUMENTATION: readonly DocumentationRow[] = [
   ["bf.scandump", "1.0.0", CHUNK, "Returns a part of a Bloom filter.", SCAN],
   ["cf.add", "1.0.0", "O(1)", "Adds an item to a cuckoo filter.", ITEM],
   ["cf.addnx", "1.0.0", "O(1)", "Adds an item that a cuckoo filter lacks.", ITEM],
+  [
+    "cf.compact",
+    "2.0.0",
+    "O(N), N: size of the filter",
+    "Frees the room of deleted items in a cuckoo filter.",
+    "<key#0>",
+  ],
   ["cf.count", "1.0.0", "O(1)", "Estimates how often a cuckoo filter has an item.", ITEM],
   ["cf.del", "1.0.0", "O(1)", "Deletes an item from a cuckoo filter once.", ITEM],
   ["cf.exists", "1.0.0", "O(1)", "Tells whether a cuckoo filter may have an item.", ITEM],

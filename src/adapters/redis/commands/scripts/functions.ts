@@ -2,7 +2,7 @@
 import type { Steps } from "../../../../kv/index";
 import type { Glob } from "../../../../base/index";
 import { ERR_FUNCTION_FLUSH, ERR_FUNCTION_KILLED, ERR_NO_LIBRARY } from "../../errors";
-import { deleteLibraries, functionsOf, putLibrary } from "../../scripting/function-libraries";
+import { deleteLibraries, putLibrary } from "../../scripting/function-libraries";
 import type { Library } from "../../scripting/function-libraries";
 import { runScript } from "../../scripting/script-run";
 import { NO_KEYS, Tips, evaluated, local } from "../../table/rows";
@@ -12,7 +12,7 @@ import { container } from "../introspection/containers";
 import { beforeSharedChange } from "../unkeyed-rows";
 import { wordSet, writeReply } from "../nested-replies";
 import type { NestedReply } from "../nested-replies";
-import { wordsOf } from "../many-arguments";
+import { FUNCTION_STATS } from "./function-stats";
 import { dumpFunctions, functionExists, restoreFunctions } from "./function-transfer";
 import { libraryNameOf, newLibrary, takenName } from "./libraries";
 import { killing } from "./script-kill";
@@ -97,19 +97,6 @@ function described({ name, code, functions }: Library, withCode: boolean): Neste
   };
 }
 
-/** The function that runs at present, and the number of libraries and functions. */
-function* stats({ reader, reply, server }: LibraryContext): Steps {
-  const libraries = yield* server.scripts.libraries.all(reader);
-  const [running] = server.scripts.running.filter(({ kind }) => kind === "function");
-  const script = running && {
-    name: running.name,
-    command: wordsOf(running.args, 0),
-    duration_ms: Math.floor(server.clock.monotonicMs() - running.startedMs),
-  };
-  const LUA = { libraries_count: libraries.size, functions_count: functionsOf(libraries.values()).size };
-  writeReply(reply, { running_script: script ?? null, engines: { LUA } });
-}
-
 export const FUNCTION = container<LibraryContext & KillContext>("function", [
   evaluated("dump", 2, ["noscript"], NO_KEYS, dumpFunctions),
   evaluated("restore", -3, ["write", "denyoom", "noscript"], NO_KEYS, restoreFunctions, Tips.allShards),
@@ -118,5 +105,5 @@ export const FUNCTION = container<LibraryContext & KillContext>("function", [
   evaluated("load", -3, ["write", "denyoom", "noscript"], NO_KEYS, load, Tips.allShards),
   evaluated("flush", -2, ["write", "noscript"], NO_KEYS, flush, Tips.allShards),
   local("kill", 2, ["noscript", "allow_busy"], killing("function", ERR_FUNCTION_KILLED), Tips.anyShard),
-  evaluated("stats", 2, ["noscript", "allow_busy"], NO_KEYS, stats, Tips.eachShard),
+  evaluated("stats", 2, ["noscript", "allow_busy"], NO_KEYS, FUNCTION_STATS, Tips.eachShard),
 ]);

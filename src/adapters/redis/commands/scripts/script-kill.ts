@@ -1,5 +1,5 @@
 // SCRIPT KILL and FUNCTION KILL. A script may run on any node, so the client's node asks all others.
-import { answersOf } from "../../../../kv/index";
+import { answerOf } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { ERR_NO_SCRIPT_RUNS, busyWith } from "../../errors";
 import { encodeArguments } from "../../forwarding/command-forwarder";
@@ -12,31 +12,37 @@ export type KillContext = ContextWith<"isStandIn", "forwarder" | "nodeId" | "scr
 
 type Kind = "script" | "function";
 
+type Answers = readonly (string | undefined)[];
+
 const OK = "+OK\r\n";
 
 /** Ends the scripts of one kind that run at present. */
 export function killing(kind: Kind, error: string): (context: KillContext) => Steps {
   return function* (context) {
-    const { reply, server } = context;
+    const { args, reply, server } = context;
     const here = [...server.scripts.running];
     const killed = here.filter((script) => script.kind === kind);
     for (const script of killed) script.killedBy = error;
-    const answers = yield* askOtherNodes(context);
+    const answers = yield* answerOf<Answers>((done) => askOtherNodes(context, encodeArguments(args), done));
     if (killed.length > 0 || answers.includes(OK)) return reply.ok();
     const busy = busyWith(kind === "script" ? "function" : "script");
     reply.error(here.length > 0 || answers.includes(`-${busy}\r\n`) ? busy : ERR_NO_SCRIPT_RUNS);
   };
 }
 
-function askOtherNodes({ args, connection, server }: KillContext): Steps<readonly (string | undefined)[]> {
+export function askOtherNodes(
+  { connection, server }: KillContext,
+  command: Buffer,
+  done: (answers: Answers) => void,
+): void {
   const { forwarder, topology, nodeId } = server;
   const asksOthers = !connection.isStandIn && !connection.transaction.isRunning;
   const others = asksOthers ? topology.others(nodeId).filter(({ isConnected }) => isConnected) : [];
-  const command = encodeArguments(args);
-  return answersOf<string | undefined>(
-    others.map(({ id }) => (done) => {
-      if (forwarder === undefined) done(undefined);
-      else forwarder.ask(id, connection, command, (answer) => done(answer?.toString("latin1")));
-    }),
-  );
+  if (forwarder === undefined || others.length === 0) return done([]);
+  const answers: (string | undefined)[] = [];
+  for (const { id } of others) {
+    forwarder.ask(id, connection, command, (answer) => {
+      if (answers.push(answer?.toString("latin1")) === others.length) done(answers);
+    });
+  }
 }

@@ -79,7 +79,7 @@ function newId({ id, isWithoutNumber }: Addition, lastId: StreamId, nowMs: numbe
   return next === undefined ? { error: ERR_STREAM_ID_NOT_ABOVE } : { id: next };
 }
 
-/** XADD key [NOMKSTREAM] [MAXLEN | MINID [= | ~] threshold [LIMIT count]] * | id field value [field value …] */
+/** XADD key [NOMKSTREAM] [KEEPREF | DELREF | ACKED] [MAXLEN | MINID [= | ~] threshold [LIMIT count]] * | id field value [field value …] */
 function xadd(context: DataContext): void | NotReady | Steps {
   const { args, reply } = context;
   const addition = additionOf(args);
@@ -120,7 +120,7 @@ function add(context: DataContext, addition: Addition, fields: ByteString): void
 }
 
 function* trimmed(context: DataContext, stream: StreamEditor, trimming: Trimming, id: StreamId): Steps {
-  const removed = yield* trimming.run(stream, context.server.settings);
+  const removed = yield* trimming.run(context, stream);
   stream.save();
   notify(context, NotificationClass.stream, "xadd", stream.key);
   if (removed > 0) notify(context, NotificationClass.stream, "xtrim", stream.key);

@@ -4,11 +4,18 @@ import type { DocumentationRow } from "../../documentation/documented-command";
 export const STREAM_DOCUMENTATION: readonly DocumentationRow[] = [
   ["xack", "5.0.0", "O(1) for each entry", "Acknowledges entries as processed.", "<key#0> <group> <id>*"],
   [
+    "xackdel",
+    "8.2.0",
+    "O(1) for each entry and group",
+    "Acknowledges entries and deletes them.",
+    "<key#0> <group> references(KEEPREF | DELREF | ACKED)? IDS=ids{<numids:integer> <id>*}",
+  ],
+  [
     "xadd",
     "5.0.0",
     "O(1); O(N) where N entries are trimmed",
     "Adds an entry to a stream.",
-    '<key#0> NOMKSTREAM?@6.2.0 trim{strategy(MAXLEN | MINID@6.2.0) operator(equal/= | approximately/~)? <threshold> LIMIT=<count:integer>?@6.2.0}? id_or_auto(auto_id/"*" | <id>) field_value{<field> <value>}*',
+    '<key#0> NOMKSTREAM?@6.2.0 references(KEEPREF | DELREF | ACKED)?@8.2.0 trim{strategy(MAXLEN | MINID@6.2.0) operator(equal/= | approximately/~)? <threshold> LIMIT=<count:integer>?@6.2.0}? id_or_auto(auto_id/"*" | <id>) field_value{<field> <value>}*',
   ],
   [
     "xautoclaim",
@@ -25,6 +32,13 @@ export const STREAM_DOCUMENTATION: readonly DocumentationRow[] = [
     "<key#0> <group> <consumer> <min-idle-time> <id>* IDLE=<ms:integer>? TIME=<unix-time-milliseconds:unix-time>? RETRYCOUNT=<count:integer>? FORCE? JUSTID? LASTID=<id>?",
   ],
   ["xdel", "5.0.0", "O(1) for each entry", "Deletes entries of a stream.", "<key#0> <id>*"],
+  [
+    "xdelex",
+    "8.2.0",
+    "O(1) for each entry and group",
+    "Deletes entries with regard to consumer groups.",
+    "<key#0> references(KEEPREF | DELREF | ACKED)? IDS=ids{<numids:integer> <id>*}",
+  ],
   ["xgroup", "5.0.0", "Depends on the subcommand.", "Manages the consumer groups of a stream.", ""],
   [
     "xgroup|create",
@@ -125,7 +139,7 @@ export const STREAM_DOCUMENTATION: readonly DocumentationRow[] = [
     "5.0.0",
     "O(N), N: entries removed",
     "Removes the oldest entries of a stream.",
-    "<key#0> trim{strategy(MAXLEN | MINID@6.2.0) operator(equal/= | approximately/~)? <threshold> LIMIT=<count:integer>?@6.2.0}",
+    "<key#0> trim{strategy(MAXLEN | MINID@6.2.0) operator(equal/= | approximately/~)? <threshold> LIMIT=<count:integer>?@6.2.0} references(KEEPREF | DELREF | ACKED)?@8.2.0",
   ],
   ["xgroup|help", "5.0.0", "O(1)", "Lists the subcommands.", ""],
   ["xinfo|help", "5.0.0", "O(1)", "Lists the subcommands.", ""],

@@ -57,7 +57,7 @@ export function* xdel(context: DataContext): Steps {
   reply.integer(removed);
 }
 
-/** XTRIM key MAXLEN | MINID [= | ~] threshold [LIMIT count] */
+/** XTRIM key MAXLEN | MINID [= | ~] threshold [LIMIT count] [KEEPREF | DELREF | ACKED] */
 export function* xtrim(context: DataContext): Steps {
   const { args, reply } = context;
   const trimming = new Trimming();
@@ -72,7 +72,7 @@ export function* xtrim(context: DataContext): Steps {
   const stream = yield* loaded(() => openStream(context));
   if (stream === undefined) return;
   if (!stream.exists) return reply.integer(0);
-  const removed = yield* trimming.run(stream, context.server.settings);
+  const removed = yield* trimming.run(context, stream);
   if (removed > 0) {
     stream.save();
     notify(context, NotificationClass.stream, "xtrim", stream.key);

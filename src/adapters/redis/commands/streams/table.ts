@@ -12,6 +12,7 @@ import { XGROUP } from "./groups/group-commands";
 import { xreadgroup } from "./groups/deliveries";
 import { xack, xpending } from "./groups/pending-commands";
 import { xautoclaim, xclaim } from "./groups/claims";
+import { deleting } from "./groups/deletions";
 import { XINFO } from "./groups/information";
 
 export const STREAM_COMMANDS: readonly DataCommand[] = inGroup("stream", [
@@ -23,6 +24,8 @@ export const STREAM_COMMANDS: readonly DataCommand[] = inGroup("stream", [
   evaluated("xrange", -4, Flags.read, key(Access.read), range(false)),
   evaluated("xrevrange", -4, Flags.read, key(Access.read), range(true)),
   evaluated("xdel", -3, Flags.fastWrite, key(Access.delete), xdel),
+  evaluated("xdelex", -5, Flags.fastWrite, key(Access.delete), deleting(false)),
+  evaluated("xackdel", -6, Flags.fastWrite, key(["RW", "update", "delete"]), deleting(true)),
   evaluated("xtrim", -4, Flags.write, key(Access.delete), xtrim, Tips.varying),
   evaluated("xsetid", -3, Flags.fastAdd, key(Access.update), xsetid),
   evaluated("xread", -4, ["readonly", "blocking"], streamKeys(1), xread),

@@ -20,10 +20,15 @@ import {
   ERR_TRIM_STRATEGIES,
   ERR_TRIM_WITHOUT_STRATEGY,
 } from "../../errors";
+import type { DataContext } from "../../table/data-context";
 import { integerWithin } from "../integer-arguments";
+import { LookupPace } from "../pace";
+import { References, ruleAt } from "./groups/references";
+import type { ReferenceRule } from "./groups/references";
 import type { StreamEditor } from "./stream-editor";
 import { idOf } from "./stream-ids";
 import type { StreamId } from "./stream-ids";
+import { idOfEntry } from "./stream-view";
 
 /** "~" without LIMIT removes at most 100 blocks, within these bounds. */
 const DEFAULT_LIMIT = { blocks: 100, withoutBlocks: 10_000, most: 1_000_000 } as const;
@@ -31,7 +36,7 @@ const LARGEST_BLOCK_BYTES = 2 ** 30;
 /** A command that removes more entries than this begins as a long one. */
 const ENTRIES_A_TURN = 10_000;
 
-/** Reads the options MAXLEN, MINID and LIMIT one after another. Then `error` says whether they fit together. */
+/** Reads the options MAXLEN, MINID, LIMIT and the rule for references one after another. Then `error` says whether they fit together. */
 export class Trimming {
   /** Undefined without MAXLEN. */
   private maxLength: number | undefined;
@@ -39,6 +44,7 @@ export class Trimming {
   private lowestId: StreamId | undefined;
   private isApproximate = false;
   private limit: number | undefined;
+  private rule: ReferenceRule | undefined;
 
   /** Whether MAXLEN or MINID was given. */
   get isWanted(): boolean {
@@ -47,6 +53,10 @@ export class Trimming {
 
   /** Reads the option at `at`. Returns the position behind it, `at` if it is another option, or an error. */
   read(args: Arguments, at: number): number | string {
+    if (this.rule === undefined) {
+      this.rule = ruleAt(args, at);
+      if (this.rule !== undefined) return at + 1;
+    }
     const left = args.count - 1 - at;
     if (left === 0) return at;
     if (args.isWord(at, "LIMIT")) {
@@ -81,14 +91,46 @@ export class Trimming {
   }
 
   /** Removes entries, and returns their number. */
-  *run(stream: StreamEditor, settings: LiveSettings): Steps<number> {
-    const { maxLength, lowestId } = this;
+  *run(context: DataContext, stream: StreamEditor): Steps<number> {
+    const { maxLength, lowestId, rule = "KEEPREF" } = this;
     let count = maxLength === undefined ? 0 : Math.max(0, stream.length - maxLength);
     if (lowestId !== undefined) count = yield* loaded(() => stream.rankOf(lowestId));
-    if (count > 0 && this.isApproximate) count = yield* this.wholeBlocks(stream, count, settings);
+    const references = count > 0 && rule !== "KEEPREF" ? yield* References.of(context, rule) : undefined;
+    if (references?.matter === true && rule === "ACKED")
+      return yield* this.removeAcknowledged(context, stream, references, count);
+    if (count > 0 && this.isApproximate)
+      count = yield* this.wholeBlocks(stream, count, context.server.settings);
     if (count > ENTRIES_A_TURN) yield "long";
+    if (references?.matter === true) {
+      for (let at = 0; at < count; at++)
+        yield* references.release(idOfEntry(yield* loaded(() => stream.at(at))));
+      yield* references.save();
+    }
     yield* stream.removeRange(0, count);
     return count;
+  }
+
+  /** Entries that a group still needs stay. MAXLEN then takes later ones instead. */
+  private *removeAcknowledged(
+    context: DataContext,
+    stream: StreamEditor,
+    references: References,
+    count: number,
+  ): Steps<number> {
+    const { limit = this.isApproximate ? DEFAULT_LIMIT.withoutBlocks : 0, lowestId } = this;
+    const most = Math.min(count, limit || count);
+    const pace = new LookupPace(context.reader);
+    let removed = 0;
+    for (let at = 0; removed < most && at < stream.length;) {
+      if (pace.isSpent()) yield "pause";
+      const id = idOfEntry(yield* loaded(() => stream.at(at)));
+      if (references.isUndelivered(id) || (lowestId !== undefined && id >= lowestId)) break;
+      if (yield* references.release(id)) {
+        yield* loaded(() => stream.removeAt(at));
+        removed++;
+      } else at++;
+    }
+    return removed;
   }
 
   private *wholeBlocks(stream: StreamEditor, count: number, settings: LiveSettings): Steps<number> {

@@ -5,6 +5,7 @@ import { MAX_OPTIMISTIC_KEYS } from "../../../../transactions/index";
 import type { AttemptEnd, Transaction } from "../../../../transactions/index";
 import type { Evaluator } from "../../../../kv/index";
 import type { ForwardAnswer } from "../../../../dispatch/index";
+import { waitOfReply } from "../../blocking/key-wait";
 import { answersAlone } from "../../commands/transactions/transactions";
 import {
   ERR_FORWARD_CHANGES_CLIENT,
@@ -125,6 +126,14 @@ export class SpanningExecution {
     let running: Transaction;
     const start = (ended: Ended): void => void (running = this.start(spanning, ended, earlier));
     this.suspend(spanning, start, (answer) => {
+      // The command has found no data, but has had effects, such as creating a consumer. Only a run without effects can wait.
+      if (
+        command.mayBlock &&
+        typeof answer === "object" &&
+        "kind" in answer &&
+        waitOfReply(answer.reply) !== undefined
+      )
+        return this.transactAlone(command, this.newSpanning(command));
       if (answer !== "waiting") return this.reply(command, answer);
       const { wait } = spanning;
       spanning.drop();

@@ -520,6 +520,16 @@ test("SCRIPT KILL finds a script on the leader of any shard", () => {
   expect(running.killedBy).toMatch(/killed/);
 });
 
+test("FUNCTION STATS names a function that runs on any node", () => {
+  const cluster = newCluster();
+  const { scripts } = cluster.node(3).server;
+  const running = scripts.begin("function", "spin", new CommandParser().args);
+  const shown = (node: number): unknown => (cluster.connect(node).call("FUNCTION", "STATS") as unknown[])[1];
+  for (const node of NODES) expect(shown(node)).toContain("spin");
+  scripts.end(running);
+  expect(NODES.map(shown)).toEqual([null, null, null]);
+});
+
 test("no node claims to be read-only, and with always-master every node is a master", () => {
   const follower = newCluster().connect(2);
   expect(follower.call("INFO", "replication")).toMatch(/role:slave[^]*slave_read_only:0/);

@@ -246,3 +246,11 @@ test("the event of a long key skips thousands of patterns that would search it",
   };
   expect([messagesFor(16_000), messagesFor(17_000)]).toEqual([2, 1]);
 });
+
+test("OBJECT IDLETIME under an LFU policy", () => {
+  const client = new RedisNode().connect();
+  client.pipeline(["CONFIG", "SET", "maxmemory-policy", "allkeys-lfu"], ["SET", "a", 1]);
+  expect(client.call("OBJECT", "IDLETIME", "a")).toBe(
+    "ERR An LFU maxmemory policy is selected, idle time not tracked. Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.",
+  );
+});

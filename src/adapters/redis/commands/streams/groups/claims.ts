@@ -20,7 +20,7 @@ import { leadingIds } from "../removals";
 import { LOWEST_ID, idOf, idText, noSuchId, rangeEndOf } from "../stream-ids";
 import type { StreamId } from "../stream-ids";
 import { StreamView, entryOf } from "../stream-view";
-import { openGroup, seeConsumer, storedStream } from "./group-editor";
+import { openGroup, saveSeen, seeConsumer, storedStream } from "./group-editor";
 import type { GroupEditor } from "./group-editor";
 import type { Delivery } from "./pending-entries";
 import { ShownEntries } from "./shown-entries";
@@ -132,7 +132,7 @@ export function* xclaim(context: DataContext): Steps {
     }
     if (pace.isSpent()) yield "pause";
   }
-  if (hasChanged) group.save();
+  yield* loaded(() => saveSeen(context, group, args.string(3), hasChanged));
   yield* shown.reply(stream, claimed);
 }
 
@@ -197,7 +197,7 @@ export function* xautoclaim(context: DataContext): Steps {
     claimed.push(shown.keep(entry));
   }
   const [next] = at < pending.length ? yield* loaded(() => pending.slice(at, at + 1)) : [];
-  if (claimed.length + deleted.length > 0) group.save();
+  yield* loaded(() => saveSeen(context, group, args.string(3), claimed.length + deleted.length > 0));
   reply.array(3);
   reply.bulk(idText(next?.id ?? LOWEST_ID));
   yield* shown.reply(stream, claimed);

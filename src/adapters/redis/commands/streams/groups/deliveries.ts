@@ -13,7 +13,7 @@ import {
 import type { DataContext } from "../../../table/data-context";
 import { awaitData, isPassedOver } from "../../blocking";
 import { loadHeaders, pauseForHeaders } from "../../lookup";
-import { eachInSteps, isPauseDue, wordsOf } from "../../many-arguments";
+import { isPauseDue, wordsOf } from "../../many-arguments";
 import { ELEMENTS_A_TURN, LookupPace } from "../../pace";
 import { rankBehind } from "../ranges";
 import { readOptionsOf } from "../read-options";
@@ -22,7 +22,7 @@ import { replyKey, replyStreams } from "../reads";
 import { HIGHEST_ID, LOWEST_ID, idAfter, idOf } from "../stream-ids";
 import type { StreamId } from "../stream-ids";
 import { StreamView, entryOf, idOfEntry } from "../stream-view";
-import { openGroup, seeConsumer, storedStream } from "./group-editor";
+import { openGroup, saveSeen, seeConsumer, storedStream } from "./group-editor";
 import type { GroupEditor } from "./group-editor";
 import { entriesReadAt } from "./progress";
 import type { StreamExtent } from "./progress";
@@ -90,20 +90,24 @@ export function* xreadgroup(context: DataContext): Steps {
   if (isLong) yield "long";
   const pace = new LookupPace(context.reader);
   const shown = new ShownEntries(context);
-  const found: { keyAt: number; stream: StreamView; entries: ByteString[] }[] = [];
+  const found: (Source & { entries: ByteString[] })[] = [];
   for (const source of sources) {
-    const { keyAt, stream, group, after } = source;
+    const { stream, group, after } = source;
     if (pace.isSpent()) yield "pause";
     if (after !== NEW_ENTRIES) {
-      found.push({ keyAt, stream, entries: yield* pendingOf(context, source, options, shown, pace) });
+      found.push({ ...source, entries: yield* pendingOf(context, source, options, shown, pace) });
       continue;
     }
     const from = yield* loaded(() => rankBehind(stream, group.lastId));
     if (from < stream.length)
-      found.push({ keyAt, stream, entries: yield* deliver(context, source, options, shown, from) });
+      found.push({ ...source, entries: yield* deliver(context, source, options, shown, from) });
+  }
+  const served = new Set(found.map(({ group }) => group));
+  for (const group of new Set(sources.map((source) => source.group))) {
+    yield* loaded(() => saveSeen(context, group, options.consumer, served.has(group)));
+    if (pace.isSpent()) yield "pause";
   }
   if (found.length === 0) return awaitEntries(context, options);
-  yield* eachInSteps([...new Set(sources.map((source) => source.group))], (group) => group.save());
   replyStreams(context, found.length);
   for (const { keyAt, stream, entries } of found) {
     replyKey(context, keyAt);

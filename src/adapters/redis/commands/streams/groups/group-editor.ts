@@ -12,6 +12,7 @@ import { GroupKeys, encodeConsumer, encodeGroup, groupOf } from "./group-rows";
 import type { Consumer, GroupState } from "./group-rows";
 import { GroupView } from "./group-view";
 import { PendingEditor } from "./pending-entries";
+import { STORED_POLL_MS } from "./polls";
 
 export class GroupEditor extends GroupView {
   declare readonly pending: PendingEditor;
@@ -115,4 +116,20 @@ export function seeConsumer(context: DataContext, group: GroupEditor, name: Byte
   if (seen === notReady) return notReady;
   if (seen.isNew) notify(context, NotificationClass.stream, "xgroup-createconsumer", group.stream.key);
   return seen.consumer;
+}
+
+/** Ends a command of a consumer, which has shown that it is alive. If the group has not changed, this rarely writes. */
+export function saveSeen(
+  context: DataContext,
+  group: GroupEditor,
+  name: ByteString,
+  hasChanged: boolean,
+): void | NotReady {
+  const { nowMs } = context.session;
+  const found = group.consumer(name);
+  if (found === notReady) return notReady;
+  if (!hasChanged && found !== null && Math.abs(nowMs - found.seenMs) < STORED_POLL_MS)
+    return context.server.polls.note(group.rowOfConsumer(name), nowMs);
+  if (seeConsumer(context, group, name) === notReady) return notReady;
+  group.save();
 }

@@ -47,9 +47,13 @@ export class GroupView {
     return consumers;
   }
 
+  rowOfConsumer(name: ByteString): ByteString {
+    return this.keys.consumer(this.state.number, name);
+  }
+
   /** The consumer with this name; null if there is none. */
   consumer(name: ByteString): Consumer | null | NotReady {
-    const row = this.reader.get(this.keys.consumer(this.state.number, name));
+    const row = this.reader.get(this.rowOfConsumer(name));
     return typeof row === "string" ? decodeConsumer(row) : row;
   }
 

@@ -108,6 +108,17 @@ function progress({ lastId, entriesRead }: GroupView, extent: StreamExtent): Rec
   };
 }
 
+/** With the polls that their rows do not show. */
+function* consumersOf(
+  { reader, server }: DataContext,
+  group: GroupView,
+): ReturnType<GroupView["allConsumers"]> {
+  return (yield* group.allConsumers()).map((consumer) => {
+    const polledMs = Math.min(reader.nowMs, server.polls.lastMs(group.rowOfConsumer(consumer.name)));
+    return { ...consumer, seenMs: Math.max(consumer.seenMs, polledMs) };
+  });
+}
+
 /** XINFO CONSUMERS key group */
 function* describeConsumers(context: DataContext): Steps {
   const { args, reader, reply } = context;
@@ -115,7 +126,7 @@ function* describeConsumers(context: DataContext): Steps {
   if (stored === undefined) return;
   const group = yield* viewOfGroup(reader, stored, args.string(3));
   if (group === null) return reply.error(noGroup(args.string(3), stored.key));
-  const consumers = yield* group.allConsumers();
+  const consumers = yield* consumersOf(context, group);
   reply.array(consumers.length);
   for (const { name, number, seenMs, activeMs } of consumers) {
     const pending = yield* loaded(() => group.pending.countOf(number));
@@ -128,7 +139,7 @@ function* describeConsumers(context: DataContext): Steps {
 function* describeFully(context: DataContext, group: GroupView, extent: StreamExtent, count: number): Steps {
   const { reply } = context;
   const { pending } = group;
-  const consumers = yield* group.allConsumers();
+  const consumers = yield* consumersOf(context, group);
   const deliveries = yield* loaded(() => pending.slice(0, Math.min(count, pending.length)));
   reply.map(7);
   writeFields(reply, { name: group.name, ...progress(group, extent), "pel-count": pending.length });

@@ -168,3 +168,16 @@ test.each(["BF", "CF"])("%s.SCANDUMP and LOADCHUNK copy a filter, and refuse oth
   expect(chunks).toBeGreaterThan(2);
   expect(client.call("DUMP", "copy") === client.call("DUMP", "k")).toBe(true);
 });
+
+test.each([1, 2])("CF.COMPACT with expansion %d drops tables, and loses no item", (expansion) => {
+  const client = new RedisNode().connect();
+  const [kept, deleted] = [itemsOf("k", 100), itemsOf("d", 3000)];
+  const tables = (): number => (client.call("CF.INFO", "f") as number[])[5]!;
+  client.call("CF.RESERVE", "f", 1024, "BUCKETSIZE", 4, "EXPANSION", expansion);
+  client.call("CF.INSERT", "f", "ITEMS", ...deleted, ...kept);
+  expect([client.call("CF.COMPACT", "f"), tables() > 1]).toEqual(["OK", true]);
+  expect(shareOfOnes(client.pipeline(...deleted.map((item) => ["CF.DEL", "f", item])))).toBe(1);
+  expect([client.call("CF.COMPACT", "f"), tables()]).toEqual(["OK", 1]);
+  expect(shareOfOnes(client.call("CF.MEXISTS", "f", ...kept))).toBe(1);
+  expect(client.call("CF.COMPACT", "absent")).toMatch(/not found/);
+});

@@ -101,6 +101,12 @@ test.each([
   const busy = `BUSY Redis is busy running a script. You can only call ${kind} KILL or SHUTDOWN NOSAVE.`;
   expect(other.call("SET", "a", 1)).toBe(busy);
   expect(other.call(kind === "SCRIPT" ? "FUNCTION" : "SCRIPT", "KILL")).toBe(busy);
+  const [, running, , engines] = other.call("FUNCTION", "STATS") as unknown[];
+  expect([running !== null, engines]).toEqual([
+    kind === "FUNCTION",
+    ["LUA", ["libraries_count", 1, "functions_count", 1]],
+  ]);
+  expect(other.pipeline(["WATCH", "n"], ["MULTI"], ["DISCARD"])).toEqual(["OK", "OK", "OK"]);
   expect(other.call(kind, "KILL")).toBe("OK");
   for (let turn = 0; turn < 10; turn++) node.turn();
   expect(client.taken()).toEqual([expect.stringContaining(error)]);
@@ -262,4 +268,23 @@ test("cjson.decode of a text that needs pauses has the usual result and errors",
     client.call("EVAL", "return #cjson.decode('[' .. ('{},'):rep(ARGV[1]) .. ARGV[2])", 0, count, end);
   expect(decode(600_000, "1]")).toBe(600_001);
   expect(decode(600_000, "]")).toBe(String(decode(1, "]")).replace("character 5", "character 1800002"));
+});
+
+test("a WATCH during a busy script is answered at the threshold, and notices the writes of the script", () => {
+  const node = new RedisNode();
+  const [client, other] = [node.connect(), node.connect()];
+  let nowMs = 0;
+  Object.defineProperty(node.kv.clock, "monotonic", { get: () => (nowMs += 10) });
+  client.call("CONFIG", "SET", "busy-reply-threshold", 1_000_000);
+  client.send(["EVAL", "redis.call('SET', 'n', 1) for i = 1, 3e6 do end", 0]);
+  node.turn();
+  other.send(["WATCH", "n"]);
+  node.turn();
+  expect(other.taken()).toEqual([]);
+  nowMs += 1_000_000;
+  node.kv.scheduler.pass(100);
+  node.turn();
+  expect([other.taken(), client.taken()]).toEqual([["OK"], []]);
+  while (client.taken().length === 0) node.turn();
+  expect(other.pipeline(["MULTI"], ["SET", "n", 2], ["EXEC"])[2]).toBeNull();
 });
