@@ -204,7 +204,13 @@ test("every error text of the sources is asserted", () => {
   ];
   const manager = join(REPOSITORY, "test", "integration", "manager", "manager.test.ts");
   const cores = join(REPOSITORY, "test", "integration", "cores", "one-server.test.ts");
-  const rare = errorTextsOf([manager, cores, ...rareTests.map((name) => join(units, `${name}.test.ts`))]);
+  const libraries = join(REPOSITORY, "test", "integration", "cluster", "shown-cluster.test.ts");
+  const rare = errorTextsOf([
+    manager,
+    cores,
+    libraries,
+    ...rareTests.map((name) => join(units, `${name}.test.ts`)),
+  ]);
   // Errors of scripts end with the place in the script.
   const given = ALL.map(({ text }) => text.replace(/ script: .*$/, ""));
   const asserted = [...given, ...rare.map(({ shown: text }) => text)];
