@@ -43,7 +43,7 @@
     },
     {
       'target_name': 'basalt_search',
-      'sources': ['<!@(./list-units src/search/)'],
+      'sources': ['<!@(./list-units src/search/)', 'src/base/crc32c.cc'],
       'cflags': ['-isystem', '../../node_modules/usearch/include'],
       'libraries': ['-lsqlite3', '-lstemmer'],
     },

@@ -60,22 +60,26 @@ const TABLE: readonly Line[] = [
   { rooms: [room("kv", "deterministic")] },
   { rooms: [room("json", "free", "node:buffer", "re2js")] },
   { rooms: [room("transactions", "deterministic")] },
+  { rooms: [room("dispatch", "deterministic")] },
   {
     rooms: [
       room(
         "search",
         "free",
+        "node:buffer",
         "node:crypto",
         "node:fs",
+        "node:fs/promises",
         "node:os",
         "node:path",
+        "node:v8",
+        "node:vm",
         "node:worker_threads",
         "double-metaphone",
         "jsts",
       ),
     ],
   },
-  { rooms: [room("dispatch", "deterministic")] },
   { rooms: [room("access", "deterministic", "node:crypto", "jose")] },
   { rooms: [room("database", "deterministic", "node:crypto", "node:v8")] },
   {

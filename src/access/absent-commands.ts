@@ -23,7 +23,7 @@ const NAMES: Readonly<Record<string, string>> = {
 const CURRENT = String.raw`hp?expire(?:at|time)?|hp?ttl|hpersist|hgetdel|hgetex|hsetex|msetex|cluster\|slot-stats`;
 
 /** The same for `Level.deletingCommands`. */
-const DELETING = String.raw`xackdel|xdelex|cf\.compact`;
+const DELETING = String.raw`xackdel|xdelex|cf\.compact|ft\.drop`;
 
 /** The categories of the commands that Redis has in modules. */
 export const MODULE_CATEGORIES: readonly string[] = [

@@ -16,5 +16,5 @@ export { ScriptRequest } from "./native-scripts";
 export type { NativeScriptState } from "./native-scripts";
 export { SocketEventKind, SocketSetLimit } from "./native-socket-set";
 export type { NativeSocketSet } from "./native-socket-set";
-export { searchAddon } from "./native-search";
-export type { NativeDatabase, NativeVectors, SqlValue } from "./native-search";
+export { NUMBER_TYPES, searchAddon } from "./native-search";
+export type { NativeDatabase, NativeVectorReader, NativeVectors, SqlValue } from "./native-search";

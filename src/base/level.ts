@@ -67,8 +67,10 @@ export const Level = {
   standaloneClients: 6,
   /** The LFU policies and their parameters among the shared settings. */
   frequencies: 6,
-  /** Users whose rules name XACKDEL, XDELEX or CF.COMPACT. */
+  /** Users whose rules name XACKDEL, XDELEX, CF.COMPACT or FT.DROP. */
   deletingCommands: 6,
+  /** Aggregations that shards answer page by page, and search indexes with SKIPINITIALSCAN. */
+  searchPages: 6,
 } as const;
 
 /** The highest level that this release can run. */

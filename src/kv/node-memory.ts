@@ -46,6 +46,7 @@ export class NodeMemory {
   /** The groups whose adapters wait. */
   private readonly congested = new Set<InFlightGroup>();
   private readonly rows = new Set<AgingRows>();
+  private lentBytes = 0;
 
   constructor(private readonly limits: NodeMemoryLimits) {}
 
@@ -105,8 +106,16 @@ export class NodeMemory {
     return this.limits.hotRowsBytes > 0;
   }
 
+  /** Search takes this much from the hot rows, while it has an index. They keep a quarter of their limit in any case. */
+  lend(bytes: number): void {
+    const lentBytes = Math.min(bytes, 0.75 * this.limits.hotRowsBytes);
+    if (lentBytes === this.lentBytes) return;
+    this.lentBytes = lentBytes;
+    this.allowanceUsed();
+  }
+
   private get roomBytes(): number {
-    let bytes = this.limits.hotRowsBytes / 2;
+    let bytes = (this.limits.hotRowsBytes - this.lentBytes) / 2;
     for (const rows of this.rows) bytes -= rows.bytes;
     return bytes;
   }

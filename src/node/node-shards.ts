@@ -43,6 +43,7 @@ export interface ShardUsers {
 
 export class NodeShards {
   readonly groups: ShardGroups;
+  readonly memory: NodeMemory;
   /** Group 1. It always exists. It holds the catalog, and all keys unless there are more groups. */
   readonly first: OpenGroup;
   readonly transactions: TransactionGroups;
@@ -93,11 +94,12 @@ export class NodeShards {
       placement: () => this.placement,
       network,
     }));
+    this.memory = new NodeMemory({ hotRowsBytes, maxInFlightBytes: config.maxInFlightBytes });
     const groups = (this.groups = new ShardGroups({
       ...shared,
       host,
       transactions,
-      memory: new NodeMemory({ hotRowsBytes, maxInFlightBytes: config.maxInFlightBytes }),
+      memory: this.memory,
       statistics: new EvaluatorStatistics(),
       sweeperStatistics: new SweeperStatistics(),
       rowsPerSecond: config.sweepRate,

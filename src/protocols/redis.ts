@@ -6,7 +6,14 @@ import type { ProtocolMaker } from "../node/index";
 /** The parts of the Redis server that concern the process and its files. */
 export interface RedisProcess extends Pick<
   RedisServerOptions,
-  "pool" | "version" | "cores" | "dataDirectory" | "shutdown" | "allocator" | "searchDirectory"
+  | "pool"
+  | "version"
+  | "cores"
+  | "dataDirectory"
+  | "shutdown"
+  | "allocator"
+  | "searchDirectory"
+  | "searchBytes"
 > {
   /** For simulators: replaces the commands. */
   readonly commands?: (all: readonly CommandSpec[]) => readonly CommandSpec[];
@@ -28,7 +35,8 @@ export function redisProtocol(given: RedisProcess): ProtocolMaker<RedisServer> {
           socketLayer: config.socketLayer,
           maxStandIns: tuning?.maxStandIns,
           setActiveExpiry: (active) => void (shards.groups.expires = active),
-          warn: (facts, text) => logger.warn(facts, text),
+          log: logger,
+          memory: shards.memory,
           scriptLog: (level, text) => logger[SCRIPT_LOG_LEVELS[level]!]({ source: "script" }, text),
         }),
     };

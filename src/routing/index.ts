@@ -50,3 +50,5 @@ export type { Route, Timestamp } from "./route";
 export { RouteEngine } from "./route-engine";
 export { ownerOfRow } from "./row-owner";
 export type { RowRoutes } from "./row-owner";
+export { coverAllSlots } from "./coverage";
+export type { OwningView } from "./coverage";

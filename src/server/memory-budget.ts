@@ -34,6 +34,11 @@ export function memoryShares(
   return { writeBufferBytes, hotRowsBytes, cacheBytes };
 }
 
+/** The part that search takes from the hot rows, while the node has an index. */
+export function searchShare({ memory }: Pick<ServerConfig, "memory">): number {
+  return wholeMebibytes((memory ?? defaultMemory()) / 4);
+}
+
 /** Half of the memory, divided between the nodes that share this machine. */
 export function defaultMemory(nodes = 1, usableBytes = usableMemory()): number {
   return wholeMebibytes(usableBytes / 2 / nodes);

@@ -34,7 +34,7 @@ import { TableScrubber } from "./disks/table-scrubber";
 import { EventLoopScheduler, SystemClock } from "./event-loop";
 import { loadIntroduce, loadNetwork } from "./grpc-network";
 import { checkBeforeJoining } from "./join-check";
-import { memoryShares } from "./memory-budget";
+import { memoryShares, searchShare } from "./memory-budget";
 import { startMetricsServer } from "./metrics/metrics-server";
 import type { MetricsServer, MetricsServerOptions } from "./metrics/metrics-server";
 import { nodeMetrics } from "./metrics/node-metrics";
@@ -284,6 +284,7 @@ async function openNode(
       version: packageVersion(),
       dataDirectory: path.resolve((config.core?.server ?? config).dataDir),
       searchDirectory: path.resolve(dataDir, "search"),
+      searchBytes: searchShare(config),
       allocator: loadAddon().allocator,
       shutdown,
     };

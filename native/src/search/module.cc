@@ -18,13 +18,13 @@ Napi::Value Stem(const Napi::CallbackInfo& info) {
   auto found = stemmers.find(language);
   if (found == stemmers.end()) {
     Stemmer stemmer(sb_stemmer_new(language.c_str(), "UTF_8"), sb_stemmer_delete);
-    if (!stemmer) return Fail(info.Env(), ("libstemmer has no stemmer for " + language).c_str());
+    if (!stemmer) return Fail(info.Env(), {("libstemmer has no stemmer for " + language).c_str()});
     found = stemmers.emplace(language, std::move(stemmer)).first;
   }
   const std::string word = BytesOf(info[1]);
   sb_stemmer* stemmer = found->second.get();
   const auto* stem = sb_stemmer_stem(stemmer, reinterpret_cast<const sb_symbol*>(word.data()), word.size());
-  if (stem == nullptr) return Fail(info.Env(), "out of memory");
+  if (stem == nullptr) return Fail(info.Env(), {"out of memory"});
   return TextOf(info.Env(), {reinterpret_cast<const char*>(stem), static_cast<size_t>(sb_stemmer_length(stemmer))});
 }
 

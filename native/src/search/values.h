@@ -4,9 +4,12 @@
 #include <napi.h>
 
 #include <algorithm>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "search/failure.h"
 
 namespace basalt::search {
 
@@ -30,9 +33,16 @@ inline Napi::Value ArrayOf(Napi::Env env, const std::vector<double>& numbers) {
   return array;
 }
 
+inline double NumberOf(Napi::Value number) { return number.As<Napi::Number>().DoubleValue(); }
+
+inline std::span<const double> NumbersOf(Napi::Value list) {
+  const auto numbers = list.As<Napi::Float64Array>();
+  return {numbers.Data(), numbers.ElementLength()};
+}
+
 /** Throws a JavaScript error when the call returns. */
-inline Napi::Value Fail(Napi::Env env, const char* message, const char* code = "SEARCH_FAILED") {
-  napi_throw_error(env, code, message);
+inline Napi::Value Fail(Napi::Env env, Failure failure) {
+  napi_throw_error(env, failure.code, failure.message);
   return {};
 }
 

@@ -13,7 +13,7 @@ import {
 } from "../../storage/index";
 import { decodeLibrary } from "./scripting/function-libraries";
 import { isValidHeader } from "./commands/types/value-types";
-import { DICTIONARIES_ROW, INDEX_LIST_ROW, checkIndexList, decodeDictionaries } from "./search/index-list";
+import { DICTIONARIES_ROW, INDEX_LIST_ROW, checkIndexList, decodeDictionaries } from "../../search/index";
 
 const LIBRARIES_VERSION = metaKey(MetaField.library);
 

@@ -1,5 +1,6 @@
 // What a Redis server needs besides its database.
 import type { Cores } from "./cluster/cores";
+import type { SearchProcess } from "./commands/search/search-host";
 import type { Program } from "./program";
 import type { OutputBlockPool } from "../../resp/index";
 import type { ScriptLog } from "./scripting/script-engine";
@@ -7,7 +8,7 @@ import type { SocketLayerName } from "./sockets/socket-layer";
 import type { CommandTable } from "./table/command-table";
 import type { CommandContext } from "./table/context";
 
-export interface RedisServerOptions extends Program {
+export interface RedisServerOptions extends Program, SearchProcess {
   readonly pool: OutputBlockPool;
   readonly table: CommandTable<CommandContext>;
   /** Absent if the server has only one. */
@@ -17,8 +18,4 @@ export interface RedisServerOptions extends Program {
   readonly socketLayer?: SocketLayerName;
   /** Receives the messages of redis.log in scripts. Default: they are dropped. */
   readonly scriptLog?: ScriptLog;
-  /** Hears of problems in background work. */
-  readonly warn?: (facts: object, text: string) => void;
-  /** For the files of search indexes. Without it, they lie in memory and use no threads, as a simulation needs it. */
-  readonly searchDirectory?: string;
 }

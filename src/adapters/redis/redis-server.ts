@@ -36,8 +36,10 @@ import { SwitchMessages } from "./cluster/switch-messages";
 import { Topology } from "./cluster/topology";
 import { StandIns } from "./forwarding/stand-ins";
 import { isReadableRow } from "./readable-rows";
-import { SearchLoader } from "./search/search-loader";
-import { SEARCH_SERVICE } from "./search/search-messages";
+import type { User } from "../../access/index";
+import { SEARCH_SERVICE } from "../../search/index";
+import type { SearchLoader } from "../../search/index";
+import { searchOf } from "./commands/search/search-host";
 import type { CommandTable } from "./table/command-table";
 import { HotKeys } from "./connection/spanning/hot-keys";
 import type { Connection } from "./connection/connection";
@@ -66,6 +68,10 @@ import { ScriptEngine } from "./scripting/script-engine";
 import { CHANGE_SERVICE, ChangeFeeds } from "./tracking/change-feeds";
 import { RemoteChanges } from "./tracking/remote-changes";
 import { Tracking } from "./tracking/tracking";
+import { CommandRequests } from "./requests/command-requests";
+import { ParsedCommand } from "./requests/parsed-command";
+import type { Words } from "./requests/parsed-command";
+import type { RequestOutcome } from "./requests/request-outcome";
 import type { RedisServerOptions } from "./redis-server-options";
 import { Ports } from "./sockets/ports";
 import type { ClientSocket, SocketHandler } from "./sockets/socket-layer";
@@ -153,6 +159,7 @@ export class RedisServer implements ConnectionServer, Protocol {
   /** Grows when CONFIG SET changes the limits. Connections that are no clients at that moment keep the old ones. */
   parserLimitsVersion = 0;
   private ticks = 0;
+  private requests: CommandRequests | undefined;
   private readonly clientWatch: ClientWatch;
   private readonly pushedOutput: PushedOutput;
 
@@ -233,13 +240,7 @@ export class RedisServer implements ConnectionServer, Protocol {
       coordinator: this.coordinator,
       isStopped: () => database.isStopped,
     });
-    this.search = new SearchLoader({
-      ...options,
-      calls: forwarder?.nodes.calls,
-      directory: options.searchDirectory,
-      warn: options.warn ?? (() => undefined),
-      isStopped: () => database.isStopped,
-    });
+    this.search = searchOf(database, program, forwarder?.nodes.calls);
     for (const { evaluator } of this.placement.all) if (evaluator !== undefined) this.serve(evaluator);
     const clusterId = options.storage.incarnation.toString(16);
     const alone = new LoneNode(options.nodeId, clusterId, options.evaluator, () => ({
@@ -391,6 +392,20 @@ export class RedisServer implements ConnectionServer, Protocol {
   /** Resets the counters, for CONFIG RESETSTAT. */
   resetStatistics(): void {
     resetStatistics(this, [this.unknownCommands, this.rejectedCommands, this.protocolErrors]);
+  }
+
+  runRequest(
+    words: readonly Words[],
+    user: User,
+    remoteAddress: string,
+    done: (outcome: RequestOutcome) => void,
+  ): void {
+    const commands = words.map((each) => new ParsedCommand(this.table, each));
+    this.requests ??= new CommandRequests(this);
+    this.requests.run(
+      { commands, isTransaction: words.length > 1, user, remoteAddress, database: 0, timeoutMs: Infinity },
+      done,
+    );
   }
 
   limitsChanged(): void {

@@ -91,7 +91,7 @@ export function parseDefinition(list: readonly ByteString[]): Definition {
       SCORE_FIELD: (option) => (definition.scoreField = words.next(option)),
       PAYLOAD_FIELD: (option) => (definition.payloadField = words.next(option)),
       STOPWORDS: (option) => (definition.stopwords = words.counted(option).map(lowerCase)),
-      ...{ MAXTEXTFIELDS: note, NOOFFSETS: note, NOHL: note, NOFREQS: note },
+      ...{ MAXTEXTFIELDS: note, NOOFFSETS: note, NOHL: note, NOFREQS: note, SKIPINITIALSCAN: note },
     },
     "SCHEMA",
   );

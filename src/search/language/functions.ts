@@ -4,14 +4,13 @@ import { indexOfText } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { metersBetween, placeOf } from "./places";
 import { fromUtf8, lowerCase, toUtf8 } from "./text";
+import { DAY_SECONDS, dayOfYear, formatTime, parseTime } from "./times";
 import { asNumber, asText, isTrue } from "./values";
 import type { Value } from "./values";
 import { refusal, unsupported } from "./words";
 
 type Entry = readonly [leastArguments: number, mostArguments: number, compute: (...values: Value[]) => Value];
 
-const DAY_SECONDS = 86_400;
-const ISO_FORMAT = "%FT%TZ";
 const MAX_TEXT_BYTES = 16 * 1024 * 1024;
 
 const ofNumber = (compute: (value: number) => Value): Entry => [1, 1, (value) => compute(asNumber(value))];
@@ -26,10 +25,6 @@ function ofText(
   compute: (text: ByteString, ...others: Value[]) => Value,
 ): Entry {
   return [least, most, (text, ...others) => (text === null ? null : compute(asText(text), ...others))];
-}
-
-function dayOfYear(date: Date): number {
-  return Math.floor((date.getTime() - Date.UTC(date.getUTCFullYear())) / 1000 / DAY_SECONDS);
 }
 
 function countOf(text: ByteString, part: ByteString): number {
@@ -54,43 +49,6 @@ function split(text: ByteString, separators: Value = ",", stripped: Value = " ")
   const classOf = (characters: Value): string => `[${asText(characters).replace(/[\\\]^-]/g, "\\$&")}]`;
   const kept = new RegExp(`(?!${classOf(stripped)})[^](?:[^]*(?!${classOf(stripped)})[^])?`);
   return text.split(new RegExp(classOf(separators))).flatMap((part) => kept.exec(part)?.[0] ?? []);
-}
-
-/** Where the parts of a time stand in an ISO text, by their letters in strftime. */
-const TIME_PARTS: Readonly<Record<string, readonly [start: number, end: number]>> = {
-  ...{ Y: [0, 4], m: [5, 7], d: [8, 10] },
-  ...{ H: [11, 13], M: [14, 16], S: [17, 19] },
-};
-
-/** The literal characters and the conversions of a pattern. */
-function timePieces(pattern: Value): readonly string[] {
-  const pieces = asText(pattern).match(/%?[^]/g) ?? [];
-  return pieces.flatMap((piece) => {
-    if (piece === "%F" || piece === "%T") return timePieces(piece === "%F" ? "%Y-%m-%d" : "%H:%M:%S");
-    if (piece.length > 1 && piece !== "%%" && !(piece[1]! in TIME_PARTS)) throw unsupported(piece);
-    return piece === "%%" ? "%" : piece;
-  });
-}
-
-function formatTime(seconds: Value, pattern: Value = ISO_FORMAT): Value {
-  const date = new Date(asNumber(seconds) * 1000);
-  if (!(date.getUTCFullYear() >= 0 && date.getUTCFullYear() <= 9999)) return null;
-  const iso = date.toISOString();
-  return timePieces(pattern)
-    .map((piece) => (piece.length === 1 ? piece : iso.slice(...TIME_PARTS[piece[1]!]!)))
-    .join("");
-}
-
-function parseTime(text: ByteString, pattern: Value): Value {
-  let [iso, at] = ["1970-01-01T00:00:00Z", 0];
-  for (const piece of timePieces(pattern)) {
-    const part = TIME_PARTS[piece[1] ?? ""];
-    if (part !== undefined)
-      iso = iso.slice(0, part[0]) + text.slice(at, (at += part[1] - part[0])) + iso.slice(part[1]);
-    else if (text[at++] !== piece) return null;
-  }
-  const ms = Date.parse(iso);
-  return Number.isNaN(ms) ? null : ms / 1000;
 }
 
 /** Each place is one text or two numbers. */

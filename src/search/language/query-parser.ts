@@ -12,8 +12,6 @@ import type { Definition, Field } from "./definition";
 import {
   QUOTED,
   WILDCARD,
-  affixPattern,
-  checkEmptyIsIndexed,
   circleCondition,
   comparisonCondition,
   knownField,
@@ -22,23 +20,19 @@ import {
   rangeCondition,
   shapeCondition,
   tagCondition,
-  wildcardPattern,
 } from "./field-conditions";
 import { ALL, NOTHING } from "./query";
-import type { Condition, Intersection, Pattern, Query, Term } from "./query";
+import type { Condition, Query, Synonyms } from "./query";
 import { QueryScanner } from "./query-scanner";
 import type { QueryOptions } from "./requests";
-import { WORD, lowerCase, soundOf, stemOf, unescaped, wordsOf } from "./text";
+import { unescaped } from "./text";
+import { TextConditions } from "./text-conditions";
+import { WORD } from "./tokenizer";
 import { Words, refusal } from "./words";
-
-/** Groups of words that mean the same. */
-export type Synonyms = readonly (readonly [group: ByteString, words: readonly ByteString[]])[];
 
 type Part = Condition | undefined;
 
 const MAX_DEPTH = 100;
-/** A word counts once for each field in which it is searched. */
-const MAX_LOOKUPS = 250_000;
 const sticky = (source: string): RegExp => new RegExp(source, "y");
 const TERM = sticky(String.raw`(\*?)(\$?${WORD})(\*?)`);
 const PLAIN_TERM = sticky(`(?!ismissing\\()${WORD}`);
@@ -48,7 +42,10 @@ const MISSING = sticky(String.raw`ismissing\(\s*@(${WORD})\s*\)`);
 const NUMBER = /[^\s)|]+/y;
 /** Punctuation that divides words, and means nothing else. */
 const PUNCTUATION = /(?:[\s!#&+,./;<>?^`]|=(?!>)|(?<=[\w\x80-\xff])')+/y;
+/** Dialect 1 has no phrases in single quotes. */
+const PUNCTUATION_OF_DIALECT_1 = /(?:[\s!#&+,./;<>?^`']|=(?!>))+/y;
 const END_OF_SEQUENCE = /$|[)|]|=>/y;
+const EMPTY_TEXT = /''(?![\w\x80-\xff'])/y;
 const ARROW = /=>/y;
 const NEEDS_DIALECT_2 = /\(\s*\*\s*\)\s*$/y;
 
@@ -64,23 +61,20 @@ export function parseQuery(
 
 class QueryParser {
   private readonly scanner: QueryScanner;
-  /** Made for the first word. */
-  private stopwords: ReadonlySet<ByteString> | undefined;
-  private readonly language: string;
+  private readonly terms: TextConditions;
   private readonly distances: ByteString[] = [];
-  /** All terms with a sound. */
-  private readonly sounding: Term[] = [];
+  private readonly punctuation: RegExp;
   private depth = 0;
-  private lookups = 0;
 
   constructor(
     private readonly definition: Definition,
     private readonly options: QueryOptions,
-    private readonly synonyms: Synonyms,
+    synonyms: Synonyms,
     private readonly check: () => void,
   ) {
     this.scanner = new QueryScanner(options);
-    this.language = options.language ?? definition.language;
+    this.punctuation = options.dialect === 1 ? PUNCTUATION_OF_DIALECT_1 : PUNCTUATION;
+    this.terms = new TextConditions(definition, options, synonyms, check);
   }
 
   query(): Query {
@@ -125,24 +119,20 @@ class QueryParser {
     const parts: Part[] = [];
     do {
       parts.push(part());
-      this.scanner.takeHere(PUNCTUATION);
+      this.scanner.takeHere(this.punctuation);
     } while (goesOn());
     const children = parts.filter((each) => each !== undefined);
     const { slop, isInOrder } = this.options;
-    return children.length > 1 ? this.intersection({ kind: "and", children, slop, isInOrder }) : children[0];
-  }
-
-  private intersection(made: Intersection): Intersection {
-    if ((made.slop !== undefined || made.isInOrder === true) && this.definition.options.includes("NOOFFSETS"))
-      throw refusal("An index with NOOFFSETS has no phrases, SLOP or INORDER");
-    return made;
+    return children.length > 1
+      ? this.terms.intersection({ kind: "and", children, slop, isInOrder })
+      : children[0];
   }
 
   private unary(fields: readonly Field[]): Part {
     const { scanner } = this;
     this.check();
     if (++this.depth > MAX_DEPTH) throw refusal("The query is nested too deeply");
-    scanner.takeHere(PUNCTUATION);
+    if (!scanner.sees(EMPTY_TEXT)) scanner.takeHere(this.punctuation);
     const kind = scanner.skip("-") ? "not" : scanner.skip("~") ? "optional" : undefined;
     const child = kind === undefined ? this.withAttributes(fields) : this.unary(fields);
     this.depth--;
@@ -150,7 +140,7 @@ class QueryParser {
   }
 
   private withAttributes(fields: readonly Field[]): Part {
-    const firstSounding = this.sounding.length;
+    const firstSounding = this.terms.sounding.length;
     const part = this.primary(fields);
     const words = this.scanner.attributes();
     if (words.isOver) return part;
@@ -162,7 +152,7 @@ class QueryParser {
       INORDER: (option) => (order.isInOrder = words.choice(option, ["TRUE", "FALSE"]) === "TRUE"),
       PHONETIC: (option) => {
         if (words.choice(option, ["TRUE", "FALSE"]) === "FALSE")
-          for (const term of this.sounding.splice(firstSounding)) term.sound = undefined;
+          for (const term of this.terms.sounding.splice(firstSounding)) term.sound = undefined;
         else if (!this.definition.fields.some(({ phonetic }) => phonetic !== undefined))
           throw refusal("Use `PHONETIC` in field creation in order to query for sounds");
       },
@@ -170,7 +160,7 @@ class QueryParser {
     const ordered = (given: Condition): Condition => {
       if (given.kind === "or") return { ...given, children: given.children.map(ordered) };
       if (given.kind === "weighted") return { ...given, child: ordered(given.child) };
-      return given.kind === "and" ? this.intersection({ ...given, ...order }) : given;
+      return given.kind === "and" ? this.terms.intersection({ ...given, ...order }) : given;
     };
     return part && { kind: "weighted", child: ordered(part), weight };
   }
@@ -234,61 +224,17 @@ class QueryParser {
     const { scanner } = this;
     for (const { name, type } of given) if (type !== "TEXT") knownField(this.definition, name, "TEXT");
     const fields = given.filter(({ flags }) => !flags.includes("NOINDEX"));
-    const term = (pattern: Pattern): Condition => this.term(fields, pattern);
-    const filled = (word: string): ByteString =>
-      lowerCase(word.startsWith("$") ? scanner.filled(word) : unescaped(word));
+    const filled = (word: string): ByteString => (word.startsWith("$") ? scanner.filled(word) : word);
     const wildcard = scanner.take(WILDCARD);
-    if (wildcard !== undefined) return term(wildcardPattern(lowerCase(scanner.filled(wildcard[1]!))));
+    if (wildcard !== undefined) return this.terms.wildcard(fields, scanner.filled(wildcard[1]!));
     const fuzzy = scanner.take(FUZZY);
-    if (fuzzy !== undefined)
-      return term({ kind: "fuzzy", text: filled(fuzzy[2]!), distance: fuzzy[1]!.length });
+    if (fuzzy !== undefined) return this.terms.fuzzy(fields, filled(fuzzy[2]!), fuzzy[1]!.length);
     const quoted = scanner.take(QUOTED);
-    if (quoted !== undefined) return this.phrase(fields, quoted[1] ?? quoted[2]!, false);
+    if (quoted !== undefined) return this.terms.phrase(fields, quoted[1] ?? quoted[2]!, false);
     if (!scanner.sees(TERM) && scanner.skip("*")) return ALL;
     const [, before, word, after] = scanner.expect(TERM);
-    if (before !== "" || after !== "") return term(affixPattern(before!, filled(word!), after!));
-    return this.phrase(fields, scanner.filled(word!), !this.options.isVerbatim);
-  }
-
-  private term(fields: readonly Field[], pattern: Pattern): Term {
-    this.check();
-    if ((this.lookups += fields.length) > MAX_LOOKUPS)
-      throw refusal(`The query has too many words: at most ${MAX_LOOKUPS}, counted once for each field`);
-    return { kind: "term", fields, pattern };
-  }
-
-  /** Words that follow one another in one field. A single word may be expanded. */
-  private phrase(fields: readonly Field[], text: ByteString, expands: boolean): Part {
-    const exact = (word: ByteString, where = fields): Term => this.term(where, { kind: "exact", text: word });
-    if (text === "") {
-      checkEmptyIsIndexed(fields);
-      return exact("");
-    }
-    this.stopwords ??= new Set(this.options.keepsStopwords ? [] : this.definition.stopwords);
-    const words = wordsOf(text, this.language, this.stopwords);
-    const [word] = words;
-    if (word === undefined) return undefined;
-    if (words.length > 1) {
-      const inField = (field: Field): Condition =>
-        this.intersection({
-          kind: "and",
-          children: words.map((each) => exact(each, [field])),
-          slop: 0,
-          isInOrder: true,
-        });
-      return { kind: "or", children: fields.map(inField) };
-    }
-    if (!expands) return exact(word);
-    const stemmed: Term = {
-      ...exact(word),
-      stem: stemOf(word, this.language),
-      sound: fields.some(({ phonetic }) => phonetic !== undefined) ? soundOf(word) : undefined,
-    };
-    if (stemmed.sound !== undefined) this.sounding.push(stemmed);
-    const others = new Set(this.synonyms.flatMap(([, group]) => (group.includes(word) ? group : [])));
-    others.delete(word);
-    return others.size === 0
-      ? stemmed
-      : { kind: "or", children: [stemmed, ...[...others].map((each) => exact(each))] };
+    if (before !== "" || after !== "") return this.terms.affixed(fields, before!, filled(word!), after!);
+    if (word!.startsWith("$")) return this.terms.phrase(fields, filled(word!), !this.options.isVerbatim);
+    return this.terms.unquoted(fields, word!);
   }
 }

@@ -83,7 +83,7 @@ export class QueryScanner {
     const words =
       this.expect(BRACKETS)[1]!
         .replace(/\(\s+/g, "(")
-        .match(/[^\s,]+/g) ?? [];
+        .match(/[^\t-\r ,]+/g) ?? [];
     return new Words(words.map((word) => this.filled(word)));
   }
 
@@ -92,7 +92,7 @@ export class QueryScanner {
     const pairs = this.take(ATTRIBUTES)?.[1]!.split(";") ?? [];
     return new Words(
       pairs.flatMap((pair) => {
-        const [, name, value] = /^\$(\w+)\s*:\s*(\S+)$/.exec(pair.trim()) ?? [];
+        const [, name, value] = /^\s*\$(\w+)\s*:\s*([^\t-\r ]+)[\t-\r ]*$/.exec(pair) ?? [];
         if (name === undefined && pair.trim() !== "") throw this.mistake();
         return name === undefined ? [] : [name, this.filled(value!)];
       }),

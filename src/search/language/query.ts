@@ -5,6 +5,9 @@ import type { Field } from "./definition";
 import type { Place } from "./places";
 import type { Relation, Shape } from "./shapes";
 
+/** Groups of words that mean the same. */
+export type Synonyms = readonly (readonly [group: ByteString, words: readonly ByteString[]])[];
+
 /** Which words or tags match. A glob has `*`, `?` and escapes. */
 export type Pattern =
   | { readonly kind: "exact" | "prefix" | "glob"; readonly text: ByteString }
@@ -46,7 +49,7 @@ export type Condition =
   | { readonly kind: "missing"; readonly field: Field }
   | { readonly kind: "keys"; readonly keys: readonly ByteString[] }
   | NumberRange
-  | { readonly kind: "circle"; readonly field: Field; readonly center: Place; readonly meters: number }
+  | Circle
   | ShapeCondition
   | ({ readonly kind: "near"; readonly radius: number } & VectorCondition);
 
@@ -60,6 +63,13 @@ export interface NumberRange {
   readonly field: Field;
   readonly min: Bound;
   readonly max: Bound;
+}
+
+export interface Circle {
+  readonly kind: "circle";
+  readonly field: Field;
+  readonly center: Place;
+  readonly meters: number;
 }
 
 export interface ShapeCondition {

@@ -76,12 +76,14 @@ export interface SearchRequest extends QueryOptions {
   withScores?: boolean;
   withPayloads?: boolean;
   withSortKeys?: boolean;
+  /** The total may leave out matches after the page. */
+  skipsCount?: boolean;
 }
 
 export type Step =
   | { readonly kind: "apply"; readonly expression: Expression; readonly name: ByteString }
   | { readonly kind: "filter"; readonly expression: Expression }
-  | { readonly kind: "sort"; readonly keys: readonly SortKey[]; readonly max: number }
+  | { readonly kind: "sort"; readonly keys: readonly SortKey[]; readonly max: number | undefined }
   | { readonly kind: "limit"; readonly offset: number; readonly count: number }
   | {
       readonly kind: "group";
@@ -173,8 +175,8 @@ export function parseSearch(list: readonly ByteString[]): SearchRequest {
     WITHSCORES: () => (request.withScores = true),
     WITHPAYLOADS: () => (request.withPayloads = true),
     WITHSORTKEYS: () => (request.withSortKeys = true),
-    // The count is always exact.
-    WITHCOUNT: () => undefined,
+    WITHCOUNT: () => (request.skipsCount = false),
+    WITHOUTCOUNT: () => (request.skipsCount = true),
     FILTER: (option) => request.ranges.push(several(option, 3)),
     GEOFILTER: (option) => request.circles.push(several(option, 5)),
     INKEYS: (option) => (request.inKeys = words.counted(option)),
@@ -229,6 +231,8 @@ export function parseAggregate(list: readonly ByteString[], only?: readonly stri
   const add = (step: Step): number => steps.push(() => step);
   const own: OptionTable = {
     ADDSCORES: () => (request.addsScores = true),
+    // An aggregation never counts more than the rows of its reply.
+    WITHOUTCOUNT: () => undefined,
     LOAD(option) {
       if (words.take("*")) request.loadsAll = true;
       else for (const each of wantedOf(words.counted(option))) request.loaded.push(each);
@@ -245,7 +249,7 @@ export function parseAggregate(list: readonly ByteString[], only?: readonly stri
     SORTBY(option) {
       const keys: SortKey[] = [];
       for (const given = new Words(words.counted(option)); !given.isOver;) keys.push(sortKeyOf(given));
-      add({ kind: "sort", keys, max: (words.take("MAX") && words.integer("MAX")) || Infinity });
+      add({ kind: "sort", keys, max: words.take("MAX") ? words.integer("MAX") || Infinity : undefined });
     },
     LIMIT: (option) => add({ kind: "limit", offset: words.integer(option), count: words.integer(option) }),
     GROUPBY(option) {
@@ -267,4 +271,15 @@ export function parseAggregate(list: readonly ByteString[], only?: readonly stri
   if (steps.length > MAX_STEPS) throw refusal(`An aggregation has at most ${MAX_STEPS} steps`);
   request.steps.push(...steps.map((make) => make()));
   return request;
+}
+
+/** Without MAX, LIMIT or a cursor, a SORTBY after the last GROUPBY returns ten rows. Returns the words of FT.AGGREGATE that say so. */
+export function withDefaultLimit(list: readonly ByteString[]): readonly ByteString[] {
+  const { steps, cursor } = parseAggregate(list);
+  const last = steps.slice(steps.findLastIndex(({ kind }) => kind === "group") + 1);
+  const isBounded = last.some(
+    (step) => step.kind === "limit" || (step.kind === "sort" && step.max !== undefined),
+  );
+  const needsLimit = cursor === undefined && !isBounded && last.some(({ kind }) => kind === "sort");
+  return needsLimit ? [...list, "LIMIT", "0", "10"] : list;
 }

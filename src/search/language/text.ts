@@ -1,4 +1,4 @@
-// Divides text into words. Documents and queries use the same rules. All text is UTF-8 in ByteStrings.
+// Languages, cases, stems and sounds. All text is UTF-8 in ByteStrings.
 
 import { searchAddon } from "../../addon/index";
 import { bytesOf } from "../../base/index";
@@ -16,13 +16,6 @@ export const DEFAULT_STOPWORDS: readonly ByteString[] = (
   "a an and are as at be but by for if in into is it no not of on or such that the their then there these they this to " +
   "was will with"
 ).split(" ");
-
-/** Letters, digits, the underscore, anything beyond ASCII, and any character after a backslash. */
-export const WORD = String.raw`(?:[\w\x80-\xff]|\\[^])+`;
-/** A longer word is divided, so that the regular expression needs little memory. */
-const WORDS = new RegExp(WORD.replace(/\+$/, "{1,4096}"), "g");
-/** Chinese has no spaces, so each character counts as a word. A query finds them as a phrase. */
-const CHINESE_WORDS = /[\xe3-\xe9][\x80-\xbf]{2}|(?:[\w\xc2-\xe2\xea-\xf4][\x80-\xbf]{0,3}|\\[^]){1,4096}/g;
 
 const SOUNDING_BYTES = { least: 3, most: 100 };
 
@@ -43,7 +36,7 @@ export function toUtf8(text: string): ByteString {
   return isAscii(text) ? text : Buffer.from(text).toString("latin1");
 }
 
-function isAscii(text: string): boolean {
+export function isAscii(text: string): boolean {
   return !/[\x80-\uffff]/.test(text);
 }
 
@@ -58,27 +51,6 @@ export function lowerCase(bytes: ByteString): ByteString {
 
 export function unescaped(text: ByteString): ByteString {
   return text.includes("\\") ? text.replace(/\\([^])/g, "$1") : text;
-}
-
-/** The words as they are written, with their places. */
-export function wordsIn(text: ByteString, language: string): IterableIterator<RegExpMatchArray> {
-  return text.matchAll(language === "chinese" ? CHINESE_WORDS : WORDS);
-}
-
-/** The words in lower case, with their escapes. */
-export function writtenWords(text: ByteString, language: string): readonly ByteString[] {
-  return lowerCase(text).match(language === "chinese" ? CHINESE_WORDS : WORDS) ?? [];
-}
-
-/** The words in lower case, without stop words. */
-export function wordsOf(
-  text: ByteString,
-  language: string,
-  stopwords: ReadonlySet<ByteString>,
-): ByteString[] {
-  return writtenWords(text, language)
-    .map(unescaped)
-    .filter((word) => !stopwords.has(word));
 }
 
 export function stemOf(word: ByteString, language: string): ByteString {

@@ -1,4 +1,4 @@
-// Reads the vectors of documents and queries. Whatever their type, they are searched as 32-bit floats.
+// Reads the vectors of documents and queries. They are stored in their own type, or FLOAT64 as FLOAT32, and compared as 32-bit floats.
 
 import { bytesOf } from "../../base/index";
 import type { ByteString } from "../../base/index";
@@ -20,6 +20,29 @@ function brainFloat(bits: number): number {
   return SCRATCH.readFloatLE();
 }
 
+function halfFloatBits(number: number): number {
+  const size = Math.abs(number);
+  const exponent = Math.max(-14, Math.floor(Math.log2(size)));
+  const bits = Math.min(0x7c00, (exponent + 14) * 1024 + Math.round(size * 2 ** (10 - exponent)));
+  return number < 0 ? bits | 0x8000 : bits;
+}
+
+function brainFloatBits(number: number): number {
+  return (new Uint32Array(Float32Array.of(number).buffer)[0]! + 0x8000) >>> 16;
+}
+
+function exactly(integers: Int8Array | Uint8Array, list: readonly number[]): Buffer | undefined {
+  return list.every((each, at) => each === integers[at]) ? Buffer.from(integers.buffer) : undefined;
+}
+
+/** Writes numbers in a type of less than 32 bits. */
+const NARROW_TYPES: Partial<Record<VectorSpec["type"], (list: readonly number[]) => Buffer | undefined>> = {
+  FLOAT16: (list) => Buffer.from(Uint16Array.from(list, halfFloatBits).buffer),
+  BFLOAT16: (list) => Buffer.from(Uint16Array.from(list, brainFloatBits).buffer),
+  INT8: (list) => exactly(Int8Array.from(list), list),
+  UINT8: (list) => exactly(Uint8Array.from(list), list),
+};
+
 type Reading = readonly [bytes: number, read: (bytes: ArrayBuffer) => Float32Array];
 
 const TYPES: Readonly<Record<VectorSpec["type"], Reading>> = {
@@ -36,13 +59,37 @@ export function vectorOfBlob(spec: VectorSpec, blob: ByteString): Float32Array |
   const [bytes, read] = TYPES[spec.type];
   const expected = bytes * spec.dimensions;
   if (blob.length !== expected) return `the vector has ${blob.length} bytes instead of ${expected}`;
-  return prepared(spec, read(new Uint8Array(bytesOf(blob)).buffer));
+  const buffer = new ArrayBuffer(expected);
+  Buffer.from(buffer).write(blob, "latin1");
+  return prepared(spec, read(buffer));
 }
 
-export function vectorOfList(spec: VectorSpec, list: readonly unknown[]): Float32Array | string {
-  if (list.length !== spec.dimensions || !list.every((each) => typeof each === "number"))
+/** The bytes that an index stores for the blob of a hash, or for an array of JSON. Returns a sentence if that is no such vector. */
+export function storedVectorOf(
+  spec: VectorSpec,
+  given: ByteString | readonly unknown[],
+): Uint8Array | string {
+  const narrow = NARROW_TYPES[spec.type];
+  if (
+    typeof given !== "string" &&
+    (given.length !== spec.dimensions || !given.every((each) => typeof each === "number"))
+  )
     return `the vector is not an array of ${spec.dimensions} numbers`;
-  return prepared(spec, Float32Array.from(list));
+  if (narrow === undefined) {
+    const vector =
+      typeof given === "string"
+        ? vectorOfBlob(spec, given)
+        : prepared(spec, Float32Array.from(given as number[]));
+    return typeof vector === "string" ? vector : new Uint8Array(vector.buffer);
+  }
+  const bytes = typeof given === "string" ? bytesOf(given) : narrow(given as number[]);
+  if (bytes === undefined) return `the vector has a number that is no ${spec.type}`;
+  // The length of a narrow vector is corrected when it is compared, which needs the same room as an inner product.
+  const checked = vectorOfBlob(
+    spec.metric === "COSINE" ? { ...spec, metric: "IP" } : spec,
+    bytes.toString("latin1"),
+  );
+  return typeof checked === "string" ? checked : bytes;
 }
 
 /** For the cosine, a vector gets the length 1. So the inner product is enough. */
@@ -53,5 +100,6 @@ function prepared({ metric }: VectorSpec, vector: Float32Array): Float32Array | 
   if (metric === "IP" && squares > MAX_SQUARES) return "the vector is too long for distances of 32 bits";
   if (metric !== "COSINE" || squares === 0) return vector;
   const length = Math.sqrt(squares);
-  return vector.map((each) => each / length);
+  for (let at = 0; at < vector.length; at++) vector[at]! /= length;
+  return vector;
 }

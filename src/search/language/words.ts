@@ -12,8 +12,27 @@ export function unsupported(option: ByteString): BasaltError {
   return refusal(`${shown(option)} is not supported`);
 }
 
+export function noSuchIndex(): BasaltError {
+  return new BasaltError("SEARCH_NO_INDEX", "Unknown index name");
+}
+
 export function timeout(): BasaltError {
   return new BasaltError("SEARCH_TIMEOUT", "Timeout limit was reached");
+}
+
+/** Such an error is for the client. Any other one is a bug. */
+export function isSearchError(error: unknown): error is BasaltError {
+  return error instanceof BasaltError && /^(SEARCH|ADDON)_/.test(error.code);
+}
+
+/** The addon has the same text. */
+export function tooMuchMemory(): BasaltError {
+  return refusal("The query needs more memory than search has. Narrow it, or raise --memory");
+}
+
+/** The files of an index cannot be trusted. They are deleted, and built again. */
+export function damage(message: string): BasaltError {
+  return new BasaltError("SEARCH_DAMAGED", message);
 }
 
 /** A word of the client within an error. */

@@ -4,53 +4,33 @@
 //   APPLY      runs it
 //   GROUPBY    the states of its groups      merges the states
 //   SORTBY                                   runs it
-//
-// Rows travel as lines of JSON, so that only threads parse many of them.
 
 import { bytesOf } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { ROW_BIRTH, ROW_ID } from "../language/reducers";
 import type { AggregateRequest, SortKey, Step } from "../language/requests";
-import { compareValues, decodeJson, encodeJson, isList, isTrue } from "../language/values";
+import { compareValues, encodeJson, isList, isTrue } from "../language/values";
 import type { Row, Value } from "../language/values";
 import { refusal } from "../language/words";
 import { firstOf } from "./hits";
+import { MAX_ROWS, linesIn, rowsIn, toLines, tooLarge } from "./lines";
+import { comparePositions, isRowByRow, lowestPosition, pagingOf, positionIn } from "./paging";
+import type { PageRequest, Position } from "./paging";
 
-/** For the rows that are sorted, and for groups. */
-const MAX_ROWS = 1_000_000;
-export const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 /** The distance of KNN. */
 export const ROW_DISTANCE = "\0distance";
+/** Before the name of a property: the text that the reply shows in place of its value. */
+export const ROW_SHOWN = "\0shown";
+
+/** Lines of rows, or of groups. */
+export interface Lines {
+  readonly lines: Uint8Array;
+  /** Only for a page: further rows may come after this position. */
+  readonly upTo?: Position | undefined;
+}
 
 type Grouping = Extract<Step, { kind: "group" }>;
 type Group = readonly [values: readonly Value[], states: unknown[]];
-
-export function tooLarge(): Error {
-  return refusal(
-    `The result exceeds ${MAX_ROWS} rows or ${MAX_ANSWER_BYTES} bytes. Narrow the query, or add LIMIT`,
-  );
-}
-
-export function toLines(items: Iterable<unknown>): Buffer {
-  let text = "";
-  for (const item of items) {
-    text += `${encodeJson(item instanceof Map ? [...item] : item)}\n`;
-    if (text.length > MAX_ANSWER_BYTES) throw tooLarge();
-  }
-  return bytesOf(text);
-}
-
-/** The lines from this offset on, each with the offset after it. */
-export function* linesIn(bytes: Uint8Array, from = 0): Generator<readonly [item: unknown, end: number]> {
-  const lines = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  for (let end = lines.indexOf(10, from); end >= 0; end = lines.indexOf(10, from))
-    yield [decodeJson(lines.toString("latin1", from, end)), (from = end + 1)];
-}
-
-export function* rowsIn(parts: readonly Uint8Array[]): Generator<Row> {
-  for (const part of parts)
-    for (const [entries] of linesIn(part)) yield new Map(entries as [ByteString, Value][]);
-}
 
 /** The properties that the steps read from documents, in the order of their first use. Throws a refusal for one that a GROUPBY has dropped. */
 export function propertiesRead({ steps }: AggregateRequest): readonly ByteString[] {
@@ -90,22 +70,57 @@ export class Pipeline {
   ) {
     const keys = [{ name: ROW_DISTANCE, isDescending: false }];
     this.steps = nearest === undefined ? steps : [{ kind: "sort", keys, max: nearest }, ...steps];
-    const joint = this.steps.findIndex((step) => !("expression" in step));
+    const joint = this.steps.findIndex((step) => !isRowByRow(step));
     this.joint = joint < 0 ? this.steps.length : joint;
   }
 
-  /** How many matches the steps can use. */
-  get mostRows(): number {
-    const [first] = this.steps;
-    return first?.kind === "limit" ? first.offset + first.count : Infinity;
-  }
-
-  onShard(source: Iterable<Row>): Buffer {
-    const rows = this.run(source, 0, this.joint);
+  /** `earlier` is the result for the rows that came before these. */
+  onShard(source: Iterable<Row>, earlier: Uint8Array = new Uint8Array()): Buffer {
+    const own = this.run(source, 0, this.joint);
     const step = this.steps[this.joint];
-    if (step?.kind === "group") return toLines(this.mergedGroups(step, groupsOf(step, rows)));
+    if (step?.kind === "group")
+      return toLines(this.mergedGroups(step, chained(groupsIn([earlier]), groupsOf(step, own))));
+    const rows = chained(rowsIn([earlier]), own);
     if (step?.kind === "limit") return toLines(limited(rows, 0, step.offset + step.count));
     return toLines(step === undefined ? rows : this.run(rows, this.joint, this.joint + 1));
+  }
+
+  /** The same for a page. Rows after `earlier.upTo` do not count. Those that `areOrdered` are read only as far as they are needed. */
+  pageOnShard(source: Iterable<Row>, page: PageRequest, earlier: Lines, areOrdered: boolean): Lines {
+    const { keys } = pagingOf(this.steps)!;
+    const isWithin = (row: Row): boolean =>
+      (page.after === undefined || comparePositions(keys, positionIn(keys, row), page.after) > 0) &&
+      (earlier.upTo === undefined || comparePositions(keys, positionIn(keys, row), earlier.upTo) <= 0);
+    const all = chained(rowsIn([earlier.lines]), kept(this.run(source, 0, this.joint), isWithin));
+    const lines: ByteString[] = [];
+    let [bytes, last]: [number, Row | undefined] = [0, undefined];
+    for (const row of areOrdered ? all : firstOf(all, page.rows + 1, this.orderOf(keys))) {
+      if (lines.length === page.rows || bytes >= page.bytes)
+        return { lines: bytesOf(lines.join("")), upTo: positionIn(keys, last!) };
+      lines.push(`${encodeJson([...row])}\n`);
+      bytes += lines.at(-1)!.length;
+      last = row;
+    }
+    return { lines: bytesOf(lines.join("")), upTo: earlier.upTo };
+  }
+
+  /** The rows of the reply for one page. `passed` counts the rows of earlier pages, also those before the window. */
+  finishPage(parts: readonly Lines[], passed: number): Lines & { readonly passed: number } {
+    const { keys, window, rest } = pagingOf(this.steps)!;
+    const upTo = lowestPosition(
+      keys,
+      parts.map((part) => part.upTo),
+    );
+    const isKnown = (row: Row): boolean =>
+      upTo === undefined || comparePositions(keys, positionIn(keys, row), upTo) <= 0;
+    const known = [...kept(rowsIn(parts.map(({ lines }) => lines)), isKnown)].sort(this.orderOf(keys));
+    let rows: Iterable<Row> = known.slice(Math.max(0, window[0] - passed), window[1] - passed);
+    for (const step of this.steps.slice(rest).filter(isRowByRow)) rows = this.step(step, Infinity, rows);
+    return {
+      lines: toLines(shown(rows)),
+      upTo: passed + known.length < window[1] ? upTo : undefined,
+      passed: passed + known.length,
+    };
   }
 
   /** The rows of the reply. */
@@ -113,21 +128,24 @@ export class Pipeline {
     const { joint, steps } = this;
     const step = steps[joint];
     if (step?.kind !== "group") return toLines(shown(this.run(rowsIn(parts), joint, steps.length)));
-    const groups = parts.flatMap((part) => Array.from(linesIn(part), ([group]) => group as Group));
-    return toLines(shown(this.run(this.groupRows(step, groups), joint + 1, steps.length)));
+    return toLines(shown(this.run(this.groupRows(step, groupsIn(parts)), joint + 1, steps.length)));
   }
 
   private run(source: Iterable<Row>, from: number, to: number): Iterable<Row> {
     let rows = source;
-    for (let at = from; at < to; at++) rows = this.step(this.steps[at]!, this.steps[at + 1], rows);
+    for (let at = from; at < to; at++) {
+      const next = this.steps.slice(at + 1).find(({ kind }) => kind !== "apply");
+      rows = this.step(this.steps[at]!, next?.kind === "limit" ? next.offset + next.count : Infinity, rows);
+    }
     return rows;
   }
 
-  private *step(step: Step, next: Step | undefined, rows: Iterable<Row>): Generator<Row, void> {
+  /** Later steps use only the first `most` rows. */
+  private *step(step: Step, most: number, rows: Iterable<Row>): Generator<Row, void> {
     if (step.kind === "limit") return yield* limited(rows, step.offset, step.count);
     if (step.kind === "group") return yield* this.groupRows(step, groupsOf(step, rows));
     if (step.kind === "sort") {
-      const wanted = Math.min(step.max, next?.kind === "limit" ? next.offset + next.count : Infinity);
+      const wanted = Math.min(step.max ?? Infinity, most);
       for (const row of firstOf(wanted > MAX_ROWS ? bounded(rows) : rows, wanted, this.orderOf(step.keys))) {
         row.delete(ROW_BIRTH);
         yield row;
@@ -137,8 +155,8 @@ export class Pipeline {
     for (const row of rows) {
       this.check();
       const value = step.expression.evaluate(row);
-      if (step.kind === "apply") yield row.set(step.name, value);
-      else if (isTrue(value)) yield row;
+      if (step.kind === "apply") row.set(step.name, value).delete(ROW_SHOWN + step.name);
+      if (step.kind === "apply" || isTrue(value)) yield row;
     }
   }
 
@@ -194,6 +212,19 @@ function* combinations(
   for (const item of isList(value) ? value : [value]) yield* combinations(all, [...chosen, item]);
 }
 
+function* groupsIn(parts: readonly Uint8Array[]): Generator<Group> {
+  for (const part of parts) for (const group of linesIn(part)) yield group as Group;
+}
+
+function* chained<Item>(first: Iterable<Item>, second: Iterable<Item>): Generator<Item> {
+  yield* first;
+  yield* second;
+}
+
+function* kept(rows: Iterable<Row>, keeps: (row: Row) => boolean): Generator<Row> {
+  for (const row of rows) if (keeps(row)) yield row;
+}
+
 function* limited(rows: Iterable<Row>, offset: number, count: number): Generator<Row, void> {
   let seen = 0;
   for (const row of rows) {
@@ -214,6 +245,8 @@ function* shown(rows: Iterable<Row>): Generator<Row> {
   for (const row of rows) {
     row.delete(ROW_ID);
     row.delete(ROW_DISTANCE);
+    for (const [name, text] of row)
+      if (name.startsWith(ROW_SHOWN)) row.set(name.slice(ROW_SHOWN.length), text).delete(name);
     yield row;
   }
 }

@@ -21,6 +21,7 @@ const ON_INDEX = [
   "aggregate",
   "aliasupdate",
   "del",
+  "drop",
   "dropindex",
   "get",
   "mget",

@@ -519,3 +519,153 @@ test("an index needs cluster level 5", () => {
   expect(client.call("FT.CREATE", "i", "SCHEMA", "a", "TAG")).toContain("level 5");
   expect(client.call("FT.SEARCH", "i", "*")).toBe("Unknown index name");
 });
+
+test("FT.DROP keeps the documents only with KEEPDOCS, also in a transaction", () => {
+  const { run } = newShop();
+  for (const name of ["a", "b"]) run(`FT.CREATE ${name} SCHEMA price NUMERIC`);
+  expect(["FT.DROP a KEEPDOCS", "DBSIZE", "MULTI", "FT.DROP b", "EXEC", "DBSIZE"].map(run)).toEqual([
+    "OK",
+    3,
+    "OK",
+    "QUEUED",
+    ["OK"],
+    0,
+  ]);
+  expect(["FT.DROP a", "FT.DROPINDEX a DD"].map(run)).toEqual(["Unknown index name", "Unknown index name"]);
+});
+
+test("DD also deletes a document that the index has left out", () => {
+  const { run } = newShop();
+  run("HSET b:1 price much");
+  expect(["FT.DROPINDEX books DD", "DBSIZE"].map(run)).toEqual(["OK", 0]);
+});
+
+test("with SKIPINITIALSCAN, an index has the keys that are written after it", () => {
+  const { run } = newShop();
+  run("FT.CREATE later SKIPINITIALSCAN SCHEMA price NUMERIC");
+  run("HSET b:2 year 1855");
+  run("HSET b:4 price 1");
+  expect(run("FT.SEARCH later * NOCONTENT")).toEqual([2, "b:2", "b:4"]);
+  expect(run("FT.ALTER later SKIPINITIALSCAN SCHEMA ADD year NUMERIC")).toBe("OK");
+  expect(run("FT.SEARCH later * LIMIT 0 0")).toEqual([4]);
+});
+
+test("the earlier definition answers until an altered index is built", () => {
+  const { node, run } = newShop();
+  run("FT.SEARCH books *");
+  const { indexes } = node.server.search.loaded;
+  const [thread] = indexes["threads"].all;
+  const call = thread!.call.bind(thread);
+  let isDiskShort = true;
+  // The new definition finds no room on the disk.
+  thread!.call = (name, input, done) =>
+    call(name, input, (outcome) => {
+      if ("output" in outcome && ["open", "update", "chore"].includes(name))
+        Object.assign(outcome.output as object, { isDiskShort });
+      done(outcome);
+    });
+  for (const line of [
+    "FT.ALTER books SCHEMA ADD year NUMERIC",
+    "FT.INFO books",
+    "FT.ALTER books SCHEMA ADD x TAG",
+    "HSET b:4 title north",
+  ])
+    run(line);
+  expect(run("FT.SEARCH books @title:north LIMIT 0 0")).toEqual([3]);
+  expect(run("FT.SEARCH books '@year:[0 1900]'")).toMatch(/^TRYAGAIN .* paused .* min-free-disk/);
+  expect(infoOf(run("FT.INFO books"))).toMatchObject({ num_docs: 4, indexing: 1, indexing_paused: 1 });
+  expect(indexes.figures.map(({ state }) => state)).toEqual(["replaced", "paused"]);
+  isDiskShort = false;
+  node.advance(5000);
+  indexes.tick();
+  node.kv.scheduler.pass(1);
+  expect(run("FT.SEARCH books '@year:[0 1900]' NOCONTENT")).toEqual([1, "b:2"]);
+  indexes.tick();
+  expect(indexes.figures.map(({ state }) => state)).toEqual(["ready"]);
+});
+
+test("from dialect 3 on, LOAD shows all values of a path, and steps use the first", () => {
+  const { run } = newShop();
+  run(`JSON.SET j $ '{"sizes":[4,9],"names":["a","b"]}'`);
+  run("FT.CREATE j ON JSON SCHEMA $.sizes[*] AS size NUMERIC");
+  const steps = "LOAD 4 @size $.names[*] AS name APPLY @size*2 AS double";
+  expect(run(`FT.AGGREGATE j * ${steps} DIALECT 3`)).toEqual([
+    1,
+    ["size", "[4,9]", "name", '["a","b"]', "double", "8"],
+  ]);
+  expect(run(`FT.AGGREGATE j * ${steps} DIALECT 2`)).toEqual([1, ["size", "4", "name", "a", "double", "8"]]);
+});
+
+describe.each(["FLAT", "HNSW"])("%s vectors", (algorithm) => {
+  test.each(["$.parts[*]", "$.parts", "$..parts[*]"])(
+    "a document is as near as the nearest of those in %s",
+    (path) => {
+      const { client, run } = newShop();
+      run(
+        `FT.CREATE j ON JSON SCHEMA ${path} AS v VECTOR ${algorithm} 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2`,
+      );
+      for (const [key, parts] of Object.entries({
+        a: "[[9,9],[0,1],[1,0]]",
+        b: "[[2,0]]",
+        c: "[[3,0],null]",
+        d: "[]",
+      }))
+        run(`JSON.SET ${key} $ {"parts":${parts}}`);
+      const ask = (query: string): Reply =>
+        client.call(
+          "FT.SEARCH",
+          "j",
+          query,
+          "RETURN",
+          1,
+          "d",
+          "PARAMS",
+          2,
+          "v",
+          blobOf([0, 0]),
+          "DIALECT",
+          2,
+        );
+      const policy = algorithm === "HNSW" ? "BATCHES" : "ADHOC_BF";
+      expect(ask(`*=>[KNN 2 @v $v AS d HYBRID_POLICY ${policy}]`)).toEqual([
+        2,
+        "a",
+        ["d", "1"],
+        "b",
+        ["d", "4"],
+      ]);
+      expect(ask("@v:[VECTOR_RANGE 1 $v]=>{$yield_distance_as:d}")).toEqual([1, "a", ["d", "1"]]);
+      expect(infoOf(run("FT.INFO j"))).toMatchObject({ num_docs: 4, hash_indexing_failures: 0 });
+    },
+  );
+
+  test.each([
+    ["FLOAT64", Buffer.from(Float64Array.of(4, 0).buffer)],
+    ["FLOAT16", Buffer.from([0, 0x44, 0, 0])],
+    ["BFLOAT16", Buffer.from([0x80, 0x40, 0, 0])],
+    ["INT8", Buffer.from([4, 0])],
+    ["UINT8", Buffer.from([4, 0])],
+  ])("the type %s has the distances of its numbers", (type, query) => {
+    const { client, run } = newShop();
+    run(`JSON.SET j $ [${type === "UINT8" ? 3 : -3},4]`);
+    const distances = ["L2", "IP", "COSINE"].map((metric) => {
+      run(
+        `FT.CREATE ${metric} ON JSON SCHEMA $ AS v VECTOR ${algorithm} 6 TYPE ${type} DIM 2 DISTANCE_METRIC ${metric}`,
+      );
+      const reply = client.call(
+        "FT.SEARCH",
+        metric,
+        "*=>[KNN 1 @v $v AS d]",
+        "RETURN",
+        1,
+        "d",
+        "PARAMS",
+        2,
+        "v",
+        query.toString("latin1"),
+      ) as Reply[][];
+      return Number(Number(reply[2]![1]).toFixed(5));
+    });
+    expect(distances).toEqual(type === "UINT8" ? [17, -11, 0.4] : [65, 13, 1.6]);
+  });
+});

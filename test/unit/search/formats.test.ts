@@ -9,18 +9,19 @@ import {
   checkIndexList,
   decodeIndexList,
   encodeIndexList,
-} from "../../../src/adapters/redis/search/index-list";
-import type { ListedIndex } from "../../../src/adapters/redis/search/index-list";
-import { SEARCH_SERVICE } from "../../../src/adapters/redis/search/search-messages";
-import type { Answer, Question } from "../../../src/adapters/redis/search/search-messages";
+} from "../../../src/search/replicas/index-list";
+import type { ListedIndex } from "../../../src/search/replicas/index-list";
+import { SEARCH_SERVICE } from "../../../src/search/cluster/search-messages";
+import type { Answer, Question } from "../../../src/search/cluster/search-messages";
 import { textOf, vectorsFolder } from "../vectors";
 
 type WithBytes<T> = T & { readonly bytes: string };
 
-const { list, dictionaries, questions, answers } = JSON.parse(
+const { list, altered, dictionaries, questions, answers } = JSON.parse(
   readFileSync(join(vectorsFolder(), "search.json"), "utf8"),
 ) as {
   list: WithBytes<{ key: string; indexes: ListedIndex[] }>;
+  altered: WithBytes<{ indexes: ListedIndex[] }>;
   dictionaries: WithBytes<{ key: string; all: [string, string[]][] }>;
   questions: WithBytes<Question>[];
   answers: WithBytes<Answer>[];
@@ -32,13 +33,18 @@ test("the list of indexes", () => {
   expect(decodeIndexList(textOf(list.bytes))).toEqual(list.indexes);
 });
 
+test("the list with an altered index", () => {
+  expect(encodeIndexList(altered.indexes)).toBe(textOf(altered.bytes));
+  expect(decodeIndexList(textOf(altered.bytes))).toEqual(altered.indexes);
+});
+
 test("the dictionaries", () => {
   const { key, all, bytes } = dictionaries;
   expect([DICTIONARIES_ROW, encodeDictionaries(all)]).toEqual([key, bytes].map(textOf));
   expect(decodeDictionaries(textOf(bytes))).toEqual(all);
 });
 
-test.each([{ id: "../../elsewhere" }, { words: ["SCHEMA"] }, { aliases: [1] }])(
+test.each([{ id: "../../elsewhere" }, { words: ["SCHEMA"] }, { aliases: [1] }, { earlier: [["..", 3]] }])(
   "a list with %j is refused",
   (damage) => {
     expect(() => checkIndexList(encodeIndexList([{ ...list.indexes[0], ...damage } as ListedIndex]))).toThrow(

@@ -110,6 +110,8 @@ export class CommandExecution {
       }
       if (definition.kind === "evaluated" && definition.askFirst !== undefined)
         return this.askFirst(command, definition.askFirst);
+      const parts = definition.kind === "evaluated" ? definition.inParts?.(this.connection) : undefined;
+      if (parts !== undefined) return this.runSteps(command, parts);
     }
     if (this.connection.spansGroups) return this.runOverGroups(command);
     if (definition.kind === "evaluated") return this.evaluate(command, 0);

@@ -4,7 +4,7 @@ import { OwnedView, PinnedReader, answersOf, hasUsableReplica } from "../../../k
 import type { Evaluator, LongReadClient, Placement, ReadView, Site, Steps } from "../../../kv/index";
 import type { KeySet } from "../../../routing/index";
 import type { AskingClient, CommandForwarder } from "../forwarding/command-forwarder";
-import type { OwningView } from "./coverage";
+import type { OwningView } from "../../../routing/index";
 import type { GroupView } from "./group-view";
 import { readPoints } from "./read-points";
 import type { ReadPoint, TimeUse } from "./read-points";

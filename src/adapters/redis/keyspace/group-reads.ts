@@ -2,6 +2,7 @@
 // when the command arrived (read-points.ts), and that have each slot exactly once (coverage.ts).
 import { Level } from "../../../base/index";
 import type { Clock, ClusterLevel } from "../../../base/index";
+import { coverAllSlots } from "../../../routing/index";
 import { AllKeysLock } from "../../../transactions/index";
 import { answerOf, answersOf, hasUsableReplica } from "../../../kv/index";
 import type { Coordinator, LockEvent } from "../../../transactions/index";
@@ -9,7 +10,6 @@ import type { LongReadClient, Site, Steps } from "../../../kv/index";
 import type { LeaderWaits } from "../../../dispatch/index";
 import type { Route } from "../../../routing/index";
 import type { AskingClient } from "../forwarding/command-forwarder";
-import { coverAllSlots } from "./coverage";
 import { GroupPins, release } from "./group-pins";
 import type { Freshness, GroupPinsOptions, PinnedGroup } from "./group-pins";
 import type { GroupView } from "./group-view";

@@ -4,7 +4,8 @@
 import { Level } from "../../../base/index";
 import { ERR_MAX_CLIENTS, ERR_NOT_PROPOSED } from "../dispatch-errors";
 import { ERR_SELECT_IN_CLUSTER } from "../errors";
-import type { RedisServer } from "../redis-server";
+import type { ClientList } from "../client-list";
+import type { DataServer } from "../table/data-context";
 import { isDatabase } from "../commands/integer-arguments";
 import { failure } from "./request-outcome";
 import type { RequestFailure, RequestOutcome } from "./request-outcome";
@@ -13,12 +14,19 @@ import type { CommandRequest, RequestScope } from "./request-socket";
 
 const MAX_IDLE_SOCKETS = 256;
 
+interface RequestServer extends Pick<DataServer, "level" | "settings"> {
+  readonly clientList: ClientList;
+  readonly database: { readonly isStopped: boolean };
+  readonly parserLimitsVersion: number;
+  readonly program: Pick<RequestScope, "pool">;
+}
+
 export class CommandRequests {
   private readonly idle: RequestSocket[] = [];
   private readonly scope: RequestScope;
   private limitsVersion = 0;
 
-  constructor(private readonly server: RedisServer) {
+  constructor(private readonly server: RequestServer) {
     this.scope = {
       pool: server.program.pool,
       heldBytes: 0,

@@ -44,6 +44,8 @@ export interface Evaluation<Context> {
   readonly withoutLeader?: (context: Context) => boolean;
   /** Is tried first, on the client's node. If it gives a reply, the command needs no evaluation. */
   readonly askFirst?: (context: Context, answered: (reply: ByteString | undefined) => void) => void;
+  /** Is tried first outside a transaction, on the client's node. The steps that it may return replace the evaluation, and send commands of their own. */
+  readonly inParts?: (context: Context) => Steps | undefined;
   /** For commands over all keys. Replaces `run` if the keys belong to several groups, and receives a view of each group. */
   readonly runOverGroups?: (context: Context, views: readonly GroupView[]) => Steps;
 }
@@ -165,7 +167,7 @@ const COPYING_ROWS: ReadonlySet<string> = new Set(["rename", "renamenx", "move"]
 const CHANGING_ALL_GROUPS: ReadonlySet<string> = new Set([
   ...["flushall", "flushdb", "swapdb", "script|load", "script|flush"],
   ...["function|load", "function|delete", "function|flush", "function|restore"],
-  ...["ft.create", "ft.alter", "ft.dropindex", "ft.synupdate", "ft.dictadd", "ft.dictdel"],
+  ...["ft.create", "ft.alter", "ft.drop", "ft.dropindex", "ft.synupdate", "ft.dictadd", "ft.dictdel"],
   ...["ft.aliasadd", "ft.aliasupdate", "ft.aliasdel"],
 ]);
 
@@ -278,7 +280,11 @@ export class Command<Context = never> {
     this.isShort = spec.function.kind === "evaluated" && (this.isFast || name === "set");
     // The replies of a pipeline pass the audit log by.
     this.isPipelined =
-      this.touchesKeys && spec.function.kind === "evaluated" && !this.mayBlock && !this.isAudited;
+      this.touchesKeys &&
+      spec.function.kind === "evaluated" &&
+      spec.function.inParts === undefined &&
+      !this.mayBlock &&
+      !this.isAudited;
     this.isShared = this.isPipelined && this.hasOneKey && !this.hasMovableKeys;
     this.isStandIn = isStandIn;
   }

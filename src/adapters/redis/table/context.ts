@@ -4,7 +4,7 @@
 //   type SlowLogContext = AllCoresContext & ContextWith<"name", "clock">;
 //
 // Commands import these types instead of the classes `RedisServer` and `Connection`, which avoids import cycles.
-import type { SearchLoader } from "../search/search-loader";
+import type { SearchLoader } from "../../../search/index";
 import type * as generic from "./command";
 import type { Database } from "../../../database/index";
 import type {
@@ -21,6 +21,7 @@ import type { Ports } from "../sockets/ports";
 import type { Program } from "../program";
 import type { Arguments, CommandParser } from "../../../resp/index";
 import type { User } from "../../../access/index";
+import type { ByteString } from "../../../base/index";
 import type { CoreQuestion, Cores } from "../cluster/cores";
 import type { Checkpoints } from "../accounting/checkpoints";
 import type { CommandAccounting } from "../accounting/command-accounting";
@@ -39,6 +40,7 @@ import type { CommandForwarder } from "../forwarding/command-forwarder";
 import type { Publisher } from "../pubsub/publisher";
 import type { RemoteSubscriptions } from "../pubsub/remote-subscriptions";
 import type { Subscriptions } from "../pubsub/subscriptions";
+import type { RequestOutcome } from "../requests/request-outcome";
 import type { ScriptEngine } from "../scripting/script-engine";
 import type { RemoteChanges } from "../tracking/remote-changes";
 import type { Tracking } from "../tracking/tracking";
@@ -87,6 +89,13 @@ export interface ServerServices extends DataServer, NodeServices, ClusterService
   readonly keySampler: KeySampler;
   readonly clients: ReadonlyMap<number, OtherClient>;
   readonly pause: ClientPause;
+  /** Runs a command, or several as a transaction, in database 0 and on a connection of their own. */
+  runRequest(
+    commands: readonly (readonly ByteString[])[],
+    user: User,
+    remoteAddress: string,
+    done: (outcome: RequestOutcome) => void,
+  ): void;
 }
 
 type Shared = Database["options"];

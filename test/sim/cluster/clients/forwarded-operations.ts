@@ -58,7 +58,9 @@ export class ForwardedOperations {
       return this.shared.sending;
     }
     if (request.isInquiry === true || request.operation !== undefined) return [];
-    const isLocal = process.server.clients.get(client.connection)?.socket instanceof LocalClient;
+    const connection = process.server.clients.get(client.connection);
+    // FT.DROPINDEX DD sends requests of its own.
+    const isLocal = connection?.socket instanceof LocalClient || connection?.isRequest === true;
     if (isLocal || request.command.includes(READPOINT)) {
       const unrecorded = Array.from({ length: isLocal ? count : 1 }, unrecordedOperation);
       this.operations.set(request, unrecorded);

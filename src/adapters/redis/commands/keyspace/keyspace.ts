@@ -14,7 +14,7 @@ import {
   ERR_SYNTAX,
 } from "../../errors";
 import type { GroupView } from "../../keyspace/group-view";
-import { dropIndexes } from "../../search/index-list";
+import { dropIndexes } from "../../../../search/index";
 import type { Evaluation } from "../../table/command";
 import type { ContextWith } from "../../table/context";
 import type { DataContext, DataFunction } from "../../table/data-context";

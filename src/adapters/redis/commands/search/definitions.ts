@@ -1,34 +1,34 @@
 // The commands that change and list the definitions of indexes. A change is one transaction over all shards.
 
-import { BasaltError, Level, bytesOf } from "../../../../base/index";
+import { Level, bytesOf } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import { loaded } from "../../../../kv/index";
-import type { Page, Steps } from "../../../../kv/index";
+import type { Steps } from "../../../../kv/index";
 import {
+  INDEX_LIST_ROW,
   Words,
-  coversKey,
+  decodeIndexList,
+  encodeIndexList,
+  indexNamed,
   lowerCase,
-  membership,
+  noSuchIndex,
   parseDefinition,
   refusal,
-  shown,
 } from "../../../../search/index";
-import type { Definition } from "../../../../search/index";
-import { Space, databaseRange, userKeyOfHeader, versionBytes } from "../../../../storage/index";
-import { Documents, pathOf } from "../../search/documents";
-import { INDEX_LIST_ROW, decodeIndexList, encodeIndexList, indexNamed } from "../../search/index-list";
-import type { ListedIndex } from "../../search/index-list";
-import { coversPrefixes, keysAllowed } from "../../search/key-rights";
-import { NotificationClass, notify } from "../key-events";
-import { HEADER_PAGE } from "../keyspace/header-page";
+import type { ListedIndex } from "../../../../search/index";
+import { versionBytes } from "../../../../storage/index";
 import { belowLevel } from "../level";
 import { writeReply } from "../nested-replies";
 import { beforeSharedChange } from "../unkeyed-rows";
-import { ERR_INDEX_EXISTS, ERR_UNKNOWN_INDEX, wordsFrom } from "./search-context";
+import { deleteAtOnce, deletesDocuments } from "./document-deletion";
+import { pathOf } from "./documents";
+import { ERR_INDEX_EXISTS, wordsFrom } from "./search-context";
 import type { SearchContext } from "./search-context";
 
 const MAX_INDEXES = 256;
 const MAX_LIST_BYTES = 1024 * 1024;
+/** This many FT.ALTER may follow one another while the first definition still answers. */
+const MAX_EARLIER = 32;
 
 type Indexes = readonly ListedIndex[];
 
@@ -60,7 +60,7 @@ function* changeIndex(
 ): Steps {
   const indexes = yield* listToChange(context);
   const index = indexNamed(indexes, context.args.string(at));
-  if (index === undefined) return context.reply.error(ERR_UNKNOWN_INDEX);
+  if (index === undefined) throw noSuchIndex();
   store(context, change(index, indexes));
 }
 
@@ -87,64 +87,39 @@ export function* create(context: SearchContext): Steps {
   if (indexNamed(indexes, name) !== undefined) return reply.error(ERR_INDEX_EXISTS);
   const index = { ...defined(context, wordsFrom(args, 2)), name, aliases: [], synonyms: [] };
   if (!server.level.use(Level.search)) return reply.error(belowLevel(Level.search, "A search index"));
+  if (
+    parseDefinition(index.words).options.includes("SKIPINITIALSCAN") &&
+    !server.level.use(Level.searchPages)
+  )
+    return reply.error(belowLevel(Level.searchPages, "SKIPINITIALSCAN"));
   store(context, [...indexes, index]);
 }
 
 export function alter(context: SearchContext): Steps {
   const words = new Words(wordsFrom(context.args, 2));
-  words.options({}, "SCHEMA");
+  // The new definition is built from all keys, or it would lose those that the index has.
+  words.options({ SKIPINITIALSCAN: () => undefined }, "SCHEMA");
   words.choice("FT.ALTER", ["SCHEMA"]);
   words.choice("SCHEMA", ["ADD"]);
   const added = words.rest();
-  return changeIndex(context, 1, (index, all) =>
-    replaced(all, index, defined(context, [...index.words, ...added])),
-  );
+  return changeIndex(context, 1, (index, all) => {
+    const earlier = [[index.id, index.words.length] as const, ...(index.earlier ?? [])].slice(0, MAX_EARLIER);
+    return replaced(all, index, { ...defined(context, [...index.words, ...added]), earlier });
+  });
 }
 
+/** FT.DROPINDEX and FT.DROP. Outside a transaction, `deleteInBatches` takes over if they delete documents. */
 export function* dropIndex(context: SearchContext): Steps {
-  const { args, reply } = context;
-  const words = new Words(wordsFrom(args, 2));
-  const deletesDocuments = words.take("DD");
-  // redis-py has sent an empty word in place of DD.
-  words.options({ "": () => undefined });
+  const { args } = context;
+  const deletes = deletesDocuments(args);
   const indexes = yield* listToChange(context);
   const index = indexNamed(indexes, args.string(1));
-  if (index === undefined) return reply.error(ERR_UNKNOWN_INDEX);
-  if (deletesDocuments) yield* deleteDocuments(context, parseDefinition(index.words));
+  if (index === undefined) throw noSuchIndex();
+  if (deletes) yield* deleteAtOnce(context, parseDefinition(index.words));
   store(
     context,
     indexes.filter((each) => each !== index),
   );
-}
-
-/** An index may be incomplete or behind, so this reads all keys. */
-function* deleteDocuments(context: SearchContext, definition: Definition): Steps {
-  const { connection, session } = context;
-  const allowed = keysAllowed(connection.user, "ft.dropindex", "mayWrite");
-  if (allowed !== undefined && !coversPrefixes(allowed, definition.prefixes))
-    throw new BasaltError(
-      "SEARCH_FORBIDDEN",
-      "DD needs the right to write all keys with the prefixes of the index",
-    );
-  const [documents, isMember] = [new Documents(session, definition), membership(definition)];
-  const { lower, upper } = databaseRange(Space.header, session.database(0));
-  yield "long";
-  for (let next: ByteString | undefined = lower; next !== undefined;) {
-    const from: ByteString = next;
-    const page: Page = yield* loaded(() => session.scan(from, upper, HEADER_PAGE));
-    const keys = page.keys.map(userKeyOfHeader).filter((key) => coversKey(definition, key));
-    yield* documents.each(keys, function* (key, value) {
-      if (
-        value === undefined ||
-        (definition.filter !== undefined && !isMember(yield* documents.forIndex(key, value)))
-      )
-        return;
-      session.removeHeader(value.database, key, value.header);
-      notify(context, NotificationClass.generic, "del", key, 0);
-    });
-    next = page.next;
-    yield "pause";
-  }
 }
 
 function withoutAlias(indexes: Indexes, alias: ByteString): Indexes {
@@ -175,8 +150,11 @@ export function* deleteAlias(context: SearchContext): Steps {
 
 /** Queries expand synonyms, so they count for all documents at once. */
 export function updateSynonyms(context: SearchContext): Steps {
-  const [group, ...given] = wordsFrom(context.args, 2) as [ByteString, ...ByteString[]];
-  if (given[0]!.toUpperCase() === "SKIPINITIALSCAN") throw refusal(`${shown(given[0]!)} is not supported`);
+  const words = new Words(wordsFrom(context.args, 2));
+  const group = words.next("FT.SYNUPDATE");
+  // No document is scanned in any case.
+  words.take("SKIPINITIALSCAN");
+  const given = [words.next("FT.SYNUPDATE"), ...words.rest()];
   return changeIndex(context, 1, (index, all) => {
     const groups = new Map(index.synonyms);
     groups.set(group, [...new Set([...(groups.get(group) ?? []), ...given.map(lowerCase)])]);
@@ -187,7 +165,7 @@ export function updateSynonyms(context: SearchContext): Steps {
 export function* dumpSynonyms(context: SearchContext): Steps {
   const { args, reply } = context;
   const index = indexNamed(yield* listOf(context), args.string(1));
-  if (index === undefined) return reply.error(ERR_UNKNOWN_INDEX);
+  if (index === undefined) throw noSuchIndex();
   const groupsOf = new Map<ByteString, ByteString[]>();
   for (const [group, words] of index.synonyms)
     for (const word of words) groupsOf.set(word, [...(groupsOf.get(word) ?? []), group]);

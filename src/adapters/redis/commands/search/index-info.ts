@@ -1,9 +1,7 @@
 // The reply of FT.INFO.
 
 import { DEFAULT_STOPWORDS, numberText, parseDefinition } from "../../../../search/index";
-import type { Field } from "../../../../search/index";
-import type { ListedIndex } from "../../search/index-list";
-import type { ShardInfo } from "../../search/shard-answers";
+import type { Field, ListedIndex, ShardInfo } from "../../../../search/index";
 import type { NestedReply } from "../nested-replies";
 
 /** Clients expect these figures, which describe structures that Basalt does not have. They are not a number. */
@@ -48,8 +46,8 @@ export function infoOf(
   protocol: number,
 ): NestedReply {
   const definition = parseDefinition(words);
-  const sum = (figure: Exclude<keyof ShardInfo, "lastFailure">): number =>
-    shards.reduce((all, shard) => all + shard[figure], 0);
+  const sum = (figure: Exclude<keyof ShardInfo, "lastFailure" | "isPaused">): number =>
+    shards.reduce((all, shard) => all + (shard[figure] ?? 0), 0);
   const [failedKey = "N/A", problem = "N/A"] =
     shards.find(({ lastFailure }) => lastFailure !== undefined)?.lastFailure ?? [];
   return {
@@ -72,16 +70,22 @@ export function infoOf(
     num_records: sum("words"),
     records_per_doc_avg: double(sum("words") / sum("documents")),
     index_files_sz_mb: double(sum("bytes") / 2 ** 20),
+    vector_index_sz_mb: double(sum("vectorBytes") / 2 ** 20),
+    total_index_memory_sz_mb: double(sum("memoryBytes") / 2 ** 20),
     ...Object.fromEntries(UNMEASURED.map((figure) => [figure, double(NaN)])),
     docs_indexed_total: sum("indexedTotal"),
     hash_indexing_failures: sum("failuresTotal"),
     indexing: Number(shards.some(({ builtShare }) => builtShare < 1)),
     percent_indexed: double(sum("builtShare") / shards.length),
+    indexing_paused: Number(shards.some(({ isPaused }) => isPaused === true)),
     stopwords_list: definition.stopwords === DEFAULT_STOPWORDS ? undefined : definition.stopwords,
     "Index Errors": {
       "indexing failures": sum("failuresTotal"),
       "last indexing error": problem,
       "last indexing error key": failedKey,
+      "background indexing status": shards.some(({ isPaused }) => isPaused === true)
+        ? "paused: the disk is short of space"
+        : "OK",
     },
   };
 }

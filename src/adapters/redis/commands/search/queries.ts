@@ -1,49 +1,49 @@
-// The commands that ask indexes. The client's node asks all shards, and joins their answers.
+// The commands that ask indexes.
 
-import { Level, bytesOf } from "../../../../base/index";
+import { BasaltError, bytesOf } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import { answerOf } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import {
+  Aggregation,
   Words,
-  decodeHits,
-  decodeJson,
+  ask,
+  findPage,
   fusedRows,
+  job,
   limitOf,
+  nodeOfCursor,
   numberText,
-  pageOf,
   parseAggregate,
   parseDefinition,
   parseHybrid,
   parseSearch,
   parseSpellCheck,
   refusal,
+  resultsOf,
   suggestionsOf,
   toLines,
+  withDefaultLimit,
 } from "../../../../search/index";
-import type { Hit, Hits, Spelling } from "../../../../search/index";
+import type { Asking, Hit, Hits, ShardInfo, Spelling } from "../../../../search/index";
 import { unpackStrings } from "../../../../storage/index";
-import { job } from "../../search/background-steps";
-import { nodeOfCursor } from "../../search/cursors";
-import { keysAllowed } from "../../search/key-rights";
-import type { Answer, QuestionKind } from "../../search/search-messages";
-import type { ShardInfo } from "../../search/shard-answers";
 import { setOf, writeReply } from "../nested-replies";
 import type { NestedReply } from "../nested-replies";
 import { infoOf } from "./index-info";
+import { keysAllowed } from "./key-rights";
 import { profileReply } from "./profile-reply";
 import { mapOf, writeFused, writeHits, writeRows } from "./replies";
-import { ERR_UNKNOWN_INDEX, wordsFrom } from "./search-context";
+import { wordsFrom } from "./search-context";
 import type { SearchContext } from "./search-context";
 
-const CURSOR_TIMEOUT_MS = 10_000;
+/** The node of a cursor may have to run its query again. */
+const CURSOR_TIMEOUT_MS = limitOf(0) + 10_000;
 
 /** A query as its node asks it. */
 interface Asked {
   readonly words: readonly ByteString[];
-  readonly wantsDefinition?: boolean;
   /** Only for FT.PROFILE. */
-  readonly profiled?: (shards: readonly Pick<Hits, "profile">[]) => NestedReply;
+  readonly profiled?: (shards: readonly Hits["profile"][]) => NestedReply;
 }
 
 /** The words of a query, from this argument on. The node's settings stand before the client's options, which replace them. */
@@ -61,68 +61,49 @@ function askedFrom({ args, server: { settings } }: SearchContext, first: number)
   };
 }
 
-/** undefined after the reply that there is no such index. */
-function* askShards(
-  context: SearchContext,
-  kind: QuestionKind,
-  { words, profiled, wantsDefinition }: Asked = { words: wordsFrom(context.args, 2) },
-  timeoutMs = limitOf(context.server.settings.searchTimeoutMs),
-): Steps<readonly Answer[] | undefined> {
-  const { args, connection, reply, server } = context;
+function askingOf({ args, connection, server }: SearchContext, asked?: Asked): Asking {
   if (connection.database !== 0) throw refusal("Indexes belong to database 0");
-  const readable = keysAllowed(connection.user, args.string(0).toLowerCase(), "mayRead");
-  const question = { kind, timeoutMs, readable, isProfiled: profiled && true, wantsDefinition };
-  // Older nodes would not answer.
-  const mayExist = !server.level.isKnown || server.level.current >= Level.search;
-  const answers = mayExist
-    ? yield* server.search.loaded.gather(question, [args.string(1), ...words], connection)
-    : undefined;
-  if (answers === undefined) reply.error(ERR_UNKNOWN_INDEX);
-  return answers;
+  return {
+    search: server.search.loaded,
+    name: args.string(1),
+    client: connection,
+    readable: keysAllowed(connection.user, args.string(0).toLowerCase(), "mayRead"),
+    isProfiled: asked?.profiled && true,
+  };
 }
 
-/** The first string of each answer. */
-function resultsOf<Result>(answers: readonly Answer[]): Result[] {
-  return answers.map(({ strings }) => decodeJson(strings[0]!) as Result);
-}
-
-function hitsOf(answers: readonly Answer[]): Hits[] {
-  return answers.map(({ strings }) => {
-    const shard = decodeHits(strings[0]!);
-    for (let at = 1; at < strings.length; at++) shard.hits[at - 1]!.content = strings[at]!;
-    return shard;
-  });
+/** For a command without a TIMEOUT of its own. */
+function askPlainly(context: SearchContext, kind: "info" | "tags"): ReturnType<typeof ask> {
+  return ask(
+    askingOf(context),
+    { kind, timeoutMs: limitOf(context.server.settings.searchTimeoutMs) },
+    wordsFrom(context.args, 2),
+  );
 }
 
 export function* search(context: SearchContext, asked = askedFrom(context, 2)): Steps {
   const request = parseSearch(asked.words);
-  const answers = yield* askShards(context, "search", asked, request.timeoutMs);
-  if (answers === undefined) return;
-  const shards = hitsOf(answers);
-  yield* writeHits(context, pageOf(shards, request), request, asked.profiled?.(shards));
+  const { page, shards } = yield* findPage(askingOf(context, asked), asked.words, request);
+  yield* writeHits(context, page, request, asked.profiled?.(shards.map((shard) => shard.profile)));
 }
 
 export function* aggregate(context: SearchContext, asked = askedFrom(context, 2)): Steps {
   const { args, connection, server } = context;
-  const { words, profiled } = asked;
-  const { timeoutMs, cursor: wanted } = parseAggregate(words);
-  if (wanted !== undefined && profiled !== undefined)
+  const words = withDefaultLimit(asked.words);
+  const request = parseAggregate(words);
+  if (request.cursor !== undefined && asked.profiled !== undefined)
     throw refusal("FT.PROFILE does not support `WITHCURSOR`");
-  const answers = yield* askShards(context, "aggregate", asked, timeoutMs);
-  if (answers === undefined) return;
-  const { indexes, cursors } = server.search.loaded;
-  const shards = resultsOf<Pick<Hits, "nearest" | "profile">>(answers);
-  const parts = answers.map(({ strings }) => bytesOf(strings[1]!));
-  const rows = yield* job(indexes.leastBusy("jobs"), "finish", {
-    words,
-    timeoutMs,
-    parts,
-    nearest: shards[0]!.nearest,
-  });
-  const lines = Buffer.from(rows.buffer, rows.byteOffset, rows.length);
-  if (wanted === undefined) return yield* writeRows(context, lines, undefined, profiled?.(shards));
+  const aggregation = new Aggregation(askingOf(context, asked), words, request);
+  const lines = yield* aggregation.first();
+  if (request.cursor === undefined)
+    return yield* writeRows(context, lines, undefined, asked.profiled?.(aggregation.profiles));
+  const { cursors } = server.search.loaded;
   const owner = [args.string(1), connection.user.name];
-  const first = cursors.read(cursors.add(lines, { ...wanted, owner }), owner, undefined)!;
+  const first = (yield* cursors.read(
+    cursors.add(lines, aggregation, { ...request.cursor, owner }),
+    owner,
+    undefined,
+  ))!;
   yield* writeRows(context, first.lines, first.cursor);
 }
 
@@ -136,30 +117,23 @@ export function* hybrid(context: SearchContext): Steps {
   const sides: (readonly Hit[])[] = [];
   let definition: readonly ByteString[] = [];
   for (const words of request.searches) {
-    const parsed = parseSearch(words);
-    const answers = yield* askShards(
-      context,
-      "search",
-      { words, wantsDefinition: sides.length > 0 },
-      leftMs(),
-    );
-    if (answers === undefined) return;
-    const shards = hitsOf(answers);
-    if (sides.length === 0 && shards[0]!.distances.length > 0)
+    const asking = { ...askingOf(context), wantsDefinition: sides.length > 0 };
+    const { page, answers } = yield* findPage(asking, words, parseSearch(words), leftMs());
+    if (sides.length === 0 && page.distances.length > 0)
       throw refusal("Vectors belong to VSIM, not to SEARCH");
-    sides.push(pageOf(shards, parsed).hits);
+    sides.push(page.hits);
     definition = answers[0]!.head.listed?.words ?? [];
   }
   const fused = fusedRows(parseDefinition(definition), request, sides, ({ content = "" }) =>
     unpackStrings(content).slice(1),
   );
-  const rows = yield* job(indexes.leastBusy("jobs"), "finish", {
+  const { lines } = yield* job(indexes.leastBusy("jobs"), "finish", {
     words: request.laterWords,
     timeoutMs: leftMs(),
-    parts: [toLines(fused)],
+    parts: [{ lines: toLines(fused) }],
     nearest: fused.length,
   });
-  writeFused(context, rows, fused.length, usedMs());
+  writeFused(context, lines, fused.length, usedMs());
 }
 
 /** FT.PROFILE index SEARCH|AGGREGATE [LIMITED] QUERY query … */
@@ -176,7 +150,7 @@ export function profile(context: SearchContext): Steps {
     ...askedFrom(context, form.isLimited ? 5 : 4),
     profiled: (shards) =>
       profileReply(
-        shards.map((shard) => shard.profile!),
+        shards.map((shard) => shard!),
         clock.monotonicMs() - startMs,
         form,
       ),
@@ -196,40 +170,47 @@ export function* cursor(context: SearchContext): Steps {
     server.search.loaded.ask(nodeOfCursor(id) || server.nodeId, question, CURSOR_TIMEOUT_MS),
   );
   if (answer === undefined) throw refusal(isRead ? `Cursor not found, id: ${id}` : "Cursor does not exist");
+  if (answer.head.failure !== undefined)
+    throw new BasaltError(answer.head.failure.code, answer.head.failure.message);
   if (isRead) yield* writeRows(context, bytesOf(answer.strings[0]!), answer.head.cursor);
   else reply.ok();
 }
 
 export function* info(context: SearchContext): Steps {
-  const answers = yield* askShards(context, "info");
-  if (answers !== undefined)
-    writeReply(
-      context.reply,
-      infoOf(answers[0]!.head.listed!, resultsOf<ShardInfo>(answers), context.connection.protocol),
-    );
+  const answers = yield* askPlainly(context, "info");
+  writeReply(
+    context.reply,
+    infoOf(answers[0]!.head.listed!, resultsOf<ShardInfo>(answers), context.connection.protocol),
+  );
 }
 
 /** FT.EXPLAINCLI has a string for each line. */
 export function explaining(isByLine: boolean): (context: SearchContext) => Steps {
   return function* (context) {
-    const asked = askedFrom(context, 2);
-    const answers = yield* askShards(context, "explain", asked, parseSearch(asked.words).timeoutMs);
-    const [text] = resultsOf<ByteString>(answers ?? []);
-    if (text !== undefined) writeReply(context.reply, isByLine ? text.split("\n") : text);
+    const { words } = askedFrom(context, 2);
+    const answers = yield* ask(
+      askingOf(context),
+      { kind: "explain", timeoutMs: parseSearch(words).timeoutMs },
+      words,
+    );
+    const text = resultsOf<ByteString>(answers)[0]!;
+    writeReply(context.reply, isByLine ? text.split("\n") : text);
   };
 }
 
 export function* tagValues(context: SearchContext): Steps {
-  const answers = yield* askShards(context, "tags");
-  if (answers !== undefined)
-    writeReply(context.reply, setOf([...new Set(resultsOf<ByteString[]>(answers).flat())].sort()));
+  const answers = yield* askPlainly(context, "tags");
+  writeReply(context.reply, setOf([...new Set(resultsOf<ByteString[]>(answers).flat())].sort()));
 }
 
 export function* spellCheck(context: SearchContext): Steps {
   const { connection, reply } = context;
-  const asked = askedFrom(context, 2);
-  const answers = yield* askShards(context, "spellcheck", asked, parseSpellCheck(asked.words).timeoutMs);
-  if (answers === undefined) return;
+  const { words: query } = askedFrom(context, 2);
+  const answers = yield* ask(
+    askingOf(context),
+    { kind: "spellcheck", timeoutMs: parseSpellCheck(query).timeoutMs },
+    query,
+  );
   const terms = suggestionsOf(resultsOf<Spelling>(answers));
   if (connection.protocol === 2)
     return writeReply(

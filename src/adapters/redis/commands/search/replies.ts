@@ -2,7 +2,7 @@
 
 import type { ByteString } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
-import { asText, isList, linesIn } from "../../../../search/index";
+import { asText, countOfLines, isList, linesIn } from "../../../../search/index";
 import type { Hit, Hits, SearchRequest, Value } from "../../../../search/index";
 import { unpackStrings } from "../../../../storage/index";
 import { double, writeReply } from "../nested-replies";
@@ -81,22 +81,21 @@ export function writeHits(
 /** With a cursor, the reply is a pair of the rows and its id. */
 export function* writeRows(
   context: SearchContext,
-  lines: Buffer,
+  lines: Uint8Array,
   cursor: number | undefined,
   profile?: NestedReply,
 ): Steps {
   const { reply } = context;
-  let count = 0;
-  for (let end = lines.indexOf(10); end >= 0; end = lines.indexOf(10, end + 1)) count++;
+  const count = countOfLines(lines);
   if (cursor !== undefined) reply.array(2);
-  const results = mapped(linesIn(lines), ([row]) => ({ extra_attributes: rowReply(row) }));
+  const results = mapped(linesIn(lines), (row) => ({ extra_attributes: rowReply(row) }));
   yield* writeResults(context, { total: count, count, width: 1 }, results, profile);
   if (cursor !== undefined) reply.integer(cursor);
 }
 
 /** The reply of FT.HYBRID. */
 export function writeFused({ reply }: SearchContext, lines: Uint8Array, total: number, ms: number): void {
-  const results = Array.from(linesIn(lines), ([row]) => rowReply(row));
+  const results = Array.from(linesIn(lines), (row) => rowReply(row));
   writeReply(reply, { total_results: total, results, warnings: [], execution_time: double(ms) });
 }
 

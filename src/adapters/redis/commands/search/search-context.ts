@@ -6,10 +6,12 @@ import type { ContextWith } from "../../table/context";
 import type { SharedChangeContext } from "../unkeyed-rows";
 
 export type SearchContext = SharedChangeContext &
-  ContextWith<"hasLeft" | "protocol" | "sendPart" | "user", "nodeId" | "search">;
+  ContextWith<
+    "hasLeft" | "isStandIn" | "protocol" | "replies" | "sendPart" | "socket" | "user",
+    "nodeId" | "placement" | "runRequest" | "scheduler" | "search"
+  >;
 
-// Clients compare these two texts, so they have no code.
-export const ERR_UNKNOWN_INDEX = "Unknown index name";
+/** Clients compare this text, so it has no code. */
 export const ERR_INDEX_EXISTS = "Index already exists";
 
 /** The words of the command, from this one on. */

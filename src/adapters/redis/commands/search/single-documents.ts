@@ -4,40 +4,53 @@ import type { ByteString } from "../../../../base/index";
 import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import {
+  INDEX_LIST_ROW,
   MAX_ANSWER_BYTES,
   Words,
+  coversKey,
+  decodeIndexList,
+  indexNamed,
   membership,
+  noSuchIndex,
   parseDefinition,
   refusal,
   tooLarge,
 } from "../../../../search/index";
-import { Documents } from "../../search/documents";
-import { INDEX_LIST_ROW, decodeIndexList, indexNamed } from "../../search/index-list";
+import type { Definition } from "../../../../search/index";
 import { NotificationClass, notify } from "../key-events";
 import { writeReply } from "../nested-replies";
 import type { NestedReply } from "../nested-replies";
 import type { StoredValue } from "../types/stored-value";
-import { ERR_UNKNOWN_INDEX, wordsFrom } from "./search-context";
+import { Documents } from "./documents";
+import { wordsFrom } from "./search-context";
 import type { SearchContext } from "./search-context";
 
-/** Visits those of the keys that belong to the index. Returns false after the reply that there is no such index. */
+/** DD sends FT.DEL for each of its documents, and the list of all indexes may be long. */
+const last: { row?: ByteString | null; name?: ByteString; definition?: Definition } = {};
+
+function definitionIn(row: ByteString | null, name: ByteString): Definition {
+  if (last.row !== row || last.name !== name) {
+    const index = indexNamed(decodeIndexList(row), name);
+    if (index === undefined) throw noSuchIndex();
+    Object.assign(last, { row, name, definition: parseDefinition(index.words) });
+  }
+  return last.definition!;
+}
+
+/** Visits those of the keys that belong to the index. */
 function* eachDocument(
-  { args, connection, reader, reply }: SearchContext,
+  { args, connection, reader }: SearchContext,
   keys: readonly ByteString[],
   visit: (value: StoredValue, documents: Documents, at: number) => Steps,
-): Steps<boolean> {
+): Steps {
   if (connection.database !== 0) throw refusal("Indexes belong to database 0");
-  const index = indexNamed(decodeIndexList(yield* loaded(() => reader.get(INDEX_LIST_ROW))), args.string(1));
-  if (index === undefined) {
-    reply.error(ERR_UNKNOWN_INDEX);
-    return false;
-  }
-  const definition = parseDefinition(index.words);
+  const definition = definitionIn(yield* loaded(() => reader.get(INDEX_LIST_ROW)), args.string(1));
   const [documents, isMember] = [new Documents(reader, definition), membership(definition)];
   yield* documents.each(keys, function* (key, value, at) {
-    if (isMember(yield* documents.forIndex(key, value))) yield* visit(value!, documents, at);
+    if (value === undefined || !coversKey(definition, key)) return;
+    if (definition.filter === undefined || isMember(yield* documents.forIndex(key, value)))
+      yield* visit(value, documents, at);
   });
-  return true;
 }
 
 export function reading(isOne: boolean): (context: SearchContext) => Steps {
@@ -48,10 +61,10 @@ export function reading(isOne: boolean): (context: SearchContext) => Steps {
     const count = (more: number): void => {
       if ((bytes += more) > MAX_ANSWER_BYTES) throw tooLarge();
     };
-    const exists = yield* eachDocument(context, keys, function* (value, documents, at) {
+    yield* eachDocument(context, keys, function* (value, documents, at) {
       found[at] = (yield* documents.whole(value, count)).flat();
     });
-    if (exists) writeReply(context.reply, isOne ? found[0]! : found);
+    writeReply(context.reply, isOne ? found[0]! : found);
   };
 }
 
@@ -60,10 +73,10 @@ export function* remove(context: SearchContext): Steps {
   const { args, reply, session } = context;
   new Words(wordsFrom(args, 3)).options({ DD: () => undefined });
   let deleted = 0;
-  const exists = yield* eachDocument(context, [args.string(2)], function* ({ database, key, header }) {
+  yield* eachDocument(context, [args.string(2)], function* ({ database, key, header }) {
     session.removeHeader(database, key, header);
     notify(context, NotificationClass.generic, "del", key);
     deleted++;
   });
-  if (exists) reply.integer(deleted);
+  reply.integer(deleted);
 }

@@ -2,6 +2,7 @@
 
 import { BasaltError } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
+import { isSearchError } from "../../../../search/index";
 import type { DataContext } from "../../table/data-context";
 import { Access, Flags, NO_KEYS, evaluated, inGroup, key, keyRange, local } from "../../table/rows";
 import type { Row } from "../../table/rows";
@@ -9,6 +10,7 @@ import type { ConfigContext } from "../server/config-set";
 import { FT_CONFIG } from "./config";
 import * as definitions from "./definitions";
 import * as dictionaries from "./dictionaries";
+import { deleteInBatches, isDeletedInBatches } from "./document-deletion";
 import * as queries from "./queries";
 import type { SearchContext } from "./search-context";
 import * as single from "./single-documents";
@@ -19,9 +21,11 @@ type Run = (context: SearchContext) => Steps;
 /** A command may have many keys or parameters, but it is parsed in one turn. */
 const MAX_WORDS = 100_000;
 const CODES: Readonly<Record<string, string>> = {
-  SEARCH_NO_LEADER: "TRYAGAIN",
-  SEARCH_BUILDING: "TRYAGAIN",
-  SEARCH_FORBIDDEN: "NOPERM",
+  SEARCH_NO_LEADER: "TRYAGAIN ",
+  SEARCH_BUILDING: "TRYAGAIN ",
+  SEARCH_FORBIDDEN: "NOPERM ",
+  // Clients compare the whole text.
+  SEARCH_NO_INDEX: "",
 };
 
 /** The function throws its errors before it has any effect, and before it replies. */
@@ -35,14 +39,21 @@ function withErrors<Context extends Pick<DataContext, "args" | "reply">>(
         throw new BasaltError("SEARCH_REFUSED", `A search command has at most ${MAX_WORDS} arguments`);
       yield* run(context);
     } catch (error) {
-      if (!(error instanceof BasaltError) || !/^(SEARCH|ADDON)_/.test(error.code)) throw error;
-      reply.error(`${CODES[error.code] ?? "ERR"} ${error.message.replace(/[\r\n]/g, " ")}`);
+      if (!isSearchError(error)) throw error;
+      reply.error(`${CODES[error.code] ?? "ERR "}${error.message.replace(/[\r\n]/g, " ")}`);
     }
   };
 }
 
 function change(name: string, arity: number, run: Run, adds = true): Row<SearchContext> {
   return evaluated(name, arity, [...(adds ? Flags.add : Flags.write), "noscript"], NO_KEYS, withErrors(run));
+}
+
+function drop(name: string): Row<SearchContext> {
+  return evaluated(name, -2, [...Flags.write, "noscript"], NO_KEYS, {
+    run: withErrors(definitions.dropIndex),
+    inParts: (context) => (isDeletedInBatches(context) ? withErrors(deleteInBatches)(context) : undefined),
+  });
 }
 
 function listing(name: string, arity: number, run: Run): Row<SearchContext> {
@@ -61,7 +72,8 @@ function query(name: string, arity: number, run: Run): Row<SearchContext> {
 export const SEARCH_COMMANDS = inGroup<SearchContext & ConfigContext & DataContext>("search", [
   change("ft.create", -2, definitions.create),
   change("ft.alter", -5, definitions.alter),
-  change("ft.dropindex", -2, definitions.dropIndex, false),
+  drop("ft.dropindex"),
+  drop("ft.drop"),
   change("ft.aliasadd", 3, definitions.addAlias),
   change("ft.aliasupdate", 3, definitions.updateAlias),
   change("ft.aliasdel", 2, definitions.deleteAlias, false),

@@ -1,5 +1,5 @@
 // Reads while a slot moves from group 2 to group 3. The tests write the ownership rows themselves, so they can stop between the steps.
-import { coverAllSlots } from "../../../../../src/adapters/redis/keyspace/coverage";
+import { coverAllSlots } from "../../../../../src/routing/coverage";
 import { SLOT_COUNT, slotOfString } from "../../../../../src/base/index";
 import type { Session } from "../../../../../src/kv/index";
 import { FIRST_CATALOG, KeySet } from "../../../../../src/routing/index";

@@ -1,0 +1,164 @@
+#include "search/text/posting-reader.h"
+
+#include <algorithm>
+
+namespace basalt::search {
+namespace {
+
+constexpr size_t kBlocksPerCheck = 64;
+/** A search in the tree costs as much as passing this many blocks. */
+constexpr uint64_t kBlocksPerSearch = 4;
+
+/** The place of a candidate, and a position in it. */
+using Place = std::pair<uint32_t, uint32_t>;
+
+/** Uses up the lists, which are sorted and not empty. */
+bool AreClose(std::span<std::span<const Place>> lists, double slop, bool is_in_order) {
+  for (;;) {
+    int64_t first = INT64_MAX;
+    int64_t last = -1;
+    std::span<const Place>* lowest = nullptr;
+    for (auto& list : lists) {
+      while (is_in_order && !list.empty() && list[0].second <= last) list = list.subspan(1);
+      if (list.empty()) return false;
+      const int64_t position = list[0].second;
+      if (position < first) lowest = &list;
+      first = std::min(first, position);
+      last = std::max(last, position);
+    }
+    if (last - first - static_cast<int64_t>(lists.size() - 1) <= slop) return true;
+    *lowest = lowest->subspan(1);
+  }
+}
+
+/** `ends` has the end of each sorted run. */
+void MergeRuns(std::vector<Occurring>& postings, std::vector<size_t> ends) {
+  std::vector<Occurring> merged(ends.size() > 1 ? postings.size() : 0);
+  while (ends.size() > 1) {
+    size_t kept = 0;
+    for (size_t run = 0, start = 0; run < ends.size(); run += 2) {
+      const size_t end = ends[std::min(run + 1, ends.size() - 1)];
+      const Occurring* all = postings.data();
+      std::merge(all + start, all + ends[run], all + ends[run], all + end, merged.data() + start,
+                 [](const Occurring& one, const Occurring& other) { return one.id < other.id; });
+      ends[kept++] = end;
+      start = end;
+    }
+    ends.resize(kept);
+    postings.swap(merged);
+  }
+}
+
+}  // namespace
+
+PostingReader::PostingReader(Connection& connection)
+    : connection_(connection),
+      term_(connection, "SELECT after, tail FROM terms WHERE token = ?", failure_),
+      blocks_(connection, "SELECT last, postings FROM blocks WHERE token = ? AND last >= ? ORDER BY last", failure_) {}
+
+template <bool kWithPositions, typename Visit>
+void PostingReader::Each(std::string_view token, Candidates candidates, Visit visit) {
+  if ((candidates && candidates->empty()) || !term_.Run(token)) return;
+  const uint64_t after = term_.Number(0);
+  const std::span<const double> ids = candidates.value_or(std::span<const double>());
+  size_t next = 0;
+  const auto read = [&](std::string_view block) {
+    const auto visit_all = [&](const Posting& posting) {
+      visit(posting, 0);
+      return true;
+    };
+    const auto visit_candidates = [&](const Posting& posting) {
+      const auto id = static_cast<double>(static_cast<int64_t>(posting.id));
+      // Strides that double pass many candidates quickly.
+      for (size_t stride = 1; next < ids.size() && ids[next] < id;) {
+        stride = next + stride < ids.size() && ids[next + stride] < id ? 2 * stride : 1;
+        next += (stride + 1) / 2;
+      }
+      if (next < ids.size() && ids[next] == id) visit(posting, next++);
+      return next < ids.size();
+    };
+    if (!(candidates ? ReadBlock<kWithPositions>(block, visit_candidates) : ReadBlock<kWithPositions>(block, visit_all))) failure_ = kDamagedBlock;
+    if (++blocks_read_ % kBlocksPerCheck == 0 && connection_.deadline.IsOver()) failure_ = kTimeout;
+  };
+
+  uint64_t wanted = candidates ? ids[0] : 1;
+  for (bool has_block = wanted <= after && blocks_.Run(token, wanted); has_block && !failure_;) {
+    const uint64_t last = blocks_.Number(0);
+    const std::string_view block = blocks_.Bytes(1);
+    if (last >= wanted) read(block);
+    if (candidates) {
+      next = std::upper_bound(ids.begin() + next, ids.end(), static_cast<double>(last)) - ids.begin();
+      if (next == ids.size()) return;
+    }
+    wanted = candidates ? ids[next] : last + 1;
+    if (wanted > after) break;
+    VarintReader head(block);
+    head.Next();
+    const uint64_t width = last - head.Next() + 1;
+    has_block = wanted - last > kBlocksPerSearch * width ? blocks_.Run(token, wanted) : blocks_.Next();
+  }
+  if (!failure_) read(term_.Bytes(1));
+}
+
+std::vector<Occurring> PostingReader::Find(std::span<const std::string> tokens, Candidates candidates, size_t most) {
+  std::vector<Occurring> postings;
+  std::vector<size_t> ends;
+  for (uint32_t token = 0; token < tokens.size() && !failure_; token++) {
+    const size_t start = postings.size();
+    Each<false>(tokens[token], candidates, [&](const Posting& posting, size_t) {
+      const auto capped = [](uint32_t number) { return static_cast<uint16_t>(std::min<uint32_t>(number, UINT16_MAX)); };
+      if (postings.size() < most) postings.push_back({posting.id, token, capped(posting.frequency), capped(posting.length)});
+      else failure_ = kTooManyValues;
+    });
+    if (postings.size() > start) ends.push_back(postings.size());
+  }
+  if (!failure_) MergeRuns(postings, std::move(ends));
+  return postings;
+}
+
+void PostingReader::MarkClose(std::span<const std::vector<std::string>> groups, std::span<const double> candidates, double slop,
+                              bool is_in_order, uint8_t* marks) {
+  std::vector<std::vector<Place>> places(groups.size());
+  for (size_t group = 0; group < groups.size(); group++) {
+    for (const std::string& token : groups[group]) {
+      Each<true>(token, candidates, [&](const Posting& posting, size_t candidate) {
+        for (VarintReader positions(posting.positions); !positions.IsOver();) places[group].emplace_back(candidate, positions.Next());
+      });
+    }
+    if (groups[group].size() > 1) std::ranges::sort(places[group]);
+  }
+  std::vector<std::span<const Place>> rests(places.begin(), places.end()), lists;
+  for (uint32_t candidate = 0; candidate < candidates.size(); candidate++) {
+    lists.clear();
+    for (auto& rest : rests) {
+      size_t count = 0;
+      while (count < rest.size() && rest[count].first == candidate) count++;
+      if (count > 0) lists.push_back(rest.first(count));
+      rest = rest.subspan(count);
+    }
+    marks[candidate] = lists.size() < 2 || AreClose(lists, slop, is_in_order);
+  }
+}
+
+size_t Score(std::span<const Occurring> postings, const Scoring& scoring, double* ids, double* scores) {
+  const size_t variants = scoring.rarities.size();
+  size_t count = 0;
+  for (size_t at = 0, end = 0; at < postings.size(); at = end) {
+    for (end = at + 1; end < postings.size() && postings[end].id == postings[at].id;) end++;
+    const double damping = scoring.constant + scoring.slope * std::max<int>(postings[at].length, 1);
+    double score = 0;
+    for (size_t variant = 0; variant < variants; variant++) {
+      double frequency = 0;
+      for (size_t each = at; each < end; each++) {
+        const double weight = scoring.weights[postings[each].token * variants + variant];
+        if (weight >= 0) frequency = scoring.ignores_frequency ? 1 : frequency + weight * postings[each].frequency;
+      }
+      score += scoring.rarities[variant] * frequency / (scoring.saturation * frequency + damping);
+    }
+    ids[count] = static_cast<int64_t>(postings[at].id);
+    scores[count++] = score;
+  }
+  return count;
+}
+
+}  // namespace basalt::search

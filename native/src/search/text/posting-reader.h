@@ -1,0 +1,64 @@
+// Reads the inverted index for a query. With a list of candidates, it skips the blocks that have none of them. It is not thread-safe.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "search/text/connection.h"
+#include "search/text/posting-block.h"
+
+namespace basalt::search {
+
+/** Rising ids. Without a value, all documents are candidates. */
+using Candidates = std::optional<std::span<const double>>;
+
+/** A score is the sum, over the variants, of  rarity × f / (saturation × f + constant + slope × length),  where f is the frequency. */
+struct Scoring {
+  std::span<const double> rarities;
+  /** For each token and variant, what an occurrence adds to f. It is negative if the token does not belong to the variant. */
+  std::span<const double> weights;
+  double saturation;
+  double constant;
+  double slope;
+  /** f is at most 1. */
+  bool ignores_frequency;
+};
+
+struct Occurring {
+  uint64_t id;
+  uint32_t token;
+  uint16_t frequency;
+  uint16_t length;
+};
+
+class PostingReader {
+ public:
+  explicit PostingReader(Connection& connection);
+
+  /** The first one of any call. */
+  Failure failure() const { return failure_; }
+
+  /** The postings of all tokens, in the order of their ids. Fails if they are more than `most`. */
+  std::vector<Occurring> Find(std::span<const std::string> tokens, Candidates candidates, size_t most);
+
+  /**
+   * Marks the candidates in which one position of each group can be chosen with at most `slop` other words between them. A group that a
+   * document lacks does not count.
+   */
+  void MarkClose(std::span<const std::vector<std::string>> groups, std::span<const double> candidates, double slop, bool is_in_order, uint8_t* marks);
+
+ private:
+  /** `visit` also gets the place of the posting among the candidates. */
+  template <bool kWithPositions, typename Visit>
+  void Each(std::string_view token, Candidates candidates, Visit visit);
+
+  Connection& connection_;
+  Failure failure_;
+  Statement term_, blocks_;
+  size_t blocks_read_ = 0;
+};
+
+/** Writes each id once, with its score. Returns how many these are. */
+size_t Score(std::span<const Occurring> postings, const Scoring& scoring, double* ids, double* scores);
+
+}  // namespace basalt::search

@@ -1,0 +1,204 @@
+// Search on one node: it answers for the shards that it leads, and asks all shards for its own clients.
+
+import { BasaltError, Level } from "../../base/index";
+import type { ByteString, ClusterLevel, SeededRandom } from "../../base/index";
+import type { PeerCalls } from "../../dispatch/index";
+import { answerOf, answersOf } from "../../kv/index";
+import type { Site, Steps } from "../../kv/index";
+import { KeySet, coverAllSlots } from "../../routing/index";
+import { isSearchError, noSuchIndex, timeout } from "../language/words";
+import { runSteps } from "../replicas/background-steps";
+import { NodeIndexes } from "../replicas/node-indexes";
+import type { IndexFigures, NodeIndexesOptions } from "../replicas/node-indexes";
+import { bufferOf } from "../results/lines";
+import { Cursors } from "./cursors";
+import { SEARCH_SERVICE } from "./search-messages";
+import type { Answer, CursorQuestion, Question, ShardQuestion } from "./search-messages";
+import { ShardRun } from "./shard-answers";
+import type { AnswerSurroundings } from "./shard-answers";
+
+/** A move hands its slots over within a moment, and an election takes up to a second. */
+const RETRY_MS = { first: 5, most: 200 };
+
+export interface NodeSearchOptions extends NodeIndexesOptions, Pick<AnswerSurroundings, "pointAt"> {
+  readonly level: ClusterLevel;
+  readonly nodeId: number;
+  readonly random: SeededRandom;
+  /** undefined if there are no other nodes. */
+  readonly calls: PeerCalls | undefined;
+}
+
+/** What this node's search uses and does. */
+export interface SearchFigures {
+  readonly indexes: readonly IndexFigures[];
+  /** The part of `--memory` that search may use while it has an index. */
+  readonly budgetBytes: number;
+  /** Outside the heap of the node's own thread. */
+  readonly cacheBytes: number;
+  readonly threadBytes: number;
+  /** Within it: the contents of results that are being read, and the rows of cursors. */
+  readonly resultBytes: number;
+  readonly cursors: number;
+  /** Questions that this node has answered as a leader, and those of them that have failed or run out of time. */
+  readonly queriesTotal: number;
+  readonly failedQueriesTotal: number;
+  readonly timeoutsTotal: number;
+  readonly rebuildsTotal: number;
+}
+
+/** A generator function within a method would be costly: V8 makes a new prototype and hidden class for it at each call. */
+function* answering(steps: Steps<Answer | undefined>, done: (answer: Answer | undefined) => void): Steps {
+  let answer: Answer | undefined;
+  try {
+    answer = yield* steps;
+  } finally {
+    done(answer);
+  }
+}
+
+export class NodeSearch {
+  readonly indexes: NodeIndexes;
+  readonly cursors: Cursors;
+  private readonly surroundings: AnswerSurroundings;
+
+  constructor(readonly options: NodeSearchOptions) {
+    this.indexes = new NodeIndexes(options);
+    const { workBytes } = this.indexes.budget;
+    this.cursors = new Cursors(options, workBytes);
+    this.surroundings = {
+      ...options,
+      workBytes,
+      counts: { resultBytes: 0, queriesTotal: 0, failedQueriesTotal: 0, timeoutsTotal: 0 },
+    };
+  }
+
+  get figures(): SearchFigures {
+    const {
+      cursors,
+      surroundings: { counts },
+    } = this;
+    const { budget, figures: indexes, threadBytes, rebuildsTotal } = this.indexes;
+    return {
+      ...{ ...counts, indexes, threadBytes, rebuildsTotal },
+      budgetBytes: budget.bytes,
+      cacheBytes: indexes.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0),
+      resultBytes: counts.resultBytes + cursors.bytes,
+      cursors: cursors.count,
+    };
+  }
+
+  /** Without an answer, the question should be asked again. */
+  serve({ head, strings }: Question, done: (answer: Answer | undefined) => void): void {
+    const { options, indexes } = this;
+    if (options.isStopped()) return done(undefined);
+    if (head.kind === "cursor") return runSteps(options, answering(this.readCursor(head, strings), done));
+    const site = options.placement.all.find(({ group }) => group === head.group);
+    if (site === undefined) return done(undefined);
+    const run = new ShardRun(this.surroundings, site, head);
+    runSteps(options, answering(run.answer(indexes, strings), done));
+  }
+
+  private *readCursor(
+    { id, count }: CursorQuestion,
+    owner: readonly ByteString[],
+  ): Steps<Answer | undefined> {
+    try {
+      const read = yield* this.cursors.read(id, owner, count);
+      return read && { head: { cursor: read.cursor }, strings: [bufferOf(read.lines).toString("latin1")] };
+    } catch (error) {
+      if (!isSearchError(error)) throw error;
+      return { head: { failure: { code: error.code, message: error.message } }, strings: [] };
+    }
+  }
+
+  /** Asks a node, which may be this one. */
+  ask(
+    node: number,
+    question: Question,
+    timeoutMs: number,
+    whileLeading?: Site,
+  ): (done: (answer: Answer | undefined) => void) => void {
+    const { calls, nodeId, scheduler } = this.options;
+    return (done) => {
+      if (node !== nodeId && node !== 0 && calls !== undefined) {
+        const call = {
+          service: SEARCH_SERVICE,
+          input: question,
+          timeoutMs,
+          ...(whileLeading && { whileLeading }),
+        };
+        return calls.send(node, call, (reached) =>
+          done(
+            typeof reached === "string" || reached.output?.head === null
+              ? undefined
+              : (reached.output as Answer | undefined),
+          ),
+        );
+      }
+      if (node !== nodeId) return done(undefined);
+      let isOver = false;
+      const end = (answer?: Answer): void => {
+        if (isOver) return;
+        isOver = true;
+        cancel();
+        done(answer);
+      };
+      const cancel = scheduler.after(timeoutMs, end);
+      this.serve(question, end);
+    };
+  }
+
+  /**
+   * The answers of all shards, when they have the same index and own each slot exactly once. `words` begin with the name of the index.
+   * Throws a BasaltError.
+   */
+  *gather(
+    question: Omit<ShardQuestion, "group" | "isOnly">,
+    words: readonly ByteString[],
+    client: { readonly hasLeft: boolean },
+  ): Steps<readonly Answer[]> {
+    const { placement, clock, level, scheduler, isStopped } = this.options;
+    // Older nodes would not answer.
+    if (level.isKnown && level.current < Level.search) throw noSuchIndex();
+    // A very short limit is for the work of the shards. They need a moment to say that it is over.
+    const endMs = clock.monotonicMs() + question.timeoutMs;
+    for (let pauseMs = RETRY_MS.first; ; pauseMs = Math.min(2 * pauseMs, RETRY_MS.most)) {
+      const { slotRoutes } = placement;
+      const sites = [...placement.all];
+      const timeoutMs = Math.max(1, Math.ceil(endMs - clock.monotonicMs()));
+      const asks = sites.map((site) => {
+        const head = { ...question, timeoutMs, group: site.group, isOnly: sites.length === 1 };
+        return this.ask(site.leader, { head, strings: words }, timeoutMs + RETRY_MS.most, site);
+      });
+      const isLeaderless = sites.some(({ leader }) => leader === 0);
+      const answers = isLeaderless ? [] : (yield* answersOf(asks)).filter((answer) => answer !== undefined);
+      const failure = answers.find(({ head }) => head.failure !== undefined)?.head.failure;
+      if (failure !== undefined) throw new BasaltError(failure.code, failure.message);
+      const areAll =
+        !isStopped() &&
+        answers.length === sites.length &&
+        placement.isCurrent !== false &&
+        sites.every((site, at) => site === placement.all[at]);
+      if (
+        areAll &&
+        placement.all.length === sites.length &&
+        answers.every(({ head }) => head.index === answers[0]!.head.index)
+      ) {
+        if (answers[0]!.head.index === undefined) throw noSuchIndex();
+        const views = answers.map(({ head }, at) => ({
+          group: sites[at]!.group,
+          owned: head.owned && KeySet.from(head.owned),
+        }));
+        if (coverAllSlots(views, slotRoutes)) return answers;
+      }
+      if (client.hasLeft || isStopped() || clock.monotonicMs() + pauseMs >= endMs)
+        throw isLeaderless ? new BasaltError("SEARCH_NO_LEADER", "A shard has no leader") : timeout();
+      yield* answerOf<void>((done) => scheduler.after(pauseMs, done));
+    }
+  }
+
+  close(): Promise<void> {
+    this.cursors.clear();
+    return this.indexes.close();
+  }
+}
