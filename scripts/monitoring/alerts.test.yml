@@ -91,3 +91,16 @@ tests:
         exp_samples:
           - { labels: '{alertname="BasaltClockIsWrong", instance="a"}', value: 1 }
           - { labels: '{alertname="BasaltIsUnhealthy"}', value: 1 }
+
+  - name: a problem of the archive is still shown after it has healed
+    interval: 15s
+    input_series:
+      - { series: 'basalt_archive_problem{job="basalt", cause="lost"}', values: 0 1 0x40 }
+      - { series: 'basalt_archive_problem{job="basalt", cause="store"}', values: 0x42 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+        exp_samples: [{ labels: '{alertname="BasaltArchiveFails"}', value: 1 }]
+      - expr: *firing
+        eval_time: 8m
+        exp_samples: []

@@ -65,3 +65,10 @@ groups:
         annotations:
           summary: "Clients of {{ $labels.job }} can be refused"
           description: Run `basalt nodes health`, which names the next step.
+
+      - alert: BasaltArchiveFails
+        expr: max by (job, cause) (max_over_time(basalt_archive_problem[5m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The continuous backup of {{ $labels.job }} has a problem: {{ $labels.cause }}"
+          description: Run `basalt archive status`, which names the cause and the moments that can be restored.

@@ -188,6 +188,8 @@ export interface SystemCalls {
   handOver(port: number, descriptor: number): void;
   /** The kernel kills this process when its parent ends, even if it is busy or stopped. */
   dieWithParent(): void;
+  /** Ends the process without waiting for any of its threads. */
+  exit(code: number): never;
 }
 
 export type SharedParts = [scratch: Uint8Array, result: Uint8Array, events: Float64Array, wake: () => void];

@@ -10,6 +10,24 @@ export interface Encryption {
   readonly randomBytes: (length: number) => Buffer;
 }
 
+export interface VersionedFile {
+  readonly version: string;
+  readonly content: () => Promise<Buffer>;
+}
+
+export interface Wait {
+  readonly text: string;
+}
+
+export class DamagedFile extends BasaltError {
+  constructor(
+    readonly file: string,
+    message: string,
+  ) {
+    super("ARCHIVE_DAMAGED", message);
+  }
+}
+
 type Frames = Iterable<Buffer> | AsyncIterable<Buffer>;
 
 const MAGIC = "BASALTAR";
@@ -32,10 +50,14 @@ const MAX_FRAME_BYTES = 32 * 1024 * 1024;
 /** It ends a file, so a file that is cut between two frames is noticed. */
 const LAST_FRAME = Buffer.alloc(0);
 const CIPHER = "aes-256-gcm";
+/** A page of S3's listings. */
+const NAMES_PER_WAIT = 1000;
 
 /** Failures of the store are BasaltErrors ARCHIVE_STORE. Reading can also fail with ARCHIVE_MISSING, ARCHIVE_DAMAGED and ARCHIVE_KEY. */
 export class ArchiveFiles {
   private readonly keyId: string;
+  /** Oldest first. */
+  private readonly waits = new Set<Wait>();
 
   /** `target` names the archive in errors. */
   constructor(
@@ -46,21 +68,105 @@ export class ArchiveFiles {
     this.keyId = encryption === undefined ? NO_KEY_ID : this.keyOf("id").toString("latin1", 0, KEY_ID_BYTES);
   }
 
+  /** The request that has waited longest for the store, as the start of a sentence. The same request gives the same object. */
+  get oldestWait(): Wait | undefined {
+    const [oldest] = this.waits;
+    return oldest;
+  }
+
   /** No frame may be empty. `bytes` is their approximate size. */
   async write(name: string, frames: Frames, bytes: number): Promise<void> {
-    await this.store.put(name, this.sealed(name, frames), bytes).catch(this.failure("written", name));
+    let wait = this.beginWait("written", name);
+    const watched = async function* (this: ArchiveFiles): AsyncGenerator<Buffer> {
+      for await (const piece of this.sealed(name, frames)) {
+        // A store that takes more bytes has answered.
+        if (this.waits.delete(wait)) wait = this.beginWait("written", name);
+        yield piece;
+      }
+    };
+    await this.store
+      .put(name, watched.call(this), bytes)
+      .catch(this.failure("written", name))
+      .finally(() => this.waits.delete(wait));
   }
 
   /** A frame is handed out only after its check. */
   async *read(name: string): AsyncGenerator<Buffer, void, void> {
-    const failed = this.failure("read", name);
-    const pieces = (await this.store.get(name).catch(failed))?.[Symbol.asyncIterator]();
-    if (pieces === undefined) throw new BasaltError("ARCHIVE_MISSING", `${this.pathOf(name)} is missing.`);
+    const pieces = await this.request("read", name, this.store.get(name));
+    if (pieces === undefined) throw this.missing(name);
+    yield* this.framesOf(name, pieces[Symbol.asyncIterator]());
+  }
+
+  /** A file of one frame. Its version is known even if `content` then fails. undefined if there is no such file. */
+  async readVersioned(name: string): Promise<VersionedFile | undefined> {
+    const found = await this.request("read", name, this.store.getVersioned(name));
+    if (found === undefined) return undefined;
+    const content = async (): Promise<Buffer> => {
+      const frames: Buffer[] = [];
+      for await (const frame of this.framesOf(name, [found.bytes].values())) frames.push(frame);
+      return Buffer.concat(frames);
+    };
+    return { version: found.version, content };
+  }
+
+  /** As `ObjectStore.replace`, for a file of one frame. */
+  async replace(name: string, content: Buffer, version: string | undefined): Promise<boolean> {
+    const pieces: Buffer[] = [];
+    for await (const piece of this.sealed(name, [content])) pieces.push(piece);
+    return this.request("written", name, this.store.replace(name, Buffer.concat(pieces), version));
+  }
+
+  /** As `ObjectStore.list`. */
+  async *list(folder: string, after = ""): AsyncGenerator<string, void, void> {
+    let wait = this.beginWait("listed", folder);
+    try {
+      let count = 0;
+      for await (const name of this.store.list(folder, after)) {
+        if (++count % NAMES_PER_WAIT === 0 && this.waits.delete(wait))
+          wait = this.beginWait("listed", folder);
+        yield name;
+      }
+    } catch (error) {
+      this.failure("listed", folder)(error);
+    } finally {
+      this.waits.delete(wait);
+    }
+  }
+
+  delete(name: string): Promise<void> {
+    return this.request("deleted", name, this.store.delete(name));
+  }
+
+  /** As `ObjectStore.wasEmptiedSince`. */
+  wasEmptiedSince(ms: number): Promise<boolean> {
+    return this.request("read", "", this.store.wasEmptiedSince(ms));
+  }
+
+  close(): void {
+    this.store.close();
+  }
+
+  pathOf(name: string): string {
+    return `${this.target.replace(/\/+$/, "")}/${name}`;
+  }
+
+  missing(name: string): BasaltError {
+    return new BasaltError("ARCHIVE_MISSING", `${this.pathOf(name)} is missing.`);
+  }
+
+  damaged(name: string, problem: string): BasaltError {
+    return new DamagedFile(name, `${this.pathOf(name)} is damaged: ${problem}.`);
+  }
+
+  private async *framesOf(
+    name: string,
+    pieces: AsyncIterator<Buffer, unknown> | Iterator<Buffer, unknown>,
+  ): AsyncGenerator<Buffer, void, void> {
     let rest: Buffer = Buffer.alloc(0);
     const take = async (length: number): Promise<Buffer> => {
       const parts = [rest];
       for (let bytes = rest.length; bytes < length; bytes += parts.at(-1)!.length) {
-        const piece = await pieces.next().catch(failed);
+        const piece = await this.request("read", name, Promise.resolve(pieces.next()));
         if (piece.done === true) throw this.damaged(name, "it ends too early");
         parts.push(piece.value);
       }
@@ -81,31 +187,6 @@ export class ArchiveFiles {
     } finally {
       await pieces.return?.();
     }
-  }
-
-  /** As `ObjectStore.list`. */
-  async *list(folder: string, after = ""): AsyncGenerator<string, void, void> {
-    try {
-      yield* this.store.list(folder, after);
-    } catch (error) {
-      this.failure("listed", folder)(error);
-    }
-  }
-
-  delete(name: string): Promise<void> {
-    return this.store.delete(name).catch(this.failure("deleted", name));
-  }
-
-  close(): void {
-    this.store.close();
-  }
-
-  pathOf(name: string): string {
-    return `${this.target.replace(/\/+$/, "")}/${name}`;
-  }
-
-  damaged(name: string, problem: string): BasaltError {
-    return new BasaltError("ARCHIVE_DAMAGED", `${this.pathOf(name)} is damaged: ${problem}.`);
   }
 
   private async *sealed(name: string, frames: Frames): AsyncGenerator<Buffer> {
@@ -159,6 +240,17 @@ export class ArchiveFiles {
     return createHmac("sha256", this.encryption?.key ?? "")
       .update(purpose, "latin1")
       .digest();
+  }
+
+  private request<T>(verb: string, name: string, answer: Promise<T>): Promise<T> {
+    const wait = this.beginWait(verb, name);
+    return answer.catch(this.failure(verb, name)).finally(() => this.waits.delete(wait));
+  }
+
+  private beginWait(verb: string, name: string): Wait {
+    const wait = { text: `${this.pathOf(name)} cannot be ${verb}` };
+    this.waits.add(wait);
+    return wait;
   }
 
   private failure(verb: string, name: string): (cause: unknown) => never {

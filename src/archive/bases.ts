@@ -14,6 +14,7 @@ export async function writeBase(
   files: ArchiveFiles,
   snapshots: Snapshots,
   description: SnapshotDescription,
+  history: number,
   check: () => void,
 ): Promise<number> {
   const { id, group, applied } = description;
@@ -31,7 +32,7 @@ export async function writeBase(
   }
   const size = description.files.reduce((sum, { bytes }) => sum + bytes, 0);
   await files.write(
-    fileName(group, "bases", { first: 1, last: applied.index, lastMs: applied.hlcMs }),
+    fileName(group, "bases", { history, first: 1, last: applied.index, lastMs: applied.hlcMs }),
     frames(),
     size,
   );

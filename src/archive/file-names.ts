@@ -1,69 +1,98 @@
-// The names of an archive's bases and segments. They say what a file holds, and sort by the log's order.
+// The names of an archive's bases and segments. They say what a file holds, and sort by history, and then by the log's order.
 import type { ArchiveFiles } from "./archive-files";
 
 /** A base has the rows as of entry `last`, and `first` is 1. A segment has the entries from `first` to `last`. */
-export interface ShardFile {
-  readonly name: string;
+export interface FileFacts {
+  /** 0 for the history without a name, which is the only one below cluster level 6. */
+  readonly history: number;
   readonly first: number;
   readonly last: number;
-  /** The milliseconds of the last timestamp in it. */
+  /** The milliseconds of the last timestamp up to entry `last`; 0 if they are not known. */
   readonly lastMs: number;
+  /** Segments have it from cluster level 6 on. */
+  readonly link?: SegmentLink | undefined;
+}
+
+export interface SegmentLink {
+  /** The `lastMs` of the segment before this one. */
+  readonly previousMs: number;
+  readonly bytes: number;
+  /** It replaces several segments. */
+  readonly isJoined: boolean;
+}
+
+export interface ShardFile extends FileFacts {
+  readonly name: string;
   /** An upload that has not ended, or whose process has. */
   readonly isPartial: boolean;
 }
 
+/** The files of a shard, in the order of their names. */
+export type Listing = Readonly<Record<FileKind, readonly ShardFile[]>>;
 export type FileKind = "bases" | "segments";
 
 const DIGITS = 16;
-const NAME = /^(\d{16})-(\d{1,16})-(\d{1,16})(\..*\.partial)?$/;
+const NAME =
+  /^(?:h(\d{16})-)?(\d{16})-(\d{1,16})-(\d{1,16})(?:-(\d{1,16})-(\d{1,16})(-joined)?)?(\..*\.partial)?$/;
 
-export function fileName(
-  shard: number,
-  kind: FileKind,
-  { first, last, lastMs }: Pick<ShardFile, "first" | "last" | "lastMs">,
-): string {
-  return `${folderOf(shard, kind)}/${padded(last)}-${first}-${lastMs}`;
+export function fileName(shard: number, kind: FileKind, facts: FileFacts): string {
+  const { history, first, last, lastMs, link } = facts;
+  const rest = link === undefined ? "" : `-${link.previousMs}-${link.bytes}${link.isJoined ? "-joined" : ""}`;
+  return `${folderOf(shard, kind)}/${prefixOf(history)}${padded(last)}-${first}-${lastMs}${rest}`;
 }
 
 export function folderOf(shard: number, kind: FileKind): string {
   return `shard-${shard}/${kind}`;
 }
 
-/** The complete files that end after the entry `after`, by their last entries. */
-export async function* filesOf(
-  files: ArchiveFiles,
-  shard: number,
-  kind: FileKind,
-  after = -1,
-): AsyncGenerator<ShardFile, void, void> {
-  for await (const file of uploadsOf(files, shard, kind, after)) if (!file.isPartial) yield file;
+/** All histories, with the partial files. Files of other programs are skipped. */
+export async function listingOf(files: ArchiveFiles, shard: number): Promise<Listing> {
+  const listing = { bases: [] as ShardFile[], segments: [] as ShardFile[] };
+  for (const kind of ["segments", "bases"] as const)
+    for await (const file of filesOf(files, shard, kind, "")) listing[kind].push(file);
+  return listing;
 }
 
-/** The same with the partial ones. Files of other programs are skipped. */
-export async function* uploadsOf(
+/** The complete file of a history with the highest entry, if that is not before `index`. */
+export async function lastFileOf(
   files: ArchiveFiles,
   shard: number,
   kind: FileKind,
-  after = -1,
+  { history, index }: { readonly history: number; readonly index: number },
+): Promise<ShardFile | undefined> {
+  let last: ShardFile | undefined;
+  for await (const file of filesOf(files, shard, kind, prefixOf(history) + padded(index))) {
+    if (file.history !== history) break;
+    if (!file.isPartial) last = file;
+  }
+  return last;
+}
+
+async function* filesOf(
+  files: ArchiveFiles,
+  shard: number,
+  kind: FileKind,
+  after: string,
 ): AsyncGenerator<ShardFile, void, void> {
   const folder = folderOf(shard, kind);
-  for await (const name of files.list(folder, after < 0 ? "" : padded(after + 1))) {
-    const [, last, first, lastMs, partial] = NAME.exec(name) ?? [];
+  for await (const name of files.list(folder, after)) {
+    const [, history = 0, last, first, lastMs, previousMs, bytes, joined, partial] = NAME.exec(name) ?? [];
     if (last === undefined) continue;
-    const numbers = { first: Number(first), last: Number(last), lastMs: Number(lastMs) };
-    yield { name: `${folder}/${name}`, ...numbers, isPartial: partial !== undefined };
+    const link = { previousMs: Number(previousMs), bytes: Number(bytes), isJoined: joined !== undefined };
+    yield {
+      name: `${folder}/${name}`,
+      history: Number(history),
+      first: Number(first),
+      last: Number(last),
+      lastMs: Number(lastMs),
+      link: previousMs === undefined ? undefined : link,
+      isPartial: partial !== undefined,
+    };
   }
 }
 
-/** The newest base that has nothing from the millisecond `ms` or later. */
-export async function baseBefore(
-  files: ArchiveFiles,
-  shard: number,
-  ms: number,
-): Promise<ShardFile | undefined> {
-  let newest: ShardFile | undefined;
-  for await (const base of filesOf(files, shard, "bases")) if (base.lastMs < ms) newest = base;
-  return newest;
+function prefixOf(history: number): string {
+  return history === 0 ? "" : `h${padded(history)}-`;
 }
 
 function padded(index: number): string {

@@ -2,17 +2,14 @@
 // thread. So a replay gives the same rows as on any replica.
 import { BatchEnds, LogBatch, PAYLOAD_HEADER_BYTES, putPayloadHeader } from "../storage/index";
 import type { Storage, StorageListener, StoredEntry } from "../storage/index";
-import type { ArchiveFiles } from "./archive-files";
 import { outcomeOf, receiveBase } from "./bases";
-import { baseBefore } from "./file-names";
-import { chainOf, momentOf, pagesOf } from "./segments";
-import type { Moment } from "./segments";
+import { ChainReader } from "./chain-reader";
+import type { Destination } from "./chain-reader";
+import type { ShardFile } from "./file-names";
 
-export interface ReplayOptions {
-  readonly files: ArchiveFiles;
+export interface ReplayOptions extends Destination {
   /** A new one, which nobody else uses. */
   readonly storage: Storage;
-  readonly moment: Moment;
   /** The record of a group whose members have last changed at this entry. */
   readonly configurationAt: (index: number) => Uint8Array;
   /** Hears of each piece that is read. */
@@ -50,21 +47,13 @@ export class Replay implements StorageListener {
     options.storage.listen(this);
   }
 
-  /** Applies the group's entries up to the moment. Those after `lastIndex` change no data before it. */
-  async replay(group: number, lastIndex: number): Promise<void> {
-    const { files, moment, read } = this.options;
-    await this.begin(group);
-    chain: for await (const file of chainOf(files, group, this.last.index, lastIndex)) {
-      for await (const page of pagesOf(files, file)) {
-        const end = page.findIndex((entry) => isAfter(momentOf(entry), moment));
-        const wanted = page.slice(
-          Math.max(0, this.last.index + 1 - page[0]!.index),
-          end < 0 ? undefined : end,
-        );
-        await this.until(() => this.pages.length < PAGES_IN_FLIGHT);
-        read(this.append(wanted));
-        if (end >= 0) break chain;
-      }
+  /** Applies the group's entries up to the moment. */
+  async replay(group: number): Promise<void> {
+    const reader = await ChainReader.open(this.options, group);
+    await this.begin(group, reader.base);
+    for await (const page of reader.pages()) {
+      await this.until(() => this.pages.length < PAGES_IN_FLIGHT);
+      this.options.read(this.append(page));
     }
     await this.until(() => this.pages.length === 0);
   }
@@ -118,9 +107,8 @@ export class Replay implements StorageListener {
     this.wake();
   }
 
-  private async begin(group: number): Promise<void> {
-    const { files, storage, moment, configurationAt, read } = this.options;
-    const base = await baseBefore(files, group, moment.ms);
+  private async begin(group: number, base: ShardFile | undefined): Promise<void> {
+    const { files, storage, configurationAt, read } = this.options;
     this.last = { index: 0, term: 0 };
     if (base !== undefined) {
       const { id, applied } = await this.unlessFailed(
@@ -186,8 +174,4 @@ export class Replay implements StorageListener {
     await this.until(() => isOver);
     return work;
   }
-}
-
-function isAfter(time: Moment | undefined, { ms, counter }: Moment): boolean {
-  return time !== undefined && (time.ms > ms || (time.ms === ms && time.counter > counter));
 }

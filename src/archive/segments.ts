@@ -1,16 +1,24 @@
-// Segments are pieces of a shard's committed log. After a change of leaders they may overlap, which does no harm: a committed entry is the
-// same everywhere.
-import { BasaltError, ByteReader, putU32, putU64 } from "../base/index";
+// Segments are pieces of a shard's committed log. After a change of leaders they may overlap, which does no harm: within a history, a
+// committed entry is the same everywhere.
+import { ByteReader, putU32, putU64 } from "../base/index";
 import { EntryKind, readPayloadHeader } from "../storage/index";
 import type { StoredEntry } from "../storage/index";
 import type { ArchiveFiles } from "./archive-files";
-import { fileName, filesOf, folderOf } from "./file-names";
+import { areSameTime } from "./chains";
+import { fileName } from "./file-names";
 import type { ShardFile } from "./file-names";
 
 /** A timestamp of a hybrid clock. A restore keeps the entries up to such a moment. */
 export interface Moment {
   readonly ms: number;
   readonly counter: number;
+}
+
+export interface SegmentStart {
+  readonly history: number;
+  readonly first: number;
+  /** The `lastMs` of the segment before it. undefined below cluster level 6, where segments have no links. */
+  readonly previousMs?: number | undefined;
 }
 
 /** term u64 ‖ type u8 ‖ length u32 */
@@ -27,12 +35,13 @@ export function momentOf({ type, payload }: StoredEntry): Moment | undefined {
 export class Segment {
   private readonly frames: Buffer[] = [];
   last: number;
-  /** The milliseconds of the last timestamp; 0 if there is none. */
-  lastMs = 0;
+  /** The milliseconds of the last timestamp so far; 0 if none is known. */
+  lastMs: number;
   bytes = 0;
 
-  constructor(readonly first: number) {
-    this.last = first - 1;
+  constructor(private readonly start: SegmentStart) {
+    this.last = start.first - 1;
+    this.lastMs = start.previousMs ?? 0;
   }
 
   add(page: readonly StoredEntry[]): void {
@@ -54,56 +63,43 @@ export class Segment {
     if (lastBatch !== undefined) this.lastMs = momentOf(lastBatch)!.ms;
   }
 
-  write(files: ArchiveFiles, shard: number): Promise<void> {
-    return files.write(fileName(shard, "segments", this), this.frames, this.bytes);
+  write(files: ArchiveFiles, shard: number, isJoined = false): Promise<void> {
+    const { start, last, lastMs, bytes } = this;
+    const link =
+      start.previousMs === undefined ? undefined : { previousMs: start.previousMs, bytes, isJoined };
+    return files.write(fileName(shard, "segments", { ...start, last, lastMs, link }), this.frames, bytes);
   }
 }
 
-/** The entries of one segment, in pages. */
+/** The entries of one segment, in pages. `times` are those of its chain. */
 export async function* pagesOf(
   files: ArchiveFiles,
   file: ShardFile,
+  times: ReadonlyMap<number, number> = new Map(),
 ): AsyncGenerator<StoredEntry[], void, void> {
   let index = file.first;
+  let lastMs = file.link?.previousMs ?? 0;
+  const checkTime = (): void => {
+    if (!areSameTime(lastMs, times.get(index - 1) ?? 0))
+      throw files.damaged(
+        file.name,
+        `it is from another history than the file beside it, at entry ${index - 1}`,
+      );
+  };
+  checkTime();
   for await (const frame of files.read(file.name)) {
     const reader = new ByteReader(frame);
     const page: StoredEntry[] = [];
-    while (reader.remaining > 0 && !reader.failed) {
+    while (reader.remaining > 0) {
       const [term, type, length] = [reader.u64(), reader.u8(), reader.u32()];
       const start = reader.skip(length);
+      if (reader.failed) throw files.damaged(file.name, "an entry is cut short");
       page.push({ index: index++, term, type, payload: frame.subarray(start, start + length) });
+      lastMs = momentOf(page.at(-1)!)?.ms ?? lastMs;
+      checkTime();
     }
-    if (reader.failed) throw files.damaged(file.name, "an entry is cut short");
     yield page;
   }
-  if (index !== file.last + 1) throw files.damaged(file.name, "it has other entries than its name says");
-}
-
-/**
- * The segments that lead from the entry after `after` to the entry `last`, without a hole. Throws BasaltError ARCHIVE_MISSING when it
- * comes to one.
- */
-export async function* chainOf(
-  files: ArchiveFiles,
-  shard: number,
-  after: number,
-  last: number,
-): AsyncGenerator<ShardFile, void, void> {
-  if (after >= last) return;
-  let reached = after;
-  let resumed = last + 1;
-  for await (const file of filesOf(files, shard, "segments", after)) {
-    // A longer segment of another leader may still close the hole.
-    if (file.first > reached + 1) resumed = Math.min(resumed, file.first);
-    if (file.first > reached + 1 || file.last <= reached) continue;
-    yield file;
-    if ((reached = file.last) >= last) return;
-    resumed = last + 1;
-  }
-  const base =
-    reached === after ? `, or a file in ${files.pathOf(folderOf(shard, "bases"))} that replaces them` : "";
-  throw new BasaltError(
-    "ARCHIVE_MISSING",
-    `${files.pathOf(folderOf(shard, "segments"))} lacks the file with the entries ${reached + 1} to ${resumed - 1}${base}.`,
-  );
+  if (index !== file.last + 1 || lastMs !== file.lastMs)
+    throw files.damaged(file.name, "it has other entries than its name says");
 }

@@ -1,102 +1,139 @@
 // The file `window` says which moments an archive can restore. It is written after the files that it rests on, so a reader can tell a
-// missing file from the end of the log. All its times are the milliseconds of timestamps, which include their era.
-import { BasaltError, HIGHEST_LEVEL, eraOf, timeInEra } from "../base/index";
+// missing file from the end of the log. Its times are the milliseconds of timestamps, which include their era, unless they say otherwise.
+// Windows of cluster level 5 may lack all optional fields.
+import { BasaltError, HIGHEST_LEVEL } from "../base/index";
 import type { ArchiveFiles } from "./archive-files";
 
+/** An entry of a shard's log. Two logs that have an entry with the same index and time are the same up to it. */
+export interface LogPoint {
+  readonly index: number;
+  /** The last timestamp up to this entry; 0 if it is not known. */
+  readonly ms: number;
+}
+
 export interface ShardEnd {
+  readonly history?: number | undefined;
   /** The segments reach this entry. Later entries of the span change no data. */
   readonly lastIndex: number;
+  readonly lastMs?: number | undefined;
+  /** The last of those later entries. */
+  readonly idle?: LogPoint | undefined;
   /** From this time on, the shard is certainly removed. */
   readonly removedMs?: number;
 }
 
-/** Every moment from `fromMs` to `toMs` can be restored. */
-export interface Span {
+export interface TimeRange {
   readonly fromMs: number;
   readonly toMs: number;
+}
+
+/** All moments of a span lie in one era, and rest on one history of each shard. */
+export interface Span extends TimeRange {
   readonly shards: Readonly<Record<string, ShardEnd>>;
+  /** The times that the cluster has skipped: it was down, or its clock has jumped. */
+  readonly leaps?: readonly TimeRange[];
+}
+
+/** The store lacks the entries from `first` to `last`, and so the moments from `fromMs` to `toMs`. */
+export interface Hole {
+  readonly first: number;
+  readonly last: number;
+  readonly fromMs: number;
+  /** undefined until a base follows the hole. */
+  readonly toMs?: number | undefined;
+}
+
+export interface Loss extends Hole {
+  readonly shard: number;
+  readonly history: number;
+}
+
+/** The leadership of group 1 that writes the window, and the last entry that it had applied. */
+export interface Keeper {
+  readonly id: string;
+  readonly term: number;
+  readonly index: number;
+}
+
+/** An event that has taken moments out of the window. `atMs` has no era. */
+export interface Incident {
+  readonly atMs: number;
+  readonly cause: "lost" | "history";
+  readonly text: string;
 }
 
 export interface ArchiveWindow {
   readonly cluster: string;
   /** The level that the rows need. */
   readonly level: number;
-  /** Oldest first. Between two of them is a gap. */
+  /** In the order in which they were written. */
   readonly spans: readonly Span[];
+  readonly keeper?: Keeper;
+  /** A time without an era that follows the cluster's only slowly. Old moments go by this one. */
+  readonly trustedMs?: number;
+  /** The number of shards that the cluster had removed. */
+  readonly removedShards?: number;
+  /** The next span begins no earlier, because a shard was removed that the window has never listed. */
+  readonly notBeforeMs?: number | undefined;
+  readonly losses?: readonly Loss[];
+  /** The names of files that count as missing. */
+  readonly damaged?: readonly string[];
+  readonly incidents?: readonly Incident[];
 }
 
-/** How far the leader of a shard has brought its archive. */
-export interface ShardProgress {
-  /** The unbroken chain of a base and segments serves the moments from here on. */
-  readonly fromMs: number;
-  /** The archive has every change up to here. */
-  readonly toMs: number;
-  readonly lastIndex: number;
+/** `problem` says why the file `window` cannot be used. `window` is then its copy, if that can. */
+export interface StoredWindow {
+  readonly window: ArchiveWindow | undefined;
+  readonly version: string | undefined;
+  readonly problem?: BasaltError;
 }
 
 const NAME = "window";
+const COPY = "window-copy";
+const UNUSABLE = ["ARCHIVE_MISSING", "ARCHIVE_DAMAGED", "ARCHIVE_KEY"];
 
-/** undefined if there is no archive. */
-export async function readWindow(files: ArchiveFiles): Promise<ArchiveWindow | undefined> {
-  const frames: Buffer[] = [];
-  try {
-    for await (const frame of files.read(NAME)) frames.push(frame);
-  } catch (error) {
-    if (error instanceof BasaltError && error.code === "ARCHIVE_MISSING") return undefined;
-    throw error;
-  }
-  const window = JSON.parse(Buffer.concat(frames).toString()) as ArchiveWindow;
-  if (window.level <= HIGHEST_LEVEL) return window;
-  throw new BasaltError("ARCHIVE_LEVEL", `The archive in ${files.target} is from a later release.`);
+/** Rejects if the store fails, or if the archive is from a later release. */
+export async function readWindow(files: ArchiveFiles): Promise<StoredWindow> {
+  const stored = await readFile(files, NAME);
+  return stored.window === undefined ? { ...stored, window: (await readFile(files, COPY)).window } : stored;
 }
 
-export async function existingWindow(files: ArchiveFiles): Promise<ArchiveWindow> {
-  const window = await readWindow(files);
-  if (window !== undefined) return window;
+/** The window, or else its copy. */
+export async function existingWindow(
+  files: ArchiveFiles,
+): Promise<StoredWindow & { readonly window: ArchiveWindow }> {
+  const { window, ...rest } = await readWindow(files);
+  if (window !== undefined) return { window, ...rest };
+  const { code, message } = rest.problem!;
   throw new BasaltError(
-    "ARCHIVE_MISSING",
-    `${files.target} has no archive: ${files.pathOf(NAME)} is missing.`,
+    code,
+    code === "ARCHIVE_MISSING" ? `${files.target} has no archive: ${message}` : message,
   );
 }
 
-export function writeWindow(files: ArchiveFiles, window: ArchiveWindow): Promise<void> {
+/** Resolves with false if the file no longer has this version. */
+export function writeWindow(
+  files: ArchiveFiles,
+  window: ArchiveWindow,
+  version: string | undefined,
+): Promise<boolean> {
+  return files.replace(NAME, Buffer.from(JSON.stringify(window)), version);
+}
+
+export function writeWindowCopy(files: ArchiveFiles, window: ArchiveWindow): Promise<void> {
   const json = Buffer.from(JSON.stringify(window));
-  return files.write(NAME, [json], json.length);
+  return files.write(COPY, [json], json.length);
 }
 
-/** `progress` has all shards that exist at `nowMs`. Nothing before `startedMs` is added. */
-export function extendedSpans(
-  spans: readonly Span[],
-  progress: ReadonlyMap<number, ShardProgress>,
-  { startedMs, nowMs }: { readonly startedMs: number; readonly nowMs: number },
-): readonly Span[] {
-  const all = [...progress.values()];
-  const fromMs = Math.max(startedMs, ...all.map((each) => each.fromMs));
-  const toMs = Math.min(...all.map((each) => each.toMs));
-  const last = spans.at(-1);
-  if (toMs < fromMs || toMs <= (last?.toMs ?? 0)) return spans;
-  const shards = Object.fromEntries(Array.from(progress, ([shard, { lastIndex }]) => [shard, { lastIndex }]));
-  // A time can occur in two eras, so a span stays within one.
-  if (last === undefined || fromMs > last.toMs + 1 || eraOf(toMs) !== eraOf(last.toMs))
-    return [...spans, { fromMs: eraOf(fromMs) === eraOf(toMs) ? fromMs : toMs, toMs, shards }];
-  const removed = Object.entries(last.shards).map(
-    ([shard, end]) => [shard, { removedMs: nowMs, ...end }] as const,
-  );
-  return [...spans.slice(0, -1), { ...last, toMs, shards: { ...Object.fromEntries(removed), ...shards } }];
-}
-
-/** Drops the moments before `horizonMs`, except the very last one. */
-export function trimmedSpans(spans: readonly Span[], horizonMs: number): readonly Span[] {
-  return spans
-    .filter((span) => span.toMs >= horizonMs || span === spans.at(-1))
-    .map(({ fromMs: before, toMs, shards }) => {
-      const fromMs = Math.max(before, Math.min(horizonMs, toMs));
-      const kept = Object.entries(shards).filter(([, { removedMs = fromMs }]) => removedMs >= fromMs);
-      return { fromMs, toMs, shards: Object.fromEntries(kept) };
-    });
-}
-
-/** The spans in milliseconds since 1970. */
-export function timesOf(spans: readonly Span[]): { readonly fromMs: number; readonly toMs: number }[] {
-  return spans.map(({ fromMs, toMs }) => ({ fromMs: timeInEra(fromMs), toMs: timeInEra(toMs) }));
+async function readFile(files: ArchiveFiles, name: string): Promise<StoredWindow> {
+  const file = await files.readVersioned(name);
+  try {
+    if (file === undefined) throw files.missing(name);
+    const window = JSON.parse((await file.content()).toString()) as ArchiveWindow;
+    if (window.level <= HIGHEST_LEVEL) return { window, version: file.version };
+    throw new BasaltError("ARCHIVE_LEVEL", `The archive in ${files.target} is from a later release.`);
+  } catch (problem) {
+    if (!(problem instanceof BasaltError) || !UNUSABLE.includes(problem.code)) throw problem;
+    return { window: undefined, version: file?.version, problem };
+  }
 }

@@ -1,7 +1,7 @@
 // The life of an assembled node. Its owner calls `start`, opens the ports for clients, calls `listen`, and at last `stop`.
 import {
+  ARCHIVE_CAUSES,
   ARCHIVE_SETTING,
-  BEHIND_MS,
   BalancerSettings,
   TroubleKind,
   completeRestoring,
@@ -155,7 +155,10 @@ export class Node {
     const { host, times } = this.shards;
     const cluster = this.builtControl!;
     const damage = this.options.disk.damage?.();
-    const archiveLagMs = cluster.archiving.keeper?.lagMs ?? 0;
+    const { lagMs = 0, causes = [] } = cluster.archiving.keeper ?? {};
+    const failures = causes
+      .filter((cause) => cause !== "behind")
+      .map((cause) => ARCHIVE_CAUSES.indexOf(cause));
     const each = (kind: TroubleKind, values: readonly number[]): Trouble[] =>
       values.map((value) => ({ kind, value }));
     const unless0 = (kind: TroubleKind, value: number): Trouble[] => each(kind, value === 0 ? [] : [value]);
@@ -165,7 +168,8 @@ export class Node {
       ...each(TroubleKind.timeAhead, times.groupsAhead),
       ...each(TroubleKind.relayed, cluster.links.relayedNodes),
       ...each(TroubleKind.unreachable, cluster.unreachableNodes),
-      ...each(TroubleKind.archiveBehind, archiveLagMs > BEHIND_MS ? [Math.ceil(archiveLagMs / 1000)] : []),
+      ...each(TroubleKind.archiveBehind, causes.includes("behind") ? [Math.ceil(lagMs / 1000)] : []),
+      ...each(TroubleKind.archiveFails, failures),
       ...unless0(TroubleKind.crashes, this.crashes.ofLoop),
       ...(damage === undefined ? [] : each(TroubleKind[damage], [0])),
     ];

@@ -57,6 +57,12 @@ CHAIN = {"startedMs": MS, "lastIndex": 70, "fromMs": MS + 1, "baseMs": MS + 2, "
 setting_row = b"\x01" + text(SETTING["cluster"]) + u48(MS) + u48(SETTING["keepMs"]) + struct.pack(">Q", 2**30)
 setting_row += b"".join(text(SETTING[name]) for name in ("target", "endpoint", "keyFile"))
 chain_row = b"\x01" + u48(MS) + struct.pack(">Q", 70) + u48(MS + 1) + u48(MS + 2) + struct.pack(">QQ", 4096, 300)
+# Cluster level 6: the same entries in a named history, and its row.
+HISTORY = MS - 5000
+LINKED = f"shard-1/segments/h{HISTORY:016}-{2:016}-1-{MS}-0-{len(ENTRIES)}"
+NAMED_SPAN = {**SPAN, "shards": {"1": {"history": HISTORY, "lastIndex": 2, "lastMs": MS}}}
+NAMED_WINDOW = {"cluster": "00112233aabbccdd", "level": 6, "spans": [NAMED_SPAN], "keeper": {"id": "k", "term": 2, "index": 2}}
+NAMED_CHAIN = {**CHAIN, "history": HISTORY, "lastMs": MS + 3}
 
 vectors = {
     "key": KEY.decode(),
@@ -65,7 +71,12 @@ vectors = {
         "window": sealed("window", [WINDOW], KEY, b"\x07" * 16),
         SEGMENT: sealed(SEGMENT, [ENTRIES], KEY, b"\x07" * 16),
     },
+    "named": {
+        "window": sealed("window", [json.dumps(NAMED_WINDOW, separators=(",", ":")).encode()]),
+        LINKED: sealed(LINKED, [ENTRIES]),
+    },
     "setting": {"row": SETTING, "hex": setting_row.hex()},
     "chain": {"row": CHAIN, "hex": chain_row.hex()},
+    "namedChain": {"row": NAMED_CHAIN, "hex": (b"\x02" + chain_row[1:] + u48(HISTORY) + u48(MS + 3)).hex()},
 }
 print(json.dumps(vectors, indent=2))

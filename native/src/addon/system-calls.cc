@@ -60,6 +60,9 @@ void HandOver(const Napi::CallbackInfo& info) {
 /** dieWithParent() */
 void DieWithParent(const Napi::CallbackInfo&) { prctl(PR_SET_PDEATHSIG, SIGKILL); }
 
+/** exit(code) */
+void ExitAtOnce(const Napi::CallbackInfo& info) { _exit(static_cast<int>(ToU32(info.Env(), info[0]))); }
+
 }  // namespace
 
 Napi::Object DefineSystemCalls(Napi::Env env) {
@@ -69,6 +72,7 @@ Napi::Object DefineSystemCalls(Napi::Env env) {
   calls.Set("execute", Napi::Function::New(env, ExecuteProgram));
   calls.Set("handOver", Napi::Function::New(env, HandOver));
   calls.Set("dieWithParent", Napi::Function::New(env, DieWithParent));
+  calls.Set("exit", Napi::Function::New(env, ExitAtOnce));
   return calls;
 }
 

@@ -1,50 +1,75 @@
 // An archive in a folder. In a cluster of several machines, all must have mounted it at the same path.
-import { randomUUID } from "node:crypto";
-import { mkdir, open, readdir, rename, rm } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { createHash, randomUUID } from "node:crypto";
+import { link, mkdir, open, readFile, readdir, rename, rm, stat } from "node:fs/promises";
+import type { FileHandle } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
 import { CANNOT_SYNC_FOLDER } from "../../config/index";
-import type { ObjectStore } from "./object-store";
+import { fileCall } from "./file-calls";
+import type { ObjectStore, Versioned } from "./object-store";
 
+type Content = Iterable<Buffer> | AsyncIterable<Buffer>;
+
+/** Most files are small. */
+const FIRST_READ_BYTES = 16 * 1024;
 const READ_BYTES = 1024 * 1024;
-/** Node has four threads for files and for signatures. A file system that hangs must not take all of them. */
-const PARALLEL_CALLS = 2;
+const NO_LINKS = ["EPERM", "ENOTSUP", "ENOSYS"];
 
 export class FolderStore implements ObjectStore {
-  private running = 0;
-  private readonly waiting: (() => void)[] = [];
-
   constructor(private readonly root: string) {}
 
-  async put(name: string, content: Iterable<Buffer> | AsyncIterable<Buffer>): Promise<void> {
+  /** It never makes the root, which may be missing because its file system is not mounted. */
+  async put(name: string, content: Content): Promise<void> {
     const path = join(this.root, name);
-    const partial = `${path}.${randomUUID()}.partial`;
-    await this.makeFolder(dirname(path));
-    const file = await this.call(() => open(partial, "wx", 0o600));
-    try {
-      for await (const bytes of content) await this.call(() => file.appendFile(bytes));
-      await this.call(() => file.sync());
-      await this.call(() => rename(partial, path));
-    } catch (error) {
-      await this.call(() => rm(partial, { force: true }));
-      throw error;
-    } finally {
-      await this.call(() => file.close());
-    }
-    await this.syncFolder(dirname(path));
+    await this.makeSubfolder(dirname(name));
+    await withPartial(path, content, (partial) => fileCall(() => rename(partial, path)));
+    await syncFolder(dirname(path));
   }
 
   async get(name: string): Promise<AsyncIterable<Buffer> | undefined> {
-    const file = await this.call(() => open(join(this.root, name)).catch(unlessMissing));
-    return file?.createReadStream({ highWaterMark: READ_BYTES });
+    const file = await fileCall(() => open(join(this.root, name)).catch(unlessMissing));
+    return file && piecesOf(file);
+  }
+
+  async getVersioned(name: string): Promise<Versioned | undefined> {
+    const bytes = await fileCall(() => readFile(join(this.root, name)).catch(unlessMissing));
+    return bytes && { bytes, version: createHash("sha256").update(bytes).digest("hex") };
+  }
+
+  /**
+   * A compare-and-swap without a lock, which a dead writer would keep. Each writer makes its partial file, deletes those of the others,
+   * compares, and renames. Of two writers, the later one either sees the earlier one's content, or has deleted its partial file. Both may
+   * lose. A new file is linked instead, so that one writer wins.
+   */
+  async replace(name: string, bytes: Buffer, version: string | undefined): Promise<boolean> {
+    const path = join(this.root, name);
+    if (version === undefined) await this.makeRoot();
+    const isReplaced = await withPartial(path, [bytes], async (partial) => {
+      const isLinked = version === undefined ? await linkIfAbsent(partial, path) : undefined;
+      if (isLinked !== undefined) return isLinked;
+      for await (const other of this.list("", "")) {
+        if (other.startsWith(`${name}.`) && other.endsWith(".partial") && other !== basename(partial))
+          await this.delete(other);
+      }
+      if ((await this.getVersioned(name))?.version !== version) return false;
+      return (await fileCall(() => rename(partial, path).then(() => true, unlessMissing))) ?? false;
+    });
+    await syncFolder(this.root);
+    return isReplaced;
   }
 
   async *list(folder: string, after: string): AsyncGenerator<string> {
-    const names = await this.call(() => readdir(join(this.root, folder)).catch(unlessMissing));
+    const names = await fileCall(() => readdir(join(this.root, folder)).catch(unlessMissing));
     yield* names?.filter((name) => name > after).sort() ?? [];
   }
 
   delete(name: string): Promise<void> {
-    return this.call(() => rm(join(this.root, name), { force: true }));
+    return fileCall(() => rm(join(this.root, name), { force: true }));
+  }
+
+  /** A mount point without its file system has not changed since before it was mounted. */
+  async wasEmptiedSince(ms: number): Promise<boolean> {
+    const folder = await fileCall(() => stat(this.root).catch(unlessMissing));
+    return folder !== undefined && folder.mtimeMs >= ms;
   }
 
   close(): void {
@@ -52,35 +77,77 @@ export class FolderStore implements ObjectStore {
   }
 
   /** The name of each new folder is part of its parent. */
-  private async makeFolder(folder: string): Promise<void> {
-    const outermost = await this.call(() => mkdir(folder, { recursive: true, mode: 0o700 }));
+  private async makeRoot(): Promise<void> {
+    const outermost = await fileCall(() => mkdir(this.root, { recursive: true, mode: 0o700 }));
     if (outermost === undefined) return;
-    for (let each = folder; each !== dirname(outermost); each = dirname(each))
-      await this.syncFolder(dirname(each));
+    for (let each = this.root; each !== dirname(outermost); each = dirname(each))
+      await syncFolder(dirname(each));
   }
 
-  private syncFolder(folder: string): Promise<void> {
-    return this.call(async () => {
-      const handle = await open(folder);
-      await handle.sync().finally(() => handle.close());
-    }).catch((error: unknown) => {
-      if (!CANNOT_SYNC_FOLDER.includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
-    });
+  private async makeSubfolder(name: string): Promise<void> {
+    const path = join(this.root, name);
+    if (name === "." || (await fileCall(() => stat(path).catch(unlessMissing))) !== undefined) return;
+    await this.makeSubfolder(dirname(name));
+    await fileCall(() => mkdir(path, 0o700).catch(unless("EEXIST")));
+    await syncFolder(dirname(path));
   }
+}
 
-  private async call<T>(run: () => Promise<T>): Promise<T> {
-    if (this.running < PARALLEL_CALLS) this.running++;
-    else await new Promise<void>((resume) => this.waiting.push(resume));
+/** Writes and syncs a file beside `path`. It is deleted unless `publish` renames it. */
+async function withPartial<T>(
+  path: string,
+  content: Content,
+  publish: (partial: string) => Promise<T>,
+): Promise<T> {
+  const partial = `${path}.${randomUUID()}.partial`;
+  const file = await fileCall(() => open(partial, "wx", 0o600));
+  try {
     try {
-      return await run();
+      for await (const bytes of content) await fileCall(() => file.appendFile(bytes));
+      await fileCall(() => file.sync());
     } finally {
-      const next = this.waiting.shift();
-      if (next === undefined) this.running--;
-      next?.();
+      await fileCall(() => file.close());
     }
+    return await publish(partial);
+  } finally {
+    await fileCall(() => rm(partial, { force: true }));
   }
 }
 
-function unlessMissing(error: unknown): undefined {
-  if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+/** undefined if the file system has no hard links. */
+function linkIfAbsent(partial: string, path: string): Promise<boolean | undefined> {
+  return fileCall(() => link(partial, path)).then(
+    () => true,
+    (error: unknown) => {
+      unless("EEXIST", "ENOENT", ...NO_LINKS)(error);
+      return NO_LINKS.includes((error as NodeJS.ErrnoException).code ?? "") ? undefined : false;
+    },
+  );
 }
+
+async function* piecesOf(file: FileHandle): AsyncGenerator<Buffer> {
+  try {
+    for (let length = FIRST_READ_BYTES; ; length = READ_BYTES) {
+      const { buffer, bytesRead } = await fileCall(() => file.read(Buffer.allocUnsafe(length)));
+      if (bytesRead === 0) return;
+      yield buffer.subarray(0, bytesRead);
+    }
+  } finally {
+    await fileCall(() => file.close());
+  }
+}
+
+function syncFolder(folder: string): Promise<void> {
+  return fileCall(async () => {
+    const handle = await open(folder);
+    await handle.sync().finally(() => handle.close());
+  }).catch(unless(...CANNOT_SYNC_FOLDER));
+}
+
+function unless(...codes: readonly string[]): (error: unknown) => undefined {
+  return (error) => {
+    if (!codes.includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
+  };
+}
+
+const unlessMissing = unless("ENOENT");

@@ -25,7 +25,10 @@ const ifOlder = (): string =>
 export const ARCHIVE = subcommand({
   description: `Continuous backup sends copies of all shards, and then their logs, to S3 or to a folder that all nodes share. From there,
 \`basalt restore FROM --at TIME\` brings back any moment. The nodes take the credentials for S3 from their environment.`,
-  epilogue: epilogueOf("clusterSecret", ", if the archive is behind, or if it is damaged"),
+  epilogue: epilogueOf(
+    "clusterSecret",
+    ", if the archive is behind, fails or is damaged, or if stop has left changes out",
+  ),
   options: archiveOptions,
   switches: JSON_SWITCH,
   actions: {
@@ -38,8 +41,8 @@ export const ARCHIVE = subcommand({
       run: (call) =>
         inCluster(call, ["keep", "maxWaiting", "s3Endpoint", "keyFile"], async (cluster) => {
           const last = await cluster.askLeader("stopArchive", {});
-          const text = `Continuous backup is off. The files stay in ${last.target}.\n${windowText(last.windows)}\n`;
-          cluster.show(last, last.target === "" ? "Continuous backup was off already.\n" : text);
+          cluster.show(last, stopText(last));
+          return !last.isBehind;
         }),
     },
     status: {
@@ -48,7 +51,7 @@ export const ARCHIVE = subcommand({
         inCluster(call, ["keep", "maxWaiting", "s3Endpoint", "keyFile"], async (cluster) => {
           const status = await cluster.askLeader("archiveStatus", {});
           cluster.show(status, statusText(status));
-          return !status.isBehind;
+          return !status.isBehind && !status.isFailing;
         }),
     },
     "verify [FROM]": {
@@ -58,7 +61,8 @@ export const ARCHIVE = subcommand({
         return inCluster(call, ["s3Endpoint"], async (cluster) => {
           const status = await cluster.askLeader("archiveStatus", {});
           if (!status.isOn) throw call.misuse("the cluster has no archive, so FROM is needed");
-          return verifyPlace(call, { ...status, keyFile: call.options.keyFile ?? status.keyFile });
+          const place = { ...status, keyFile: call.options.keyFile ?? status.keyFile };
+          return verifyPlace(call, place, (files) => cluster.askLeader("noteArchiveDamage", { files }));
         });
       },
     },
@@ -108,7 +112,10 @@ async function start(cluster: ClusterClient, target: string, options: Options): 
     keepMs,
     maxWaitingBytes,
   });
-  cluster.show(status, `${settingText(status)}To see its window, run: basalt archive status\n`);
+  cluster.show(
+    status,
+    `${settingText(status)}${linesOf(status.notes)}To see its window, run: basalt archive status\n`,
+  );
 }
 
 function settingText({ target, keepMs, keyFile, maxWaitingBytes }: ArchiveStatus): string {
@@ -119,17 +126,34 @@ function settingText({ target, keepMs, keyFile, maxWaitingBytes }: ArchiveStatus
   );
 }
 
+function stopText({ target, windows, isBehind, problems }: ArchiveStatus): string {
+  if (target === "") return "Continuous backup was off already.\n";
+  const missing =
+    "The last changes have not reached the archive, and cannot be restored from it. To save them, run: basalt backup DIR";
+  const lines = [`Continuous backup is off. The files stay in ${target}.`, windowText(windows)];
+  return linesOf(isBehind ? [...lines, ...problems, missing] : lines);
+}
+
+function linesOf(sentences: readonly string[]): string {
+  return sentences.map((sentence) => `${sentence}\n`).join("");
+}
+
 function statusText(status: ArchiveStatus): string {
-  const { isOn, windows, lagMs, isBehind, problems } = status;
+  const { isOn, windows, lagMs, isBehind, problems, notes } = status;
   if (!isOn) return IS_OFF;
   const lag =
     windows.length === 0
       ? ""
       : `${windows.length === 1 ? " " : "\n"}It ends ${(lagMs / 1000).toFixed(1)} s ago${isBehind ? ", so it is behind" : ""}.`;
-  return `${settingText(status)}${windowText(windows)}${lag}\n${problems.map((problem) => `${problem}\n`).join("")}`;
+  return `${settingText(status)}${windowText(windows)}${lag}\n${linesOf([...notes, ...problems])}`;
 }
 
-async function verifyPlace(call: Call, place: ArchivePlace): Promise<boolean> {
+/** `tellCluster` hears the damaged files, if they are others than the window knows. */
+async function verifyPlace(
+  call: Call,
+  place: ArchivePlace,
+  tellCluster?: (damaged: readonly string[]) => Promise<unknown>,
+): Promise<boolean> {
   refuseOptions(call, ["keep", "maxWaiting"]);
   const wantsJson = call.switches.has("--json");
   const progress = new ProgressLine(wantsJson ? { print: () => undefined } : call);
@@ -137,15 +161,26 @@ async function verifyPlace(call: Call, place: ArchivePlace): Promise<boolean> {
   const { window, ...found } = await withArchive(place, (files) =>
     verify(files, (bytes) => progress.show(undefined, () => `${size(bytes)} checked`)),
   );
-  const windows = timesOf(window.spans);
-  const verdict =
-    found.problems.length === 0
+  const windows = timesOf(window);
+  const intact =
+    (window.losses ?? []).length + found.damaged.length === 0
       ? "The archive is complete and intact."
-      : "The archive is damaged: some moments cannot be restored.";
+      : "The window is complete and intact. It has given up the moments of files that are lost or damaged.";
+  const verdict =
+    found.problems.length === 0 ? intact : "The archive is damaged: some moments cannot be restored.";
   for (const problem of found.problems) progress.say(problem);
   progress.say(
     `${verdict} ${count(found.files)} files with ${size(found.bytes)} were read.\n${windowText(windows)}`,
   );
   if (wantsJson) call.print(`${JSON.stringify({ ...found, windows }, undefined, 2)}\n`);
+  if (
+    tellCluster !== undefined &&
+    found.damaged.toSorted().join() !== (window.damaged ?? []).toSorted().join()
+  ) {
+    await tellCluster(found.damaged);
+    progress.say(
+      "The cluster now does without the damaged files. It corrects its window, and writes new bases if it needs them.",
+    );
+  }
   return found.problems.length === 0;
 }

@@ -1,25 +1,35 @@
 // Turns `--at` and `--before` into a moment of an archive, and shows its window.
-import { timesOf } from "../../archive/index";
-import type { ArchiveFiles, Moment, Span } from "../../archive/index";
+import { setTimeout as sleep } from "node:timers/promises";
+import { existingWindow, latestOf, spanAt, spansOf, timesOf } from "../../archive/index";
+import type { ArchiveFiles, ArchiveWindow, Moment, Span, TimeRange } from "../../archive/index";
 import { ERA_MS, eraOf, timeInEra } from "../../base/index";
-import { momentBefore } from "../../cluster/index";
+import { ENTRY_ID, momentBefore } from "../../cluster/index";
 import { badOption } from "../../config/index";
+import { FIRST_GROUP } from "../../routing/index";
 import { timeText } from "../texts";
+import { timeOf } from "./written-times";
 
 export interface FoundMoment {
+  readonly window: ArchiveWindow;
   readonly moment: Moment;
   readonly span: Span;
   /** Such as "2026-12-28 14:03:07.250Z". */
   readonly text: string;
 }
 
+export interface Search {
+  readonly files: ArchiveFiles;
+  /** When the command began. */
+  readonly nowMs: number;
+  /** The moment's data will replace that of a live cluster. */
+  readonly isLive: boolean;
+  readonly say: (sentence: string) => void;
+}
+
 const LAST_COUNTER = 0xffff;
-const DAY_MS = 86_400_000;
-const UNIT_MS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: DAY_MS };
-const RELATIVE = /^(\d{1,9}) ?(s|secs?|seconds?|m|mins?|minutes?|h|hours?|d|days?) ago$/;
-const ABSOLUTE = /^(\d{4}-\d\d-\d\d)[ t](\d\d:\d\d)(:\d\d)?(\.\d{1,9})? ?(z|utc|[+-]\d\d(?::?\d\d)?)?$/;
-const EXAMPLES =
-  'Write it as "2026-12-28 14:03:07" (local time), "2026-12-28 14:03:07Z" (UTC), "10 minutes ago" or latest.';
+/** A window that a cluster keeps ends at most this long ago, and grows at least this often. */
+const CURRENT = { lagMs: 15_000, stepMs: 6000 } as const;
+const POLL_MS = 300;
 const COMMANDS: Readonly<Record<string, string>> = {
   flushall: "database.flush_all",
   flushdb: "database.flush",
@@ -27,47 +37,87 @@ const COMMANDS: Readonly<Record<string, string>> = {
   deletetable: "table.delete",
 };
 
-/** Throws BasaltError BAD_OPTION, with the window. */
-export function momentAt(given: string, spans: readonly Span[], nowMs: number): FoundMoment {
-  const text = given.trim().toLowerCase().replace(/\s+/g, " ");
-  const time = text === "latest" ? timeInEra(spans.at(-1)?.toMs ?? 0) : timeOf(text, nowMs);
-  if (typeof time === "string")
-    throw badOption(`The time \`${given}\` ${time}\n${windowText(timesOf(spans))}`);
-  // After a reset of the cluster's time, only the later of two spans with this time has had the right clock.
-  const span = spans.findLast(({ fromMs, toMs }) => timeInEra(fromMs) <= time && time <= timeInEra(toMs));
-  return within(spans, { ms: eraOf(span?.toMs ?? 0) * ERA_MS + time, counter: LAST_COUNTER });
+/** Rejects with BasaltError BAD_OPTION, with the window. */
+export async function findTime(given: string, search: Search): Promise<FoundMoment> {
+  const time = timeOf(given, search.nowMs);
+  const isPast = typeof time === "number" && time <= search.nowMs;
+  return momentAt(given, await windowReaching(isPast ? time : 0, search), search.nowMs);
 }
 
-export async function momentBeforeEntry(
-  given: string,
-  files: ArchiveFiles,
-  spans: readonly Span[],
-): Promise<FoundMoment> {
+export function momentAt(given: string, window: ArchiveWindow, nowMs: number): FoundMoment {
+  const isLatest = given.trim().toLowerCase() === "latest";
+  const latest = isLatest ? latestOf(window) : undefined;
+  const time = isLatest ? (latest?.ms ?? 0) : timeOf(given, nowMs);
+  if (typeof time === "string")
+    throw badOption(`The time \`${given}\` ${time}\n${windowText(timesOf(window))}`);
+  const span = latest?.span ?? spanAt(window, time);
+  return within(window, span, { ms: eraOf(span?.toMs ?? 0) * ERA_MS + time, counter: LAST_COUNTER });
+}
+
+/** An action means the last one. If the archive may lack a later one, a live cluster is not touched. */
+export async function findEntry(given: string, search: Search): Promise<FoundMoment> {
   const name = given.trim().toLowerCase();
-  const found = await momentBefore(files, Object.hasOwn(COMMANDS, name) ? COMMANDS[name]! : name);
+  const isId = ENTRY_ID.test(name);
+  const neededMs = isId ? Math.min(search.nowMs, timeInEra(parseInt(name.slice(0, 12), 16))) : search.nowMs;
+  const window = await windowReaching(neededMs, search);
+  const found = await momentBefore(
+    search.files,
+    window,
+    Object.hasOwn(COMMANDS, name) ? COMMANDS[name]! : name,
+  );
   if (found === undefined) {
     const advice = "Give the id of an entry, or an action such as database.flush_all.";
-    throw badOption(`The archive has no audit entry \`${given}\`. ${advice}\n${windowText(timesOf(spans))}`);
+    throw badOption(`The archive has no audit entry \`${given}\`. ${advice}\n${windowText(timesOf(window))}`);
   }
-  const { action, user, ip, id } = found.entry;
-  const { text, ...rest } = within(spans, found.moment);
-  return {
-    ...rest,
-    text: `${text}, just before ${action} by ${user || "an unknown user"}${ip && ` from ${ip}`} (entry ${id}${id === name ? "" : ", the last of its kind"})`,
-  };
+  const { entry, moment, history, hasGapAfter } = found;
+  const { action, user, ip, id } = entry;
+  const span = spansOf(window.spans, { shard: FIRST_GROUP, history }).findLast(
+    ({ fromMs, toMs }) => fromMs <= moment.ms && moment.ms <= toMs,
+  );
+  const { text, ...rest } = within(window, span, moment);
+  const isLast = !hasGapAfter && endOf(window) >= search.nowMs;
+  if (!isId && !isLast) {
+    const reason = hasGapAfter ? "it has a gap after that" : `it ends at ${exactText(endOf(window))}`;
+    const doubt = `The archive's last ${action} is from ${text}. It may lack a later one, because ${reason}.`;
+    if (search.isLive)
+      throw badOption(`${doubt} Nothing was changed. If you mean this one, give: --before ${id}`);
+    search.say(doubt);
+  }
+  const which = isId || !isLast ? "" : ", the last of its kind";
+  const author = `${user || "an unknown user"}${ip && ` from ${ip}`}`;
+  return { ...rest, text: `${text}, just before ${action} by ${author} (entry ${id}${which})` };
 }
 
-function within(spans: readonly Span[], moment: Moment): FoundMoment {
+/** Waits while a cluster is about to bring the window to this time. */
+async function windowReaching(ms: number, { files, say }: Search): Promise<ArchiveWindow> {
+  const first = await existingWindow(files);
+  if (first.problem !== undefined) say(`${first.problem.message} Its copy is used, which may end earlier.`);
+  let { window } = first;
+  for (let idleMs = 0; idleMs < CURRENT.stepMs; idleMs += POLL_MS) {
+    const endMs = endOf(window);
+    if (endMs >= ms || (window.spans.length > 0 && endMs < ms - CURRENT.lagMs)) break;
+    await sleep(POLL_MS);
+    ({ window } = await existingWindow(files));
+    if (endOf(window) > endMs) idleMs = 0;
+  }
+  return window;
+}
+
+function endOf({ spans }: ArchiveWindow): number {
+  return timeInEra(spans.at(-1)?.toMs ?? 0);
+}
+
+function within(window: ArchiveWindow, span: Span | undefined, moment: Moment): FoundMoment {
   const text = exactText(timeInEra(moment.ms));
-  const span = spans.find(({ fromMs, toMs }) => fromMs <= moment.ms && moment.ms <= toMs);
-  if (span !== undefined) return { moment, span, text };
+  if (span !== undefined) return { window, moment, span, text };
+  const windows = timesOf(window);
   throw badOption(
-    `${spans.length === 0 ? "" : `The archive cannot restore ${text}.\n`}${windowText(timesOf(spans))}`,
+    `${windows.length === 0 ? "" : `The archive cannot restore ${text}.\n`}${windowText(windows)}`,
   );
 }
 
 /** Every whole second that it names can be restored. */
-export function windowText(windows: readonly { readonly fromMs: number; readonly toMs: number }[]): string {
+export function windowText(windows: readonly TimeRange[]): string {
   const lines = windows.map(({ fromMs, toMs }) => {
     const firstMs = Math.ceil(fromMs / 1000) * 1000;
     return firstMs <= toMs
@@ -82,33 +132,4 @@ export function windowText(windows: readonly { readonly fromMs: number; readonly
 
 function exactText(ms: number): string {
   return new Date(ms).toISOString().replace("T", " ");
-}
-
-/** A string continues the sentence "The time …". */
-function timeOf(text: string, nowMs: number): number | string {
-  const [, amount, unit = ""] = RELATIVE.exec(text) ?? [];
-  if (amount !== undefined) return nowMs - Number(amount) * UNIT_MS[unit[0]!]!;
-  const [, day, minute, second = ":00", fraction = "", zone] = ABSOLUTE.exec(text) ?? [];
-  if (day === undefined) return `is ambiguous. ${EXAMPLES}`;
-  const written = `${day}T${minute}${second}`;
-  const asUtc = Date.parse(`${written}${fraction.slice(0, 4)}Z`);
-  // JavaScript takes the 30th of February for a day in March.
-  if (Number.isNaN(asUtc) || !new Date(asUtc).toISOString().startsWith(written)) return "does not exist.";
-  if (zone === undefined) return localTimeOf(asUtc);
-  const [, sign = "+", hours = 0, minutes = 0] = /^([+-])(\d\d):?(\d\d)?$/.exec(zone) ?? [];
-  return asUtc - Number(`${sign}1`) * (Number(hours) * 60 + Number(minutes)) * 60_000;
-}
-
-/** When daylight saving time ends, an hour occurs twice. When it begins, one is left out. */
-function localTimeOf(asUtc: number): number | string {
-  const offsetAt = (ms: number): number => new Date(ms).getTimezoneOffset() * 60_000;
-  const offsets = new Set([offsetAt(asUtc - DAY_MS), offsetAt(asUtc + DAY_MS)]);
-  const times = [...offsets]
-    .filter((offset) => offsetAt(asUtc + offset) === offset)
-    .map((offset) => asUtc + offset);
-  if (times.length === 0)
-    return "does not exist in this machine's time zone, because the clocks were put forward.";
-  return times.length === 1
-    ? times[0]!
-    : `is ambiguous, because the clocks were put back. Write "${times.map(timeText).join('" or "')}".`;
 }

@@ -25,8 +25,13 @@ import { RedisConnection } from "../transfer/redis-connection";
 export type RestoreCall = Invocation<ValuesOf<typeof restoreOptions>>;
 
 export interface Part {
-  /** Rejects if the live cluster cannot be reached. It runs first, because building the directory may take long. */
-  check(): Promise<void>;
+  /** Whether it changes a live cluster. */
+  readonly isLive: boolean;
+  /**
+   * Rejects if the live cluster cannot be reached. It runs first, because building the directory may take long. Resolves with the cluster's
+   * time, if it tells that.
+   */
+  check(): Promise<number | undefined>;
   /** Returns whether everything is back. */
   copy(directory: string, momentMs: number, progress: ProgressLine): Promise<boolean>;
 }
@@ -66,7 +71,11 @@ export function partOf(call: RestoreCall): Part | undefined {
 
 function keysPart(address: RedisAddress, pattern: string, keepsExpired: boolean): Part {
   return {
-    check: async () => (await RedisConnection.open(address)).close(),
+    isLive: true,
+    check: async () => {
+      const time = await (await RedisConnection.open(address)).use((live) => live.call("TIME"));
+      return Array.isArray(time) ? Number(time[0]) * 1000 + Math.floor(Number(time[1]) / 1000) : undefined;
+    },
     copy: (directory, momentMs, progress) =>
       withServer(directory, momentMs, "redisPort", async (port, password) => {
         const source = { host: "127.0.0.1", port, isEncrypted: false, user: "", password };
@@ -119,7 +128,7 @@ function tablePart({ options }: RestoreCall, into: string, table: string): Part 
     if (options.as !== undefined) throw badOption("--into - needs no --as.");
     const print = (source: TableTarget): Promise<boolean> =>
       pipeline(linesOfTable(source), process.stdout, { end: false }).then(() => true);
-    return { check: () => Promise.resolve(), copy: fromCopy(print) };
+    return { isLive: false, check: () => Promise.resolve(undefined), copy: fromCopy(print) };
   }
   const url = /^https?:\/\//.test(into) && URL.canParse(into) ? new URL(into) : undefined;
   if (url === undefined)
@@ -131,7 +140,8 @@ function tablePart({ options }: RestoreCall, into: string, table: string): Part 
   const client = new DynamoDbClient({ ...options, ...login, endpoint: url.origin });
   const target = { client, table: options.as ?? table, key: undefined, connections: CONNECTIONS };
   return {
-    check: () => checkTableTarget(target),
+    isLive: true,
+    check: () => checkTableTarget(target).then(() => undefined),
     copy: fromCopy((source, progress) => copyTable(source, target, progress)),
   };
 }

@@ -3,7 +3,6 @@ import { rmSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, rename, rm, rmdir } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { existingWindow } from "../../archive/index";
 import type { ArchiveFiles } from "../../archive/index";
 import { timeInEra } from "../../base/index";
 import { restoreDirectory } from "../../cluster/index";
@@ -13,14 +12,13 @@ import { LOST_AND_FOUND } from "../folder-files";
 import { ProgressLine } from "../progress-line";
 import { duration, size } from "../texts";
 import { placeOf, withArchive } from "./archive-command";
-import { momentAt, momentBeforeEntry } from "./moments";
+import { findEntry, findTime } from "./moments";
 import type { FoundMoment } from "./moments";
 import { STANDARD_OUTPUT, partOf } from "./partial-restore";
 import type { RestoreCall } from "./partial-restore";
 
 interface Source extends FoundMoment {
   readonly files: ArchiveFiles;
-  readonly level: number;
 }
 
 const DEFAULT_DIRECTORY = "restored";
@@ -39,13 +37,12 @@ export async function restoreMoment(call: RestoreCall, from: string): Promise<bo
   const progress = new ProgressLine(
     call.options.into === STANDARD_OUTPUT ? { print: (text) => call.complain(text.trimEnd()) } : call,
   );
+  const say = (sentence: string): void => progress.say(sentence);
   return withArchive(placeOf(from, call.options), async (files) => {
-    const { spans, level } = await existingWindow(files);
-    const found =
-      at === undefined ? await momentBeforeEntry(before!, files, spans) : momentAt(at, spans, nowMs);
-    const source = { ...found, files, level };
+    const search = { files, nowMs: (await part?.check()) ?? nowMs, isLive: part?.isLive === true, say };
+    const found = at === undefined ? await findEntry(before!, search) : await findTime(at, search);
+    const source = { ...found, files };
     if (part === undefined) return restoreWhole(source, dir ?? DEFAULT_DIRECTORY, progress);
-    await part.check();
     const directory = await mkdtemp(join(tmpdir(), "basalt-restore-"));
     // It has all data, and unencrypted.
     const removeAndEnd = (signal: NodeJS.Signals): void => {

@@ -32,8 +32,7 @@ async function showStatus(cluster: ClusterClient): Promise<boolean> {
     cluster.ask("getLevel", {}),
   ]);
   const isArchiveWell =
-    archive === undefined ||
-    (!(archive instanceof BasaltError) && !archive.isBehind && archive.problems.length === 0);
+    archive === undefined || (!(archive instanceof BasaltError) && !archive.isBehind && !archive.isFailing);
   const state = stateOf(health) === "healthy" && !isArchiveWell ? "degraded" : stateOf(health);
   const { problems, shards } = health;
   const parts = [

@@ -196,6 +196,10 @@ export const OPERATIONS = {
     run: ({ archive }, request: StartArchiveRequest) => archive.start(request),
   },
   stopArchive: { audit: () => ["archive.stop"], run: ({ archive }) => archive.stop() },
+  noteArchiveDamage: {
+    audit: () => ["archive.note_damage"],
+    run: ({ archive }, request: { readonly files: readonly string[] }) => archive.noteDamage(request),
+  },
 
   // Backups.
   beginBackup: {

@@ -1,6 +1,6 @@
 // Starts, stops and describes continuous backup, on the leader of group 1.
-import { readWindow, timesOf, writeWindow } from "../../archive/index";
-import type { ArchivePlace } from "../../archive/index";
+import { timesOf } from "../../archive/index";
+import type { ArchivePlace, TimeRange } from "../../archive/index";
 import { BasaltError, Level } from "../../base/index";
 import type { Answer } from "../../peers/index";
 import { BELOW_LEVEL, refused } from "../administration/refusals";
@@ -8,6 +8,8 @@ import { eventually } from "../membership/membership-change";
 import { SETTING_ROW } from "./archive-rows";
 import type { ArchiveSetting } from "./archive-rows";
 import type { Archiving, ArchivingOptions } from "./archiving";
+import { claimPlace } from "./first-claim";
+import { removedShardsOf } from "./window-keeper";
 
 export interface StartArchiveRequest extends ArchivePlace {
   readonly keepMs: number;
@@ -17,22 +19,33 @@ export interface StartArchiveRequest extends ArchivePlace {
 /** archive.proto explains the fields. */
 export interface ArchiveStatus extends StartArchiveRequest {
   readonly isOn: boolean;
-  readonly windows: readonly { readonly fromMs: number; readonly toMs: number }[];
+  readonly windows: readonly TimeRange[];
   readonly lagMs: number;
   readonly isBehind: boolean;
+  readonly isFailing: boolean;
   readonly problems: readonly string[];
+  readonly notes: readonly string[];
 }
 
-/** An election takes seconds, and should not turn health yellow. */
-export const BEHIND_MS = 15_000;
 const WAIT_MS = 5000;
+/** The command line waits for 30 seconds. */
+const STORE_WAIT_MS = { start: 22_000, stop: 10_000 } as const;
 const MIN_KEEP_MS = 1000;
 const MAX_KEEP_MS = 3650 * 24 * 3_600_000;
 const MAX_TEXT_LENGTH = 1024;
 const OFF: ArchiveStatus = {
   isOn: false,
-  ...{ target: "", endpoint: "", keyFile: "", keepMs: 0, maxWaitingBytes: 0 },
-  ...{ windows: [], lagMs: 0, isBehind: false, problems: [] },
+  target: "",
+  endpoint: "",
+  keyFile: "",
+  keepMs: 0,
+  maxWaitingBytes: 0,
+  windows: [],
+  lagMs: 0,
+  isBehind: false,
+  isFailing: false,
+  problems: [],
+  notes: [],
 };
 const NOT_CONFIRMED = refused(
   "UNKNOWN",
@@ -52,21 +65,22 @@ export class ArchiveAdministration {
     const { evaluator, scheduler, notLeading } = this.options;
     // A new leader has to read the window first.
     const isKnown = (): boolean =>
-      !evaluator.available ||
-      archiving.setting === undefined ||
-      archiving.keeper?.spans !== undefined ||
-      archiving.keeper?.problems.at(0) !== undefined;
+      !evaluator.available || archiving.setting === undefined || archiving.keeper?.isInformed === true;
     await eventually(scheduler, WAIT_MS / 5, isKnown);
     const { setting, keeper } = archiving;
     if (!evaluator.available) return notLeading();
     if (setting === undefined) return { value: OFF };
     const { target, endpoint, keyFile, keepMs, maxWaitingBytes } = setting;
-    const { spans, lagMs = 0, problems = [] } = keeper ?? {};
+    keeper?.watch();
+    const { window, lagMs = 0, problems = [], causes = [], notes = [] } = keeper ?? {};
+    const texts = problems.map(({ text }) => text);
     const state = {
-      windows: timesOf(spans ?? []),
+      windows: window === undefined ? [] : timesOf(window),
       lagMs,
-      isBehind: lagMs > BEHIND_MS,
-      problems: spans === undefined && problems.length === 0 ? ["The store has not answered yet."] : problems,
+      isBehind: causes.includes("behind"),
+      isFailing: causes.some((cause) => cause !== "behind"),
+      problems: window === undefined && texts.length === 0 ? ["The store has not answered yet."] : texts,
+      notes,
     };
     return { value: { isOn: true, target, endpoint, keyFile, keepMs, maxWaitingBytes, ...state } };
   }
@@ -93,37 +107,38 @@ export class ArchiveAdministration {
         const advice = "To change its place or key, first run: basalt archive stop";
         return refused("ALREADY_EXISTS", `The cluster already archives to ${current.target}. ${advice}`);
       }
-      const problem = await this.claim(request);
-      if (problem !== undefined) return refused("FAILED_PRECONDITION", `${problem} Nothing was changed.`);
+      const claim = await this.claim(request, current === undefined);
+      if (typeof claim === "string") return refused("FAILED_PRECONDITION", `${claim} Nothing was changed.`);
+      if (current === undefined) level.use(Level.histories);
       const startedMs = current?.startedMs ?? evaluator.hlc.read().ms;
-      return this.store({
-        cluster: clusterId(),
-        startedMs,
-        keepMs,
-        maxWaitingBytes,
-        target,
-        endpoint,
-        keyFile,
-      });
+      const setting = { cluster: clusterId(), startedMs, keepMs, maxWaitingBytes, target, endpoint, keyFile };
+      const stored = await this.store(setting);
+      return "refusal" in stored ? stored : { value: { ...stored.value, notes: claim } };
     });
   }
 
-  /** It waits a moment for the last changes. The answer has the final window. */
+  /** It waits a moment for the last changes. The answer has the final window, and is behind if that lacks some of them. */
   stop(): Promise<Answer<ArchiveStatus>> {
     return this.change(async () => {
-      await this.hasAllSoFar();
+      const isBehind = !(await this.hasAllSoFar(STORE_WAIT_MS.stop));
       const last = await this.status();
       if ("refusal" in last || !last.value.isOn) return last;
       const stored = await this.store(undefined);
-      return "refusal" in stored ? stored : { value: { ...last.value, isOn: false } };
+      return "refusal" in stored ? stored : { value: { ...last.value, isOn: false, isBehind } };
     });
   }
 
+  /** These files, and no others, count as missing from now on. */
+  async noteDamage({ files }: { readonly files: readonly string[] }): Promise<Answer<ArchiveStatus>> {
+    this.archiving.keeper?.upkeep.noteDamage(files);
+    return this.status();
+  }
+
   /** Resolves with true when a restore can reach this moment, or at once if the archive is off. */
-  async hasAllSoFar(): Promise<boolean> {
+  async hasAllSoFar(timeoutMs = WAIT_MS): Promise<boolean> {
     const { archiving } = this;
     archiving.poll();
-    return archiving.setting === undefined || (await archiving.keeper?.passesNow(WAIT_MS)) === true;
+    return archiving.setting === undefined || (await archiving.keeper?.passesNow(timeoutMs)) === true;
   }
 
   private async change(make: () => Promise<Answer<ArchiveStatus>>): Promise<Answer<ArchiveStatus>> {
@@ -133,23 +148,26 @@ export class ArchiveAdministration {
     return make().finally(() => (this.isChanging = false));
   }
 
-  /** Makes the place this cluster's. Returns a sentence if that fails. */
-  private async claim(place: ArchivePlace): Promise<string | undefined> {
-    const { openArchive, clusterId, level, self } = this.options;
+  /** Makes the place this cluster's. Returns a sentence if that fails, and otherwise the warnings about the store. */
+  private async claim(place: ArchivePlace, isNewRun: boolean): Promise<string | readonly string[]> {
+    const { openArchive, clusterId, level, self, scheduler, catalog } = this.options;
+    const removedShards = isNewRun ? removedShardsOf(catalog) : 0;
+    const empty = { cluster: clusterId(), level: level.current, spans: [], removedShards };
     try {
       const files = await openArchive(place);
-      try {
-        const window = await readWindow(files);
-        if (window === undefined)
-          await writeWindow(files, { cluster: clusterId(), level: level.current, spans: [] });
-        if ((window?.cluster ?? clusterId()) === clusterId()) return undefined;
-        return `${place.target} has the archive of another cluster. Choose another folder or prefix.`;
-      } finally {
+      let cancel = (): void => undefined;
+      const silence = new Promise<string>((resolve) => {
+        cancel = scheduler.after(STORE_WAIT_MS.start, () =>
+          resolve(`${place.target} does not answer node ${self}.`),
+        );
+      });
+      return await Promise.race([claimPlace(files, empty), silence]).finally(() => {
+        cancel();
         files.close();
-      }
+      });
     } catch (error) {
       if (!(error instanceof BasaltError)) throw error;
-      return `On node ${self}: ${error.message}`;
+      return error.code === "ARCHIVE_FOREIGN" ? error.message : `On node ${self}: ${error.message}`;
     }
   }
 

@@ -30,6 +30,7 @@ export const SETTING_ROW = new GroupRow(
 
 /** A chain is a base and the segments that follow it without a hole. */
 const CHAIN = Layout.of({
+  format: Layout.u8,
   /** As in the setting. */
   startedMs: u48,
   /** The segments reach this entry. */
@@ -40,11 +41,21 @@ const CHAIN = Layout.of({
   baseMs: u48,
   baseBytes: u64,
   logBytes: u64,
+}).andIf(({ format }) => format === 2, {
+  /** Its name is the time at which it began. */
+  history: u48,
+  /** The last timestamp up to `lastIndex`; 0 if it is not known. */
+  lastMs: u48,
 });
-export type Chain = LaidOut<typeof CHAIN>;
+export type Chain = Readonly<Required<Omit<LaidOut<typeof CHAIN>, "format">>>;
+/** Nodes of level 5 can read it while `history` and `lastMs` are 0. */
 export const CHAIN_ROW = new GroupRow(
   metaKey(MetaField.archiveChain),
-  CHAIN.format(1),
+  CHAIN.as<Chain>(
+    (chain) => ({ ...chain, format: chain.history === 0 && chain.lastMs === 0 ? 1 : 2 }),
+    ({ format, ...fields }) =>
+      format === 1 || format === 2 ? { history: 0, lastMs: 0, ...fields } : undefined,
+  ),
   "The progress of the archive",
 );
 

@@ -1,6 +1,6 @@
 // One run of continuous backup, from `archive start` to `archive stop`, as the parts on one node share it.
 import { Segment, existingWindow } from "../../archive/index";
-import type { ArchiveFiles, ArchiveWindow, OpenArchive } from "../../archive/index";
+import type { ArchiveFiles, ArchiveWindow, OpenArchive, SegmentStart, Wait } from "../../archive/index";
 import { BasaltError } from "../../base/index";
 import type { Needs } from "../cluster-scope";
 import type { Replica } from "../shards/shard-groups";
@@ -11,9 +11,13 @@ export interface ArchiveLimits {
   readonly segmentBytes: number;
   /** A new base follows when the segments since the last one have this size, and twice its own. */
   readonly minLogBytesPerBase: number;
+  /** The number of small segments that become one. */
+  readonly joinedFiles: number;
+  /** The longest time between two listings of the store. */
+  readonly auditEveryMs: number;
 }
 
-export interface ArchiveRunOptions extends Needs<"self" | "storage" | "scheduler"> {
+export interface ArchiveRunOptions extends Needs<"self" | "storage" | "scheduler" | "clock"> {
   readonly openArchive: OpenArchive;
   readonly archiveLimits?: ArchiveLimits | undefined;
 }
@@ -25,20 +29,36 @@ export class ArchiveStatistics {
   gapsTotal = 0;
   failuresTotal = 0;
   prunedTotal = 0;
+  joinedTotal = 0;
+  incidentsTotal = 0;
 }
 
+/** A keeper of cluster level 5 names no id. */
+export const UNNAMED_KEEPER = "";
+
 const MIB = 1024 * 1024;
-const LIMITS: ArchiveLimits = { segmentBytes: 32 * MIB, minLogBytesPerBase: 1024 * MIB };
+const LIMITS: ArchiveLimits = {
+  segmentBytes: 32 * MIB,
+  minLogBytesPerBase: 1024 * MIB,
+  joinedFiles: 400,
+  auditEveryMs: 20_000,
+};
 /** The log is read on the JavaScript thread, so clients get a turn after each page. */
 const PAGE_BYTES = MIB;
 /** When the segments of a node have this size in memory, each further one gets a single page. */
 const MAX_COLLECTED_BYTES = 128 * MIB;
+const HUNG_MS = 15_000;
 
 export class ArchiveRun {
   readonly limits: ArchiveLimits;
   isOver = false;
   /** Ends when the bases that are waiting have been written. They take turns, because each needs room on the disk. */
   bases: Promise<unknown> = Promise.resolve();
+  /** The id under which this cluster's keeper has last said that it holds the window. undefined until one has. */
+  keeperId: string | undefined;
+  /** Names a request that the store has not answered for a long time. Empty if there is none. */
+  hang = "";
+  private oldest: { readonly wait: Wait | undefined; readonly sinceMs: number } | undefined;
   private opening: Promise<ArchiveFiles> | undefined;
   private opened: ArchiveFiles | undefined;
   private collectedBytes = 0;
@@ -61,28 +81,55 @@ export class ArchiveRun {
     if (this.isOver) throw new BasaltError("ARCHIVE_STOPPED", "The archive was stopped.");
   };
 
-  /**
-   * Call this before each write. It proves that the store has this cluster's archive. Otherwise a folder that is not mounted would fill with
-   * files that nobody finds.
-   */
-  async reach(): Promise<{ readonly files: ArchiveFiles; readonly window: ArchiveWindow }> {
-    this.opening ??= this.options.openArchive(this.setting);
-    const files = (this.opened = await this.opening.catch((error: unknown) => {
-      this.opening = undefined;
-      throw error;
-    }));
-    this.check();
-    const window = await existingWindow(files);
-    this.check();
-    if (window.cluster === this.setting.cluster) return { files, window };
-    throw new BasaltError("ARCHIVE_FOREIGN", `${files.target} has the archive of another cluster.`);
+  /** Call this often. It keeps `hang` current. */
+  watchStore(): void {
+    const [wait, nowMs] = [this.opened?.oldestWait, this.options.clock.monotonicMs()];
+    if (this.oldest === undefined || wait !== this.oldest.wait) this.oldest = { wait, sinceMs: nowMs };
+    const isHung = wait !== undefined && nowMs - this.oldest.sinceMs >= HUNG_MS;
+    this.hang = isHung ? `${wait.text}: the store does not answer.` : "";
   }
 
-  /** Uploads one segment of applied entries, which ends with `last` at the latest. undefined if the replica no longer has `first`. */
-  async upload({ group, raft }: Replica, first: number, last: number): Promise<Segment | undefined> {
+  async open(): Promise<ArchiveFiles> {
+    this.opening ??= this.options.openArchive(this.setting);
+    this.opened = await this.opening.catch((error: unknown) => {
+      this.opening = undefined;
+      throw error;
+    });
+    this.check();
+    return this.opened;
+  }
+
+  /**
+   * Call this before each upload. It proves that this cluster's keeper holds the window. Otherwise a folder that is not mounted would fill with
+   * files that nobody finds, or a copy of the cluster would write between the files of the original.
+   */
+  async reach(keeperId: string): Promise<{ readonly files: ArchiveFiles; readonly window: ArchiveWindow }> {
+    const files = await this.open();
+    const { window, problem } = await existingWindow(files);
+    this.check();
+    this.checkCluster(window);
+    if (problem !== undefined) throw problem;
+    if (keeperId === UNNAMED_KEEPER || keeperId === window.keeper?.id) return { files, window };
+    throw new BasaltError(
+      "ARCHIVE_KEEPER",
+      `Node ${this.options.self} finds another window in ${files.target} than the leader of shard 1 has written.`,
+    );
+  }
+
+  checkCluster({ cluster }: ArchiveWindow): void {
+    if (cluster !== this.setting.cluster)
+      throw new BasaltError("ARCHIVE_FOREIGN", `${this.setting.target} has the archive of another cluster.`);
+  }
+
+  /** Uploads one segment of applied entries, which ends with `last` at the latest. undefined if the replica no longer has the first one. */
+  async upload(
+    { group, raft }: Replica,
+    start: SegmentStart & { readonly keeperId: string },
+    last: number,
+  ): Promise<Segment | undefined> {
     const { storage, scheduler } = this.options;
-    const { files } = await this.reach();
-    const segment = new Segment(first);
+    const { files } = await this.reach(start.keeperId);
+    const segment = new Segment(start);
     const hasNext = (): boolean =>
       !raft.failed && segment.last < last && raft.log.firstIndex() <= segment.last + 1;
     try {

@@ -1,4 +1,5 @@
 // Continuous backup on one node. It follows the setting, gives each group that it leads an archiver, and answers the other nodes.
+import type { LogPoint } from "../../archive/index";
 import { BasaltError, Periodic } from "../../base/index";
 import { jsonCodec } from "../../dispatch/index";
 import type { CallHandler } from "../../dispatch/index";
@@ -6,32 +7,30 @@ import type { ClusterScope } from "../cluster-scope";
 import type { Replica } from "../shards/shard-groups";
 import { SETTING_ROW } from "./archive-rows";
 import type { ArchiveSetting } from "./archive-rows";
-import { ArchiveRun, ArchiveStatistics } from "./archive-run";
+import { ArchiveRun, ArchiveStatistics, UNNAMED_KEEPER } from "./archive-run";
 import type { ArchiveRunOptions } from "./archive-run";
 import { ShardArchiver } from "./shard-archiver";
+import type { Upload } from "./shard-archiver";
 import { WindowKeeper } from "./window-keeper";
-import type { ShardReport, WindowKeeperOptions } from "./window-keeper";
+import type { KeeperRequest, ShardReport } from "./window-keeper";
 
 export interface ArchivingOptions
-  extends
-    ClusterScope,
-    Pick<ArchiveRunOptions, "openArchive" | "archiveLimits">,
-    Pick<WindowKeeperOptions, "times"> {
+  extends ClusterScope, Pick<ArchiveRunOptions, "openArchive" | "archiveLimits"> {
   readonly clusterId: () => string;
   readonly diskSpace: { readonly isShort: boolean; readonly freeBytes: number | undefined };
 }
 
 /** Without `first`, it asks the group's leader for its report. With it, any replica is to upload the segment that begins there. */
-interface Question {
+interface Question extends Partial<Upload>, Partial<KeeperRequest> {
   readonly startedMs: number;
   readonly group: number;
-  readonly first?: number;
 }
 
 interface Reply {
   readonly report?: ShardReport;
-  /** The last entry of the segment. */
+  /** The last entry of the segment, and its time. */
   readonly last?: number;
+  readonly lastMs?: number;
   readonly problem?: string;
 }
 
@@ -74,6 +73,7 @@ export class Archiving extends Periodic {
     if (setting === undefined) return this.dropForeignSetting();
     const run = (this.run ??= new ArchiveRun(options, setting, this.statistics));
     run.setting = setting;
+    run.watchStore();
     for (const [group, { tenure }] of this.archivers) if (tenure.isOver) this.archivers.delete(group);
     const { uploadElsewhere, hasRoomForBase, reportOf } = this;
     const isHalted = (): boolean => this.isStopped;
@@ -88,6 +88,7 @@ export class Archiving extends Periodic {
     }
     if (options.evaluator.available && this.keeper === undefined)
       this.windowKeeper = new WindowKeeper({ ...options, reportOf }, run);
+    this.keeper?.watch();
   }
 
   readonly serve: CallHandler<Question, Reply> = (question, done) => void this.answer(question).then(done);
@@ -111,21 +112,29 @@ export class Archiving extends Periodic {
     return !diskSpace.isShort && (diskSpace.freeBytes ?? Infinity) > 2 * (reports.groupOf(group)?.bytes ?? 0);
   };
 
-  private readonly reportOf = async (group: number): Promise<ShardReport | undefined> => {
+  private readonly reportOf = async (
+    group: number,
+    request: KeeperRequest,
+  ): Promise<ShardReport | undefined> => {
     const leader = this.options.sites.find((site) => site.group === group)?.leader ?? 0;
-    return (await this.ask(leader, { group }, REPORT_TIMEOUT_MS))?.report;
+    return (await this.ask(leader, { group, ...request }, REPORT_TIMEOUT_MS))?.report;
   };
 
-  private readonly uploadElsewhere = async ({ group, raft }: Replica, first: number): Promise<number> => {
+  private readonly uploadElsewhere = async (
+    { group, raft }: Replica,
+    upload: Upload,
+  ): Promise<LogPoint | undefined> => {
     const { voters, learners } = raft.configuration;
     for (const node of [...voters, ...learners]) {
       const reply =
-        node === this.options.self ? undefined : await this.ask(node, { group, first }, UPLOAD_TIMEOUT_MS);
-      if (reply?.last !== undefined) return reply.last;
+        node === this.options.self
+          ? undefined
+          : await this.ask(node, { group, ...upload }, UPLOAD_TIMEOUT_MS);
+      if (reply?.last !== undefined) return { index: reply.last, ms: reply.lastMs ?? 0 };
       // That node has the entries, so a later try may still avoid a gap.
       if (reply?.problem !== undefined) throw new BasaltError("ARCHIVE_STORE", reply.problem);
     }
-    return 0;
+    return undefined;
   };
 
   private async ask(
@@ -143,26 +152,27 @@ export class Archiving extends Periodic {
     return typeof reached === "string" ? undefined : reached.output;
   }
 
-  private readonly answer = async ({ startedMs, group, first }: Question): Promise<Reply> => {
+  private readonly answer = async (question: Question): Promise<Reply> => {
+    const { startedMs, group, first, history = 0, previousMs, keeperId = UNNAMED_KEEPER } = question;
     const { run } = this;
     const replica = this.options.replicas.find((each) => each.group === group);
     if (run?.setting.startedMs !== startedMs || replica === undefined) return {};
     if (first === undefined) {
+      run.keeperId = keeperId;
       const archiver = this.archivers.get(group);
       if (archiver?.tenure.isOver !== false) return {};
-      return {
-        report: {
-          progress: archiver.progress,
-          problem: archiver.problem,
-          clock: replica.evaluator.hlc.read(),
-        },
-      };
+      archiver.lackingBaseMs = question.lackingBaseMs;
+      return { report: { ...archiver.state, clock: replica.evaluator.hlc.read() } };
     }
     if (replica.raft.log.firstIndex() > first) return {};
-    const uploading = run.upload(replica, first, replica.raft.status.appliedIndex);
+    const uploading = run.upload(
+      replica,
+      { history, first, previousMs, keeperId },
+      replica.raft.status.appliedIndex,
+    );
     const problem = await run.problemOf(uploading);
     if (problem !== "") return { problem };
     const segment = await uploading;
-    return segment === undefined ? {} : { last: segment.last };
+    return segment === undefined ? {} : { last: segment.last, lastMs: segment.lastMs };
   };
 }

@@ -7,8 +7,8 @@
 //                               ▲ the moment
 import { USERS_VERSION, USER_PREFIX, auditEntryOf } from "../../access/index";
 import type { StoredEntry as AuditEntry } from "../../access/index";
-import { filesOf, momentOf, pagesOf } from "../../archive/index";
-import type { ArchiveFiles, Moment, ShardFile } from "../../archive/index";
+import { chainOf, historiesOf, listingOf, momentOf, pagesOf, readAhead } from "../../archive/index";
+import type { ArchiveFiles, ArchiveWindow, Moment, ShardFile } from "../../archive/index";
 import { ERA_MS, eraOf } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { PREPARED_RECORD, isLater } from "../../kv/index";
@@ -22,6 +22,16 @@ import {
   metaKey,
   readPayloadHeader,
 } from "../../storage/index";
+import type { StoredEntry } from "../../storage/index";
+
+export interface AuditedMoment {
+  readonly entry: AuditEntry;
+  readonly moment: Moment;
+  /** Of group 1. */
+  readonly history: number;
+  /** The archive lacks a part of the log after the entry. */
+  readonly hasGapAfter: boolean;
+}
 
 interface Change {
   readonly index: number;
@@ -35,22 +45,33 @@ const PREPARED = String.fromCharCode(Space.transaction, PREPARED_RECORD);
 const SEARCHED_SPACES: readonly number[] = [Space.meta, Space.groupRow, Space.transaction];
 /** A command may wait for locks and leaders before its entry is made. */
 const SEARCH_MS = 60_000;
-const ENTRY_ID = /^[0-9a-f]{16}$/;
+export const ENTRY_ID = /^[0-9a-f]{16}$/;
 
 /** `wanted` is the id of an entry, or an action, of which the last success counts. undefined if the archive has no such entry. */
 export async function momentBefore(
   files: ArchiveFiles,
+  window: ArchiveWindow,
   wanted: string,
-): Promise<{ readonly entry: AuditEntry; readonly moment: Moment } | undefined> {
-  const segments: ShardFile[] = [];
-  for await (const file of filesOf(files, FIRST_GROUP, "segments")) segments.push(file);
-  const found = await findEntry(files, segments, wanted);
-  if (found === undefined) return undefined;
-  const { entry, stored } = found;
-  const ms = eraOf(stored.moment.ms) * ERA_MS + entry.timeMs;
-  const rows = entry.error === "" || entry.error === "UNKNOWN" ? rowsOf(entry) : [];
-  const start = await lastStart(changesIn(files, near(segments, ms)), rows, stored);
-  return { entry, moment: previous(start ?? { ms, counter: 0 }) };
+): Promise<AuditedMoment | undefined> {
+  const listing = await listingOf(files, FIRST_GROUP);
+  for (const [age, history] of historiesOf(window.spans, FIRST_GROUP).toReversed().entries()) {
+    const chain = chainOf(listing, window, FIRST_GROUP, history);
+    // An audit entry follows its change, so it may lie after the window's end.
+    const endIndex = chain.segments.at(-1)?.last ?? 0;
+    const later = listing.segments.filter(
+      (file) => file.history === history && file.first > endIndex && !file.isPartial,
+    );
+    const segments = [...chain.segments, ...later];
+    const found = await findEntry(files, segments, wanted);
+    if (found === undefined) continue;
+    const { entry, stored } = found;
+    const ms = eraOf(stored.moment.ms) * ERA_MS + entry.timeMs;
+    const rows = entry.error === "" || entry.error === "UNKNOWN" ? rowsOf(entry) : [];
+    const start = await lastStart(changesIn(files, near(segments, ms)), rows, stored);
+    const hasGapAfter = age > 0 || chain.holes.some(({ last }) => last > stored.index);
+    return { entry, moment: previous(start ?? { ms, counter: 0 }), history, hasGapAfter };
+  }
+  return undefined;
 }
 
 /** The rows that show the change. They are named exactly, or a change beside it would be taken for it. */
@@ -70,9 +91,9 @@ async function findEntry(
 ): Promise<{ readonly entry: AuditEntry; readonly stored: Change } | undefined> {
   // An id begins with the time at which the entry was stored.
   const candidates = ENTRY_ID.test(wanted) ? near(segments, parseInt(wanted.slice(0, 12), 16)) : segments;
-  for (const segment of candidates.toReversed()) {
+  for await (const [, pages] of readAhead(candidates.toReversed(), (file) => pagesOf(files, file))) {
     let found;
-    for await (const stored of changesIn(files, [segment])) {
+    for await (const stored of changesOf(pages, 0)) {
       const entry = stored.value === undefined ? undefined : auditEntryOf(stored.key, stored.value);
       if (entry?.id === wanted || (entry?.action === wanted && entry.error === "")) found = { entry, stored };
     }
@@ -95,8 +116,9 @@ async function lastStart(
   const prepared = new Map<ByteString, Moment>();
   let entry = { index: 0, start: audit.moment, changesRows: false };
   let found: Moment | undefined;
-  const endEntry = (): void =>
-    void (entry.changesRows && !isLater(entry.start, audit.moment) && (found = entry.start));
+  const endEntry = (): void => {
+    if (entry.changesRows && !isLater(entry.start, audit.moment)) found = entry.start;
+  };
   for await (const { index, moment, key, value } of changes) {
     if (index > entry.index) {
       endEntry();
@@ -112,30 +134,32 @@ async function lastStart(
   return found;
 }
 
-/** The operations on rows that belong to no key. */
 async function* changesIn(files: ArchiveFiles, segments: readonly ShardFile[]): AsyncGenerator<Change> {
   let lastIndex = 0;
-  for (const segment of segments) {
-    for await (const page of pagesOf(files, segment)) {
-      for (const entry of page) {
-        const moment = momentOf(entry);
-        if (moment === undefined || entry.index <= lastIndex) continue;
-        const { index, payload: bytes } = entry;
-        const payload = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-        const reader = new OperationReader(
-          payload,
-          PAYLOAD_HEADER_BYTES,
-          payload.length,
-          readPayloadHeader(payload).operationCount,
-        );
-        while (reader.next()) {
-          const { tag, keyStart, keyEnd, valueStart, valueEnd } = reader;
-          if (!SEARCHED_SPACES.includes(payload[keyStart]!)) continue;
-          const value =
-            tag === OperationTag.put ? payload.toString("latin1", valueStart, valueEnd) : undefined;
-          yield { index, moment, key: payload.toString("latin1", keyStart, keyEnd), value };
-        }
-        lastIndex = index;
+  for await (const [{ last }, pages] of readAhead(segments, (file) => pagesOf(files, file))) {
+    yield* changesOf(pages, lastIndex);
+    lastIndex = Math.max(lastIndex, last);
+  }
+}
+
+/** The operations on rows that belong to no key, in the entries after `after`. */
+async function* changesOf(
+  pages: AsyncIterable<readonly StoredEntry[]>,
+  after: number,
+): AsyncGenerator<Change> {
+  for await (const page of pages) {
+    for (const entry of page) {
+      const moment = momentOf(entry);
+      if (moment === undefined || entry.index <= after) continue;
+      const { index, payload: bytes } = entry;
+      const payload = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+      const { operationCount } = readPayloadHeader(payload);
+      const reader = new OperationReader(payload, PAYLOAD_HEADER_BYTES, payload.length, operationCount);
+      while (reader.next()) {
+        const { tag, keyStart, keyEnd, valueStart, valueEnd } = reader;
+        if (!SEARCHED_SPACES.includes(payload[keyStart]!)) continue;
+        const value = tag === OperationTag.put ? payload.toString("latin1", valueStart, valueEnd) : undefined;
+        yield { index, moment, key: payload.toString("latin1", keyStart, keyEnd), value };
       }
     }
   }

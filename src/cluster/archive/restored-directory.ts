@@ -3,8 +3,8 @@
 // The entries of all groups up to one timestamp are a state that a crash could have left (README.md says why). So the first start recovers
 // transactions and moves as usual. Only the old members must go: a last batch in each group deletes the rows that name them.
 import { Replay } from "../../archive/index";
-import type { ArchiveFiles, Moment, Span } from "../../archive/index";
-import { BasaltError, prefixEnd } from "../../base/index";
+import type { Destination } from "../../archive/index";
+import { prefixEnd } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { encodeConfiguration } from "../../raft/host/index";
 import { FIRST_GROUP } from "../../routing/index";
@@ -22,14 +22,9 @@ import { rowsBelow } from "../group-rows";
 import { NodeLevel } from "../level/node-level";
 import { chunkOf, encodeOperation } from "../moves/chunk";
 
-export interface DirectoryRestore {
-  readonly files: ArchiveFiles;
+export interface DirectoryRestore extends Destination {
   /** Of a new directory. */
   readonly storage: Storage;
-  readonly level: number;
-  readonly moment: Moment;
-  /** The span that has the moment. */
-  readonly span: Span;
   /** Leaves out users, stored settings and the balancer, for a directory from which only keys are taken. */
   readonly isScratch: boolean;
   readonly read: (bytes: number) => void;
@@ -42,8 +37,8 @@ const OF_OLD_CLUSTER = [node, logEnds, departure, replicaEpoch, failovers, archi
 
 /** Resolves with the number of shards. Rejects with a BasaltError that names a file if it is missing or damaged. */
 export async function restoreDirectory(restore: DirectoryRestore): Promise<number> {
-  const { storage, span, files } = restore;
-  new NodeLevel(storage, { info: () => undefined }).begin(restore.level);
+  const { storage, window } = restore;
+  new NodeLevel(storage, { info: () => undefined }).begin(window.level);
   const members = {
     voters: [storage.nodeId],
     votersOutgoing: [],
@@ -55,14 +50,7 @@ export async function restoreDirectory(restore: DirectoryRestore): Promise<numbe
     ...restore,
     configurationAt: (index) => encodeConfiguration({ state: members, index }),
   });
-  const lastIndexOf = (group: number): number => {
-    const end = span.shards[group];
-    if (end === undefined)
-      throw new BasaltError("ARCHIVE_MISSING", `The archive in ${files.target} lacks shard ${group}.`);
-    return end.lastIndex;
-  };
-
-  await replay.replay(FIRST_GROUP, lastIndexOf(FIRST_GROUP));
+  await replay.replay(FIRST_GROUP);
   const catalog = storedCatalog(storage);
   const users = restore.isScratch ? [...USER_ROWS.inFirstGroup, metaKey(MetaField.balancer)] : [];
   await replay.finish(
@@ -73,7 +61,7 @@ export async function restoreDirectory(restore: DirectoryRestore): Promise<numbe
   );
   const others = catalog?.groups.filter(({ id, isRemoved }) => id !== FIRST_GROUP && !isRemoved) ?? [];
   for (const { id } of others) {
-    await replay.replay(id, lastIndexOf(id));
+    await replay.replay(id);
     await replay.finish(chunkOf(OF_OLD_CLUSTER.map(deletion)));
   }
   return 1 + others.length;

@@ -3,9 +3,11 @@
 //   1. Write the row with the group's progress. This entry is also a mark: all later entries, of any leader, have later timestamps.
 //   2. Upload the entries up to the mark. The archive then has every change before the mark's time.
 //   3. Begin a base if the chain lacks one, or if it is due.
+//
+// Whenever another keeper has taken the window, the leader first compares its log with the store's.
 import { momentOf, outcomeOf, writeBase } from "../../archive/index";
-import type { ShardProgress } from "../../archive/index";
-import { BasaltError } from "../../base/index";
+import type { LogPoint, SegmentStart, ShardProgress } from "../../archive/index";
+import { BasaltError, Level } from "../../base/index";
 import { OperationReader, PAYLOAD_HEADER_BYTES, readPayloadHeader } from "../../storage/index";
 import type { SnapshotDescription, StoredEntry } from "../../storage/index";
 import type { Needs } from "../cluster-scope";
@@ -15,16 +17,34 @@ import type { Replica } from "../shards/shard-groups";
 import { CHAIN_ROW, chainOf } from "./archive-rows";
 import type { Chain } from "./archive-rows";
 import type { ArchiveRun } from "./archive-run";
+import { hasPoint, storedPoints } from "./log-comparison";
 
-export interface ShardArchiverOptions extends Needs<"storage" | "scheduler" | "logger"> {
-  /** Asks the other replicas to upload a segment that begins with `first`. Resolves with its last entry, or with 0 if none can. */
-  readonly uploadElsewhere: (replica: Replica, first: number) => Promise<number>;
+export type Upload = SegmentStart & { readonly keeperId: string };
+
+/** The leader's answer to the keeper. Nodes of level 5 leave the optional fields out. */
+export interface ArchiverState {
+  /** undefined while no moment can be restored. */
+  readonly progress: ShardProgress | undefined;
+  /** Empty if nothing has failed. */
+  readonly problem: string;
+  /** The keeper for which the log was compared with the store; null for none. */
+  readonly comparedFor?: string | null;
+  readonly history?: number;
+  /** Why this leader has begun the chain anew. Empty if it has not. */
+  readonly reason?: string;
+  readonly baseMs?: number;
+}
+
+export interface ShardArchiverOptions extends Needs<"storage" | "scheduler" | "logger" | "level"> {
+  /** Asks the other replicas to upload a segment. Resolves with its end, or with undefined if none can. */
+  readonly uploadElsewhere: (replica: Replica, upload: Upload) => Promise<LogPoint | undefined>;
   readonly hasRoomForBase: (group: number) => boolean;
   /** The storage accepts no more calls. */
   readonly isHalted: () => boolean;
 }
 
 const ROUND_MS = 1500;
+const KEEPER_POLL_MS = 100;
 const BASE_RETRY_MS = 5000;
 const BASE_EVERY_MS = 24 * 3_600_000;
 const EXPORT = { maxBytesPerSecond: 64 * 1024 * 1024 } as const;
@@ -33,14 +53,22 @@ const BOOKKEEPING = [CHAIN_ROW.key, LOG_ENDS.key];
 const IDLE = { entriesPerRound: 16, bytesPerRound: 16 * 1024, waitingEntries: 5000 } as const;
 /** Any timestamp is later. */
 const BEGINNING_MS = 1;
+const NOT_IDLE: LogPoint = { index: 0, ms: 0 };
+const GAP = "Its log could not wait for the store any longer.";
+const DIVERGED =
+  "Its log differs from the archive's, as it does when a data directory is put back from an older copy.";
 
 export class ShardArchiver {
   readonly tenure: Tenure;
+  /** The keeper has found a hole that no base follows. This is the time of the newest base that it knew of. */
+  lackingBaseMs: number | undefined;
   private chain!: Chain;
+  private comparedFor: string | undefined;
+  private reason = "";
   /** The chain has begun after this entry, as far as this leader knows. */
   private chainStart = 0;
   /** The entries from the end of the chain up to here are bookkeeping. */
-  private idleIndex = 0;
+  private idle = NOT_IDLE;
   private toMs = 0;
   private isWritingBase = false;
   private readonly problems = { log: "", base: "" };
@@ -54,15 +82,15 @@ export class ShardArchiver {
     void this.tenure.settle(this.work());
   }
 
-  /** undefined while no moment can be restored. */
-  get progress(): ShardProgress | undefined {
-    if (this.toMs === 0 || this.chain.fromMs === 0) return undefined;
-    return { fromMs: this.chain.fromMs, toMs: this.toMs, lastIndex: this.chain.lastIndex };
-  }
-
-  /** Empty if nothing has failed. */
-  get problem(): string {
-    return this.problems.log || this.problems.base;
+  get state(): ArchiverState {
+    const { toMs, comparedFor, reason } = this;
+    const problem = this.run.hang || this.problems.log || this.problems.base;
+    if (comparedFor === undefined) return { progress: undefined, problem, comparedFor: null };
+    const { history, fromMs, lastIndex, lastMs, baseMs } = this.chain;
+    const idle = this.idle.index > lastIndex ? this.idle : undefined;
+    const progress =
+      toMs === 0 || fromMs === 0 ? undefined : { history, fromMs, toMs, lastIndex, lastMs, idle };
+    return { progress, problem, comparedFor, history, reason, baseMs };
   }
 
   private async work(): Promise<void> {
@@ -70,15 +98,55 @@ export class ShardArchiver {
     const applied = await this.applied();
     const stored = chainOf(this.options.storage, replica.group, run.setting);
     if (stored !== undefined) this.chain = stored;
-    else this.beginChain(replica.raft.log.firstIndex() === 1 ? 0 : applied);
+    else this.beginChain(applied, undefined);
+    while (run.keeperId === undefined) await tenure.sleep(KEEPER_POLL_MS);
     for (;;) {
-      await tenure.evaluate((session) => session.put(CHAIN_ROW.key, CHAIN_ROW.encode(this.chain)));
-      this.problems.log = await run.problemOf(this.uploadUpTo(await this.applied()));
+      this.problems.log = await run.problemOf(this.round(run.keeperId));
       tenure.check();
       if (this.problems.log === "" && !this.isWritingBase && this.needsBase)
         void tenure.settle(this.addBase());
       await tenure.sleep(ROUND_MS);
     }
+  }
+
+  private async round(keeperId: string): Promise<void> {
+    if (keeperId !== this.comparedFor) await this.compare(keeperId);
+    await this.uploadUpTo(await this.mark(), keeperId);
+  }
+
+  /** Logs the chain, which also proves that this node still leads. Resolves with an applied entry that is not before that one. */
+  private async mark(): Promise<number> {
+    const row = CHAIN_ROW.encode(this.hasHistories ? this.chain : { ...this.chain, lastMs: 0 });
+    await this.tenure.evaluate((session) => session.put(CHAIN_ROW.key, row));
+    return this.applied();
+  }
+
+  private get hasHistories(): boolean {
+    return this.options.level.current >= Level.histories;
+  }
+
+  /** Begins a new history unless the log has all that the store has of this one. */
+  private async compare(keeperId: string): Promise<void> {
+    const { storage, level, logger } = this.options;
+    const { replica, run } = this;
+    this.comparedFor = undefined;
+    const { files, window } = await run.reach(keeperId);
+    const points = await storedPoints(files, window, replica.group, this.chain);
+    const applied = await this.mark();
+    if (!points.every((point) => hasPoint(storage, replica, this.chain, applied, point))) {
+      if (!level.use(Level.histories))
+        throw new BasaltError(
+          "ARCHIVE_DIVERGED",
+          `${DIVERGED} A new history needs cluster level ${Level.histories}. Run: basalt upgrade finish`,
+        );
+      logger.error(
+        { shard: replica.group },
+        "the log of a shard differs from the archive's, so a new history begins",
+      );
+      this.reason = DIVERGED;
+      this.beginChain(applied, this.chain.history);
+    }
+    this.comparedFor = keeperId;
   }
 
   /** Resolves with an applied entry that is not before any committed one. */
@@ -89,49 +157,60 @@ export class ShardArchiver {
   }
 
   /** A log that is whole needs no base. So a new group leaves no gap in the window. */
-  private beginChain(lastIndex: number): void {
+  private beginChain(applied: number, formerHistory: number | undefined): void {
     const { startedMs } = this.run.setting;
     const baseMs = this.replica.evaluator.hlc.read().ms;
+    const isWhole = this.replica.raft.log.firstIndex() === 1;
+    // Earlier moments belong to the former history.
+    const firstMs = formerHistory === undefined ? BEGINNING_MS : baseMs;
+    this.chainStart = isWhole ? 0 : applied;
     this.chain = {
       startedMs,
-      lastIndex,
-      fromMs: lastIndex === 0 ? BEGINNING_MS : 0,
+      history: this.hasHistories ? Math.max(baseMs, (formerHistory ?? 0) + 1) : 0,
+      lastIndex: this.chainStart,
+      lastMs: 0,
+      fromMs: isWhole ? firstMs : 0,
       baseMs,
       baseBytes: 0,
       logBytes: 0,
     };
-    this.chainStart = lastIndex;
+    this.idle = NOT_IDLE;
     this.toMs = 0;
   }
 
-  private async uploadUpTo(last: number): Promise<void> {
+  private async uploadUpTo(last: number, keeperId: string): Promise<void> {
     const { tenure, run, replica } = this;
     const isIdle = this.passIdle(last);
     if (isIdle && last - this.chain.lastIndex < IDLE.waitingEntries) return;
     while (this.chain.lastIndex < last) {
-      const first = this.chain.lastIndex + 1;
-      const segment = await run.upload(replica, first, last);
+      const { history, lastIndex, lastMs } = this.chain;
+      const previousMs = this.hasHistories ? lastMs : undefined;
+      const upload = { history, first: lastIndex + 1, previousMs, keeperId };
+      const segment = await run.upload(replica, upload, last);
       tenure.check();
       // A replica that has begun with a snapshot lacks the entries before it.
-      const lastIndex = segment?.last ?? (await this.options.uploadElsewhere(replica, first));
+      const end =
+        segment === undefined
+          ? await this.options.uploadElsewhere(replica, upload)
+          : { index: segment.last, ms: segment.lastMs };
       tenure.check();
-      if (lastIndex === 0) return this.leaveGap();
+      if (end === undefined) return this.leaveGap();
       const logBytes = this.chain.logBytes + (isIdle ? 0 : (segment?.bytes ?? 1));
-      this.chain = { ...this.chain, lastIndex, logBytes };
+      this.chain = { ...this.chain, lastIndex: end.index, lastMs: end.ms, logBytes };
       // More entries with the same millisecond may follow.
-      this.toMs = Math.max(this.toMs, (segment?.lastMs ?? 0) - 1);
+      this.toMs = Math.max(this.toMs, end.ms - 1);
     }
   }
 
   /** Returns true if the window can pass the new entries without an upload. */
   private passIdle(last: number): boolean {
     const { group, raft } = this.replica;
-    const first = Math.max(this.idleIndex, this.chain.lastIndex) + 1;
+    const first = Math.max(this.idle.index, this.chain.lastIndex) + 1;
     if (last - first >= IDLE.entriesPerRound || first > last || first < raft.log.firstIndex()) return false;
     const entries = this.options.storage.readEntries(group, first, last + 1, IDLE.bytesPerRound);
     if (entries.at(-1)!.index < last || !entries.every(isBookkeeping)) return false;
-    this.idleIndex = last;
-    this.toMs = Math.max(this.toMs, ...entries.map((entry) => (momentOf(entry)?.ms ?? 0) - 1));
+    this.idle = { index: last, ms: Math.max(...entries.map((entry) => momentOf(entry)?.ms ?? 0)) };
+    this.toMs = Math.max(this.toMs, this.idle.ms - 1);
     return true;
   }
 
@@ -142,7 +221,8 @@ export class ShardArchiver {
       { shard: group, advice: "Raise --max-waiting, or make the store faster. See: basalt archive status" },
       "the log of a shard could not wait for the archive any longer, so the window gets a gap",
     );
-    this.beginChain(this.options.storage.readApplied(group).index);
+    this.reason = GAP;
+    this.beginChain(this.options.storage.readApplied(group).index, this.chain.history);
   }
 
   /** Bases let old segments go, and keep a restore short. */
@@ -150,7 +230,7 @@ export class ShardArchiver {
     const { fromMs, baseMs, baseBytes, logBytes } = this.chain;
     const isOld = this.toMs - baseMs >= Math.min(BASE_EVERY_MS, this.run.setting.keepMs);
     const isLong = logBytes >= Math.max(this.run.limits.minLogBytesPerBase, 2 * baseBytes);
-    return fromMs === 0 || isLong || (isOld && logBytes > 0);
+    return fromMs === 0 || isLong || isOld || baseMs === this.lackingBaseMs;
   }
 
   private async addBase(): Promise<void> {
@@ -167,22 +247,24 @@ export class ShardArchiver {
     const { tenure, run } = this;
     const { storage, logger, hasRoomForBase } = this.options;
     const { group } = this.replica;
-    const { files } = await run.reach();
+    const { comparedFor } = this;
+    if (comparedFor === undefined) return;
+    const { files } = await run.reach(comparedFor);
     tenure.check();
     if (!hasRoomForBase(group))
       throw new BasaltError("ARCHIVE_NO_ROOM", "The disk of the leader has no room for a copy of the shard.");
-    const { logBytes } = this.chain;
+    const { logBytes, history } = this.chain;
     const snapshots = storage.groupSnapshots;
     const base = await outcomeOf<SnapshotDescription>((done) => snapshots.export(group, EXPORT, done));
     try {
       tenure.check();
-      const baseBytes = await writeBase(files, snapshots, base, run.check);
+      const baseBytes = await writeBase(files, snapshots, base, history, run.check);
       const { index, hlcMs: baseMs } = base.applied;
       run.statistics.basesTotal++;
       run.statistics.bytesTotal += baseBytes;
       logger.info({ shard: group, index, bytes: baseBytes }, "the archive has a new base");
       // A gap may have opened meanwhile.
-      if (index < this.chainStart) return;
+      if (history !== this.chain.history || index < this.chainStart) return;
       const fromMs = this.chain.fromMs || baseMs + 1;
       this.chain = {
         ...this.chain,

@@ -1,65 +1,138 @@
 // Keeps the archive's window, for one leadership of group 1. Each second, it asks all groups how far they are, and writes the result to the
-// store. From time to time it deletes the files that have left the window.
-import { extendedSpans, prune, trimmedSpans, writeWindow } from "../../archive/index";
-import type { ArchiveFiles, ShardProgress, Span } from "../../archive/index";
-import { timeInEra } from "../../base/index";
-import type { Eras } from "../../base/index";
+// store, together with the findings of its upkeep.
+import { extendedSpans, latestOf, trimmedSpans, trustedAfter } from "../../archive/index";
+import type { ArchiveWindow, Incident, ShardProgress, Span } from "../../archive/index";
+import { eraOf, timeInEra } from "../../base/index";
 import type { HlcTime } from "../../kv/index";
 import { presentGroups } from "../../routing/index";
+import type { ShardCatalog } from "../catalog/shard-catalog";
 import type { Needs } from "../cluster-scope";
 import { eventually } from "../membership/membership-change";
 import { Tenure } from "../moves/tenure";
+import { ProblemWatch } from "./archive-problems";
+import type { ArchiveCause, ArchiveProblem } from "./archive-problems";
 import type { ArchiveRun } from "./archive-run";
+import type { ArchiverState } from "./shard-archiver";
+import { Upkeep } from "./upkeep";
+import { WRITE_EVERY_MS, WindowHold } from "./window-hold";
+
+export interface KeeperRequest {
+  readonly keeperId: string;
+  /** As in `ShardArchiver`. */
+  readonly lackingBaseMs: number | undefined;
+}
 
 /** The answer of a group's leader. */
-export interface ShardReport {
-  readonly progress: ShardProgress | undefined;
-  readonly problem: string;
+export interface ShardReport extends ArchiverState {
   readonly clock: HlcTime;
 }
 
 export interface WindowKeeperOptions extends Needs<
-  "evaluator" | "catalog" | "level" | "clock" | "scheduler" | "logger"
+  "self" | "group" | "evaluator" | "catalog" | "level" | "clock" | "scheduler" | "logger"
 > {
-  readonly times: Eras;
   /** undefined if no leader answers. */
-  readonly reportOf: (group: number) => Promise<ShardReport | undefined>;
+  readonly reportOf: (group: number, request: KeeperRequest) => Promise<ShardReport | undefined>;
 }
 
 const ROUND_MS = 1000;
-const PRUNINGS_PER_WINDOW = 20;
-const MAX_PRUNE_EVERY_MS = 10 * 60_000;
+const AFTER_TAKEOVER_MS = 10;
+/** An incident that has healed degrades health for this long, so that monitoring sees it. */
+const INCIDENT_MS = 30_000;
+const MAX_INCIDENTS = 5;
+const RIVAL =
+  "The archive is ahead of this cluster. If its data was put back from an older copy, a new history begins in some seconds. " +
+  "If this lasts, another copy of the cluster is running: stop the archive of one of them.";
 
 export class WindowKeeper {
   readonly tenure: Tenure;
-  /** As they are in the store. undefined until it has answered. */
-  spans: readonly Span[] | undefined;
-  /** Why the window does not grow: one sentence for each shard that holds it back. */
-  private obstacles: readonly string[] = [];
-  private readonly failures = { window: "", pruning: "" };
+  readonly upkeep: Upkeep;
+  private readonly hold: WindowHold;
+  private readonly problemWatch: ProblemWatch;
+  private reports: ReadonlyMap<number, ShardReport> = new Map();
+  /** Why the window does not grow: one for each shard that holds it back. */
+  private obstacles: readonly ArchiveProblem[] = [];
+  private failure = "";
+  /** Those that the window in the store does not have yet. */
+  private newIncidents: readonly Incident[] = [];
   private readonly beganMs: number;
   /** The number of rounds that have begun, and that of the last one in which all groups have answered. */
   private readonly rounds = { begun: 0, complete: 0 };
-  private pruneAtMs = 0;
+  /** The monotonic time of the window's last write. */
+  private writtenMs: number;
+  /** The window has not grown since this keeper took it. */
+  private isResuming = true;
+  private wasTaken = false;
 
   constructor(
     private readonly options: WindowKeeperOptions,
     private readonly run: ArchiveRun,
   ) {
-    this.tenure = new Tenure(options.evaluator, options.scheduler);
-    this.beganMs = options.clock.wallMs();
+    const { evaluator, scheduler, clock, logger } = options;
+    const lost = (text: string): void => this.noteIncident({ cause: "lost", text });
+    this.tenure = new Tenure(evaluator, scheduler);
+    this.upkeep = new Upkeep({ ...options, lost }, run, this.tenure);
+    this.hold = new WindowHold({ ...options, taken: this.taken }, run, this.tenure);
+    this.problemWatch = new ProblemWatch(logger);
+    this.beganMs = clock.wallMs();
+    this.writtenMs = clock.monotonicMs();
     void this.tenure.settle(this.work());
   }
 
-  get problems(): readonly string[] {
-    return [this.failures.window, ...this.obstacles, this.failures.pruning].filter((each) => each !== "");
+  /** As it is in the store, without the moments that were just found lost. undefined while this keeper does not hold it. */
+  get window(): ArchiveWindow | undefined {
+    const { window } = this.hold;
+    return window && { ...window, ...this.upkeep.findings };
+  }
+
+  /** The store has answered, or has failed. */
+  get isInformed(): boolean {
+    return this.hold.window !== undefined || this.problems.length > 0;
+  }
+
+  get causes(): readonly ArchiveCause[] {
+    return this.problemWatch.causes;
+  }
+
+  get problems(): readonly ArchiveProblem[] {
+    const { failures, lackingBases } = this.upkeep;
+    const of = (cause: ArchiveCause, ...texts: readonly string[]): ArchiveProblem[] =>
+      texts.flatMap((text) => (text === "" ? [] : { cause, text }));
+    const lacking = Array.from(
+      lackingBases.keys(),
+      (shard) => `Shard ${shard} needs a new base, because the store has lost files.`,
+    );
+    const all = [
+      ...of("store", this.run.hang || this.failure || failures.audit || failures.join),
+      ...of("rival", this.hold.hasRival ? RIVAL : ""),
+      ...this.incidents.filter(this.isRecent),
+      ...of("lost", ...lacking),
+      ...this.obstacles,
+      ...of("deletion", failures.deletion),
+    ];
+    return all.filter(({ text }, at) => all.findIndex((each) => text.endsWith(each.text)) === at);
+  }
+
+  /** The earlier incidents, as sentences. */
+  get notes(): readonly string[] {
+    const earlier = this.incidents.filter((incident) => !this.isRecent(incident));
+    return earlier.map(
+      ({ atMs, text }) => `${new Date(atMs).toISOString().replace(/T(.{8}).*/, " $1Z")}: ${text}`,
+    );
   }
 
   /** The age of the oldest change that may be missing. */
   get lagMs(): number {
-    const { spans } = this;
-    const endMs = spans && timeInEra(Math.max(this.run.setting.startedMs, spans.at(-1)?.toMs ?? 0));
-    return Math.max(0, Math.round(this.options.clock.wallMs() - (endMs ?? this.beganMs)));
+    const { window } = this;
+    const endMs = window && (latestOf(window)?.ms ?? 0);
+    const startedMs = timeInEra(this.run.setting.startedMs);
+    const nowMs = this.options.clock.wallMs();
+    const sinceMs = endMs === undefined ? this.beganMs : Math.max(endMs, startedMs > nowMs ? 0 : startedMs);
+    return Math.max(0, Math.round(nowMs - sinceMs));
+  }
+
+  /** Call this often. It keeps `causes` current. */
+  watch(): void {
+    this.problemWatch.update(this.problems, this.lagMs, this.options.clock.monotonicMs());
   }
 
   /**
@@ -67,77 +140,155 @@ export class WindowKeeper {
    * next entry comes after all of theirs in every restore.
    */
   async passesNow(timeoutMs: number): Promise<boolean> {
-    const { rounds, tenure } = this;
+    const { rounds, tenure, hold, upkeep } = this;
     const [round, nowMs] = [rounds.begun, tenure.evaluator.hlc.read().ms];
-    const hasPassed = (): boolean => rounds.complete > round && (this.spans?.at(-1)?.toMs ?? 0) >= nowMs;
+    const hasPassed = (): boolean =>
+      rounds.complete > round &&
+      (hold.window?.spans.at(-1)?.toMs ?? 0) >= nowMs &&
+      upkeep.lackingBases.size === 0;
     await eventually(tenure.scheduler, timeoutMs, () => tenure.isOver || hasPassed());
     return !tenure.isOver && hasPassed();
   }
 
+  private get incidents(): readonly Incident[] {
+    return [...(this.hold.window?.incidents ?? []), ...this.newIncidents].slice(-MAX_INCIDENTS);
+  }
+
+  private readonly isRecent = ({ atMs }: Incident): boolean =>
+    Math.abs(this.options.clock.wallMs() - atMs) < INCIDENT_MS;
+
+  private noteIncident({ cause, text }: Omit<Incident, "atMs">): void {
+    const others = this.newIncidents.filter((each) => each.text !== text);
+    if (others.length === this.newIncidents.length) {
+      this.run.statistics.incidentsTotal++;
+      this.options.logger.error({ cause, problem: text }, "the archive has had an incident");
+    }
+    this.newIncidents = [...others, { atMs: this.options.clock.wallMs(), cause, text }].slice(-MAX_INCIDENTS);
+  }
+
+  private readonly taken = (incident: Omit<Incident, "atMs"> | undefined): void => {
+    if (incident !== undefined) this.noteIncident(incident);
+    this.isResuming = true;
+    this.wasTaken = true;
+    this.upkeep.hurry();
+  };
+
   private async work(): Promise<void> {
-    for (let logged = ""; ; await this.tenure.sleep(ROUND_MS)) {
-      this.failures.window = await this.run.problemOf(this.round());
-      const { window: problem } = this.failures;
-      this.tenure.check();
-      if (problem !== "" && logged === "") this.options.logger.warn({ problem }, "the archive's store fails");
-      if (problem === "" && logged !== "") this.options.logger.info({}, "the archive's store works again");
-      logged = problem;
+    for (;;) {
+      this.wasTaken = false;
+      this.failure = await this.run.problemOf(this.round());
+      await this.tenure.sleep(
+        this.wasTaken && this.hold.window !== undefined && this.failure === "" ? AFTER_TAKEOVER_MS : ROUND_MS,
+      );
     }
   }
 
   private async round(): Promise<void> {
-    const { tenure, run } = this;
-    const { evaluator, level, times, clock } = this.options;
+    const { run, hold, upkeep } = this;
+    const { clock, evaluator } = this.options;
     const round = ++this.rounds.begun;
-    const { files, window } = await run.reach();
-    tenure.check();
-    this.spans = window.spans;
+    const files = await run.open();
+    const stored = await hold.read(files);
+    if (stored === undefined) return;
     const progress = await this.gather();
-    if (progress === undefined) return;
-    const extended = extendedSpans(window.spans, progress, {
-      ...run.setting,
-      nowMs: evaluator.hlc.read().ms,
-    });
-    if (extended !== window.spans) {
-      const spans = trimmedSpans(extended, times.stampAt(Math.floor(clock.wallMs()) - run.setting.keepMs));
-      await writeWindow(files, { ...window, level: level.current, spans });
-      tenure.check();
-      this.spans = spans;
-      if (clock.monotonicMs() >= this.pruneAtMs) void tenure.settle(this.prune(files, spans));
+    const extended = progress === undefined ? stored : this.extended(stored, progress);
+
+    const [monotonicMs, nowMs] = [clock.monotonicMs(), timeInEra(evaluator.hlc.read().ms)];
+    const trustedBeforeMs = stored.trustedMs ?? timeInEra(stored.spans.at(-1)?.toMs ?? run.setting.startedMs);
+    const trustedMs = trustedAfter(trustedBeforeMs, nowMs, monotonicMs - this.writtenMs);
+    const horizonMs = Math.min(trustedMs, nowMs) - run.setting.keepMs;
+    if (extended !== stored || monotonicMs - this.writtenMs >= WRITE_EVERY_MS) {
+      const written = this.newIncidents;
+      const incidents = this.incidents.filter(({ atMs }) => atMs >= Math.min(horizonMs, nowMs - INCIDENT_MS));
+      // A window that does not grow keeps its last moments.
+      const spans = extended.spans === stored.spans ? stored.spans : trimmedSpans(extended.spans, horizonMs);
+      this.writtenMs = monotonicMs;
+      if (!(await hold.write(files, { ...extended, ...upkeep.findings, spans, trustedMs, incidents })))
+        return;
+      this.newIncidents = this.newIncidents.filter((each) => !written.includes(each));
+      this.isResuming &&= extended.spans === stored.spans;
     }
-    this.rounds.complete = round;
+    upkeep.auditIfDue({ files, window: hold.window!, horizonMs, shards: this.reports });
+    if (progress !== undefined) this.rounds.complete = round;
+  }
+
+  private extended(window: ArchiveWindow, progress: ReadonlyMap<number, ShardProgress>): ArchiveWindow {
+    const { evaluator, catalog } = this.options;
+    const { startedMs } = this.run.setting;
+    const removedShards = removedShardsOf(catalog);
+    const [last, nowMs] = [window.spans.at(-1), evaluator.hlc.read().ms];
+    const gone = Object.entries(last?.shards ?? {}).filter(
+      ([shard, { removedMs }]) => removedMs === undefined && !progress.has(Number(shard)),
+    );
+    if (removedShards > (window.removedShards ?? removedShards) + gone.length)
+      return { ...window, removedShards, notBeforeMs: nowMs };
+    const spans = extendedSpans(window.spans, progress, {
+      startedMs: Math.max(startedMs, window.notBeforeMs ?? 0),
+      nowMs,
+      mayGoBack: this.isResuming,
+    });
+    if (spans === window.spans) return window;
+    if (last !== undefined && spans.length > window.spans.length && last.toMs >= startedMs)
+      this.noteBreak(last, progress);
+    return { ...window, spans, removedShards, notBeforeMs: undefined };
+  }
+
+  /** A new era also begins a span, but loses nothing. */
+  private noteBreak(last: Span, progress: ReadonlyMap<number, ShardProgress>): void {
+    const broken = [...progress].filter(
+      ([shard, { history = 0, fromMs }]) =>
+        shard in last.shards &&
+        ((last.shards[shard]!.history ?? 0) !== history ||
+          (fromMs > last.toMs + 1 && eraOf(fromMs) === eraOf(last.toMs))),
+    );
+    const [[shard] = [], ...more] = broken;
+    if (shard === undefined) return;
+    const subject = more.length === 0 ? `Shard ${shard} has` : `Shard ${shard} and ${more.length} more have`;
+    const text = `${subject} begun a new history. ${this.reports.get(shard)?.reason ?? ""}`.trimEnd();
+    this.noteIncident({ cause: "history", text });
   }
 
   /** undefined unless every group has a moment that can be restored. */
   private async gather(): Promise<ReadonlyMap<number, ShardProgress> | undefined> {
     const { evaluator, catalog, reportOf } = this.options;
     const groups = presentGroups(catalog.routes.catalog);
-    const reports = await Promise.all(groups.map(reportOf));
+    const keeperId = this.hold.id;
+    const ask = (group: number): Promise<ShardReport | undefined> =>
+      reportOf(group, { keeperId, lackingBaseMs: this.upkeep.lackingBases.get(group) });
+    const reports = await Promise.all(groups.map(ask));
     this.tenure.check();
     for (const report of reports) if (report !== undefined) evaluator.hlc.follow(report.clock);
-    this.obstacles = reports.flatMap((report, at) => obstacleOf(groups[at]!, report) ?? []);
+    this.obstacles = reports.flatMap((report, at) => obstacleOf(groups[at]!, report, keeperId) ?? []);
+    const current = groups.flatMap((group, at) =>
+      reports[at] !== undefined && isCompared(reports[at], keeperId) ? [[group, reports[at]] as const] : [],
+    );
+    this.reports = new Map(current);
     // The catalog must have every group that was added before the entries which group 1 has reported.
     const isWhole = catalog.isCurrent && presentGroups(catalog.routes.catalog).join() === groups.join();
-    const known = groups.flatMap((group, at) =>
-      reports[at]?.progress ? [[group, reports[at].progress] as const] : [],
-    );
+    const known = current.flatMap(([group, { progress }]) => (progress ? [[group, progress] as const] : []));
     return isWhole && known.length === groups.length ? new Map(known) : undefined;
-  }
-
-  private async prune(files: ArchiveFiles, spans: readonly Span[]): Promise<void> {
-    const { catalog, clock } = this.options;
-    const { statistics, setting } = this.run;
-    this.pruneAtMs = Infinity;
-    const pruning = prune(files, spans, catalog.routes.catalog.groups).then(
-      (count) => (statistics.prunedTotal += count),
-    );
-    this.failures.pruning = await this.run.problemOf(pruning);
-    this.pruneAtMs = clock.monotonicMs() + Math.min(MAX_PRUNE_EVERY_MS, setting.keepMs / PRUNINGS_PER_WINDOW);
   }
 }
 
-function obstacleOf(shard: number, report: ShardReport | undefined): string | undefined {
-  if (report === undefined) return `Shard ${shard} has no leader that answers.`;
-  if (report.problem !== "") return `Shard ${shard}: ${report.problem}`;
-  return report.progress === undefined ? `Shard ${shard} is still writing its base.` : undefined;
+export function removedShardsOf({ routes }: ShardCatalog): number {
+  return routes.catalog.groups.filter(({ isRemoved }) => isRemoved).length;
+}
+
+function isCompared({ comparedFor }: ShardReport, keeperId: string): boolean {
+  return comparedFor === undefined || comparedFor === keeperId;
+}
+
+function obstacleOf(
+  shard: number,
+  report: ShardReport | undefined,
+  keeperId: string,
+): ArchiveProblem | undefined {
+  if (report === undefined) return { cause: "behind", text: `Shard ${shard} has no leader that answers.` };
+  const { problem, progress, reason = "" } = report;
+  if (problem !== "") return { cause: "store", text: `Shard ${shard}: ${problem}` };
+  if (!isCompared(report, keeperId))
+    return { cause: "behind", text: `Shard ${shard} is comparing its log with the archive's.` };
+  if (progress !== undefined) return undefined;
+  const text = `Shard ${shard} is still writing its base. ${reason}`.trimEnd();
+  return { cause: reason === "" ? "behind" : "history", text };
 }

@@ -1,6 +1,8 @@
 // The health of the cluster: a list of its problems, each with the next step. The manager, the console and `basalt nodes health` show it.
 //
 // A problem is `unhealthy` if a client can be refused because of it, and otherwise `degraded`.
+import { ARCHIVE_CAUSES } from "../archive/archive-problems";
+import type { ArchiveCause } from "../archive/archive-problems";
 import { CLOCK_ADVICE, RESET_ADVICE } from "../time/group-times";
 import type { HealthState, ShardHealth } from "./shard-health";
 import { TroubleKind } from "./troubles";
@@ -93,10 +95,16 @@ const SHORT: Wording = {
   verbs: ["is short of disk space", "are short of disk space"],
   nextStep: "Delete data or old checkpoints, or enlarge the disk.",
 };
-const ARCHIVE_BEHIND: Problem = {
-  state: "degraded",
-  text: "the continuous backup is behind",
-  nextStep: "The latest changes cannot be restored. To see why, run: basalt archive status",
+const ARCHIVE_PROBLEMS: Readonly<Record<ArchiveCause, readonly [text: string, effect: string]>> = {
+  behind: ["the continuous backup is behind", "The latest changes cannot be restored."],
+  store: [
+    "the store of the continuous backup fails",
+    "Check that it answers, and that the nodes may read and write it.",
+  ],
+  deletion: ["the continuous backup cannot delete old files", "Its store will fill up."],
+  lost: ["the store of the continuous backup has lost files", "Some moments may no longer be restored."],
+  history: ["the continuous backup has begun a new history", "Its window has a gap."],
+  rival: ["the archive is ahead of this cluster", "Another copy of the cluster may be writing to it."],
 };
 
 const TROUBLES: readonly (Wording & { readonly kind: TroubleKind })[] = [
@@ -216,11 +224,26 @@ function nodeProblems({ nodes }: Judged, down: readonly number[]): Problem[] {
       SHORT,
     ),
     ...TROUBLES.flatMap((wording) => about("node", withTrouble(wording.kind), wording)),
-    ...up
-      .flatMap(({ troubles }) => troubles.filter(({ kind }) => kind === TroubleKind.archiveBehind))
-      .slice(0, 1)
-      .map(() => ARCHIVE_BEHIND),
+    ...archiveProblems(up),
   ];
+}
+
+function archiveProblems(nodes: readonly JudgedNode[]): Problem[] {
+  const causes = nodes
+    .flatMap(({ troubles }) => troubles)
+    .map(({ kind, value }) =>
+      kind === TroubleKind.archiveBehind
+        ? "behind"
+        : kind === TroubleKind.archiveFails && ARCHIVE_CAUSES[value],
+    );
+  return ARCHIVE_CAUSES.toReversed()
+    .filter((cause) => causes.includes(cause))
+    .map((cause) => ARCHIVE_PROBLEMS[cause])
+    .map(([text, effect]) => ({
+      state: "degraded",
+      text,
+      nextStep: `${effect} To see why, run: basalt archive status`,
+    }));
 }
 
 function has({ troubles }: JudgedNode, wanted: TroubleKind): boolean {

@@ -20,6 +20,8 @@ export enum TroubleKind {
   unrepairable = 8,
   /** `value`: by how many seconds the archive is behind. Only the leader of group 1 knows it. */
   archiveBehind = 9,
+  /** `value`: why the archive fails, as a place in `ARCHIVE_CAUSES`. */
+  archiveFails = 10,
 }
 
 export interface Trouble {

@@ -2,7 +2,7 @@
 import type { ClusterView } from "../../database/index";
 import type { NodeLinks } from "../../peers/index";
 import { timesOf } from "../../archive/index";
-import { problemsOf } from "../../cluster/index";
+import { ARCHIVE_CAUSES, problemsOf } from "../../cluster/index";
 import type { Archiving, Balancing, Job, Jobs, MoveStatistics } from "../../cluster/index";
 import { byLabel, countsBy } from "../../observability/index";
 import type { Metrics, Series } from "../../observability/index";
@@ -168,7 +168,7 @@ export function addBalancerMetrics(
 
 /** `archiving` returns undefined on a lone node that has not needed its control plane. */
 export function addArchiveMetrics(metrics: Metrics, archiving: () => Archiving | undefined): void {
-  const window = () => timesOf(archiving()?.keeper?.spans ?? []).at(-1);
+  const window = () => timesOf(archiving()?.keeper?.window ?? { spans: [] }).at(-1);
   const total = (name: keyof Archiving["statistics"]) => (): number => archiving()?.statistics[name] ?? 0;
   metrics.add("basalt_archive_", {
     window_start_seconds: [
@@ -180,10 +180,19 @@ export function addArchiveMetrics(metrics: Metrics, archiving: () => Archiving |
       "Age of the oldest change that the archive may lack; 0 except on that leader",
       () => (archiving()?.keeper?.lagMs ?? 0) / 1000,
     ],
+    problem: [
+      "1 for each cause for which the archive degrades health; 0 except on that leader",
+      () => countsBy("cause", ARCHIVE_CAUSES, archiving()?.keeper?.causes ?? []),
+    ],
+    incidents_total: [
+      "Times that the store has lost files, or that a new history has begun",
+      total("incidentsTotal"),
+    ],
     segments_total: ["Pieces of logs that this node has uploaded", total("segmentsTotal")],
     bases_total: ["Copies of shards that it has uploaded", total("basesTotal")],
     bytes_total: ["The size of both", total("bytesTotal")],
     pruned_total: ["Old files that it has deleted", total("prunedTotal")],
+    joined_total: ["Large files that it has made from small ones", total("joinedTotal")],
     failures_total: ["Steps that have failed, and were tried again", total("failuresTotal")],
     gaps_total: ["Times that a log could not wait for the store", total("gapsTotal")],
   });

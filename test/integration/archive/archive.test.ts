@@ -192,15 +192,13 @@ test("DynamoDB's point-in-time recovery fills a new table", async () => {
 }, 200_000);
 
 test("a store that is away stops no client, and the window catches up", async () => {
-  // Without its window, the folder looks like a mount point whose file system is gone. A write that is under way may bring it back.
-  const window = join(ARCHIVE, "window");
-  await eventually(30_000, "the status names no problem", async () => {
-    if (existsSync(window)) renameSync(window, pathOf("window"));
-    return (await archiveStatus(address)).problems.find((text) => text.includes("has no archive"));
-  });
+  renameSync(ARCHIVE, pathOf("away"));
+  await eventually(30_000, "the status names no problem", async () =>
+    (await archiveStatus(address)).problems.find((text) => text.includes("has no archive")),
+  );
   expect(await redis.send("SET", "meanwhile", "1")).toBe("OK");
   const writtenMs = Date.now();
-  renameSync(pathOf("window"), window);
+  renameSync(pathOf("away"), ARCHIVE);
   expect((await windowReaches(address, writtenMs)).windows).toHaveLength(1);
 }, 90_000);
 

@@ -1,4 +1,6 @@
 // The simulators behind one interface, for the command line and for the tests of canaries.
+import { ARCHIVE_CANARIES, withCanary } from "../archives/archive-canaries";
+import { ArchiveWorld } from "../archives/archive-world";
 import { CANARIES } from "../canaries";
 import { CANARY_SEEDS, CLUSTER_CANARIES } from "../cluster/cluster-canaries";
 import { ClusterWorld, runCluster } from "../cluster/cluster-world";
@@ -175,6 +177,13 @@ export const DOCUMENTS: Simulator = {
   },
 };
 
+/** The archive of a lone node, whose store, directory and clock go wrong. */
+export const ARCHIVES: Simulator = {
+  name: "archives",
+  canaries: ARCHIVE_CANARIES.map(({ name }) => ({ name, withinSeeds: 100 })),
+  run: (seed, canary) => withCanary(canary, () => new ArchiveWorld(seed).run()),
+};
+
 export const SIMULATORS: readonly Simulator[] = [
   ONE_NODE,
   CLUSTER,
@@ -184,4 +193,5 @@ export const SIMULATORS: readonly Simulator[] = [
   REPLICAS,
   DOCUMENTS,
   SEARCHES,
+  ARCHIVES,
 ];

@@ -1,38 +1,26 @@
-// Continuous backup, to a store that is slow, loses answers and is away at times. After the run, the archive must be intact. Then random
+// Continuous backup, to a store that is slow, loses answers and files, and is away at times. After the run, its window must be intact. Then random
 // moments of its window are restored, each into a lone node, whose bank must be as it was at one moment. Few moments hit a
 // transaction, so the order on which restores rest is checked for each one.
 import type { Entry } from "../../../src/adapters/grpc/ordered/index";
-import { ArchiveFiles, verify } from "../../../src/archive/index";
+import { ArchiveFiles, spanAt, timesOf, verify } from "../../../src/archive/index";
 import type { ArchiveWindow, OpenArchive } from "../../../src/archive/index";
-import { SeededRandom, assert } from "../../../src/base/index";
-import type { Scheduler } from "../../../src/base/index";
-import { clusterStart, restoreDirectory } from "../../../src/cluster/index";
+import { assert, timeInEra } from "../../../src/base/index";
+import type { Scheduler, SeededRandom } from "../../../src/base/index";
 import type { ArchiveAdministration, ArchiveStatus } from "../../../src/cluster/index";
-import { assembleNode } from "../../../src/node/index";
-import { createLogger } from "../../../src/observability/index";
 import type { Answer } from "../../../src/peers/index";
-import { allProtocols } from "../../../src/protocols/index";
-import { OutputBlockPool } from "../../../src/resp/index";
 import { nameOf } from "../../../src/transactions/group/records";
-import { serverConfigWith } from "../../support/server-config";
-import { Agenda } from "../cluster/agenda";
+import { inRestored } from "../archives/lone-machine";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
-import { NodeClock } from "../cluster/nodes/node-clock";
-import { ProcessBasis } from "../cluster/nodes/process-basis";
-import { SIMULATED_PROCESS } from "../node-limits";
-import { MemoryDisk } from "../storage/memory-disk";
 import { MemoryObjects } from "../storage/memory-objects";
 import { MAX_CLOCK_ERROR_MS } from "./shard-ending";
 import type { ShardWorld } from "./shard-world";
 import { participantOf } from "./transaction-notes";
 
-const SILENT = createLogger("silent");
 const TARGET = "/archive";
 const MOMENTS = 6;
 const SAMPLE_MS = 50;
-const ASK_MS = 6000;
-const RECOVERY_MS = 60_000;
-const FAST_DISK = { writeMs: 0.05, syncMs: 0.3, applyMs: 0.05, loadMs: 0.1, slowMs: 0 };
+const ASK_MS = 12_000;
+const NOTICE_MS = 8000;
 
 export class ShardArchive {
   readonly limits;
@@ -43,6 +31,8 @@ export class ShardArchive {
   private readonly samples: { readonly ms: number; readonly acknowledged: number }[] = [];
   /** By attempt and group, the time of the group when it prepared. */
   private readonly prepares = new Map<string, Map<number, number>>();
+  private readonly losesFiles: boolean;
+  private hasLost = false;
   private awayUntilMs = 0;
   private isCalm = false;
   private restored = 0;
@@ -54,7 +44,10 @@ export class ShardArchive {
     this.limits = {
       segmentBytes: random.pick([2000, 50_000]),
       minLogBytesPerBase: random.pick([5000, 1 << 30]),
+      joinedFiles: random.pick([3, 400]),
+      auditEveryMs: 2000,
     };
+    this.losesFiles = random.chance(0.25);
   }
 
   get figures(): Readonly<Record<string, number>> {
@@ -76,6 +69,8 @@ export class ShardArchive {
       const arrives = async (): Promise<void> => {
         await new Promise<void>((resolve) => life.after(random.pick([1, 1, 10, 80]), resolve));
         if (this.isCalm) return;
+        if (this.losesFiles && random.chance(0.01))
+          this.hasLost = this.objects.delete(random.pick([...this.objects.keys(), ""])) || this.hasLost;
         if (random.chance(0.003)) this.awayUntilMs = world.agenda.nowMs + random.between(100, 2500);
         if (world.agenda.nowMs < this.awayUntilMs || random.chance(0.02))
           throw new Error("the store is away");
@@ -115,6 +110,7 @@ export class ShardArchive {
         this.sample();
         await this.pause(SAMPLE_MS);
       }
+      if (this.hasLost) await this.pause(NOTICE_MS);
       const isCurrent = ({ windows, lagMs }: ArchiveStatus) => windows.length > 0 && lagMs < 5000;
       while (!isCurrent(await this.ask((archive) => archive.status()))) await this.pause(10 * SAMPLE_MS);
       await this.ask((archive) => archive.stop());
@@ -142,11 +138,21 @@ export class ShardArchive {
     const files = new ArchiveFiles(new MemoryObjects(this.objects), TARGET);
     const { window, problems } = await verify(files, () => undefined);
     assert(problems.length === 0, `the archive is intact: ${problems.join(" ")}`);
+    assert(
+      this.hasLost || (window.losses ?? []).length === 0,
+      "the window gives up no moment without a reason",
+    );
+    assert(
+      (window.incidents ?? []).every(({ text }) => this.hasLost || !/ahead|differs|missing|lacks/.test(text)),
+      `no incident is made up: ${JSON.stringify(window.incidents)}`,
+    );
     // Most of the window lies after the last client.
     const busy = this.samples.filter(({ acknowledged }) => acknowledged < this.samples.at(-1)!.acknowledged);
     const wanted = busy.map(({ ms }) => ms - this.random.between(0, SAMPLE_MS));
-    const possible = wanted.filter((ms) =>
-      window.spans.some(({ fromMs, toMs }) => fromMs <= ms && ms <= toMs),
+    const isIn = (ms: number) => (range: { fromMs: number; toMs: number }) =>
+      range.fromMs <= ms && ms <= range.toMs;
+    const possible = wanted.filter(
+      (ms) => timesOf(window).some(isIn(timeInEra(ms))) && isIn(ms)(spanAt(window, timeInEra(ms))!),
     );
     const chosen = Array.from({ length: Math.min(MOMENTS, possible.length) }, () =>
       this.random.pick(possible),
@@ -159,79 +165,28 @@ export class ShardArchive {
     }
   }
 
-  /** Builds the directory, starts a node on it, and reads all ordered keys. */
-  private async bankAt(
-    files: ArchiveFiles,
-    { level, spans }: ArchiveWindow,
-    ms: number,
-  ): Promise<readonly Entry[]> {
-    const [agenda, random] = [new Agenda(), new SeededRandom(ms)];
-    const machine = {
-      nodeId: 1,
-      disk: new MemoryDisk(),
-      clock: new NodeClock(agenda, random),
-      pace: FAST_DISK,
-      timersLateMs: 1,
-    };
-    machine.clock.offsetMs = this.world.agenda.nowMs + 3 * MAX_CLOCK_ERROR_MS;
-    const newProcess = () =>
-      new ProcessBasis(machine, random, {
-        agenda,
-        limits: { inMemory: 1 },
-        replication: { snapshotFileBytes: 10_000 },
-        turnMs: 0.1,
-      });
-    let entries: readonly Entry[] | undefined;
-    agenda.begin(async () => {
-      const span = spans.find(({ fromMs, toMs }) => fromMs <= ms && ms <= toMs)!;
-      const builder = newProcess();
-      await restoreDirectory({
-        files,
-        storage: builder.storage,
-        level,
-        span,
-        moment: { ms, counter: 0xffff },
-        isScratch: false,
-        read: () => undefined,
-      });
-      builder.life.die();
-      builder.storage.crash(random, { kind: "powerLoss" });
-
-      const { storage, level: nodeLevel, life: scheduler } = newProcess();
-      const parts = { config: serverConfigWith(), logger: SILENT, clock: machine.clock, scheduler };
-      const loadAskToJoin = () => Promise.reject(new Error("a restored node joins no cluster"));
-      const start = await clusterStart(parts.config, { ...parts, storage, level: nodeLevel, loadAskToJoin });
-      const node = assembleNode(
-        {
-          ...parts,
-          random,
-          processNumber: 1,
-          disk: { storage, level: nodeLevel, start },
-          network: undefined,
-          hotRowsBytes: 1 << 20,
-        },
-        allProtocols({ ...SIMULATED_PROCESS, pool: new OutputBlockPool() }),
-      );
-      await node.start();
-      await node.listen({ plain: undefined, tls: undefined });
-      const scan = (): void =>
-        void node.ordered.keys.scan(
-          { start: "", end: "", limit: 1000, at: 0n, reverse: false },
-          machine.clock.monotonicMs() + ASK_MS,
-          (result) => {
-            if (result.kind === "done") entries = result.value;
-            else scheduler.after(SAMPLE_MS, scan);
-          },
-        );
-      scheduler.after(0, scan);
-    });
-    const tick = (): void => void agenda.after(SAMPLE_MS, tick);
-    tick();
-    await agenda.repeat(
-      () => assert(agenda.advance() && agenda.nowMs < RECOVERY_MS, "a restored node serves all its keys"),
-      () => entries !== undefined,
+  /** Reads all ordered keys of a restored moment. */
+  private bankAt(files: ArchiveFiles, window: ArchiveWindow, ms: number): Promise<readonly Entry[]> {
+    const span = window.spans.find(({ fromMs, toMs }) => fromMs <= ms && ms <= toMs)!;
+    const destination = { files, window, span, moment: { ms, counter: 0xffff } };
+    return inRestored(
+      destination,
+      this.world.agenda.nowMs + 3 * MAX_CLOCK_ERROR_MS,
+      async (machine, agenda) => {
+        for (const all = { start: "", end: "", limit: 1000, at: 0n, reverse: false }; ;) {
+          const entries = await machine.inProcess(
+            ({ ordered }) =>
+              new Promise<readonly Entry[] | undefined>((resolve) =>
+                ordered.keys.scan(all, machine.clock.monotonicMs() + ASK_MS, (result) =>
+                  resolve(result.kind === "done" ? result.value : undefined),
+                ),
+              ),
+          );
+          if (entries !== undefined) return entries;
+          await new Promise<void>((resolve) => agenda.after(SAMPLE_MS, resolve));
+        }
+      },
     );
-    return entries!;
   }
 
   /** Repeats a call on the leader of group 1 until it is answered. */

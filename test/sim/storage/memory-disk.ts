@@ -75,8 +75,8 @@ export class MemoryDisk {
   /** Groups whose restore or removal has begun. */
   readonly changes = new Map<number, GroupChange>();
 
-  /** Saves a copy of this disk with `data` as applied rows. Removes the oldest checkpoints, so that `kept` remain. */
-  addCheckpoint(name: string, kept: number, data: RowImage): true {
+  /** As `cp -a` of a directory that no process uses. */
+  copy(data = this.data): MemoryDisk {
     const copy = new MemoryDisk();
     for (const [key, value] of this.metadata) copy.metadata.set(key, value);
     copy.nodeId = this.nodeId;
@@ -84,6 +84,12 @@ export class MemoryDisk {
     for (const [group, log] of this.openedLogs()) copy.syncedLogs.set(group, log);
     copy.data = data;
     for (const [group, change] of this.changes) copy.changes.set(group, change);
+    return copy;
+  }
+
+  /** Saves a copy of this disk with `data` as applied rows. Removes the oldest checkpoints, so that `kept` remain. */
+  addCheckpoint(name: string, kept: number, data: RowImage): true {
+    const copy = this.copy(data);
     copy.isCheckpoint = true;
     this.checkpoints.set(name, copy);
     const names = [...this.checkpoints.keys()].sort();

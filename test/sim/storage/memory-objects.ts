@@ -1,5 +1,6 @@
 // An archive's store in memory. `arrives` decides when each request takes effect, and whether it fails.
-import type { ObjectStore } from "../../../src/archive/stores/object-store";
+import { createHash } from "node:crypto";
+import type { ObjectStore, Versioned } from "../../../src/archive/stores/object-store";
 
 /** Small pages and pieces make readers cross their borders. */
 const PAGE_NAMES = 5;
@@ -8,27 +9,44 @@ const PIECE_BYTES = 1000;
 export class MemoryObjects implements ObjectStore {
   constructor(
     readonly objects = new Map<string, Buffer>(),
-    private readonly arrives: () => Promise<void> = () => Promise.resolve(),
+    private readonly arrives: (request: "put" | "get" | "delete") => Promise<void> = () => Promise.resolve(),
   ) {}
 
   async put(name: string, content: Iterable<Buffer> | AsyncIterable<Buffer>): Promise<void> {
     const parts: Buffer[] = [];
     for await (const part of content) parts.push(part);
-    await this.arrives();
+    await this.arrives("put");
     this.objects.set(name, Buffer.concat(parts));
     // The answer can be lost, too.
-    await this.arrives();
+    await this.arrives("put");
+  }
+
+  async replace(name: string, bytes: Buffer, version: string | undefined): Promise<boolean> {
+    await this.arrives("put");
+    const isExpected = this.versioned(name)?.version === version;
+    if (isExpected) this.objects.set(name, bytes);
+    await this.arrives("put");
+    return isExpected;
+  }
+
+  async getVersioned(name: string): Promise<Versioned | undefined> {
+    await this.arrives("get");
+    return this.versioned(name);
+  }
+
+  wasEmptiedSince(): Promise<boolean> {
+    return Promise.resolve(true);
   }
 
   async get(name: string): Promise<AsyncIterable<Buffer> | undefined> {
-    await this.arrives();
+    await this.arrives("get");
     const bytes = this.objects.get(name);
     return bytes && piecesOf(bytes);
   }
 
   async *list(folder: string, after: string): AsyncGenerator<string> {
     for (let last: string | undefined = after; last !== undefined;) {
-      await this.arrives();
+      await this.arrives("get");
       const from: string = last;
       const names = [...this.objects.keys()].flatMap((name) =>
         name.startsWith(`${folder}/`) ? name.slice(folder.length + 1) : [],
@@ -43,12 +61,17 @@ export class MemoryObjects implements ObjectStore {
   }
 
   async delete(name: string): Promise<void> {
-    await this.arrives();
+    await this.arrives("delete");
     this.objects.delete(name);
   }
 
   close(): void {
     // It has no connections.
+  }
+
+  private versioned(name: string): Versioned | undefined {
+    const bytes = this.objects.get(name);
+    return bytes && { bytes, version: createHash("md5").update(bytes).digest("hex") };
   }
 }
 

@@ -157,7 +157,9 @@ export const CLUSTER_ROUTES: readonly ManagerRoute[] = [
         windows: status.windows.map(({ fromMs, toMs }) => ({ from: timeOf(fromMs), to: timeOf(toMs) })),
         lag_ms: status.lagMs,
         behind: status.isBehind,
+        failing: status.isFailing,
         problems: [...status.problems],
+        notes: [...status.notes],
       };
     },
   }),

@@ -185,7 +185,9 @@ export const ARCHIVE = named("Archive", {
   }),
   lag_ms: integer({ description: "The age of the oldest change that the archive may lack." }),
   behind: flag(),
+  failing: flag({ description: "Health is degraded for another cause than the lag." }),
   problems: list(text()),
+  notes: list(text(), { description: "Earlier incidents that have taken moments out of the window." }),
 });
 
 export const BALANCER = named("Balancer", {

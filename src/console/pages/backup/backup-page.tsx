@@ -55,14 +55,15 @@ export function BackupPage(): JSX.Element {
   );
 }
 
-function stateOfArchive({ enabled, behind, windows }: Archive): [Tone, string] {
+function stateOfArchive({ enabled, behind, failing, windows }: Archive): [Tone, string] {
   if (!enabled) return ["quiet", "Off"];
+  if (failing) return ["warn", "Needs attention"];
   if (windows.length === 0) return [behind ? "warn" : "busy", "Waiting for the first copy of each shard"];
   return behind ? ["warn", "Behind"] : ["good", "Up to date"];
 }
 
 function ArchiveFacts({ archive }: { archive: Archive }): JSX.Element {
-  const { target, s3_endpoint, key_file, keep_seconds, lag_ms, windows, problems } = archive;
+  const { target, s3_endpoint, key_file, keep_seconds, lag_ms, windows, problems, notes } = archive;
   const [first, last] = [windows.at(0), windows.at(-1)];
   return (
     <>
@@ -78,6 +79,7 @@ function ArchiveFacts({ archive }: { archive: Archive }): JSX.Element {
             Lag: duration(lag_ms),
             Keeps: duration(keep_seconds * 1000),
             Encrypted: key_file === "" ? "No" : "Yes",
+            "Earlier incidents": notes.length === 0 ? undefined : notes.join(" "),
           }}
         />
       </div>

@@ -1,0 +1,47 @@
+// `archive start` makes a place this cluster's, and finds out what its store can do.
+import { readWindow, writeWindow } from "../../archive/index";
+import type { ArchiveFiles, ArchiveWindow } from "../../archive/index";
+import { BasaltError } from "../../base/index";
+
+/** No reader needs this file. */
+export const PROBE = "probe";
+const PROBE_CONTENT = Buffer.from("Basalt tests the store with this file.");
+const MAX_TRIES = 3;
+const WRONG_VERSION = '"00000000000000000000000000000000"';
+
+/** Writes `empty` unless the place has a window. Resolves with warnings. Rejects with a BasaltError. */
+export async function claimPlace(files: ArchiveFiles, empty: ArchiveWindow): Promise<readonly string[]> {
+  const check = ({ cluster }: ArchiveWindow): void => {
+    if (cluster === empty.cluster) return;
+    throw new BasaltError(
+      "ARCHIVE_FOREIGN",
+      `${files.target} has the archive of another cluster. Choose another folder or prefix.`,
+    );
+  };
+  // Each write is read back, because another cluster may have been faster.
+  for (let tries = 0; ; tries++) {
+    const { window, version, problem } = await readWindow(files);
+    if (window !== undefined) check(window);
+    if (problem === undefined) break;
+    if (tries === MAX_TRIES || (window === undefined && version !== undefined)) throw problem;
+    await writeWindow(files, window ?? empty, version);
+  }
+  return warningsOf(files);
+}
+
+async function warningsOf(files: ArchiveFiles): Promise<readonly string[]> {
+  await files.write(PROBE, [PROBE_CONTENT], PROBE_CONTENT.length);
+  const taken = await Promise.all(
+    [undefined, WRONG_VERSION].map((version) => files.replace(PROBE, PROBE_CONTENT, version)),
+  );
+  const ignored = ["If-None-Match", "If-Match"].filter((_, at) => taken[at]);
+  const conditions = `This store ignores ${ignored.join(" and ")}. So it cannot stop two clusters, or two copies of one, from writing at the same moment.`;
+  const deletion = await files.delete(PROBE).then(
+    () => [],
+    (error: unknown) => {
+      if (!(error instanceof BasaltError)) throw error;
+      return [`${error.message} Old files will stay, and health will be degraded.`];
+    },
+  );
+  return ignored.length === 0 ? deletion : [conditions, ...deletion];
+}

@@ -1,0 +1,105 @@
+// Reads and writes the window for one leadership of group 1, so that only one keeper writes it at a time.
+//
+// Each write names its keeper, and succeeds only if the window is unchanged. A new keeper takes the window at once from one that lies in its own
+// past. Any other may belong to a copy of the cluster that is running, so its window must first be quiet. If the window is lost, the keeper
+// writes it again: from memory, from its copy, or else empty.
+import { readWindow, writeWindow } from "../../archive/index";
+import type { ArchiveFiles, ArchiveWindow, Incident, StoredWindow } from "../../archive/index";
+import { BasaltError, timeInEra } from "../../base/index";
+import type { Needs } from "../cluster-scope";
+import type { Tenure } from "../moves/tenure";
+import type { ArchiveRun } from "./archive-run";
+
+export interface WindowHoldOptions extends Needs<"self" | "group" | "level" | "clock"> {
+  /** The window was taken over or written again, so its files need a check. */
+  readonly taken: (incident: Omit<Incident, "atMs"> | undefined) => void;
+}
+
+/** A keeper that holds the window writes it at least this often. */
+export const WRITE_EVERY_MS = 2000;
+const QUIET_MS = 8000;
+const PUT_BACK =
+  "The archive was ahead of this cluster. Its data was put back from an older copy, or another copy of it has used the archive.";
+
+export class WindowHold {
+  /** As it is in the store. undefined until this keeper holds it. */
+  window: ArchiveWindow | undefined;
+  /** Another keeper writes the window. */
+  hasRival = false;
+  id = "";
+  private version: string | undefined;
+  private rival = { state: "", sinceMs: 0 };
+  private takeovers = 0;
+  private readonly past: { readonly term: number; readonly index: number };
+
+  constructor(
+    private readonly options: WindowHoldOptions,
+    private readonly run: ArchiveRun,
+    private readonly tenure: Tenure,
+  ) {
+    this.past = { term: tenure.evaluator.leadershipTerm, index: options.group.log.lastIndex() };
+  }
+
+  /** Resolves with the window if this keeper holds it. `write` can follow. */
+  async read(files: ArchiveFiles): Promise<ArchiveWindow | undefined> {
+    const stored = await readWindow(files);
+    if (stored.window !== undefined) this.run.checkCluster(stored.window);
+    const window = stored.problem === undefined ? stored.window! : await this.recovered(files, stored);
+    this.tenure.check();
+    this.version = stored.version;
+    const { keeper } = window;
+    const isOwn = keeper?.id === this.id;
+    const isStranger =
+      !isOwn && keeper !== undefined && (keeper.term > this.past.term || keeper.index > this.past.index);
+    this.hasRival = isStranger && !this.isQuiet(JSON.stringify(keeper));
+    this.window = isOwn ? window : undefined;
+    if (this.hasRival || (isOwn && stored.problem === undefined)) return this.window;
+
+    const { self } = this.options;
+    this.id = `${self}-${this.past.term}-${this.tenure.evaluator.hlc.read().ms}-${++this.takeovers}`;
+    const incident: Omit<Incident, "atMs"> | undefined = isStranger
+      ? { cause: "history", text: PUT_BACK }
+      : stored.problem && { cause: "lost", text: `${stored.problem.message} It is written again.` };
+    this.options.taken(incident);
+    await this.write(files, window);
+    // The next read learns the version, also if the answer to the write was lost.
+    return undefined;
+  }
+
+  /** Resolves with false if another keeper has written the window since `read`. */
+  async write(files: ArchiveFiles, changed: ArchiveWindow): Promise<boolean> {
+    const { level, group } = this.options;
+    const keeper = { id: this.id, term: this.past.term, index: group.status.appliedIndex };
+    const window = { ...changed, level: Math.max(changed.level, level.current), keeper };
+    const isWritten = await writeWindow(files, window, this.version);
+    this.tenure.check();
+    if (isWritten) this.window = window;
+    return isWritten;
+  }
+
+  private isQuiet(state: string): boolean {
+    const nowMs = this.options.clock.monotonicMs();
+    if (state !== this.rival.state) this.rival = { state, sinceMs: nowMs };
+    return nowMs - this.rival.sinceMs >= QUIET_MS;
+  }
+
+  /** Rejects if the place may be another one than it was. */
+  private async recovered(files: ArchiveFiles, stored: StoredWindow): Promise<ArchiveWindow> {
+    const { cluster, startedMs } = this.run.setting;
+    const { code, message } = stored.problem!;
+    const isOwnPlace =
+      stored.window !== undefined ||
+      (stored.version === undefined
+        ? await files.wasEmptiedSince(timeInEra(startedMs))
+        : this.window !== undefined && code === "ARCHIVE_DAMAGED");
+    const empty = { cluster, level: this.options.level.current, spans: [], removedShards: 0 };
+    if (isOwnPlace) return this.window ?? stored.window ?? empty;
+    if (code === "ARCHIVE_KEY") throw stored.problem!;
+    throw new BasaltError(
+      code,
+      stored.version === undefined
+        ? `${files.target} has no archive. Mount its folder. If the files are gone for good, run \`basalt archive start\` again.`
+        : `${message} Delete it, and the cluster writes it again.`,
+    );
+  }
+}

@@ -1,0 +1,30 @@
+// Bugs that the simulator of archives must find. Each replaces one method for the length of a run.
+import { ShardArchiver } from "../../../src/cluster/archive/shard-archiver";
+import { Upkeep } from "../../../src/cluster/archive/upkeep";
+
+export const ARCHIVE_CANARIES = [
+  {
+    name: "a leader does not compare its log with the store's",
+    owner: ShardArchiver.prototype,
+    method: "compare",
+    replacement(this: ShardArchiver, keeperId: string): Promise<void> {
+      this["comparedFor"] = keeperId;
+      return Promise.resolve();
+    },
+  },
+  {
+    name: "the keeper ignores the files that the store has lost",
+    owner: Upkeep.prototype,
+    method: "publish",
+    replacement: (): void => undefined,
+  },
+] as const;
+
+export async function withCanary<T>(name: string | undefined, run: () => Promise<T>): Promise<T> {
+  const canary = ARCHIVE_CANARIES.find((each) => each.name === name);
+  if (canary === undefined) return run();
+  const { owner, method, replacement } = canary;
+  const original: unknown = Reflect.get(owner, method);
+  Reflect.set(owner, method, replacement);
+  return run().finally(() => Reflect.set(owner, method, original));
+}
