@@ -17,6 +17,7 @@ import { readEnvironment, replaceReport, thousands } from "../report/index";
 import { ServerProcess, freePort, serverKinds } from "../servers/index";
 import type { ServerKind } from "../servers/index";
 import { median, spread } from "../statistics";
+import { restoresOfQuietDay } from "./quiet-day";
 
 /** This file is compiled to build/bench/archive/main.js. */
 const ROOT = join(__dirname, "../../..");
@@ -34,6 +35,7 @@ const help = {
     rounds: { placeholder: "N", meaning: "turns of each node with each load", fallback: "5" },
     seconds: { placeholder: "N", meaning: "duration of a turn", fallback: "8" },
     dir: { placeholder: "DIR", meaning: "directory of the data and the archive, on a disk" },
+    day: { meaning: "only restore a day of a lightly loaded shard from a slow S3 on loopback" },
     "no-report": { meaning: "write no report" },
   },
 } as const satisfies ProgramHelp<string>;
@@ -135,10 +137,27 @@ async function measure(run: Run, load: (typeof LOADS)[number]): Promise<readonly
   }
 }
 
+async function quietDay(directory: string): Promise<number> {
+  const dummy = {
+    AWS_ACCESS_KEY_ID: "dummy",
+    AWS_SECRET_ACCESS_KEY: "dummy",
+    AWS_EC2_METADATA_DISABLED: "true",
+  };
+  Object.assign(process.env, dummy);
+  const restore = (endpoint: string): Promise<unknown> => {
+    const folder = mkdtempSync(join(directory, "basalt-bench-archive-"));
+    const words = ["restore", "s3://bucket", "--s3-endpoint", endpoint, "--at", "latest", "--dir", folder];
+    return basalt(...words).finally(() => rmSync(folder, { recursive: true, force: true }));
+  };
+  say(await restoresOfQuietDay(restore));
+  return 0;
+}
+
 async function benchmark(options: GivenOptions<keyof typeof help.options>): Promise<number> {
   const [rounds, seconds] = [options.integer("rounds", 1, 100), options.integer("seconds", 1, 600)];
   const given = options.text("dir");
   const data = diskDirectory(given === undefined ? [tmpdir(), join(ROOT, "data-bench")] : [given]);
+  if (options.has("day")) return quietDay(data.path);
   const environment = readEnvironment(ROOT, process.argv.slice(2), data.fileSystem, help.command);
   const children = new Children();
   children.stopOnSignals();

@@ -15,7 +15,7 @@ export { Segment, momentOf, pagesOf } from "./segments";
 export type { Moment, SegmentStart } from "./segments";
 export { extendedSpans, trimmedSpans, trustedAfter } from "./spans";
 export type { ShardProgress } from "./spans";
-export { openArchive } from "./stores/open-archive";
+export { archiveOpener } from "./stores/open-archive";
 export type { ArchivePlace, OpenArchive } from "./stores/open-archive";
 export { audit, isKnown, verify } from "./verification";
 export type { Audit } from "./verification";

@@ -229,7 +229,11 @@ export interface Archive {
   /** The age of the oldest change that the archive may lack. */
   readonly lag_ms: number;
   readonly behind: boolean;
+  /** Health is degraded for another cause than the lag. */
+  readonly failing: boolean;
   readonly problems: readonly string[];
+  /** Earlier incidents that have taken moments out of the window. */
+  readonly notes: readonly string[];
 }
 
 export interface Balancer {

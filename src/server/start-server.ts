@@ -4,8 +4,7 @@ import { randomInt } from "node:crypto";
 import type { Server } from "node:net";
 import { availableParallelism, loadavg } from "node:os";
 import * as path from "node:path";
-import { openArchive } from "../archive/index";
-import type { ArchivePlace } from "../archive/index";
+import { archiveOpener } from "../archive/index";
 import { loadAddon } from "../addon/index";
 import { SeededRandom, coreOf } from "../base/index";
 import type { Clock, Scheduler, Tracer } from "../base/index";
@@ -301,7 +300,7 @@ async function openNode(
       network: await loadNetwork(withPeers, disk.start, clock, logger),
       hotRowsBytes,
       users,
-      openArchive: (place: ArchivePlace) => openArchive(place, redisProcess.dataDirectory),
+      openArchive: archiveOpener(redisProcess.dataDirectory),
     };
     return assembleNode(machine, allProtocols(redisProcess, readArchivedItems));
   } catch (error) {

@@ -4,7 +4,7 @@ import { link, mkdir, open, readFile, readdir, rename, rm, stat } from "node:fs/
 import type { FileHandle } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { CANNOT_SYNC_FOLDER } from "../../config/index";
-import { fileCall } from "./file-calls";
+import type { FileCall } from "./file-calls";
 import type { ObjectStore, Versioned } from "./object-store";
 
 type Content = Iterable<Buffer> | AsyncIterable<Buffer>;
@@ -15,23 +15,26 @@ const READ_BYTES = 1024 * 1024;
 const NO_LINKS = ["EPERM", "ENOTSUP", "ENOSYS"];
 
 export class FolderStore implements ObjectStore {
-  constructor(private readonly root: string) {}
+  constructor(
+    private readonly root: string,
+    private readonly call: FileCall,
+  ) {}
 
   /** It never makes the root, which may be missing because its file system is not mounted. */
   async put(name: string, content: Content): Promise<void> {
     const path = join(this.root, name);
     await this.makeSubfolder(dirname(name));
-    await withPartial(path, content, (partial) => fileCall(() => rename(partial, path)));
-    await syncFolder(dirname(path));
+    await this.withPartial(path, content, (partial) => this.call(() => rename(partial, path)));
+    await this.syncFolder(dirname(path));
   }
 
   async get(name: string): Promise<AsyncIterable<Buffer> | undefined> {
-    const file = await fileCall(() => open(join(this.root, name)).catch(unlessMissing));
-    return file && piecesOf(file);
+    const file = await this.call(() => open(join(this.root, name)).catch(unlessMissing));
+    return file && this.piecesOf(file);
   }
 
   async getVersioned(name: string): Promise<Versioned | undefined> {
-    const bytes = await fileCall(() => readFile(join(this.root, name)).catch(unlessMissing));
+    const bytes = await this.call(() => readFile(join(this.root, name)).catch(unlessMissing));
     return bytes && { bytes, version: createHash("sha256").update(bytes).digest("hex") };
   }
 
@@ -43,32 +46,32 @@ export class FolderStore implements ObjectStore {
   async replace(name: string, bytes: Buffer, version: string | undefined): Promise<boolean> {
     const path = join(this.root, name);
     if (version === undefined) await this.makeRoot();
-    const isReplaced = await withPartial(path, [bytes], async (partial) => {
-      const isLinked = version === undefined ? await linkIfAbsent(partial, path) : undefined;
+    const isReplaced = await this.withPartial(path, [bytes], async (partial) => {
+      const isLinked = version === undefined ? await this.linkIfAbsent(partial, path) : undefined;
       if (isLinked !== undefined) return isLinked;
       for await (const other of this.list("", "")) {
         if (other.startsWith(`${name}.`) && other.endsWith(".partial") && other !== basename(partial))
           await this.delete(other);
       }
       if ((await this.getVersioned(name))?.version !== version) return false;
-      return (await fileCall(() => rename(partial, path).then(() => true, unlessMissing))) ?? false;
+      return (await this.call(() => rename(partial, path).then(() => true, unlessMissing))) ?? false;
     });
-    await syncFolder(this.root);
+    await this.syncFolder(this.root);
     return isReplaced;
   }
 
   async *list(folder: string, after: string): AsyncGenerator<string> {
-    const names = await fileCall(() => readdir(join(this.root, folder)).catch(unlessMissing));
+    const names = await this.call(() => readdir(join(this.root, folder)).catch(unlessMissing));
     yield* names?.filter((name) => name > after).sort() ?? [];
   }
 
   delete(name: string): Promise<void> {
-    return fileCall(() => rm(join(this.root, name), { force: true }));
+    return this.call(() => rm(join(this.root, name), { force: true }));
   }
 
   /** A mount point without its file system has not changed since before it was mounted. */
   async wasEmptiedSince(ms: number): Promise<boolean> {
-    const folder = await fileCall(() => stat(this.root).catch(unlessMissing));
+    const folder = await this.call(() => stat(this.root).catch(unlessMissing));
     return folder !== undefined && folder.mtimeMs >= ms;
   }
 
@@ -78,70 +81,70 @@ export class FolderStore implements ObjectStore {
 
   /** The name of each new folder is part of its parent. */
   private async makeRoot(): Promise<void> {
-    const outermost = await fileCall(() => mkdir(this.root, { recursive: true, mode: 0o700 }));
+    const outermost = await this.call(() => mkdir(this.root, { recursive: true, mode: 0o700 }));
     if (outermost === undefined) return;
     for (let each = this.root; each !== dirname(outermost); each = dirname(each))
-      await syncFolder(dirname(each));
+      await this.syncFolder(dirname(each));
   }
 
   private async makeSubfolder(name: string): Promise<void> {
     const path = join(this.root, name);
-    if (name === "." || (await fileCall(() => stat(path).catch(unlessMissing))) !== undefined) return;
+    if (name === "." || (await this.call(() => stat(path).catch(unlessMissing))) !== undefined) return;
     await this.makeSubfolder(dirname(name));
-    await fileCall(() => mkdir(path, 0o700).catch(unless("EEXIST")));
-    await syncFolder(dirname(path));
+    await this.call(() => mkdir(path, 0o700).catch(unless("EEXIST")));
+    await this.syncFolder(dirname(path));
   }
-}
 
-/** Writes and syncs a file beside `path`. It is deleted unless `publish` renames it. */
-async function withPartial<T>(
-  path: string,
-  content: Content,
-  publish: (partial: string) => Promise<T>,
-): Promise<T> {
-  const partial = `${path}.${randomUUID()}.partial`;
-  const file = await fileCall(() => open(partial, "wx", 0o600));
-  try {
+  /** Writes and syncs a file beside `path`. It is deleted unless `publish` renames it. */
+  private async withPartial<T>(
+    path: string,
+    content: Content,
+    publish: (partial: string) => Promise<T>,
+  ): Promise<T> {
+    const partial = `${path}.${randomUUID()}.partial`;
+    const file = await this.call(() => open(partial, "wx", 0o600));
     try {
-      for await (const bytes of content) await fileCall(() => file.appendFile(bytes));
-      await fileCall(() => file.sync());
+      try {
+        for await (const bytes of content) await this.call(() => file.appendFile(bytes));
+        await this.call(() => file.sync());
+      } finally {
+        await this.call(() => file.close());
+      }
+      return await publish(partial);
     } finally {
-      await fileCall(() => file.close());
+      await this.call(() => rm(partial, { force: true }));
     }
-    return await publish(partial);
-  } finally {
-    await fileCall(() => rm(partial, { force: true }));
   }
-}
 
-/** undefined if the file system has no hard links. */
-function linkIfAbsent(partial: string, path: string): Promise<boolean | undefined> {
-  return fileCall(() => link(partial, path)).then(
-    () => true,
-    (error: unknown) => {
-      unless("EEXIST", "ENOENT", ...NO_LINKS)(error);
-      return NO_LINKS.includes((error as NodeJS.ErrnoException).code ?? "") ? undefined : false;
-    },
-  );
-}
+  /** undefined if the file system has no hard links. */
+  private linkIfAbsent(partial: string, path: string): Promise<boolean | undefined> {
+    return this.call(() => link(partial, path)).then(
+      () => true,
+      (error: unknown) => {
+        unless("EEXIST", "ENOENT", ...NO_LINKS)(error);
+        return NO_LINKS.includes((error as NodeJS.ErrnoException).code ?? "") ? undefined : false;
+      },
+    );
+  }
 
-async function* piecesOf(file: FileHandle): AsyncGenerator<Buffer> {
-  try {
-    for (let length = FIRST_READ_BYTES; ; length = READ_BYTES) {
-      const { buffer, bytesRead } = await fileCall(() => file.read(Buffer.allocUnsafe(length)));
-      if (bytesRead === 0) return;
-      yield buffer.subarray(0, bytesRead);
+  private async *piecesOf(file: FileHandle): AsyncGenerator<Buffer> {
+    try {
+      for (let length = FIRST_READ_BYTES; ; length = READ_BYTES) {
+        const { buffer, bytesRead } = await this.call(() => file.read(Buffer.allocUnsafe(length)));
+        if (bytesRead === 0) return;
+        yield buffer.subarray(0, bytesRead);
+      }
+    } finally {
+      await this.call(() => file.close());
     }
-  } finally {
-    await fileCall(() => file.close());
   }
-}
 
-function syncFolder(folder: string): Promise<void> {
-  return fileCall(async () => {
-    const handle = await open(folder);
-    await handle.sync().finally(() => handle.close());
-  }).catch(unless(...CANNOT_SYNC_FOLDER));
+  private syncFolder(folder: string): Promise<void> {
+    return this.call(async () => {
+      const handle = await open(folder);
+      await handle.sync().finally(() => handle.close());
+    }).catch(unless(...CANNOT_SYNC_FOLDER));
+  }
 }
 
 function unless(...codes: readonly string[]): (error: unknown) => undefined {

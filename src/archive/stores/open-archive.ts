@@ -4,6 +4,8 @@ import { readFile } from "node:fs/promises";
 import { isAbsolute } from "node:path";
 import { BasaltError, errorText } from "../../base/index";
 import { ArchiveFiles } from "../archive-files";
+import { limitedFileCalls } from "./file-calls";
+import type { FileCall } from "./file-calls";
 import { FolderStore } from "./folder-store";
 
 export interface ArchivePlace {
@@ -22,7 +24,16 @@ const S3_TARGET = /^s3:\/\/[a-z0-9][a-z0-9.-]{1,61}[a-z0-9](\/[^\0-\x1f]{0,512})
 const MIN_KEY_BYTES = 32;
 
 /** A node gives its data directory. */
-export async function openArchive(place: ArchivePlace, dataDirectory?: string): Promise<ArchiveFiles> {
+export function archiveOpener(dataDirectory?: string): OpenArchive {
+  const call = limitedFileCalls();
+  return (place) => openArchive(place, call, dataDirectory);
+}
+
+async function openArchive(
+  place: ArchivePlace,
+  call: FileCall,
+  dataDirectory?: string,
+): Promise<ArchiveFiles> {
   const { target, endpoint, keyFile } = place;
   const isS3 = S3_TARGET.test(target);
   if (!isS3 && !isAbsolute(target))
@@ -33,7 +44,7 @@ export async function openArchive(place: ArchivePlace, dataDirectory?: string): 
   const key = keyFile === "" ? undefined : await readKey(keyFile);
   const store = isS3
     ? new (await import("./s3-store.js")).S3Store(target, endpoint)
-    : new FolderStore(target);
+    : new FolderStore(target, call);
   return new ArchiveFiles(store, target, key && { key, randomBytes });
 }
 

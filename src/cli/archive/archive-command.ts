@@ -1,6 +1,6 @@
 // `basalt archive`: starts, stops, shows and verifies continuous backup.
 import { resolve } from "node:path";
-import { openArchive, timesOf, verify } from "../../archive/index";
+import { archiveOpener, timesOf, verify } from "../../archive/index";
 import type { ArchiveFiles, ArchivePlace } from "../../archive/index";
 import type { ArchiveStatus } from "../../cluster/index";
 import { archiveOptions, optionName } from "../../config/index";
@@ -85,7 +85,7 @@ export async function withArchive<T>(
   place: ArchivePlace,
   use: (files: ArchiveFiles) => Promise<T>,
 ): Promise<T> {
-  const files = await openArchive(place);
+  const files = await archiveOpener()(place);
   return use(files).finally(() => files.close());
 }
 

@@ -10,6 +10,7 @@ export class MemoryObjects implements ObjectStore {
   constructor(
     readonly objects = new Map<string, Buffer>(),
     private readonly arrives: (request: "put" | "get" | "delete") => Promise<void> = () => Promise.resolve(),
+    private readonly pageNames = PAGE_NAMES,
   ) {}
 
   async put(name: string, content: Iterable<Buffer> | AsyncIterable<Buffer>): Promise<void> {
@@ -54,9 +55,9 @@ export class MemoryObjects implements ObjectStore {
       const page = names
         .filter((name) => name > from)
         .sort()
-        .slice(0, PAGE_NAMES);
+        .slice(0, this.pageNames);
       yield* page;
-      last = page.at(PAGE_NAMES - 1);
+      last = page.at(this.pageNames - 1);
     }
   }
 

@@ -7,6 +7,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { ArchiveFiles } from "../../../src/archive/index";
+import { limitedFileCalls } from "../../../src/archive/stores/file-calls";
 import { FolderStore } from "../../../src/archive/stores/folder-store";
 import type { ObjectStore } from "../../../src/archive/stores/object-store";
 import { S3Store } from "../../../src/archive/stores/s3-store";
@@ -57,7 +58,7 @@ function newStore(kind: "folder" | "S3", name: string): ObjectStore {
   opened.push(
     kind === "S3"
       ? new S3Store(`s3://bucket/${name}`, endpoint)
-      : new FolderStore(join(directory.path, name)),
+      : new FolderStore(join(directory.path, name), limitedFileCalls()),
   );
   return opened.at(-1)!;
 }
