@@ -1,4 +1,8 @@
 // The C++ tests, compiled with sanitizers. The first finding of a sanitizer ends the run and fails this test.
+import { spawnSync } from "node:child_process";
+import { mkdirSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { REPOSITORY } from "../integration/support/basalt-process";
 import { runNativeTests } from "../native/native-tests";
 
 const TIME_LIMIT_MS = 1_800_000;
@@ -9,4 +13,63 @@ test("the C++ tests pass under address and undefined-behaviour sanitizers", () =
 
 test("the I/O threads pass under ThreadSanitizer", () => {
   runNativeTests(["--races"], TIME_LIMIT_MS);
+});
+
+// Search's C++ is called only from JavaScript. So its own tests run, and every process and thread of theirs loads the sanitized addon.
+test("the tests of search pass with its addon under address and undefined-behaviour sanitizers", () => {
+  const folder = join(REPOSITORY, "build", "native-test", "search");
+  const [addon, hook, loads] = ["basalt_search.node", "hook.cjs", "loads"].map((name) => join(folder, name));
+  const run = (program: string, words: readonly string[], env = {}) => {
+    const options = {
+      cwd: REPOSITORY,
+      encoding: "utf8",
+      timeout: TIME_LIMIT_MS,
+      maxBuffer: 1 << 28,
+    } as const;
+    const { status, stdout, stderr } = spawnSync(program, words, {
+      ...options,
+      env: { ...process.env, ...env },
+    });
+    if (status !== 0)
+      throw new Error(`${program} ended with ${status}\n${stdout.slice(-2000)}\n${stderr.slice(-8000)}`);
+    return stdout.trim();
+  };
+  rmSync(folder, { recursive: true, force: true });
+  mkdirSync(folder, { recursive: true });
+  const sources = run("find", ["native/src/search", "-name", "*.cc"]).split("\n");
+  writeFileSync(
+    join(folder, "all.cc"),
+    sources.map((path) => `#include "${join(REPOSITORY, path)}"\n`).join(""),
+  );
+  const flags = `-std=c++20 -O1 -g1 -shared -fPIC -fno-rtti -fno-omit-frame-pointer -fsanitize=address,undefined -fno-sanitize-recover=all
+    -DNAPI_VERSION=8 -DNAPI_DISABLE_CPP_EXCEPTIONS -Inative/src -Inode_modules/node-addon-api -Inode_modules/node-api-headers/include
+    -isystem node_modules/usearch/include native/src/base/crc32c.cc`;
+  run("g++", [...flags.split(/\s+/), join(folder, "all.cc"), "-lsqlite3", "-lstemmer", "-o", addon!]);
+  writeFileSync(
+    hook!,
+    `const { dlopen } = process;
+     process.dlopen = (module, path, ...rest) => {
+       if (!path.endsWith("basalt_search.node")) return dlopen(module, path, ...rest);
+       require("node:fs").appendFileSync(${JSON.stringify(loads)}, "x");
+       return dlopen(module, ${JSON.stringify(addon)}, ...rest);
+     };`,
+  );
+  // The sanitizer must find the C++ library's functions when it starts.
+  const libraries = ["libasan.so", "libstdc++.so"].map((name) => run("g++", [`-print-file-name=${name}`]));
+  const environment = {
+    LD_PRELOAD: libraries.join(" "),
+    ASAN_OPTIONS: "detect_leaks=0:alloc_dealloc_mismatch=0",
+    NODE_OPTIONS: `--require ${JSON.stringify(hook)}`,
+    BASALT_TEST_TIER: "",
+  };
+  const jest = [
+    "node_modules/jest/bin/jest.js",
+    "--ci",
+    "--reporters=default",
+    "--testTimeout=900000",
+    "unit/search/",
+  ];
+  run(process.execPath, jest, environment);
+  run(process.execPath, ["build/test/sim/runner/main.js", "searches", "--seeds", "10"], environment);
+  expect(statSync(loads!).size).toBeGreaterThan(4);
 });

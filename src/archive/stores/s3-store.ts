@@ -19,8 +19,9 @@ const MAX_PARTS = 9000;
 const TIMEOUTS = { connectionTimeout: 5000, socketTimeout: 30_000 } as const;
 /** A download or listing that breaks is tried again after these pauses. They come on top of the client's own quick tries. */
 const PAUSES_MS = [0, 200, 1000, 2000, 4000, 8000, 15_000];
-/** Precondition Failed, and Conflict with another conditional write. */
-const CONDITION_FAILS: readonly (number | undefined)[] = [412, 409];
+/** With another conditional write. */
+const CONFLICT = 409;
+const PRECONDITION_FAILED = 412;
 const NOT_IMPLEMENTED = 501;
 
 export class S3Store implements ObjectStore {
@@ -91,9 +92,12 @@ export class S3Store implements ObjectStore {
       await this.client.send(new PutObjectCommand(request));
       return true;
     } catch (error) {
-      if (isNoSuchKey(error) || CONDITION_FAILS.includes(statusOf(error))) return false;
-      if (!isConditional || statusOf(error) !== NOT_IMPLEMENTED) throw error;
-      // `archive start` says that such a server cannot keep two writers apart.
+      const status = statusOf(error);
+      if (isNoSuchKey(error) || status === CONFLICT) return false;
+      if (!isConditional || (status !== NOT_IMPLEMENTED && status !== PRECONDITION_FAILED)) throw error;
+      if (status === PRECONDITION_FAILED && (await this.getVersioned(name))?.version !== version)
+        return false;
+      // This server knows no conditions, or refuses even those that hold. It cannot keep two writers apart, but it can keep an archive.
       this.takesConditions = false;
       return this.replace(name, bytes, version);
     }

@@ -41,7 +41,9 @@ export class ProblemWatch {
         problems: problems.map(({ text }) => text),
         advice: "See: basalt archive status",
       };
-      this.logger.error(facts, causes.join() === "behind" ? "the archive is behind" : "the archive fails");
+      // Every start after some downtime is behind at first.
+      if (causes.join() === "behind") this.logger.warn(facts, "the archive is behind");
+      else this.logger.error(facts, "the archive fails");
     } else if (causes.length === 0 && before.length > 0) this.logger.info({}, "the archive works again");
   }
 }

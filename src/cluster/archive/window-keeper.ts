@@ -177,9 +177,8 @@ export class WindowKeeper {
     for (;;) {
       this.wasTaken = false;
       this.failure = await this.run.problemOf(this.round());
-      await this.tenure.sleep(
-        this.wasTaken && this.hold.window !== undefined && this.failure === "" ? AFTER_TAKEOVER_MS : ROUND_MS,
-      );
+      const hasTaken = this.wasTaken && this.hold.window !== undefined && this.failure === "";
+      await this.tenure.sleep(hasTaken ? AFTER_TAKEOVER_MS : ROUND_MS);
     }
   }
 

@@ -39,6 +39,7 @@ const server = createServer((request, response) => {
         return refuse(501, "NotImplemented");
       if (s3.conditions === "honoured" && ((match ?? etag) !== etag || (noneMatch && stored)))
         return refuse(412, "PreconditionFailed");
+      if (s3.conditions === "broken" && match !== undefined) return refuse(412, "PreconditionFailed");
       objects.set(name, body);
       return response.end();
     }
@@ -117,6 +118,16 @@ test.each(["ignored", "refused"])(
     ]);
   },
 );
+
+test("a server that refuses the right version is written without conditions", async () => {
+  s3.conditions = "broken";
+  const store = newStore("S3", "broken");
+  await store.replace("file", Buffer.from("old"), undefined);
+  expect(await store.replace("file", Buffer.from("new"), (await store.getVersioned("file"))!.version)).toBe(
+    true,
+  );
+  expect(String(objects.get("/bucket/broken/file"))).toBe("new");
+});
 
 test("a bucket that refuses deletions works, with a warning", async () => {
   s3.refusesDeletions = true;
