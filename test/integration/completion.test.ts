@@ -26,7 +26,7 @@ test.each([
   ["basalt serve --data", "--data-dir"],
   ["basalt serve --fsync ", "always never"],
   ["basalt serve --fsync=n", "never"],
-  ["basalt serve --maxmemory-policy allkeys-l", "allkeys-lru"],
+  ["basalt serve --maxmemory-policy allkeys-l", "allkeys-lru allkeys-lfu"],
   ["basalt serve --config ", "(default)"],
   ["basalt restore --check ", "(dirnames)"],
   ["basalt config from-redis ", "(default)"],

@@ -14,7 +14,14 @@ const COMMANDS = 5000;
 /** The client sends this many commands at once. */
 const PIPELINED = 500;
 /** Redis judges these by its own clock, or does not know them. */
-const LEFT_OUT: ReadonlySet<string> = new Set(["STAGEHASH", "EXPIRE", "PEXPIRE", "PTTL"]);
+const LEFT_OUT: ReadonlySet<string> = new Set([
+  "STAGEHASH",
+  "EXPIRE",
+  "PEXPIRE",
+  "PTTL",
+  "XDELEX",
+  "XACKDEL",
+]);
 
 /** Nothing ever arrives for a command that waits, because the same client would have to send it. */
 function withoutWaiting(words: readonly string[]): readonly string[] {
