@@ -1,4 +1,4 @@
-"""Measures Faiss's HNSW for main.ts, and finds the true neighbours. Prints a line of JSON.
+"""Measures Faiss's HNSW for vectors.ts, and finds the true neighbours. Prints a line of JSON.
 Then, for each line of its input, it runs all queries, and prints the milliseconds of one.
 
 Arguments: the folder of the images, the numbers of vectors and queries, M, the breadths of build and search, and the filter's modulus.

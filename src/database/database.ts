@@ -83,6 +83,8 @@ export class Database {
   readonly startedAtMs: number;
   /** Set by a protocol that publishes events about keys. */
   keyEvents: KeyEvents | undefined;
+  /** Set by a protocol that has search. Counts the replicas of indexes on this node that are in a state. */
+  countIndexes: ((state: "failed" | "paused") => number) | undefined;
   /** The storage may have failed, so nothing may use it unasked. */
   isStopped = false;
   /** The nodes that were connected at the last tick. */

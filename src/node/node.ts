@@ -170,6 +170,8 @@ export class Node {
       ...each(TroubleKind.unreachable, cluster.unreachableNodes),
       ...each(TroubleKind.archiveBehind, causes.includes("behind") ? [Math.ceil(lagMs / 1000)] : []),
       ...each(TroubleKind.archiveFails, failures),
+      ...unless0(TroubleKind.indexFails, this.database.countIndexes?.("failed") ?? 0),
+      ...unless0(TroubleKind.indexPaused, this.database.countIndexes?.("paused") ?? 0),
       ...unless0(TroubleKind.crashes, this.crashes.ofLoop),
       ...(damage === undefined ? [] : each(TroubleKind[damage], [0])),
     ];

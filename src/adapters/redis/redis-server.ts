@@ -44,7 +44,7 @@ import type { CommandTable } from "./table/command-table";
 import { HotKeys } from "./connection/spanning/hot-keys";
 import type { Connection } from "./connection/connection";
 import type { ConnectionServer } from "./connection/executing-client";
-import type { CommandContext, Subscriber } from "./table/context";
+import type { CommandContext, Subscriber, Preparation } from "./table/context";
 import { Checkpoints } from "./accounting/checkpoints";
 import { CommandAccounting } from "./accounting/command-accounting";
 import { newStatistics, placeholderCommand, resetStatistics } from "./accounting/server-statistics";
@@ -114,6 +114,7 @@ export class RedisServer implements ConnectionServer, Protocol {
   readonly notifications: Notifications;
   readonly monitors: Monitors;
   readonly pause: ClientPause;
+  readonly preparations = new Set<Preparation>();
   readonly access: AccessControl;
   readonly tracking: Tracking;
   readonly settings: LiveSettings;

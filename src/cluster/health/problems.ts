@@ -134,6 +134,18 @@ const TROUBLES: readonly (Wording & { readonly kind: TroubleKind })[] = [
       "Start all other nodes. If a shard has no other copy, save what can be read (basalt export), or restore a backup (basalt restore). " +
       "The node's log names the file.",
   },
+  {
+    kind: TroubleKind.indexFails,
+    state: "unhealthy",
+    verbs: ["has a search index that keeps failing", "have search indexes that keep failing"],
+    nextStep: "It builds the index again by itself. Its log names the index and the reason. Check its disk.",
+  },
+  {
+    kind: TroubleKind.indexPaused,
+    state: "unhealthy",
+    verbs: ["has no disk space to build a search index", "have no disk space to build search indexes"],
+    nextStep: "Delete data or an index, or enlarge the disk. The build then goes on by itself.",
+  },
 ];
 
 /** The health of a shard as clients feel it. `ofCopies` is the health by which the balancer goes. */

@@ -22,6 +22,10 @@ export enum TroubleKind {
   archiveBehind = 9,
   /** `value`: why the archive fails, as a place in `ARCHIVE_CAUSES`. */
   archiveFails = 10,
+  /** `value`: how many replicas of search indexes keep failing. */
+  indexFails = 11,
+  /** `value`: how many wait for disk space before their build goes on. */
+  indexPaused = 12,
 }
 
 export interface Trouble {

@@ -6,6 +6,7 @@ import { clockTime, explain, isSilence } from "../model/index";
 import { BackupPage } from "../pages/backup/backup-page";
 import { JobsPage } from "../pages/jobs/jobs-page";
 import { OverviewPage } from "../pages/overview/overview-page";
+import { SearchPage } from "../pages/search/search-page";
 import { NodePage } from "../pages/shards/node-page";
 import { ShardsPage } from "../pages/shards/shards-page";
 import { AccessPage, ActivityPage, DataPage } from "../pages/tabbed-pages";
@@ -22,6 +23,7 @@ const PAGES = [
   { name: "activity", title: "Activity", right: "operate", Page: ActivityPage },
   { name: "jobs", title: "Jobs", right: "view", Page: JobsPage },
   { name: "data", title: "Data", right: "useData", Page: DataPage },
+  { name: "search", title: "Search", right: "useData", Page: SearchPage },
   { name: "backup", title: "Backup", right: "view", Page: BackupPage },
   { name: "access", title: "Access", right: "administer", Page: AccessPage },
 ] as const;

@@ -1,6 +1,7 @@
 // The door of model/: text for numbers, values, states and errors.
 export * from "./audit-texts";
 export * from "./format";
+export * from "./indexes";
 export * from "./items";
 export * from "./redis-types";
 export * from "./restoring";

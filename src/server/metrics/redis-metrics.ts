@@ -4,12 +4,14 @@ import { byLabel } from "../../observability/index";
 import type { Metrics, Series } from "../../observability/index";
 import { memoryFigures, shownClients } from "../../adapters/redis/index";
 import type { Command, RedisServer } from "../../adapters/redis/index";
+import { addSearchMetrics } from "./search-metrics";
 
 export function addRedisMetrics(metrics: Metrics, redis: RedisServer): void {
   const { statistics, checkpoints, diskSpace, settings } = redis;
   const { dataLimit } = redis.database;
   addCommandMetrics(metrics, redis);
   addMemoryMetrics(metrics, redis);
+  addSearchMetrics(metrics, () => redis.search.figures);
   metrics.add("basalt_redis_", {
     connections: ["Open connections", () => shownClients(redis).length],
     connections_max: ["Limit on open connections", () => settings.maxClients],
@@ -65,6 +67,7 @@ function addMemoryMetrics(metrics: Metrics, redis: RedisServer): void {
       table_readers: figures.tableReaderBytes,
       held_log: figures.heldLogBytes,
       lua: figures.luaBytes,
+      search: figures.searchBytes,
     });
   };
   const parts = (): Series => {

@@ -1,5 +1,5 @@
 // Search on real processes, with threads and files.
-import { readdirSync, writeFileSync } from "node:fs";
+import { readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { SeededRandom } from "../../../src/base/index";
@@ -35,8 +35,11 @@ describe("one node", () => {
   let server: BasaltProcess;
   let client: RedisClient;
 
-  async function start(): Promise<void> {
-    server = await BasaltProcess.start({ directory: directory.path });
+  async function start(...flags: readonly string[]): Promise<void> {
+    server = await BasaltProcess.start({
+      directory: directory.path,
+      flags: ["--memory", "256MiB", ...flags],
+    });
     client = await RedisClient.connect(server.redisPort);
   }
 
@@ -143,6 +146,17 @@ describe("one node", () => {
     await other.close();
   });
 
+  test("a query that needs too much memory ends with an error, and the node goes on", async () => {
+    const wide = `APPLY upper(format("%s${"x".repeat(60_000)}",@n)) AS wide GROUPBY 1 @wide LIMIT 0 1`.split(
+      " ",
+    );
+    expect(await client.send("FT.AGGREGATE", "i", "*", ...wide, ...PATIENT)).toEqual(
+      new ReplyError("ERR The query needs more memory than search has. Narrow it, or raise --memory"),
+    );
+    expect(await client.send("INFO", "memory")).toMatch(/used_memory_search:[1-9]/);
+    expect(await figure("num_docs")).toBe(DOCUMENTS);
+  });
+
   test("damaged files are built again", async () => {
     await server.stop();
     const [own] = readdirSync(folder);
@@ -151,6 +165,32 @@ describe("one node", () => {
     await start();
     while ((await client.send("FT.SEARCH", "i", "*", ...PATIENT)) instanceof ReplyError) await sleep(100);
     expect(await figure("docs_indexed_total")).toBe(DOCUMENTS);
+  });
+
+  test("a flipped bit in a page is noticed by the query that reads it, which then gets the right answer", async () => {
+    await server.stop();
+    const path = join(folder, readdirSync(folder)[0]!, "index.sqlite");
+    const bytes = readFileSync(path);
+    for (let at = bytes.indexOf("d:1234"); at >= 0; at = bytes.indexOf("d:1234", at + 1)) bytes[at + 2]! ^= 4;
+    writeFileSync(path, bytes);
+    await start();
+    expect(await client.send("FT.SEARCH", "i", "@n:[1234 1234]", "NOCONTENT", ...PATIENT)).toEqual([
+      1,
+      "d:1234",
+    ]);
+    expect(await client.send("INFO", "search")).toContain("search_total_rebuilds:1");
+  });
+
+  test("an altered index answers from its earlier files after a restart", async () => {
+    expect(await client.send("FT.ALTER", "i", "SCHEMA", "ADD", "t", "TAG")).toBe("OK");
+    await server.stop();
+    // The new definition cannot be built.
+    await start("--min-free-disk", "1000TiB");
+    expect(await client.send("FT.SEARCH", "i", "@n:[7 7]", "NOCONTENT", ...PATIENT)).toEqual([1, "d:7"]);
+    await client.send("CONFIG", "SET", "min-free-disk", "0");
+    while ((await client.send("FT.SEARCH", "i", "@t:{x}", ...PATIENT)) instanceof ReplyError)
+      await sleep(100);
+    while (readdirSync(folder).length > 1) await sleep(20);
   });
 
   test("the files end with their index", async () => {

@@ -314,6 +314,23 @@ step("a new viewer is offered no change, and its login ends when it is deleted",
   await viewer.page.close();
 });
 
+step("the page Search shows an index with its failure, and runs a query", async () => {
+  await client.query("FT.CREATE people PREFIX 1 person: SCHEMA name TEXT age NUMERIC");
+  await client.query("HSET person:1 name Ada age 36");
+  await client.query("HSET person:2 name Bob age old");
+  await tab.follow("Search");
+  await tab.sees("person:2: field age: a value is no number", tab.card("Indexes"));
+  await tab.page.getByLabel("Search for").fill("ada");
+  await tab.button("Search").click();
+  await tab.sees("person:1", tab.card("Query"));
+  await tab.inspect("search");
+  await tab.page.getByLabel("Search for").fill("(ada");
+  await tab.button("Search").click();
+  await tab.sees("Syntax error", tab.card("Query"));
+  await client.query("FT.DROPINDEX people DD");
+  await tab.follow("Access");
+});
+
 step("an access key is created and deleted, and the audit log has all of it", async () => {
   await tab.follow("Access keys");
   await tab.change("Create a key");

@@ -6,7 +6,9 @@ import { getHeapStatistics } from "node:v8";
 import type { ServerWith } from "../table/context";
 import { groupFigures } from "./group-figures";
 
-type MeasuredServer = ServerWith<"clients" | "peakMemoryBytes" | "placement" | "scripts" | "storage">;
+type MeasuredServer = ServerWith<
+  "clients" | "peakMemoryBytes" | "placement" | "scripts" | "search" | "storage"
+>;
 
 export interface MemoryFigures {
   /** The part of V8's heap that is in use. */
@@ -21,7 +23,9 @@ export interface MemoryFigures {
   readonly heldLogBytes: number;
   /** The Lua states of scripts and functions. */
   readonly luaBytes: number;
-  /** The sum of heap, external memory, Lua's and RocksDB's memory. */
+  /** The caches of search, and the heaps of its threads. */
+  readonly searchBytes: number;
+  /** The sum of heap, external memory, and that of Lua, search and RocksDB. */
   readonly usedBytes: number;
   readonly peakBytes: number;
   readonly residentBytes: number;
@@ -43,7 +47,10 @@ export function memoryFigures(server: MeasuredServer): MemoryFigures {
   const { used_heap_size: heapBytes, total_heap_size: heapCommittedBytes } = getHeapStatistics();
   const figures = storage.memory();
   const luaBytes = scripts.stateBytes;
+  const { cacheBytes = 0, threadBytes = 0 } = server.search.figures ?? {};
+  const searchBytes = cacheBytes + threadBytes;
   const usedBytes =
+    searchBytes +
     heapBytes +
     external +
     luaBytes +
@@ -62,6 +69,7 @@ export function memoryFigures(server: MeasuredServer): MemoryFigures {
     externalBytes: external,
     ...figures,
     luaBytes,
+    searchBytes,
     usedBytes,
     peakBytes: server.peakMemoryBytes,
     residentBytes: rss,

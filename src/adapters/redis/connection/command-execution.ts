@@ -35,6 +35,7 @@ import { mayChangeHeld, runStepsInTurn } from "./first-turn";
 import type { TooLong } from "./first-turn";
 import { missKeysAhead } from "./keys-ahead";
 import { readLong, readOverGroups, replyTooLarge, runLocally, writeLong } from "./long-forms";
+import { PreparedWrite, earlierPreparation } from "./prepared-writes";
 import { writesReadOnly } from "./read-only";
 import { CommandKeeper } from "./recovery/command-keeper";
 import { SpanningExecution } from "./spanning/spanning-execution";
@@ -258,6 +259,7 @@ export class CommandExecution {
     }
     const { replyLog } = connection;
     if (replyLog !== undefined && !replyLog.mayRun(command, evaluator)) return this.notRun(command);
+    if (definition.preparesWrite === true && this.awaitsPreparation(command, evaluator)) return;
     if (!confirmed && !evaluator.isCurrent) return this.evaluateConfirmed(command, attempt, evaluator);
     const mark = reply.length;
     // A command that may wait must see everything: nobody would tell it of earlier effects when they are committed.
@@ -278,7 +280,7 @@ export class CommandExecution {
       const isRead = command.isRead || definition.onlyReads?.(connection.args) === true;
       // A transaction over several groups has no snapshot, but nothing else runs on its evaluator.
       if (isRead && !this.isSpanning) this.readLong(command, evaluator);
-      else this.writeLong(command, evaluator);
+      else this.writeLong(command, evaluator, definition.preparesWrite === true && !this.isSpanning);
       return;
     }
     if (connection.reachesFar) {
@@ -299,6 +301,11 @@ export class CommandExecution {
     const definition = command.spec.function;
     assert(definition.kind === "evaluated", "only an evaluated command is evaluated");
     this.seed = undefined;
+    if (
+      definition.preparesWrite === true &&
+      earlierPreparation(this.connection, command, evaluator) !== undefined
+    )
+      return false;
     if (this.runOnce(definition, evaluator, command.isRead, 0) === undefined) return true;
     evaluator.abandon();
     return false;
@@ -426,9 +433,24 @@ export class CommandExecution {
     this.suspendUntilDone(command, (done) => readOverGroups(this.connection, command, done));
   }
 
-  private writeLong(command: Command, evaluator: Evaluator): void {
+  private awaitsPreparation(command: Command, evaluator: Evaluator): boolean {
+    const earlier = earlierPreparation(this.connection, command, evaluator);
+    if (earlier === undefined) return false;
+    this.suspend(
+      (resume) => earlier.waiters.push(waiting(this.connection.trace?.span, "wait for long write", resume)),
+      () => this.evaluateAgain(command, 0, evaluator),
+    );
+    return true;
+  }
+
+  private writeLong(command: Command, evaluator: Evaluator, isPrepared: boolean): void {
+    const { connection } = this;
     this.draws = undefined;
-    this.suspendUntilDone(command, (done) => writeLong(this.connection, command, evaluator, done));
+    this.suspendUntilDone(command, (done) =>
+      isPrepared
+        ? new PreparedWrite(connection, command, evaluator, done).begin()
+        : writeLong(connection, command, evaluator, done),
+    );
   }
 
   /** Suspends the connection until `start` calls its argument with the sequence that the reply waits for. */

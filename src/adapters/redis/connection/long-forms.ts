@@ -89,7 +89,13 @@ export function readOverGroups(client: ExecutingClient, command: Command, done: 
   runLocally(client, steps(), () => done(isComplete || client.hasLeft ? 0 : effectsNotProposed));
 }
 
-export function writeLong(client: ExecutingClient, command: Command, evaluator: Evaluator, done: Done): void {
+export function writeLong(
+  client: ExecutingClient,
+  command: Command,
+  evaluator: Evaluator,
+  done: Done,
+  steps = (): Steps => stepsOf(client, command),
+): void {
   /** Replaces the sequence if the write has not happened. */
   let refusal: number | undefined;
   evaluator.longWrites.run(
@@ -100,7 +106,7 @@ export function writeLong(client: ExecutingClient, command: Command, evaluator: 
         return noSteps();
       }
       client.session = client.reader = session;
-      return signedSteps(client, command, () => (refusal = replyTooLarge));
+      return signedSteps(client, command, steps, () => (refusal = replyTooLarge));
     },
     (sequence) => {
       client.session = client.reader = evaluator.session;
@@ -141,8 +147,13 @@ export function runLocally(client: ExecutingClient, steps: Steps, done: Done): v
   new StepRunner(scope, steps).advance();
 }
 
-function* signedSteps(client: ExecutingClient, command: Command, replyIsTooLarge: () => void): Steps {
-  if (!(yield* withinReplyLimit(client, stepsOf(client, command)))) {
+function* signedSteps(
+  client: ExecutingClient,
+  command: Command,
+  steps: () => Steps,
+  replyIsTooLarge: () => void,
+): Steps {
+  if (!(yield* withinReplyLimit(client, steps()))) {
     replyIsTooLarge();
     return client.session.rollback();
   }
@@ -165,7 +176,7 @@ function* withinReplyLimit(client: ExecutingClient, steps: Steps): Steps<boolean
   return true;
 }
 
-function stepsOf(client: ExecutingClient, command: Command): Steps {
+export function stepsOf(client: ExecutingClient, command: Command): Steps {
   const mark = client.reply.length;
   const steps = command.spec.function.run(client);
   return typeof steps === "object" ? steps : repeatedSteps(client, command, steps, mark);

@@ -25,6 +25,9 @@ import type { GroupView } from "../keyspace/group-view";
 export const useSteps: unique symbol = Symbol("use steps");
 export type UseSteps = typeof useSteps;
 
+/** A command with `preparesWrite` yields this between its reads and its writes, if it reads a snapshot. */
+export const BEFORE_WRITING = (resume: () => void): void => resume();
+
 /** Reads or writes data through the evaluator. A node that does not lead forwards the command. */
 export interface Evaluation<Context> {
   /**
@@ -40,6 +43,11 @@ export interface Evaluation<Context> {
   readonly mayChangeHeld?: (args: Arguments) => boolean;
   /** Whether a write command changes nothing with these arguments. Then it can be a long read, whose reply is sent in parts. */
   readonly onlyReads?: (args: Arguments) => boolean;
+  /**
+   * The command may compute for long, so it should do that without holding its group (connection/prepared-writes.ts). It reads only
+   * its own keys, through `reader`. It touches `session` only after `beforeWriting`, and then reads nothing through the former reader.
+   */
+  readonly preparesWrite?: boolean;
   /** Is tried first, on any node. Returns true if it has run the command, which then needs no evaluation. */
   readonly withoutLeader?: (context: Context) => boolean;
   /** Is tried first, on the client's node. If it gives a reply, the command needs no evaluation. */

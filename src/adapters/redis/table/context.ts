@@ -89,6 +89,7 @@ export interface ServerServices extends DataServer, NodeServices, ClusterService
   readonly keySampler: KeySampler;
   readonly clients: ReadonlyMap<number, OtherClient>;
   readonly pause: ClientPause;
+  readonly preparations: Set<Preparation>;
   /** Runs a command, or several as a transaction, in database 0 and on a connection of their own. */
   runRequest(
     commands: readonly (readonly ByteString[])[],
@@ -96,6 +97,14 @@ export interface ServerServices extends DataServer, NodeServices, ClusterService
     remoteAddress: string,
     done: (outcome: RequestOutcome) => void,
   ): void;
+}
+
+/** A write that is being prepared (connection/prepared-writes.ts), and the commands that wait for its end. */
+export interface Preparation {
+  readonly evaluator: Evaluator;
+  readonly database: number;
+  readonly keys: ReadonlySet<ByteString>;
+  readonly waiters: (() => void)[];
 }
 
 type Shared = Database["options"];

@@ -14,9 +14,10 @@ import type { DataContext } from "../../table/data-context";
 import { integerWithin } from "../integer-arguments";
 import { NotificationClass, notify } from "../key-events";
 import { levelRefusal } from "../level";
-import { lookUp, placeToChange } from "../lookup";
+import { isWrongType, lookUp, placeOfKey } from "../lookup";
 import { isPauseDue } from "../many-arguments";
 import { STEP_BYTES } from "../pace";
+import { beforeWriting } from "../prepared-write";
 import { textBytesOf } from "./references";
 import { StoredDocument } from "./stored-document";
 
@@ -66,8 +67,10 @@ export function* documentToChange(
   keyAt = 1,
   work?: Work,
 ): Steps<StoredDocument | undefined> {
-  const place = yield* loaded(() => placeToChange(context, ValueType.json, keyAt));
-  return place && new StoredDocument(context.session, place, work);
+  const place = yield* loaded(() => placeOfKey(context, keyAt));
+  return isWrongType(context, place.header, ValueType.json)
+    ? undefined
+    : new StoredDocument(context.reader, place, work);
 }
 
 /** Call this before the texts of these matches are read. Returns their length. */
@@ -89,6 +92,7 @@ export function* save(
   documents: readonly StoredDocument[],
   event: string,
 ): Steps<boolean> {
+  yield* beforeWriting(context);
   const { reply, session } = context;
   const refusal = documents.some(({ place }) => place.header === null) ? documentRefusal(context) : undefined;
   if (refusal !== undefined) {

@@ -1,4 +1,6 @@
 // The table of commands for JSON documents.
+import type { Steps } from "../../../../kv/index";
+import type { Evaluation } from "../../table/command";
 import type { DataCommand, DataContext } from "../../table/data-context";
 import { Access, Flags, evaluated, inGroup, key, keyRange } from "../../table/rows";
 import { container } from "../introspection/containers";
@@ -28,18 +30,22 @@ import { clearValues, deleteValues, mergeValue, setShortDocument, setValue, setV
 const READ = key(Access.read);
 const UPDATE = key(Access.modify);
 
+function writing(run: (context: DataContext) => Steps): Evaluation<DataContext> {
+  return { run: withRefusals(run), preparesWrite: true };
+}
+
 export const JSON_COMMANDS: readonly DataCommand[] = inGroup("json", [
   evaluated("json.get", -2, Flags.read, READ, { run: withRefusals(getTexts), short: getShortDocument }),
   evaluated("json.mget", -3, Flags.read, keyRange(Access.read, 1, -2), withRefusals(getTextsOfKeys)),
   evaluated("json.set", -4, Flags.add, key(Access.update), {
-    run: withRefusals(setValue),
+    ...writing(setValue),
     short: setShortDocument,
   }),
-  evaluated("json.mset", -4, Flags.add, keyRange(Access.update, 1, -1, 3), withRefusals(setValues)),
-  evaluated("json.merge", 4, Flags.add, key(Access.update), withRefusals(mergeValue)),
-  evaluated("json.del", -2, Flags.write, key(Access.delete), withRefusals(deleteValues)),
-  evaluated("json.forget", -2, Flags.write, key(Access.delete), withRefusals(deleteValues)),
-  evaluated("json.clear", -2, Flags.write, key(Access.delete), withRefusals(clearValues)),
+  evaluated("json.mset", -4, Flags.add, keyRange(Access.update, 1, -1, 3), writing(setValues)),
+  evaluated("json.merge", 4, Flags.add, key(Access.update), writing(mergeValue)),
+  evaluated("json.del", -2, Flags.write, key(Access.delete), writing(deleteValues)),
+  evaluated("json.forget", -2, Flags.write, key(Access.delete), writing(deleteValues)),
+  evaluated("json.clear", -2, Flags.write, key(Access.delete), writing(clearValues)),
   evaluated("json.type", -2, Flags.read, READ, withRefusals(typeOfValues)),
   evaluated("json.resp", -2, Flags.read, READ, withRefusals(valuesAsReplies)),
   evaluated(
@@ -47,33 +53,33 @@ export const JSON_COMMANDS: readonly DataCommand[] = inGroup("json", [
     4,
     Flags.add,
     UPDATE,
-    withRefusals(
+    writing(
       calculating(
         (a, b) => a + b,
         (a, b) => a + b,
       ),
     ),
   ),
-  evaluated("json.numpowby", 4, Flags.add, UPDATE, withRefusals(calculating(Math.pow, integerPower))),
+  evaluated("json.numpowby", 4, Flags.add, UPDATE, writing(calculating(Math.pow, integerPower))),
   evaluated(
     "json.nummultby",
     4,
     Flags.add,
     UPDATE,
-    withRefusals(
+    writing(
       calculating(
         (a, b) => a * b,
         (a, b) => a * b,
       ),
     ),
   ),
-  evaluated("json.toggle", 3, Flags.write, UPDATE, withRefusals(toggle)),
-  evaluated("json.strappend", -3, Flags.add, UPDATE, withRefusals(appendToString)),
+  evaluated("json.toggle", 3, Flags.write, UPDATE, writing(toggle)),
+  evaluated("json.strappend", -3, Flags.add, UPDATE, writing(appendToString)),
   evaluated("json.strlen", -2, Flags.read, READ, withRefusals(stringLength)),
-  evaluated("json.arrappend", -4, Flags.add, UPDATE, withRefusals(inserting(false))),
-  evaluated("json.arrinsert", -5, Flags.add, UPDATE, withRefusals(inserting(true))),
-  evaluated("json.arrpop", -2, Flags.write, key(Access.take), withRefusals(popFromArray)),
-  evaluated("json.arrtrim", 5, Flags.write, key(Access.take), withRefusals(trimArray)),
+  evaluated("json.arrappend", -4, Flags.add, UPDATE, writing(inserting(false))),
+  evaluated("json.arrinsert", -5, Flags.add, UPDATE, writing(inserting(true))),
+  evaluated("json.arrpop", -2, Flags.write, key(Access.take), writing(popFromArray)),
+  evaluated("json.arrtrim", 5, Flags.write, key(Access.take), writing(trimArray)),
   evaluated("json.arrindex", -4, Flags.read, READ, withRefusals(indexInArray)),
   evaluated("json.arrlen", -2, Flags.read, READ, withRefusals(arrayLength)),
   evaluated("json.objkeys", -2, Flags.read, READ, withRefusals(objectNames)),

@@ -27,6 +27,7 @@ import type { UseSteps } from "../../table/command";
 import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { wordsOf } from "../many-arguments";
+import { beforeWriting } from "../prepared-write";
 import { checkArity } from "../refusals";
 import { PAIR_BYTES } from "../strings/strings";
 import { nextHeader } from "../types/stored-value";
@@ -187,7 +188,7 @@ const deletion: Edit<true> = function* () {
 
 /** JSON.DEL key [path], also called JSON.FORGET. Deleting the root deletes the key. */
 export function* deleteValues(context: DataContext): Steps {
-  const { args, reply, session } = context;
+  const { args, reply } = context;
   checkArity(args, 3);
   const path = pathAt(args, 2);
   const document = yield* documentToChange(context);
@@ -195,7 +196,8 @@ export function* deleteValues(context: DataContext): Steps {
   const { database, key, header } = document.place;
   if (header === null) return reply.integer(0);
   if (path.segments.length === 0) {
-    session.removeHeader(database, key, header);
+    yield* beforeWriting(context);
+    context.session.removeHeader(database, key, header);
     notify(context, NotificationClass.module, "json.del", key);
     return reply.integer(1);
   }

@@ -11,6 +11,7 @@ import { writeReply } from "../nested-replies";
 import type { NestedReply } from "../nested-replies";
 import { STEP_BYTES } from "../pace";
 import { ROW_PAGE } from "../pages";
+import { beforeWriting } from "../prepared-write";
 import { refusal } from "../refusals";
 import { elementsOf } from "../strings/string-values";
 import type { StoredValue } from "../types/stored-value";
@@ -90,7 +91,7 @@ export function scanningChunks<Name extends string>(kind: SketchKind<Name>): (co
 /** LOADCHUNK key iterator chunk. The first chunk replaces the filter. */
 export function loadingChunks<Name extends string>(kind: SketchKind<Name>): (context: DataContext) => Steps {
   return function* (context) {
-    const { args, reply, session } = context;
+    const { args, reply } = context;
     const iterator = numberAt(args, 2, "the iterator", [FACTS_ITERATOR, 2 ** 32]);
     const badData = (): BasaltError =>
       refusal("received bad data: the chunk does not come from SCANDUMP of such a filter in Basalt");
@@ -105,7 +106,8 @@ export function loadingChunks<Name extends string>(kind: SketchKind<Name>): (con
       const value = existing(kind, old);
       const rows = rowsOfChunk(kind, value.facts, chunk);
       if (rows === undefined) throw badData();
-      for (const [subKey, row] of rows) session.put(value.prefix! + subKey, row);
+      yield* beforeWriting(context);
+      for (const [subKey, row] of rows) context.session.put(value.prefix! + subKey, row);
       yield* saveSketch(context, value);
     }
     reply.ok();

@@ -9,6 +9,7 @@ import { Access, Flags, countedKeys, inGroup, keyAnd } from "../../table/rows";
 import { isPauseDue } from "../many-arguments";
 import { writeReply } from "../nested-replies";
 import { Pace } from "../pace";
+import { beforeWriting } from "../prepared-write";
 import { refusal } from "../refusals";
 import { elementsOf } from "../strings/string-values";
 import type { ItemHash } from "./item-hash";
@@ -34,6 +35,8 @@ const RANGES = { width: [1, MAX_SKETCH_BYTES / COUNTER_BYTES], depth: [1, 1000],
 const FRACTION: Range = [1e-15, 0.999, "real"];
 /** CMS.MERGE holds this much of one source at a time. */
 const WINDOW_BYTES = 128 * PAGE_BYTES;
+/** Up to this size, CMS.MERGE adds everything up before it writes, so that it need not hold its group meanwhile. */
+const MAX_HELD_BYTES = 32 * 1024 * 1024;
 type Name = keyof typeof RANGES;
 
 export const COUNT_MIN: SketchKind<Name> = {
@@ -99,12 +102,14 @@ function* query(context: DataContext): Steps {
 
 /** CMS.MERGE destination numkeys source [source …] [WEIGHTS weight [weight …]]. The weighted sum is a new incarnation, which is staged. */
 function* merge(context: DataContext): Steps {
-  const { args, reply, session } = context;
+  const { args, reply } = context;
   const end = 3 + numberAt(args, 2, "CMS: the number of keys", [1, args.count - 3]);
   if (end < args.count && (!args.isWord(end, "WEIGHTS") || args.count !== 2 * end - 2))
     throw refusal("CMS: wrong number of keys/weights");
   const weights = yield* numbersFrom(args, end + 1, "CMS: a weight", [-(2 ** 20), 2 ** 20]);
   const old = existing(COUNT_MIN, yield* sketchAt(context, COUNT_MIN));
+  const isHeld = old.bytes <= MAX_HELD_BYTES;
+  if (!isHeld) yield* beforeWriting(context);
   const facts = { ...old.facts, count: 0 };
   const sources: (readonly [source: PagedValue<Name>, weight: number])[] = [];
   for (let at = 3; at < end; at++) {
@@ -119,17 +124,33 @@ function* merge(context: DataContext): Steps {
   const overflow = (): BasaltError => refusal("CMS: MERGE overflow");
   if (!isWithin(facts.count, ANY_COUNT)) throw overflow();
 
+  /** undefined after an overflow. */
+  function* windowAt(from: number): Steps<Buffer | undefined> {
+    const sums = yield* sumsOf(sources, from, Math.min(old.bytes, from + WINDOW_BYTES));
+    return sums.some((sum) => sum < 0 || sum > MAX_COUNTER)
+      ? undefined
+      : Buffer.from(Uint32Array.from(sums).buffer);
+  }
+  const held: Buffer[] = [];
+  for (let from = 0; isHeld && from < old.bytes; from += WINDOW_BYTES) {
+    if (from > 0) yield "pause";
+    const bytes = yield* windowAt(from);
+    if (bytes === undefined) throw overflow();
+    held.push(bytes);
+  }
+
+  yield* beforeWriting(context);
+  const { session } = context;
   const { database, key, header } = old.place;
   const version = session.newVersion();
   const prefix = elementsOf(database, key, version);
   for (let from = 0; from < old.bytes; from += WINDOW_BYTES) {
     if (from > 0) yield "stage";
-    const sums = yield* sumsOf(sources, from, Math.min(old.bytes, from + WINDOW_BYTES));
-    if (sums.some((sum) => sum < 0 || sum > MAX_COUNTER)) {
+    const bytes = held[from / WINDOW_BYTES] ?? (yield* windowAt(from));
+    if (bytes === undefined) {
       if (from > 0) session.abandonElements(database, key, changedHeader(header!, version));
       throw overflow();
     }
-    const bytes = Buffer.from(Uint32Array.from(sums).buffer);
     for (let at = 0; at < bytes.length; at += PAGE_BYTES) {
       const row = withoutLastZeros(bytes.subarray(at, at + PAGE_BYTES));
       if (row !== "") session.put(prefix + u32String(pageOf(from + at)), row);

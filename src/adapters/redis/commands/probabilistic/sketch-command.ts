@@ -15,6 +15,7 @@ import { countLookup, placeOfKey } from "../lookup";
 import { eachInSteps, isPauseDue } from "../many-arguments";
 import { writeReply } from "../nested-replies";
 import { STEP_BYTES } from "../pace";
+import { beforeWriting } from "../prepared-write";
 import { refusal, replyOfRefusal, withRefusals } from "../refusals";
 import type { Version } from "../sorted-sets/sorted-set-builder";
 import { ItemHash } from "./item-hash";
@@ -85,18 +86,18 @@ export function existing<Name extends string>(
 
 /** An empty value for argument 1. It will replace `old`. */
 export function newSketch<Name extends string>(
-  { args, connection, session }: DataContext,
+  { args, connection, reader }: DataContext,
   kind: SketchKind<Name>,
   facts: Facts<Name>,
   old: PagedValue<Name> | null = null,
 ): PagedValue<Name> {
   if (!areValid(kind, facts)) throw tooLargeSketch();
   const place = old?.place ?? {
-    database: session.database(connection.database),
+    database: reader.database(connection.database),
     key: args.string(1),
     header: null,
   };
-  return new PagedValue(session, kind, place, facts, true);
+  return new PagedValue(reader, kind, place, facts, true);
 }
 
 export function tooLargeSketch(): BasaltError {
@@ -120,6 +121,7 @@ export function* saveSketch<Name extends string>(
   value: PagedValue<Name>,
   version?: Version,
 ): Steps {
+  yield* beforeWriting(context);
   const error =
     value.place.header === null ? levelRefusal(context, Level.documents, "A filter or sketch") : undefined;
   if (error !== undefined) throw refusal(error.slice("ERR ".length));
@@ -226,6 +228,6 @@ export function sketchRow(
     arity,
     flags,
     keys ?? key(flags.includes("readonly") ? Access.read : Access.modify),
-    withRefusals(run),
+    { run: withRefusals(run), preparesWrite: !flags.includes("readonly") },
   );
 }

@@ -1,7 +1,7 @@
 // The reply of FT.INFO.
 
 import { DEFAULT_STOPWORDS, numberText, parseDefinition } from "../../../../search/index";
-import type { Field, ListedIndex, ShardInfo } from "../../../../search/index";
+import type { Field, ListedIndex, SearchFigures, ShardInfo } from "../../../../search/index";
 import type { NestedReply } from "../nested-replies";
 
 /** Clients expect these figures, which describe structures that Basalt does not have. They are not a number. */
@@ -88,4 +88,27 @@ export function infoOf(
         : "OK",
     },
   };
+}
+
+/** The section of INFO. It describes this node's replicas, and is empty until search is used. */
+export function searchLines(figures: SearchFigures | undefined): readonly string[] {
+  if (figures === undefined) return [];
+  const { indexes } = figures;
+  const count = (state: string): number => indexes.filter((index) => index.state === state).length;
+  return Object.entries({
+    number_of_indexes: new Set(indexes.map(({ name }) => name)).size,
+    replicas_building: count("building"),
+    replicas_paused: count("paused"),
+    replicas_failed: count("failed"),
+    memory_budget: figures.budgetBytes,
+    used_memory_indexes: figures.cacheBytes,
+    used_memory_threads: figures.threadBytes,
+    used_memory_results: figures.resultBytes,
+    used_disk: indexes.reduce((sum, { diskBytes }) => sum + diskBytes, 0),
+    cursors: figures.cursors,
+    total_queries_processed: figures.queriesTotal,
+    total_query_errors: figures.failedQueriesTotal,
+    total_query_timeouts: figures.timeoutsTotal,
+    total_rebuilds: figures.rebuildsTotal,
+  }).map(([name, value]) => `search_${name}:${value}`);
 }

@@ -32,11 +32,14 @@ export function searchOf(
     memory,
     log = NO_LOG,
   } = process;
-  return new SearchLoader({
+  const loader = new SearchLoader({
     ...database.options,
     ...{ calls, directory, memoryBytes, memory, log },
     isStopped: () => database.isStopped,
     documentsOf: (reader, definition) => new Documents(reader, definition),
     pointAt: (site, time, done) => pointsHere(NO_CLIENT, [site], time, ([point]) => done(point)),
   });
+  database.countIndexes = (state) =>
+    loader.figures?.indexes.filter((index) => index.state === state).length ?? 0;
+  return loader;
 }

@@ -4,6 +4,7 @@
 // are always 0 here, such as forks, are shown, because monitoring tools ask for them.
 import type { ServerServices } from "../../table/context";
 import { clusterLines, replicationLines } from "../cluster/replication";
+import { searchLines } from "../search/index-info";
 import { commandLines, errorLines, latencyLines, statisticsLines } from "./info-activity";
 import {
   clientLines,
@@ -36,7 +37,7 @@ const DEFAULT_SECTIONS = [
   "cluster",
   "keyspace",
 ];
-const ALL_SECTIONS = [...DEFAULT_SECTIONS, "commandstats", "latencystats", "storage"];
+const ALL_SECTIONS = [...DEFAULT_SECTIONS, "commandstats", "latencystats", "storage", "search"];
 
 /** The sections selected by the arguments of INFO, in lower case. Unknown names are ignored. */
 export function sectionsOf(words: readonly string[]): ReadonlySet<string> {
@@ -72,6 +73,7 @@ export function infoText(
     ["Latencystats", () => latencyLines(server, commands)],
     ["Cluster", () => clusterLines(server)],
     ["Storage", () => storageLines(server)],
+    ["Search", () => searchLines(server.search.figures)],
     ["Keyspace", () => (keyspace ?? []).map(keyspaceLine)],
   ];
   const parts = report

@@ -98,6 +98,7 @@ export function memoryLines(server: ServerServices): Lines {
     `used_memory_memtables:${memory.memtableBytes}`,
     `used_memory_table_readers:${memory.tableReaderBytes}`,
     `used_memory_held_log:${memory.heldLogBytes}`,
+    `used_memory_search:${memory.searchBytes}`,
     `used_memory_hot_rows:${memory.hotRowsBytes}`,
     `used_memory_in_flight:${memory.inFlightBytes}`,
     `used_memory_key_usage:${server.database.dataLimit.usageBytes}`,

@@ -18,7 +18,7 @@ export type InfoContext = AllCoresContext &
   ReadContext &
   ContextWith<
     "isRequest" | "libraryName" | "name",
-    "clients" | "clock" | "peakMemoryBytes" | "program" | "scripts" | "storage" | "topology"
+    "clients" | "clock" | "peakMemoryBytes" | "program" | "scripts" | "search" | "storage" | "topology"
   >;
 
 export function* info(context: InfoContext): Steps {

@@ -1,0 +1,101 @@
+// Measures queries for text, with a tenth of the documents and with all. Tantivy is called in its own process, while Basalt's times include
+// the round trip. Their queries take turns.
+import type { Redis } from "ioredis";
+import { say } from "../command-line";
+import { thousands } from "../report/index";
+import { median } from "../statistics";
+import { Corpus, SCHEMA } from "./corpus";
+import { startPeer } from "./python-peer";
+import type { PythonPeer } from "./python-peer";
+import { caughtUp } from "./writes";
+
+const QUERIES = 300;
+/** Both threads of a query need some thousands of runs until V8 has compiled their code. */
+const PASSES = { warming: 3, timed: 5 };
+const ADDED_AT_ONCE = 5000;
+
+/** Each has ten results at any size. `user` is a number. */
+const NARROW: Readonly<Record<string, (user: number) => readonly string[]>> = {
+  "a rare tag with a common one": (user) => [`@user:{u${user}} @state:{active}`],
+  "a rare phrase with a common word": (user) => [`"noted m${user}"`],
+  "the first ten of * by a number": () => ["*", "SORTBY", "year", "DESC"],
+  "the first ten of * by a text": () => ["*", "SORTBY", "title"],
+};
+
+/** The median of the milliseconds of one query. `between` runs after each timed pass. */
+export async function timeOf(
+  client: Redis,
+  queries: readonly (readonly (string | Buffer | number)[])[],
+  between?: () => Promise<unknown>,
+): Promise<number> {
+  const times: number[] = [];
+  for (let pass = -PASSES.warming; pass < PASSES.timed; pass++) {
+    const startMs = performance.now();
+    for (const words of queries) await client.call("FT.SEARCH", "i", ...words, "NOCONTENT", "DIALECT", 2);
+    if (pass < 0) continue;
+    times.push((performance.now() - startMs) / queries.length);
+    await between?.();
+  }
+  return median(times);
+}
+
+async function grow(
+  corpus: Corpus,
+  client: Redis,
+  peer: PythonPeer,
+  [from, to]: readonly [number, number],
+): Promise<void> {
+  const startMs = performance.now();
+  await corpus.write(client, [from, to]);
+  await caughtUp(client);
+  const seconds = (performance.now() - startMs) / 1000;
+  for (let first = from; first < to; first += ADDED_AT_ONCE) {
+    const add = Array.from({ length: Math.min(ADDED_AT_ONCE, to - first) }, (_, at) => {
+      const { title, body } = corpus.document(first + at);
+      return { key: `d:${first + at}`, title, body };
+    });
+    await peer.ask({ add });
+  }
+  const version = await peer.ask<string>({ commit: true });
+  say(
+    `${thousands(to)} documents, written and indexed at ${thousands(Math.round((to - from) / seconds))} a second. Basalt against ${version}`,
+  );
+}
+
+export async function compareText(client: Redis, python: string, documents: number): Promise<void> {
+  const corpus = new Corpus();
+  const peer = await startPeer(python, "with_tantivy.py", "tantivy", []);
+  await client.call("FT.CREATE", "i", "SCHEMA", ...SCHEMA);
+  const tenth = Math.floor(documents / 10);
+  const before = new Map<string, number>();
+  for (const range of [
+    [0, tenth],
+    [tenth, documents],
+  ] as const) {
+    await grow(corpus, client, peer, range);
+    for (const words of [1, 2, 3]) {
+      const [queries, others] = [corpus.queries(QUERIES, words, range[1]), [] as number[]];
+      const own = await timeOf(
+        client,
+        queries.map((query) => [query]),
+        async () => others.push(await peer.ask<number>({ queries })),
+      );
+      const other = median(others);
+      say(
+        `  milliseconds for the best ten of ${words} ${words === 1 ? "word" : "words"}: ${own.toFixed(3)} against ${other.toFixed(3)}, ${(own / other).toFixed(2)} ×`,
+      );
+    }
+    for (const [title, wordsOf] of Object.entries(NARROW)) {
+      const ms = await timeOf(
+        client,
+        Array.from({ length: QUERIES }, (_, at) => wordsOf(at % Math.floor(tenth / 10))),
+      );
+      say(
+        `  milliseconds for ${title}: ${ms.toFixed(3)}${before.has(title) ? `, ${(ms / before.get(title)!).toFixed(2)} × that with a tenth` : ""}`,
+      );
+      before.set(title, ms);
+    }
+  }
+  peer.end();
+  await client.flushall();
+}
