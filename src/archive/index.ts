@@ -21,4 +21,4 @@ export { audit, isKnown, verify } from "./verification";
 export type { Audit } from "./verification";
 export { existingWindow, readWindow, writeWindow, writeWindowCopy } from "./window";
 export type { ArchiveWindow, Incident, LogPoint, Loss, Span, StoredWindow, TimeRange } from "./window";
-export { latestOf, spanAt, timesOf } from "./window-times";
+export { goesBack, latestOf, spanAt, spanWithStamp, timesOf } from "./window-times";

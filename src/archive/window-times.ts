@@ -6,7 +6,9 @@
 //   span 1     ━━━━━━━━━━━━━━━━┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄ a leap of 30 days ┄┄┄┄┄┄┄┄━
 //   span 2                       ━━━━━━━━━━
 //   restored   1111111111111111112222222222
-import { timeInEra } from "../base/index";
+//
+// A span that has begun too early, and has then leapt past the end of the one before it, had a clock that was behind. It counts from that leap on.
+import { eraOf, timeInEra } from "../base/index";
 import { holesIn, spansOf } from "./chains";
 import { lengthOf } from "./spans";
 import type { ArchiveWindow, Span, TimeRange } from "./window";
@@ -56,16 +58,50 @@ export function latestOf(window: Spans): { readonly span: Span; readonly ms: num
 
 function stretchesOf(spans: readonly Span[]): readonly Stretch[] {
   return spans.flatMap((span, at) => {
-    const whole = inTime(span);
+    const whole = { ...inTime(span), fromMs: firstRightMs(span, spans[at - 1]) };
     const leaps = span.leaps?.map(inTime) ?? [];
-    const starts = spans.flatMap((other) => (other === span ? [] : timeInEra(other.fromMs)));
-    const skipped = leaps.map((leap) => {
-      const fromMs = Math.max(leap.fromMs, whole.fromMs);
-      const toMs = Math.min(leap.toMs, ...starts.filter((ms) => ms > fromMs).map((ms) => ms - 1));
-      return { fromMs, toMs, span, rank: -1 - at };
-    });
+    const starts = spans.flatMap((other, place) =>
+      other === span ? [] : firstRightMs(other, spans[place - 1]),
+    );
+    const skipped = leaps
+      .filter((leap) => leap.toMs >= whole.fromMs)
+      .map((leap) => {
+        const fromMs = Math.max(leap.fromMs, whole.fromMs);
+        const toMs = Math.min(leap.toMs, ...starts.filter((ms) => ms > fromMs).map((ms) => ms - 1));
+        return { fromMs, toMs, span, rank: -1 - at };
+      });
     return [...skipped, ...without(whole, leaps).map((run) => ({ ...run, span, rank: lengthOf(run) }))];
   });
+}
+
+function firstRightMs(span: Span, before: Span | undefined): number {
+  const { fromMs } = inTime(span);
+  if (before === undefined || !goesBack(before, span)) return fromMs;
+  const endMs = timeInEra(before.toMs);
+  const back = span.leaps?.map(inTime).find((leap) => leap.fromMs <= endMs && endMs <= leap.toMs);
+  return back === undefined ? fromMs : back.toMs + 1;
+}
+
+/** Whether a span begins before the end of the one before it, and not in a time that this one has skipped. */
+export function goesBack(before: Span, span: Span): boolean {
+  const { fromMs } = inTime(span);
+  const isSkipped = before.leaps?.map(inTime).some((leap) => leap.fromMs <= fromMs && fromMs <= leap.toMs);
+  return fromMs < timeInEra(before.toMs) && isSkipped !== true;
+}
+
+/** The span for a timestamp of group 1's log. The first moments of an era precede its span, which rests on the same files as the one before. */
+export function spanWithStamp(spans: readonly Span[], history: number, stampMs: number): Span | undefined {
+  const continues = ({ shards, fromMs }: Span, before: Span | undefined): boolean =>
+    before !== undefined &&
+    before.toMs < stampMs &&
+    eraOf(before.toMs) < eraOf(fromMs) &&
+    Object.entries(shards).every(([shard, end]) => before.shards[shard]?.history === end.history);
+  return spans.findLast(
+    (span, at) =>
+      spansOf([span], { shard: 1, history }).length > 0 &&
+      stampMs <= span.toMs &&
+      (span.fromMs <= stampMs || continues(span, spans[at - 1])),
+  );
 }
 
 function lostIn({ losses = [] }: Spans, span: Span): readonly TimeRange[] {

@@ -39,6 +39,8 @@ export class S3Store implements ObjectStore {
     const [bucket = "", ...folders] = target.slice("s3://".length).split("/");
     this.Bucket = bucket;
     this.prefix = folders.map((folder) => (folder === "" ? "" : `${folder}/`)).join("");
+    // The client is pinned to a version that runs on Node 20. Its note about later ones would fill the log, which is JSON.
+    process.env["AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED"] ??= "true";
     this.client = new S3Client({
       // Other servers have no host name for each bucket, and most of them no regions.
       ...(endpoint !== "" && {

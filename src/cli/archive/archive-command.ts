@@ -145,7 +145,9 @@ function statusText(status: ArchiveStatus): string {
     windows.length === 0
       ? ""
       : `${windows.length === 1 ? " " : "\n"}It ends ${(lagMs / 1000).toFixed(1)} s ago${isBehind ? ", so it is behind" : ""}.`;
-  return `${settingText(status)}${windowText(windows)}${lag}\n${linesOf([...notes, ...problems])}`;
+  // A cluster that does not hold the window cannot tell what the store has.
+  const window = windows.length === 0 && status.isFailing ? "" : `${windowText(windows)}${lag}\n`;
+  return `${settingText(status)}${window}${linesOf([...notes, ...problems])}`;
 }
 
 /** `tellCluster` hears the damaged files, if they are others than the window knows. */

@@ -1,11 +1,10 @@
 // Turns `--at` and `--before` into a moment of an archive, and shows its window.
 import { setTimeout as sleep } from "node:timers/promises";
-import { existingWindow, latestOf, spanAt, spansOf, timesOf } from "../../archive/index";
+import { existingWindow, latestOf, spanAt, spanWithStamp, timesOf } from "../../archive/index";
 import type { ArchiveFiles, ArchiveWindow, Moment, Span, TimeRange } from "../../archive/index";
 import { ERA_MS, eraOf, timeInEra } from "../../base/index";
 import { ENTRY_ID, momentBefore } from "../../cluster/index";
 import { badOption } from "../../config/index";
-import { FIRST_GROUP } from "../../routing/index";
 import { timeText } from "../texts";
 import { timeOf } from "./written-times";
 
@@ -71,9 +70,7 @@ export async function findEntry(given: string, search: Search): Promise<FoundMom
   }
   const { entry, moment, history, hasGapAfter } = found;
   const { action, user, ip, id } = entry;
-  const span = spansOf(window.spans, { shard: FIRST_GROUP, history }).findLast(
-    ({ fromMs, toMs }) => fromMs <= moment.ms && moment.ms <= toMs,
-  );
+  const span = spanWithStamp(window.spans, history, moment.ms);
   const { text, ...rest } = within(window, span, moment);
   const isLast = !hasGapAfter && endOf(window) >= search.nowMs;
   if (!isId && !isLast) {

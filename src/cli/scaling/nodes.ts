@@ -1,4 +1,5 @@
 // `basalt nodes`: shows the nodes and the health of their shards, and drains a node.
+import { coreOf, machineCount } from "../../base/index";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { HealthList, NodeList, NodeMessage } from "../../cluster/index";
 import { clusterOptions } from "../../config/index";
@@ -103,11 +104,18 @@ export function nodesText({ copies, nodes }: NodeList): string {
     ["node", "address", "zone", "disk", "data", "replicas", "leaders", "busy", "health"],
     rows,
   );
-  const rule =
-    copies === 0
-      ? "Every node holds every shard."
-      : `Copies of each shard: ${copies}. Shard 1 is on every node.`;
-  return `${table}\n${rule}\n`;
+  const ids = nodes.map(({ node }) => node);
+  const cores = ids.some((node) => coreOf(node) > 1)
+    ? " A node with a long number is a further core of a server."
+    : "";
+  return `${table}\n${copiesText(copies, machineCount(ids))}${cores}\n`;
+}
+
+function copiesText(copies: number, machines: number): string {
+  if (machines === 1) return "One server has the only copy of each shard.";
+  return copies === 0
+    ? "Every node holds every shard."
+    : `Copies of each shard: ${Math.min(copies, machines)}. Shard 1 is on every node.`;
 }
 
 function stateText({ state, silentMs, drain, isShort }: NodeMessage): string {

@@ -1,6 +1,6 @@
 // Keeps the archive's window, for one leadership of group 1. Each second, it asks all groups how far they are, and writes the result to the
 // store, together with the findings of its upkeep.
-import { extendedSpans, latestOf, trimmedSpans, trustedAfter } from "../../archive/index";
+import { extendedSpans, goesBack, latestOf, trimmedSpans, trustedAfter } from "../../archive/index";
 import type { ArchiveWindow, Incident, ShardProgress, Span } from "../../archive/index";
 import { eraOf, timeInEra } from "../../base/index";
 import type { HlcTime } from "../../kv/index";
@@ -115,9 +115,7 @@ export class WindowKeeper {
   /** The earlier incidents, as sentences. */
   get notes(): readonly string[] {
     const earlier = this.incidents.filter((incident) => !this.isRecent(incident));
-    return earlier.map(
-      ({ atMs, text }) => `${new Date(atMs).toISOString().replace(/T(.{8}).*/, " $1Z")}: ${text}`,
-    );
+    return earlier.map(({ atMs, text }) => `${timeText(atMs)}: ${text}`);
   }
 
   /** The age of the oldest change that may be missing. */
@@ -228,12 +226,16 @@ export class WindowKeeper {
     });
     if (spans === window.spans) return window;
     if (last !== undefined && spans.length > window.spans.length && last.toMs >= startedMs)
-      this.noteBreak(last, progress);
+      this.noteBreak(last, spans.at(-1)!, progress);
     return { ...window, spans, removedShards, notBeforeMs: undefined };
   }
 
   /** A new era also begins a span, but loses nothing. */
-  private noteBreak(last: Span, progress: ReadonlyMap<number, ShardProgress>): void {
+  private noteBreak(last: Span, next: Span, progress: ReadonlyMap<number, ShardProgress>): void {
+    if (goesBack(last, next)) {
+      const text = `The cluster's time has gone back from ${timeText(timeInEra(last.toMs))}. Check its clock. Later moments are kept, but not shown.`;
+      this.noteIncident({ cause: "history", text });
+    }
     const broken = [...progress].filter(
       ([shard, { history = 0, fromMs }]) =>
         shard in last.shards &&
@@ -242,8 +244,9 @@ export class WindowKeeper {
     );
     const [[shard] = [], ...more] = broken;
     if (shard === undefined) return;
-    const subject = more.length === 0 ? `Shard ${shard} has` : `Shard ${shard} and ${more.length} more have`;
-    const text = `${subject} begun a new history. ${this.reports.get(shard)?.reason ?? ""}`.trimEnd();
+    const others = more.length === 0 ? "" : `${broken.length} shards have a new history. `;
+    const text =
+      `${others}Shard ${shard} has begun a new history. ${this.reports.get(shard)?.reason ?? ""}`.trimEnd();
     this.noteIncident({ cause: "history", text });
   }
 
@@ -267,6 +270,10 @@ export class WindowKeeper {
     const known = current.flatMap(([group, { progress }]) => (progress ? [[group, progress] as const] : []));
     return isWhole && known.length === groups.length ? new Map(known) : undefined;
   }
+}
+
+function timeText(ms: number): string {
+  return new Date(ms).toISOString().replace(/T(.{8}).*/, " $1Z");
 }
 
 export function removedShardsOf({ routes }: ShardCatalog): number {

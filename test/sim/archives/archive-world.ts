@@ -297,6 +297,7 @@ export class ArchiveWorld {
     assert((await restored(latest.ms, latest.span)) === this.last, "the latest moment has the node's data");
     const beganMs = this.rightMs - this.agenda.nowMs;
     for (const { fromMs, toMs } of timesOf(window)) {
+      assert(fromMs >= beganMs - SLACK_MS, "the window has no moment from before the node's first start");
       for (const ms of [fromMs, toMs, random.between(Math.min(Math.max(fromMs, beganMs), toMs), toMs)].map(
         Math.round,
       )) {

@@ -1,6 +1,13 @@
 // How the window grows and shrinks, and which times `--at` finds in it.
 import { execFileSync } from "node:child_process";
-import { extendedSpans, spanAt, timesOf, trimmedSpans, trustedAfter } from "../../../src/archive/index";
+import {
+  extendedSpans,
+  spanAt,
+  spanWithStamp,
+  timesOf,
+  trimmedSpans,
+  trustedAfter,
+} from "../../../src/archive/index";
 import type { Span } from "../../../src/archive/index";
 import { ERA_MS } from "../../../src/base/index";
 import { momentAt } from "../../../src/cli/archive/moments";
@@ -70,6 +77,15 @@ describe("after a start with a wrong clock", () => {
     const found = [T - 1000, T + 22_000, T + 26_000].map((ms) => spans.indexOf(spanAt({ spans }, ms)!));
     expect(found).toEqual([0, 1, -1]);
     expect(timesOf({ spans }).at(-1)!.toMs).toBe(T + 25_000);
+  });
+
+  test("the times of a clock that was behind are not in the window, but an entry of its first seconds is found", () => {
+    expect(timesOf({ spans: BEHIND })).toEqual([
+      { fromMs: T - 9000, toMs: T },
+      { fromMs: T + 20_000, toMs: T + 25_000 },
+    ]);
+    expect(spanAt({ spans: BEHIND }, T - 600_000)).toBeUndefined();
+    expect(spanWithStamp(BEHIND, 0, ERA_MS + T - 30 * DAY - 2000)).toBe(BEHIND[1]);
   });
 
   test("the span of a clock that was ahead goes with its last right moment", () => {
