@@ -30,11 +30,16 @@ export interface Asking extends Pick<ShardQuestion, "readable" | "isProfiled" | 
 }
 
 export function ask(
-  { search, name, client, ...head }: Asking,
+  { search, name, client, readable, isProfiled, wantsDefinition }: Asking,
   question: Pick<ShardQuestion, "kind" | "timeoutMs" | "page" | "knowsLists">,
   words: readonly ByteString[],
 ): Steps<readonly Answer[]> {
-  return search.gather({ ...question, ...head }, [name, ...words], client);
+  const { kind, timeoutMs, page, knowsLists } = question;
+  return search.gather(
+    { kind, timeoutMs, readable, isProfiled, wantsDefinition, knowsLists, page },
+    [name, ...words],
+    client,
+  );
 }
 
 /** The first string of each answer. */

@@ -7,6 +7,7 @@
 import type { BasaltError, ByteString } from "../../base/index";
 import type { Reader, Site, Steps } from "../../kv/index";
 import { packStrings } from "../../storage/index";
+import type { Field } from "../language/definition";
 import { parseSearch } from "../language/requests";
 import { decodeJson, encodeJson } from "../language/values";
 import { isSearchError, timeout, tooMuchMemory } from "../language/words";
@@ -99,7 +100,10 @@ export class ShardRun {
     ) {
       const answer = yield* this.answerFrom(earlier, index, listed, point, words);
       // The earlier definition refuses a query with an added field.
-      if (answer?.head.failure?.code !== "SEARCH_REFUSED") return this.counted(answer);
+      const mayBeAdded = addedFields(earlier, index).some((field) =>
+        words.some((word) => word.includes(field.name)),
+      );
+      if (answer?.head.failure?.code !== "SEARCH_REFUSED" || !mayBeAdded) return this.counted(answer);
     }
     return this.counted(yield* this.answerFrom(index, index, listed, point, words));
   }
@@ -128,7 +132,9 @@ export class ShardRun {
       ({ life } = index);
       const { hiddenSlots, owned } = view;
       const query = {
-        ...{ store: index.place.store, words, hiddenSlots },
+        store: index.place.store,
+        words,
+        hiddenSlots,
         timeoutMs: this.leftMs,
         readable:
           question.readable &&
@@ -292,10 +298,12 @@ export class ShardRun {
   }
 }
 
+function addedFields(earlier: ShardIndex, latest: ShardIndex): readonly Field[] {
+  return latest.definition.fields.slice(earlier.definition.fields.length);
+}
+
 /** RETURN and LOAD take any name, so the earlier definition would not refuse that of an added field. */
 function namesAddedField(words: readonly ByteString[], earlier: ShardIndex, latest: ShardIndex): boolean {
-  const added = latest.definition.fields
-    .slice(earlier.definition.fields.length)
-    .filter(({ name, source }) => name !== source);
+  const added = addedFields(earlier, latest).filter(({ name, source }) => name !== source);
   return added.some(({ name }) => words.includes(name, 1) || words.includes(`@${name}`, 1));
 }

@@ -138,8 +138,11 @@ export class TextConditions {
   }
 
   private stemmed(fields: Fields, word: ByteString): Term {
+    const { kind, pattern } = this.term(fields, exact(word));
     const term: Term = {
-      ...this.term(fields, exact(word)),
+      kind,
+      fields,
+      pattern,
       stem: stemOf(word, this.options.language ?? this.definition.language),
       sound: fields.some(({ phonetic }) => phonetic !== undefined) ? soundOf(word) : undefined,
     };

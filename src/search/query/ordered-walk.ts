@@ -38,7 +38,7 @@ export function firstMatches<Item>(
 ): Item[] {
   const { store, check, estimate } = run;
   const expected = Math.ceil((wanted * store.state.documents) / Math.max(1, estimate));
-  let [left, count] = [PASSED_PER_READ * estimate, 0];
+  let [most, passed, count] = [PASSED_PER_READ * estimate, 0, 0];
   function* walked(batches: Iterable<Float64Array>): Generator<Item> {
     for (const ids of batches) {
       for (const part of partsOf(ids.sort(), check))
@@ -46,8 +46,11 @@ export function firstMatches<Item>(
           count++;
           yield item;
         }
-      left -= ids.length;
-      if (count >= wanted || left < 0) return;
+      passed += ids.length;
+      // The estimate was too high, or the matches come late in this order.
+      if (count < wanted && passed > 4 * expected + MOST_AT_ONCE)
+        most = PASSED_PER_READ * run.matches.ids.length;
+      if (count >= wanted || passed > most) return;
     }
   }
   function* all({ ids, scores }: Matches): Generator<Item> {
@@ -57,9 +60,9 @@ export function firstMatches<Item>(
       at += part.length;
     }
   }
-  if (walk !== undefined && estimate > 2 * wanted && expected < left) {
+  if (walk !== undefined && estimate > 2 * wanted && expected < most) {
     const found = firstOf(walked(walk(Math.min(expected, MOST_AT_ONCE))), wanted, order);
-    if (count >= wanted || left >= 0) return found;
+    if (count >= wanted || passed <= most) return found;
   }
   return firstOf(all(run.matches), wanted, order);
 }
