@@ -77,9 +77,7 @@ export function storedVectorOf(
     return `the vector is not an array of ${spec.dimensions} numbers`;
   if (narrow === undefined) {
     const vector =
-      typeof given === "string"
-        ? vectorOfBlob(spec, given)
-        : prepared(spec, Float32Array.from(given as number[]));
+      typeof given === "string" ? vectorOfBlob(spec, given) : prepared(spec, Float32Array.from(given));
     return typeof vector === "string" ? vector : new Uint8Array(vector.buffer);
   }
   const bytes = typeof given === "string" ? bytesOf(given) : narrow(given as number[]);

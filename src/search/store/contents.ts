@@ -51,8 +51,7 @@ export function foundIn(
   wanted?: readonly number[],
 ): readonly Found[] {
   const kept = JSON.parse(json) as Kept;
-  if (kept.every((values) => values.every((value) => typeof value === "string")))
-    return kept as readonly Found[];
+  if (kept.every((values) => values.every((value) => typeof value === "string"))) return kept;
   const longValue = (digest: string): ByteString =>
     (
       database.rows("SELECT part FROM long_values WHERE id = ? AND digest = ? ORDER BY start", [
