@@ -58,7 +58,7 @@ export interface Keeper {
 /** An event that has taken moments out of the window. `atMs` has no era. */
 export interface Incident {
   readonly atMs: number;
-  readonly cause: "lost" | "history";
+  readonly cause: "lost" | "history" | "clock";
   readonly text: string;
 }
 

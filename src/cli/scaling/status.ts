@@ -57,7 +57,10 @@ function archiveText(archive: ArchiveStatus | BasaltError | undefined): string {
   if (archive?.isOn !== true)
     return "Archive: off. To turn it on, run: basalt archive start s3://BUCKET/PREFIX\n";
   const { target, windows, isBehind, problems } = archive;
-  const spans = windows.map(({ fromMs, toMs }) => `from ${timeText(fromMs)} to ${timeText(toMs)}`);
+  const spans = windows.map(
+    ({ fromMs, toMs }) =>
+      `from ${timeText(Math.min(Math.ceil(fromMs / 1000) * 1000, toMs))} to ${timeText(toMs)}`,
+  );
   const window = spans.length === 0 ? "Nothing can be restored yet." : `It restores ${spans.join(", and ")}.`;
   const lines = [`Archive: ${target}. ${window}${isBehind ? " It is behind." : ""}`, ...problems];
   return `${lines.join("\n  ")}\n`;

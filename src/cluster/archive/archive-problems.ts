@@ -2,7 +2,7 @@
 import type { Logger } from "../../observability/index";
 
 /** The order is part of the format of a node's report. */
-export const ARCHIVE_CAUSES = ["behind", "store", "deletion", "lost", "history", "rival"] as const;
+export const ARCHIVE_CAUSES = ["behind", "store", "deletion", "lost", "history", "rival", "clock"] as const;
 export type ArchiveCause = (typeof ARCHIVE_CAUSES)[number];
 
 export interface ArchiveProblem {

@@ -39,6 +39,8 @@ const AFTER_TAKEOVER_MS = 10;
 /** An incident that has healed degrades health for this long, so that monitoring sees it. */
 const INCIDENT_MS = 30_000;
 const MAX_INCIDENTS = 5;
+const MAX_AHEAD_MS = 15_000;
+const AHEAD = "The window ends in the future, because a clock is wrong or was. See: basalt nodes health";
 const RIVAL =
   "The archive is ahead of this cluster. If its data was put back from an older copy, a new history begins in some seconds. " +
   "If this lasts, another copy of the cluster is running: stop the archive of one of them.";
@@ -101,9 +103,11 @@ export class WindowKeeper {
       lackingBases.keys(),
       (shard) => `Shard ${shard} needs a new base, because the store has lost files.`,
     );
+    const aheadMs = timeInEra(this.hold.window?.spans.at(-1)?.toMs ?? 0) - this.options.clock.wallMs();
     const all = [
       ...of("store", this.run.hang || this.failure || failures.audit || failures.join),
       ...of("rival", this.hold.hasRival ? RIVAL : ""),
+      ...of("clock", aheadMs > MAX_AHEAD_MS ? AHEAD : ""),
       ...this.incidents.filter(this.isRecent),
       ...of("lost", ...lacking),
       ...this.obstacles,
@@ -234,7 +238,7 @@ export class WindowKeeper {
   private noteBreak(last: Span, next: Span, progress: ReadonlyMap<number, ShardProgress>): void {
     if (goesBack(last, next)) {
       const text = `The cluster's time has gone back from ${timeText(timeInEra(last.toMs))}. Check its clock. Later moments are kept, but not shown.`;
-      this.noteIncident({ cause: "history", text });
+      this.noteIncident({ cause: "clock", text });
     }
     const broken = [...progress].filter(
       ([shard, { history = 0, fromMs }]) =>

@@ -105,6 +105,7 @@ const ARCHIVE_PROBLEMS: Readonly<Record<ArchiveCause, readonly [text: string, ef
   lost: ["the store of the continuous backup has lost files", "Some moments may no longer be restored."],
   history: ["the continuous backup has begun a new history", "Its window has a gap."],
   rival: ["the archive is ahead of this cluster", "Another copy of the cluster may be writing to it."],
+  clock: ["the continuous backup has moments of a wrong time", "Check the clocks of the machines."],
 };
 
 const TROUBLES: readonly (Wording & { readonly kind: TroubleKind })[] = [

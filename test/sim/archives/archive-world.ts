@@ -112,7 +112,7 @@ export class ArchiveWorld {
     assert("value" in started, "the archive starts");
     this.writesEveryMs = 400;
     await this.pause(6000);
-    const firstMs = this.rightMs - 1000;
+    const firstMs = this.rightMs - 3500;
     for (let faults = random.between(1, 4); faults > 0; faults--) {
       this.writesEveryMs = random.pick([0, 200, 700]);
       await this.restart(machine, () => void this.copies.push(machine.disk.copy()));
