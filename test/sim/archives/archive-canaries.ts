@@ -7,7 +7,7 @@ export const ARCHIVE_CANARIES = [
     name: "a leader does not compare its log with the store's",
     owner: ShardArchiver.prototype,
     method: "compare",
-    replacement(this: ShardArchiver, keeperId: string): Promise<void> {
+    replacement: function (this: ShardArchiver, keeperId: string): Promise<void> {
       this["comparedFor"] = keeperId;
       return Promise.resolve();
     },
@@ -23,8 +23,8 @@ export const ARCHIVE_CANARIES = [
 export async function withCanary<T>(name: string | undefined, run: () => Promise<T>): Promise<T> {
   const canary = ARCHIVE_CANARIES.find((each) => each.name === name);
   if (canary === undefined) return run();
-  const { owner, method, replacement } = canary;
+  const { owner, method } = canary;
   const original: unknown = Reflect.get(owner, method);
-  Reflect.set(owner, method, replacement);
+  Reflect.set(owner, method, canary.replacement);
   return run().finally(() => Reflect.set(owner, method, original));
 }
