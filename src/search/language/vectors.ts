@@ -80,7 +80,7 @@ export function storedVectorOf(
       typeof given === "string" ? vectorOfBlob(spec, given) : prepared(spec, Float32Array.from(given));
     return typeof vector === "string" ? vector : new Uint8Array(vector.buffer);
   }
-  const bytes = typeof given === "string" ? bytesOf(given) : narrow(given as number[]);
+  const bytes = typeof given === "string" ? bytesOf(given) : narrow(given);
   if (bytes === undefined) return `the vector has a number that is no ${spec.type}`;
   // The length of a narrow vector is corrected when it is compared, which needs the same room as an inner product.
   const checked = vectorOfBlob(
