@@ -45,16 +45,17 @@ test("libraries see no cluster or one master, tools see the leaders, and status 
       expect(await ask(node, library("jedis"), "CLUSTER", "SHARDS")).toHaveLength(1);
     }
 
-    const statusBecomes = (state: string) =>
+    const statusBecomes = (state: string, text = "") =>
       eventually(60_000, `the status is never ${state}`, async () => {
         const status = await runBasalt("status", "--address", cluster.addressOf(1));
-        return status.output.includes(` is ${state}.`) ? status : undefined;
+        return status.output.includes(` is ${state}.`) && status.output.includes(text) ? status : undefined;
       });
     expect(await statusBecomes("healthy")).toEqual(ran(0, /Shards: 3 healthy/));
     await cluster.kill(3);
     expect(await statusBecomes("degraded")).toMatchObject({ code: 1 });
     await cluster.kill(2);
-    expect(await statusBecomes("unhealthy")).toEqual(ran(1, /Archive: not known/));
+    // A leader of shard 1 answers until it notices that it has lost its majority.
+    expect(await statusBecomes("unhealthy", "Archive: not known")).toMatchObject({ code: 1 });
   });
 });
 

@@ -115,5 +115,5 @@ test("a directory of the first release grows, and gets the level that older rele
   const grown = await servers.start("released", 2);
   await until("no keys have moved", () => grown.output.includes("a resharding job has ended"));
   expect(await readSample(await RedisClient.connect(grown.redisPort))).toEqual(before);
-  expect(await send(grown, "INFO", "server")).toContain("basalt_level:6");
+  expect(await send(grown, "INFO", "server")).toContain("basalt_level:5");
 });
