@@ -2,15 +2,22 @@
 import { ShardArchiver } from "../../../src/cluster/archive/shard-archiver";
 import { Upkeep } from "../../../src/cluster/archive/upkeep";
 
-export const ARCHIVE_CANARIES = [
+function neverCompare(this: ShardArchiver, keeperId: string): Promise<void> {
+  this["comparedFor"] = keeperId;
+  return Promise.resolve();
+}
+
+export const ARCHIVE_CANARIES: readonly {
+  readonly name: string;
+  readonly owner: object;
+  readonly method: string;
+  readonly replacement: unknown;
+}[] = [
   {
     name: "a leader does not compare its log with the store's",
     owner: ShardArchiver.prototype,
     method: "compare",
-    replacement: function (this: ShardArchiver, keeperId: string): Promise<void> {
-      this["comparedFor"] = keeperId;
-      return Promise.resolve();
-    },
+    replacement: neverCompare,
   },
   {
     name: "the keeper ignores the files that the store has lost",
@@ -18,13 +25,13 @@ export const ARCHIVE_CANARIES = [
     method: "publish",
     replacement: (): void => undefined,
   },
-] as const;
+];
 
 export async function withCanary<T>(name: string | undefined, run: () => Promise<T>): Promise<T> {
   const canary = ARCHIVE_CANARIES.find((each) => each.name === name);
   if (canary === undefined) return run();
-  const { owner, method } = canary;
+  const { owner, method, replacement } = canary;
   const original: unknown = Reflect.get(owner, method);
-  Reflect.set(owner, method, canary.replacement);
+  Reflect.set(owner, method, replacement);
   return run().finally(() => Reflect.set(owner, method, original));
 }
