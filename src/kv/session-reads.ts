@@ -160,7 +160,7 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
     if (row.type === 0) return null;
     const { expiryMs } = row;
     if (expiryMs !== 0 && expiryMs <= this.nowMs) return this.meetExpired(database, row.userKey, row);
-    this.use(database, row.keyHash, false);
+    if (this.scope.usage.records(this.nowMs)) this.use(database, row.keyHash, false);
     return row;
   }
 

@@ -12,6 +12,7 @@ const FIRST_BUCKETS = 64;
 const [USUAL_BUCKETS, MAX_BUCKETS] = [2 ** 14, 2 ** 20];
 /** Differences of 32 bits then reach 99 days. */
 const TICK_MS = 4;
+const SPARE_USES_PER_SECOND = 20_000;
 const MAX_GIVEN_SECONDS = 2 ** 24 - 1;
 /** As in Redis. A new key must have time to be used before it is the first victim. */
 const [NEW_COUNTER, MAX_COUNTER] = [5, 255];
@@ -36,6 +37,11 @@ export class KeyUsage {
   private words = new Int32Array(FIRST_BUCKETS * BUCKET_WORDS);
   private mask = FIRST_BUCKETS - 1;
   private allowedBuckets = USUAL_BUCKETS;
+  /** A size limit needs every use, and so does a client that has asked for an idle time. */
+  private isNeeded = false;
+  private budget = { sinceMs: 0, left: 0 };
+  /** The last use that was not recorded. */
+  private skippedMs = 0;
 
   get bytes(): number {
     return this.words.byteLength;
@@ -43,7 +49,18 @@ export class KeyUsage {
 
   /** Lets the table grow to a bucket for each key. It never shrinks. */
   allow(keys: number): void {
+    this.isNeeded = true;
     this.allowedBuckets = Math.min(MAX_BUCKETS, Math.max(USUAL_BUCKETS, keys));
+  }
+
+  /** Whether to call `touch` for a read. Recording all of them would cost a busy node a tenth of its pipelined GETs. */
+  records(nowMs: number): boolean {
+    if (this.isNeeded || this.counting !== undefined) return true;
+    if (Math.abs(nowMs - this.budget.sinceMs) >= 1000)
+      this.budget = { sinceMs: nowMs, left: SPARE_USES_PER_SECOND };
+    if (this.budget.left-- > 0) return true;
+    this.skippedMs = nowMs;
+    return false;
   }
 
   /** A write of a key without an entry counts as its creation. */
@@ -90,7 +107,11 @@ export class KeyUsage {
   /** Never too long: a key without an entry may have been used before `sinceMs`, or before the oldest entry of a full bucket. */
   idleMs(hash: number, versionMs: number, nowMs: number, sinceMs: number): number {
     const at = this.find(hash);
-    const unknownMs = at >= 0 ? 0 : Math.max(sinceMs, this.forgottenMs(hash, nowMs));
+    const unknownMs = Math.max(
+      this.skippedMs,
+      at >= 0 ? 0 : Math.max(sinceMs, this.forgottenMs(hash, nowMs)),
+    );
+    this.isNeeded = true;
     return Math.max(0, nowMs - Math.max(unknownMs, this.usedMs(at, versionMs, nowMs)));
   }
 
