@@ -84,7 +84,7 @@ test("large files go up in parts, long folders come back in pages, and failed re
 
 test("a download that ends early is named, and builds no directory", async () => {
   s3.state.mood = "cut";
-  expect(await restore("cut")).toMatch(/^1 [^]*shard-1\/(bases|segments)\/\d+/);
+  expect(await restore("cut")).toMatch(/^1 [^]*shard-1\/(bases|segments)\/h\d+/);
 }, 120_000);
 
 test("a store that does not answer stops no client, and the window catches up without a gap", async () => {
