@@ -106,7 +106,7 @@ export class NodeDirectory {
       if (this.isStopped) return;
       this.readAtIndex = index;
       const rows = keys.map((key, at) => decodeNodeRow(key, values[at]!));
-      if (this.take(rows)) storeNodes(storage, this.rows.values());
+      if (this.take(this.withoutPast(rows))) storeNodes(storage, this.rows.values());
       // A new leader must first know the rows of earlier ones. It has applied them by now.
       if (isLeading) this.writeAndRefresh();
       else this.scheduleRefresh();
@@ -121,6 +121,20 @@ export class NodeDirectory {
     };
     if (this.missingRows().length === 0) this.scheduleRefresh();
     else this.options.evaluator.whenFree(finish);
+  }
+
+  /**
+   * A node that joins is told the current members, and then replays group 1 from the past. Until it comes to its own row, the row of another
+   * node may describe a directory that was replaced since. With that row, it would refuse the node, which may be the leader, for ever.
+   */
+  private withoutPast(rows: readonly NodeRow[]): readonly NodeRow[] {
+    const { nodeId, incarnation } = this.options.storage;
+    const hasOwn = rows.some((row) => row.node === nodeId && row.incarnation === incarnation);
+    if (hasOwn || this.options.evaluator.available) return rows;
+    return rows.filter((row) => {
+      const known = this.rows.get(row.node)?.incarnation ?? NOT_STARTED;
+      return row.node === nodeId || known === NOT_STARTED || known === row.incarnation;
+    });
   }
 
   /** Returns whether anything is new. */
