@@ -20,7 +20,7 @@ export interface Verified {
   readonly damaged: readonly string[];
 }
 
-/** What a listing shows about one shard. */
+/** The findings of a listing for one shard. */
 export interface Audit {
   readonly listing: Listing;
   readonly chains: readonly Chain[];

@@ -22,7 +22,7 @@ const MAX_NEEDLESS_CONTENTS = 100;
 /** For all shards together, but each may send the least bytes. */
 export const PAGE = { rows: 10_000, bytes: 4 * 1024 * 1024, leastBytes: 64 * 1024 };
 
-/** Who asks which index. */
+/** The client of a query, and its index. */
 export interface Asking extends Pick<ShardQuestion, "readable" | "isProfiled" | "wantsDefinition"> {
   readonly search: NodeSearch;
   readonly name: ByteString;

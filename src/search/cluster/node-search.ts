@@ -28,7 +28,7 @@ export interface NodeSearchOptions extends NodeIndexesOptions, Pick<AnswerSurrou
   readonly calls: PeerCalls | undefined;
 }
 
-/** What this node's search uses and does. */
+/** The resources and the activity of this node's search. */
 export interface SearchFigures {
   readonly indexes: readonly IndexFigures[];
   /** The part of `--memory` that search may use while it has an index. */

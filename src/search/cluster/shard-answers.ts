@@ -35,7 +35,7 @@ import type { ReadPoint, TurnSurroundings } from "./shard-turn";
 
 /** An aggregation reads this much of its documents, before the thread folds them into its result. */
 const LOADED_BYTES = 4 * 1024 * 1024;
-/** What a value costs beside its bytes. */
+/** The overhead of a value, beside its bytes. */
 const VALUE_BYTES = 32;
 
 export interface AnswerSurroundings extends SearchSurroundings, TurnSurroundings {

@@ -1,4 +1,4 @@
-// What search needs of its node. It does not know how hashes and JSON documents are stored, so the Redis adapter reads them.
+// The parts of a node that search needs. It does not know how hashes and JSON documents are stored, so the Redis adapter reads them.
 
 import type { ByteString } from "../../base/index";
 import type { Reader, Steps } from "../../kv/index";

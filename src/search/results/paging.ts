@@ -15,7 +15,7 @@ import type { Row, Value } from "../language/values";
 
 export type Position = readonly Value[];
 
-/** What a node asks of each shard. */
+/** The request of a node to each shard. */
 export interface PageRequest {
   readonly after: Position | undefined;
   /** A page ends with either of these, but it has at least one row. */

@@ -7,7 +7,7 @@ import { tooMuchMemory } from "../language/words";
 import type { SearchBudget } from "./budget";
 
 const MIB = 1024 * 1024;
-/** What an idle thread keeps: its code, and the words that it knows. It does not count for queries. */
+/** The memory of an idle thread: its code, and the words that it knows. It does not count for queries. */
 const IDLE_BYTES = 16 * MIB;
 /** V8 lets much more garbage pile up than this. */
 const GARBAGE_BYTES = 24 * MIB;
