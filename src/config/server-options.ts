@@ -165,6 +165,11 @@ export const serverOptions = {
     "no",
     "in cluster mode, allow commands and transactions whose keys have several slots",
   ),
+  orderedPipelines: option(
+    yesNoKind,
+    "yes",
+    "no: pipelined writes keep their order only within a shard, which can be faster",
+  ),
   join: optional(addressKind, "ask the cluster of this node to add the one that starts"),
   routerPort: optionalPort(DEFAULT_API_PORTS.routerPort, "port for the router's HTTP API"),
   managerPort: optionalPort(DEFAULT_API_PORTS.managerPort, "port for the manager's HTTP API and the console"),

@@ -26,6 +26,7 @@ export function settingsOf(config: ServerConfig): LiveSettings {
     standaloneClients: config.standaloneClients,
     unixSocket: config.unixSocket ?? "",
     allowsCrossSlot: config.crossSlot === "yes",
+    ordersPipelines: config.orderedPipelines === "yes",
   });
 }
 

@@ -91,6 +91,8 @@ export class LiveSettings {
   clusterMode = false;
   /** In cluster mode, a command may have keys of several slots. */
   allowsCrossSlot = false;
+  /** Outside cluster mode, the writes of a connection take effect in their order, also across groups. */
+  ordersPipelines = true;
   /** The node calls itself a master, also while it does not lead. */
   isAlwaysMaster = false;
   /** Outside cluster mode, these client libraries are told that there is no cluster. A name may end with a star. undefined: the usual ones. */

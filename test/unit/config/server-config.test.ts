@@ -43,6 +43,7 @@ describe("defaults", () => {
       clusterSecret: "",
       clusterMode: "no",
       crossSlot: "no",
+      orderedPipelines: "yes",
       tlsCert: undefined,
       tlsKey: undefined,
       tlsCa: undefined,
