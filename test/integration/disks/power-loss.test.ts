@@ -10,9 +10,9 @@ test("a power loss at a random moment loses no acknowledged write", async () => 
 
 test("without syncs, the same test does find lost writes", async () => {
   // A round may lose nothing by luck, because the file system keeps a random part of the unsynced data.
-  let broken: string[] = [];
-  for (let round = 0; round < 8 && broken.length === 0; round++)
-    broken = (await powerRounds(1, "never")).broken;
-  process.stdout.write(`--fsync never lost, for example: ${broken[0]}\n`);
-  expect(broken.some((what) => what.endsWith("lost"))).toBe(true);
+  let loss: string | undefined;
+  for (let round = 0; round < 8 && loss === undefined; round++)
+    loss = (await powerRounds(1, "never")).broken.find((what) => what.endsWith("lost"));
+  process.stdout.write(`--fsync never lost, for example: ${loss}\n`);
+  expect(loss).toBeDefined();
 }, 120_000);

@@ -11,8 +11,8 @@ const WORKERS = 8;
 const ENTRY = join(__dirname, "faulty-server.js");
 /** The exit code with which the file system ends the process. */
 const POWER_LOSS_EXIT = 137;
-/** Part of the sentence with which a node refuses to start because its data are ahead of its log. */
-const REFUSAL = "Writes were lost";
+/** A node refuses to start if its data are ahead of its log, or if its log lacks bytes that it had reported as synced. */
+const REFUSAL = /Basalt cannot start: .*/;
 
 export interface PowerOutcome {
   readonly seed: number;
@@ -56,8 +56,9 @@ export async function powerRounds(rounds: number, fsync: "always" | "never"): Pr
         restarted = await start({ seed: random.next32() });
       } catch (error) {
         // The node has found the loss itself. That is as good as finding it in the check.
-        if (!String(error).includes(REFUSAL)) throw error;
-        broken.push(`the node refused to start after round ${round}: acknowledged writes lost`);
+        const refusal = REFUSAL.exec(String(error));
+        if (refusal === null) throw error;
+        broken.push(`after round ${round}: ${refusal[0]} So acknowledged writes are lost`);
         break;
       }
       broken.push(...(await load.check(restarted.redisPort)));
