@@ -71,6 +71,8 @@ export const Level = {
   deletingCommands: 6,
   /** Aggregations that shards answer page by page, and search indexes with SKIPINITIALSCAN. */
   searchPages: 6,
+  /** Batches of several groups that one leader commits together. */
+  rounds: 6,
 } as const;
 
 /** The highest level that this release can run. */

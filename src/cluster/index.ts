@@ -135,6 +135,7 @@ export { Replication } from "./replicas/replication";
 export { ClusterReports, SILENT_MS } from "./reports/cluster-reports";
 export { Reporter } from "./reports/reporter";
 export type { Processor, ReportedDisk, ReporterOptions } from "./reports/reporter";
+export { ROUND_SERVICE, RoundQuestions } from "./shards/round-questions";
 export { REMOVAL_SERVICE, RemovalChecks } from "./shards/removal-checks";
 export { ShardAdministration } from "./shards/shard-administration";
 export { ShardDistribution } from "./shards/shard-distribution";

@@ -2,7 +2,7 @@
 import type { UsersListener } from "../access/index";
 import type { ByteString } from "../base/index";
 import type { Receiver } from "../dispatch/index";
-import type { Evaluator, NotReady, Session } from "../kv/index";
+import type { Evaluator, NotReady, GroupSession } from "../kv/index";
 import type { KeySet } from "../routing/index";
 import type { BusMessage } from "./bus/bus-message";
 
@@ -55,9 +55,9 @@ export interface Protocol {
 /** The state of a protocol that belongs to a group and not to a key. */
 export interface GroupState {
   /** false while the rows of the group are not ready to leave. */
-  mayRelease(session: Session): boolean | NotReady;
+  mayRelease(session: GroupSession): boolean | NotReady;
   /** What the new owner of these keys has to know. */
-  factsOf(session: Session, group: number, keys: KeySet): ByteString | NotReady;
+  factsOf(session: GroupSession, group: number, keys: KeySet): ByteString | NotReady;
   /** Takes such facts, in the evaluation with which the group begins to own the keys. */
-  adopt(session: Session, group: number, facts: ByteString): void | NotReady;
+  adopt(session: GroupSession, group: number, facts: ByteString): void | NotReady;
 }

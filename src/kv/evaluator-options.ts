@@ -3,6 +3,7 @@ import type { Clock, Scheduler } from "../base/index";
 import type { RowStorage } from "../storage/index";
 import type { EvaluatorStatistics } from "./evaluator-statistics";
 import type { NodeMemory } from "./node-memory";
+import type { RoundServices } from "./rounds/round-recovery";
 
 export interface EvaluatorOptions extends Partial<EvaluatorLimits> {
   readonly storage: RowStorage;
@@ -12,6 +13,8 @@ export interface EvaluatorOptions extends Partial<EvaluatorLimits> {
   readonly memory: NodeMemory;
   /** By default, the group has its own. */
   readonly statistics?: EvaluatorStatistics;
+  /** Without these, the group takes part in no round. */
+  readonly rounds?: RoundServices;
   /** Tells whether the present evaluation rests on a guess and will be taken back. By default, none does. */
   readonly isVoid?: () => boolean;
   /** Only for the evaluator of a transaction over several groups: see `Session.claimAllKeys`. */

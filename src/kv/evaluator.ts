@@ -44,8 +44,15 @@ import { Loads } from "./rows/loads";
 import { MarkerRuns } from "./rows/marker-runs";
 import { Overlay } from "./rows/overlay";
 import { RowCache } from "./rows/row-cache";
-import { Session } from "./session";
-import type { KeyEvents } from "./session";
+import { RoundRecovery } from "./rounds/round-recovery";
+import type { PartAnswer } from "./rounds/round-recovery";
+import type { RoundMember } from "./rounds/round";
+import type { PartName, Reign } from "./rounds/round-rows";
+import { beginAsGuest, finishSpan, loadSpan, mayJoin } from "./rounds/spanning-evaluation";
+import { SpanningSession } from "./rounds/spanning-session";
+import type { SlotOwners } from "./rounds/spanning-session";
+import { GroupSession } from "./session";
+import type { KeyEvents, Session } from "./session";
 import { KeyLocks } from "./locks/key-locks";
 import type { HlcTime } from "./locks/attempt";
 
@@ -55,7 +62,11 @@ const ATTEMPTS_IN_MEMORY = 3;
 export class Evaluator implements GroupListener {
   readonly group: number;
   readonly limits: EvaluatorLimits;
-  readonly session: Session;
+  readonly session: GroupSession;
+  /** Set while the present evaluation has guests. */
+  private span: SpanningSession<Evaluator> | undefined;
+  private attempt = 0;
+  private readonly recovery: RoundRecovery | undefined;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly storage: RowStorage;
@@ -169,11 +180,15 @@ export class Evaluator implements GroupListener {
       awaiting: this.awaiting,
       statistics: this.statistics,
     });
-    this.session = new Session(this);
-    this.longWrites = new LongWrites(new Session(this), this);
+    this.session = new GroupSession(this);
+    this.longWrites = new LongWrites(new GroupSession(this), this);
     this.views = new PinnedViews(this);
     this.longReads = new LongReads(this);
     this.loads = new Loads(this);
+    const { hlc, limits, views } = this;
+    const services = options.rounds;
+    this.recovery =
+      services && new RoundRecovery({ group: raft, hlc, limits, scheduler, services, storage, views });
   }
 
   /** The group was removed from this node. */
@@ -193,7 +208,7 @@ export class Evaluator implements GroupListener {
    * uses the clock reading of the previous one, which must have begun in the same turn. With `mayHold`, the command may change
    * the held value of the open batch (batches/held-value.ts).
    */
-  beginLatest(attempt = 0, sameMoment = false, mayHold = false): Session {
+  beginLatest(attempt = 0, sameMoment = false, mayHold = false): GroupSession {
     // A command that meets a lock must not have changed anything, so it reads the header.
     return this.begin(false, attempt, sameMoment, mayHold && this.locks.count === 0);
   }
@@ -202,16 +217,18 @@ export class Evaluator implements GroupListener {
    * Begins an evaluation that sees only committed effects, so its reply need not wait for a commit. Only for reads, and
    * only while no earlier reply to the same client waits for a commit: otherwise the client could miss its own write.
    */
-  beginCommitted(attempt = 0, sameMoment = false): Session {
+  beginCommitted(attempt = 0, sameMoment = false): GroupSession {
     return this.begin(true, attempt, sameMoment, false);
   }
 
-  private begin(committed: boolean, attempt: number, sameMoment: boolean, mayHold: boolean): Session {
+  private begin(committed: boolean, attempt: number, sameMoment: boolean, mayHold: boolean): GroupSession {
     assert(this.available, "evaluation without leadership");
     assert(committed || !this.busy, "nothing else is evaluated during a long write");
     // Reads fill the cache, too. At this point no command holds a row, so old rows may go.
     this.cache.rotateWhenFull();
     const nowMs = sameMoment ? this.hlc.lastReadMs() : this.hlc.nowMs();
+    assert(this.span === undefined, "the last evaluation has ended");
+    this.attempt = attempt;
     this.session.begin(committed, attempt < ATTEMPTS_IN_MEMORY ? "memory" : "anywhere", nowMs, mayHold);
     return this.session;
   }
@@ -238,7 +255,10 @@ export class Evaluator implements GroupListener {
    * for, 0 if the reply may be sent now, `effectsTooLarge`, or `effectsNotProposed`.
    */
   finish(): number {
-    return this.finishOf(this.session);
+    const { span } = this;
+    if (span === undefined) return this.finishOf(this.session);
+    this.span = undefined;
+    return finishSpan(span);
   }
 
   /**
@@ -253,38 +273,46 @@ export class Evaluator implements GroupListener {
     return sequence;
   }
 
-  finishOf(session: Session): number {
+  finishOf(session: GroupSession): number {
     const sequence = this.keep(session);
     this.watches.evaluated(sequence >= 0);
     if (sequence >= 0) session.tellAnnouncements(this, sequence);
     return sequence;
   }
 
-  private keep(session: Session): number {
+  private keep(session: GroupSession): number {
     if (session.hasWritten) {
       if (!session.fits) {
         session.rollback();
         return effectsTooLarge;
       }
-      this.statistics.expiredTotal += session.expiredKeys;
-      if (this.evaluatedChanges.isNeeded) session.tellChanges(this.evaluatedChanges);
-      const { open } = this.overlay;
-      // A view that shows this batch judges expiry at its time or later. So no later evaluation may judge at an earlier
-      // time.
-      open.judgedMs = Math.max(open.judgedMs, session.stampMs);
-      open.isAwaited = true;
-      this.hlc.observe(session.stampMs, 0);
+      this.keepEffects(session);
       this.batches.written();
       if (!this.available) return effectsNotProposed;
     }
-    const sequence = session.observedSequence;
-    if (sequence > this.overlay.committedSequence) {
-      if (sequence === this.overlay.open.sequence) this.batches.hurry();
-      this.awaiting.waits();
-      return sequence;
+    return this.awaitedBy(session.observedSequence);
+  }
+
+  keepEffects(session: GroupSession): void {
+    this.statistics.expiredTotal += session.expiredKeys;
+    if (this.evaluatedChanges.isNeeded) session.tellChanges(this.evaluatedChanges);
+    const { open } = this.overlay;
+    // A view that shows this batch judges expiry at its time or later. So no later evaluation may judge at an earlier
+    // time.
+    open.judgedMs = Math.max(open.judgedMs, session.stampMs);
+    open.isAwaited = true;
+    this.hlc.observe(session.stampMs, 0);
+  }
+
+  /** The batch that the reply to an evaluation waits for, or 0. */
+  awaitedBy(observedSequence: number): number {
+    if (observedSequence <= this.releasedSequence) {
+      this.awaiting.goesOn();
+      return 0;
     }
-    this.awaiting.goesOn();
-    return 0;
+    if (observedSequence === this.overlay.open.sequence) this.batches.hurry();
+    this.awaiting.waits();
+    return observedSequence;
   }
 
   /** Gives the group to a long write, or takes it back. */
@@ -297,7 +325,8 @@ export class Evaluator implements GroupListener {
 
   /** Takes an evaluation back, as if it had not run. */
   abandon(): void {
-    this.session.rollback();
+    this.activeSession.rollback();
+    this.span = undefined;
   }
 
   /**
@@ -305,11 +334,14 @@ export class Evaluator implements GroupListener {
    * has met has ended.
    */
   loadThen(retry: () => void): void {
+    const { span } = this;
+    this.span = undefined;
+    if (span !== undefined) return loadSpan(span, retry);
     this.session.rollback();
     this.load(this.session, retry);
   }
 
-  load(session: Session, retry: () => void): void {
+  load(session: GroupSession, retry: () => void): void {
     this.awaiting.goesOn();
     if (session.awaitedLock !== undefined) {
       session.awaitedLock.waiters.push(retry);
@@ -322,7 +354,7 @@ export class Evaluator implements GroupListener {
 
   /** Batches up to this one are committed. A reply that depends on no later batch may be sent. */
   get releasedSequence(): number {
-    return this.overlay.committedSequence;
+    return this.batches.releasedSequence;
   }
 
   /** Registers for the release or the loss of a batch that `finish` returned. */
@@ -408,6 +440,60 @@ export class Evaluator implements GroupListener {
     return { rows: this.cache.rows, bytes: this.cache.bytes, ...this.cache.statistics };
   }
 
+  // ── Rounds (rounds/README.md) ─────────────────────────────────────────────────────────────────────────────────────
+
+  /** Whether the open batches of both groups can be committed together. */
+  mayJoin(other: Evaluator): boolean {
+    return mayJoin(this, other);
+  }
+
+  /** If `mayJoin` allows it: the open batch takes effect only together with that of `other`, and so after all of its earlier ones. */
+  join(other: Evaluator): void {
+    this.batches.join(other.batches);
+  }
+
+  /** The session of the present evaluation, with its guests. */
+  get activeSession(): Session {
+    return this.span ?? this.session;
+  }
+
+  /**
+   * Extends the present evaluation to another group. `finish`, `abandon` and `loadThen` then cover that group,
+   * too. Returns false if it cannot take part now.
+   */
+  invite(guest: Evaluator, owners: SlotOwners<Evaluator>): boolean {
+    if (guest === this || this.span?.groups.includes(guest) === true) return true;
+    if (!beginAsGuest(this, guest, this.attempt)) return false;
+    (this.span ??= new SpanningSession<Evaluator>(this, owners)).add(guest);
+    return true;
+  }
+
+  get reign(): Reign {
+    return { term: this.leadershipTerm, sinceMs: Math.floor(this.leadsSinceMs) };
+  }
+
+  get followsLog(): boolean {
+    return this.onEntries !== undefined || this.keyChanges.isHeard;
+  }
+
+  /** Tells the new leader of another group whether this group has logged its part of a round. Undefined: ask again. */
+  tellOfPart(part: PartName, done: (answer: PartAnswer | undefined) => void): void {
+    const { term, sinceMs } = this.reign;
+    const isOwn = this.leads && part.reign.term === term && part.reign.sinceMs === sinceMs;
+    if (!isOwn) return this.recovery!.tell(part, done);
+    if (part.sequence <= this.overlay.committedSequence)
+      return done({ isLogged: true, clock: this.hlc.read() });
+    // The other group will show the round's effects, while reads here would still miss them.
+    this.renewTerm();
+    done(undefined);
+  }
+
+  /** The batches in flight rest on a round whose outcome this leader may never learn. Its next term finds out. */
+  renewTerm(): void {
+    this.following();
+    this.options.rounds!.renewTerm();
+  }
+
   // ── Called by the Raft host ───────────────────────────────────────────────────────────────────────────────────────
 
   logSynced(): void {
@@ -416,14 +502,19 @@ export class Evaluator implements GroupListener {
 
   leading(term: number): void {
     // If this node leads the term already, a handover has failed, and the state is still valid.
-    if (!this.leads || this.leadershipTerm !== term) this.beginTerm(term);
+    if (this.leads && this.leadershipTerm === term) return this.evaluateIn(term);
+    const applied = this.storage.readApplied(this.group);
+    this.hlc.observe(applied.hlcMs, applied.hlcCounter);
+    if (this.recovery === undefined) this.beginTerm(term);
+    else this.recovery.leading(term, () => this.beginTerm(term));
+  }
+
+  private evaluateIn(term: number): void {
     this.available = true;
     this.onLeading?.(term);
   }
 
   private beginTerm(term: number): void {
-    const applied = this.storage.readApplied(this.group);
-    this.hlc.observe(applied.hlcMs, applied.hlcCounter);
     this.leadershipTerm = term;
     this.leadsSinceMs = this.clock.wallMs();
     this.orphanSequence = 0;
@@ -431,6 +522,7 @@ export class Evaluator implements GroupListener {
     this.leads = true;
     this.ownership.load(this.metaRow(MetaField.ownedKeys));
     this.transactions?.leading();
+    this.evaluateIn(term);
   }
 
   private metaRow(field: number): ByteString | null {
@@ -441,15 +533,21 @@ export class Evaluator implements GroupListener {
 
   /**
    * A handover begins. The open batch is proposed without the effects of a long write, which is dropped. Nothing more
-   * is proposed.
+   * is evaluated.
    */
   yielding(): void {
+    this.recovery?.cancel();
     if (!this.available) return;
     this.available = false;
     this.longWrites.takeBack();
     this.batches.seal();
+    this.batches.hurryEnds(0);
     this.longWrites.lost();
     this.relieve();
+  }
+
+  get isDraining(): boolean {
+    return this.batches.isDraining;
   }
 
   failing(): void {
@@ -457,7 +555,11 @@ export class Evaluator implements GroupListener {
   }
 
   following(): void {
+    this.recovery?.following();
     if (!this.leads) return;
+    // Waiters may turn to another group at once. So first all groups stop whose batches rest on those of this one.
+    const broken = new Set<RoundMember>();
+    this.batches.roundBroken(broken);
     this.available = this.leads = false;
     this.changeInFlight(-this.inFlightBytes);
     this.batches.lost();
@@ -471,6 +573,7 @@ export class Evaluator implements GroupListener {
     this.views.leadershipLost();
     this.relieve();
     this.memory.freed();
+    for (const member of broken) if (member !== this.batches) member.renewTerm();
   }
 
   /** A snapshot has replaced all rows of the group. No row in memory is valid any more. */

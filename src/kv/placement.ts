@@ -45,6 +45,17 @@ export function hasUsableReplica(placement: Placement, { evaluator, group }: Sit
   return evaluator !== undefined && (evaluator.leads || holdsReplica(placement, group, self));
 }
 
+/**
+ * Whether one node leads both groups, and their voters are on the same nodes, as far as this node knows. From `Level.rounds` on, that leader can commit
+ * their batches together. It has the last word (`Evaluator.mayJoin`).
+ */
+export function areTogether(placement: Placement, one: Site, other: Site): boolean {
+  if (one.leader === 0 || one.leader !== other.leader) return false;
+  const [ours, theirs] = [placement.nodesOf?.(one.group)?.voters, placement.nodesOf?.(other.group)?.voters];
+  if (ours === undefined || theirs === undefined) return true;
+  return ours.length === theirs.length && ours.every((node) => theirs.includes(node));
+}
+
 /** One group owns all keys. */
 export class SinglePlacement implements Placement {
   readonly all: readonly Site[];

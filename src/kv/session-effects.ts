@@ -19,6 +19,8 @@ export interface Savepoint {
   readonly required: boolean;
   readonly announcements: number;
   readonly observedSequence: number;
+  /** The positions in the further groups of a spanning session. */
+  readonly guests: readonly Savepoint[] | undefined;
 }
 
 /** The parts of the evaluator that a session uses. The evaluator owns them. */
@@ -44,6 +46,8 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
   /** The value that this evaluation has left to the batch. */
   protected left: HeldValue | undefined;
   private readonly announcements: Announcement[] = [];
+  /** The session that makes this one's announcements. They keep their order over all groups of a command. */
+  private host: SessionEffects<EffectScope> = this;
   /** Expired keys that this evaluation deleted. */
   expiredKeys = 0;
 
@@ -59,6 +63,7 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
     this.eraMs = this.hlc.eraMs;
     this.mayHold = mayHold;
     this.left = undefined;
+    this.host = this;
     // The committed view writes nothing, so it has nothing to take back.
     if (!committed) {
       if (!mayHold) this.overlay.open.writeHeld();
@@ -67,6 +72,12 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
     this.hasTooLargeValue = false;
     this.expiredKeys = 0;
     if (this.announcements.length > 0) this.announcements.length = 0;
+  }
+
+  /** Begins to take part in the evaluation of another group. */
+  beginAsGuest(host: SessionEffects<EffectScope>): void {
+    this.begin(host.committed, host.tier, host.nowMs);
+    this.host = host;
   }
 
   /** `nowMs` as the milliseconds of a timestamp. Compare this with versions and commit times. */
@@ -144,7 +155,7 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
    * Marks a position, so that the effects of one command among several can be taken back. A mark is void after the next
    * stage.
    */
-  savepoint(): Savepoint {
+  savepoint(guests?: readonly Savepoint[]): Savepoint {
     const { batch } = this;
     return {
       length: batch.length,
@@ -154,6 +165,7 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
       required: batch.required,
       announcements: this.announcements.length,
       observedSequence: this.observedSequence,
+      guests,
     };
   }
 
@@ -173,6 +185,6 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
    * that is taken back announces nothing.
    */
   announce(announcement: Announcement): void {
-    this.announcements.push(announcement);
+    this.host.announcements.push(announcement);
   }
 }

@@ -47,7 +47,7 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
   protected readonly overlay: Overlay;
   protected readonly locks: KeyLocks;
   protected committed = false;
-  private tier: ReadTier = "memory";
+  protected tier: ReadTier = "memory";
   /** The highest batch this evaluation depends on or wrote to; 0 for none. */
   observedSequence = 0;
   /** Set with `notReady` when the committed view met an expired key: evaluate again in the latest view. */
@@ -84,6 +84,10 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
     this.nowMs = nowMs;
     this.bytesRead = this.lastUsed = 0;
     this.countsUse = true;
+  }
+
+  get hasMissed(): boolean {
+    return this.missing.length > 0 || this.missingScans.length > 0;
   }
 
   /** How long a key was not used, and its counter for the LFU policies. */

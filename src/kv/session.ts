@@ -68,7 +68,30 @@ export interface KeyEvents {
   fieldsExpired(session: Session, database: number, userKey: ByteString, wereAll: boolean): void;
 }
 
-export class Session extends SessionEffects<EffectScope & { readonly events: KeyEvents | undefined }> {
+/** The members of a session that only make sense within one group. */
+type OfOneGroup =
+  | "append"
+  | "beforeBulkChange"
+  | "beforeRowChange"
+  | "begin"
+  | "beginAsGuest"
+  | "deleteGarbage"
+  | "expiredKeys"
+  | "hasMissed"
+  | "missing"
+  | "missingScans"
+  | "observedSequence"
+  | "passesReadLocks"
+  | "readFrom"
+  | "staged"
+  | "stampMs"
+  | "tellAnnouncements"
+  | "tellChanges";
+
+/** The session of a command on Redis keys. It may span several groups (rounds/spanning-session.ts). */
+export type Session = Omit<GroupSession, OfOneGroup>;
+
+export class GroupSession extends SessionEffects<EffectScope & { readonly events: KeyEvents | undefined }> {
   /** Puts a string as a new incarnation, straight from the bytes of the arguments, without reading the key. */
   putInlineString(
     database: number,

@@ -8,7 +8,7 @@
 //
 // Each part is built on those below it. A lower part reaches a higher one through `above`, once the node has started.
 import type { TableCommand } from "../access/index";
-import { archiveHoldOf, snapshotLog, timeLog } from "../cluster/index";
+import { ROUND_SERVICE, archiveHoldOf, snapshotLog, timeLog } from "../cluster/index";
 import { Database, UNMEASURED_DISK } from "../database/index";
 import type { DatabaseOptions, DiskSpace, GroupState, LiveSettings, Protocol } from "../database/index";
 import type { ForwardingTransport } from "../dispatch/index";
@@ -66,6 +66,7 @@ export function assembleNode<M extends Makers>(machine: NodeOptions, makers: M):
     const monitor = newDiskMonitor(settings, options, above);
     const diskSpace = monitor ?? UNMEASURED_DISK;
     const dispatch = newDispatch(shards, options);
+    dispatch.receiver.offer(ROUND_SERVICE, shards.rounds.serve);
     const newControl = (given: NodeOptions): Cluster | undefined =>
       (above.control = newCluster(shards, { diskSpace, ...dispatch }, given, above));
     const cluster = (above.cluster = newControl(options));

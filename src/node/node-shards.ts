@@ -8,6 +8,7 @@ import {
   GroupTimes,
   JoinPoint,
   NodeMoves,
+  RoundQuestions,
   RoutePlacement,
   SILENT_MS,
   ShardCatalog,
@@ -47,6 +48,7 @@ export class NodeShards {
   /** Group 1. It always exists. It holds the catalog, and all keys unless there are more groups. */
   readonly first: OpenGroup;
   readonly transactions: TransactionGroups;
+  readonly rounds: RoundQuestions;
   readonly catalog: ShardCatalog;
   readonly placement: RoutePlacement;
   readonly offers: SlotOffers;
@@ -94,11 +96,18 @@ export class NodeShards {
       placement: () => this.placement,
       network,
     }));
+    this.rounds = new RoundQuestions({
+      ...shared,
+      calls: this.calls,
+      siteOf: (group) => this.groups.of(group) ?? this.placement.all.find((site) => site.group === group),
+      isRemoved: (group) => transactions.removed.has(group),
+    });
     this.memory = new NodeMemory({ hotRowsBytes, maxInFlightBytes: config.maxInFlightBytes });
     const groups = (this.groups = new ShardGroups({
       ...shared,
       host,
       transactions,
+      rounds: this.rounds,
       memory: this.memory,
       statistics: new EvaluatorStatistics(),
       sweeperStatistics: new SweeperStatistics(),
@@ -198,6 +207,7 @@ export class NodeShards {
   halt(): void {
     this.isStopped = true;
     this.joinPoint?.stop();
+    this.rounds.stop();
     this.times.stop();
   }
 

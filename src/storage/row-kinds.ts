@@ -32,6 +32,7 @@ const KINDS = {
   groupRow: { space: 0x24 },
   transaction: { space: 0x30 },
   receipt: { space: 0x31 },
+  round: { space: 0x32 },
   tombstone: { space: 0x40, slotAt: 6, stays: true },
 } as const satisfies Record<string, RowKind>;
 

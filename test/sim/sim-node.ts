@@ -147,12 +147,9 @@ export class SimProcess {
     this.sweeper = sweeper;
     this.notes = new EvaluationNotes(this, evaluator, random.fork());
     const propose = raft.propose.bind(raft);
-    raft.propose = (payload, term, isAwaited): number => {
-      const index = propose(payload, term, isAwaited === true || random.chance(limits.awaited));
-      const { sequence } = evaluator.overlay.open;
-      this.proposals.note(this.epoch, sequence, index === 0 ? undefined : { index, term });
-      return index;
-    };
+    raft.propose = (payload, term, isAwaited) =>
+      propose(payload, term, isAwaited === true || random.chance(limits.awaited));
+    this.proposals.watch(evaluator, () => this.epoch);
     noteLosses(evaluator, surroundings.following);
     noteLeading(evaluator, (term) => {
       this.epoch = ++this.node.epoch;

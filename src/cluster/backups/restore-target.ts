@@ -5,7 +5,7 @@
 import { prefixEnd } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { notReady } from "../../kv/index";
-import type { NotReady, Session } from "../../kv/index";
+import type { NotReady, GroupSession } from "../../kv/index";
 import { FIRST_GROUP, KeySet } from "../../routing/index";
 import { chunkOfRows } from "../moves/chunk";
 import type { Chunk } from "../moves/chunk";
@@ -19,7 +19,7 @@ import type { OfAttempt, RowSum } from "./backup-calls";
 import { NO_ROWS, ROWS_OF_EVERY_GROUP, TABLE_ROWS, addRows, hasPrefix, rowsOf } from "./backup-rows";
 
 /** Nodes take stored users and settings only if their version is new. So these rows get a new one. Others stay as they are. */
-export type RenewRow = (session: Session, key: ByteString, value: ByteString) => ByteString | NotReady;
+export type RenewRow = (session: GroupSession, key: ByteString, value: ByteString) => ByteString | NotReady;
 
 const ONE_ROW = { maxRows: 1, maxBytes: 1 } as const;
 

@@ -2,7 +2,7 @@
 // databases. So the receiver only has to put its own physical ids in.
 import { BasaltError, putVarint, varintLength, xxhash32 } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import type { Session } from "../../kv/index";
+import type { GroupSession } from "../../kv/index";
 import { OperationReader, OperationTag, hasDatabase, packString } from "../../storage/index";
 import type { Rows } from "./key-rows";
 
@@ -54,11 +54,11 @@ export function isIntact({ operations, checksum }: Chunk): boolean {
 
 /**
  * Writes a chunk in the present evaluation. None of its rows may be locked. `databases` has the physical ids.
- * `Session.append` explains `isUnread`.
+ * `GroupSession.append` explains `isUnread`.
  * Throws BasaltError CORRUPT_PAYLOAD before it writes anything.
  */
 export function writeChunk(
-  session: Session,
+  session: GroupSession,
   { operations, count }: Chunk,
   databases: readonly number[],
   isUnread = false,

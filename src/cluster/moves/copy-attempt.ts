@@ -2,7 +2,7 @@
 import { assert } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { notReady } from "../../kv/index";
-import type { Outgoing, PinnedView, Session } from "../../kv/index";
+import type { Outgoing, PinnedView, GroupSession } from "../../kv/index";
 import type { ScanPage } from "../../storage/index";
 import { Brake } from "./brake";
 import { ChangeFeed } from "./change-feed";
@@ -294,7 +294,7 @@ export class CopyAttempt {
     await this.sender.flush();
   }
 
-  private release(session: Session, freeze: Freeze): boolean {
+  private release(session: GroupSession, freeze: Freeze): boolean {
     const { evaluator, scheduler } = this.scope.tenure;
     const { ownership, keyWaits } = evaluator;
     if (!freeze.holds || !this.isValid || this.steering.wish !== "run") return false;

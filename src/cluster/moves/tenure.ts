@@ -3,7 +3,7 @@
 import { assert } from "../../base/index";
 import type { Scheduler } from "../../base/index";
 import { effectsNotProposed, effectsTooLarge, notReady, whenCommitted } from "../../kv/index";
-import type { Evaluator, NotReady, PinnedView, Session, Steps } from "../../kv/index";
+import type { Evaluator, NotReady, PinnedView, GroupSession, Steps } from "../../kv/index";
 
 /** The work has lost its purpose, and ends without a result. */
 export class Interrupted extends Error {}
@@ -63,7 +63,7 @@ export class Tenure {
    * Evaluates `change` in the latest view, and resolves when its effects and all earlier ones are committed. So its result may be told to
    * others. If no long write holds the group, `change` runs within this call. After `notReady`, it runs again when the lock has ended.
    */
-  async evaluate<T>(change: (session: Session) => T | NotReady): Promise<T> {
+  async evaluate<T>(change: (session: GroupSession) => T | NotReady): Promise<T> {
     const { evaluator } = this;
     for (;;) {
       this.check();
@@ -85,14 +85,14 @@ export class Tenure {
   }
 
   /** The same for many rows of keys. It waits while the group is congested, or while all keys are locked. */
-  async evaluateRows<T>(change: (session: Session) => T): Promise<T> {
+  async evaluateRows<T>(change: (session: GroupSession) => T): Promise<T> {
     const { evaluator } = this;
     while (evaluator.congested) await this.wait((resume) => evaluator.whenRelieved(resume));
     return this.evaluate((session) => (session.beforeBulkChange() === notReady ? notReady : change(session)));
   }
 
   /** Runs steps while nothing else is evaluated, and no key is locked. */
-  async holding(steps: (session: Session) => Steps): Promise<void> {
+  async holding(steps: (session: GroupSession) => Steps): Promise<void> {
     await this.wait((resume) =>
       this.evaluator.longWrites.run(steps, (sequence) => {
         if (sequence === effectsNotProposed) this.end();

@@ -1,6 +1,6 @@
 // Asks the leaders of all groups whether an emptied group is still needed. It is needed while
 //
-//   - a transaction in which it takes part is remembered anywhere (transactions/README.md, "Removing a group"), or
+//   - a transaction in which it takes part is remembered anywhere (transactions/README.md, "Removing a group"), or a round with it is pending, or
 //   - it has receipts, and a node may still ask what became of a forwarded write. Receipts go after a minute. The group can go sooner if
 //     every node says that it awaits no answer from it.
 //
@@ -9,6 +9,7 @@ import { Layout } from "../../base/index";
 import type { LaidOut } from "../../base/index";
 import { hasReceipts } from "../../dispatch/index";
 import type { CallHandler, PeerService } from "../../dispatch/index";
+import { readPendingPart } from "../../kv/index";
 import { takesPart } from "../../transactions/index";
 import type { ClusterScope } from "../cluster-scope";
 import { eventually } from "../membership/membership-change";
@@ -92,7 +93,9 @@ export class RemovalChecks {
       () => raft.status.appliedIndex >= commitIndex,
     );
     if (!isApplied || !evaluator.available) return "noAnswer";
-    if (takesPart(storage, [group], emptied)) return "transaction";
+    const partners = readPendingPart(storage, group)?.partners ?? [];
+    if (takesPart(storage, [group], emptied) || partners.some((partner) => partner.group === emptied))
+      return "transaction";
     return group === emptied && hasReceipts(storage, group) ? "receipts" : "none";
   }
 }

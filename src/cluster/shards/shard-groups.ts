@@ -17,6 +17,7 @@ import { packStrings, unpackStrings } from "../../storage/index";
 import { HeldReplicas } from "../replicas/held-replicas";
 import type { HeldReplica } from "../replicas/held-replicas";
 import type { Surroundings } from "../surroundings";
+import type { RoundQuestions } from "./round-questions";
 import type { TransactionGroups } from "./transaction-groups";
 
 /** The ends of transactions wait this long for the next write (perf-reports/replication.md). */
@@ -34,6 +35,7 @@ export interface ShardGroupsOptions extends Omit<Surroundings, "logger"> {
   readonly statistics: EvaluatorStatistics;
   readonly sweeperStatistics: SweeperStatistics;
   readonly transactions: TransactionGroups;
+  readonly rounds: RoundQuestions;
   /** For all sweepers of the node together. */
   readonly rowsPerSecond: number;
   /** Whether clients are paused. */
@@ -208,7 +210,8 @@ export class ShardGroups {
     const raft = host.openGroup(id, voters, isRestoring, generation);
     const { open, options } = this;
     const shared = { storage, clock, scheduler, memory, statistics, lingerMs: LINGER_MS };
-    const evaluator = new Evaluator(raft, { ...shared, ...options.evaluatorOptions?.(clock) });
+    const rounds = options.rounds.servicesOf(raft);
+    const evaluator = new Evaluator(raft, { ...shared, rounds, ...options.evaluatorOptions?.(clock) });
     const leading = new Promise<void>((resolve) => {
       evaluator.onLeading = (term) => {
         options.leading(replica, term);

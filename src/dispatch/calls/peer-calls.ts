@@ -28,7 +28,7 @@ export class PeerCalls {
   lastStream = 0;
 
   constructor(
-    private readonly self: ClientName,
+    readonly self: ClientName,
     private readonly transport: Pick<ForwardingTransport, "request">,
     readonly scheduler: Scheduler,
   ) {}

@@ -12,7 +12,7 @@ import type {
   Page,
   ReadOnlyGroups,
   ScanLimits,
-  Session,
+  GroupSession,
   Steps,
 } from "../../kv/index";
 import { ownerOfRow } from "../../routing/index";
@@ -56,7 +56,7 @@ export class OperationRows implements Rows {
 
   constructor(
     private readonly place: Place,
-    private readonly session: Session,
+    private readonly session: GroupSession,
     /** Of the locks, from the first evaluation of this run. */
     private readonly lockMark: number,
     private readonly readOnly?: ReadOnlyGroups,

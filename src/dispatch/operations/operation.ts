@@ -1,6 +1,6 @@
 // An operation is a request of any protocol, described so that `dispatch/` can run it wherever its rows are.
 import type { ByteString, Span, Tracer } from "../../base/index";
-import type { Markers, HlcTime, NotReady, Page, ScanLimits, Session, Steps } from "../../kv/index";
+import type { Markers, HlcTime, NotReady, Page, ScanLimits, GroupSession, Steps } from "../../kv/index";
 import type { KeySet } from "../../routing/index";
 import type { RowCount, TallyName } from "../../storage/index";
 import type { Outcome } from "../outcome";
@@ -11,7 +11,10 @@ export type Target = { readonly row: ByteString } | { readonly group: number } |
  * An operation sees plain rows (storage/plain-rows.ts). Locks and owners are checked on every access. It also sees its group's copy of the
  * rows that describe tables. To change those, it needs the target "allGroups".
  */
-export interface Rows extends Pick<Session, "get" | "put" | "delete" | "nowMs" | "stampMs" | "newVersion"> {
+export interface Rows extends Pick<
+  GroupSession,
+  "get" | "put" | "delete" | "nowMs" | "stampMs" | "newVersion"
+> {
   /** A page of this group's rows, without those that it is receiving or has released. It may lack `markers`. Only for an operation of one group. */
   scan(lower: ByteString, upper: ByteString, limits: ScanLimits, markers?: Markers): Page | NotReady;
   /** Whether a `scan` of this range would wait for a transaction. */

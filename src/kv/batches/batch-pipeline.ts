@@ -5,6 +5,8 @@
 // A batch is sealed at the end of the turn. If the log thread is busy then, the batch stays open until that thread is free,
 // so one entry holds everything that was evaluated in the meantime. It also stays open while many operations wait for their
 // commit, or while no client waits for it.
+//
+// The open batches of several groups can be joined in a round (rounds/README.md). They are then sealed and committed together.
 import { RingQueue, assert } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
 import type { GroupHandle } from "../../raft/host/index";
@@ -12,11 +14,15 @@ import type { Databases } from "../databases";
 import type { EvaluatorLimits } from "../evaluator-options";
 import type { EvaluatorStatistics } from "../evaluator-statistics";
 import type { HybridClock } from "../hybrid-clock";
+import { Round } from "../rounds/round";
+import type { RoundMember } from "../rounds/round";
+import type { PartName, Reign } from "../rounds/round-rows";
 import type { Overlay } from "../rows/overlay";
 import type { Awaiting } from "./awaiting";
 import { Batch } from "./batch";
 import { Doubt } from "./doubt";
 import type { RowWriter } from "./held-value";
+import { Proposals } from "./proposals";
 import type { ReleaseSource, ReleaseWaiter } from "./release";
 
 const MIN_BUFFER_BYTES = 1024;
@@ -43,6 +49,9 @@ export interface BatchOwner extends ReleaseSource {
   /** A long write holds the group, and the open batch is its own. */
   readonly busy: boolean;
   readonly leadershipTerm: number;
+  readonly reign: Reign;
+  /** Somebody expects the log to have the effects of every released batch. A round's batch is then released with its end. */
+  readonly followsLog: boolean;
   readonly databases: Databases;
   /** Receives the time from sealing to commit for every batch. */
   readonly onCommit: ((ms: number) => void) | undefined;
@@ -50,6 +59,9 @@ export interface BatchOwner extends ReleaseSource {
   readonly beforeSeal: ((batch: RowWriter) => void) | undefined;
   /** This node does not lead any more. */
   following(): void;
+  /** Nothing more may be evaluated. */
+  failing(): void;
+  renewTerm(): void;
   /** The size of all batches that are proposed and not applied has changed. */
   changeInFlight(bytes: number): void;
 }
@@ -68,11 +80,19 @@ export function firstBatch(sequence = 1): Batch {
   return new Batch(sequence, MIN_BUFFER_BYTES);
 }
 
-export class BatchPipeline {
+export class BatchPipeline implements RoundMember {
+  readonly hlc: HybridClock;
   private readonly overlay: Overlay;
+  private readonly proposals: Proposals;
   /** Sealed batches, oldest first. */
   private readonly uncommitted = new RingQueue<Batch>();
   private readonly unapplied = new RingQueue<Batch>();
+  /** The batch of a committed round, while its waiters wait for its end. */
+  private unreleased: Batch | undefined;
+  /** Batches up to this one are committed, and their waiters have heard it. */
+  releasedSequence = 0;
+  /** A view waits until the batches up to this one are applied. */
+  private shownSequence = 0;
   private isSealScheduled = false;
   /** The operations of this group alone. `statistics` has those of the whole node. */
   operationsTotal = 0;
@@ -97,6 +117,8 @@ export class BatchPipeline {
     private readonly parts: PipelineParts,
   ) {
     this.overlay = parts.overlay;
+    this.hlc = parts.hlc;
+    this.proposals = new Proposals({ ...parts, limits }, owner);
   }
 
   // ── Sealing ───────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -122,19 +144,26 @@ export class BatchPipeline {
 
   private readonly sealTurn = (): void => {
     this.isSealScheduled = false;
-    const { limits, owner, parts } = this;
-    const { open } = this.overlay;
+    const { owner } = this;
+    const { round } = this.overlay.open;
     // The open batch of a long write is sealed when the write ends.
     if (!owner.available || owner.busy) return;
-    if (parts.group.logIsBusy) {
-      this.waitsForLog = true;
-      parts.group.awaitLogSync();
-    } else if (!open.isAwaited && !open.isEmpty && limits.lingerMs > 0) {
-      this.cancelLingering ??= parts.scheduler.after(limits.lingerMs, this.lingered);
-    } else if (!this.collectsMore) {
-      this.seal();
-    }
+    if (!(round?.holdsBack ?? this.holdsBack())) this.seal();
   };
+
+  holdsBack(): boolean {
+    const { limits, parts } = this;
+    const { open } = this.overlay;
+    if (this.proposals.isBlocked) return true;
+    if (parts.group.logIsBusy) {
+      if (!this.waitsForLog) parts.group.awaitLogSync();
+      this.waitsForLog = true;
+      return true;
+    }
+    if (open.isAwaited || open.isEmpty || limits.lingerMs === 0) return this.collectsMore;
+    this.cancelLingering ??= parts.scheduler.after(limits.lingerMs, this.lingered);
+    return true;
+  }
 
   private readonly lingered = (): void => {
     this.cancelLingering = undefined;
@@ -162,32 +191,33 @@ export class BatchPipeline {
   logSynced(): void {
     if (!this.waitsForLog) return;
     this.waitsForLog = false;
-    if (this.owner.available && !this.owner.busy) this.seal();
+    if (this.owner.available && !this.owner.busy && !this.proposals.isBlocked) this.seal();
   }
 
-  /** Proposes the open batch. Afterwards the owner is not available if leadership was lost. */
+  /** Seals the open batch, and proposes it unless a round is before it. Afterwards the owner is not available if leadership was lost. */
   seal(): void {
+    const { isEmpty, round } = this.overlay.open;
+    if (isEmpty) return;
+    if (round !== undefined) return round.seal();
+    this.close();
+    this.proposals.advance();
+  }
+
+  close(): void {
     const batch = this.overlay.open;
-    if (batch.isEmpty) return;
     this.stopLingering();
     const held = batch.writeHeld();
-    const { limits, owner } = this;
+    const { hlc, owner } = this;
     owner.beforeSeal?.(batch);
-    const { awaiting, clock, group, hlc } = this.parts;
-    const term = owner.leadershipTerm;
-    const isAwaited = awaiting.seal(batch);
-    let index = 0;
-    for (const payload of batch.seal(term, 0, hlc, limits.maxEntryBytes)) {
-      // A proposal is refused only when the term has ended. If some fragments are in the log already, they are never
-      // completed.
-      index = group.propose(payload, term, isAwaited);
-      if (index === 0) return owner.following();
-    }
-    batch.index = index;
-    batch.sealedAtMs = clock.monotonicMs();
+    batch.maySyncInPlace = this.parts.awaiting.seal(batch);
+    hlc.observe(hlc.eraMs + hlc.lastReadMs(), 0);
+    batch.clockMs = hlc.ms;
+    batch.clockCounter = hlc.counter;
+    batch.sealedAtMs = this.parts.clock.monotonicMs();
     owner.changeInFlight(batch.length);
     this.count(batch);
     this.uncommitted.push(batch);
+    this.proposals.waiting.push(batch);
     this.uncommittedOperations += batch.operationCount;
     this.overlay.sealed(this.batchAfter(batch));
     this.overlay.open.held = held;
@@ -216,6 +246,69 @@ export class BatchPipeline {
     return new Batch(sealed.sequence + 1, isUseful ? sealed.takeRoom() : newBytes);
   }
 
+  // ── Rounds ────────────────────────────────────────────────────────────────────────────────────────────────────────
+
+  /** The open batches of both groups will take effect together. */
+  join(other: BatchPipeline): void {
+    const [{ open }, { open: theirs }] = [this.overlay, other.overlay];
+    if (other === this || (open.round !== undefined && open.round === theirs.round)) return;
+    if (open.round === undefined) new Round(this.parts.scheduler).add(this, open);
+    open.round!.add(other, theirs);
+    if (!this.isSealScheduled && !this.waitsForLog) this.scheduleSeal();
+  }
+
+  mayPropose(batch: Batch): boolean {
+    return this.proposals.isNext(batch);
+  }
+
+  nameOf({ sequence }: Batch): PartName {
+    return { group: this.parts.group.id, reign: this.owner.reign, sequence };
+  }
+
+  proposePart(batch: Batch, partners: readonly PartName[]): void {
+    this.proposals.proposePart(batch, this.nameOf(batch), partners);
+  }
+
+  roundCommitted(): void {
+    const { owner, proposals } = this;
+    const batch = this.commitOldest(this.parts.clock.monotonicMs());
+    // Other nodes read such rows and times from their own copies, as soon as they have applied the leader's commit index.
+    if (batch.changesOtherRows || batch.required || owner.followsLog) this.unreleased = batch;
+    else this.release(batch);
+    const isEndAwaited =
+      this.unreleased !== undefined || !owner.available || batch.sequence <= this.shownSequence;
+    // A proposal may find that leadership is lost. All members must have committed the round by then.
+    this.parts.scheduler.atTurnEnd("evaluate", () => {
+      proposals.advance();
+      this.sealTurn();
+      if (isEndAwaited) proposals.end();
+      else proposals.endLater();
+    });
+  }
+
+  /** A view waits until the batches up to this one are applied. So their ends must not linger. */
+  hurryEnds(sequence: number): void {
+    this.shownSequence = Math.max(this.shownSequence, sequence);
+    if (!this.proposals.isEmpty) this.parts.scheduler.atTurnEnd("evaluate", () => this.proposals.end());
+  }
+
+  /** Sealed batches or the end of a round are not proposed yet. */
+  get isDraining(): boolean {
+    return !this.proposals.isEmpty;
+  }
+
+  roundBroken(broken: Set<RoundMember>): void {
+    if (broken.has(this)) return;
+    broken.add(this);
+    this.owner.failing();
+    for (let at = 0; at < this.uncommitted.length; at++) this.uncommitted.at(at)!.round?.break(broken);
+    this.overlay.open.round?.break(broken);
+  }
+
+  renewTerm(): void {
+    this.owner.renewTerm();
+  }
+
   // ── After sealing ─────────────────────────────────────────────────────────────────────────────────────────────────
 
   /** Registers for the outcome of a batch that is not committed. */
@@ -225,6 +318,7 @@ export class BatchPipeline {
       open.waiters.push(waiter);
       return;
     }
+    if (sequence === this.unreleased?.sequence) return void this.unreleased.waiters.push(waiter);
     const first = this.uncommitted.peek();
     assert(first !== undefined && sequence >= first.sequence, "waiting for a batch that is decided");
     this.uncommitted.at(sequence - first.sequence)!.waiters.push(waiter);
@@ -232,25 +326,36 @@ export class BatchPipeline {
 
   /** The log is committed up to `index`. */
   committed(index: number): void {
-    const { owner, overlay, uncommitted } = this;
-    const { clock, statistics } = this.parts;
-    const nowMs = clock.monotonicMs();
-    for (let batch = uncommitted.peek(); batch !== undefined; batch = uncommitted.peek()) {
-      if (batch.index > index) break;
-      uncommitted.shift();
-      this.uncommittedOperations -= batch.operationCount;
-      this.unapplied.push(batch);
-      statistics.commitUs.record((nowMs - batch.sealedAtMs) * 1000);
-      if (nowMs - batch.sealedAtMs < QUICK_COMMIT_MS) this.lastQuickCommitMs = nowMs;
-      owner.onCommit?.(nowMs - batch.sealedAtMs);
-      overlay.committedSequence = batch.sequence;
-      this.committedClockMs = batch.clockMs;
-      this.committedClockCounter = batch.clockCounter;
-      owner.databases.committed(batch.sequence);
-      const { waiters } = batch;
-      for (let i = 0; i < waiters.length; i++) waiters[i]!.released();
-    }
+    const { overlay, uncommitted, unreleased } = this;
+    if (unreleased !== undefined && unreleased.index <= index) this.release(unreleased);
+    const nowMs = this.parts.clock.monotonicMs();
+    while (uncommitted.length > 0 && uncommitted.peek()!.index <= index)
+      this.release(this.commitOldest(nowMs));
+    this.proposals.committed(index);
     if (!overlay.open.isEmpty && !this.isSealScheduled && !this.waitsForLog) this.scheduleSeal();
+  }
+
+  /** From now on, the committed view shows the batch. */
+  private commitOldest(nowMs: number): Batch {
+    const { owner } = this;
+    const batch = this.uncommitted.shift()!;
+    const elapsedMs = nowMs - batch.sealedAtMs;
+    this.uncommittedOperations -= batch.operationCount;
+    this.unapplied.push(batch);
+    this.parts.statistics.commitUs.record(elapsedMs * 1000);
+    if (elapsedMs < QUICK_COMMIT_MS) this.lastQuickCommitMs = nowMs;
+    owner.onCommit?.(elapsedMs);
+    this.overlay.committedSequence = batch.sequence;
+    this.committedClockMs = batch.clockMs;
+    this.committedClockCounter = batch.clockCounter;
+    owner.databases.committed(batch.sequence);
+    return batch;
+  }
+
+  private release({ sequence, waiters }: Batch): void {
+    this.unreleased = undefined;
+    this.releasedSequence = sequence;
+    for (let i = 0; i < waiters.length; i++) waiters[i]!.released();
   }
 
   /** The log is applied up to `index`. Returns the last batch that this includes, or 0 if it includes no further one. */
@@ -281,25 +386,43 @@ export class BatchPipeline {
 
   /** Leadership was lost, and with it every batch that is not committed. */
   lost(): void {
-    const { open, committedSequence } = this.overlay;
-    const proposed = Array.from({ length: this.uncommitted.length }, () => this.uncommitted.shift()!);
-    const lost = [...proposed, open];
-    const indexes = proposed.map(({ index }) => index);
-    const { leadershipTerm: term } = this.owner;
-    this.doubt = new Doubt({ term, firstSequence: committedSequence + 1, indexes }, this.parts.scheduler);
+    const { open } = this.overlay;
+    const { releasedSequence, unreleased } = this;
+    const firstNotProposed = (this.proposals.waiting.peek() ?? open).sequence;
+    const sealed = Array.from({ length: this.uncommitted.length }, () => this.uncommitted.shift()!);
+    this.doubt = this.doubtAbout(sealed.filter(({ sequence }) => sequence < firstNotProposed));
+    this.proposals.clear();
     this.uncommittedOperations = 0;
     this.unapplied.clear();
+    this.unreleased = undefined;
     this.waitsForLog = false;
     // Notify the waiters before the overlay is cleared: until then they rely on `releasedSequence`.
-    for (const batch of lost) {
-      for (const waiter of batch.waiters) waiter.lost(committedSequence + 1, open.sequence, this.owner);
+    for (const batch of [unreleased, ...sealed, open]) {
+      for (const waiter of batch?.waiters ?? [])
+        waiter.lost(releasedSequence + 1, firstNotProposed, this.owner);
     }
     this.clear();
+  }
+
+  /** Only the last proposed batch can belong to a round. Its part may be committed already. */
+  private doubtAbout(proposed: readonly Batch[]): Doubt {
+    const { round, sequence = 0 } = proposed.at(-1) ?? {};
+    const partIndex = this.proposals.unended?.index ?? 0;
+    const indexes = proposed.map((batch) => (batch.round === undefined ? batch.index : partIndex));
+    const uncommitted = indexes.filter((index) => index !== 0);
+    const lost = {
+      term: this.owner.leadershipTerm,
+      firstSequence: this.overlay.committedSequence + 1 + indexes.length - uncommitted.length,
+      indexes: uncommitted,
+      part: round && { sequence, round },
+    };
+    return new Doubt(lost, this.parts.scheduler);
   }
 
   /** Forgets the open batch and all rows in memory. */
   clear(): void {
     this.stopLingering();
     this.overlay.clear(firstBatch(this.overlay.open.sequence + 1));
+    this.releasedSequence = this.overlay.committedSequence;
   }
 }

@@ -27,6 +27,7 @@ import {
 } from "../../storage/index";
 import type { ValueHeader } from "../../storage/index";
 import type { HybridClock } from "../hybrid-clock";
+import type { Round } from "../rounds/round";
 import type { ReleaseWaiter } from "./release";
 import { HELD_CHANGE_BYTES, HELD_MAX_BYTES } from "./held-value";
 import type { HeldValue } from "./held-value";
@@ -50,6 +51,7 @@ export const effectsTooLarge = -1;
 /** Answered by `finish` instead of a sequence: leadership was lost, and nothing was proposed. */
 export const effectsNotProposed = -2;
 
+const SPACES_OF_KEYS: readonly number[] = [Space.header, Space.element, Space.tombstone, Space.receipt];
 const TAG_BYTES = 1;
 /** Buffers double until they reach this size. Then they grow in steps of it. */
 const GROWTH_MAX_BYTES = 256 * 1024 * 1024;
@@ -68,9 +70,15 @@ export class Batch implements ViewedBytes {
   required = false;
   /** A client waits for the batch, or may do so. */
   isAwaited = false;
+  /** The JavaScript thread may sync the batch itself (awaiting.ts). */
+  maySyncInPlace = false;
+  /** The batch changes rows other than those of Redis keys and receipts. */
+  changesOtherRows = false;
+  /** Set if the batch takes effect only together with batches of other groups. */
+  round: Round | undefined = undefined;
   /** The latest time at which an evaluation in this batch judged expiry. */
   judgedMs = 0;
-  /** The clock value of the batch's last entry. 0 until it is sealed. */
+  /** The group's clock when the batch was sealed. Its entry has a later value. */
   clockMs = 0;
   clockCounter = 0;
   /** The overlay has indexed the operations before this offset. */
@@ -81,8 +89,8 @@ export class Batch implements ViewedBytes {
   readonly longElements: ByteString[] = [];
   /** For scans of collections and of plain rows. */
   private changedElements: ChangedElements | undefined;
-  /** Log index of the batch's last entry. 0 until it is proposed. */
-  index = 0;
+  /** Log index of the entry with which the batch is applied. Infinite until that is proposed. */
+  index = Infinity;
   /** Monotonic time at which the batch was sealed. */
   sealedAtMs = 0;
   readonly waiters: ReleaseWaiter[] = [];
@@ -110,7 +118,7 @@ export class Batch implements ViewedBytes {
   }
 
   get isEmpty(): boolean {
-    return this.operationCount === 0 && !this.required && !this.hasHeldChanges;
+    return this.operationCount === 0 && !this.required && !this.hasHeldChanges && this.round === undefined;
   }
 
   get hasHeldChanges(): boolean {
@@ -303,8 +311,7 @@ export class Batch implements ViewedBytes {
     const { bytes, length } = operations;
     const withHead = (payload: Buffer, flags: number, operationCount: number, fragment: number): Buffer => {
       hlc.advance();
-      const hlcMs = (this.clockMs = hlc.ms);
-      const hlcCounter = (this.clockCounter = hlc.counter);
+      const { ms: hlcMs, counter: hlcCounter } = hlc;
       putPayloadHeader(payload, 0, { flags, term, routeEpoch, hlcMs, hlcCounter, operationCount, fragment });
       return payload;
     };
@@ -319,6 +326,8 @@ export class Batch implements ViewedBytes {
   }
 
   private putKeyed(tag: number, key: ByteString): number {
+    const space = key.charCodeAt(0);
+    if (!SPACES_OF_KEYS.includes(space)) this.changesOtherRows = true;
     let at = this.length;
     this.bytes[at] = tag;
     at = putVarint(this.bytes, at + 1, key.length);

@@ -15,6 +15,10 @@ export interface LostBatches {
   readonly firstSequence: number;
   /** The log indexes of that batch and the later ones, as far as they were proposed. */
   readonly indexes: readonly number[];
+  /** The batch that was proposed as a part of a round, and the outcome of that round. Its own entry does not tell. */
+  readonly part?:
+    | { readonly sequence: number; readonly round: { whenDecided(done: (verdict: Verdict) => void): void } }
+    | undefined;
 }
 
 export class Doubt {
@@ -37,6 +41,13 @@ export class Doubt {
 
   /** Calls `done` on a later turn, when the outcomes of all batches are known or will never be. */
   whenDecided(sequence: number, done: (verdict: Verdict) => void): void {
+    const { part } = this.lost;
+    if (sequence === part?.sequence) part.round.whenDecided(done);
+    else this.whenLogged(sequence, done);
+  }
+
+  /** The same for the entry of a batch, or of its part. */
+  whenLogged(sequence: number, done: (verdict: Verdict) => void): void {
     const tell = (): void => this.scheduler.atTurnEnd("evaluate", () => done(this.verdictOf(sequence)));
     if (!this.isOpen) return tell();
     this.waiters.push(tell);

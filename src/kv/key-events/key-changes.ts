@@ -66,6 +66,10 @@ export class KeyChanges {
   /** Changes that were committed and not told yet. */
   private readonly waiting = new RingQueue<Waiting>();
 
+  get isHeard(): boolean {
+    return this.listener !== undefined;
+  }
+
   /** `unseenIndex`: entries up to this one are committed, but not applied yet. Their changes are not known here. */
   listen(listener: KeyChangeListener | undefined, unseenIndex: number | undefined): void {
     this.listener = listener;

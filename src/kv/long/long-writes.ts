@@ -17,7 +17,7 @@ import type { Clock, Scheduler } from "../../base/index";
 import { effectsNotProposed } from "../batches/batch";
 import type { HybridClock } from "../hybrid-clock";
 import type { Overlay } from "../rows/overlay";
-import type { Session } from "../session";
+import type { GroupSession } from "../session";
 import { StepRunner } from "./step-runner";
 import type { StepScope } from "./step-runner";
 import type { Steps } from "../steps";
@@ -33,13 +33,14 @@ export interface LongWriteScope {
   readonly locks: KeyLocks;
   readonly limits: Pick<EvaluatorLimits, "stageBytes">;
   readonly available: boolean;
+  readonly releasedSequence: number;
   readonly isCurrent: boolean;
   readonly congested: boolean;
   hold(isHeld: boolean): void;
   /** `seal` proposes the open batch. Afterwards `available` is false if leadership was lost. */
   readonly batches: { seal(): void };
-  finishOf(session: Session): number;
-  load(session: Session, arrived: () => void): void;
+  finishOf(session: GroupSession): number;
+  load(session: GroupSession, arrived: () => void): void;
   confirm(resume: (confirmed: boolean) => void): void;
   whenRelieved(resume: () => void): void;
 }
@@ -54,7 +55,7 @@ export class LongWrites {
 
   constructor(
     /** Used by every long write. Reads of committed state use the evaluator's own session in between. */
-    readonly session: Session,
+    readonly session: GroupSession,
     private readonly evaluator: LongWriteScope,
   ) {
     this.scope = this.newScope();
@@ -72,7 +73,7 @@ export class LongWrites {
    * A long write holds the group, and the end of a transaction needs it. So a long write begins when no key is locked, and
    * meanwhile no transaction may lock any.
    */
-  run(start: (session: Session) => Steps, done: (sequence: number) => void): void {
+  run(start: (session: GroupSession) => Steps, done: (sequence: number) => void): void {
     const { evaluator } = this;
     const again = (): void => this.run(start, done);
     if (!evaluator.available) return done(effectsNotProposed);
@@ -81,7 +82,7 @@ export class LongWrites {
     this.begin(start, done);
   }
 
-  private begin(start: (session: Session) => Steps, done: (sequence: number) => void): void {
+  private begin(start: (session: GroupSession) => Steps, done: (sequence: number) => void): void {
     const { evaluator, session } = this;
     // The sealed batch carries the time at which this write judges expiry. A read that begins during the write judges at
     // that time, too, and need not log it again (long-reads.ts).
@@ -151,7 +152,7 @@ export class LongWrites {
     evaluator.confirm((confirmed) => {
       if (this.current !== current) return;
       // The batch on which the reply depends may have been committed in the meantime.
-      const waitsFor = sequence > evaluator.overlay.committedSequence ? sequence : 0;
+      const waitsFor = sequence > evaluator.releasedSequence ? sequence : 0;
       this.end(confirmed ? waitsFor : effectsNotProposed);
     });
   }

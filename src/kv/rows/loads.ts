@@ -16,7 +16,7 @@ import type { ByteString, Scheduler } from "../../base/index";
 import { Space, databaseOfKey, userKeyOfHeader } from "../../storage/index";
 import type { RowStorage } from "../../storage/index";
 import type { Overlay } from "./overlay";
-import type { Session } from "../session";
+import type { GroupSession } from "../session";
 
 /** The number of loader threads. */
 const PARALLEL_JOBS = 32;
@@ -48,7 +48,7 @@ export class Loads {
   constructor(private readonly scope: LoadScope) {}
 
   /** Starts the reads that the last evaluation of `session` missed. Calls `arrived` when all of them have finished. */
-  load(session: Session, arrived: () => void): void {
+  load(session: GroupSession, arrived: () => void): void {
     const { group, storage, scheduler, overlay, leadershipTerm: term } = this.scope;
     const scans = session.missingScans.splice(0);
     const keys = new Set(session.missing.splice(0));

@@ -21,11 +21,13 @@ export interface GroupListener {
    */
   leading(term: number): void;
   /**
-   * Leadership is about to be handed over. Collected effects may be proposed during this call, but not after it.
-   * Entries that were proposed may still commit. Then follows either `following` or, if the handover was given up,
+   * Leadership is about to be handed over. Collected effects may be proposed during this call, and after it only while
+   * `isDraining`. Entries that were proposed may still commit. Then follows either `following` or, if the handover was given up,
    * `leading`.
    */
   yielding(): void;
+  /** The listener has collected effects that it cannot propose yet. A handover waits for them. */
+  readonly isDraining?: boolean;
   /** The disk has failed. All groups hear this before the first hears `following`, whose waiters may turn to another group. */
   failing?(): void;
   /** This node no longer leads, or its disk has failed. The outcome of uncommitted proposals is unknown. */

@@ -21,6 +21,7 @@ export class RaftGroup implements GroupHandle {
   private readonly node: RawNode;
   private readonly leadership: Leadership;
   private readonly lease: Lease;
+  private named: { readonly state: ConfState; readonly voters: string } | undefined;
 
   constructor(private readonly work: GroupWork) {
     const { id, log, elections, node, leadership } = work;
@@ -70,6 +71,16 @@ export class RaftGroup implements GroupHandle {
     return configurationByNode(this.replicaConfiguration);
   }
 
+  /** Equal for groups whose voters are on the same nodes. */
+  get voterNodes(): string {
+    const state = this.replicaConfiguration;
+    if (this.named?.state !== state) {
+      const { voters, votersOutgoing } = configurationByNode(state);
+      this.named = { state, voters: `${voters.toSorted().join()} ${votersOutgoing.toSorted().join()}` };
+    }
+    return this.named.voters;
+  }
+
   /** The id of this node's replica. */
   get replicaId(): NodeId {
     return this.work.replicaId;
@@ -114,7 +125,7 @@ export class RaftGroup implements GroupHandle {
   }
 
   propose(payload: Buffer, term: number, isAwaited = false): number {
-    if (this.failed || this.leadership.term !== term || this.leadership.isHandingOver) return 0;
+    if (this.failed || this.leadership.term !== term || !this.leadership.takesProposals) return 0;
     if (this.node.propose(payload) !== "ok") return 0;
     this.work.surroundings.proposed(isAwaited);
     this.work.wake();
@@ -136,6 +147,13 @@ export class RaftGroup implements GroupHandle {
   /** If this node leads, appends empty entries until the log has an entry `index`. */
   extendLog(index: LogIndex): void {
     while (this.node.lastIndex < index && this.propose(NO_BYTES, this.leadership.term) !== 0);
+  }
+
+  /** If this node leads, it gets itself elected for a new term. The listener hears `following`, and then `leading`. */
+  renewTerm(): void {
+    if (this.failed || !this.node.isLeader) return;
+    this.leadership.renewTerm();
+    this.work.wake();
   }
 
   /** Proposes a membership change, which names replica ids. It has taken effect once `configuration` shows it. */

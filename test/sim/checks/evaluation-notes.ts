@@ -5,7 +5,7 @@
 // production, with one exception: some short EXECs run as long writes.
 import type { SeededRandom } from "../../../src/base/index";
 import { notReady } from "../../../src/kv/index";
-import type { Evaluator, Steps } from "../../../src/kv/index";
+import type { Evaluator, GroupSession, Steps } from "../../../src/kv/index";
 import type { CommandSpec } from "../../../src/adapters/redis/index";
 import type { CommandContext, EvaluatedFunction } from "../../../src/adapters/redis/table/context";
 import type { KeyLock } from "../../../src/kv/locks/key-locks";
@@ -60,14 +60,15 @@ export class EvaluationNotes {
       this.committedView = committed;
       return begin(committed, attempt, false, mayHold);
     };
-    const finishOf = evaluator.finishOf.bind(evaluator);
-    evaluator.finishOf = (session): number => {
-      const sequence = finishOf(session);
+    const finished = (sequence: number): number => {
       // A negative sequence: the evaluator kept nothing of this evaluation.
       if (sequence < 0) this.takeBack?.();
       this.takeBack = undefined;
       return sequence;
     };
+    const [finish, finishOf] = [evaluator.finish.bind(evaluator), evaluator.finishOf.bind(evaluator)];
+    evaluator.finishOf = (session) => finished(finishOf(session));
+    evaluator.finish = () => (evaluator["span"] === undefined ? finish() : finished(finish()));
     const { locks, longReads, longWrites, views } = evaluator;
     const endSequences = new WeakMap<KeyLock, number>();
     const end = locks.end.bind(locks);
@@ -222,8 +223,11 @@ export class EvaluationNotes {
   private evaluated(context: CommandContext, inCommittedView: boolean): void {
     const { session, connection } = context;
     const { open, committedSequence } = this.evaluator.overlay;
-    const writes = session.hasWritten || session.observedSequence === open.sequence;
-    const seen = inCommittedView ? committedSequence : Math.max(session.observedSequence, committedSequence);
+    const groups = this.evaluator["span"]?.groups ?? [];
+    const joins = groups.some((group) => group.session.observedSequence > group.releasedSequence);
+    const { observedSequence } = groups[0]?.session ?? (session as GroupSession);
+    const writes = session.hasWritten || joins || observedSequence === open.sequence;
+    const seen = inCommittedView ? committedSequence : Math.max(observedSequence, committedSequence);
     let order = writes ? this.order(open.sequence, false) : this.order(seen, true);
     // An earlier command of the same connection comes first.
     const before = this.lastOrders.get(connection.id);

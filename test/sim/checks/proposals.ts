@@ -1,5 +1,6 @@
 // Remembers where in the log each batch was proposed, by period of leadership and sequence. A comparison with the
 // committed log then tells whether the batch survived.
+import type { Evaluator, PartName } from "../../../src/kv/index";
 import type { CommittedLog } from "./committed-log";
 import type { Order } from "./history";
 
@@ -11,11 +12,34 @@ export interface Proposal {
    * the payload identifies the entry.
    */
   readonly payload?: Buffer;
+  /** Set if the entry is a part of a round. The batch takes effect only if all partners are logged, too, and is applied with a later entry. */
+  readonly round?: { readonly partners: readonly PartName[]; readonly batch: { readonly index: number } };
 }
 
 export class Proposals {
   /** By epoch, then by sequence. For a batch in fragments, the place of the last fragment. */
   private readonly places = new Map<number, Map<number, Proposal>>();
+
+  watch(evaluator: Evaluator, epoch: () => number): void {
+    const own = evaluator.batches["proposals"];
+    const log = own["log"].bind(own);
+    own["log"] = (batch) => {
+      const [term, index] = [evaluator.leadershipTerm, log(batch)];
+      // The entries of rounds have no sequence of their own.
+      if (index !== 0 && batch.sequence !== 0) this.note(epoch(), batch.sequence, { index, term });
+      return index;
+    };
+    const proposePart = own.proposePart.bind(own);
+    own.proposePart = (batch, name, partners) => {
+      proposePart(batch, name, partners);
+      if (own.unended?.batch !== batch) return;
+      this.note(epoch(), batch.sequence, {
+        index: own.unended.index,
+        term: name.reign.term,
+        round: { partners, batch },
+      });
+    };
+  }
 
   /** Without a proposal, the batch was refused, together with all its fragments. */
   note(epoch: number, sequence: number, proposal: Proposal | undefined): void {
@@ -42,7 +66,7 @@ export class Proposals {
   lastWithin(epoch: number, index: number): number {
     let last = 0;
     for (const [sequence, proposal] of this.places.get(epoch) ?? []) {
-      if (proposal.index <= index && sequence > last) last = sequence;
+      if ((proposal.round?.batch ?? proposal).index <= index && sequence > last) last = sequence;
     }
     return last;
   }

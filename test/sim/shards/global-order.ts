@@ -4,6 +4,7 @@
 // Every event gets the next number: an evaluation, the commit of a log entry, the decision of a transaction over several groups.
 //
 //   a write                    the number of its commit
+//   a write in a round         the number of the last commit among the round's parts
 //   a read of committed state  the number of its evaluation
 //   a read behind a write      the later one of both
 //   a transaction              the number of its decision: all its keys are locked or unchanged in all groups at that time
@@ -48,8 +49,16 @@ export class GlobalOrder {
 
   survived(order: Order): boolean {
     if (order.group === SEVERAL_GROUPS) return order.sequence > 0;
-    const { proposals, checks } = this.records.get(order.group)!;
-    return proposals.survived(order, checks.raft.committed);
+    return this.partsOf(order).every((part) => {
+      const { proposals, checks } = this.records.get(part.group)!;
+      return proposals.survived(part, checks.raft.committed);
+    });
+  }
+
+  /** The batch of an evaluation, and all others of its round. */
+  private partsOf(order: Order): readonly Pick<Order, "epoch" | "group" | "sequence">[] {
+    const partners = this.records.get(order.group)!.proposals.of(order)?.round?.partners ?? [];
+    return [order, ...partners.map(({ group, reign, sequence }) => ({ group, epoch: reign.term, sequence }))];
   }
 
   /** The place of an evaluation among those of all groups. `returned` is the step in which its command returned. */
@@ -69,7 +78,11 @@ export class GlobalOrder {
   }
 
   private commitOf(order: Order): number | undefined {
-    const index = this.records.get(order.group)!.proposals.of(order)?.index;
-    return index === undefined || !this.survived(order) ? undefined : this.commits.get(order.group)?.[index];
+    if (!this.survived(order)) return undefined;
+    const commits = this.partsOf(order).map(
+      (part) =>
+        this.commits.get(part.group)?.[this.records.get(part.group)!.proposals.of(part)!.index] ?? Infinity,
+    );
+    return commits.includes(Infinity) ? undefined : Math.max(...commits);
   }
 }

@@ -1,6 +1,7 @@
 // Canaries of transactions over several groups: bugs that are put into every process on purpose. Each breaks one rule of the protocol
 // (src/transactions/README.md), and ordinary seeds must find it.
 import { slotOfString } from "../../../src/base/index";
+import { FIRST_TIME } from "../../../src/kv/index";
 import type { TransactionOutcome } from "../../../src/transactions/index";
 import { decodeBusMessage } from "../../../src/database/bus/bus-message";
 import { Connection } from "../../../src/adapters/redis/connection/connection";
@@ -43,7 +44,15 @@ function answerAhead({ transactions, life }: ClusterProcess): void {
   };
 }
 
+/** A new leader hears this answer about each part of its pending round, and asks nobody. */
+function answerForPartners(isLogged: boolean): ClusterSabotage {
+  return ({ assembled }) =>
+    void (assembled.shards.rounds["askLeader"] = (_, done) => done({ isLogged, clock: FIRST_TIME }));
+}
+
 export const SHARD_CANARIES: readonly ShardCanary[] = [
+  { name: "a new leader drops its pending round", sabotage: answerForPartners(false) },
+  { name: "a new leader commits its pending round unasked", sabotage: answerForPartners(true), isRare: true },
   {
     name: "a node's time follows its wall clock at once",
     sabotage: ({ host, node }) => void (host.time.wallMs = () => node.clock.wallMs()),

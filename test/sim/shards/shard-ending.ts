@@ -22,6 +22,8 @@ import { Subscribers } from "./subscribers";
 
 /** The groups remember up to which time they have refused or forgotten attempts. All other records of transactions must be gone. */
 const FLOORS = [floorRow(FIRST_TIME)[0], floorRow(FIRST_TIME, "forgottenFloor")[0]];
+/** Each leadership leaves the number of its last part. The effects of all parts must be gone. */
+const ROUND_HEADS = String.fromCharCode(Space.round, 1);
 /** Each group has a copy of these rows. */
 const SHARED_ROWS = [MetaField.library, MetaField.script, MetaField.table, MetaField.indexes].map((field) =>
   metaKey(field),
@@ -42,6 +44,7 @@ const PLAIN_SPACES = [
 const OTHER_ROWS = [
   ...SHARED_ROWS,
   ...FLOORS,
+  ROUND_HEADS,
   ...PLAIN_SPACES.map((space) => String.fromCharCode(space)),
   ...[
     MetaField.catalog,

@@ -50,6 +50,7 @@ import {
   STREAMS,
 } from "./shard-keys";
 import { ShardOperator, useOffers } from "./shard-operator";
+import { ShardRounds } from "./shard-rounds";
 import { ShardSearches } from "./shard-searches";
 import { ShardTables } from "./shard-tables";
 import { SHARD_PIPELINES, ShardWorkload } from "./shard-workload";
@@ -139,6 +140,7 @@ export class ShardWorld extends SimulatedCluster {
   readonly backups: ShardBackups | undefined;
   readonly archive: ShardArchive | undefined;
   readonly crowds: Crowds | undefined;
+  private readonly rounds = new ShardRounds(this);
   private readonly shortcuts = new ShortcutCounts();
   private readonly network: Network;
   /** The faults have stopped, and no client waits for a reply. */
@@ -281,6 +283,7 @@ export class ShardWorld extends SimulatedCluster {
         process.eachReplica((replica) => this.checksOf(replica).raft.watch(replica));
         this.transactions.watch(process);
         this.shortcuts.watch(process);
+        this.rounds.watch(process);
         this.bank.watch(process);
         this.balancer?.watch(process);
         this.archive?.watch(process);
@@ -411,6 +414,7 @@ export class ShardWorld extends SimulatedCluster {
       if (this.resharder === undefined) this.operator.start(mainMs);
       else this.resharder.start();
       this.replicaOperator?.start(mainMs);
+      this.rounds.start(this.random.fork(), seed);
       this.crowds?.start();
       this.subscribers.start();
       if (this.searches === undefined) this.exporter.start();
@@ -474,6 +478,7 @@ export class ShardWorld extends SimulatedCluster {
       "checks of those on a node": this.access.witnessed,
       exports: this.exporter.dumps,
       ...this.shortcuts.figures,
+      ...this.rounds.figures,
       ...this.bank.figures,
       ...this.replicaOperator?.figures,
       ...this.tables?.figures,

@@ -3,7 +3,7 @@ import type { ByteString } from "../../../base/index";
 import type { GroupState, Protocol } from "../../../database/index";
 import type { Operation, OperationRunner } from "../../../dispatch/index";
 import { notReady } from "../../../kv/index";
-import type { NotReady, Session } from "../../../kv/index";
+import type { NotReady, GroupSession } from "../../../kv/index";
 import { Collector } from "./collector";
 import type { CollectorOptions } from "./collector";
 import { TRANSACTION_LIFE_MS } from "./limits";
@@ -63,13 +63,13 @@ export class OrderedStore implements Protocol {
 // Keys that move take the horizon of their group along. Otherwise their new owner would answer a read at a time whose versions are deleted.
 
 /** The time of the group's horizon. Empty if it has none. */
-function horizonOf(session: Session, group: number): ByteString | NotReady {
+function horizonOf(session: GroupSession, group: number): ByteString | NotReady {
   const row = session.get(horizonKey(group));
   if (row === notReady) return notReady;
   return row === null ? "" : HORIZON.decode(row).time;
 }
 
-function adoptHorizon(session: Session, group: number, time: ByteString): void | NotReady {
+function adoptHorizon(session: GroupSession, group: number, time: ByteString): void | NotReady {
   const key = horizonKey(group);
   const row = session.get(key);
   if (row === notReady) return notReady;

@@ -20,6 +20,8 @@ export interface ClientContext extends CommandContext, ClientServices, ClientSta
   readonly isBusy: boolean;
   /** The server reads from the socket. False while the client or the evaluator has to catch up. */
   readonly isReading: boolean;
+  /** Extends the present evaluation to these groups. Returns false if one of them cannot take part, or if the command takes several turns. */
+  include(sites: readonly Site[]): boolean;
   /** Disconnects the client if it takes too little of its output. */
   checkOutput(): void;
   /** `closeAfterReply` for another client. A command under way still gets its reply. */

@@ -8,13 +8,14 @@
 //      ├─ too long for one turn ──▶ long read or long write ──▶ reply
 //      │                               └─ leadership is lost ──▶ wait for a leader ──▶ evaluate again
 //      ├─ a blocking command finds nothing ──▶ wait for data ──▶ evaluate again
+//      ├─ its groups cannot all take part ──▶ transaction ───▶ reply
 //      ├─ another node leads ──▶ forward ────────────────────▶ reply
 //      ├─ the same, and the client accepts stale reads ──▶ long read of this node's data ──▶ reply
 //      └─ no node leads ──▶ wait for an election ──▶ evaluate again
 import { SeededRandom, assert, waiting } from "../../../base/index";
 import type { Retries } from "../../../dispatch/index";
 import { effectsTooLarge, notReady, hasUsableReplica } from "../../../kv/index";
-import type { Evaluator, NotReady, Steps } from "../../../kv/index";
+import type { Evaluator, NotReady, Site, Steps } from "../../../kv/index";
 import { auditAnswered, auditQueued } from "../access/command-audit";
 import {
   ERR_NOT_PROPOSED,
@@ -27,21 +28,22 @@ import { busyWith } from "../errors";
 import type { Pipeline } from "../forwarding/pipeline";
 import { useSteps } from "../table/context";
 import type { Command, EvaluatedFunction } from "../table/context";
+import { passesBusyScript, whenIdleOrPassing } from "./busy-groups";
 import { CommandForwarding } from "./command-forwarding";
 import { ALL_GROUPS } from "./command-site";
 import { CommandWaits } from "./command-waits";
 import type { ExecutingClient } from "./executing-client";
-import { mayChangeHeld, runStepsInTurn } from "./first-turn";
+import { mayChangeHeld, runStepsInTurn, tooLong } from "./first-turn";
 import type { TooLong } from "./first-turn";
 import { missKeysAhead } from "./keys-ahead";
+import { congestedAmong, ledSitesOf } from "./led-groups";
 import { readLong, readOverGroups, replyTooLarge, runLocally, writeLong } from "./long-forms";
 import { PreparedWrite, earlierPreparation } from "./prepared-writes";
 import { writesReadOnly } from "./read-only";
 import { CommandKeeper } from "./recovery/command-keeper";
 import { SpanningExecution } from "./spanning/spanning-execution";
 import { SpreadCommands } from "./spread-commands";
-
-const BUSY_POLL_MS = 100;
+import { WriteOrder } from "./write-order";
 
 export class CommandExecution {
   private readonly connection: ExecutingClient;
@@ -60,6 +62,7 @@ export class CommandExecution {
   readonly waits: CommandWaits;
   readonly forwarding: CommandForwarding;
   private readonly keeper: CommandKeeper;
+  private readonly order = new WriteOrder();
   /** Created for the first command whose keys lie in several groups. */
   private spanning: SpanningExecution | undefined;
   /** Created for the first command if there are several groups. */
@@ -149,7 +152,30 @@ export class CommandExecution {
     this.keeper.published(() => this.executed(command, 0));
   }
 
-  runOverGroups(command: Command): void {
+  /** Runs a command that needs several groups: once and here, if this node leads them all. */
+  runOverGroups(command: Command, attempt = 0): void {
+    const { connection } = this;
+    connection.reachesFar = false;
+    // A command that has waited for data has its place in the queues of its transaction.
+    const mayRunHere = this.waits.blocked === undefined;
+    const sites = mayRunHere
+      ? ledSitesOf(connection, command, connection.replyLog?.siteIn(connection.placement))
+      : undefined;
+    if (sites === undefined) return this.transact(command);
+    const congested = command.isRead ? undefined : congestedAmong(sites);
+    if (congested !== undefined) return this.runRelieved(command, congested);
+    connection.enter(sites[0]!);
+    this.evaluate(command, attempt, false, sites);
+  }
+
+  private runRelieved(command: Command, evaluator: Evaluator): void {
+    this.suspend(
+      (resume) => evaluator.whenRelieved(waiting(this.connection.trace?.span, "wait for disk", resume)),
+      () => this.runAgain(command),
+    );
+  }
+
+  private transact(command: Command): void {
     this.connection.reachesFar = false;
     if (this.connection.replyLog?.handsBack() === true) return this.handBack(command);
     this.spanning ??= new SpanningExecution(this.connection, this);
@@ -239,7 +265,8 @@ export class CommandExecution {
     this.connection.runCommand(step);
   }
 
-  private evaluate(command: Command, attempt: number, confirmed = false): void {
+  /** `sites`: the groups of a command that needs several. */
+  private evaluate(command: Command, attempt: number, confirmed = false, sites?: readonly Site[]): void {
     const { connection } = this;
     const { reply, replies } = connection;
     const { evaluator } = connection.site;
@@ -264,40 +291,56 @@ export class CommandExecution {
     const mark = reply.length;
     // A command that may wait must see everything: nobody would tell it of earlier effects when they are committed.
     let committed = command.isRead && replies.isUngated && !command.mayBlock;
-    if (evaluator.busy && this.passesBusyScript(command, evaluator)) committed = true;
+    if (evaluator.busy && passesBusyScript(connection, command, evaluator)) committed = true;
     for (;;) {
       if (!committed && evaluator.busy) return this.evaluateWhenIdle(command, attempt, evaluator);
-      const outcome = this.runOnce(definition, evaluator, committed, attempt);
+      if (!command.isRead && this.order.mayOvertake(evaluator) && !this.keepsOrder(command, evaluator))
+        return;
+      const outcome = this.runOnce(definition, evaluator, committed, attempt, sites);
       if (outcome === undefined) break;
       reply.rollback(mark);
-      if (evaluator.session.latestNeeded) {
+      const session = evaluator.activeSession;
+      if (session.latestNeeded) {
         evaluator.abandon();
         committed = false;
         continue;
       }
       if (outcome === notReady) return this.evaluateLoaded(command, attempt + 1, evaluator);
       evaluator.abandon();
+      if (sites !== undefined || session !== evaluator.session) return this.transact(command);
       const isRead = command.isRead || definition.onlyReads?.(connection.args) === true;
       // A transaction over several groups has no snapshot, but nothing else runs on its evaluator.
       if (isRead && !this.isSpanning) this.readLong(command, evaluator);
       else this.writeLong(command, evaluator, definition.preparesWrite === true && !this.isSpanning);
       return;
     }
-    if (connection.reachesFar) {
+    if (connection.reachesFar || (sites !== undefined && connection.awaited !== undefined)) {
       evaluator.abandon();
       reply.rollback(mark);
-      return this.runOverGroups(command);
+      connection.awaited = undefined;
+      return this.transact(command);
     }
-    if (connection.author !== undefined) connection.session.sign(connection.author);
-    if (replyLog !== undefined) replyLog.evaluated(command, connection.session);
+    if (connection.author !== undefined) evaluator.activeSession.sign(connection.author);
+    if (replyLog !== undefined) replyLog.evaluated(command, evaluator.activeSession);
     this.finished(command, evaluator.finish());
+  }
+
+  /** Returns false if the command waits until the connection's earlier writes are committed. */
+  private keepsOrder(command: Command, evaluator: Evaluator): boolean {
+    const { clusterMode, ordersPipelines } = this.connection.server.settings;
+    if (clusterMode || !ordersPipelines || this.order.follow(evaluator)) return true;
+    this.suspend(
+      (resume) => this.order.wait(resume),
+      () => this.runAgain(command),
+    );
+    return false;
   }
 
   /**
    * Runs a command of a shared request. The caller then finishes the evaluation. Returns false if the command would have to wait: its effects are
-   * taken back, and the caller must drop its reply.
+   * taken back, and the caller must drop its reply. `sites` come from `ledSitesOf`, and the connection has entered the first.
    */
-  runAtOnce(command: Command, evaluator: Evaluator): boolean {
+  runAtOnce(command: Command, evaluator: Evaluator, sites?: readonly Site[]): boolean {
     const definition = command.spec.function;
     assert(definition.kind === "evaluated", "only an evaluated command is evaluated");
     this.seed = undefined;
@@ -306,7 +349,9 @@ export class CommandExecution {
       earlierPreparation(this.connection, command, evaluator) !== undefined
     )
       return false;
-    if (this.runOnce(definition, evaluator, command.isRead, 0) === undefined) return true;
+    const outcome = this.runOnce(definition, evaluator, command.isRead, 0, sites);
+    if (outcome === undefined && !this.connection.reachesFar) return true;
+    this.connection.reachesFar = false;
     evaluator.abandon();
     return false;
   }
@@ -317,22 +362,32 @@ export class CommandExecution {
     evaluator: Evaluator,
     committed: boolean,
     attempt: number,
+    sites: readonly Site[] | undefined,
   ): void | NotReady | TooLong {
-    const { statistics } = this.connection.server;
+    const { connection } = this;
+    const { statistics } = connection.server;
     const { keyspaceHitsTotal, keyspaceMissesTotal } = statistics;
     const mayHold =
-      definition.mayChangeHeld !== undefined && mayChangeHeld(this.connection, definition.mayChangeHeld);
+      sites === undefined &&
+      definition.mayChangeHeld !== undefined &&
+      mayChangeHeld(connection, definition.mayChangeHeld);
     if (committed) evaluator.beginCommitted(attempt, this.momentIsRead);
     else evaluator.beginLatest(attempt, this.momentIsRead, mayHold);
     this.momentIsRead = true;
-    const outcome = this.runInTurn(definition, attempt);
+    const hasAllGroups = sites === undefined || connection.include(sites);
+    const outcome = hasAllGroups ? this.runInTurn(definition, attempt, sites !== undefined) : tooLong;
+    if (connection.session !== evaluator.session) connection.session = connection.reader = evaluator.session;
     if (outcome === undefined) return;
     statistics.keyspaceHitsTotal = keyspaceHitsTotal;
     statistics.keyspaceMissesTotal = keyspaceMissesTotal;
     return outcome;
   }
 
-  private runInTurn({ short, run }: EvaluatedFunction, attempt: number): void | NotReady | TooLong {
+  private runInTurn(
+    { short, run }: EvaluatedFunction,
+    attempt: number,
+    isSpanning: boolean,
+  ): void | NotReady | TooLong {
     const { connection } = this;
     this.draws = undefined;
     if (short !== undefined) {
@@ -342,7 +397,7 @@ export class CommandExecution {
     const outcome = run(connection);
     return outcome === undefined || outcome === notReady
       ? outcome
-      : runStepsInTurn(connection.server.clock, outcome, attempt);
+      : runStepsInTurn(connection, outcome, attempt, isSpanning);
   }
 
   /** Evaluates a command that has waited. Its keys may belong to another group by now. */
@@ -350,7 +405,7 @@ export class CommandExecution {
     const { connection } = this;
     const error = connection.place(command);
     if (error !== undefined) this.ended(command, error);
-    else if (connection.spansGroups) this.runOverGroups(command);
+    else if (connection.spansGroups) this.runOverGroups(command, attempt);
     else if (connection.site.evaluator === before) this.evaluate(command, attempt, confirmed);
     else this.evaluate(command, 0);
   }
@@ -370,47 +425,21 @@ export class CommandExecution {
     if (kind !== undefined && !command.spec.flags.includes("allow_busy")) {
       return this.ended(command, busyWith(kind));
     }
-    const wait = (resume: () => void): void => {
-      const isWatched = scripts.running.length > 0 && command.spec.flags.includes("allow_busy");
-      evaluator.whenIdle(isWatched ? this.orWhenPassing(command, evaluator, resume) : resume);
-    };
+    const { connection } = this;
     this.suspend(
-      (resume) => wait(waiting(this.connection.trace?.span, "wait for long write", resume)),
+      (resume) =>
+        whenIdleOrPassing(
+          connection,
+          command,
+          evaluator,
+          waiting(connection.trace?.span, "wait for long write", resume),
+        ),
       () => this.evaluateAgain(command, attempt, evaluator),
     );
   }
 
-  /**
-   * Whether WATCH or FUNCTION STATS runs in the committed view, because a script holds the group for too long. That view must lack
-   * only the effects of the script, whose end touches the watches.
-   */
-  private passesBusyScript(command: Command, { overlay }: Evaluator): boolean {
-    const { replies, server } = this.connection;
-    if (server.scripts.busyWith === undefined || !command.spec.flags.includes("allow_busy")) return false;
-    return replies.isUngated && overlay.committedSequence === overlay.open.sequence - 1;
-  }
-
-  /** Calls `resume` once: when the command may pass, or when the returned function is called. */
-  private orWhenPassing(command: Command, evaluator: Evaluator, resume: () => void): () => void {
-    const { connection } = this;
-    let cancel: (() => void) | undefined;
-    const end = (): void => {
-      if (cancel === undefined) return;
-      cancel();
-      cancel = undefined;
-      resume();
-    };
-    const look = (): void => {
-      cancel = connection.server.scheduler.after(BUSY_POLL_MS, () =>
-        connection.isClosed || this.passesBusyScript(command, evaluator) ? end() : look(),
-      );
-    };
-    look();
-    return end;
-  }
-
   private evaluateLoaded(command: Command, attempt: number, evaluator: Evaluator): void {
-    const name = evaluator.session.awaitedLock === undefined ? "read from disk" : "wait for lock";
+    const name = evaluator.activeSession.awaitedLock === undefined ? "read from disk" : "wait for lock";
     missKeysAhead(this.connection);
     this.suspend(
       (resume) => evaluator.loadThen(waiting(this.connection.trace?.span, name, resume)),
@@ -479,6 +508,7 @@ export class CommandExecution {
     connection.awaited = undefined;
     if (connection.reachesFar && connection.replies.takeBack()) return this.runOverGroups(command);
     if (sequence >= 0) {
+      if (sequence > 0 && !command.isRead) this.order.wrote(connection.evaluator, sequence);
       if (awaited === undefined && connection.server.forwarder !== undefined)
         this.keeper.ran(command, sequence);
       if (awaited === undefined) this.executed(command, sequence);

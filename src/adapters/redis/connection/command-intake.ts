@@ -96,15 +96,15 @@ export class CommandIntake {
     const site = siteOf(client, command, client.args);
     client.spansGroups = site === severalGroups;
     if (typeof site === "string") return site;
-    if (site === severalGroups) return undefined;
-    // A replica may have come or gone since the last command for this group.
-    const evaluator = site.evaluator ?? client.server.evaluator;
-    if (site !== client.site || evaluator !== client.evaluator) this.enter(site, evaluator);
+    if (site !== severalGroups) this.enter(site);
     return undefined;
   }
 
-  private enter(site: Site, evaluator: Evaluator): void {
+  enter(site: Site): void {
     const { client } = this;
+    // A replica may have come or gone since the last command for this group.
+    const evaluator = site.evaluator ?? client.server.evaluator;
+    if (site === client.site && evaluator === client.evaluator) return;
     client.site = site;
     client.evaluator = evaluator;
     client.session = client.reader = evaluator.session;

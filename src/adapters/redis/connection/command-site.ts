@@ -1,7 +1,7 @@
 // Finds the group that runs a command. While there is only one group, nobody calls this.
 //
-// If the keys lie in several groups, a transaction runs the command (spanning-execution.ts). So it does if EXEC or a script reads all
-// keys, as KEYS does. Alone, such a command needs no transaction (keyspace/group-reads.ts).
+// If the keys lie in several groups, the command runs in all of them at once (led-groups.ts), or in a transaction (spanning/). It always needs a
+// transaction if EXEC or a script reads all keys, as KEYS does. Alone, such a command needs no transaction (keyspace/group-reads.ts).
 import { slotOf } from "../../../base/index";
 import type { Placement, Site } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
@@ -18,24 +18,36 @@ export const ALL_GROUPS: Site = { group: 0, leader: 0, term: 0, evaluator: undef
 
 /** The site of a command, or the error if it has none. A local command belongs to group 1. */
 export function siteOf(
-  { placement, server, transaction }: ClientContext,
+  client: ClientContext,
   command: Command,
   args: Arguments,
 ): Site | SeveralGroups | string {
+  const { placement, server, transaction } = client;
   if (command.hasOneKey) return placement.siteOf(slotOf(args.buffer, args.start(1), args.end(1)));
   if (command.readsAllKeys) return ALL_GROUPS;
-  const search = new SiteSearch(placement);
+  const search = searchOf(client, command, args);
   const { name } = command.spec;
-  if (name !== "exec") search.add(command, args);
-  else for (const queued of transaction.queued) search.add(queued.command, queued.args);
   if (name === "exec" || name === "watch") {
     for (const { userKey } of transaction.watcher?.keys ?? []) search.addKey(Buffer.from(userKey, "latin1"));
     if (transaction.watchedAt !== 0) search.addGroup(transaction.watchedGroup);
   }
   const isWatched = (name === "exec" || name === "watch") && transaction.spanningWatch !== undefined;
-  if (!search.isSpread && !isWatched) return search.found ?? placement.all[0]!;
+  if (!search.isSpread && !isWatched) return search.sites[0] ?? placement.all[0]!;
   const isLocal = command.spec.function.kind === "local";
   return isLocal || server.coordinator === undefined ? ERR_SEVERAL_GROUPS : severalGroups;
+}
+
+/** The groups of the keys that a command names. Undefined if it concerns all groups. */
+export function sitesOf(client: ClientContext, command: Command, args: Arguments): Site[] | undefined {
+  const { needsAll, sites } = searchOf(client, command, args);
+  return needsAll ? undefined : sites;
+}
+
+function searchOf({ placement, transaction }: ClientContext, command: Command, args: Arguments): SiteSearch {
+  const search = new SiteSearch(placement);
+  if (command.spec.name !== "exec") search.add(command, args);
+  else for (const queued of transaction.queued) search.add(queued.command, queued.args);
+  return search;
 }
 
 /**
@@ -46,38 +58,49 @@ export function reachFar({
   connection,
   server,
 }: ContextWith<"reachesFar" | "transaction", "coordinator">): boolean {
-  const { coordinator, settings } = server;
-  const isAllowed = !settings.clusterMode || settings.allowsCrossSlot;
-  connection.reachesFar = coordinator !== undefined && isAllowed && !connection.transaction.needsOwnNode;
+  connection.reachesFar =
+    server.coordinator !== undefined &&
+    mayCrossGroups(server.settings) &&
+    !connection.transaction.needsOwnNode;
   return connection.reachesFar;
 }
 
-/** The error for a command of a script, if its keys are in another group than the script runs in. */
+function mayCrossGroups({ allowsCrossSlot, clusterMode }: ClientContext["server"]["settings"]): boolean {
+  return !clusterMode || allowsCrossSlot;
+}
+
+/** The error for a command of a script, if its keys are in a group that the script's evaluation cannot include. */
 export function foreignKeys(client: ClientContext, command: Command, args: Arguments): string | undefined {
   const { placement, server, site } = client;
-  if (server.placement.only !== undefined) return undefined;
-  const search = new SiteSearch(server.placement);
+  // The script may run in a transaction over all groups.
+  if (server.placement.only !== undefined || placement !== server.placement) return undefined;
+  const search = new SiteSearch(placement);
   search.add(command, args);
-  // The script runs in a transaction over all groups.
-  if (placement !== server.placement) return undefined;
-  const isForeign = search.isSpread || (search.found !== undefined && search.found !== site);
-  if (!isForeign) return undefined;
+  if (!search.needsAll) {
+    if (search.sites.every((each) => each === site)) return undefined;
+    if (!client.reachesFar && mayCrossGroups(server.settings) && client.include(search.sites))
+      return undefined;
+  }
   reachFar(client);
   return ERR_FOREIGN_KEY;
 }
 
 class SiteSearch {
-  found: Site | undefined;
-  /** The command concerns several groups. */
-  isSpread = false;
+  readonly sites: Site[] = [];
+  needsAll = false;
 
   constructor(private readonly placement: Placement) {}
+
+  /** The command concerns several groups. */
+  get isSpread(): boolean {
+    return this.needsAll || this.sites.length > 1;
+  }
 
   add(command: Command, args: Arguments): void {
     if (command.changesFirstGroup) this.addSite(this.placement.all[0]!);
     // Only DEBUG reads keys although it is local. Channels also count as keys, but have no group.
     if (command.spec.function.kind === "local" && command.spec.findKeys === undefined) return;
-    if (command.changesAllGroups || command.readsAllKeys) this.isSpread = true;
+    if (command.changesAllGroups || command.readsAllKeys) this.needsAll = true;
     for (const at of keyPositions(command.spec, args)) this.addKey(args.buffer, args.start(at), args.end(at));
   }
 
@@ -91,7 +114,6 @@ class SiteSearch {
   }
 
   private addSite(site: Site): void {
-    if (this.found !== undefined && site !== this.found) this.isSpread = true;
-    this.found = site;
+    if (!this.sites.includes(site)) this.sites.push(site);
   }
 }

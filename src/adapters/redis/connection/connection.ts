@@ -144,7 +144,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   sendsDirectly(parts: readonly Buffer[]): boolean {
     // Within EXEC or a script, the reply is not the client's yet. The replies to a pipeline leave together.
     const isAlone = this.lastCommand === "get" && this.parser.pendingBytes === 0;
-    const isTrue = this.session.observedSequence <= this.evaluator.releasedSequence;
+    const isTrue = this.evaluator.session.observedSequence <= this.evaluator.releasedSequence;
     return isAlone && isTrue && this.replies.sendBorrowed(parts);
   }
 
@@ -479,6 +479,19 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
 
   place(command: Command): string | undefined {
     return this.intake.place(command);
+  }
+
+  enter(site: Site): void {
+    this.intake.enter(site);
+  }
+
+  include(sites: readonly Site[]): boolean {
+    const host = this.evaluator;
+    // A long read has a reader of its own, and a long write a session.
+    if (this.reader !== this.session || this.session !== host.activeSession) return false;
+    const areAllIn = sites.every(({ evaluator }) => evaluator && host.invite(evaluator, this.placement));
+    this.session = this.reader = host.activeSession;
+    return areAllIn;
   }
 
   /**

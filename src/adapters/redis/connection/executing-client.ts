@@ -2,7 +2,7 @@
 import type { Tracer } from "../../../base/index";
 import type { Confirmations } from "../../../database/index";
 import type { CommandParser, ParserLimits } from "../../../resp/index";
-import type { Evaluator, Reader, Session } from "../../../kv/index";
+import type { Evaluator, Reader, Session, Site } from "../../../kv/index";
 import type { Stranger } from "../clients/strangers";
 import type { CommandForwarder } from "../forwarding/command-forwarder";
 import type { PipelinedClient } from "../forwarding/pipeline";
@@ -56,4 +56,6 @@ export interface ExecutingClient extends PipelinedClient {
   skip(count: number): void;
   /** Chooses the group that runs the present command. Returns an error if there is none. */
   place(command: Command): string | undefined;
+  /** Makes this group the host of a command whose keys lie in several. */
+  enter(site: Site): void;
 }

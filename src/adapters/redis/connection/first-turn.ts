@@ -1,5 +1,4 @@
 // The limits of a command's first turn. A command that exceeds them is taken back, and continues in long-forms.ts.
-import type { Clock } from "../../../base/index";
 import { notReady } from "../../../kv/index";
 import type { NotReady, Steps } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
@@ -10,6 +9,8 @@ import type { ClientContext } from "./client-context";
  * long write.
  */
 const SLICE_MS = 1;
+/** A command in several groups would start again as a transaction, whose locks hold others up for longer than this. */
+const SPANNING_SLICE_MS = 10;
 
 /**
  * After this many restarts for missing rows, a generator continues over several turns instead. There, it loads rows where it
@@ -21,19 +22,25 @@ const MAX_RESTARTS = 2;
 const HELD_MAX_COMMAND_BYTES = 4096;
 
 /** The command takes more than one turn. */
-const tooLong: unique symbol = Symbol("too long");
+export const tooLong: unique symbol = Symbol("too long");
 export type TooLong = typeof tooLong;
 
 /** Runs a generator to its end in this turn, unless it has to wait or takes too long. */
-export function runStepsInTurn(clock: Clock, steps: Steps, attempt: number): void | NotReady | TooLong {
-  let endMs = 0;
+export function runStepsInTurn(
+  client: ClientContext,
+  steps: Steps,
+  attempt: number,
+  isSpanning: boolean,
+): void | NotReady | TooLong {
+  let pausedMs: number | undefined;
   for (;;) {
     const step = steps.next();
     if (step.done === true) return;
     if (step.value === "pause") {
-      const nowMs = clock.monotonicMs();
-      if (endMs === 0) endMs = nowMs + SLICE_MS;
-      if (nowMs < endMs) continue;
+      const nowMs = client.server.clock.monotonicMs();
+      pausedMs ??= nowMs;
+      const hasGuests = isSpanning || client.session !== client.evaluator.session;
+      if (nowMs < pausedMs + (hasGuests ? SPANNING_SLICE_MS : SLICE_MS)) continue;
     }
     steps.return();
     return step.value === "load" && attempt < MAX_RESTARTS ? notReady : tooLong;

@@ -120,6 +120,13 @@ export class TransactionState<Context> {
     return this.watchIsLost || this.watcher !== undefined || this.watchedAt !== 0;
   }
 
+  /** The watcher on this node, if it has all watched keys. */
+  get onlyWatcher(): Watcher | undefined {
+    return this.watchIsLost || this.watchedAt !== 0 || this.spanningWatch !== undefined
+      ? undefined
+      : this.watcher;
+  }
+
   /** A key that is watched on this node has changed, or might have. */
   get hasChangedHere(): boolean {
     const { watcher } = this;

@@ -6,7 +6,7 @@
 import { RingQueue, textOf } from "../../../base/index";
 import { MAX_RECEIPT_BYTES } from "../../../dispatch/index";
 import type { ForwardedRequest, NodeReceipts, Receipt, Receipts, Sender } from "../../../dispatch/index";
-import type { Evaluator, Session } from "../../../kv/index";
+import type { Evaluator, Placement, Session, Site } from "../../../kv/index";
 import type { ReplyStream } from "../connection/replies/reply-stream";
 import { ERR_REPLY_LOST } from "../dispatch-errors";
 import type { Command } from "../table/context";
@@ -55,6 +55,12 @@ export class ReplyLog {
   /** The present command came with a ticket. */
   get hasTicket(): boolean {
     return this.expected.peek()?.request.ticket !== undefined;
+  }
+
+  /** The group that has the receipt of the present command. Undefined without a ticket. */
+  siteIn({ all }: Placement): Site | undefined {
+    const ticket = this.expected.peek()?.request.ticket;
+    return ticket && all.find(({ group }) => group === ticket.group);
   }
 
   /** The commands of this request follow. */

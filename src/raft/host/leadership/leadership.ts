@@ -18,7 +18,7 @@ import { Lease } from "./lease";
 /**
  * The steps of handing leadership to another voter (Raft thesis §3.10) without failing any command.
  *
- *   draining   no new proposals; the last entries commit, and their clients get their replies
+ *   draining   no new commands; the last entries commit, and their clients get their replies
  *   asked      the core asks the other voter to campaign
  *
  * Each step may take one election timeout. If draining takes longer, this node goes on leading in the same term. If the
@@ -155,11 +155,16 @@ export class Leadership {
     return this.handover !== undefined;
   }
 
+  get takesProposals(): boolean {
+    const { handover, listener } = this;
+    return handover === undefined || (handover.stage === "draining" && listener?.isDraining === true);
+  }
+
   /** `RaftGroup.transferLeadership` explains the result. */
   transfer(to: NodeId): boolean {
     if (!this.isAnnounced || this.isHandingOver || to === this.replicaId) return false;
     if (!this.configuration.voters.includes(to)) return false;
-    // The evaluator seals its open batch during this call and proposes nothing afterwards.
+    // The evaluator seals its open batch during this call and evaluates nothing afterwards.
     this.listener?.yielding();
     if (this.term === 0) return false;
     this.handover = { to, stage: "draining", ticks: 0 };
@@ -172,7 +177,8 @@ export class Leadership {
   private advanceHandover(): void {
     const { handover } = this;
     const { node, applyWork } = this.scope;
-    if (handover?.stage !== "draining" || applyWork.commitIndex < node.lastIndex) return;
+    if (handover?.stage !== "draining" || this.takesProposals || applyWork.commitIndex < node.lastIndex)
+      return;
     handover.stage = "asked";
     this.lease.surrender();
     node.transferLeader(handover.to);
@@ -197,12 +203,12 @@ export class Leadership {
   }
 
   /**
-   * Gets this node elected for a new term. The lease of the current term was surrendered for the handover that failed.
+   * Gets this node elected for a new term, for example because it has surrendered its lease for a handover that failed.
    *
-   * All entries are committed by now, and voters agree at once because this is a transfer campaign. If a wrong clock
-   * forbids this node to campaign, it has stepped down instead.
+   * Voters agree at once, because this is a transfer campaign. If a wrong clock forbids this node to campaign, it has
+   * stepped down instead.
    */
-  private renewTerm(): void {
+  renewTerm(): void {
     const { node } = this.scope;
     node.stepDown();
     const request = new Message(MessageType.timeoutNow, this.replicaId);

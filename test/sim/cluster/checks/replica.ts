@@ -1,6 +1,7 @@
 // One Raft group on one process, as the checks see it.
 import type { NodeHost, RaftGroup } from "../../../../src/raft/host/index";
 import type { StoredEntry } from "../../../../src/storage/types";
+import type { Evaluator } from "../../../../src/kv/index";
 import type { Proposals } from "../../checks/proposals";
 import type { MemoryStorage } from "../../storage/memory-storage";
 import type { ClusterNode } from "../nodes/cluster-node";
@@ -32,12 +33,7 @@ export function noteCommits(group: RaftGroup, committed: (entry: StoredEntry) =>
   };
 }
 
-/** Notes where the group's batches are in its log. `sequence` returns that of the batch that is being proposed. */
-export function noteProposals(group: RaftGroup, proposals: Proposals, sequence: () => number): void {
-  const propose = group.propose.bind(group);
-  group.propose = (payload, term): number => {
-    const index = propose(payload, term);
-    proposals.note(term, sequence(), index === 0 ? undefined : { index, term });
-    return index;
-  };
+/** Notes where the group's batches are in its log. A period of leadership is numbered by its term. */
+export function noteProposals(evaluator: Evaluator, proposals: Proposals): void {
+  proposals.watch(evaluator, () => evaluator.leadershipTerm);
 }

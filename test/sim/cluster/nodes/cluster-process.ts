@@ -256,7 +256,7 @@ export class ClusterProcess implements Replica {
     this.sweeper = sweeper;
     this.notes = new EvaluationNotes(this, evaluator, random, surroundings.sharding?.numbersOf(GROUP));
     noteCommits(raft, (entry) => surroundings.committed(this, entry));
-    noteProposals(raft, surroundings.proposals, () => evaluator.overlay.open.sequence);
+    noteProposals(evaluator, surroundings.proposals);
     noteLeading(evaluator, (term) => surroundings.leading(this, term));
     noteLosses(evaluator, () => {
       this.lastLossStep = surroundings.agenda.step;

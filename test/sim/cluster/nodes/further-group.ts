@@ -32,7 +32,7 @@ export class FurtherGroup implements Replica {
     this.group = raft;
     this.evaluator = evaluator;
     noteCommits(raft, (entry) => this.committed(entry, checks.committed(this, entry)));
-    noteProposals(raft, proposals, () => evaluator.overlay.open.sequence);
+    noteProposals(evaluator, proposals);
   }
 
   /** This process knows now that an entry is committed. `isNew` if no other process knew it before. */

@@ -12,7 +12,7 @@ import type { LiveSettings } from "../../../../src/database/settings/live-settin
 import { Forwarder, LeaderWaits, NodeReceipts, Receiver } from "../../../../src/dispatch/index";
 import { Evaluator, NodeMemory } from "../../../../src/kv/index";
 import { Participant, TransactionRouter } from "../../../../src/transactions/index";
-import type { OwnershipRow, Placement, Session, Site } from "../../../../src/kv/index";
+import type { OwnershipRow, Placement, RoundServices, Session, Site } from "../../../../src/kv/index";
 import { KeySet } from "../../../../src/routing/index";
 import type { TransactionTransport } from "../../../../src/transactions/index";
 import type { RaftGroup } from "../../../../src/raft/host/index";
@@ -176,6 +176,7 @@ export class ClusterNode {
     bus: ClusterBus,
     network: TransactionTransport,
     { level, maxStandIns, settings }: RedisClusterOptions,
+    ask: RoundServices["ask"] | undefined,
   ) {
     const { storage, scheduler, clock } = host;
     const { nodeId } = storage;
@@ -183,7 +184,15 @@ export class ClusterNode {
     const transport = (this.transactions = new TransactionRouter({ node: nodeId, scheduler, network }));
     const leaderOf = (id: number): number => host.groups.find((each) => each.id === id)?.leader ?? 0;
     this.evaluators = host.groups.map((each) => {
-      const evaluator = new Evaluator(each, { storage, clock, scheduler, memory });
+      const rounds = ask && {
+        get voters() {
+          return each.voterNodes;
+        },
+        mayUse: () => true,
+        renewTerm: () => each.renewTerm(),
+        ask,
+      };
+      const evaluator = new Evaluator(each, { storage, clock, scheduler, memory, ...(rounds && { rounds }) });
       const scope = { group: each.id, storage, clock, scheduler, transport, leaderOf };
       this.transactions.add(each.id, new Participant(evaluator, scope));
       each.listen(evaluator);
@@ -258,6 +267,8 @@ export interface RedisClusterOptions {
   /** Default: group 1. */
   readonly groups?: readonly number[];
   readonly level?: number;
+  /** Without rounds, every command over several groups is a transaction, wherever the leaders are. */
+  readonly hasRounds?: boolean;
   readonly maxStandIns?: number;
   readonly settings?: Partial<LiveSettings>;
 }
@@ -277,7 +288,14 @@ export class RedisCluster {
     this.nodes = new Map(
       [...this.hosts.nodes].map(([id, host]) => [
         id,
-        new ClusterNode(host, this.forwarding, this.busOf(id), this.network, options),
+        new ClusterNode(
+          host,
+          this.forwarding,
+          this.busOf(id),
+          this.network,
+          options,
+          options.hasRounds === true ? this.askFrom(id) : undefined,
+        ),
       ]),
     );
   }
@@ -292,6 +310,25 @@ export class RedisCluster {
       );
     },
   };
+
+  /** Brings the questions about rounds to the leaders that are not `disconnected`. */
+  private askFrom(self: number): RoundServices["ask"] {
+    return (part, done) => {
+      const { groups, scheduler } = this.node(self).host;
+      const at = groups.findIndex(({ id }) => id === part.group);
+      let isWanted = true;
+      const ask = (): void => {
+        const { leader } = groups[at]!;
+        if (!isWanted) return;
+        if (leader === 0 || this.disconnected.has(leader)) return void scheduler.after(5, ask);
+        this.node(leader).evaluators[at]!.tellOfPart(part, (answer) =>
+          scheduler.after(5, () => (answer === undefined ? ask() : isWanted && done(answer))),
+        );
+      };
+      scheduler.after(5, ask);
+      return () => void (isWanted = false);
+    };
+  }
 
   /** Carries messages to the servers of the other nodes, in the next turn. */
   private busOf(self: number): ClusterBus {
@@ -373,6 +410,18 @@ export function newShardedCluster(options: Omit<RedisClusterOptions, "groups"> =
   for (const group of groups) {
     assert(cluster.node(group).evaluators[group - 1]!.available, "each node leads a group");
   }
+  return cluster;
+}
+
+/** A cluster with groups 1 to 3, and with rounds. Node 1 leads all of them. */
+export function newGatheredCluster(options: Omit<RedisClusterOptions, "groups"> = {}): RedisCluster {
+  const cluster = newShardedCluster({ ...options, hasRounds: true });
+  for (const node of [2, 3]) cluster.node(node).host.groups[node - 1]!.transferLeadership(1);
+  cluster.pass(2 * ELECTION_MS);
+  assert(
+    cluster.node(1).evaluators.every(({ available }) => available),
+    "node 1 leads all groups",
+  );
   return cluster;
 }
 

@@ -131,7 +131,9 @@ export class Recovery implements ReleaseSource {
       client.replies.rewrite([gate], (_, bytes, writer) => replaceKept(gate, loss, replies, bytes, writer));
     if (commands.length === 0) return replace([]);
     const isFirst = !this.waits.has(loss);
-    if (isFirst) this.waits.set(loss, client.execution.retries.next(commands[0]!.site, gate.startedMs));
+    // A node loses its groups together. That is one interruption.
+    const startedMs = this.waits.size === 0 ? gate.startedMs : undefined;
+    if (isFirst) this.waits.set(loss, client.execution.retries.next(commands[0]!.site, startedMs));
     const wait = this.waits.get(loss);
     if (wait === undefined) return this.refuse(held, ERR_NOT_PROPOSED);
     this.isRepeating = true;

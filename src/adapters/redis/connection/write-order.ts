@@ -1,0 +1,38 @@
+// Keeps the order of a connection's writes to the groups that this node leads. In one group, its log does that. A write to another group joins the
+// round of the write before it, so it never takes effect without that one (kv/rounds/README.md). If it cannot join, it waits.
+import { whenCommitted } from "../../../kv/index";
+import type { Evaluator } from "../../../kv/index";
+
+export class WriteOrder {
+  /** The batch that takes effect last among those of the connection's writes. */
+  private source: Evaluator | undefined = undefined;
+  private sequence = 0;
+
+  /** Whether a write to this group could take effect before an earlier one. */
+  mayOvertake(evaluator: Evaluator): boolean {
+    const { source } = this;
+    return source !== evaluator && source !== undefined && this.sequence > source.releasedSequence;
+  }
+
+  /** Puts all further writes to the group after the earlier ones. Returns false if they have to `wait`. */
+  follow(evaluator: Evaluator): boolean {
+    if (!evaluator.mayJoin(this.source!)) return false;
+    evaluator.join(this.source!);
+    this.source = evaluator;
+    this.sequence = evaluator.overlay.open.sequence;
+    return true;
+  }
+
+  /** Calls `resume` when the earlier writes are committed or lost. */
+  wait(resume: () => void): void {
+    const source = this.source!;
+    whenCommitted({ source, sequence: this.sequence }, source.scheduler, resume, resume);
+  }
+
+  /** The reply to a write waits for this batch. */
+  wrote(evaluator: Evaluator, sequence: number): void {
+    if (evaluator === this.source && sequence < this.sequence) return;
+    this.source = evaluator;
+    this.sequence = sequence;
+  }
+}

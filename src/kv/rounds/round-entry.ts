@@ -1,0 +1,45 @@
+// The batch that carries a group's part of a round to the log, or the end of a round, or an end and the next part.
+import { Batch } from "../batches/batch";
+import { headRow, pieceKey } from "./round-rows";
+import type { PartName, PendingPart, Reign } from "./round-rows";
+
+const PIECE_BYTES = 1024 * 1024;
+/** Room for a head with a few partners, and for the keys of the pieces. */
+const HEAD_BYTES = 256;
+
+/** A pending part with its effects, encoded as in a log entry. */
+export interface Part extends PendingPart {
+  readonly operations: Buffer;
+}
+
+export function newPart(
+  { reign, sequence }: PartName,
+  partners: readonly PartName[],
+  operations: Buffer,
+  operationCount: number,
+): Part {
+  const pieces = Math.ceil(operations.length / PIECE_BYTES);
+  return { reign, sequence, partners, operations, operationCount, pieces };
+}
+
+/** The effects of `ended` take effect, and `next` takes its place. Both belong to one reign. */
+export function entryOf(ended: Part | undefined, next: Part | undefined): Batch {
+  const entry = new Batch(0, (ended?.operations.length ?? 0) + (next?.operations.length ?? 0) + HEAD_BYTES);
+  if (ended !== undefined) {
+    entry.append(ended.operations, ended.operationCount);
+    for (let number = next?.pieces ?? 0; number < ended.pieces; number++) entry.delete(pieceKey(number));
+    if (next === undefined) putEndedHead(entry, ended.reign, ended.sequence);
+  }
+  if (next === undefined) return entry;
+  entry.put(...headRow(next.reign, next));
+  for (let number = 0; number < next.pieces; number++)
+    entry.putBytes(
+      pieceKey(number),
+      next.operations.subarray(number * PIECE_BYTES, (number + 1) * PIECE_BYTES),
+    );
+  return entry;
+}
+
+function putEndedHead(entry: Batch, reign: Reign, sequence: number): void {
+  entry.put(...headRow(reign, { sequence, operationCount: 0, pieces: 0, partners: [] }));
+}

@@ -1,0 +1,74 @@
+// Places the leaders of a run, and counts its rounds (src/kv/rounds/README.md). In a third of the runs, elections and faults alone place the
+// leaders, so they are mostly apart. In another third they return to one node. In the last third, that node changes all the time.
+import type { SeededRandom } from "../../../src/base/index";
+import type { ClusterProcess } from "../cluster/nodes/cluster-process";
+import type { ShardWorld } from "./shard-world";
+
+const GATHER_MS = 150;
+/** The chance of another node at each gathering, while the leaders move. */
+const MOVING = 0.2;
+
+export class ShardRounds {
+  readonly figures = {
+    "commands in several groups of one leader": 0,
+    rounds: 0,
+    "rounds ended by a new leader": 0,
+  };
+
+  constructor(private readonly world: ShardWorld) {}
+
+  start(random: SeededRandom, seed: number): void {
+    const { agenda, faults, nodes } = this.world;
+    // The seed itself chooses the network, the backups and more.
+    const way = (["apart", "together", "moving"] as const)[Math.floor(seed / 4) % 3];
+    let target = random.pick(nodes);
+    const gather = (): void => {
+      if (way === "apart" || faults["isCalm"]) return;
+      if (target.process === undefined || (way === "moving" && random.chance(MOVING)))
+        target = random.pick(nodes);
+      for (const process of this.world.processes) this.handOver(process, target.nodeId);
+      agenda.after(GATHER_MS, gather);
+    };
+    gather();
+  }
+
+  /** A transfer to a node that is cut off would only stop the group. */
+  private handOver({ life, replicas }: ClusterProcess, to: number): void {
+    life.post(0, () => {
+      for (const { group } of replicas) {
+        const progress = group.progress.get(to);
+        if (progress?.recentActive === true && progress.match >= group.status.commitIndex)
+          group.transferLeadership(to);
+      }
+    });
+  }
+
+  watch(process: ClusterProcess): void {
+    const { figures } = this;
+    process.eachReplica(({ evaluator, group }) => {
+      const finish = evaluator.finish.bind(evaluator);
+      evaluator.finish = () => {
+        if (evaluator["span"] !== undefined) figures["commands in several groups of one leader"]++;
+        return finish();
+      };
+      const { batches } = evaluator;
+      const proposePart = batches.proposePart.bind(batches);
+      batches.proposePart = (batch, partners) => {
+        if (partners.every((partner) => partner.group > group.id)) figures.rounds++;
+        proposePart(batch, partners);
+      };
+      const recovery = evaluator["recovery"]!;
+      const end = recovery["end"].bind(recovery);
+      recovery["end"] = (...part) => {
+        figures["rounds ended by a new leader"]++;
+        end(...part);
+      };
+      // A new leader tells other groups of its parts before it evaluates anything.
+      const leading = evaluator.leading.bind(evaluator);
+      evaluator.leading = (term) => {
+        this.world.order.committed(group.id, group.status.appliedIndex);
+        leading(term);
+      };
+    });
+  }
+}
