@@ -1,6 +1,6 @@
 // CMS.*: a count-min sketch (Cormode and Muthukrishnan) has `depth` rows of `width` counters. An item adds to one counter in each row. The
 // lowest of them is its estimate, which is never too low.
-import type { BasaltError } from "../../../../base/index";
+import type { BasaltError, ByteString } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
 import { ValueType, changedHeader, u32String } from "../../../../storage/index";
 import { wrongArity } from "../../dispatch-errors";
@@ -13,8 +13,16 @@ import { beforeWriting } from "../prepared-write";
 import { refusal } from "../refusals";
 import { elementsOf } from "../strings/string-values";
 import type { ItemHash } from "./item-hash";
-import { ANY_COUNT, MAX_SKETCH_BYTES, PAGE_BYTES, isWithin, pageOf, withoutLastZeros } from "./paged-value";
-import type { PagedValue, Range, SketchKind } from "./paged-value";
+import {
+  ANY_COUNT,
+  MAX_SKETCH_BYTES,
+  PAGE_BYTES,
+  PagedValue,
+  isWithin,
+  pageOf,
+  withoutLastZeros,
+} from "./paged-value";
+import type { Range, SketchKind } from "./paged-value";
 import {
   eachItem,
   existing,
@@ -35,9 +43,12 @@ const RANGES = { width: [1, MAX_SKETCH_BYTES / COUNTER_BYTES], depth: [1, 1000],
 const FRACTION: Range = [1e-15, 0.999, "real"];
 /** CMS.MERGE holds this much of one source at a time. */
 const WINDOW_BYTES = 128 * PAGE_BYTES;
-/** Up to this size, CMS.MERGE adds everything up before it writes, so that it need not hold its group meanwhile. */
+/** CMS.MERGE adds up this many bytes of rows before it writes, so that it need not hold its group meanwhile. Pages of zeros have no row. */
 const MAX_HELD_BYTES = 32 * 1024 * 1024;
+const ROW_OVERHEAD_BYTES = 80;
 type Name = keyof typeof RANGES;
+type Source = readonly [sketch: PagedValue<Name>, weight: number];
+type Rows = (readonly [page: number, row: ByteString])[];
 
 export const COUNT_MIN: SketchKind<Name> = {
   type: ValueType.countMin,
@@ -108,10 +119,8 @@ function* merge(context: DataContext): Steps {
     throw refusal("CMS: wrong number of keys/weights");
   const weights = yield* numbersFrom(args, end + 1, "CMS: a weight", [-(2 ** 20), 2 ** 20]);
   const old = existing(COUNT_MIN, yield* sketchAt(context, COUNT_MIN));
-  const isHeld = old.bytes <= MAX_HELD_BYTES;
-  if (!isHeld) yield* beforeWriting(context);
   const facts = { ...old.facts, count: 0 };
-  const sources: (readonly [source: PagedValue<Name>, weight: number])[] = [];
+  const sources: Source[] = [];
   for (let at = 3; at < end; at++) {
     const source = existing(COUNT_MIN, yield* sketchToRead(context, COUNT_MIN, at));
     if (source.facts.width !== facts.width || source.facts.depth !== facts.depth)
@@ -124,19 +133,14 @@ function* merge(context: DataContext): Steps {
   const overflow = (): BasaltError => refusal("CMS: MERGE overflow");
   if (!isWithin(facts.count, ANY_COUNT)) throw overflow();
 
-  /** undefined after an overflow. */
-  function* windowAt(from: number): Steps<Buffer | undefined> {
-    const sums = yield* sumsOf(sources, from, Math.min(old.bytes, from + WINDOW_BYTES));
-    return sums.some((sum) => sum < 0 || sum > MAX_COUNTER)
-      ? undefined
-      : Buffer.from(Uint32Array.from(sums).buffer);
-  }
-  const held: Buffer[] = [];
-  for (let from = 0; isHeld && from < old.bytes; from += WINDOW_BYTES) {
+  const held: Rows[] = [];
+  let from = 0;
+  for (let bytes = 0; from < old.bytes && bytes < MAX_HELD_BYTES; from += WINDOW_BYTES) {
     if (from > 0) yield "pause";
-    const bytes = yield* windowAt(from);
-    if (bytes === undefined) throw overflow();
-    held.push(bytes);
+    const rows = yield* summedRows(sources, from);
+    if (rows === undefined) throw overflow();
+    if (rows.length > 0) held.push(rows);
+    for (const [, { length }] of rows) bytes += ROW_OVERHEAD_BYTES + length;
   }
 
   yield* beforeWriting(context);
@@ -144,37 +148,48 @@ function* merge(context: DataContext): Steps {
   const { database, key, header } = old.place;
   const version = session.newVersion();
   const prefix = elementsOf(database, key, version);
-  for (let from = 0; from < old.bytes; from += WINDOW_BYTES) {
-    if (from > 0) yield "stage";
-    const bytes = held[from / WINDOW_BYTES] ?? (yield* windowAt(from));
-    if (bytes === undefined) {
-      if (from > 0) session.abandonElements(database, key, changedHeader(header!, version));
+  // The sources are unchanged, but their snapshot has ended.
+  const current = sources.map(([{ place, facts: own }, weight]): Source => [
+    new PagedValue(session, COUNT_MIN, place, own),
+    weight,
+  ]);
+  for (let part = 0; part < held.length || from < old.bytes; part++) {
+    if (part > 0) yield "stage";
+    const rows = held[part] ?? (yield* summedRows(current, from));
+    if (part >= held.length) from += WINDOW_BYTES;
+    if (rows === undefined) {
+      session.abandonElements(database, key, changedHeader(header!, version));
       throw overflow();
     }
-    for (let at = 0; at < bytes.length; at += PAGE_BYTES) {
-      const row = withoutLastZeros(bytes.subarray(at, at + PAGE_BYTES));
-      if (row !== "") session.put(prefix + u32String(pageOf(from + at)), row);
-    }
+    for (const [page, row] of rows) session.put(prefix + u32String(page), row);
   }
   yield* saveSketch(context, newSketch(context, COUNT_MIN, facts, old), version);
   reply.ok();
 }
 
-/** The weighted sums of the counters in the bytes [from, to). */
-function* sumsOf(
-  sources: readonly (readonly [PagedValue<Name>, number])[],
-  from: number,
-  to: number,
-): Steps<Float64Array> {
-  const sums = new Float64Array((to - from) / COUNTER_BYTES);
+/** The rows with the weighted sums of the window that begins at this byte. undefined after an overflow. */
+function* summedRows(sources: readonly Source[], from: number): Steps<Rows | undefined> {
+  const bytes = Math.min(sources[0]![0].bytes - from, WINDOW_BYTES);
+  const sums = new Float64Array((Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES) / COUNTER_BYTES);
   const pace = new Pace();
   for (const [source, weight] of sources) {
-    yield* source.load(from, to);
-    for (let at = 0; at < sums.length; at++) sums[at]! += weight * source.u32(from + at * COUNTER_BYTES);
+    yield* source.load(from, from + bytes);
+    for (let start = 0; start < bytes; start += PAGE_BYTES) {
+      const page = source.pageAt(from + start);
+      for (let at = 0; at < PAGE_BYTES && start + at < bytes; at += COUNTER_BYTES)
+        sums[(start + at) / COUNTER_BYTES]! += weight * page.readUInt32LE(at);
+    }
     source.release();
-    if (pace.isSpentByItem(8 * (to - from))) yield "pause";
+    if (pace.isSpentByItem(4 * bytes)) yield "pause";
   }
-  return sums;
+  for (let at = 0; at < sums.length; at++) if (sums[at]! < 0 || sums[at]! > MAX_COUNTER) return undefined;
+  const counters = Buffer.from(new Uint32Array(sums).buffer);
+  const rows: Rows = [];
+  for (let start = 0; start < bytes; start += PAGE_BYTES) {
+    const row = withoutLastZeros(counters.subarray(start, start + PAGE_BYTES));
+    if (row !== "") rows.push([pageOf(from + start), row]);
+  }
+  return rows;
 }
 
 function* describe(context: DataContext): Steps {

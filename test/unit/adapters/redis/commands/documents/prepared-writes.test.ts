@@ -50,6 +50,7 @@ test.each([
   [["BF.RESERVE", "k", 0.001, 100], ["BF.MADD", "k", ...ITEMS], ["BF.EXISTS", "k", "item2999"], 1],
   [["PING"], ["CF.INSERT", "k", "ITEMS", ...ITEMS, ...ITEMS], ["CF.EXISTS", "k", "item2999"], 1],
   [["CMS.INITBYDIM", "k", 200_000, 5], ["CMS.MERGE", "k", 3, "k", "k", "k"], ["CMS.QUERY", "k", "a"], [0]],
+  [["CMS.INITBYDIM", "k", 1_700_000, 5], ["CMS.MERGE", "k", 1, "k"], ["CMS.QUERY", "k", "a"], [0]],
 ])("another key is written while command %# computes", (setup, words, question, answer) => {
   const scene = new Scene(setup);
   scene.begin(words);
