@@ -12,6 +12,7 @@ import { timeOf } from "./text";
 
 const DIMENSIONS = 384;
 const QUERIES = 50;
+const BROAD = 1000;
 const SAMPLE_MS = 200;
 const MIB = 2 ** 20;
 
@@ -40,14 +41,16 @@ async function measureQueries(client: Redis, corpus: Corpus, documents: number):
     `*=>[KNN 10 @v $v ${policy}]`,
     ...["PARAMS", 2, "v", corpus.vector(documents + at, DIMENSIONS), "TIMEOUT", 0],
   ];
-  let found = 0;
+  const found = { usual: 0, broad: 0 };
   for (let at = 0; at < QUERIES; at++) {
     const keysOf = async (policy?: string): Promise<unknown[]> =>
       (
         (await client.call("FT.SEARCH", "i", ...nearest(at, policy), "NOCONTENT", "DIALECT", 2)) as unknown[]
       ).slice(1);
     const exact = await keysOf("HYBRID_POLICY ADHOC_BF");
-    found += (await keysOf()).filter((key) => exact.includes(key)).length;
+    const rightOf = (keys: readonly unknown[]): number => keys.filter((key) => exact.includes(key)).length;
+    found.usual += rightOf(await keysOf());
+    found.broad += rightOf(await keysOf(`EF_RUNTIME ${BROAD}`));
   }
   const vectorMs = await timeOf(
     client,
@@ -57,8 +60,9 @@ async function measureQueries(client: Redis, corpus: Corpus, documents: number):
     client,
     corpus.queries(QUERIES, 2, documents).map((query) => [query]),
   );
+  const recallOf = (right: number): string => (right / QUERIES / 10).toFixed(3);
   say(
-    `  two words: ${textMs.toFixed(2)} ms; the nearest ten: ${vectorMs.toFixed(2)} ms, with a recall of ${(found / QUERIES / 10).toFixed(3)}`,
+    `  two words: ${textMs.toFixed(2)} ms; the nearest ten: ${vectorMs.toFixed(2)} ms, with a recall of ${recallOf(found.usual)} (${recallOf(found.broad)} with EF_RUNTIME ${BROAD})`,
   );
 }
 
@@ -66,6 +70,7 @@ export async function measureLargeIndex(
   client: Redis,
   server: ServerProcess,
   documents: number,
+  buildBreadth: number,
 ): Promise<void> {
   const corpus = new Corpus();
   const peak = { bytes: 0, isPaused: false };
@@ -81,7 +86,9 @@ export async function measureLargeIndex(
       "i",
       "SCHEMA",
       ...SCHEMA,
-      ...`v VECTOR HNSW 6 TYPE FLOAT32 DIM ${DIMENSIONS} DISTANCE_METRIC COSINE`.split(" "),
+      ...`v VECTOR HNSW 8 TYPE FLOAT32 DIM ${DIMENSIONS} DISTANCE_METRIC COSINE EF_CONSTRUCTION ${buildBreadth}`.split(
+        " ",
+      ),
     );
     const startMs = performance.now();
     await corpus.write(client, [0, documents], DIMENSIONS);

@@ -25,6 +25,7 @@ const help = {
       fallback: "all",
     },
     documents: { placeholder: "N", meaning: "number of texts in the index", fallback: "1000000" },
+    breadth: { placeholder: "N", meaning: "EF_CONSTRUCTION of the part large", fallback: "200" },
     memory: { placeholder: "BYTES", meaning: "the server's --memory", fallback: "1GiB" },
     vectors: { placeholder: "N", meaning: "number of images in the index", fallback: "60000" },
     queries: { placeholder: "N", meaning: "number of queries for images", fallback: "1000" },
@@ -56,7 +57,8 @@ async function compare(options: GivenOptions<keyof typeof help.options>): Promis
     if (runs("text")) await compareText(client, python, documents);
     if (runs("vectors")) await compareVectors(client, { python, count, queryCount, pid: server.pid });
     if (runs("writes")) await compareWrites(client, server.port, options.integer("seconds", 1, 3600));
-    if (part === "large") await measureLargeIndex(client, server, documents);
+    if (part === "large")
+      await measureLargeIndex(client, server, documents, options.integer("breadth", 1, 4096));
   } finally {
     client.disconnect();
     await children.stop();

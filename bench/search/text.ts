@@ -10,8 +10,8 @@ import type { PythonPeer } from "./python-peer";
 import { caughtUp } from "./writes";
 
 const QUERIES = 300;
-/** Both threads of a query need some thousands of runs until V8 has compiled their code. */
-const PASSES = { warming: 3, timed: 5 };
+/** The client and the server need some thousands of queries until V8 has compiled their code. */
+const PASSES = { first: 30, warming: 3, timed: 7 };
 const ADDED_AT_ONCE = 5000;
 
 /** Each has ten results at any size. `user` is a number. */
@@ -73,6 +73,8 @@ export async function compareText(client: Redis, python: string, documents: numb
     [tenth, documents],
   ] as const) {
     await grow(corpus, client, peer, range);
+    for (const query of range[0] > 0 ? [] : corpus.queries(PASSES.first * QUERIES, 2, tenth))
+      await client.call("FT.SEARCH", "i", query, "NOCONTENT", "DIALECT", 2);
     for (const words of [1, 2, 3]) {
       const [queries, others] = [corpus.queries(QUERIES, words, range[1]), [] as number[]];
       const own = await timeOf(

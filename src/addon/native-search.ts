@@ -1,5 +1,5 @@
-// Loads the search addon, and declares its interface (native/src/search). All calls are synchronous and may take long, so only the
-// threads of search/ make them. They throw errors for `asBasaltError`.
+// Loads the search addon, and declares its interface (native/src/search). All calls are synchronous and may take long, so the
+// node's own thread makes them only under a `limit`. They throw errors for `asBasaltError`.
 
 import type { ByteString } from "../base/index";
 import { addonPath, loadAddonFile } from "./native-addon";
@@ -50,8 +50,11 @@ export interface NativeDatabase {
     slop: number,
     isInOrder: boolean,
   ): Uint8Array;
-  /** Calls fail with SEARCH_TIMEOUT after this time, and with SEARCH_REFUSED if their result needs more memory. -1 ends the limits. */
-  limit(ms: number, bytes?: number): void;
+  /**
+   * Calls fail with SEARCH_TIMEOUT after this time, and with SEARCH_REFUSED if their result needs more memory. With `avoidsDisk`, the
+   * time also ends at a page that is neither in SQLite's cache nor in the system's. -1 ends the limits.
+   */
+  limit(ms: number, bytes?: number, avoidsDisk?: boolean): void;
 }
 
 export const NUMBER_TYPES = ["FLOAT32", "FLOAT16", "BFLOAT16", "INT8", "UINT8"] as const;
@@ -123,6 +126,8 @@ export interface SearchAddon {
   readonly Vectors: { new (options: VectorOptions): NativeVectors; new (handle: number): NativeVectorReader };
   /** `language` is the name of a Snowball stemmer. */
   stem(language: string, word: ByteString): ByteString;
+  /** All that the calling thread has read into SQLite's caches under a `limit` with `avoidsDisk`. */
+  bytesReadAvoidingDisk(): number;
 }
 
 /** Node keeps a loaded addon, but finding it again costs more than a short query. */

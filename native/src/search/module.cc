@@ -1,10 +1,11 @@
-// The search addon: SQLite, Snowball's stemmers and USearch, for src/search. All calls are synchronous, because they come from that
-// room's own threads. src/addon/native-search.ts declares the interface.
+// The search addon: SQLite, Snowball's stemmers and USearch, for src/search. All calls are synchronous.
+// src/addon/native-search.ts declares the interface.
 #include <libstemmer.h>
 
 #include <map>
 #include <memory>
 
+#include "search/text/checked-pages.h"
 #include "search/values.h"
 
 namespace basalt::search {
@@ -28,10 +29,13 @@ Napi::Value Stem(const Napi::CallbackInfo& info) {
   return TextOf(info.Env(), {reinterpret_cast<const char*>(stem), static_cast<size_t>(sb_stemmer_length(stemmer))});
 }
 
+Napi::Value BytesRead(const Napi::CallbackInfo& info) { return Napi::Number::New(info.Env(), BytesReadAvoidingDisk()); }
+
 Napi::Object Init(Napi::Env env, Napi::Object exports) {
   exports.Set("Database", DefineDatabase(env));
   exports.Set("Vectors", DefineVectors(env));
   exports.Set("stem", Napi::Function::New(env, Stem));
+  exports.Set("bytesReadAvoidingDisk", Napi::Function::New(env, BytesRead));
   return exports;
 }
 

@@ -60,8 +60,8 @@ function* askForHits(
   timeoutMs: number,
 ): Steps<FoundPage> {
   const answers = yield* ask(asking, { kind: "search", timeoutMs }, words);
-  const shards = answers.map(({ strings }) => {
-    const shard = decodeHits(strings[0]!);
+  const shards = answers.map(({ strings, hits }) => {
+    const shard = hits ?? decodeHits(strings[0]!);
     for (let at = 1; at < strings.length; at++) shard.hits[at - 1]!.content = strings[at]!;
     return shard;
   });
@@ -122,6 +122,10 @@ export class Aggregation implements FurtherRows {
     private readonly words: readonly ByteString[],
     private readonly request: AggregateRequest,
   ) {}
+
+  get bytes(): number {
+    return this.words.reduce((sum, { length }) => sum + length, 0);
+  }
 
   /** Without a cursor, these are all. */
   *first(): Steps<Uint8Array> {

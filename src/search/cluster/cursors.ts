@@ -2,7 +2,7 @@
 // it. Its id names that node, so any node can read it.
 
 import { assert } from "../../base/index";
-import type { ByteString, Scheduler, SeededRandom } from "../../base/index";
+import type { BasaltError, ByteString, Scheduler, SeededRandom } from "../../base/index";
 import type { Steps } from "../../kv/index";
 import { refusal } from "../language/words";
 import { MAX_ANSWER_BYTES, countOfLines, endOfLines } from "../results/lines";
@@ -24,6 +24,8 @@ export interface CursorOptions {
 /** The rows after those that a cursor has. */
 export interface FurtherRows {
   readonly isOver: boolean;
+  /** The memory of the query, which may have large parameters. */
+  readonly bytes: number;
   /** Reads pages until they have that many rows or bytes. If it throws, it can be called again. */
   next(rows: number, bytes: number): Steps<Uint8Array>;
 }
@@ -39,6 +41,10 @@ interface Cursor extends CursorOptions {
 /** 0 if the id does not tell it. */
 export function nodeOfCursor(id: number): number {
   return Math.floor(id / IDS_PER_NODE);
+}
+
+function tooManyCursors(): BasaltError {
+  return refusal("This node has too many cursors. Read them to their ends, or use FT.CURSOR DEL");
 }
 
 export class Cursors {
@@ -61,13 +67,13 @@ export class Cursors {
   /** Throws a refusal. */
   add(lines: Uint8Array, further: FurtherRows, options: CursorOptions): number {
     const { nodeId, random } = this.node;
-    if (this.all.size >= MAX_CURSORS || this.bytes + lines.length > this.maxBytes)
-      throw refusal("This node has too many cursors. Read them to their ends, or use FT.CURSOR DEL");
+    if (this.all.size >= MAX_CURSORS || this.bytes + lines.length + further.bytes > this.maxBytes)
+      throw tooManyCursors();
     let id: number;
     do id = (nodeId > MAX_NODE ? 0 : nodeId) * IDS_PER_NODE + random.between(1, IDS_PER_NODE - 1);
     while (this.all.has(id));
     this.all.set(id, { ...options, further, lines, at: 0, cancel: this.idleTimer(id, options) });
-    this.bytes += lines.length;
+    this.bytes += lines.length + further.bytes;
     return id;
   }
 
@@ -89,10 +95,13 @@ export class Cursors {
       if (this.all.has(id)) cursor.cancel = this.idleTimer(id, cursor);
     }
     const { lines, at, further } = cursor;
-    cursor.at = endOfLines(lines, at, cursor.count);
-    const isOver = count === 0 || (cursor.at === lines.length && further.isOver);
+    const end = endOfLines(lines, at, cursor.count);
+    cursor.at = end;
+    const isOver = count === 0 || (end === lines.length && further.isOver);
     if (isOver) this.delete(id);
-    return { lines: lines.subarray(at, cursor.at), cursor: isOver ? 0 : id };
+    // The copy frees the rows that were read.
+    else if (2 * end > lines.length) this.keep(id, cursor, new Uint8Array(lines.subarray(end)));
+    return { lines: lines.subarray(at, end), cursor: isOver ? 0 : id };
   }
 
   clear(): void {
@@ -104,7 +113,13 @@ export class Cursors {
     const rest = cursor.lines.subarray(cursor.at);
     const missing = cursor.count - countOfLines(rest, cursor.count);
     if (missing === 0 || cursor.further.isOver || rest.length >= ENOUGH_BYTES) return;
-    const lines = Buffer.concat([rest, yield* cursor.further.next(missing, ENOUGH_BYTES - rest.length)]);
+    // A cursor may exceed the limit by its last page. Then none reads further pages until there is room again.
+    const room = Math.min(ENOUGH_BYTES - rest.length, this.maxBytes - this.bytes);
+    if (room < 0 && rest.length === 0) throw tooManyCursors();
+    if (room >= 0) this.keep(id, cursor, Buffer.concat([rest, yield* cursor.further.next(missing, room)]));
+  }
+
+  private keep(id: number, cursor: Cursor, lines: Uint8Array): void {
     if (this.all.has(id)) this.bytes += lines.length - cursor.lines.length;
     Object.assign(cursor, { lines, at: 0 });
   }
@@ -117,7 +132,7 @@ export class Cursors {
     const cursor = this.all.get(id);
     if (cursor === undefined) return;
     cursor.cancel?.();
-    this.bytes -= cursor.lines.length;
+    this.bytes -= cursor.lines.length + cursor.further.bytes;
     this.all.delete(id);
   }
 }

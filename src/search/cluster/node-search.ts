@@ -77,24 +77,24 @@ export class NodeSearch {
       cursors,
       surroundings: { counts },
     } = this;
-    const { budget, figures: indexes, threadBytes, rebuildsTotal } = this.indexes;
+    const { claimedBytes, figures: indexes, threadBytes, rebuildsTotal } = this.indexes;
     return {
       ...{ ...counts, indexes, threadBytes, rebuildsTotal },
-      budgetBytes: budget.bytes,
+      budgetBytes: claimedBytes,
       cacheBytes: indexes.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0),
       resultBytes: counts.resultBytes + cursors.bytes,
       cursors: cursors.count,
     };
   }
 
-  /** Without an answer, the question should be asked again. */
-  serve({ head, strings }: Question, done: (answer: Answer | undefined) => void): void {
+  /** Without an answer, the question should be asked again. `isOwn`: this node asks. */
+  serve({ head, strings }: Question, done: (answer: Answer | undefined) => void, isOwn = false): void {
     const { options, indexes } = this;
     if (options.isStopped()) return done(undefined);
     if (head.kind === "cursor") return runSteps(options, answering(this.readCursor(head, strings), done));
     const site = options.placement.all.find(({ group }) => group === head.group);
     if (site === undefined) return done(undefined);
-    const run = new ShardRun(this.surroundings, site, head);
+    const run = new ShardRun(this.surroundings, site, head, isOwn);
     runSteps(options, answering(run.answer(indexes, strings), done));
   }
 
@@ -136,15 +136,16 @@ export class NodeSearch {
         );
       }
       if (node !== nodeId) return done(undefined);
-      let isOver = false;
+      let isOver = false as boolean;
+      let cancel: (() => void) | undefined = undefined;
       const end = (answer?: Answer): void => {
         if (isOver) return;
         isOver = true;
-        cancel();
+        cancel?.();
         done(answer);
       };
-      const cancel = scheduler.after(timeoutMs, end);
-      this.serve(question, end);
+      this.serve(question, end, true);
+      if (!isOver) cancel = scheduler.after(timeoutMs, end);
     };
   }
 
@@ -158,6 +159,7 @@ export class NodeSearch {
     client: { readonly hasLeft: boolean },
   ): Steps<readonly Answer[]> {
     const { placement, clock, level, scheduler, isStopped } = this.options;
+    const { kind, readable, isProfiled, wantsDefinition, knowsLists, page } = question;
     // Older nodes would not answer.
     if (level.isKnown && level.current < Level.search) throw noSuchIndex();
     // A very short limit is for the work of the shards. They need a moment to say that it is over.
@@ -167,7 +169,18 @@ export class NodeSearch {
       const sites = [...placement.all];
       const timeoutMs = Math.max(1, Math.ceil(endMs - clock.monotonicMs()));
       const asks = sites.map((site) => {
-        const head = { ...question, timeoutMs, group: site.group, isOnly: sites.length === 1 };
+        const [{ group }, isOnly] = [site, sites.length === 1];
+        const head = {
+          kind,
+          timeoutMs,
+          readable,
+          isProfiled,
+          wantsDefinition,
+          knowsLists,
+          page,
+          group,
+          isOnly,
+        };
         return this.ask(site.leader, { head, strings: words }, timeoutMs + RETRY_MS.most, site);
       });
       const isLeaderless = sites.some(({ leader }) => leader === 0);

@@ -5,6 +5,7 @@ import { streamService } from "../../dispatch/index";
 import type { StreamPart } from "../../dispatch/index";
 import type { KeyBorders } from "../../routing/index";
 import type { ListedIndex } from "../replicas/index-list";
+import type { Hits } from "../results/hits";
 
 export type QuestionKind = "search" | "aggregate" | "explain" | "info" | "tags" | "spellcheck";
 
@@ -49,6 +50,7 @@ export interface ShardAnswer {
 }
 
 export type Question = StreamPart<ShardQuestion | CursorQuestion>;
-export type Answer = StreamPart<ShardAnswer>;
+/** An answer that stays on its node may have `hits` in place of their string. */
+export type Answer = StreamPart<ShardAnswer> & { readonly hits?: Hits | undefined };
 
 export const SEARCH_SERVICE = streamService<ShardQuestion | CursorQuestion, ShardAnswer>("search");

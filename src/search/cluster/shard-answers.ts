@@ -9,6 +9,7 @@ import type { Reader, Site, Steps } from "../../kv/index";
 import { packStrings } from "../../storage/index";
 import type { Field } from "../language/definition";
 import { parseSearch } from "../language/requests";
+import type { SearchRequest } from "../language/requests";
 import { decodeJson, encodeJson } from "../language/values";
 import { isSearchError, timeout, tooMuchMemory } from "../language/words";
 import type { Loaded } from "../query/aggregation-rows";
@@ -23,7 +24,8 @@ import type { ShardIndex } from "../replicas/shard-index";
 import type { ShardView } from "../replicas/shard-view";
 import { indexedValue } from "../replicas/surroundings";
 import type { DocumentSource, SearchSurroundings } from "../replicas/surroundings";
-import { decodeHits } from "../results/hits";
+import { decodeHits, encodeHits } from "../results/hits";
+import type { Hits } from "../results/hits";
 import { MAX_ANSWER_BYTES, bufferOf, endOfLines, linesIn, tooLarge } from "../results/lines";
 import type { PageRequest } from "../results/paging";
 import type { Lines } from "../results/pipeline";
@@ -62,11 +64,14 @@ export class ShardRun {
   private readonly turn: ShardTurn;
   /** Of the contents that it holds. */
   private bytes = 0;
+  private hits: Hits | undefined;
 
+  /** `isOwn`: this node has asked. */
   constructor(
     private readonly surroundings: AnswerSurroundings,
     private readonly site: Site,
     private readonly question: ShardQuestion,
+    private readonly isOwn: boolean,
   ) {
     this.endMs = surroundings.clock.monotonicMs() + question.timeoutMs;
     this.turn = new ShardTurn(surroundings, site, () => this.leftMs);
@@ -147,7 +152,7 @@ export class ShardRun {
         question.kind === "info" ? this.info(index, latest, query) : this.run(index, query, reader),
       );
       const isListed = question.kind === "info" || question.wantsDefinition === true;
-      return { head: { index: listed.id, owned, ...(isListed && { listed }) }, strings };
+      return { head: { index: listed.id, owned, ...(isListed && { listed }) }, strings, hits: this.hits };
     } catch (error) {
       if (!isSearchError(error)) throw error;
       return this.failed(error, index, life)
@@ -170,8 +175,7 @@ export class ShardRun {
     const { thread } = index.place;
     const { kind, page, knowsLists } = this.question;
     const documents = (): DocumentSource => this.surroundings.documentsOf(reader, index.definition);
-    if (kind === "search")
-      return yield* this.withContents(index, yield* job(thread, kind, query), query, documents);
+    if (kind === "search") return yield* this.search(index, query, documents);
     if (kind === "spellcheck") {
       // The job must begin before the next update, so this cannot wait for the disk.
       const row = this.surroundings.storage.get(this.site.group, DICTIONARIES_ROW, "anywhere");
@@ -226,22 +230,44 @@ export class ShardRun {
     this.bytes = 0;
   }
 
-  private *withContents(
-    { definition, place }: ShardIndex,
-    encoded: ByteString,
+  private *search(
+    index: ShardIndex,
     query: QueryJob,
     documents: () => DocumentSource,
   ): Steps<readonly ByteString[]> {
+    const { thread } = index.place;
     const request = parseSearch(query.words);
-    const { returned, withPayloads, offset, highlight, summary } = request;
-    if (returned?.length === 0 && withPayloads !== true) return [encoded];
-    const found = decodeHits(encoded);
-    const reader = new HitContents(definition, request, found, documents(), this.count);
+    const hits = thread.searchAtOnce(query, request) ?? (yield* job(thread, "search", query));
+    const hasContents = request.returned?.length !== 0 || request.withPayloads === true;
+    const contents = hasContents
+      ? yield* this.contents(
+          index,
+          typeof hits === "string" ? decodeHits(hits) : hits,
+          query,
+          request,
+          documents(),
+        )
+      : [];
+    if (typeof hits === "string") return [hits, ...contents];
+    if (!this.isOwn) return [encodeHits(hits), ...contents];
+    this.hits = hits;
+    return ["", ...contents];
+  }
+
+  private *contents(
+    { definition, place }: ShardIndex,
+    found: Hits,
+    query: QueryJob,
+    request: SearchRequest,
+    documents: DocumentSource,
+  ): Steps<readonly ByteString[]> {
+    const { offset, highlight, summary } = request;
+    const reader = new HitContents(definition, request, found, documents, this.count);
     yield* reader.read(this.question.isOnly && found.nearest === undefined ? offset : 0);
     let { contents } = reader;
     if ((highlight ?? summary) !== undefined)
       contents = yield* job(place.thread, "decorate", { ...query, timeoutMs: this.leftMs, contents });
-    return [encoded, ...contents.map((pairs, at) => packStrings([reader.payloads[at]!, ...pairs.flat()]))];
+    return contents.map((pairs, at) => packStrings([reader.payloads[at]!, ...pairs.flat()]));
   }
 
   /** Reads the properties that the index lacks, and lets the thread finish the rows part by part. */

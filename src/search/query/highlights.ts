@@ -2,11 +2,13 @@
 
 import type { ByteString } from "../../base/index";
 import type { Definition } from "../language/definition";
+import { knownField } from "../language/field-conditions";
 import { termsOf } from "../language/query";
 import type { Query } from "../language/query";
 import type { Highlight, SearchRequest, Summary } from "../language/requests";
 import { soundOf, stemOf } from "../language/text";
 import { placedWords } from "../language/tokenizer";
+import { refusal } from "../language/words";
 import { MAX_ANSWER_BYTES, tooLarge } from "../results/lines";
 import { matcherOf } from "./term-search";
 
@@ -107,4 +109,13 @@ function passagesOf(words: readonly Word[], { length, count }: Summary): readonl
     const margin = (length - (end - first)) >> 1;
     return [Math.max(to, first - margin), (to = Math.min(end + margin, best[at + 1]?.[0] ?? words.length))];
   });
+}
+
+/** Throws a refusal if the index cannot serve the HIGHLIGHT or SUMMARIZE of the request. */
+export function checkDecoration(definition: Definition, { highlight, summary }: SearchRequest): void {
+  if (highlight === undefined && summary === undefined) return;
+  const forbidding = definition.options.find((option) => option === "NOHL" || option === "NOOFFSETS");
+  if (forbidding !== undefined) throw refusal(`An index with ${forbidding} has no HIGHLIGHT or SUMMARIZE`);
+  for (const name of [...(highlight?.fields ?? []), ...(summary?.fields ?? [])])
+    knownField(definition, name, "TEXT");
 }

@@ -4,7 +4,7 @@ import type { Field } from "../language/definition";
 import { knownField } from "../language/field-conditions";
 import type { SearchRequest } from "../language/requests";
 import { refusal, shown } from "../language/words";
-import { byDistance, orderOf } from "../results/hits";
+import { byDistance, firstOf, orderOf } from "../results/hits";
 import type { Hit, Hits } from "../results/hits";
 import { hasSortEntries, sortValueOf } from "../store/entries";
 import { among, filtered } from "./matches";
@@ -60,6 +60,7 @@ function firstHits(run: QueryRun, request: SearchRequest, field: Field | undefin
   // Many matches may have the score of the last wanted one, as all do for a tag. The first of these are found in the order of the keys.
   const lowest = highest(run.matches.scores, wanted);
   const best = atLeast(run.matches, lowest);
+  if (best.ids.length <= 2 * wanted) return firstOf(hitsOf(best), wanted, order);
   const better = hitsOf(filtered(best, (_, at) => best.scores[at]! > lowest)).sort(order);
   const matches = better.length === 0 ? best : filtered(best, (_, at) => best.scores[at] === lowest);
   const ties = {
@@ -88,6 +89,7 @@ function hitsFor(
       field === undefined
         ? distanceOf(sortName, ids[at]!)
         : sortValueOf(store.definition, field, contents!.next().value![field.number]!),
+    content: "",
   }));
 }
 

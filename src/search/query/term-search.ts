@@ -166,9 +166,13 @@ export class TermSearch {
       lookups.some((each) => each.variants & variant),
     );
     const isOkapi = scorer === "BM25" || scorer === "BM25STD";
+    // A word without other forms has the same tokens in all variants.
+    const areAlike = lookups.every((each) => each.variants === lookups[0]!.variants);
+    let count: number | undefined;
     const rarityOf = (variant: number): number => {
       if (scorer === "DISMAX" || scorer === "DOCSCORE") return 1;
-      const count = this.documentsOf(lookups.filter((each) => each.variants & variant));
+      if (count === undefined || !areAlike)
+        count = this.documentsOf(lookups.filter((each) => each.variants & variant));
       return isOkapi
         ? (K1 + 1) * Math.log(1 + (documents - count + 0.5) / (count + 0.5))
         : Math.log2(1 + documents / count);

@@ -85,6 +85,14 @@ export class NodeIndexes {
     return this.surroundings.counts.rebuildsTotal;
   }
 
+  /** The memory that search takes from the hot rows: its budget, and the lists of its vectors. */
+  get claimedBytes(): number {
+    let { bytes } = this.budget;
+    for (const { open } of this.groups.values())
+      for (const { feed } of open.values()) bytes += feed.status.vectorMemoryBytes;
+    return bytes;
+  }
+
   get threadBytes(): number {
     return this.threads.heaps.reduce((sum, bytes) => sum + bytes, 0);
   }
@@ -122,7 +130,7 @@ export class NodeIndexes {
       for (const index of group.open.values()) index.tick();
       this.pace(evaluator);
     }
-    this.options.memory?.lend(this.threads.all.some(({ stores }) => stores > 0) ? this.budget.bytes : 0);
+    this.options.memory?.lend(this.threads.all.some(({ stores }) => stores > 0) ? this.claimedBytes : 0);
   }
 
   /** The indexes of a replica, as it has applied their list. */

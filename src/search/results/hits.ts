@@ -64,7 +64,7 @@ export function orderOf({ sort }: SearchRequest): Order {
 /** The requested page of all shards' results. */
 export function pageOf(shards: readonly Hits[], request: SearchRequest): Hits {
   const { nearest, distances } = shards[0]!;
-  const all = shards.flatMap(({ hits }) => hits);
+  const all = ([] as Hit[]).concat(...shards.map(({ hits }) => hits));
   const hits = nearest === undefined ? all : all.sort(byDistance).slice(0, nearest);
   if (nearest === undefined || request.sort !== undefined) hits.sort(orderOf(request));
   const total = nearest === undefined ? shards.reduce((sum, each) => sum + each.total, 0) : hits.length;

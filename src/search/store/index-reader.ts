@@ -41,6 +41,8 @@ export interface Snapshot {
   /** A connection within a read transaction. */
   readonly database: number;
   readonly vectors: readonly (readonly [field: number, handle: number])[];
+  /** The connection is the store's own, and its reader must not wait for the disk. */
+  readonly isBorrowed?: true;
 }
 
 /** The scoring of tokens that only select. */

@@ -47,6 +47,8 @@ export interface StoreOptions {
 
 export interface StoreSizes {
   readonly memoryBytes: number;
+  /** The part of `memoryBytes` that lists vectors and the nodes of graphs. It cannot be given back. */
+  readonly vectorMemoryBytes: number;
   readonly diskBytes: number;
   /** The part of `diskBytes` that vectors and graphs take. */
   readonly vectorBytes: number;
@@ -113,8 +115,9 @@ export class IndexStore extends IndexReader implements Tables {
   get sizes(): StoreSizes {
     const all = [...this.vectorFields.values()].map(({ figures }) => figures);
     const vectorBytes = all.reduce((sum, { diskBytes }) => sum + diskBytes, 0);
-    const memoryBytes = all.reduce((sum, each) => sum + each.memoryBytes, this.cachedBytes);
-    return { memoryBytes, diskBytes: this.file.bytes + vectorBytes, vectorBytes };
+    const vectorMemoryBytes = all.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0);
+    const memoryBytes = this.cachedBytes + vectorMemoryBytes;
+    return { memoryBytes, vectorMemoryBytes, diskBytes: this.file.bytes + vectorBytes, vectorBytes };
   }
 
   dueKeys(nowMs: number, most: number): readonly ByteString[] {

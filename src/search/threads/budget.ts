@@ -6,7 +6,8 @@
 //   queries on the threads                   128 MiB              one query may take all of it
 //   contents of results on the node          128 MiB              these two are free again when the queries end
 //
-// Vectors and graphs are mapped files. The system keeps as much of them in memory as it can spare.
+// Vectors and graphs are mapped files. The system keeps as much of them in memory as it can spare. Their lists in memory are borrowed from
+// the hot rows in addition (replicas/node-indexes.ts).
 
 import { availableParallelism } from "node:os";
 

@@ -9,9 +9,9 @@ import { knownField } from "../language/field-conditions";
 import type { Query, Synonyms } from "../language/query";
 import { parseQuery } from "../language/query-parser";
 import { parseAggregate, parseSearch, parseSpellCheck } from "../language/requests";
-import type { QueryOptions } from "../language/requests";
+import type { QueryOptions, SearchRequest } from "../language/requests";
 import { refusal, timeout } from "../language/words";
-import { decorator } from "../query/highlights";
+import { checkDecoration, decorator } from "../query/highlights";
 import { QueryRun, plainRun, visibleCounter } from "../query/query-run";
 import { bestHits } from "../query/ranking";
 import { aggregated, reduced } from "../query/shard-aggregation";
@@ -22,6 +22,7 @@ import { TermSearch } from "../query/term-search";
 import type { Guard } from "../query/vector-search";
 import type { Visibility } from "../query/visibility";
 import { encodeHits } from "../results/hits";
+import type { Hits } from "../results/hits";
 import { MAX_ANSWER_BYTES, tooLarge } from "../results/lines";
 import { Pipeline } from "../results/pipeline";
 import type { Lines } from "../results/pipeline";
@@ -42,7 +43,7 @@ export interface Timed {
   /** The words of the command after the name of the index. */
   readonly words: readonly ByteString[];
   readonly timeoutMs: number;
-  /** A slow job is repeated on a spare thread, which reads this in place of the store. */
+  /** A spare thread or the node's own thread reads this in place of the store. */
   readonly snapshot?: Snapshot | undefined;
 }
 
@@ -150,6 +151,15 @@ export class Engine {
     });
   }
 
+  /** For short queries on the node's thread. It is valid until the store changes, and only while this thread has no job. */
+  lend({ store }: Handle): Snapshot {
+    return this.stores.write(store, (own) => {
+      own.commit();
+      const { definition, state, database } = own;
+      return { definition, state, database: database.handle(), vectors: [], isBorrowed: true };
+    });
+  }
+
   release({ database }: Pick<Snapshot, "database">): void {
     const release = this.lent.get(database);
     this.lent.delete(database);
@@ -214,25 +224,16 @@ export class Engine {
   /** Returns the encoded hits. */
   search(job: QueryJob): ByteString {
     const request = parseSearch(job.words);
-    return this.querying(job, request, (store, query, guard) => {
-      const forbidding = store.definition.options.find(
-        (option) => option === "NOHL" || option === "NOOFFSETS",
-      );
-      if (forbidding !== undefined && (request.highlight ?? request.summary) !== undefined)
-        throw refusal(`An index with ${forbidding} has no HIGHLIGHT or SUMMARIZE`);
-      for (const name of [request.highlight, request.summary].flatMap((option) => option?.fields ?? []))
-        knownField(store.definition, name, "TEXT");
-      const ranksByScore = request.sort === undefined && query.nearest === undefined && request.count > 0;
-      const scorer = ranksByScore || request.withScores === true ? request.scorer : undefined;
-      const found = bestHits(new QueryRun(store, query, job, scorer, guard, profilerFor(job)), request);
-      // A longer string might not be possible at all.
-      if (
-        found.hits.reduce((sum, { key, sortValue }) => sum + key.length + bytesIn(sortValue), 0) >
-        MAX_ANSWER_BYTES
-      )
-        throw tooLarge();
-      return encodeHits(found);
-    });
+    return this.querying(job, request, (store, query, guard) =>
+      encodeHits(hitsIn(store, query, guard, job, request)),
+    );
+  }
+
+  /** The same on the node's thread, which has parsed the request, and needs no encoding. */
+  searchHere(job: QueryJob & { readonly request: SearchRequest }): Hits {
+    return this.querying(job, job.request, (store, query, guard) =>
+      hitsIn(store, query, guard, job, job.request),
+    );
   }
 
   aggregate(job: QueryJob & AggregationJob): ShardRows {
@@ -285,11 +286,11 @@ export class Engine {
 
   private timed<Result>(job: QueryJob, run: (store: IndexReader, guard: Guard) => Result): Result {
     const limited = (reader: IndexReader, ms: number): Result => {
-      reader.database.limit(Math.max(0, ms), this.budget.workBytes);
+      reader.database.limit(Math.max(0, ms), this.budget.workBytes, job.snapshot?.isBorrowed);
       try {
         const result = run(reader, this.guard(ms));
         // The node makes one string of it.
-        if (bytesIn(result) > MAX_ANSWER_BYTES) throw tooLarge();
+        if (job.snapshot?.isBorrowed !== true && bytesIn(result) > MAX_ANSWER_BYTES) throw tooLarge();
         return result;
       } finally {
         reader.database.limit(-1);
@@ -337,6 +338,17 @@ export class Engine {
     };
     return { check, leftMs: () => Math.max(0, startMs + ms - performance.now()) };
   }
+}
+
+function hitsIn(store: IndexReader, query: Query, guard: Guard, job: QueryJob, request: SearchRequest): Hits {
+  checkDecoration(store.definition, request);
+  const ranksByScore = request.sort === undefined && query.nearest === undefined && request.count > 0;
+  const scorer = ranksByScore || request.withScores === true ? request.scorer : undefined;
+  const found = bestHits(new QueryRun(store, query, job, scorer, guard, profilerFor(job)), request);
+  const bytes = found.hits.reduce((sum, { key, sortValue }) => sum + key.length + bytesIn(sortValue), 0);
+  // A longer string might not be possible at all.
+  if (bytes > MAX_ANSWER_BYTES) throw tooLarge();
+  return found;
 }
 
 function statusOf(store: IndexStore, { keptFreeBytes }: Writing): StoreStatus {

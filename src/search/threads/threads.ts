@@ -5,10 +5,14 @@ import { join } from "node:path";
 import { Worker } from "node:worker_threads";
 import { RingQueue, errorText } from "../../base/index";
 import type { Scheduler } from "../../base/index";
+import type { SearchRequest } from "../language/requests";
+import type { Hits } from "../results/hits";
 import type { SearchBudget } from "./budget";
 import { Engine, runJob } from "./engine";
-import type { InputOf, JobName, Outcome, OutputOf, Slow } from "./engine";
+import type { InputOf, JobName, Outcome, OutputOf, QueryJob, Slow } from "./engine";
 import type { HeapPlace } from "./heap-watch";
+import { ShortQueries } from "./short-queries";
+import type { Borrow } from "./short-queries";
 
 const MIB = 1024 * 1024;
 const TURN_MS = 50;
@@ -69,6 +73,9 @@ export abstract class SearchThread {
       done(outcome as Outcome<OutputOf<Name>>);
     });
   }
+
+  /** The hits of a query, if the caller's thread can find them in a moment. */
+  abstract searchAtOnce(job: QueryJob, request: SearchRequest): Hits | undefined;
 
   protected abstract post(name: JobName, input: object, done: Done): void;
 
@@ -136,12 +143,22 @@ class WorkerThread extends SearchThread {
   constructor(
     private readonly own: EngineWorker,
     private readonly spares: readonly EngineWorker[],
+    private readonly shortQueries: ShortQueries,
   ) {
     super();
   }
 
+  searchAtOnce(job: QueryJob, request: SearchRequest): Hits | undefined {
+    return this.own.waiting.length > 0 ? undefined : this.shortQueries.search(job, request, this.borrow);
+  }
+
+  private readonly borrow: Borrow = (store, done) =>
+    // After a failure, the query that follows finds the store closed, and reports that.
+    this.call("lend", { store }, (outcome) => "output" in outcome && done(outcome.output));
+
   protected post(name: JobName, input: object, done: Done): void {
     const { own, spares } = this;
+    this.shortQueries.notice(name, input);
     const sentMs = Number(process.hrtime.bigint() / 1_000_000n);
     own.post(name, input, sentMs, (first) => {
       if (!("snapshot" in first)) return done(first);
@@ -169,6 +186,10 @@ class InlineThread extends SearchThread {
     super();
   }
 
+  searchAtOnce(): undefined {
+    return undefined;
+  }
+
   protected post(name: JobName, input: object, done: Done): void {
     const outcome = runJob(this.engine, name, input);
     this.scheduler.after(0, () => done(outcome as Outcome<unknown>));
@@ -187,8 +208,9 @@ export function workerThreads(budget: SearchBudget): SearchThreads {
     (_, own) =>
       new EngineWorker({ budget, place: { heaps, own }, turnMs: own < threads ? TURN_MS : Infinity }),
   );
+  const shortQueries = new ShortQueries(budget);
   return {
-    all: workers.slice(0, threads).map((own) => new WorkerThread(own, workers.slice(threads))),
+    all: workers.slice(0, threads).map((own) => new WorkerThread(own, workers.slice(threads), shortQueries)),
     heaps,
   };
 }

@@ -105,6 +105,17 @@ describe("one node", () => {
     expect(await recall()).toBeGreaterThan(0.95);
   });
 
+  test("a repeated query has the same reply on the node's thread, and sees each write", async () => {
+    for (let n = 5000; n < 5020; n++) {
+      await client.send("HSET", "d:1", "n", n);
+      for (let run = 0; run < 10; run++)
+        expect(
+          await client.send(..."FT.SEARCH i @n>=2999 SORTBY n DESC RETURN 1 n DIALECT 2".split(" ")),
+        ).toEqual([2, "d:1", ["n", String(n)], "d:2999", ["n", "2999"]]);
+    }
+    await client.send("HSET", "d:1", "n", 1);
+  });
+
   test("a slow query ends with its timeout, and other clients write and search meanwhile", async () => {
     const other = await RedisClient.connect(server.redisPort);
     const query = Array<string>(50_000).fill("@n:[0 inf]").join("|");

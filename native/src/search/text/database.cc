@@ -9,7 +9,7 @@ namespace basalt::search {
 namespace {
 
 constexpr int kStepsPerCheck = 10'000;
-/** What a value of a result takes while it is collected and passed on. */
+/** The memory of one value of a result while it is collected and passed on, without its text. */
 constexpr size_t kBytesPerValue = 32;
 
 std::vector<std::string> TextsOf(Napi::Value list) {
@@ -57,9 +57,12 @@ class Database : public Napi::ObjectWrap<Database> {
     const bool is_done = Each(BytesOf(info[0]), info[1], [&](sqlite3_stmt* statement, int column) {
       if (sqlite3_column_type(statement, column) < SQLITE_TEXT) {
         values.Set(count++, sqlite3_column_double(statement, column));
+        return size_t{0};
       } else {
         const auto* bytes = static_cast<const char*>(sqlite3_column_blob(statement, column));
-        values.Set(count++, TextOf(env, {bytes, static_cast<size_t>(sqlite3_column_bytes(statement, column))}));
+        const size_t size = sqlite3_column_bytes(statement, column);
+        values.Set(count++, TextOf(env, {bytes, size}));
+        return size;
       }
     });
     return is_done ? values : Napi::Value();
@@ -67,7 +70,10 @@ class Database : public Napi::ObjectWrap<Database> {
 
   Napi::Value Numbers(const Napi::CallbackInfo& info) {
     std::vector<double> numbers;
-    const auto take = [&](sqlite3_stmt* statement, int at) { numbers.push_back(sqlite3_column_double(statement, at)); };
+    const auto take = [&](sqlite3_stmt* statement, int at) {
+      numbers.push_back(sqlite3_column_double(statement, at));
+      return size_t{0};
+    };
     return Each(BytesOf(info[0]), info[1], take) ? ArrayOf(info.Env(), numbers) : Napi::Value();
   }
 
@@ -91,12 +97,12 @@ class Database : public Napi::ObjectWrap<Database> {
 
   Napi::Value Matches(const Napi::CallbackInfo& info) {
     const Napi::Env env = info.Env();
-    if (!IsOpen(env)) return {};
+    if (!MayRead(env)) return {};
     const std::vector<std::string> tokens = TextsOf(info[0]);
     const std::span<const double> given = NumbersOf(info[1]);
     constexpr size_t kHead = 5;
     const size_t variants = given.size() < kHead ? 0 : given[0];
-    if (given.size() != kHead + variants * (1 + tokens.size())) return Fail(env, {"the scoring does not fit its tokens"});
+    if (variants > kMostVariants || given.size() != kHead + variants * (1 + tokens.size())) return Fail(env, {"the scoring does not fit its tokens"});
     const Scoring scoring{given.subspan(kHead, variants), given.subspan(kHead + variants), given[1], given[2], given[3], given[4] != 0};
     const Candidates candidates = info[2].IsTypedArray() ? Candidates(NumbersOf(info[2])) : std::nullopt;
     PostingReader reader(*connection_);
@@ -124,6 +130,7 @@ class Database : public Napi::ObjectWrap<Database> {
   void Limit(const Napi::CallbackInfo& info) {
     if (connection_) connection_->deadline = Deadline(NumberOf(info[0]));
     most_values_ = info[1].IsNumber() ? NumberOf(info[1]) / kBytesPerValue : SIZE_MAX;
+    AvoidDisk(info[2].ToBoolean());
   }
 
   void Close(const Napi::CallbackInfo&) {
@@ -132,11 +139,11 @@ class Database : public Napi::ObjectWrap<Database> {
   }
 
  private:
-  /** Runs the statement once for each set of its parameters, and passes on all columns of all rows. */
+  /** Runs the statement once for each set of its parameters, and passes on all columns of all rows. `take` returns the bytes of a text. */
   template <typename Take>
   bool Each(const std::string& sql, Napi::Value parameters, Take take) {
     const Napi::Env env = parameters.Env();
-    if (!IsOpen(env)) return false;
+    if (!MayRead(env)) return false;
     sqlite3_stmt* statement = connection_->Prepared(sql);
     if (statement == nullptr) return Succeeds(env, connection_->LastFailure());
     const size_t width = sqlite3_bind_parameter_count(statement);
@@ -154,7 +161,7 @@ class Database : public Napi::ObjectWrap<Database> {
       }
       int status;
       while ((status = sqlite3_step(statement)) == SQLITE_ROW && (taken += columns) <= most_values_) {
-        for (int column = 0; column < columns; column++) take(statement, column);
+        for (int column = 0; column < columns; column++) taken += take(statement, column) / kBytesPerValue;
       }
       if (status != SQLITE_DONE) Fail(env, status == SQLITE_ROW ? kTooManyValues : connection_->LastFailure());
       sqlite3_reset(statement);
@@ -184,6 +191,9 @@ class Database : public Napi::ObjectWrap<Database> {
   }
 
   bool IsOpen(Napi::Env env) const { return Succeeds(env, connection_ ? Failure() : kClosed); }
+
+  /** SQLite looks at the deadline only within a long statement. */
+  bool MayRead(Napi::Env env) const { return IsOpen(env) && Succeeds(env, connection_->deadline.IsOver() ? kTimeout : Failure()); }
 
   std::shared_ptr<Connection> connection_;
   PostingWriter writer_;

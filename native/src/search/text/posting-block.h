@@ -35,7 +35,12 @@ class VarintReader {
   bool IsDamaged() const { return is_damaged_; }
 
   uint64_t Next() {
-    if (at_ != end_ && static_cast<uint8_t>(*at_) < 0x80) [[likely]] return *at_++;
+    // Numbers of one and of two bytes alternate at random, so no branch tells them apart.
+    if (end_ - at_ >= 2 && (at_[0] & at_[1] & 0x80) == 0) [[likely]] {
+      const uint32_t first = static_cast<uint8_t>(at_[0]), second = static_cast<uint8_t>(at_[1]), has_second = first >> 7;
+      at_ += 1 + has_second;
+      return (first & 0x7f) | (second << 7 & -has_second);
+    }
     uint64_t number = 0;
     for (int shift = 0; at_ != end_ && shift < 64; shift += 7) {
       const uint8_t byte = *at_++;

@@ -1,6 +1,7 @@
 #include "search/text/posting-reader.h"
 
 #include <algorithm>
+#include <array>
 
 namespace basalt::search {
 namespace {
@@ -49,16 +50,42 @@ void MergeRuns(std::vector<Occurring>& postings, std::vector<size_t> ends) {
   }
 }
 
+/** Each posting writes the score of its document so far. That is cheaper than a branch for the last one, which cannot be predicted. */
+template <size_t kVariants>
+void ScoreVariants(std::span<const Occurring> postings, const Scoring scoring, double* ids, double* scores) {
+  std::array<double, kVariants> frequencies{};
+  uint64_t id = 0;
+  ptrdiff_t at = -1;
+  for (const Occurring& posting : postings) {
+    const bool is_same = at >= 0 && posting.id == id;
+    at += !is_same;
+    id = posting.id;
+    const double damping = scoring.constant + scoring.slope * std::max<int>(posting.length, 1);
+    double score = 0;
+    for (size_t variant = 0; variant != kVariants; variant++) {
+      const double weight = scoring.weights[posting.token * kVariants + variant];
+      double& frequency = frequencies[variant];
+      frequency *= is_same;
+      if (scoring.ignores_frequency) frequency = weight >= 0 ? 1 : frequency;
+      else frequency += (weight + std::abs(weight)) / 2 * posting.frequency;
+      score += scoring.rarities[variant] * frequency / (scoring.saturation * frequency + damping);
+    }
+    ids[at] = static_cast<int64_t>(id);
+    scores[at] = score;
+  }
+}
+
 }  // namespace
 
 PostingReader::PostingReader(Connection& connection)
     : connection_(connection),
-      term_(connection, "SELECT after, tail FROM terms WHERE token = ?", failure_),
+      term_(connection, "SELECT after, tail, documents FROM terms WHERE token = ?", failure_),
       blocks_(connection, "SELECT last, postings FROM blocks WHERE token = ? AND last >= ? ORDER BY last", failure_) {}
 
-template <bool kWithPositions, typename Visit>
-void PostingReader::Each(std::string_view token, Candidates candidates, Visit visit) {
+template <bool kWithPositions, typename Expect, typename Visit>
+void PostingReader::Each(std::string_view token, Candidates candidates, Expect expect, Visit visit) {
   if ((candidates && candidates->empty()) || !term_.Run(token)) return;
+  expect(term_.Number(2));
   const uint64_t after = term_.Number(0);
   const std::span<const double> ids = candidates.value_or(std::span<const double>());
   size_t next = 0;
@@ -105,7 +132,11 @@ std::vector<Occurring> PostingReader::Find(std::span<const std::string> tokens, 
   std::vector<size_t> ends;
   for (uint32_t token = 0; token < tokens.size() && !failure_; token++) {
     const size_t start = postings.size();
-    Each<false>(tokens[token], candidates, [&](const Posting& posting, size_t) {
+    const auto expect = [&](size_t count) {
+      if (!candidates && start + count > most) failure_ = kTooManyValues;
+      else if (!candidates && start + count > postings.capacity()) postings.reserve(std::min(most, 2 * start + count + count / 2));
+    };
+    Each<false>(tokens[token], candidates, expect, [&](const Posting& posting, size_t) {
       const auto capped = [](uint32_t number) { return static_cast<uint16_t>(std::min<uint32_t>(number, UINT16_MAX)); };
       if (postings.size() < most) postings.push_back({posting.id, token, capped(posting.frequency), capped(posting.length)});
       else failure_ = kTooManyValues;
@@ -121,7 +152,7 @@ void PostingReader::MarkClose(std::span<const std::vector<std::string>> groups, 
   std::vector<std::vector<Place>> places(groups.size());
   for (size_t group = 0; group < groups.size(); group++) {
     for (const std::string& token : groups[group]) {
-      Each<true>(token, candidates, [&](const Posting& posting, size_t candidate) {
+      Each<true>(token, candidates, [](size_t) {}, [&](const Posting& posting, size_t candidate) {
         for (VarintReader positions(posting.positions); !positions.IsOver();) places[group].emplace_back(candidate, positions.Next());
       });
     }
@@ -140,25 +171,9 @@ void PostingReader::MarkClose(std::span<const std::vector<std::string>> groups, 
   }
 }
 
-size_t Score(std::span<const Occurring> postings, const Scoring& scoring, double* ids, double* scores) {
-  const size_t variants = scoring.rarities.size();
-  size_t count = 0;
-  for (size_t at = 0, end = 0; at < postings.size(); at = end) {
-    for (end = at + 1; end < postings.size() && postings[end].id == postings[at].id;) end++;
-    const double damping = scoring.constant + scoring.slope * std::max<int>(postings[at].length, 1);
-    double score = 0;
-    for (size_t variant = 0; variant < variants; variant++) {
-      double frequency = 0;
-      for (size_t each = at; each < end; each++) {
-        const double weight = scoring.weights[postings[each].token * variants + variant];
-        if (weight >= 0) frequency = scoring.ignores_frequency ? 1 : frequency + weight * postings[each].frequency;
-      }
-      score += scoring.rarities[variant] * frequency / (scoring.saturation * frequency + damping);
-    }
-    ids[count] = static_cast<int64_t>(postings[at].id);
-    scores[count++] = score;
-  }
-  return count;
+void Score(std::span<const Occurring> postings, const Scoring& scoring, double* ids, double* scores) {
+  constexpr std::array kByVariants{ScoreVariants<0>, ScoreVariants<1>, ScoreVariants<2>, ScoreVariants<kMostVariants>};
+  kByVariants[scoring.rarities.size()](postings, scoring, ids, scores);
 }
 
 }  // namespace basalt::search

@@ -12,6 +12,8 @@ namespace basalt::search {
 /** Rising ids. Without a value, all documents are candidates. */
 using Candidates = std::optional<std::span<const double>>;
 
+constexpr size_t kMostVariants = 3;
+
 /** A score is the sum, over the variants, of  rarity × f / (saturation × f + constant + slope × length),  where f is the frequency. */
 struct Scoring {
   std::span<const double> rarities;
@@ -48,9 +50,9 @@ class PostingReader {
   void MarkClose(std::span<const std::vector<std::string>> groups, std::span<const double> candidates, double slop, bool is_in_order, uint8_t* marks);
 
  private:
-  /** `visit` also gets the place of the posting among the candidates. */
-  template <bool kWithPositions, typename Visit>
-  void Each(std::string_view token, Candidates candidates, Visit visit);
+  /** `expect` first gets the number of all postings of the token. `visit` also gets the place of each among the candidates. */
+  template <bool kWithPositions, typename Expect, typename Visit>
+  void Each(std::string_view token, Candidates candidates, Expect expect, Visit visit);
 
   Connection& connection_;
   Failure failure_;
@@ -58,7 +60,7 @@ class PostingReader {
   size_t blocks_read_ = 0;
 };
 
-/** Writes each id once, with its score. Returns how many these are. */
-size_t Score(std::span<const Occurring> postings, const Scoring& scoring, double* ids, double* scores);
+/** Writes each id once, with its score. */
+void Score(std::span<const Occurring> postings, const Scoring& scoring, double* ids, double* scores);
 
 }  // namespace basalt::search

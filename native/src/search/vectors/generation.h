@@ -7,7 +7,7 @@
 
 namespace basalt::search {
 
-/** What a query sees: the first `count` vectors, without those that the first `removals` calls have removed. */
+/** The vectors that a query sees: the first `count` vectors, without those that the first `removals` calls have removed. */
 struct Moment {
   size_t count;
   uint64_t removals;
