@@ -11,7 +11,7 @@ import { serverKinds } from "../servers/index";
 import type { ServerKind } from "../servers/index";
 import { COMPARISON_NAMES, comparisons } from "../shards/comparisons";
 import type { Side } from "../shards/comparisons";
-import { startClusters, warmUp } from "../shards/preparation";
+import { startClusters } from "../shards/preparation";
 import type { ShardedCluster } from "../shards/sharded-cluster";
 import { flameGraph } from "./flame-graph";
 import { costTable, costsOf } from "./parts";
@@ -23,7 +23,7 @@ import { foldedText } from "./stacks";
 const ROOT = join(__dirname, "../../..");
 const KEYS = 100_000;
 /** In hundreds. */
-const JOBS = 10;
+const JOBS = 30;
 
 const help = {
   command: "npm run flame:shards",
@@ -33,8 +33,8 @@ const help = {
     seconds: { placeholder: "N", meaning: "recorded seconds of each load", fallback: "5" },
     "warm-up-seconds": {
       placeholder: "N",
-      meaning: "seconds of load before, not recorded; three times as many for transactions",
-      fallback: "8",
+      meaning: "seconds of load before, not recorded",
+      fallback: "20",
     },
     out: { placeholder: "DIR", meaning: "directory of the output", fallback: "build/flame/shards" },
     dir: { placeholder: "DIR", meaning: "directory of the servers' data, on a disk" },
@@ -67,7 +67,7 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
     const profiles = new Map<string, Map<Part, number>>();
     for (const [title, side] of sides) {
       const cluster = clusters.get(side.layout)!;
-      await warmUp(cluster, side.load, warmUpSeconds);
+      await cluster.warmUp(side.load, warmUpSeconds);
       profiles.set(title, await profile(cluster, side, seconds, join(out, title)));
     }
     say(`\n${costTable(profiles)}\n\nThese are the sums of all nodes. The flame graphs are in ${out}.`);

@@ -45,7 +45,9 @@ export class RunningSetup {
 
   specOf(load: LoadName, slots: readonly SlotRange[] = []): LoadSpec {
     const clients = this.setup.threads * CLIENTS_PER_THREAD;
-    return commandSpec({ ...loads[load], clients, pipeline: 1 }, this.servers.ports, slots, this.keys);
+    const { workload, knowsShards } = loads[load];
+    const through = knowsShards ? "leaders" : "all nodes";
+    return commandSpec({ workload, through, clients, pipeline: 1 }, this.servers.ports, slots, this.keys);
   }
 
   /** Runs without caps, so that V8 finds the hot code sooner. */

@@ -5,13 +5,27 @@ export const CLIENTS = 50;
 const MANY_CLIENTS = 1000;
 export const VALUE_BYTES = 64;
 
+export interface Layout {
+  readonly nodes: number;
+  readonly shards: number;
+  /** The balancer is turned off once each node leads a shard. */
+  readonly staysApart?: boolean;
+}
+
 /** Every shard has three copies. */
 export const layouts = {
   one: { nodes: 3, shards: 1 },
   three: { nodes: 3, shards: 3 },
+  apart: { nodes: 3, shards: 3, staysApart: true },
   six: { nodes: 6, shards: 6 },
-} as const;
+} as const satisfies Record<string, Layout>;
 export type LayoutName = keyof typeof layouts;
+
+/**
+ * Where the clients connect. `one node` is node 2, or the leader if there is only one shard. With `leaders`, each client sends a leader
+ * only the keys of its shards.
+ */
+export type Entrance = "one node" | "all nodes" | "leaders";
 
 /** A load of the generator. */
 export interface CommandLoad {
@@ -19,18 +33,10 @@ export interface CommandLoad {
   readonly workload: WorkloadName;
   readonly pipeline: number;
   readonly clients: number;
-  /** Each client sends a leader only the keys of its shards. Otherwise, clients send any key to any node. */
-  readonly knowsShards: boolean;
+  readonly through: Entrance;
 }
 
-export interface ScriptLoad {
-  readonly kind: "script";
-  /** The names of all keys start with it. */
-  readonly prefix: string;
-  readonly through: "one node" | "all nodes";
-}
-
-export type Load = CommandLoad | ScriptLoad | { readonly kind: "bullmq" };
+export type Load = CommandLoad | { readonly kind: "script" | "bullmq"; readonly through: Entrance };
 
 export interface Side {
   readonly layout: LayoutName;
@@ -45,39 +51,49 @@ export interface Sides<T> {
 export interface Comparison extends Sides<Side> {
   readonly title: string;
   /** Absent if the ratio is only reported. */
-  readonly limits?: { readonly floor: number; readonly aim: number } | undefined;
+  readonly limits?: { readonly floor: number; readonly aim?: number } | undefined;
 }
 
-function commands(workload: WorkloadName, pipeline = 1, clients = CLIENTS): CommandLoad {
-  return { kind: "commands", workload, pipeline, clients, knowsShards: false };
+function commands(workload: WorkloadName, through: Entrance, pipeline = 1, clients = CLIENTS): CommandLoad {
+  return { kind: "commands", workload, pipeline, clients, through };
 }
 
-function threeAgainstOne(title: string, load: Load, limits?: Comparison["limits"]): Comparison {
-  const sides = { base: { layout: "one", load }, measured: { layout: "three", load } } as const;
-  return { title, ...sides, limits };
+function againstOne(
+  title: string,
+  load: Load,
+  limits?: Comparison["limits"],
+  layout: LayoutName = "three",
+): Comparison {
+  return { title, base: { layout: "one", load }, measured: { layout, load }, limits };
 }
 
-/** Both sides use the same cluster. The hash tag keeps the keys of the base in one shard. */
-function script(through: ScriptLoad["through"], limits?: Comparison["limits"]): Comparison {
-  const side = (prefix: string): Side => ({ layout: "three", load: { kind: "script", prefix, through } });
-  const title = `a queue's script, five clients on ${through}`;
-  return { title, base: side("{tasks}"), measured: side("tasks"), limits };
-}
+const TRANSACTIONS = { floor: 0.6, aim: 0.9 };
 
 export const comparisons = {
-  set: threeAgainstOne("SET", commands("set"), { floor: 0.85, aim: 1 }),
-  get: threeAgainstOne("GET", commands("get"), { floor: 0.85, aim: 1 }),
-  setDirect: threeAgainstOne("SET, clients that know the shards", { ...commands("set"), knowsShards: true }),
-  setMany: threeAgainstOne("SET, 1,000 clients", commands("set", 1, MANY_CLIENTS)),
-  getMany: threeAgainstOne("GET, 1,000 clients", commands("get", 1, MANY_CLIENTS)),
-  setP16: threeAgainstOne("SET, pipeline 16", commands("set", 16)),
-  mset: threeAgainstOne("MSET of 10 keys", commands("mset"), { floor: 0.4, aim: 0.6 }),
-  mget: threeAgainstOne("MGET of 10 keys", commands("mget"), { floor: 0.5, aim: 0.7 }),
-  msetP16: threeAgainstOne("MSET of 10 keys, pipeline 16", commands("mset", 16)),
-  script: script("one node", { floor: 0.25, aim: 0.5 }),
-  scriptSpread: script("all nodes"),
-  queue: threeAgainstOne("BullMQ, jobs added and processed", { kind: "bullmq" }, { floor: 0.5, aim: 0.7 }),
+  set: againstOne("SET", commands("set", "one node"), { floor: 0.85, aim: 1 }),
+  get: againstOne("GET", commands("get", "one node"), { floor: 0.9, aim: 1 }),
+  mset: againstOne("MSET of 10 keys", commands("mset", "one node"), TRANSACTIONS),
+  script: againstOne("a queue's script, five clients", { kind: "script", through: "one node" }, TRANSACTIONS),
+  queue: againstOne("BullMQ, 50 jobs at a time", { kind: "bullmq", through: "one node" }, TRANSACTIONS),
+  setP16: againstOne("SET, pipeline 16", commands("set", "one node", 16), { floor: 0.75 }),
+  setP16Apart: againstOne(
+    "SET, pipeline 16, leaders apart",
+    commands("set", "one node", 16),
+    { floor: 0.2 },
+    "apart",
+  ),
+  setAll: againstOne("SET on all nodes", commands("set", "all nodes"), { floor: 0.8 }),
+  msetAll: againstOne("MSET of 10 keys on all nodes", commands("mset", "all nodes"), { floor: 0.6 }),
+  getAll: againstOne("GET on all nodes", commands("get", "all nodes")),
+  mget: againstOne("MGET of 10 keys", commands("mget", "one node")),
+  msetP16: againstOne("MSET of 10 keys, pipeline 16", commands("mset", "one node", 16)),
+  setMany: againstOne("SET, 1,000 clients on all nodes", commands("set", "all nodes", 1, MANY_CLIENTS)),
+  getMany: againstOne("GET, 1,000 clients on all nodes", commands("get", "all nodes", 1, MANY_CLIENTS)),
+  scriptSpread: againstOne("a queue's script on all nodes", { kind: "script", through: "all nodes" }),
+  setApart: againstOne("SET, leaders apart", commands("set", "one node"), undefined, "apart"),
+  setDirect: againstOne("SET, clients that know the shards", commands("set", "leaders"), undefined, "apart"),
 } as const satisfies Record<string, Comparison>;
 
 export type ComparisonName = keyof typeof comparisons;
 export const COMPARISON_NAMES = Object.keys(comparisons) as readonly ComparisonName[];
+export const NAMES_WITH_FLOORS = COMPARISON_NAMES.filter((name) => comparisons[name].limits !== undefined);

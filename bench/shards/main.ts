@@ -8,10 +8,10 @@ import type { GivenOptions, ProgramHelp } from "../command-line";
 import { diskDirectory } from "../measure/index";
 import { readEnvironment, replaceReport, reportStem } from "../report/index";
 import { serverKinds } from "../servers/index";
-import { COMPARISON_NAMES, comparisons } from "./comparisons";
+import { COMPARISON_NAMES, NAMES_WITH_FLOORS, comparisons } from "./comparisons";
 import type { Side, Sides } from "./comparisons";
 import { renderChart, renderReport } from "./report";
-import { startClusters, warmUp } from "./preparation";
+import { startClusters } from "./preparation";
 import type { LoadRun } from "./sharded-cluster";
 
 /** This file is compiled to build/bench/shards/main.js. */
@@ -26,12 +26,15 @@ const help = {
     "warm-up-seconds": {
       placeholder: "N",
       meaning:
-        "duration of each load before the first repetition, while the nodes compile their hot code; three times as long for transactions",
-      fallback: "8",
+        "duration of each load before the first repetition, while the leaders gather (in about 7 s) and the nodes compile their hot code",
+      fallback: "20",
     },
     keys: { placeholder: "N", meaning: "number of keys, with values of 64 bytes", fallback: "100000" },
-    jobs: { placeholder: "N", meaning: "hundreds of BullMQ jobs in each repetition", fallback: "10" },
-    loads: { placeholder: "NAMES", meaning: `only some loads, of ${COMPARISON_NAMES.join(",")}` },
+    jobs: { placeholder: "N", meaning: "hundreds of BullMQ jobs in each repetition", fallback: "30" },
+    loads: {
+      placeholder: "NAMES",
+      meaning: `some of ${COMPARISON_NAMES.join(",")}; by default, those with a floor`,
+    },
     dir: { placeholder: "DIR", meaning: "directory of the servers' data, on a disk" },
     "no-report": { meaning: "write no report" },
   },
@@ -43,7 +46,7 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
   const warmUpSeconds = options.number("warm-up-seconds", 0.1, 600);
   const keys = options.integer("keys", 100, 100_000_000);
   const jobs = options.integer("jobs", 1, 10_000);
-  const chosen = options.list("loads", COMPARISON_NAMES) ?? COMPARISON_NAMES;
+  const chosen = options.list("loads", COMPARISON_NAMES) ?? NAMES_WITH_FLOORS;
   const names = COMPARISON_NAMES.filter((name) => chosen.includes(name));
   const { basalt } = serverKinds(ROOT);
   if (basalt.version() === undefined) throw new BasaltError("NOT_BUILT", "Basalt is not built.");
@@ -60,7 +63,7 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
     for (const name of names) {
       const comparison = comparisons[name];
       for (const { layout, load } of [comparison.base, comparison.measured])
-        await warmUp(clusters.get(layout)!, load, warmUpSeconds);
+        await clusters.get(layout)!.warmUp(load, warmUpSeconds);
       for (let repetition = 1; repetition <= repetitions; repetition++)
         results.get(name)!.push(await onBoth(comparison, repetition, run));
       say(`done: ${comparison.title}`);

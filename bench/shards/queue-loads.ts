@@ -4,8 +4,8 @@ import { Queue, Worker } from "bullmq";
 import { BasaltError } from "../../src/base/index";
 import { Questions } from "../questions";
 
-/** The jobs of one `addBulk`. */
-const PART = 100;
+const JOB_BYTES = 200;
+/** Of the producers, and of the worker. */
 const CONCURRENCY = 50;
 const SCRIPT_CLIENTS = 5;
 /** Adds a task and takes one. As in real queues, the script builds the names of its keys. */
@@ -23,16 +23,19 @@ export interface Completed {
   readonly elapsedUs: number;
 }
 
-/** Adds `parts` times 100 jobs without a worker, and then processes them. */
-export async function runBullMq(port: number, parts: number): Promise<Completed> {
+/** Adds the jobs without a worker, and then processes them. */
+export async function runBullMq(port: number, operations: number): Promise<Completed> {
   const connection = { host: "127.0.0.1", port, maxRetriesPerRequest: null };
   const name = `bench-${Date.now()}`;
   const queue = new Queue(name, { connection });
-  const jobs = Array.from({ length: PART }, (_, number) => ({ name: "job", data: { number } }));
-  const operations = PART * parts;
+  const body = "x".repeat(JOB_BYTES);
+  let added = 0;
+  const produce = async (): Promise<void> => {
+    while (added++ < operations) await queue.add("job", { body });
+  };
   await queue.waitUntilReady();
   const startedMs = performance.now();
-  for (let part = 0; part < parts; part++) await queue.addBulk(jobs);
+  await Promise.all(Array.from({ length: CONCURRENCY }, produce));
   const worker = new Worker(name, () => Promise.resolve(), { connection, concurrency: CONCURRENCY });
   await new Promise<void>((resolve, reject) => {
     let completed = 0;
@@ -49,11 +52,7 @@ export async function runBullMq(port: number, parts: number): Promise<Completed>
 }
 
 /** Five clients run the script on the same keys. They take turns in choosing a port. */
-export async function runScript(
-  ports: readonly number[],
-  prefix: string,
-  seconds: number,
-): Promise<Completed> {
+export async function runScript(ports: readonly number[], seconds: number): Promise<Completed> {
   const clients = await Promise.all(
     Array.from({ length: SCRIPT_CLIENTS }, (_, at) => Questions.connect(ports[at % ports.length]!)),
   );
@@ -62,7 +61,7 @@ export async function runScript(
   let operations = 0;
   const work = async (client: Questions, worker: number): Promise<void> => {
     for (; performance.now() < startedMs + seconds * 1000; operations++) {
-      const body = await client.ask("EVAL", SCRIPT, "1", prefix, String(worker), String(task++));
+      const body = await client.ask("EVAL", SCRIPT, "1", "tasks", String(worker), String(task++));
       if (body !== "work") throw new BasaltError("WRONG_REPLY", "The script has not returned a task.");
     }
   };

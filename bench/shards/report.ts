@@ -6,6 +6,7 @@ import { median, spread } from "../statistics";
 import { CLIENTS, VALUE_BYTES, comparisons } from "./comparisons";
 import type { Comparison, ComparisonName, Sides } from "./comparisons";
 import type { LoadRun } from "./sharded-cluster";
+import type { WorkCounts } from "./work-counts";
 
 /** One pair of runs for each repetition. */
 export type Results = ReadonlyMap<ComparisonName, readonly Sides<LoadRun>[]>;
@@ -21,7 +22,7 @@ interface Facts {
 
 interface Figure {
   readonly title: string;
-  readonly of: (run: LoadRun) => number;
+  readonly of: (run: Pick<LoadRun, "operations" | "elapsedUs" | "cpuUs">) => number;
 }
 
 export const figures = {
@@ -35,6 +36,14 @@ export const figures = {
   },
 } as const satisfies Record<string, Figure>;
 
+const WORK_TITLES: Readonly<Record<keyof WorkCounts, string>> = {
+  syncs: "syncs",
+  raftMessages: "Raft messages",
+  forwardingMessages: "forwarding messages",
+  entries: "log entries",
+};
+const WORK_NAMES = Object.keys(WORK_TITLES) as readonly (keyof WorkCounts)[];
+
 export function renderReport(
   results: Results,
   { environment, keys, seconds, repetitions, chart }: Facts,
@@ -44,19 +53,24 @@ export function renderReport(
   const rows = [...results].flatMap(([name, pairs]) => rowsOf(comparisons[name], pairs));
   return `# Shards, ${startedAt.slice(0, 10)}
 
-All clusters ran on one machine together with the load generator, and only one of them had load at a time. Unless a row says otherwise, it compares three
-shards with one (the base) on three nodes, with ${CLIENTS} clients that are spread over all nodes and know nothing of shards.
+All clusters ran on one machine together with the load generator, and only one of them had load at a time. Each row compares three
+shards with one (the base) on three nodes. Unless it says otherwise, ${CLIENTS} clients that know nothing of shards use node 2, or the leader of the one shard.
 There were ${thousands(keys)} keys with values of ${VALUE_BYTES} bytes. Every shard had three copies.
 
 | load | figure | base | measured | ratio | range | floor | aim | reached |
 | --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | --- |
 ${rows.join("\n")}
 
+The work for each request, on all nodes together, with one shard → with three:
+
+| load | nodes that lead | ${Object.values(WORK_TITLES).join(" | ")} |
+| --- | ---: |${" ---: |".repeat(WORK_NAMES.length)}
+${[...results].map(([name, pairs]) => workRow(comparisons[name], pairs)).join("\n")}
+
 ![The ratios and their floors](${chart})
 
 Each load ran for ${seconds} s in each of ${repetitions} repetitions. Ratios were formed within a repetition, and the table shows medians. CPU is that of all
-nodes together. The base of the script has a hash tag, on the same three shards. BullMQ used a queue without a
-hash tag, one connection for adding, and then one worker with 50 jobs at a time.
+nodes together. No key has a hash tag. For BullMQ, a request is a job of 200 bytes: 50 producers add all jobs, and then one worker completes 50 at a time.
 
 ${cores} × ${processor}, Linux ${kernel}, Node ${node}; data on ${dataFileSystem}; load average at the start ${loadAverage.toFixed(2)};
 started ${startedAt}; commit ${commit}${modified ? " with uncommitted changes" : ""}.
@@ -80,6 +94,15 @@ export function renderChart(results: Results): string {
 
 function rowsOf({ title, limits }: Comparison, pairs: readonly Sides<LoadRun>[]): string[] {
   return [row(title, figures.throughput, pairs, limits), row("", figures.cpu, pairs)];
+}
+
+function workRow({ title }: Comparison, pairs: readonly Sides<LoadRun>[]): string {
+  const both = (of: (run: LoadRun) => number, digits: number): string =>
+    (["base", "measured"] as const)
+      .map((side) => median(pairs.map((pair) => of(pair[side]))).toFixed(digits))
+      .join(" → ");
+  const counts = WORK_NAMES.map((name) => both(({ work, operations }) => work[name] / operations, 3));
+  return `| ${[title, both(({ leaders }) => leaders, 0), ...counts].join(" | ")} |`;
 }
 
 function row(
@@ -108,5 +131,6 @@ function row(
 function verdict(ratio: number, limits: Comparison["limits"]): string[] {
   if (limits === undefined) return ["–", "–", "–"];
   const { floor, aim } = limits;
-  return [`${floor} ×`, `${aim} ×`, ratio >= aim ? "aim" : ratio >= floor ? "floor" : "**no**"];
+  const reached = ratio >= (aim ?? Infinity) ? "aim" : ratio >= floor ? "floor" : "**no**";
+  return [`${floor} ×`, aim === undefined ? "–" : `${aim} ×`, reached];
 }

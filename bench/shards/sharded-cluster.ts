@@ -1,7 +1,7 @@
 // A cluster with a given number of nodes and shards, and the loads on it.
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import { BasaltError } from "../../src/base/index";
+import { BasaltError, SLOT_COUNT } from "../../src/base/index";
 import { AdminClient } from "../../src/cli/index";
 import type { Children } from "../children";
 import { say } from "../command-line";
@@ -11,11 +11,14 @@ import { GeneratorProcess } from "../load/index";
 import type { LoadSpec, SlotRange } from "../load/index";
 import { processUsage, totalUs, untilQuiet } from "../measure/index";
 import { Questions } from "../questions";
-import type { ServerKind } from "../servers/index";
+import { freePort } from "../servers/index";
+import type { ServerKind, ServerProgram } from "../servers/index";
 import { CLIENTS, VALUE_BYTES, layouts } from "./comparisons";
-import type { CommandLoad, LayoutName, Load } from "./comparisons";
+import type { CommandLoad, Entrance, Layout, LayoutName, Load } from "./comparisons";
 import { runBullMq, runScript } from "./queue-loads";
 import type { Completed } from "./queue-loads";
+import { countWork } from "./work-counts";
+import type { WorkCounts } from "./work-counts";
 
 const BALANCE_LIMIT_MS = 120_000;
 const ASK_EVERY_MS = 200;
@@ -36,23 +39,34 @@ export interface Setting {
 export interface LoadRun extends Completed {
   /** CPU time of each node with all its threads, until it was quiet again. */
   readonly cpuUs: readonly number[];
+  readonly work: WorkCounts;
+  /** The number of nodes that have led shards. */
+  readonly leaders: number;
 }
 
 export class ShardedCluster {
   private constructor(
     private readonly cluster: RunningCluster,
     private readonly setting: Setting,
-    private readonly leaders: number,
+    private readonly layout: Layout,
+    private readonly metricsPorts: readonly number[],
   ) {}
 
   /** Starts the nodes, and waits until each leads its share of the shards. */
   static async start(layout: LayoutName, setting: Setting): Promise<ShardedCluster> {
-    const { nodes, shards } = layouts[layout];
+    const { nodes, shards, staysApart }: Layout = layouts[layout];
     const kind = await basaltCluster(setting.basalt, ["--shards", String(shards), "--replicas", "3"], nodes);
-    const running = await RunningCluster.start(kind, setting.dataDir, setting.children);
-    const cluster = new ShardedCluster(running, setting, Math.min(shards, nodes));
-    await cluster.balanced();
+    const metricsPorts = await Promise.all(kind.members.map(() => freePort()));
+    const members = kind.members.map((member, at) => withMetrics(member, metricsPorts[at]!));
+    const running = await RunningCluster.start({ ...kind, members }, setting.dataDir, setting.children);
+    const cluster = new ShardedCluster(running, setting, layouts[layout], metricsPorts);
+    await cluster.settled(Math.min(shards, nodes));
+    if (staysApart === true) await cluster.setBalancer(false);
     return cluster;
+  }
+
+  async setBalancer(isOn: boolean): Promise<void> {
+    await this.withAdmin((admin, address) => admin.call(address, "setBalancer", { isOn }, CALL_MS));
   }
 
   get pids(): readonly number[] {
@@ -60,8 +74,15 @@ export class ShardedCluster {
   }
 
   async preload(): Promise<void> {
-    const load = { workload: "set", pipeline: 1, clients: CLIENTS, knowsShards: false } as const;
-    await this.withGenerator(load, [], (generator) => generator.preload(this.setting.keys));
+    const load = { workload: "set", pipeline: 1, clients: CLIENTS, through: "one node" } as const;
+    await this.withGenerator(load, await this.settled(), (generator) => generator.preload(this.setting.keys));
+  }
+
+  /** The leaders may move meanwhile. */
+  async warmUp(load: Load, seconds: number): Promise<void> {
+    const endMs = performance.now() + 1000 * seconds;
+    // A run of BullMQ ends with its jobs, whatever the time.
+    while (performance.now() < endMs) await this.runOnce(load, await this.settled(), seconds);
   }
 
   run(load: Load, seconds: number): Promise<LoadRun> {
@@ -71,7 +92,7 @@ export class ShardedCluster {
   /** A run during which a leader has changed is repeated, because it has measured something else. */
   async withSteadyLeaders<T>(measure: (slots: readonly SlotRange[]) => Promise<T>): Promise<T> {
     for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
-      const slots = await this.balanced();
+      const slots = await this.settled();
       const run = await measure(slots);
       if (isDeepStrictEqual(slots, await this.slots())) return run;
       say("a run is repeated, because a leader has changed");
@@ -80,20 +101,16 @@ export class ShardedCluster {
   }
 
   private async runOnce(load: Load, slots: readonly SlotRange[], seconds: number): Promise<LoadRun> {
+    const ports = this.entrances(load.through, slots);
     switch (load.kind) {
       case "commands":
         return this.withGenerator(load, slots, (generator) =>
-          this.withCpu(() => generator.closedLoop(seconds)),
+          this.withCosts(slots, () => generator.closedLoop(seconds)),
         );
-      case "script": {
-        const ports = load.through === "all nodes" ? this.ports : [this.ports[1]!];
-        return this.withCpu(() => runScript(ports, load.prefix, seconds));
-      }
-      case "bullmq": {
-        // Sentinel clients are sent to this node.
-        const { port } = await this.cluster.leader();
-        return this.withCpu(() => runBullMq(port, this.setting.jobs));
-      }
+      case "script":
+        return this.withCosts(slots, () => runScript(ports, seconds));
+      case "bullmq":
+        return this.withCosts(slots, () => runBullMq(ports[0]!, 100 * this.setting.jobs));
     }
   }
 
@@ -101,13 +118,20 @@ export class ShardedCluster {
     return this.cluster.members.map(({ port }) => port);
   }
 
-  private async withCpu(run: () => Promise<Completed>): Promise<LoadRun> {
+  private entrances(through: Entrance, slots: readonly SlotRange[]): readonly number[] {
+    if (through !== "one node") return this.ports;
+    return this.layout.shards === 1 ? leadersOf(slots) : [this.ports[1]!];
+  }
+
+  private async withCosts(slots: readonly SlotRange[], run: () => Promise<Completed>): Promise<LoadRun> {
     const { pids } = this;
     const usedUs = (): number[] => pids.map((pid) => totalUs(processUsage(pid)));
+    const workSince = await countWork(this.metricsPorts);
     const before = usedUs();
     const { operations, elapsedUs } = await run();
     await Promise.all(pids.map((pid) => untilQuiet(pid, QUIET_WINDOW_MS, QUIET_LIMIT_MS)));
-    return { operations, elapsedUs, cpuUs: usedUs().map((used, at) => used - before[at]!) };
+    const cpuUs = usedUs().map((used, at) => used - before[at]!);
+    return { operations, elapsedUs, cpuUs, work: await workSince(), leaders: leadersOf(slots).length };
   }
 
   private async withGenerator<T>(
@@ -116,7 +140,7 @@ export class ShardedCluster {
     use: (generator: GeneratorProcess) => Promise<T>,
   ): Promise<T> {
     const { children, keys } = this.setting;
-    const spec = commandSpec(load, this.ports, slots, keys);
+    const spec = commandSpec(load, this.entrances(load.through, slots), slots, keys);
     const generator = await children.started(GeneratorProcess.start(spec, children.environment));
     try {
       return await use(generator);
@@ -125,25 +149,25 @@ export class ShardedCluster {
     }
   }
 
-  /** Waits until the leaders are spread over the nodes and no keys are moving. */
-  private async balanced(): Promise<SlotRange[]> {
+  private async withAdmin<T>(use: (admin: AdminClient, leader: string) => Promise<T>): Promise<T> {
     const admin = new AdminClient({ secret: "", tls: undefined });
     try {
-      const deadline = performance.now() + BALANCE_LIMIT_MS;
-      while (performance.now() < deadline) {
-        const { jobs } = await admin.call(
-          grpcAddressOf(await this.cluster.leader()),
-          "listJobs",
-          {},
-          CALL_MS,
-        );
-        const slots = await this.slots();
-        if (leadersOf(slots).length === this.leaders && jobs.every(({ endedMs }) => endedMs > 0))
-          return slots;
-        await sleep(ASK_EVERY_MS);
-      }
+      return await use(admin, grpcAddressOf(await this.cluster.leader()));
     } finally {
       admin.close();
+    }
+  }
+
+  /** Waits until all slots have leaders, on at least `leaders` nodes, and no keys are moving. */
+  private async settled(leaders = 1): Promise<SlotRange[]> {
+    const deadline = performance.now() + BALANCE_LIMIT_MS;
+    while (performance.now() < deadline) {
+      const { jobs } = await this.withAdmin((admin, address) => admin.call(address, "listJobs", {}, CALL_MS));
+      const slots = await this.slots();
+      const isComplete = slots.reduce((sum, { first, last }) => sum + last - first + 1, 0) === SLOT_COUNT;
+      if (isComplete && leadersOf(slots).length >= leaders && jobs.every(({ endedMs }) => endedMs > 0))
+        return slots;
+      await sleep(ASK_EVERY_MS);
     }
     throw new BasaltError(
       "NOT_BALANCED",
@@ -164,15 +188,25 @@ export class ShardedCluster {
 }
 
 export function commandSpec(
-  { workload, pipeline, clients, knowsShards }: Omit<CommandLoad, "kind">,
+  { workload, pipeline, clients, through }: Omit<CommandLoad, "kind">,
   ports: readonly number[],
   slots: readonly SlotRange[],
   keys: number,
 ): LoadSpec {
+  const knowsShards = through === "leaders";
   const [port, ...otherPorts] = knowsShards ? leadersOf(slots) : ports;
   const data = { keys, valueBytes: VALUE_BYTES, distribution: "uniform", seed: 1 } as const;
   const servers = { port: port!, otherPorts, ...(knowsShards ? { slots } : {}) };
   return { ...servers, workload, clients, pipeline, ...data };
+}
+
+function withMetrics(member: ServerProgram, metricsPort: number): ServerProgram {
+  const args = (port: number, dataDir: string): string[] => {
+    const words = member.args(port, dataDir);
+    words[words.indexOf("--router-metrics-port") + 1] = String(metricsPort);
+    return words;
+  };
+  return { ...member, args };
 }
 
 function leadersOf(slots: readonly SlotRange[]): number[] {

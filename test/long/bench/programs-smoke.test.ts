@@ -69,6 +69,17 @@ test("the restart bench finds all keys after kill -9 under load", () => {
   expect(stdout).toMatch(/\| until the value, ms \| \d+ \| \d+ \| \d+ \|/);
 });
 
+test("the shards bench judges each ratio, and counts the work of a request", () => {
+  const stdout = runWell(
+    ...["shards", "--repeat", "1", "--seconds", "0.2", "--warm-up-seconds", "0.1", "--keys", "1000"],
+    ...["--jobs", "1", "--loads", "set,script,queue,setP16Apart", "--no-report", "--dir", dataDir],
+  );
+  expect(stdout.match(/ (aim|floor|\*\*no\*\*) \|$/gm)).toHaveLength(4);
+  const [, counts = ""] = /^\| SET, pipeline 16, leaders apart \| 1 → 3 \|(.*)$/m.exec(stdout) ?? [];
+  const ofThreeShards = [...counts.matchAll(/→ ([\d.]+)/g)].map(([, count]) => Number(count) > 0);
+  expect(ofThreeShards).toEqual([true, true, true, true]);
+});
+
 test("the cluster bench compares loads, and measures how long clients wait for a new leader", () => {
   const stdout = runWell(
     ...["cluster", "--repeat", "1", "--seconds", "0.1", "--keys", "1000", "--kills", "1", "--stops", "1"],
