@@ -1,9 +1,11 @@
 // A running cluster that is being measured: its processes, and which of them leads.
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError } from "../../src/base/index";
+import { AdminClient } from "../../src/cli/index";
 import type { Children } from "../children";
 import { ServerProcess } from "../servers/index";
 import type { ServerProgram } from "../servers/index";
+import { grpcAddressOf } from "./members";
 import type { ClusterKind } from "./members";
 
 export type MeasuredServer = ServerProcess<ServerProgram>;
@@ -39,6 +41,21 @@ export class RunningCluster {
       await sleep(ASK_EVERY_MS);
     }
     throw new BasaltError("NO_LEADER", `None of ${this.kind.title} leads.`);
+  }
+
+  /** For Basalt. Calls the leader of shard 1. */
+  async withAdmin<T>(use: (admin: AdminClient, leader: string) => Promise<T>): Promise<T> {
+    const admin = new AdminClient({ secret: "", tls: undefined });
+    try {
+      return await use(admin, grpcAddressOf(await this.leader()));
+    } finally {
+      admin.close();
+    }
+  }
+
+  /** For Basalt. While the balancer is on, a lasting load turns a follower into the leader. */
+  async setBalancer(isOn: boolean): Promise<void> {
+    await this.withAdmin((admin, leader) => admin.call(leader, "setBalancer", { isOn }, LEADER_LIMIT_MS));
   }
 
   async follower(): Promise<MeasuredServer> {

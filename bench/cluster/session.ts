@@ -62,6 +62,7 @@ export class Session {
       ? await children.started(ServerProcess.start(basalt, dataDir, children.environment))
       : undefined;
     const cluster = await RunningCluster.start(await basaltCluster(basalt), dataDir, children);
+    await cluster.setBalancer(false);
     const etcd = needs("etcd")
       ? await RunningCluster.start(await etcdCluster(), dataDir, children)
       : undefined;

@@ -70,6 +70,7 @@ export class PathSession {
       children.started(ServerProcess.start(kind, dataDir, children.environment));
     if (system === "leader" || system === "follower") {
       this.cluster ??= await RunningCluster.start(await basaltCluster(sides.subject), dataDir, children);
+      await this.cluster.setBalancer(false);
     } else if (system === "redis-server") {
       if (!servers.has(system)) servers.set(system, await start(sides.reference!));
     } else if (!servers.has(system)) {

@@ -50,6 +50,7 @@ export class Session {
       ],
     }));
     const basalt = await RunningCluster.start({ ...cluster, members }, dataDir, children);
+    await basalt.setBalancer(false);
     const etcd = hasEtcd ? await RunningCluster.start(await etcdCluster(), dataDir, children) : undefined;
     const session = new Session(children, keys, basalt, kvPorts, etcd);
     await session.writeKeys();

@@ -23,7 +23,7 @@ const ROOT = join(__dirname, "../../..");
 const help = {
   command: "npm run bench:scaling",
   summary:
-    "Caps each JavaScript thread, and compares numbers of shards, nodes, threads and cores. Needs root. Takes about six minutes. Writes a report.",
+    "Caps each JavaScript thread, and compares numbers of shards, nodes, threads and cores. Needs root. Takes about ten minutes. Writes a report.",
   options: {
     setups: { placeholder: "NAMES", meaning: `only some setups, of ${SETUP_NAMES.join(",")}` },
     loads: { placeholder: "NAMES", meaning: `only some loads, of ${LOAD_NAMES.join(",")}` },
@@ -37,6 +37,12 @@ const help = {
       meaning: "duration of each load without caps before its first repetition, for each node or core",
       fallback: "1.5",
     },
+    "settle-seconds": {
+      placeholder: "N",
+      meaning:
+        "duration of each load with caps before its first repetition, while the balancer places the leaders",
+      fallback: "20",
+    },
     keys: { placeholder: "N", meaning: "number of keys, with values of 64 bytes", fallback: "100000" },
     dir: { placeholder: "DIR", meaning: "directory of the servers' data, on a disk" },
     "no-report": { meaning: "write no report" },
@@ -49,6 +55,7 @@ interface Plan {
   readonly repetitions: number;
   readonly seconds: number;
   readonly warmUpSeconds: number;
+  readonly settleSeconds: number;
 }
 
 async function main(options: GivenOptions<keyof typeof help.options>): Promise<number> {
@@ -58,6 +65,7 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
     repetitions: options.integer("repeat", 1, 1000),
     seconds: options.number("seconds", 0.1, 600),
     warmUpSeconds: options.number("warm-up-seconds", 0.01, 600),
+    settleSeconds: options.number("settle-seconds", 0.01, 600),
   };
   const chosen =
     options.list("setups", SETUP_NAMES) ??
@@ -124,6 +132,7 @@ async function measure(names: readonly SetupName[], plan: Plan, setting: Setting
   for (const [, setup] of running) setup.cap();
   for (const load of plan.loads) {
     const turns = having(load);
+    for (const [, setup] of turns) await setup.settle(generator, load, plan.settleSeconds);
     // The order alternates, so that no setup always has the quieter moment.
     for (let repetition = 0; repetition < plan.repetitions; repetition++, turns.reverse())
       for (const [name, setup] of turns)

@@ -25,11 +25,12 @@ export const setups = {
 export type SetupName = keyof typeof setups;
 export const SETUP_NAMES = Object.keys(setups) as readonly SetupName[];
 
+/** The nodes are not in cluster mode, so they would not spread gathered leaders for clients that know the shards. These clients come first. */
 export const loads = {
-  get: { title: "GET, plain clients", workload: "get", knowsShards: false },
   getDirect: { title: "GET, clients that know the shards", workload: "get", knowsShards: true },
-  set: { title: "SET, plain clients", workload: "set", knowsShards: false },
   setDirect: { title: "SET, clients that know the shards", workload: "set", knowsShards: true },
+  get: { title: "GET, plain clients", workload: "get", knowsShards: false },
+  set: { title: "SET, plain clients", workload: "set", knowsShards: false },
 } as const;
 export type LoadName = keyof typeof loads;
 export const LOAD_NAMES = Object.keys(loads) as readonly LoadName[];

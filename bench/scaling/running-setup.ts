@@ -25,7 +25,8 @@ export interface CappedRun {
   readonly machine: number;
 }
 
-type Servers = Pick<ShardedCluster, "pids" | "ports" | "withSteadyLeaders">;
+type Servers = Pick<ShardedCluster, "pids" | "ports" | "withSteadyLeaders"> &
+  Partial<Pick<ShardedCluster, "setBalancer">>;
 
 export class RunningSetup {
   private constructor(
@@ -37,8 +38,12 @@ export class RunningSetup {
   static async start(setup: Setup, setting: Setting): Promise<RunningSetup> {
     const { children, dataDir, keys } = setting;
     const basalt = configured(setting.basalt, setup);
-    if (setup.layout !== undefined)
-      return new RunningSetup(setup, await ShardedCluster.start(setup.layout, { ...setting, basalt }), keys);
+    if (setup.layout !== undefined) {
+      const cluster = await ShardedCluster.start(setup.layout, { ...setting, basalt });
+      // Without caps, the nodes share their cores. The balancer would learn the wrong lesson from the warm-up.
+      await cluster.setBalancer(false);
+      return new RunningSetup(setup, cluster, keys);
+    }
     const { pid, port } = await children.started(ServerProcess.start(basalt, dataDir, children.environment));
     return new RunningSetup(setup, { pids: [pid], ports: [port], withSteadyLeaders: (run) => run([]) }, keys);
   }
@@ -52,10 +57,15 @@ export class RunningSetup {
 
   /** Runs without caps, so that V8 finds the hot code sooner. */
   async warmUp(generator: GeneratorProcess, load: LoadName, seconds: number): Promise<void> {
-    await this.servers.withSteadyLeaders(async (slots) => {
-      await generator.connect(this.specOf(load, slots));
-      await generator.closedLoop(seconds);
-    });
+    await this.servers.withSteadyLeaders((slots) => generator.connect(this.specOf(load, slots)));
+    await generator.closedLoop(seconds);
+  }
+
+  /** Lets the balancer find the leaders for this load. */
+  async settle(generator: GeneratorProcess, load: LoadName, seconds: number): Promise<void> {
+    if (this.servers.setBalancer === undefined || this.setup.layout === "one") return;
+    await this.servers.setBalancer(true);
+    await this.warmUp(generator, load, seconds);
   }
 
   cap(): void {

@@ -2,10 +2,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { BasaltError, SLOT_COUNT } from "../../src/base/index";
-import { AdminClient } from "../../src/cli/index";
 import type { Children } from "../children";
 import { say } from "../command-line";
-import { basaltCluster, grpcAddressOf } from "../cluster/members";
+import { basaltCluster } from "../cluster/members";
 import { RunningCluster } from "../cluster/running-cluster";
 import { GeneratorProcess } from "../load/index";
 import type { LoadSpec, SlotRange } from "../load/index";
@@ -65,8 +64,8 @@ export class ShardedCluster {
     return cluster;
   }
 
-  async setBalancer(isOn: boolean): Promise<void> {
-    await this.withAdmin((admin, address) => admin.call(address, "setBalancer", { isOn }, CALL_MS));
+  setBalancer(isOn: boolean): Promise<void> {
+    return this.cluster.setBalancer(isOn);
   }
 
   get pids(): readonly number[] {
@@ -149,20 +148,13 @@ export class ShardedCluster {
     }
   }
 
-  private async withAdmin<T>(use: (admin: AdminClient, leader: string) => Promise<T>): Promise<T> {
-    const admin = new AdminClient({ secret: "", tls: undefined });
-    try {
-      return await use(admin, grpcAddressOf(await this.cluster.leader()));
-    } finally {
-      admin.close();
-    }
-  }
-
   /** Waits until all slots have leaders, on at least `leaders` nodes, and no keys are moving. */
   private async settled(leaders = 1): Promise<SlotRange[]> {
     const deadline = performance.now() + BALANCE_LIMIT_MS;
     while (performance.now() < deadline) {
-      const { jobs } = await this.withAdmin((admin, address) => admin.call(address, "listJobs", {}, CALL_MS));
+      const { jobs } = await this.cluster.withAdmin((admin, address) =>
+        admin.call(address, "listJobs", {}, CALL_MS),
+      );
       const slots = await this.slots();
       const isComplete = slots.reduce((sum, { first, last }) => sum + last - first + 1, 0) === SLOT_COUNT;
       if (isComplete && leadersOf(slots).length >= leaders && jobs.every(({ endedMs }) => endedMs > 0))

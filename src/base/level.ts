@@ -73,6 +73,8 @@ export const Level = {
   searchPages: 6,
   /** Batches of several groups that one leader commits together. */
   rounds: 6,
+  /** Reports of where requests arrive, which leaders follow. A zone for the leaders among the balancer's settings. */
+  arrivals: 6,
 } as const;
 
 /** The highest level that this release can run. */

@@ -242,6 +242,9 @@ export interface Balancer {
   readonly has_job: boolean;
   readonly changing_shards: readonly string[];
   readonly waiting_for: readonly { readonly reason: string; readonly shards: readonly string[] }[];
+  readonly leader_zone: string | null;
+  /** Why the leaders are where they are. */
+  readonly leaders: readonly { readonly reason: string; readonly shards: readonly string[] }[];
   readonly latest_steps: readonly { readonly time: string; readonly text: string }[];
 }
 
@@ -442,6 +445,10 @@ export class ManagerCalls extends Calls {
   readonly getArchive = this.call<[], Archive>("GET /archive");
   /** What the balancer does, and what it waits for. */
   readonly balancer = this.call<[], Balancer>("GET /balancer");
+  /** Keep the leaders in one zone. */
+  readonly pinLeaders = this.call<[body: { readonly zone: string }], Balancer>("POST /balancer/pin", "input");
+  /** Let nodes of all zones lead. */
+  readonly unpinLeaders = this.call<[], Balancer>("POST /balancer/unpin");
   /** The slow logs of all nodes, the newest command first. */
   readonly slowCommands = this.call<[query?: { readonly node?: string }], SlowCommands>(
     "GET /slow-commands",

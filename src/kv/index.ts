@@ -20,7 +20,7 @@ export { DataLimit } from "./eviction/data-limit";
 export type { GroupRanks } from "./eviction/ranks";
 export type { GroupSize } from "./eviction/shares";
 export { SinglePlacement, areTogether, hasUsableReplica, holdsReplica } from "./placement";
-export type { Placement, Site } from "./placement";
+export type { ArrivalCounter, Placement, Site } from "./placement";
 export { NodeMemory } from "./node-memory";
 export { LOGICAL_DATABASES, PLAIN_DATABASE, PLAIN_PHYSICAL, physicalDatabases } from "./databases";
 export { effectsNotProposed, effectsTooLarge } from "./batches/batch";

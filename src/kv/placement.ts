@@ -18,6 +18,16 @@ export interface Site {
   readonly evaluator: Evaluator | undefined;
 }
 
+/** Counts the requests of this node's own clients, so that leaders can follow them. */
+export interface ArrivalCounter {
+  /** Call this once for each request. The group is 0 if there are several. */
+  add(group: number): void;
+  /** A request reaches into several groups. This may be on any node, and more than once. */
+  addSpanning(): void;
+  /** The client of a request has chosen this node because it leads. */
+  addRouted(): void;
+}
+
 export interface Placement {
   /** The site of all keys while there is only one group. */
   readonly only: Site | undefined;
@@ -32,6 +42,7 @@ export interface Placement {
   /** The nodes whose replicas of a group have caught up once. undefined if every node has one. */
   nodesOf?(group: number): WantedNodes | undefined;
   readonly readOnly?: ReadOnlyGroups;
+  readonly arrivals?: ArrivalCounter;
 }
 
 /** Whether a node has a replica of the group that has caught up once. */

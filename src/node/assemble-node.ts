@@ -221,6 +221,7 @@ function newCluster(
     newLock: () => new AllKeysLock(above.node!.database.coordinator!),
     isReadableRow: (key, value) => isReadableRow(above.node!.database, key, value),
     readOnly: placement.readOnly,
+    arrivals: placement.arrivals,
     access: () => above.node!.database.access,
     audit: (event) => above.node!.access.audit.record(event),
     activity: () => above.node!.activity?.(),

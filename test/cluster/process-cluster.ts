@@ -74,6 +74,7 @@ export class ProcessCluster {
   private readonly directory = temporaryDirectory("cluster");
   private readonly members = new Map<number, Member>();
   private readonly places: Places;
+  private isBalancerOff = false;
   /** Nodes that ended although no test has asked for it. */
   readonly surprises: string[] = [];
   private lastMarker = 0;
@@ -345,7 +346,7 @@ export class ProcessCluster {
     });
   }
 
-  /** Waits until the leaders are spread over the nodes, so that none will move. */
+  /** Waits until the leaders are spread over the nodes. None will move, unless a load lasts for seconds. */
   async balanced(): Promise<void> {
     await this.serves();
     await eventually(START_MS, "the leaders are not spread", async () => {
@@ -353,6 +354,14 @@ export class ProcessCluster {
       const withSlots = String(nodes).match(/connected \d/g)?.length;
       return withSlots === Math.min(this.shards, this.running.length) ? true : undefined;
     });
+  }
+
+  /** The same, and no load moves them afterwards. For tests of forwarding. */
+  async keepLeadersApart(): Promise<void> {
+    if (this.isBalancerOff) await this.administer("balancer", "on");
+    await this.balanced();
+    await this.administer("balancer", "off");
+    this.isBalancerOff = true;
   }
 
   /** Waits until one of the nodes says that it leads. With several shards, this is the leader of group 1. */

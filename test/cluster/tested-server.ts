@@ -25,7 +25,7 @@ export class TestedServer {
     const cluster = await ProcessCluster.found({ size: NODES, shards: SHARDS, flagsOf: flags });
     let node = 0;
     const settled = async (): Promise<BasaltProcess> => {
-      await cluster.balanced();
+      await cluster.keepLeadersApart();
       node = await cluster.leader();
       return cluster.processOf(node);
     };

@@ -23,8 +23,8 @@ def group(id, term, size, rows, leaderless, *replicas):
     return varints(id, term, size, rows, leaderless, len(replicas)) + b"".join(each[0] for each in replicas), value
 
 
-def report(node, zone, short, stopping, disk, free, busy, cores, multi, uptime, *groups, router=0, troubles=()):
-    message = bytes([0x18, 1, len(zone)]) + zone.encode() + varints(node, short + 2 * stopping + 4 * (router > 0) + 8 * bool(troubles), disk, free, busy, cores, multi, uptime, len(groups))
+def report(node, zone, short, stopping, disk, free, busy, cores, multi, uptime, *groups, router=0, troubles=(), arrivals=None):
+    message = bytes([0x18, 1, len(zone)]) + zone.encode() + varints(node, short + 2 * stopping + 4 * (router > 0) + 8 * bool(troubles) + 16 * bool(arrivals), disk, free, busy, cores, multi, uptime, len(groups))
     value = {"node": node, "zone": zone, "isShort": short, "isStopping": stopping, "diskBytes": disk, "freeBytes": free}
     value |= {"busyPercent": busy, "spareCores": cores, "multiKeyPercent": multi, "uptimeSeconds": uptime, "groups": [each[1] for each in groups]}
     message += b"".join(each[0] for each in groups)
@@ -34,6 +34,11 @@ def report(node, zone, short, stopping, disk, free, busy, cores, multi, uptime, 
     if troubles:
         message += varint(len(troubles)) + b"".join(varints(*each) for each in troubles)
         value["troubles"] = [{"kind": kind, "value": number} for kind, number in troubles]
+    if arrivals:
+        *rates, listed = arrivals
+        message += varints(*rates, len(listed)) + b"".join(varints(*each) for each in listed)
+        value["arrivals"] = dict(zip(("perSecond", "spanningPerSecond", "routedPerSecond", "unlistedPerSecond"), rates))
+        value["arrivals"]["groups"] = [{"group": id, "perSecond": rate} for id, rate in listed]
     return {"message": message.hex(), "report": value}
 
 
@@ -44,4 +49,5 @@ print(json.dumps([
            group(4000, 2**33, 17 * 2**30, 250000, 730, replica(300, True, True, 0), replica(2, True, False, 61000), replica(9, False, True, 1000))),
     report(2, "b", False, False, 0, 0, 0, 0, 0, 5, router=8080),
     report(3, "", False, False, 0, 0, 0, 0, 0, 5, router=8080, troubles=[(1, 31536000), (4, 1)]),
+    report(4, "", False, False, 0, 0, 90, 0, 0, 5, troubles=[(4, 1)], arrivals=(70000, 300, 20, 2, [(3, 60000), (4000, 9000)])),
 ], indent=2))

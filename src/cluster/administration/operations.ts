@@ -150,6 +150,11 @@ export const OPERATIONS = {
     audit: ({ isOn }) => [isOn === true ? "balancer.enable" : "balancer.disable"],
     run: ({ balancer }, { isOn }: { isOn: boolean }) => balancer.setBalancer(isOn),
   },
+  pinLeaders: {
+    right: "administer",
+    audit: ({ zone }) => (zone === "" ? ["balancer.unpin"] : ["balancer.pin", zone]),
+    run: ({ balancer }, { zone }: { zone: string }) => balancer.pinLeaders(zone),
+  },
   setRepairs: {
     right: "administer",
     audit: ({ isOn }) => [isOn === true ? "failover.enable" : "failover.disable"],

@@ -73,7 +73,8 @@ export class BalancerAdministration {
     const refusal = this.whyNotDeciding();
     if (refusal !== undefined) return refusal;
     const { self, survey, balancer } = this.options;
-    const { isOn, hasJob, shards } = survey.picture();
+    const picture = survey.picture();
+    const { isOn, hasJob, shards, leaderZone = "" } = picture;
     return {
       value: {
         isOn,
@@ -82,6 +83,8 @@ export class BalancerAdministration {
         changingShards: shards.filter(({ isChanging }) => isChanging).map(({ shard }) => shard),
         obstacles: balancer.obstacles ?? [{ reason: "it waits for the reports of all nodes", shards: [] }],
         latestSteps: balancer.log.latest,
+        leaderZone,
+        leaders: balancer.explainLeaders(picture),
       },
     };
   }
@@ -93,6 +96,14 @@ export class BalancerAdministration {
     return refusal ?? this.getBalancer();
   }
 
+  /** The zone "" ends the pin. */
+  async pinLeaders(zone: string): Promise<Answer<BalancerStatus>> {
+    const pin = ({ leaderZone: _before, ...settings }: Settings): Settings =>
+      zone === "" ? settings : { ...settings, leaderZone: zone };
+    const refusal = this.whyNotDeciding() ?? this.whyNotPinning(zone) ?? (await this.change(pin));
+    return refusal ?? this.getBalancer();
+  }
+
   async setRepairs(areOn: boolean): Promise<Answer<undefined>> {
     const change = (settings: Settings): Settings => ({ ...settings, repairs: areOn ? "on" : "off" });
     return this.whyNotDeciding() ?? (await this.change(change)) ?? { value: undefined };
@@ -101,6 +112,16 @@ export class BalancerAdministration {
   /** A node that is alone raises its level for this. */
   private get isTooOld(): boolean {
     return !this.options.level.use(Level.reports);
+  }
+
+  private whyNotPinning(zone: string): Refused | undefined {
+    if (zone === "") return undefined;
+    const zones = new Set(this.options.survey.picture().nodes.map((node) => node.zone));
+    if (zones.has(zone)) return this.options.level.use(Level.arrivals) ? undefined : BELOW_LEVEL;
+    zones.delete("");
+    const advice =
+      zones.size === 0 ? "Start the nodes with --zone." : `The zones are: ${[...zones].sort().join(", ")}.`;
+    return refused("NOT_FOUND", `No node is in that zone. ${advice}`);
   }
 
   private whyNotDeciding(): Refused | undefined {

@@ -1,4 +1,4 @@
-// What operators have told the balancer: whether it is on, and which nodes to drain. Both are one row of group 1.
+// What operators have told the balancer: whether it is on, which nodes to drain, and the zone for leaders. All this is one row of group 1.
 import { Layout } from "../../base/index";
 import { MetaField, metaKey } from "../../storage/index";
 import type { Storage } from "../../storage/index";
@@ -13,6 +13,8 @@ export interface Settings {
   readonly mode: (typeof MODES)[number];
   /** Whether the copies of lost nodes are rebuilt. Absent if that follows the mode. */
   readonly repairs?: "on" | "off";
+  /** The zone to which the leaders are pinned. Absent if there is none. */
+  readonly leaderZone?: string;
   /** With its incarnation, so that a new node with the same id is not drained. */
   readonly draining: readonly { readonly node: number; readonly incarnation: number }[];
 }
@@ -35,11 +37,19 @@ const FIELDS = Layout.of({
     return repairs && { mode, draining, ...(repairs !== "unset" && { repairs }) };
   },
 );
-export const BALANCER_ROW = new GroupRow(
-  metaKey(MetaField.balancer),
-  FIELDS.format(1),
-  "The balancer's settings",
+/** Format 2 begins with the zone. Without a zone, the row keeps format 1, which nodes below level 6 can read. */
+const FORMATS = Layout.of({ format: Layout.u8.choice([1, 2], 1) }).andIf(({ format }) => format === 2, {
+  leaderZone: Layout.utf8(Layout.u8),
+});
+const ROW = FORMATS.and({ fields: FIELDS }).as<Settings>(
+  (fields) => ({
+    format: fields.leaderZone === undefined ? 1 : 2,
+    leaderZone: fields.leaderZone ?? "",
+    fields,
+  }),
+  ({ leaderZone, fields }) => (leaderZone === undefined ? fields : { ...fields, leaderZone }),
 );
+export const BALANCER_ROW = new GroupRow(metaKey(MetaField.balancer), ROW, "The balancer's settings");
 const APPLY_TIMEOUT_MS = 5000;
 
 export class BalancerSettings {

@@ -6,12 +6,15 @@ import type { BalancedCluster } from "./balanced-cluster";
 import { BalancerLog } from "./balancer-log";
 import type { BalancerLogOptions } from "./balancer-log";
 import { ORDERS } from "./handovers";
+import { ClientDemand } from "./leaders/client-demand";
+import type { ClientDemandOptions } from "./leaders/client-demand";
+import { explainLeaders } from "./planner/leader-rules";
 import type { Obstacle, Step } from "./planner/picture";
 import { plan } from "./planner/planner";
 import type { RecentSteps } from "./recent-steps";
 import type { Survey, Surveyed } from "./survey";
 
-export interface BalancerOptions extends BalancerLogOptions, Needs<"reports" | "scheduler"> {
+export interface BalancerOptions extends BalancerLogOptions, ClientDemandOptions, Needs<"scheduler"> {
   readonly cluster: BalancedCluster;
   readonly survey: Survey;
   readonly recent: RecentSteps;
@@ -29,17 +32,25 @@ export class Balancer extends Periodic {
   readonly log: BalancerLog;
   /** The reasons of the latest round for not doing something. undefined until this node has planned. */
   obstacles: readonly Obstacle[] | undefined;
+  private readonly demand: ClientDemand;
   private inChargeSinceMs: number | undefined;
 
   constructor(private readonly options: BalancerOptions) {
     super(options.scheduler, MIN_ROUND_MS);
     this.log = new BalancerLog(options);
+    this.demand = new ClientDemand(options);
+  }
+
+  /** Why the leaders are where they are. */
+  explainLeaders(picture: Surveyed): readonly Obstacle[] {
+    return explainLeaders(picture, this.demand.wishes(picture));
   }
 
   protected async poll(): Promise<void> {
     const { survey, isInCharge, clock } = this.options;
     const { shards } = survey.sample();
     this.intervalMs = Math.min(MAX_ROUND_MS, Math.max(MIN_ROUND_MS, shards.length));
+    this.demand.sample(() => survey.picture(), isInCharge());
     if (!isInCharge()) return (this.inChargeSinceMs = this.obstacles = undefined);
     this.inChargeSinceMs ??= clock.monotonicMs();
     const picture = survey.picture();
@@ -47,7 +58,7 @@ export class Balancer extends Periodic {
     const isWarm = clock.monotonicMs() - this.inChargeSinceMs >= SILENT_MS;
     if (!isWarm && !isComplete(picture)) return;
     this.log.observe(picture);
-    const { steps, obstacles } = plan(picture);
+    const { steps, obstacles } = plan(picture, this.demand.wishes(picture));
     this.orderHandovers(steps);
     this.obstacles = [...obstacles, ...(await this.startChanges(steps))];
   }

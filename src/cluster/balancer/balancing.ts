@@ -9,6 +9,7 @@ import { Balancer } from "./balancer";
 import { BalancerAdministration } from "./balancer-administration";
 import { BalancerSettings } from "./balancer-settings";
 import { Handovers } from "./handovers";
+import type { LeaderTuning } from "./leaders/leader-tuning";
 import { RecentSteps } from "./recent-steps";
 import { Survey } from "./survey";
 import type { Surveyed } from "./survey";
@@ -18,6 +19,7 @@ export interface BalancerTuning {
   /** False leaves a new cluster as an upgraded one. */
   readonly isOnAtFirst?: boolean;
   readonly restMs?: number;
+  readonly leaders?: Partial<LeaderTuning>;
 }
 
 export interface BalancingOptions extends ClusterScope {
@@ -53,12 +55,16 @@ export class Balancing extends Periodic {
       ...options,
       survey,
       recent,
+      leaderTuning: balancerTuning?.leaders,
       isInCharge: () => evaluator.available && level.current >= Level.reports,
       tell: (node, message) =>
         node === self ? void handovers.receive(message) : options.tell(node, message),
     }));
     this.administration = new BalancerAdministration({ ...options, survey, balancer, settings, history });
-    const isWanted = (): boolean => settings.read().mode === "unset";
+    const isWanted = (): boolean => {
+      const { mode, leaderZone } = settings.read();
+      return mode === "unset" && leaderZone === undefined;
+    };
     this.leadershipBalance = new LeadershipBalance({ ...options, handovers, isWanted });
     this.isToBeTurnedOn = balancerTuning?.isOnAtFirst ?? true;
   }

@@ -28,12 +28,9 @@ export class Handovers {
 
   /** Returns the groups, at most `limit`, whose handover has begun. */
   handOver(groups: readonly BalancedGroup[], to: number, limit = Infinity): readonly number[] {
-    const moved: number[] = [];
-    for (const group of groups) if (moved.length < limit && this.begin(group, to)) moved.push(group.id);
-    if (moved.length > 0) {
-      this.options.logger.info({ groups: moved, to }, "handing over leadership to a node that leads less");
-    }
-    return moved;
+    const nowMs = this.options.clock.monotonicMs();
+    const rested = groups.filter(({ id }) => nowMs - (this.handedOverMs.get(id) ?? -KEEP_MS) >= KEEP_MS);
+    return this.beginAll(rested, to, limit, "handing over leadership to a node that leads less");
   }
 
   /** Returns false if the message has no orders. */
@@ -44,19 +41,36 @@ export class Handovers {
     for (const successor of new Set(orders.map(({ to }) => to))) {
       const isOrdered = ({ id, status }: BalancedGroup): boolean =>
         orders.some(({ group, term, to }) => group === id && term === status.term && to === successor);
-      this.handOver(this.options.groups().filter(isOrdered), successor);
+      // The balancer has its own rests.
+      this.beginAll(
+        this.options.groups().filter(isOrdered),
+        successor,
+        Infinity,
+        "handing over leadership, as the balancer has ordered",
+      );
     }
     return true;
   }
 
+  private beginAll(
+    groups: readonly BalancedGroup[],
+    to: number,
+    limit: number,
+    text: string,
+  ): readonly number[] {
+    const moved: number[] = [];
+    for (const group of groups) if (moved.length < limit && this.begin(group, to)) moved.push(group.id);
+    if (moved.length > 0) this.options.logger.info({ groups: moved, to }, text);
+    return moved;
+  }
+
   private begin(group: BalancedGroup, to: number): boolean {
-    const nowMs = this.options.clock.monotonicMs();
     const { leading, lastIndex } = group.status;
-    if (!leading || nowMs - (this.handedOverMs.get(group.id) ?? -KEEP_MS) < KEEP_MS) return false;
+    if (!leading) return false;
     const progress = group.progress.get(to);
     if (progress?.isAnswering !== true || progress.match + MAX_LAG < lastIndex) return false;
     if (!group.transferLeadership(to)) return false;
-    this.handedOverMs.set(group.id, nowMs);
+    this.handedOverMs.set(group.id, this.options.clock.monotonicMs());
     return true;
   }
 }

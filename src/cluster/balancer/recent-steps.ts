@@ -8,6 +8,9 @@ const REST_MS = 600_000;
 const LEADER_REST_MS = 60_000;
 /** The same after a handover that has not happened, usually because the successor lagged at that moment. */
 const LEADER_RETRY_MS = 10_000;
+/** A leader that follows its clients or a pin does not rest. But it waits this long for a node that has not taken it, or has given it back. */
+const NOT_TAKEN_MS = 4000;
+const GIVEN_BACK_MS = 15_000;
 /** A handover takes milliseconds, and its report a few more. */
 const HANDOVER_MS = 2500;
 
@@ -47,6 +50,14 @@ export class RecentSteps {
   isLeaderResting(shard: number, term: number): boolean {
     const handover = this.leaders.get(shard);
     return this.isWithin(handover?.atMs, handover?.term === term ? LEADER_RETRY_MS : LEADER_REST_MS);
+  }
+
+  /** The node that should lead after the latest handover, if that was a few seconds ago. */
+  latestSuccessor(shard: number, term: number): number | undefined {
+    const handover = this.leaders.get(shard);
+    return this.isWithin(handover?.atMs, handover?.term === term ? NOT_TAKEN_MS : GIVEN_BACK_MS)
+      ? handover?.to
+      : undefined;
   }
 
   /** For jobs, which record their end by the wall clock. */

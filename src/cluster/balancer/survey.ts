@@ -104,6 +104,7 @@ export class Survey {
     return {
       isOn: settings.mode === "on",
       ...(settings.repairs !== undefined && { repairs: settings.repairs === "on" }),
+      ...(settings.leaderZone !== undefined && { leaderZone: settings.leaderZone }),
       copies: layout.copies,
       splitBytes,
       hasJob: layout.hasJob,
@@ -154,12 +155,15 @@ export class Survey {
     );
     const health = healthOf(reported, shard === FIRST_GROUP ? replicas.length : (copies ?? replicas.length));
     const refusal = reported && this.refusalOf(reported, layout);
+    const term = reported?.term ?? 0;
+    const leader = recent.comingLeader(shard, term) ?? reported?.leader ?? 0;
+    const successor = recent.latestSuccessor(shard, term) ?? leader;
     return {
       shard,
       replicas,
       arriving,
       isChanging: layout.isChanging || arriving.length > 0 || voters.length > replicas.length,
-      leader: recent.comingLeader(shard, reported?.term ?? 0) ?? reported?.leader ?? 0,
+      leader,
       health: health.state,
       refusal,
       shownHealth: shownHealthOf(health, refusal),
@@ -176,7 +180,8 @@ export class Survey {
       sibling: layout.sibling,
       isInJob: layout.isInJob,
       restingNodes: recent.restingNodes(shard),
-      isLeaderResting: recent.isLeaderResting(shard, reported?.term ?? 0),
+      isLeaderResting: recent.isLeaderResting(shard, term),
+      failedSuccessor: successor === leader ? 0 : successor,
       areKeysResting: layout.isInJob || recent.isRestingSince(layout.jobEndedMs),
     };
   }

@@ -6,6 +6,7 @@ import type { Placement, Site } from "../../kv/index";
 import { NO_GROUP, orderedRouteOf, ownerOfRow, settledNodesOf } from "../../routing/index";
 import type { KeySet, Route, RouteEngine, WantedNodes } from "../../routing/index";
 import type { Storage } from "../../storage/index";
+import { Arrivals } from "../reports/arrivals";
 import { KnownOwners } from "./known-owners";
 import { releasedBy } from "./released-slots";
 import type { ReleasedSlots } from "./released-slots";
@@ -13,6 +14,7 @@ import { hasSharedRows } from "./shared-rows";
 
 export class RoutePlacement implements Placement {
   only: Site | undefined;
+  readonly arrivals = new Arrivals();
   /** Owners that this node knows ahead of its copy of the catalog. */
   readonly readOnly: ReadOnlyGroups;
   readonly owners: KnownOwners;

@@ -26,6 +26,19 @@ const LED_GROUP = Layout.of({
 });
 export type LedGroup = LaidOut<typeof LED_GROUP>;
 
+/** The requests of a node's own clients. */
+const ARRIVALS = Layout.of({
+  perSecond: varint,
+  /** How often a request, also of another node, has reached into several groups here. */
+  spanningPerSecond: varint,
+  /** Those whose clients know the shards. */
+  routedPerSecond: varint,
+  /** The average of the groups with requests for which the list has no room. */
+  unlistedPerSecond: varint,
+  groups: Layout.of({ group: varint, perSecond: varint }).list(varint),
+});
+export type ReportedArrivals = LaidOut<typeof ARRIVALS>;
+
 const REPORT = Layout.of({
   /** "" if the node has none. */
   zone: Layout.utf8(Layout.u8),
@@ -38,6 +51,7 @@ const REPORT = Layout.of({
     isStopping: 2,
     hasRouter: 4,
     hasTroubles: 8,
+    hasArrivals: 16,
   })
   .and({
     /** Both are 0 if the disk is not measured. */
@@ -56,14 +70,20 @@ const REPORT = Layout.of({
   .andIf(({ hasTroubles }) => hasTroubles, {
     troubles: Layout.of<Trouble>({ kind: varint, value: varint }).list(varint),
   })
+  .andIf(({ hasArrivals }) => hasArrivals, { arrivals: ARRIVALS })
   .format(KIND, 1);
 
-/** `routerPort` is absent or 0 if that port is closed. `troubles` are absent or empty if there are none. */
-export type NodeReport = Omit<LaidOut<typeof REPORT>, "hasRouter" | "hasTroubles">;
+/** `routerPort` is absent or 0 if that port is closed. `troubles` are absent or empty if there are none. So are `arrivals`. */
+export type NodeReport = Omit<LaidOut<typeof REPORT>, "hasRouter" | "hasTroubles" | "hasArrivals">;
 
 export function encodeReport(report: NodeReport): Buffer {
   const { routerPort = 0, troubles = [] } = report;
-  return REPORT.toMessage({ ...report, hasRouter: routerPort > 0, hasTroubles: troubles.length > 0 });
+  return REPORT.toMessage({
+    ...report,
+    hasRouter: routerPort > 0,
+    hasTroubles: troubles.length > 0,
+    hasArrivals: report.arrivals !== undefined,
+  });
 }
 
 export function isReport(message: Buffer): boolean {
@@ -74,6 +94,6 @@ export function isReport(message: Buffer): boolean {
 export function decodeReport(message: Buffer): NodeReport | undefined {
   const decoded = REPORT.ofMessage(message);
   if (decoded === undefined) return undefined;
-  const { hasRouter: _router, hasTroubles: _troubles, ...report } = decoded;
+  const { hasRouter: _router, hasTroubles: _troubles, hasArrivals: _arrivals, ...report } = decoded;
   return report;
 }

@@ -3,9 +3,11 @@ import { Level, Periodic } from "../../base/index";
 import type { ClusterLevel } from "../../base/index";
 import type { Needs } from "../cluster-scope";
 import type { Trouble } from "../health/troubles";
+import type { Arrivals } from "./arrivals";
 import { GroupMeter } from "./group-meter";
 import type { MeterOptions, MeteredGroup } from "./group-meter";
 import { encodeReport } from "./report-format";
+import type { ReportedArrivals } from "./report-format";
 
 export interface ReportedDisk {
   readonly isShort: boolean;
@@ -26,6 +28,7 @@ export interface ReporterOptions extends MeterOptions, Needs<"reports" | "clock"
   readonly processor: Processor;
   /** Counts of Redis commands, which only grow until a client resets them. */
   readonly commandCounts: () => { readonly all: number; readonly multiKey: number };
+  readonly arrivals: Pick<Arrivals, "take">;
   readonly troubles: () => readonly Trouble[];
   readonly level: Pick<ClusterLevel, "current">;
   /** Sends a message to the other nodes. */
@@ -43,6 +46,7 @@ export class Reporter extends Periodic {
   private startedMs = 0;
   private totals = { atMs: 0, busyMs: 0, all: 0, multiKey: 0 };
   private shares = { busyPercent: 0, multiKeyPercent: 0 };
+  private arrivals: ReportedArrivals | undefined;
   private isStopping = false;
   private routerPort = 0;
 
@@ -97,6 +101,9 @@ export class Reporter extends Periodic {
       busyPercent: percent(now.busyMs - before.busyMs, now.atMs - before.atMs),
       multiKeyPercent: percent(now.multiKey - before.multiKey, now.all - before.all),
     };
+    const arrivals = this.options.arrivals.take(now.atMs - before.atMs);
+    // The balancer of an older node would spread the leaders that a newer one gathers.
+    this.arrivals = this.options.level.current >= Level.arrivals ? arrivals : undefined;
     this.followLeadership();
     for (const meter of this.meters.values()) meter.sample(now.atMs);
     this.send();
@@ -135,6 +142,7 @@ export class Reporter extends Periodic {
       groups: [...this.meters.values()].map((meter) => meter.report()),
       routerPort: this.routerPort,
       troubles: this.options.troubles(),
+      ...(this.arrivals && { arrivals: this.arrivals }),
     };
     reports.add(report);
     tell(encodeReport(report));

@@ -137,6 +137,7 @@ class RoutedRun<In, Out> {
     const { placement, disks, forwarder, clock } = this.options;
     const { operation, input } = this.request;
     const group = onlyGroupOf(operation.targets(input), placement);
+    if (this.retries === undefined) placement.arrivals?.add(group ?? 0);
     if (group === undefined) return this.transact();
     const site = siteOf(placement, group);
     const startedMs = clock.monotonicMs();
@@ -184,6 +185,7 @@ class RoutedRun<In, Out> {
     };
     if (operation.kind === "write" && groupsOf(operation.targets(input), placement).some(isRefused))
       return this.end({ kind: "notRun", reason: "noSpace" });
+    placement.arrivals?.addSpanning();
     const run = new SpanningRun(placement, this.request, (outcome) => this.end(outcome));
     this.current = run;
     run.start(coordinator);

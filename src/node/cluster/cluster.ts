@@ -77,7 +77,7 @@ type OwnParts = "memberLogs" | "membership" | "release" | "administered" | "peer
 export interface ClusterOptions
   extends
     Omit<ClusterNetworkOptions, OwnScope | OwnCalls | OwnParts>,
-    Pick<ReporterOptions, "processor" | "commandCounts" | "troubles">,
+    Pick<ReporterOptions, "processor" | "commandCounts" | "troubles" | "arrivals">,
     Pick<ManagementOptions, "traffic" | "spread">,
     Pick<StoreUserOptions, "access">,
     Pick<ArchivingOptions, "openArchive" | "archiveLimits">,

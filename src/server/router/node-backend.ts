@@ -56,6 +56,7 @@ export function nodeBackend(
     runOnTables: tableRunner(node, routes, access, logger),
     scanOrdered: orderedScanner(node, access),
     writeOrdered: orderedWriter(node, access),
+    countRouted: () => node.shards.placement.arrivals.addRouted(),
     shardOf: (slot) => routes.shardOfSlot(slot),
     routes: () => routes.all,
     whyNotReady: () => node.storageFailure?.message ?? node.whyNotReady(),

@@ -110,6 +110,9 @@ describe("the manager", () => {
       expect(await manager.setFailover(enabled)).toMatchObject({ enabled });
       expect(await manager.setBalancer(enabled)).toMatchObject({ enabled });
     }
+    await expect(manager.pinLeaders({ zone: "moon" })).rejects.toMatchObject({ status: 404 });
+    const { leader_zone: zone, leaders } = await manager.unpinLeaders();
+    expect([zone, leaders[0]?.shards[0]]).toEqual([null, "1"]);
     await manager.createUser({ username: "a/b", password: "p", roles: ["viewer"] });
     expect(await manager.updateUser("a/b", { roles: ["operator"] })).toMatchObject({ roles: ["operator"] });
     await manager.deleteAccessKey((await manager.createAccessKey("a/b")).id);

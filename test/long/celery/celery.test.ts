@@ -15,7 +15,7 @@ async function withWorker(
   const port = await freePort();
   const places = { hostOf: (node: number) => `127.0.0.${node}`, launcherOf: () => [] };
   await withCluster({ shards: 3, places, redisPort: port }, async (cluster) => {
-    await cluster.balanced();
+    await cluster.keepLeadersApart();
     const worker = new CeleryWorker(port);
     try {
       await test(cluster, worker);
@@ -41,7 +41,7 @@ async function runThroughKills(
     await Promise.all([worker.send(first, end), killing]);
     await worker.reaches((done) => done.includes(end - 1));
     await cluster.start(victim);
-    await cluster.balanced();
+    await cluster.keepLeadersApart();
   }
 }
 

@@ -146,6 +146,8 @@ export function largeCluster(): Record<string, unknown> {
       has_job: true,
       changing_shards: ["5", "105"],
       waiting_for: [{ reason: "a silent node may return", shards: listOf(90, (at) => String(at + 1)) }],
+      leader_zone: null,
+      leaders: [{ reason: "they are evened out, because their clients know the shards", shards: ["2", "3"] }],
       latest_steps: [{ time: ago(20), text: "moves a copy of shard 5 from node 5 to node 8" }],
     } satisfies Balancer,
   };

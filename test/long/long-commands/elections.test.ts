@@ -49,7 +49,7 @@ async function termsOf(cluster: ProcessCluster): Promise<unknown[]> {
 
 test.each(Object.entries(COMMANDS))("%s: no term changes", (_name, commands) =>
   withCluster({ shards: SHARDS.length }, async (cluster) => {
-    await cluster.balanced();
+    await cluster.keepLeadersApart();
     await sleep(START_MS);
     const terms = await termsOf(cluster);
     const client = await cluster.connect(1);

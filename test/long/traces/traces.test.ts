@@ -24,7 +24,7 @@ test("a trace follows a request across nodes", async () => {
       "line",
     );
     await withCluster({ shards: 3, flags: flags.split(" ") }, async (cluster) => {
-      await cluster.balanced();
+      await cluster.keepLeadersApart();
       const clients = await Promise.all(cluster.running.map((node) => cluster.connect(node)));
       await Promise.all(
         clients.map(async (client) => {

@@ -5,6 +5,7 @@ import type { BalancedCluster, ClusterLayout, Roster } from "../../../src/cluste
 import { Balancer } from "../../../src/cluster/balancer/balancer";
 import type { Settings } from "../../../src/cluster/balancer/balancer-settings";
 import { ORDERS } from "../../../src/cluster/balancer/handovers";
+import type { LeaderTuning } from "../../../src/cluster/balancer/leaders/leader-tuning";
 import type { Action } from "../../../src/cluster/balancer/planner/picture";
 import { RecentSteps } from "../../../src/cluster/balancer/recent-steps";
 import { Survey } from "../../../src/cluster/balancer/survey";
@@ -12,6 +13,8 @@ import { ClusterReports } from "../../../src/cluster/reports/cluster-reports";
 import { encodeReport } from "../../../src/cluster/reports/report-format";
 import type { LedGroup } from "../../../src/cluster/reports/report-format";
 import { ManualTime } from "../../unit/cluster/manual-time";
+import { serve } from "./model-clients";
+import type { ModelClients } from "./model-clients";
 
 export const GiB = 2 ** 30;
 const COPY_BYTES_PER_SECOND = 100 * 2 ** 20;
@@ -47,6 +50,12 @@ export interface ModelShard {
   staleBytes: number;
 }
 
+interface ModelOptions {
+  readonly leaderTuning?: Partial<LeaderTuning>;
+  /** For each of the first nodes. The one that leads shard 1 is in charge. Otherwise one balancer is always in charge. */
+  readonly hasBalancerOnEachNode?: boolean;
+}
+
 type Job = Exclude<Action, { kind: "moveLeader" | "moveReplica" }>;
 
 export class ModelCluster implements BalancedCluster {
@@ -61,8 +70,9 @@ export class ModelCluster implements BalancedCluster {
   readonly traffic = { reports: 0, reportBytes: 0, orders: 0 };
   readonly warnings: string[] = [];
   seconds = 0;
-  readonly balancer: Balancer;
-  readonly survey: Survey;
+  /** Their load comes on top of that of the shards. */
+  clients: readonly ModelClients[] = [];
+  private readonly parts: readonly { readonly balancer: Balancer; readonly survey: Survey }[];
   private readonly time = new ManualTime();
   private readonly reports = new ClusterReports(this.time);
   private readonly random = new SeededRandom(1);
@@ -70,28 +80,47 @@ export class ModelCluster implements BalancedCluster {
   private nextShard = 1;
 
   /** Shard 1 begins with the first three nodes as its voters, and without keys. */
-  constructor(nodes: number, zoneOf: (node: number) => string = () => "") {
+  constructor(nodes: number, zoneOf: (node: number) => string = () => "", options: ModelOptions = {}) {
     for (let node = 1; node <= nodes; node++) this.join(zoneOf(node));
     this.addShard([...this.nodes.keys()].slice(0, 3), { slots: 0 });
+    const count = options.hasBalancerOnEachNode === true ? nodes : 1;
+    this.parts = Array.from({ length: count }, (_, at) => this.newBalancer(at, options));
+  }
+
+  get balancer(): Balancer {
+    return this.parts[this.inCharge]!.balancer;
+  }
+
+  get survey(): Survey {
+    return this.parts[this.inCharge]!.survey;
+  }
+
+  private get inCharge(): number {
+    return Math.min(this.parts.length, Math.max(1, this.shards.get(1)!.leader)) - 1;
+  }
+
+  private newBalancer(at: number, { leaderTuning }: ModelOptions): ModelCluster["parts"][number] {
     const { time, reports } = this;
     const shared = { cluster: this, reports, recent: new RecentSteps(time), clock: time };
     const settings = { read: () => this.settings };
-    this.survey = new Survey({
+    const survey = new Survey({
       ...shared,
       settings,
       readOnly: new Set(),
       replaceAfterMs: 300_000,
       splitBytes: 16 * GiB,
     });
-    this.balancer = new Balancer({
+    const balancer = new Balancer({
       ...shared,
-      survey: this.survey,
-      isInCharge: () => true,
+      survey,
+      leaderTuning,
+      isInCharge: () => at === this.inCharge,
       tell: (node, message) => this.obey(node, message),
       scheduler: time,
       logger: { info: () => undefined, warn: (_: unknown, text?: string) => void this.warnings.push(text!) },
     });
-    this.balancer.start();
+    balancer.start();
+    return { balancer, survey };
   }
 
   join(zone = "", id = this.nodes.size + 1): ModelNode {
@@ -147,7 +176,7 @@ export class ModelCluster implements BalancedCluster {
       this.report();
       this.time.pass(1000);
       // A round sets its next timer when it has started all its steps.
-      while (!this.time.hasTimers) await Promise.resolve();
+      while (this.time.timerCount < this.parts.length) await Promise.resolve();
     }
   }
 
@@ -279,6 +308,8 @@ export class ModelCluster implements BalancedCluster {
     const used = new Map<number, number>();
     const waver = (value: number): number =>
       Math.round(value * (1 + (this.noise * (this.random.below(201) - 100)) / 100));
+    const leaders = new Map(this.data.map(({ shard, leader }) => [shard, leader]));
+    const served = serve(this.clients, leaders, FULL_LOAD);
     for (const { shard, leader, term, bytes, staleBytes, load, voters, wanted } of this.shards.values()) {
       const replicas = (wanted === voters ? voters : [...new Set([...voters, ...wanted])]).map((node) => {
         return { node, isVoter: voters.includes(node), isAnswering: this.isUp(node), lagMs: 0 };
@@ -288,7 +319,7 @@ export class ModelCluster implements BalancedCluster {
         group: shard,
         term,
         bytes: waver(bytes + staleBytes),
-        rowsPerSecond: waver(load),
+        rowsPerSecond: waver(load + served.rowsOf(shard)),
         leaderlessMs: 0,
         replicas,
       });
@@ -296,14 +327,16 @@ export class ModelCluster implements BalancedCluster {
     for (const node of this.nodes.values()) {
       if (!node.isUp) continue;
       const groups = led.get(node.node)!;
-      const load = groups.reduce((sum, { rowsPerSecond }) => sum + rowsPerSecond, 0);
+      const load = groups.reduce((sum, { group }) => sum + waver(this.shards.get(group)!.load), 0);
+      const arrivals = served.arrivalsAt(node.node);
       const message = encodeReport({
         groups,
         isShort: false,
         isStopping: false,
         uptimeSeconds: this.seconds,
         freeBytes: Math.max(0, node.diskBytes - (used.get(node.node) ?? 0)),
-        busyPercent: Math.min(100, Math.round((100 * load) / FULL_LOAD)),
+        busyPercent: Math.min(100, Math.round((100 * load) / FULL_LOAD + served.busyPercentOf(node.node))),
+        ...(arrivals && { arrivals: { ...arrivals, perSecond: waver(arrivals.perSecond) } }),
         ...node,
       });
       this.reports.receive(message);

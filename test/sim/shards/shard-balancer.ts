@@ -1,9 +1,14 @@
-// Lets the production balancer act in a run. Its limits are so low that it splits shards of a few rows, and repairs within seconds.
+// Lets the production balancer act in a run. Its limits are so low that it splits shards of a few rows, repairs within seconds, and lets
+// leaders follow a few requests.
 import type { ServerConfig } from "../../../src/config/index";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import { FIRST_GROUPS, MOST_GROUPS } from "./shard-keys";
 
-export const EAGER_BALANCER = { isOnAtFirst: true, restMs: 1000 } as const;
+export const EAGER_BALANCER = {
+  isOnAtFirst: true,
+  restMs: 1000,
+  leaders: { leastRequests: 1, delaysMs: [1000], loneDelayMs: 1000, togetherMs: 2000 },
+} as const;
 export const EAGER_LIMITS: Partial<ServerConfig> = { splitSize: 600, replaceAfter: 2 };
 
 export class ShardBalancer {

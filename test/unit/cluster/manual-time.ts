@@ -23,8 +23,8 @@ export class ManualTime implements Clock, Scheduler {
     return () => void this.timers.delete(timer);
   }
 
-  get hasTimers(): boolean {
-    return this.timers.size > 0;
+  get timerCount(): number {
+    return this.timers.size;
   }
 
   pass(ms: number): void {

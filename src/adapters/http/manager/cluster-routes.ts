@@ -180,6 +180,22 @@ export const CLUSTER_ROUTES: readonly ManagerRoute[] = [
       handle: async (scope) => balancerOf(await change(scope, "setBalancer", isOn)),
     }),
   ),
+  managerRoute("pinLeaders", "POST /balancer/pin", {
+    ...accessOf("pinLeaders"),
+    summary: "Keep the leaders in one zone",
+    body: exactly({ zone: Type.String({ minLength: 1, maxLength: 64 }) }),
+    reply: BALANCER,
+    handle: async (scope, { body: { zone } }, note) => {
+      note.resourceId = zone;
+      return balancerOf(await change(scope, "pinLeaders", { zone }));
+    },
+  }),
+  managerRoute("unpinLeaders", "POST /balancer/unpin", {
+    ...accessOf("pinLeaders", { zone: "" }),
+    summary: "Let nodes of all zones lead",
+    reply: BALANCER,
+    handle: async (scope) => balancerOf(await change(scope, "pinLeaders", { zone: "" })),
+  }),
 ];
 
 function shownSample({ latency, ...sample }: SummedSample): Static<typeof TRAFFIC>["samples"][number] {
@@ -211,13 +227,22 @@ function failoverStatusOf({ picture }: ClusterState): Static<typeof FAILOVER_STA
   };
 }
 
-function balancerOf(status: BalancerStatus): Static<typeof BALANCER> {
+/** The balancer of an earlier release says nothing about leaders. */
+function balancerOf({
+  leaderZone = "",
+  leaders = [],
+  ...status
+}: Omit<BalancerStatus, "leaderZone" | "leaders"> & Partial<BalancerStatus>): Static<typeof BALANCER> {
+  const shown = (all: BalancerStatus["obstacles"]): Static<typeof BALANCER>["leaders"] =>
+    all.map(({ reason, shards }) => ({ reason, shards: shards.map(String) }));
   return {
     enabled: status.isOn,
     node: String(status.node),
     has_job: status.hasJob,
     changing_shards: status.changingShards.map(String),
-    waiting_for: status.obstacles.map(({ reason, shards }) => ({ reason, shards: shards.map(String) })),
+    waiting_for: shown(status.obstacles),
+    leader_zone: leaderZone === "" ? null : leaderZone,
+    leaders: shown(leaders),
     latest_steps: status.latestSteps.toReversed().map(({ atMs, text }) => ({ time: timeOf(atMs), text })),
   };
 }

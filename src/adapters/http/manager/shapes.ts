@@ -196,6 +196,10 @@ export const BALANCER = named("Balancer", {
   has_job: flag(),
   changing_shards: list(ID),
   waiting_for: list(object({ reason: text(), shards: list(ID) })),
+  leader_zone: orNull(text()),
+  leaders: list(object({ reason: text(), shards: list(ID) }), {
+    description: "Why the leaders are where they are.",
+  }),
   latest_steps: list(object({ time: TIME, text: text() })),
 });
 

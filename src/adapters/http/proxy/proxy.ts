@@ -1,6 +1,7 @@
 // The router's API in a process without data. It finds the shard of a request, and passes the request on unchanged.
 import { slotOfString } from "../../../base/index";
 import { CallStatistics } from "../../../observability/index";
+import { ROUTED_HEADER } from "../router/backend";
 import type { Words } from "../router/backend";
 import { bytesOfText } from "../router/bytes";
 import {
@@ -128,9 +129,10 @@ export class RouterProxy implements RelayScope {
   ): void {
     const startMs = performance.now();
     const { url = "", headers: given } = call.request;
-    const { headers } = call.user;
     const traceparent = given["traceparent"];
     const shard = slot === undefined ? "" : (this.routes.table?.shardOf(slot) ?? "");
+    const headers =
+      shard === "" || isEventual ? call.user.headers : { ...call.user.headers, [ROUTED_HEADER]: "1" };
     const request: RelayedRequest = {
       method: call.body === undefined ? "GET" : "POST",
       // A request line may name a whole URL.

@@ -7,6 +7,9 @@ import type { Reply } from "../../../resp/index";
 import type { HttpError } from "../server/index";
 import type { Routes } from "./routes";
 
+/** `basalt router` sends this header with a request that it has routed to the leader of its key. */
+export const ROUTED_HEADER = "basalt-routed";
+
 export type Json = Readonly<Record<string, unknown>>;
 export type Words = readonly ByteString[];
 export type Done<Value> = (result: Value | HttpError) => void;
@@ -68,6 +71,8 @@ export interface RouterBackend {
     write: Caller & { readonly key: ByteString; readonly value: ByteString | null },
     done: Done<undefined>,
   ): void;
+  /** Tells the balancer that a request has `ROUTED_HEADER`. */
+  countRouted(): void;
   shardOf(slot: number): Routes["shards"][number];
   routes(): Routes;
   /** Why clients should use another node. */

@@ -2,6 +2,7 @@
 import { bytesOf, slotOfString } from "../../../base/index";
 import { callbackRoute, probeRoute, route } from "../server/index";
 import type { Call, Route } from "../server/index";
+import { ROUTED_HEADER } from "./backend";
 import type { Json, RouterBackend, TableRequest } from "./backend";
 import { bytesOfBase64, bytesOfJson, bytesOfText, jsonOfBytes } from "./bytes";
 import { DESCRIBE_TABLE, EXECUTE, GET_ROUTES, HEALTH, LIST_TABLES } from "./calls";
@@ -14,9 +15,13 @@ export const ROUTER_TITLE = "Basalt router";
 export function routerRoutes(backend: RouterBackend): Route[] {
   const replies = new Replies();
   const queries = new Queries(backend, replies);
+  const counted = <C extends Pick<Call, "request">>(call: C): C => {
+    if (call.request.headers[ROUTED_HEADER] !== undefined) backend.countRouted();
+    return call;
+  };
   return [
-    callbackRoute(EXECUTE, (call) => queries.execute(call)),
-    callbackRoute(TRANSACTION, (call) => queries.transact(call)),
+    callbackRoute(EXECUTE, (call) => queries.execute(counted(call))),
+    callbackRoute(TRANSACTION, (call) => queries.transact(counted(call))),
     route(SHARD_FOR_KEY, ({ query }) => {
       const slot = slotOfString(bytesOfText(query.key, query.encoding, "key"));
       const { id, leader, replicas } = backend.shardOf(slot);

@@ -156,6 +156,7 @@ export class CommandExecution {
   runOverGroups(command: Command, attempt = 0): void {
     const { connection } = this;
     connection.reachesFar = false;
+    connection.placement.arrivals?.addSpanning();
     // A command that has waited for data has its place in the queues of its transaction.
     const mayRunHere = this.waits.blocked === undefined;
     const sites = mayRunHere

@@ -23,7 +23,7 @@ import type { Command } from "../table/context";
 import { refusalOf } from "./admission";
 import type { CommandTrace } from "./client-state";
 import type { CommandExecution } from "./command-execution";
-import { severalGroups, siteOf } from "./command-site";
+import { countArrival, severalGroups, siteOf } from "./command-site";
 import type { ExecutingClient } from "./executing-client";
 
 export interface IntakeClient extends ExecutingClient {
@@ -76,6 +76,7 @@ export class CommandIntake {
       if (redirection !== undefined) return this.redirect(command, redirection);
     }
     const error = this.place(command);
+    countArrival(client, command, client.spansGroups ? 0 : client.site.group);
     if (error !== undefined) this.refuse(command, error, server.rejectedCommands);
     else if (client.placement.only !== undefined || !execution.runSpread(command)) this.admit(command);
   }
@@ -124,6 +125,7 @@ export class CommandIntake {
     const command = server.table.resolve(args);
     if (command !== undefined && this.mayFollow(command) && pipeline.takes(command)) {
       server.statistics.commandsTotal++;
+      countArrival(client, command, client.site.group);
       client.lastCommand = command.name;
       if (client.tracking !== undefined) server.tracking.begin(client.tracking, command, args, []);
       pipeline.add(command, args);

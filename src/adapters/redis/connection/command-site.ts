@@ -9,6 +9,7 @@ import { ERR_FOREIGN_KEY, ERR_SEVERAL_GROUPS } from "../dispatch-errors";
 import { keyPositions } from "../table/command-keys";
 import type { Command, ContextWith } from "../table/context";
 import type { ClientContext } from "./client-context";
+import type { ExecutingClient } from "./executing-client";
 
 export const severalGroups: unique symbol = Symbol("several groups");
 type SeveralGroups = typeof severalGroups;
@@ -50,6 +51,17 @@ function searchOf({ placement, transaction }: ClientContext, command: Command, a
   return search;
 }
 
+/** Tells the balancer that a client of this node has sent a command for the group, which is 0 if there are several. */
+export function countArrival(
+  { acceptsStaleReads, isStandIn, server }: ExecutingClient,
+  command: Command,
+  group: number,
+): void {
+  if (isStandIn || command.spec.function.kind === "local" || (acceptsStaleReads && command.isRead)) return;
+  server.placement.arrivals?.add(group);
+  if (server.settings.clusterMode) server.placement.arrivals?.addRouted();
+}
+
 /**
  * The command of the client reaches for keys that it has not named, and they may be in other groups. Whatever it does now is taken
  * back, and a transaction runs it again. Returns false if it must fail instead.
@@ -78,6 +90,7 @@ export function foreignKeys(client: ClientContext, command: Command, args: Argum
   search.add(command, args);
   if (!search.needsAll) {
     if (search.sites.every((each) => each === site)) return undefined;
+    placement.arrivals?.addSpanning();
     if (!client.reachesFar && mayCrossGroups(server.settings) && client.include(search.sites))
       return undefined;
   }

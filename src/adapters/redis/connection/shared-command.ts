@@ -15,6 +15,7 @@ import { encodeArguments } from "../forwarding/command-forwarder";
 import type { SharedRequests, Sharer } from "../forwarding/shared/shared-requests";
 import type { Command } from "../table/context";
 import { refusalOf } from "./admission";
+import { countArrival } from "./command-site";
 import type { ExecutingClient } from "./executing-client";
 
 /** After a command that was declined or had others behind it, this many are forwarded as usual. */
@@ -82,6 +83,7 @@ export class SharedCommand implements Sharer {
     if (connection.socket.bufferedBytes > 0 || refusalOf(connection, command, args) !== undefined)
       return false;
     server.statistics.commandsTotal++;
+    countArrival(connection, command, site.group);
     connection.lastCommand = command.name;
     this.command = command;
     requests.join(this, to, command.isRead ? undefined : site, nowMs).add(bytes, start, end);

@@ -24,7 +24,7 @@ import type { CommandForwarder } from "../forwarding/command-forwarder";
 import { keyPositions } from "../table/command-keys";
 import type { Command } from "../table/context";
 import { refusalOf } from "./admission";
-import { ALL_GROUPS, severalGroups, siteOf } from "./command-site";
+import { ALL_GROUPS, countArrival, severalGroups, siteOf } from "./command-site";
 import { afterEarlierCommands } from "./earlier-commands";
 import type { ExecutingClient } from "./executing-client";
 import type { PipelinedCommand } from "./spanning/spanning-pipeline";
@@ -122,6 +122,8 @@ export class SpreadCommands {
       return [];
     }
     connection.skip(commands.length - 1);
+    for (let at = 1; at < commands.length; at++)
+      countArrival(connection, commands[at]!.command, commands[at]!.site.group);
     return commands;
   }
 

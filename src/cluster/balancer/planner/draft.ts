@@ -1,6 +1,6 @@
 // A plan in the making, with the cluster as it will be after the steps so far. Each rule sees the steps of the rules before it.
 import { FIRST_GROUP } from "../../../routing/index";
-import type { Cause, NodePicture, Picture, Plan, ShardPicture, Step } from "./picture";
+import type { Cause, NodePicture, Picture, Plan, ShardPicture, Step, Wishes } from "./picture";
 
 export interface DraftNode extends NodePicture {
   /** The shards that it will hold, except shard 1. */
@@ -39,11 +39,16 @@ export class Draft {
   readonly placed: readonly DraftShard[];
   /** The nodes that are up and stay. */
   readonly usable: readonly DraftNode[];
+  /** Shards whose copies stay on the same nodes, although that leaves the disks uneven. */
+  readonly keptTogether = new Set<DraftShard>();
   private readonly byId: ReadonlyMap<number, DraftNode>;
   private readonly steps: Step[] = [];
   private readonly obstacles = new Map<string, Set<number>>();
 
-  constructor(readonly picture: Picture) {
+  constructor(
+    readonly picture: Picture,
+    readonly wishes: Wishes,
+  ) {
     this.nodes = picture.nodes.map((node) => ({
       diskWeight: 0,
       leaderWeight: 0,
@@ -68,6 +73,7 @@ export class Draft {
         ((this.nodeOf(shard.leader)?.busyPercent ?? 0) * shard.rowsPerSecond) /
         (loads.get(shard.leader) || 1),
       ...shard,
+      isLeaderResting: wishes.isSpreading ? shard.failedSuccessor !== 0 : shard.isLeaderResting,
     }));
     this.placed = this.shards.filter(({ shard }) => shard !== FIRST_GROUP);
     for (const shard of this.shards) this.lead(shard, shard.leader);
@@ -102,6 +108,10 @@ export class Draft {
     shard.leader = to;
     shard.isLeaderResting = true;
     this.add({ kind: "moveLeader", shard: shard.shard, from, to, cause });
+  }
+
+  hasMovedLeader({ shard }: DraftShard): boolean {
+    return this.steps.some((step) => step.kind === "moveLeader" && step.shard === shard);
   }
 
   add(step: Step): void {

@@ -79,6 +79,8 @@ function splitLarge(draft: Draft): Step | undefined {
 }
 
 function splitHot(draft: Draft): Step | undefined {
+  // The averages still show the load of leaders that were together a moment ago.
+  if (draft.wishes.isSpreading) return undefined;
   const hot = draft.shards.filter((shard) => shard.hasKeys && shard.busyPercent > HOT_PERCENT);
   const shard = hot.find((each) => {
     const reason = whySlower(draft, each);
@@ -98,6 +100,7 @@ function maySplit(draft: Draft, shard: DraftShard): boolean {
 function whySlower(draft: Draft, shard: DraftShard): string | undefined {
   const leader = draft.nodeOf(shard.leader)!;
   if (leader.multiKeyPercent > MAX_MULTI_KEY_PERCENT) return "many commands use several keys";
+  if (draft.wishes.homes.get(shard.shard)?.isFinal === true) return "one node would lead both halves";
   const sibling = draft.shards.find((other) => other.shard === shard.sibling);
   if (sibling !== undefined && sibling.rowsPerSecond < MIN_SIBLING_SHARE * shard.rowsPerSecond) {
     return "the last split has not divided the load, so a few keys cause it";
@@ -112,7 +115,8 @@ function whySlower(draft: Draft, shard: DraftShard): string | undefined {
 /** Example: three copies of one shard leave a fourth node empty. With four shards, each node holds three quarters of the data. */
 function spread(draft: Draft): Step | undefined {
   const { placed, usable } = draft;
-  if (!hasSpareNodes(draft) || placed.length >= usable.length) return undefined;
+  if (!hasSpareNodes(draft) || placed.length >= usable.length || draft.keptTogether.size > 0)
+    return undefined;
   const differ = (values: readonly number[]): boolean => isUneven(Math.max(...values), Math.min(...values));
   // After a job, the size of its source is too high for a while. Its number of slots is exact.
   const slots = usable.map(({ shards }) => [...shards].reduce((sum, shard) => sum + shard.slots, 0));

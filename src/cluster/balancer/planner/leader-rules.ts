@@ -1,7 +1,9 @@
-// Which nodes lead. Leaders do most of the work, so their load is evened out. Idle shards are spread by their number.
+// Which nodes lead. A leader goes to its home, where its requests arrive. The others are evened out by their load, and idle ones by their number.
 import { FIRST_GROUP } from "../../../routing/index";
 import { evensOut } from "./draft";
 import type { Draft, DraftNode, DraftShard } from "./draft";
+import { isFitToLead, mayLead } from "./picture";
+import type { Obstacle, Picture, ShardPicture, Wishes } from "./picture";
 
 /** Handing over delays the clients of a shard for some milliseconds, so a node hands over only a few at once. */
 const MAX_AT_ONCE = 8;
@@ -20,8 +22,77 @@ type Choices = ReadonlyMap<DraftNode, readonly Handover[]>;
 export function relieveDraining(draft: Draft): void {
   const first = draft.shards.find(({ shard }) => shard === FIRST_GROUP);
   if (first === undefined || first.isLeaderResting || draft.nodeOf(first.leader)?.isDraining !== true) return;
-  const [to] = successors(draft, first).sort((one, other) => one.leaderWeight - other.leaderWeight);
+  const to = lightest(successors(draft, first)) ?? lightest(fitFollowers(draft, first));
   if (to !== undefined) draft.moveLeader(first, to.node, "drain");
+}
+
+/** Brings leaders into the zone that an operator has chosen. An election knows nothing of it, so a shard survives the loss of that zone. */
+export function keepPin(draft: Draft): void {
+  const zone = draft.picture.leaderZone;
+  if (zone === undefined) return;
+  const outside = draft.shards.filter(({ leader }) => leader !== 0 && draft.nodeOf(leader)?.zone !== zone);
+  handOverEach(draft, outside, "pin", (shard) => {
+    const possible = successors(draft, shard);
+    if (possible.length === 0)
+      draft.refrain(`no node in zone ${zone} has a current copy and can lead them`, shard);
+    return (
+      possible.find(({ node }) => node === draft.wishes.homes.get(shard.shard)?.node) ?? lightest(possible)
+    );
+  });
+}
+
+export function followClients(draft: Draft): void {
+  const homeOf = ({ shard }: DraftShard): number => draft.wishes.homes.get(shard)?.node ?? 0;
+  const away = draft.shards.filter(
+    (shard) => shard.leader !== 0 && ![0, shard.leader].includes(homeOf(shard)),
+  );
+  handOverEach(draft, away, "clients", (shard) => {
+    const to = successors(draft, shard).find(({ node }) => node === homeOf(shard));
+    if (to === undefined)
+      draft.refrain(`node ${homeOf(shard)} is to lead them, but cannot take over yet`, shard);
+    return to;
+  });
+}
+
+function handOverEach(
+  draft: Draft,
+  shards: readonly DraftShard[],
+  cause: "pin" | "clients",
+  choose: (shard: DraftShard) => DraftNode | undefined,
+): void {
+  const counts = new Map<number, number>();
+  // Shard 1 comes last, because the balancer moves with it.
+  for (const shard of shards.toReversed()) {
+    const count = counts.get(shard.leader) ?? 0;
+    const to = count < MAX_AT_ONCE && !draft.hasMovedLeader(shard) ? choose(shard) : undefined;
+    if (to === undefined) continue;
+    if (shard.isChanging || shard.isInJob) {
+      draft.refrain("their leaders stay while their copies or keys move, or while they are read-only", shard);
+    } else if (shard.failedSuccessor === to.node) {
+      draft.refrain(`node ${to.node} has not taken them over, and is asked again in a few seconds`, shard);
+    } else {
+      counts.set(shard.leader, count + 1);
+      draft.moveLeader(shard, to.node, cause);
+    }
+  }
+}
+
+/** Each shard appears once. */
+export function explainLeaders({ isOn, leaderZone, shards }: Picture, wishes: Wishes): Obstacle[] {
+  const pin = leaderZone === undefined ? "" : ` within zone ${leaderZone}`;
+  const byReason = new Map<string, number[]>();
+  const reasonOf = ({ shard, hasKeys }: ShardPicture): string => {
+    if (!isOn) return `they stay where they are${pin}, because the balancer is off`;
+    if (shard === FIRST_GROUP && !hasKeys)
+      return `its leader stays where it is${pin}, because it has no keys`;
+    return wishes.homes.get(shard)?.reason ?? `they are evened out${pin}, ${wishes.whyEven}`;
+  };
+  for (const shard of shards) {
+    const reason = reasonOf(shard);
+    if (!byReason.has(reason)) byReason.set(reason, []);
+    byReason.get(reason)!.push(shard.shard);
+  }
+  return [...byReason].map(([reason, ids]) => ({ reason, shards: ids }));
 }
 
 export function evenOutLeaders(draft: Draft): void {
@@ -81,18 +152,28 @@ function helps({ shard, to }: Handover, high: number): boolean {
   return evensOut(shard.leaderWeight, high, to.leaderWeight);
 }
 
-/** The leader of shard 1 stays: the balancer runs there, and would forget which shards rest. */
+/** The leader of shard 1 is not evened out: the balancer runs there, and would forget which shards rest. */
 function handoversOf(draft: Draft, source: DraftNode): Handover[] {
   const handovers: Handover[] = [];
   for (const shard of source.led) {
     if (shard.shard === FIRST_GROUP || shard.isChanging || shard.isInJob) continue;
+    if (draft.wishes.homes.has(shard.shard)) continue;
     for (const to of successors(draft, shard)) handovers.push({ shard, to });
   }
   return handovers;
 }
 
-function successors(draft: Draft, { current, leader }: DraftShard): DraftNode[] {
-  const mayLead = (node: DraftNode | undefined): node is DraftNode =>
-    node?.state === "up" && node.node !== leader && !node.isDraining && !node.isUnsteady && !node.isShort;
-  return current.map((id) => draft.nodeOf(id)).filter(mayLead);
+function successors(draft: Draft, shard: DraftShard): DraftNode[] {
+  return fitFollowers(draft, shard).filter((node) => mayLead(node, draft.picture));
+}
+
+/** In any zone. */
+function fitFollowers(draft: Draft, { current, leader }: DraftShard): DraftNode[] {
+  return current
+    .flatMap((id) => draft.nodeOf(id) ?? [])
+    .filter((node) => node.node !== leader && isFitToLead(node));
+}
+
+function lightest(nodes: readonly DraftNode[]): DraftNode | undefined {
+  return nodes.toSorted((one, other) => one.leaderWeight - other.leaderWeight)[0];
 }

@@ -51,15 +51,19 @@ export interface ShardPicture {
   /** Nodes that have gained or lost their replica lately. The balancer does not undo that. */
   readonly restingNodes: readonly number[];
   readonly isLeaderResting: boolean;
+  /** A node that was told to lead it a few seconds ago, but does not. Otherwise 0. */
+  readonly failedSuccessor: number;
   /** It has gained or lost keys lately, so its size and load are not reliable yet. */
   readonly areKeysResting: boolean;
 }
 
 export interface Picture {
-  /** If it is off, only drains are carried out. */
+  /** If it is off, only drains and a pin are carried out. */
   readonly isOn: boolean;
   /** Whether the copies of lost nodes are rebuilt. Absent if that follows `isOn`. */
   readonly repairs?: boolean;
+  /** The zone to which an operator has pinned the leaders. */
+  readonly leaderZone?: string;
   /** The number of copies of each shard. undefined: every node holds every shard. */
   readonly copies: number | undefined;
   /** A larger shard is split. */
@@ -70,6 +74,46 @@ export interface Picture {
   readonly hasGivenUp: boolean;
   readonly nodes: readonly NodePicture[];
   readonly shards: readonly ShardPicture[];
+}
+
+/** Where the clients of a shard need its leader. */
+export interface Home {
+  /** 0: wherever it is. */
+  readonly node: number;
+  /** The halves of a split would have the same leader. */
+  readonly isFinal: boolean;
+  readonly reason: string;
+}
+
+/** What the requests of clients call for. leaders/ finds it out. */
+export interface Wishes {
+  /** By shard. The leaders of all other shards are evened out. */
+  readonly homes: ReadonlyMap<number, Home>;
+  /** Completes "they are evened out". */
+  readonly whyEven: string;
+  /** Leaders are to be evened out now, also those that rest. */
+  readonly isSpreading: boolean;
+  /** The shards that commands have used together for a while. */
+  readonly together: readonly number[];
+  /** The nodes, with the busiest entrance first. */
+  readonly ranking: readonly number[];
+}
+
+export const NO_WISHES: Wishes = {
+  homes: new Map(),
+  whyEven: "because no lasting load draws them to a node",
+  isSpreading: false,
+  together: [],
+  ranking: [],
+};
+
+/** Whether the balancer gives the node leaders. */
+export function mayLead(node: NodePicture, { leaderZone = node.zone }: Picture): boolean {
+  return isFitToLead(node) && node.zone === leaderZone;
+}
+
+export function isFitToLead({ state, isDraining, isUnsteady, isShort }: NodePicture): boolean {
+  return state === "up" && !isDraining && !isUnsteady && !isShort;
 }
 
 export type Action =
@@ -85,7 +129,8 @@ export type Action =
   /** A new shard takes all keys of shard 1. */
   | { readonly kind: "emptyFirst" };
 
-export type Cause = "repair" | "drain" | "zones" | "leaders" | "disks" | "size" | "load";
+export type Cause =
+  "repair" | "drain" | "zones" | "pin" | "clients" | "together" | "leaders" | "disks" | "size" | "load";
 
 export type Step = Action & { readonly cause: Cause };
 

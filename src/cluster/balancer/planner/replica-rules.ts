@@ -1,4 +1,4 @@
-// Where the copies of shards belong: repairs, drains, zones and disks. replicas/ keeps their number, and empties nodes that are
+// Where the copies of shards belong: repairs, drains, zones, common use and disks. replicas/ keeps their number, and empties nodes that are
 // being removed.
 import { machineOf } from "../../../base/index";
 import { evensOut, isUneven } from "./draft";
@@ -8,6 +8,10 @@ import type { Cause } from "./picture";
 /** A node receives no more copies at once. */
 const MAX_ARRIVING = 2;
 const MAX_DISK_SHARE = 0.8;
+
+/** More shards, or more data than this many full ones, need the space and the disks of all nodes. */
+const MAX_SHARDS_TOGETHER = 16;
+const MAX_SPLITS_TOGETHER = 4;
 
 const NO_ROOM = "no other node is up and has room for a copy; add a node";
 const QUEUED = "they wait until earlier copies have arrived";
@@ -44,6 +48,77 @@ export function separateZones(draft: Draft): void {
   }
 }
 
+/** Gives each shard a copy in the zone to which the leaders are pinned. */
+export function copyIntoZone(draft: Draft): void {
+  const zone = draft.picture.leaderZone;
+  if (zone === undefined) return;
+  for (const shard of draft.placed) {
+    if (!isMovable(shard) || shard.replicas.some((node) => draft.nodeOf(node)?.zone === zone)) continue;
+    const from = leastNeeded(draft, shard);
+    const to = destinations(draft, shard, from, "pin").find(
+      (node) => node.zone === zone && node.arriving < MAX_ARRIVING,
+    );
+    if (to !== undefined) draft.moveReplica(shard, from, to.node, "pin");
+  }
+}
+
+/** Shards that are used together get the nodes of one of them. Only then can they share a leader and its commits. */
+export function keepTogether(draft: Draft): void {
+  const { together, ranking } = draft.wishes;
+  const ids = new Set(together);
+  const shards = draft.placed.filter(({ shard }) => ids.has(shard));
+  if (shards.length < 2 || draft.usable.length <= draft.picture.copies!) return;
+  const bytes = shards.reduce((sum, shard) => sum + shard.bytes, 0);
+  const isAligned = shards.every(({ replicas }) =>
+    replicas.every((node) => shards[0]!.replicas.includes(node)),
+  );
+  // Sizes waver, so shards that are together may stay a little longer.
+  const maxBytes = MAX_SPLITS_TOGETHER * draft.picture.splitBytes * (isAligned ? 1.25 : 1);
+  if (shards.length > MAX_SHARDS_TOGETHER || bytes > maxBytes) return;
+  for (const shard of shards) draft.keptTogether.add(shard);
+  const isUsable = (id: number): boolean => draft.usable.some(({ node }) => node === id);
+  const models = shards.filter(({ replicas }) => replicas.every(isUsable));
+  const entrance = ranking.find((node) => models.some(({ replicas }) => replicas.includes(node)));
+  const model = models.find(({ replicas }) => replicas.includes(entrance ?? 0));
+  if (model === undefined) return;
+  // The entrance comes last. Otherwise a shard that is half way could become the model.
+  const targets = model.replicas.toSorted(
+    (one, other) => Number(one === entrance) - Number(other === entrance),
+  );
+  for (const shard of shards) if (isMovable(shard)) align(draft, shard, targets);
+}
+
+/** Moves one copy of the shard to one of the targets. */
+function align(draft: Draft, shard: DraftShard, targets: readonly number[]): void {
+  const surplus = shard.replicas.filter((node) => !targets.includes(node));
+  const moves = targets.flatMap((id) => surplus.map((from) => ({ from, to: draft.nodeOf(id)! })));
+  const open = moves.filter(({ from, to }) => mayTake(to, shard, from));
+  const move = open.find(
+    ({ from, to }) => !worsensZones(draft, shard, from, to) && hasRoom(to, shard.bytes, "together"),
+  );
+  if (move === undefined) {
+    if (open.length > 0)
+      draft.refrain(
+        "they are used with other shards, but zones or full disks keep their copies apart",
+        shard,
+      );
+  } else if (move.to.arriving >= MAX_ARRIVING) draft.refrain(QUEUED, shard);
+  else draft.moveReplica(shard, move.from, move.to.node, "together");
+}
+
+/** Whether a move crowds a zone, or takes the last copy out of the zone to which the leaders are pinned. */
+function worsensZones(draft: Draft, shard: DraftShard, from: number, to: DraftNode): boolean {
+  const { leaderZone } = draft.picture;
+  const before = neighbours(draft, shard, from, from);
+  if (neighbours(draft, shard, from, to.node) > before) return true;
+  return (
+    leaderZone !== undefined &&
+    draft.nodeOf(from)?.zone === leaderZone &&
+    to.zone !== leaderZone &&
+    before === 0
+  );
+}
+
 /** Each node that holds little takes copies from the fullest nodes that have a fitting one. */
 export function evenOutDisks(draft: Draft): void {
   const byWeight = (): DraftNode[] =>
@@ -77,9 +152,13 @@ function mayEvenOut(draft: Draft, shard: DraftShard, source: DraftNode, target: 
     !evensOut(shard.diskWeight, source.diskWeight, target.diskWeight)
   )
     return false;
-  if (neighbours(draft, shard, source.node, target.node) > neighbours(draft, shard, source.node, source.node))
-    return false;
-  if (!hasRoom(target, shard.bytes, "disks")) {
+  if (worsensZones(draft, shard, source.node, target)) return false;
+  if (draft.keptTogether.has(shard) && hasRoom(source, 0, "disks")) {
+    draft.refrain(
+      "disks are uneven, but commands use these shards together, so they share their nodes",
+      shard,
+    );
+  } else if (!hasRoom(target, shard.bytes, "disks")) {
     draft.refrain(`node ${target.node} holds less than others, but its disk would be over 80 % full`);
   } else if (shard.restingNodes.includes(source.node) || shard.restingNodes.includes(target.node)) {
     draft.refrain("their copies have moved lately, and rest before disks are evened out further", shard);

@@ -1,4 +1,4 @@
-// What the balancer does, and what it is waiting for.
+// What the balancer does, what it is waiting for, and why the leaders are where they are.
 import type { JSX } from "preact";
 import type { Balancer } from "../../../client/index";
 import { usePolled } from "../../app/cluster";
@@ -34,6 +34,14 @@ export function BalancerCard(): JSX.Element {
         {balancer.waiting_for.map(({ reason, shards }) => (
           <EventRow tone="warn" tag="Waiting" text={capitalized(reason)}>
             <span class="soft">{shards.length > 0 && named("shard", shards)}</span>
+          </EventRow>
+        ))}
+        {balancer.leader_zone !== null && (
+          <EventRow tone="quiet" tag="Pin" text={`The leaders are pinned to zone ${balancer.leader_zone}`} />
+        )}
+        {balancer.leaders.map(({ reason, shards }) => (
+          <EventRow tone="quiet" tag="Leaders" text={capitalized(reason)}>
+            <span class="soft">{named("shard", shards)}</span>
           </EventRow>
         ))}
         {steps.map(({ time, text }) => (

@@ -12,15 +12,15 @@ import { textOf, vectorsFolder } from "../../vectors";
 const { settings, failovers, orders } = JSON.parse(
   readFileSync(join(vectorsFolder(), "balancer.json"), "utf8"),
 ) as {
-  settings: { hex: string; mode: Settings["mode"]; items: Settings["draining"] }[];
+  settings: { hex: string; mode: Settings["mode"]; leaderZone?: string; items: Settings["draining"] }[];
   failovers: { hex: string; items: Failover[] };
   orders: { hex: string; items: LaidOut<typeof ORDERS>[number][] };
 };
 
-test.each(settings)("the settings $hex are as in their vector", ({ hex, mode, items }) => {
-  expect(BALANCER_ROW.encode({ mode, draining: items })).toBe(textOf(hex));
-  expect(BALANCER_ROW.decode(textOf(hex))).toEqual({ mode, draining: items });
-  for (const damaged of [hex.slice(0, -2), `02${hex.slice(2)}`])
+test.each(settings)("the settings $hex are as in their vector", ({ hex, items, ...rest }) => {
+  expect(BALANCER_ROW.encode({ ...rest, draining: items })).toBe(textOf(hex));
+  expect(BALANCER_ROW.decode(textOf(hex))).toEqual({ ...rest, draining: items });
+  for (const damaged of [hex.slice(0, -2), `03${hex.slice(2)}`])
     expect(() => BALANCER_ROW.decode(textOf(damaged))).toThrow(/cannot be decoded/);
 });
 

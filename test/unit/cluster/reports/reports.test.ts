@@ -1,6 +1,7 @@
 // Tests the reports of nodes: their format, the leaders that follow from them, and the figures that a leader measures.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { Arrivals } from "../../../../src/cluster/reports/arrivals";
 import { ClusterReports } from "../../../../src/cluster/reports/cluster-reports";
 import type { MeteredGroup } from "../../../../src/cluster/reports/group-meter";
 import { decodeReport, encodeReport } from "../../../../src/cluster/reports/report-format";
@@ -60,8 +61,10 @@ function leader(level: number) {
     [1, 2, 3].map((node) => [node, { match: 10, isLearner: false, isAnswering: true }]),
   );
   const evaluator = { rowsTotal: 0 };
+  const arrivals = new Arrivals();
   const sent: NodeReport[] = [];
   const reporter = new Reporter({
+    arrivals,
     self: 1,
     zone: "a",
     troubles: () => [],
@@ -88,8 +91,28 @@ function leader(level: number) {
     scheduler: time,
   });
   reporter.start();
-  return { time, status, progress, evaluator, sent, reporter };
+  return { time, status, progress, evaluator, sent, reporter, arrivals };
 }
+
+test("from level 6 on, a report has the arrivals of the last second, with the busiest groups by name", () => {
+  const [older, newer] = [leader(5), leader(6)];
+  for (const { arrivals, time } of [older, newer]) {
+    for (let group = 0; group <= 70; group++) for (let sent = 0; sent <= group; sent++) arrivals.add(group);
+    arrivals.addSpanning();
+    time.pass(1000);
+  }
+  expect(older.sent.at(-1)).not.toHaveProperty("arrivals");
+  const { groups, ...rates } = newer.sent.at(-1)!.arrivals!;
+  expect(rates).toEqual({
+    perSecond: 71 * 36,
+    spanningPerSecond: 1,
+    routedPerSecond: 0,
+    unlistedPerSecond: 5,
+  });
+  expect([groups.length, groups[0]]).toEqual([64, { group: 70, perSecond: 71 }]);
+  newer.time.pass(1000);
+  expect(newer.sent.at(-1)).not.toHaveProperty("arrivals");
+});
 
 test("a leader reports right after its election, and then with size, load and lag", () => {
   const { time, status, progress, evaluator, sent, reporter } = leader(4);
