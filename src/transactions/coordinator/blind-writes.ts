@@ -1,4 +1,4 @@
-// Commands that replace their keys without reading them, such as MSET. Under load, those for the same groups share a transaction, and with
+// Commands that replace their keys without reading them, such as MSET or a pipeline of SETs. Under load, those for the same groups share a transaction, and with
 // it its messages and records. They are all under way at the same time, so any order of them is correct.
 //
 //   MSET 1    ├──── transaction ────┤

@@ -127,9 +127,9 @@ interface TransactionScope {
 export class Transaction {
   /** The commit index of the home, once the command has taken effect. 0 if it had no effects. */
   commitIndex = 0;
+  refusals = 0;
   private age: HlcTime | undefined;
   private floor = FIRST_TIME;
-  private refusals = 0;
   /** The rows that the next attempt will probably need: those of the last one, or else the usual ones. */
   private known: readonly ByteString[];
   /** The attempts read usual rows, which the command may not need. */

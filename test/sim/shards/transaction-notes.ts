@@ -152,13 +152,13 @@ export class TransactionNotes {
       return attempt;
     };
     // The client of a blind write may be gone when its transaction begins.
-    const blind = new WeakMap<TransactionCommand, Operation>();
+    const blind = new WeakMap<TransactionCommand, readonly Operation[]>();
+    const followersOf = watchFollowers(process);
     const runBlind = coordinator.blindWrites.run.bind(coordinator.blindWrites);
     coordinator.blindWrites.run = (command, done) => {
-      blind.set(command, operationOf(process, command));
+      blind.set(command, [operationOf(process, command), ...followersOf(command)]);
       return runBlind(command, done);
     };
-    const followersOf = watchFollowers(process);
     const running = new Set<TransactionCommand>();
     this.running.set(process, running);
     const run = coordinator.run.bind(coordinator);
@@ -167,7 +167,7 @@ export class TransactionNotes {
         return run(command, done, earlier);
       const [operation, ...followers] =
         command instanceof SharedWrites
-          ? command.writes.map((write) => blind.get(write.command)!)
+          ? command.writes.flatMap((write) => blind.get(write.command)!)
           : [operationOf(process, command), ...followersOf(command)];
       assert(operation !== undefined, "a transaction has a command");
       starting = operation;

@@ -42,6 +42,7 @@ import { PreparedWrite, earlierPreparation } from "./prepared-writes";
 import { writesReadOnly } from "./read-only";
 import { CommandKeeper } from "./recovery/command-keeper";
 import { SpanningExecution } from "./spanning/spanning-execution";
+import type { PipelinedCommand } from "./spanning/spanning-pipeline";
 import { SpreadCommands } from "./spread-commands";
 import { WriteOrder } from "./write-order";
 
@@ -96,6 +97,11 @@ export class CommandExecution {
     this.current = command;
     this.spread ??= new SpreadCommands(this.connection, this);
     return this.spread.run(command);
+  }
+
+  runTogether(commands: readonly PipelinedCommand[], wasCostly: () => void): void {
+    this.spanning ??= new SpanningExecution(this.connection, this);
+    this.spanning.runTogether(commands, wasCostly);
   }
 
   get retries(): Retries {

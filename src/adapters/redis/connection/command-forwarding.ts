@@ -7,6 +7,7 @@ import type { CommandForwarder } from "../forwarding/command-forwarder";
 import { Pipeline } from "../forwarding/pipeline";
 import type { Command } from "../table/context";
 import type { CommandWaits } from "./command-waits";
+import { afterEarlierCommands } from "./earlier-commands";
 import type { ExecutingClient } from "./executing-client";
 
 /** The execution of the connection's commands. */
@@ -39,6 +40,11 @@ export class CommandForwarding {
     const { forwarder } = connection.server;
     if (this.isAloneWithShards) return this.awaitLeader(command, () => execution.notRun(command));
     if (forwarder === undefined || connection.isStandIn) return execution.notRun(command);
+    if (this.wouldOvertake)
+      return execution.suspend(
+        (resume) => afterEarlierCommands(connection, resume),
+        () => execution.runAgain(command),
+      );
     const reachesFar = command === this.farCommand;
     this.farCommand = undefined;
     if (reachesFar) return execution.runOverGroups(command);
@@ -50,6 +56,13 @@ export class CommandForwarding {
       return this.pipeline.add(command, connection.args, to);
     }
     this.sendAlone(command, forwarder, to);
+  }
+
+  /** Earlier commands have run on this node, and are not committed yet. Another node could commit the present one first. */
+  private get wouldOvertake(): boolean {
+    const { replies, server } = this.connection;
+    const { clusterMode, ordersPipelines } = server.settings;
+    return !replies.isUngated && ordersPipelines && !clusterMode && replies.firstAwaited !== undefined;
   }
 
   /** This node has lost the leadership in the middle of the command, which had no effects. Runs it again when a node leads. */

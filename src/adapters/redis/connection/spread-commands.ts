@@ -1,18 +1,17 @@
-// Commands that a client has sent without waiting for the replies, and whose keys belong to different groups. All of them
-// run at the same time, in one request for each group. The replies leave in the order of the commands.
+// Commands that a client has sent without waiting for the replies, and whose keys belong to different nodes. One after another, they would
+// wait for a reply at each change of node. There are two faster ways:
 //
-//   client sends   SET a   SET b   SET c   GET a   GET c   SET d
-//   node 1         ├─ a ──────────────────── a ┤
-//   node 2                 ├─ b ┤
-//   node 3                         ├─ c ──────────── c ────── d ┤
+//   client sends   GET a   GET b   GET c   GET a'      SET a   SET b   GET c   SET c
+//   node 1         ├─ a ──────────────────── a' ┤      ┐
+//   node 2                 ├─ b ┤                      ├── one transaction ────────┤
+//   node 3                         ├─ c ┤              ┘
 //
-// Commands for one key go to the same node, and run there in their order. A client that needs order across groups uses MULTI, or waits for
-// the reply.
+// 1. Reads are *spread*: they run at the same time, in one request for each group. The replies leave in the order of the commands.
+// 2. Writes must take effect in their order. So they run as one transaction, with the reads between them (spanning/spanning-execution.ts).
+//    With `--ordered-pipelines no`, they are spread like reads. Commands for one key still go to the same node, and run there in their order.
 //
-// A node refuses the rest of its commands if it no longer leads, or if its answer has become long. Then further rounds follow. Each asks
+// A node refuses the rest of its spread commands if it no longer leads, or if its answer has become long. Then further rounds follow. Each asks
 // only the node of the first missing reply, and only when the client has caught up. So at most one answer of each group waits in memory.
-//
-// If all commands ahead go to the same group, or this node leads all of their groups, they run one after another as usual, which is cheaper (command-execution.ts).
 import { assert, slotOf } from "../../../base/index";
 import type { ForwardOutcome, Retries } from "../../../dispatch/index";
 import type { Site } from "../../../kv/index";
@@ -27,12 +26,20 @@ import { refusalOf } from "./admission";
 import { ALL_GROUPS, countArrival, severalGroups, siteOf } from "./command-site";
 import { afterEarlierCommands } from "./earlier-commands";
 import type { ExecutingClient } from "./executing-client";
+import { MAX_SHARED_COMMANDS } from "./spanning/hot-keys";
+import { mayShare } from "./spanning/spanning-pipeline";
 import type { PipelinedCommand } from "./spanning/spanning-pipeline";
 
 /** The most commands that run together. */
 const MAX_COMMANDS = 1000;
 /** If this many commands in a row go to the same node, the search for others ends. */
 const ALIKE_COMMANDS = 8;
+/** A transaction costs about as much as waiting at this many changes of node. */
+const TRANSACTION_CHANGES = 2;
+/** Long values gain nothing from a transaction, which logs them twice. */
+const MAX_TRANSACTION_BYTES = 1024 * 1024;
+/** After a transaction that has met those of other clients or was too large, this many commands wait at each change of node. */
+const COMMANDS_AFTER_CONFLICT = 1000;
 
 interface SpreadCommand extends PipelinedCommand {
   site: Site;
@@ -46,12 +53,13 @@ interface SpreadCommand extends PipelinedCommand {
 interface SuspendableExecution {
   suspend(wait: (resume: () => void) => void, again: () => void): void;
   answeredElsewhere(command: Command): void;
+  runTogether(commands: readonly PipelinedCommand[], wasCostly: () => void): void;
   readonly retries: Retries;
 }
 
 export class SpreadCommands {
-  /** The number of commands ahead that are known to go to the same node. */
-  private alike = 0;
+  /** Commands run one after another until the connection has this many replies. */
+  private usualUntil = 0;
   /** The commands whose replies are not written yet, in their order. */
   private commands: SpreadCommand[] = [];
   private startedMs = 0;
@@ -65,16 +73,26 @@ export class SpreadCommands {
 
   /** Runs the present command and those behind it. Returns false if the present command has to run as usual. */
   run(command: Command): boolean {
-    if (this.alike > 0) {
-      this.alike--;
+    const { connection, execution } = this;
+    const { replies, server } = connection;
+    const { forwarder } = server;
+    if (!connection.hasCommandsAhead || replies.answeredCount < this.usualUntil) return false;
+    if (forwarder === undefined || !this.maySpread(command)) return false;
+    const isTransaction = server.settings.ordersPipelines && !command.isRead;
+    const commands = this.search(command, isTransaction);
+    while (isTransaction && commands.at(-1)?.command.isRead === true) commands.pop();
+    if (this.changesIn(commands) < (isTransaction ? TRANSACTION_CHANGES : 1)) {
+      this.runAsUsual(commands.length);
       return false;
     }
-    const { connection, execution } = this;
-    const { server } = connection;
-    const { forwarder } = server;
-    if (forwarder === undefined || !this.maySpread(command)) return false;
-    this.commands = this.take(command);
-    if (this.commands.length === 0) return false;
+    connection.skip(commands.length - 1);
+    for (let at = 1; at < commands.length; at++)
+      countArrival(connection, commands[at]!.command, commands[at]!.site.group);
+    if (isTransaction) {
+      execution.runTogether(commands, () => this.runAsUsual(COMMANDS_AFTER_CONFLICT));
+      return true;
+    }
+    this.commands = commands;
     this.startedMs = server.clock.monotonicMs();
     // A stand-in runs the commands for groups of this node, and it may read committed data. So earlier effects must be committed.
     execution.suspend(
@@ -82,6 +100,10 @@ export class SpreadCommands {
       () => this.reply(forwarder),
     );
     return true;
+  }
+
+  private runAsUsual(count: number): void {
+    this.usualUntil = this.connection.replies.answeredCount + count;
   }
 
   private maySpread({ hasMovableKeys, isPipelined, isRead }: Command): boolean {
@@ -96,35 +118,49 @@ export class SpreadCommands {
     return site !== ALL_GROUPS && site.leader !== 0;
   }
 
-  /** The present command and those behind it that may run at the same time. Nothing if they all go to the same node. */
-  private take(first: Command): SpreadCommand[] {
+  /** The present command and those behind it that may run with it. */
+  private search(first: Command, isTransaction: boolean): SpreadCommand[] {
     const { connection } = this;
     const { server, site, transaction } = connection;
-    const ahead = connection.ahead();
-    if (ahead === undefined || connection.spansGroups || server.pause.holds(first, transaction)) return [];
-    if (!hasOneSlot(first, connection.args)) return [];
+    const mayJoin = (command: Command, args: Arguments): boolean => {
+      if (server.pause.holds(command, transaction) || !hasOneSlot(command, args)) return false;
+      // Only the leader of a single command refuses it for lack of space.
+      if (isTransaction) return mayShare(connection, command) && !server.diskSpace.isRefusedSomewhere;
+      return command.isRead || !server.settings.ordersPipelines;
+    };
+    if (connection.spansGroups || !mayJoin(first, connection.args)) return [];
+    const [maxCommands, maxBytes] = isTransaction
+      ? [MAX_SHARED_COMMANDS, MAX_TRANSACTION_BYTES]
+      : [MAX_COMMANDS, Infinity];
+    let bytes = lengthOf(connection.args);
+    if (bytes > maxBytes) return [];
+    const ahead = connection.ahead()!;
     const commands = [newSpread(first, connection.args.copyOut(), site)];
     let isAlike = true;
-    while (commands.length < MAX_COMMANDS && ahead.next() === ParseStatus.command) {
+    while (commands.length < maxCommands && ahead.next() === ParseStatus.command) {
       const { args } = ahead;
       const command = server.table.resolve(args);
-      if (command === undefined || !this.maySpread(command) || server.pause.holds(command, transaction))
-        break;
+      bytes += lengthOf(args);
+      if (command === undefined || bytes > maxBytes || !this.maySpread(command)) break;
+      if (refusalOf(connection, command, args) !== undefined || !mayJoin(command, args)) break;
       const its = siteOf(connection, command, args);
       if (its === severalGroups || typeof its === "string" || its === ALL_GROUPS || its.leader === 0) break;
-      if (!hasOneSlot(command, args) || refusalOf(connection, command, args) !== undefined) break;
-      if (its !== site && (its.leader !== server.nodeId || site.leader !== server.nodeId)) isAlike = false;
+      isAlike &&= this.follows(its, site);
       if (isAlike && commands.length === ALIKE_COMMANDS) break;
       commands.push(newSpread(command, args.copyOut(), its));
     }
-    if (isAlike) {
-      this.alike = commands.length - 1;
-      return [];
-    }
-    connection.skip(commands.length - 1);
-    for (let at = 1; at < commands.length; at++)
-      countArrival(connection, commands[at]!.command, commands[at]!.site.group);
     return commands;
+  }
+
+  /** How often these commands would wait for a reply if they ran one after another. */
+  private changesIn(commands: readonly SpreadCommand[]): number {
+    return commands.filter(({ site }, at) => at > 0 && !this.follows(site, commands[at - 1]!.site)).length;
+  }
+
+  /** Whether a command for `site` need not wait for one that is under way to `earlier`. */
+  private follows(site: Site, earlier: Site): boolean {
+    const { nodeId } = this.connection.server;
+    return site === earlier || (site.leader === nodeId && earlier.leader === nodeId);
   }
 
   /** Sends commands to the leaders of their groups. Calls `done` when all of these nodes have answered. */
@@ -215,6 +251,10 @@ function hasOneSlot({ changesFirstGroup, hasOneKey, spec }: Command, args: Argum
   if (hasOneKey || changesFirstGroup) return hasOneKey;
   const slots = keyPositions(spec, args).map((at) => slotOf(args.buffer, args.start(at), args.end(at)));
   return slots.every((slot) => slot === slots[0]);
+}
+
+function lengthOf(args: Arguments): number {
+  return args.end(args.count - 1) - args.start(0);
 }
 
 function newSpread(command: Command, args: PipelinedCommand["args"], site: Site): SpreadCommand {

@@ -1,10 +1,10 @@
-// Faster forms of commands that are often sent with keys of several groups: MSET, MGET, EXISTS and DEL. They need no evaluator, since
+// Faster forms of commands that are often sent with keys of several groups: MSET, MGET, EXISTS, DEL, and pipelines of SET. They need no evaluator, since
 // their effects and replies follow directly from the headers of their keys.
 //
 // A short form gives up if a value is not simple, or if somebody listens to events. Then the command runs as usual.
 import type { ByteString } from "../../../base/index";
 import type { Effect, ShortForm } from "../../../transactions/index";
-import type { ReplyWriter } from "../../../resp/index";
+import type { Arguments, ReplyWriter } from "../../../resp/index";
 import {
   INLINE_STRING_MAX_BYTES,
   ValueEncoding,
@@ -33,22 +33,46 @@ const FORMS: ReadonlyMap<string, Maker> = new Map<string, Maker>([
 ]);
 
 export function shortFormOf(client: ClientContext, command: Command): ShortCommand | undefined {
-  const { monitors, settings } = client.server;
-  if (!monitors.isEmpty || settings.keyspaceEvents !== 0) return undefined;
+  return isUnobserved(client, command) ? FORMS.get(command.name)?.(client) : undefined;
+}
+
+/** The form of several commands, if all are MSET, or SET without options. Its `reply` is that of each of them. */
+export function blindFormOf(
+  client: ClientContext,
+  commands: readonly { readonly command: Command; readonly args: Arguments }[],
+): ShortCommand | undefined {
+  const effects: Effect[] = [];
+  for (const { command, args } of commands) {
+    const isBlind = command.name === "mset" || (command.name === "set" && args.count === 3);
+    if (!isBlind || !addPuts(effects, args, client.database)) return undefined;
+  }
+  return isUnobserved(client, commands[0]!.command) ? blindForm(effects) : undefined;
+}
+
+function isUnobserved({ author, server }: ClientContext, command: Command): boolean {
   // Only a session marks the changes of a client.
-  if (client.author !== undefined && !command.isRead) return undefined;
-  return FORMS.get(command.name)?.(client);
+  if (author !== undefined && !command.isRead) return false;
+  return server.monitors.isEmpty && server.settings.keyspaceEvents === 0;
 }
 
 function mset({ args, database }: ClientContext): ShortCommand | undefined {
-  if (args.count % 2 === 0) return undefined;
   const effects: Effect[] = [];
+  return addPuts(effects, args, database) ? blindForm(effects) : undefined;
+}
+
+function blindForm(effects: readonly Effect[]): ShortCommand {
+  return { isBlind: true, effectsOf: () => effects, reply: (writer) => writer.ok() };
+}
+
+/** Returns false unless the arguments are pairs of a key and a short value. */
+function addPuts(effects: Effect[], args: Arguments, database: number): boolean {
+  if (args.count % 2 === 0) return false;
   for (let at = 1; at < args.count; at += 2) {
     const rest = args.string(at + 1);
-    if (rest.length > INLINE_STRING_MAX_BYTES) return undefined;
+    if (rest.length > INLINE_STRING_MAX_BYTES) return false;
     effects.push({ kind: "put", key: headerKey(database, args.string(at)), value: shortString(rest) });
   }
-  return { isBlind: true, effectsOf: () => effects, reply: (writer) => writer.ok() };
+  return true;
 }
 
 /** The group gives it a version. */

@@ -15,7 +15,7 @@ import type { QueuedCommand } from "../connection/transaction-state";
 import type { Command, CommandContext } from "../table/context";
 import { isDatabase } from "../commands/integer-arguments";
 import { encodeArguments, requestOf } from "./command-forwarder";
-import { shortFormOf } from "./short-forms";
+import { blindFormOf, shortFormOf } from "./short-forms";
 import type { ShortCommand } from "./short-forms";
 import type { ClientContext } from "../connection/client-context";
 
@@ -45,9 +45,15 @@ export class SpanningCommand implements TransactionCommand {
     private readonly together?: readonly QueuedCommand<CommandContext>[],
   ) {
     const { database } = client;
-    this.keys =
-      together?.flatMap((each) => namedKeys(each.command, each.args, database)) ?? keysOf(client, command);
-    this.short = together === undefined ? shortFormOf(client, command) : undefined;
+    this.short = together === undefined ? shortFormOf(client, command) : blindFormOf(client, together);
+    if (together === undefined) this.keys = keysOf(client, command);
+    else if (this.short !== undefined) this.keys = [];
+    else this.keys = together.flatMap((each) => namedKeys(each.command, each.args, database));
+  }
+
+  /** Blind writes of several clients share a transaction, unless it is traced. */
+  get sharesTransaction(): boolean {
+    return this.short?.isBlind === true && this.span === undefined;
   }
 
   run(evaluator: Evaluator, replied: () => void): void {

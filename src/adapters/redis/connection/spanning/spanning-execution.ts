@@ -30,6 +30,7 @@ import { watchOverGroups } from "./spanning-watch";
 /** The execution of the connection's commands. */
 interface SuspendableExecution {
   readonly waits: CommandWaits;
+  readonly startedMs: number;
   suspend(wait: (resume: () => void) => void, again: () => void): void;
   answered(command: Command, sequence: number): void;
   answeredElsewhere(command: Command): void;
@@ -77,6 +78,18 @@ export class SpanningExecution {
     else this.transact(command);
   }
 
+  /** Runs pipelined commands, each of one group, as one transaction. Calls `wasCostly` if they would have done better one after another. */
+  runTogether(commands: readonly PipelinedCommand[], wasCostly: () => void): void {
+    const { connection, execution } = this;
+    if (connection.replies.firstAwaited !== undefined) {
+      return execution.suspend(
+        (resume) => afterEarlierCommands(connection, resume),
+        () => this.runTogether(commands, wasCostly),
+      );
+    }
+    this.transactTogether(commands, wasCostly);
+  }
+
   private transact(command: Command): void {
     const { connection } = this;
     const spanning = this.newSpanning(command);
@@ -97,15 +110,15 @@ export class SpanningExecution {
     const { keys, short } = spanning;
     if (command.isRead && short !== undefined && keys.length <= MAX_OPTIMISTIC_KEYS)
       this.readOptimistically(command, spanning, short);
-    else if (short?.isBlind === true && spanning.span === undefined) this.writeBlindly(command, spanning);
+    else if (spanning.sharesTransaction) this.writeBlindly(spanning, (answer) => this.reply(command, answer));
     else this.transactAlone(command, spanning);
   }
 
-  private writeBlindly(command: Command, spanning: SpanningCommand): void {
+  private writeBlindly(spanning: SpanningCommand, answered: (answer: Answer) => void): void {
     const { connection } = this;
     const { blindWrites } = connection.server.coordinator!;
     const start = (ended: Ended): void => void (connection.cancel = blindWrites.run(spanning, ended));
-    this.suspend(spanning, start, (answer) => this.reply(command, answer));
+    this.suspend(spanning, start, answered);
   }
 
   private readOptimistically(command: Command, spanning: SpanningCommand, short: ShortCommand): void {
@@ -161,13 +174,33 @@ export class SpanningExecution {
     return true;
   }
 
-  private transactTogether(commands: readonly PipelinedCommand[]): void {
+  private transactTogether(commands: readonly PipelinedCommand[], wasCostly?: () => void): void {
     const spanning = this.newSpanning(commands[0]!.command, commands);
-    this.suspend(
-      spanning,
-      (ended) => void this.start(spanning, ended),
-      (answer) => this.replyToAll(commands, sharedAnswerOf(answer, commands.length)),
-    );
+    let running: Transaction | undefined;
+    const answered = (answer: Answer): void => {
+      if (typeof answer === "object" && !("kind" in answer)) return this.replyToBlind(commands, answer);
+      const shared = sharedAnswerOf(answer, commands.length);
+      if (shared === "alone" || (running?.refusals ?? 0) > 0) wasCostly?.();
+      this.replyToAll(commands, shared);
+    };
+    if (spanning.sharesTransaction) return this.writeBlindly(spanning, answered);
+    const start = (ended: Ended): void => {
+      running = this.start(spanning, ended);
+    };
+    this.suspend(spanning, start, answered);
+  }
+
+  /** No stand-in has run these commands, so they are accounted for here. */
+  private replyToBlind(commands: readonly PipelinedCommand[], short: ShortCommand): void {
+    const { connection, execution } = this;
+    const { accounting, clock } = connection.server;
+    const elapsedUs = ((clock.monotonicMs() - execution.startedMs) * 1000) / commands.length;
+    for (const { command, args } of commands) {
+      short.reply(connection.reply);
+      accounting.watcher?.ran(command, args, connection.database);
+      accounting.forwarded(connection.reply, command, connection.replies.replyAt, elapsedUs);
+      execution.answeredElsewhere(command);
+    }
   }
 
   private share(hotKey: string, commands: readonly PipelinedCommand[]): void {

@@ -27,9 +27,9 @@ function randomCommand(random: SeededRandom): Words {
   ]);
 }
 
-test.each([1, 2, 3])("random pipelines have the replies of a single server (seed %i)", (seed) => {
+test.each([1, 2, 3, 4])("random pipelines have the replies of a single server (seed %i)", (seed) => {
   const random = new SeededRandom(seed);
-  const cluster = newShardedCluster();
+  const cluster = newShardedCluster({ settings: { ordersPipelines: seed % 2 === 0 } });
   const client = cluster.connect(1);
   const single = new RedisNode().connect();
   for (let round = 0; round < 20; round++) {
@@ -40,8 +40,8 @@ test.each([1, 2, 3])("random pipelines have the replies of a single server (seed
   }
 });
 
-test("a pipeline over three nodes needs one request for each of them", () => {
-  const cluster = newShardedCluster();
+test("an unordered pipeline over three nodes needs one request for each of them", () => {
+  const cluster = newShardedCluster({ settings: { ordersPipelines: false } });
   const client = cluster.connect(2);
   const { forwarder } = cluster.node(2);
   const before = forwarder.statistics.answered;
@@ -51,27 +51,30 @@ test("a pipeline over three nodes needs one request for each of them", () => {
   expect(forwarder.statistics.answered - before).toBe(3);
 });
 
-test("commands that a node refuses are sent again, and all replies keep their order", () => {
-  const cluster = newShardedCluster();
-  const client = cluster.connect(1);
-  const replies: Reply[] = [];
-  const expected: Reply[] = [];
-  for (let round = 0; round < 30; round++) {
-    if (round % 5 === 2) {
-      // The node that leads now refuses what is on its way to it.
-      const to = GROUPS[round % 3]!;
-      for (const { host } of cluster.nodes.values())
-        for (const group of host.groups) group.transferLeadership(to);
+test.each([true, false])(
+  "refused commands are sent again, and replies keep their order (ordered: %s)",
+  (ordersPipelines) => {
+    const cluster = newShardedCluster({ settings: { ordersPipelines } });
+    const client = cluster.connect(1);
+    const replies: Reply[] = [];
+    const expected: Reply[] = [];
+    for (let round = 0; round < 30; round++) {
+      if (round % 5 === 2) {
+        // The node that leads now refuses what is on its way to it.
+        const to = GROUPS[round % 3]!;
+        for (const { host } of cluster.nodes.values())
+          for (const group of host.groups) group.transferLeadership(to);
+      }
+      client.sendAll(...Array.from({ length: 12 }, (_, i): Words => ["INCR", `key ${i}`]));
+      for (let i = 0; i < 12; i++) expected.push(round + 1);
+      cluster.pass(TICK_MS);
+      replies.push(...client.taken());
     }
-    client.sendAll(...Array.from({ length: 12 }, (_, i): Words => ["INCR", `key ${i}`]));
-    for (let i = 0; i < 12; i++) expected.push(round + 1);
-    cluster.pass(TICK_MS);
+    cluster.pass(4 * ELECTION_MS);
     replies.push(...client.taken());
-  }
-  cluster.pass(4 * ELECTION_MS);
-  replies.push(...client.taken());
-  expect(replies).toEqual(expected);
-});
+    expect(replies).toEqual(expected);
+  },
+);
 
 test("a command that uses keys without naming them sees the writes before it, and none behind it", () => {
   const cluster = newShardedCluster();
