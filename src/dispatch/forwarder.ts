@@ -15,6 +15,7 @@ import type { Site } from "../kv/index";
 import { PeerCalls } from "./calls/peer-calls";
 import { plainRequest } from "./forwarding";
 import type { ClientName, ForwardAnswer, ForwardedRequest, ForwardingTransport, Ticket } from "./forwarding";
+import type { LeaderChanges } from "./leader-changes";
 import type { LeaderWaits } from "./leader-waits";
 import { failureOf } from "./outcome";
 import type { Outcome } from "./outcome";
@@ -33,8 +34,6 @@ export interface ForwarderOptions {
 
 /** While this many bytes are not answered, a connection sends nothing more before all of its requests are answered. */
 const MAX_UNANSWERED_BYTES = 64 * 1024 * 1024;
-/** A leader that is cut off or paused breaks no connection for seconds. So the terms of unanswered requests are checked this often. */
-const TERM_POLL_MS = 100;
 /** Inquiries end after this time, even if leaders come and go. The receipts are kept for a minute. */
 const INQUIRY_TIMEOUT_MS = 30_000;
 
@@ -43,15 +42,17 @@ export class Forwarder {
   readonly statistics = { answered: 0, notSent: 0, stateLost: 0, severalGroups: 0, unknown: 0, recovered: 0 };
   readonly nodeId: number;
   readonly calls: PeerCalls;
+  readonly changes: LeaderChanges;
   /** By group, oldest first. */
   private readonly pending = new Map<number, PendingList>();
   private lastId = 0;
   private unansweredBytes = 0;
-  private isPolling = false;
 
   constructor(private readonly options: ForwarderOptions) {
     this.nodeId = options.leaderWaits.options.nodeId;
-    this.calls = new PeerCalls(this.clientOf(0), options.transport, options.leaderWaits.options.scheduler);
+    this.changes = options.leaderWaits.changes;
+    this.calls = new PeerCalls(this.clientOf(0), options.transport, this.changes);
+    this.changes.watch(() => this.inquireOfNewLeaders());
   }
 
   /** Whether the cluster's level lets requests have tickets. */
@@ -113,7 +114,8 @@ export class Forwarder {
     request.ticket = { group, term: oldest?.term ?? site.term, id, since: oldest?.id ?? id, resolved };
     const pending = new Pending(site, request.client, request.ticket, (answer) => done(outcomeOf(answer)));
     queue.push(pending);
-    if (!this.isPolling) this.pollLater();
+    // A pipeline keeps its term, which may be over already.
+    if (site.term > pending.askedTerm) this.changes.changed();
     this.transmit(node, request, (answer) => {
       if (answer.kind !== "unknown") this.resolve(pending, answer);
       else if (pending.inquiries === 0) this.inquire(pending);
@@ -164,18 +166,14 @@ export class Forwarder {
     pending.done(answer);
   }
 
-  private pollLater(): void {
-    this.isPolling = true;
-    this.options.leaderWaits.options.scheduler.after(TERM_POLL_MS, () => {
-      for (const [group, queue] of this.pending) {
-        if (queue.size === 0) this.pending.delete(group);
-        for (const pending of queue.toArray()) {
-          if (pending.site.leader !== 0 && pending.site.term > pending.askedTerm) this.inquire(pending);
-        }
+  /** A leader that is cut off or paused breaks no connection for seconds. */
+  private inquireOfNewLeaders(): void {
+    for (const [group, queue] of this.pending) {
+      if (queue.size === 0) this.pending.delete(group);
+      for (const pending of queue.toArray()) {
+        if (pending.site.leader !== 0 && pending.site.term > pending.askedTerm) this.inquire(pending);
       }
-      if (this.pending.size > 0) this.pollLater();
-      else this.isPolling = false;
-    });
+    }
   }
 }
 

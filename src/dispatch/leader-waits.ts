@@ -5,13 +5,13 @@
 //
 // A connection has at most one wait, so the number of clients limits the number of waiting requests.
 import { Level } from "../base/index";
-import type { Clock, ClusterLevel, Scheduler } from "../base/index";
+import type { Clock, ClusterLevel } from "../base/index";
 import type { Placement, Site } from "../kv/index";
+import type { LeaderChanges } from "./leader-changes";
 
 /** An election takes about a second, and several in a row are possible. */
 const TIMEOUT_MS = 10_000;
 const TIMEOUT_WITHOUT_RECEIPTS_MS = 2000;
-const POLL_MS = 10;
 /** If no request has missed a leader for this long, the next one that does may wait again. */
 const FORGET_MS = 100;
 
@@ -21,7 +21,7 @@ export type Wait = (resume: (hasLeader: boolean) => void) => void;
 export interface LeaderWaitsOptions {
   readonly nodeId: number;
   readonly clock: Clock;
-  readonly scheduler: Scheduler;
+  readonly changes: LeaderChanges;
   readonly level: Pick<ClusterLevel, "current">;
   /** A group that has left this placement never gets a leader, so nothing waits for it. */
   readonly placement?: Pick<Placement, "all">;
@@ -31,8 +31,10 @@ export class LeaderWaits {
   private readonly waits = new WeakMap<Site, LeaderWait>();
 
   private readonly forOwner: LeaderWait;
+  readonly changes: LeaderChanges;
 
   constructor(readonly options: LeaderWaitsOptions) {
+    this.changes = options.changes;
     this.forOwner = new LeaderWait(undefined, options);
   }
 
@@ -56,18 +58,21 @@ class LeaderWait {
   ) {}
 
   mayWait(): boolean {
-    const { clock, level } = this.options;
-    const nowMs = clock.monotonicMs();
-    if (nowMs - this.lastMs > FORGET_MS) this.sinceMs = nowMs;
+    const nowMs = this.options.clock.monotonicMs();
+    if (this.waiting.length === 0 && nowMs - this.lastMs > FORGET_MS) this.sinceMs = nowMs;
     this.lastMs = nowMs;
-    return (
-      nowMs - this.sinceMs < (level.current >= Level.receipts ? TIMEOUT_MS : TIMEOUT_WITHOUT_RECEIPTS_MS)
-    );
+    return this.remainingMs > 0;
   }
 
   readonly wait: Wait = (resume) => {
-    if (this.waiting.push(resume) === 1) this.pollLater();
+    if (this.waiting.push(resume) === 1) this.awaitChange();
   };
+
+  private get remainingMs(): number {
+    const { clock, level } = this.options;
+    const timeoutMs = level.current >= Level.receipts ? TIMEOUT_MS : TIMEOUT_WITHOUT_RECEIPTS_MS;
+    return this.sinceMs + timeoutMs - clock.monotonicMs();
+  }
 
   private get hasLeader(): boolean {
     // Only the request knows its keys, so it has to look for their owner itself.
@@ -76,11 +81,13 @@ class LeaderWait {
     return evaluator?.available === true || (leader !== 0 && leader !== this.options.nodeId);
   }
 
-  private pollLater(): void {
-    this.options.scheduler.after(POLL_MS, () => {
+  private awaitChange(): void {
+    const check = (): void => {
       const { hasLeader } = this;
-      if (this.mayWait() && !hasLeader) return this.pollLater();
+      if (this.mayWait() && !hasLeader) return this.awaitChange();
       for (const resume of this.waiting.splice(0)) resume(hasLeader);
-    });
+    };
+    const limitMs = Math.max(1, Math.ceil(this.remainingMs));
+    this.options.changes.beforeRetry(this.hasLeader ? undefined : this.site, check, limitMs);
   }
 }

@@ -13,7 +13,7 @@ import { Database, UNMEASURED_DISK } from "../database/index";
 import type { DatabaseOptions, DiskSpace, GroupState, LiveSettings, Protocol } from "../database/index";
 import type { ForwardingTransport } from "../dispatch/index";
 import { NodeHost } from "../raft/host/index";
-import { LeaderWaits, NodeReceipts, Operations, PeerCalls, Receiver } from "../dispatch/index";
+import { LeaderChanges, LeaderWaits, NodeReceipts, Operations, PeerCalls, Receiver } from "../dispatch/index";
 import { BasaltError, assert } from "../base/index";
 import { AllKeysLock } from "../transactions/index";
 import { Cluster } from "./cluster/cluster";
@@ -131,7 +131,7 @@ function newShards(host: NodeHost, options: NodeOptions, above: Above): NodeShar
       calls: new PeerCalls(
         { node: config.nodeId, process: processNumber, connection: 0 },
         { request },
-        scheduler,
+        new LeaderChanges(scheduler),
       ),
       broadcast: (message) => void above.cluster?.links.broadcast(message),
     },
@@ -176,11 +176,12 @@ function newDiskMonitor(
 }
 
 function newDispatch(
-  { placement }: NodeShards,
+  { placement, calls: { changes } }: NodeShards,
   { config, clock, scheduler, disk, tracer }: NodeOptions,
 ): Dispatch {
+  const { nodeId } = config;
   return {
-    leaderWaits: new LeaderWaits({ nodeId: config.nodeId, clock, scheduler, level: disk.level, placement }),
+    leaderWaits: new LeaderWaits({ nodeId, clock, changes, level: disk.level, placement }),
     receiver: new Receiver(new NodeReceipts({ placement, storage: disk.storage, scheduler }), tracer),
   };
 }

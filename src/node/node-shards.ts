@@ -122,6 +122,7 @@ export class NodeShards {
         this.times.catchUp(group.evaluator);
         this.placement.leads(group);
         this.moves.leads(group.group, group.evaluator);
+        this.calls.changes.changed();
         elected();
       },
     }));
@@ -151,6 +152,10 @@ export class NodeShards {
     const { routes, writer } = catalog;
     this.updateSites();
     const placement = (this.placement = new RoutePlacement(routes, sites, storage, catalog, scheduler));
+    const { changed } = this.calls.changes;
+    host.onLeaderChange = changed;
+    placement.onChange = changed;
+    this.reports.watch(changed);
     this.moves = new NodeMoves({
       ...shared,
       placement,

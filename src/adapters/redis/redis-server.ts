@@ -310,7 +310,6 @@ export class RedisServer implements ConnectionServer, Protocol {
 
   tick(): void {
     this.leaderChanged();
-    this.forwarder?.checkLeaders();
     this.tracking.catchUp();
     this.monitors.refresh();
     if (this.broadcasts.areWanted && !this.settings.clusterMode) {

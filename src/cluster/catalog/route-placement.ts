@@ -15,6 +15,8 @@ import { hasSharedRows } from "./shared-rows";
 export class RoutePlacement implements Placement {
   only: Site | undefined;
   readonly arrivals = new Arrivals();
+  /** Is called when keys may have other owners. */
+  onChange: (() => void) | undefined;
   /** Owners that this node knows ahead of its copy of the catalog. */
   readonly readOnly: ReadOnlyGroups;
   readonly owners: KnownOwners;
@@ -53,6 +55,7 @@ export class RoutePlacement implements Placement {
       this.all.length === 1 && !this.isDistributed && this.released.size === 0 && this.owners.isSettled;
     this.only = this.mayHaveOnly ? this.all[0] : undefined;
     this.refreshHeld();
+    this.onChange?.();
   }
 
   /** This node begins to lead the group. */

@@ -6,14 +6,13 @@ import type { Chunk } from "./chunk";
 import type { Rows } from "./key-rows";
 
 const CHUNKS_IN_FLIGHT = 4;
-const RETRY_MS = 20;
 
 export interface ChunkSenderOptions {
   readonly chunkBytes: number;
   /** Resolves with the number of chunks that the target has committed, or with null. */
   readonly transmit: (number: number, chunk: Chunk) => Promise<number | null>;
   /** Both throw once the attempt is over. */
-  readonly sleep: (ms: number) => Promise<void>;
+  readonly beforeRetry: () => Promise<void>;
   readonly check: () => void;
 }
 
@@ -85,7 +84,7 @@ export class ChunkSender {
         unconfirmed.splice(0, committed - oldest.number);
         continue;
       }
-      await options.sleep(RETRY_MS);
+      await options.beforeRetry();
       for (const each of unconfirmed) each.answer = options.transmit(each.number, each.chunk);
     }
   }

@@ -64,6 +64,7 @@ export class CopyAttempt {
       get chunkBytes() {
         return pageLimits(scope, steering.bytesPerSecond).maxBytes;
       },
+      beforeRetry: () => this.beforeRetry(),
       transmit: (number, { operations, count, checksum }) => {
         scope.statistics.sentBytesTotal += operations.length;
         return scope.ask(
@@ -73,7 +74,6 @@ export class CopyAttempt {
           operations,
         );
       },
-      sleep: (ms) => this.sleep(ms),
       check: this.check,
     });
   }
@@ -86,7 +86,7 @@ export class CopyAttempt {
   async run(): Promise<boolean> {
     const { target, keys, targetKeys } = this.outgoing;
     while ((await this.scope.ask(target, "begin", { ...this.name, keys, targetKeys })) === null)
-      await this.sleep(POLL_MS);
+      await this.beforeRetry();
     await this.copy();
     this.phase = "deltasync";
     // The last pages count against the rate, too.
@@ -128,6 +128,11 @@ export class CopyAttempt {
 
   private async sleep(ms: number): Promise<void> {
     await this.scope.tenure.sleep(ms);
+    this.check();
+  }
+
+  private async beforeRetry(): Promise<void> {
+    await this.scope.beforeRetry(this.outgoing.target);
     this.check();
   }
 

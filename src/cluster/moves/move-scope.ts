@@ -34,6 +34,8 @@ export interface MoveScope {
   /** The size of pages and chunks. */
   readonly chunkBytes: number;
   readonly ask: Ask;
+  /** Waits after `ask` has had no answer from this group. */
+  readonly beforeRetry: (group: number) => Promise<void>;
   readonly announce: (moved: MovedKeys) => void;
 }
 

@@ -12,7 +12,6 @@ import type { Steering } from "./copy-attempt";
 import type { AnswerOf, MoveStatus, RequestOf } from "./move-messages";
 import type { MoveScope } from "./move-scope";
 
-const RETRY_MS = 10;
 const NEW_ATTEMPT_MS = 100;
 /** Nodes forget an announcement that is not repeated (catalog/known-owners.ts). */
 const ANNOUNCE_MS = 500;
@@ -170,7 +169,7 @@ class Driver {
     const facts = known ?? (await tenure.evaluate((session) => state.factsOf(session, group, keys)));
     // The clock is not below that of Release. So the target neither reuses a version nor shows a key that has expired here.
     const clock = tenure.evaluator.hlc.read();
-    while ((await ask(target, "own", { move, clock, facts })) === null) await tenure.sleep(RETRY_MS);
+    while ((await ask(target, "own", { move, clock, facts })) === null) await this.scope.beforeRetry(target);
     const bytes = this.attempt?.bytes ?? 0;
     const cutoverMs =
       this.attempt && Math.round(tenure.evaluator.clock.monotonicMs() - this.attempt.frozenMs);
@@ -187,9 +186,9 @@ class Driver {
   }
 
   private async discard({ target, targetKeys, failure }: Outgoing): Promise<void> {
-    const { tenure, ask } = this.scope;
+    const { ask } = this.scope;
     while ((await ask(target, "discard", { move: this.move, targetKeys })) === null)
-      await tenure.sleep(RETRY_MS);
+      await this.scope.beforeRetry(target);
     this.outcome = { kind: "aborted", failure };
   }
 }

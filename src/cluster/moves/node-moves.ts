@@ -1,7 +1,7 @@
 // The moves of one node: it serves their requests for the groups that it leads, and brings its own to other leaders.
 import { Layout } from "../../base/index";
 import type { CallHandler, PeerCalls, PeerService } from "../../dispatch/index";
-import type { Evaluator, HlcTime } from "../../kv/index";
+import type { Evaluator, HlcTime, Site } from "../../kv/index";
 import { KeySet } from "../../routing/index";
 import type { BackupCalls } from "../backups/backup-calls";
 import type { RoutePlacement } from "../catalog/route-placement";
@@ -97,7 +97,10 @@ export class NodeMoves {
     before?.scope.tenure.end();
     for (const [other, { scope }] of this.led) if (!scope.tenure.evaluator.leads) this.led.delete(other);
     const tenure = new Tenure(evaluator, scheduler);
-    const scope = { group, tenure, storage, logger, throttle, statistics, state, chunkBytes, ask, announce };
+    const beforeRetry = (asked: number): Promise<void> =>
+      tenure.wait((resume) => this.options.network.calls.changes.beforeRetry(this.siteOf(asked), resume));
+    const calling = { ask, beforeRetry, announce };
+    const scope = { group, tenure, storage, logger, throttle, statistics, state, chunkBytes, ...calling };
     const { leadershipTerm: term, ownership } = evaluator;
     const cache =
       before?.cache.term === term ? before.cache : { term, keys: ownership.row?.owned ?? KeySet.ALL };
@@ -127,8 +130,8 @@ export class NodeMoves {
     request: RequestOf<Name>,
     body: Buffer = NOTHING,
   ): Promise<AnswerOf<Name>> {
-    const { placement, network } = this.options;
-    const site = placement.all.find((each) => each.group === group);
+    const { network } = this.options;
+    const site = this.siteOf(group);
     if (site === undefined || this.isStopped) return null;
     const reached = await network.calls.ask(site.leader, {
       service: MOVE_SERVICE,
@@ -141,6 +144,10 @@ export class NodeMoves {
     if (typeof reached === "string") return null;
     asker?.hlc.follow(reached.output.clock);
     return reached.output.answer as AnswerOf<Name>;
+  }
+
+  private siteOf(group: number): Site | undefined {
+    return this.options.placement.all.find((site) => site.group === group);
   }
 
   readonly serve: CallHandler<MoveCall, MoveReply> = ({ head, body }, done) =>

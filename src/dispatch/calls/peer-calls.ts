@@ -3,6 +3,7 @@ import type { Scheduler } from "../../base/index";
 import type { Site } from "../../kv/index";
 import type { ClientName, ForwardingTransport } from "../forwarding";
 import { plainRequest } from "../forwarding";
+import type { LeaderChanges } from "../leader-changes";
 import type { PeerService } from "./service";
 
 /** `notRun` is certain. After `unknown`, the call may have run. */
@@ -21,8 +22,6 @@ export interface PeerCall<In, Out> extends CallLimits {
   readonly here?: (input: In) => Promise<Out | undefined>;
 }
 
-const LEADER_POLL_MS = 200;
-
 export class PeerCalls {
   /** Numbers the streams that this process opens. */
   lastStream = 0;
@@ -30,8 +29,12 @@ export class PeerCalls {
   constructor(
     readonly self: ClientName,
     private readonly transport: Pick<ForwardingTransport, "request">,
-    readonly scheduler: Scheduler,
+    readonly changes: LeaderChanges,
   ) {}
+
+  get scheduler(): Scheduler {
+    return this.changes.scheduler;
+  }
 
   /** `done` is called once, on a later turn. */
   send<In, Out>(
@@ -63,22 +66,21 @@ export class PeerCalls {
     done: (reached: Reached<Out>) => void,
   ): typeof done {
     let hasEnded = false;
-    let cancelPoll: (() => void) | undefined;
     const end: typeof done = (reached) => {
       if (hasEnded) return;
       hasEnded = true;
       cancelTimeout?.();
-      cancelPoll?.();
+      unwatch?.();
       done(reached);
-    };
-    const pollLater = (site: Site): void => {
-      cancelPoll = this.scheduler.after(LEADER_POLL_MS, () =>
-        site.leader === node ? pollLater(site) : end("unknown"),
-      );
     };
     const cancelTimeout =
       timeoutMs === undefined ? undefined : this.scheduler.after(timeoutMs, () => end("unknown"));
-    if (whileLeading !== undefined) pollLater(whileLeading);
+    const unwatch =
+      whileLeading &&
+      this.changes.whenDeposed(
+        () => whileLeading.leader !== node,
+        () => end("unknown"),
+      );
     return end;
   }
 }

@@ -94,4 +94,6 @@ export interface OperationRunner {
     options: RunOptions,
     done: (outcome: Outcome<Out>) => void,
   ): { cancel(): void };
+  /** Waits before another try, after answers that disagree about the owners of keys. */
+  awaitRoutes(resume: () => void): { cancel(): void };
 }

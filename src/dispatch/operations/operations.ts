@@ -56,6 +56,10 @@ export class Operations implements OperationRunner, RequestServer {
     this.tracer = options.tracer;
   }
 
+  awaitRoutes(resume: () => void): { cancel(): void } {
+    return { cancel: this.options.leaderWaits.changes.beforeRetry(undefined, resume) };
+  }
+
   /** Lets this node run an operation for other nodes. Every node registers all operations, whichever ports it opens. */
   register<In, Out>(operation: Operation<In, Out>): void {
     assert(!this.registered.has(operation.name), "operations have different names");

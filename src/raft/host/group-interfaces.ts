@@ -147,6 +147,8 @@ export interface GroupSurroundings {
   collects(group: WorkingGroup): void;
   /** The group's voters have changed. */
   reconfigured(): void;
+  /** The group has another leader or term, as far as this node knows. */
+  leaderChanged(): void;
   /** The next log batch will contain another entry. `isAwaited` has the same meaning as in `propose`. */
   proposed(isAwaited: boolean): void;
 }

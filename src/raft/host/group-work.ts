@@ -43,6 +43,7 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
   private readonly spare = new SpareFollowers();
   persistedIndex: number;
   isClosed = false;
+  private toldTerm = 0;
 
   constructor(
     readonly id: number,
@@ -241,6 +242,10 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
     if (ready.softState !== null) {
       this.elections.observe(ready.softState.state, this.node.leader);
       this.leadership.follow(ready.softState.state);
+    }
+    if (ready.softState !== null || this.node.term !== this.toldTerm) {
+      this.toldTerm = this.node.term;
+      this.surroundings.leaderChanged();
     }
     if (ready.readStates.length > 0) this.leadership.confirmation.answered(ready.readStates);
     for (const message of ready.messages) {

@@ -80,6 +80,8 @@ export class NodeHost implements StorageListener {
   private readonly pulses: NodePulses;
   private readonly clocks: PeerClocks;
   readonly time: NodeTime;
+  /** Is called when a group has another leader or term. */
+  onLeaderChange: (() => void) | undefined;
   private readonly timekeeper: Timekeeper;
   private readonly outbox: Outbox;
   private readonly surroundings: GroupSurroundings;
@@ -154,6 +156,7 @@ export class NodeHost implements StorageListener {
       },
       collects: (group) => this.ready.collects(group),
       reconfigured: () => (this.isAlone = undefined),
+      leaderChanged: () => this.onLeaderChange?.(),
       proposed: (isAwaited) => log.proposed(isAwaited),
     };
     this.storage.listen(this);

@@ -2,7 +2,7 @@
 
 import { BasaltError, Level } from "../../base/index";
 import type { ByteString, ClusterLevel, SeededRandom } from "../../base/index";
-import type { PeerCalls } from "../../dispatch/index";
+import type { LeaderWaits, PeerCalls } from "../../dispatch/index";
 import { answerOf, answersOf } from "../../kv/index";
 import type { Site, Steps } from "../../kv/index";
 import { KeySet, coverAllSlots } from "../../routing/index";
@@ -17,12 +17,13 @@ import type { Answer, CursorQuestion, Question, ShardQuestion } from "./search-m
 import { ShardRun } from "./shard-answers";
 import type { AnswerSurroundings } from "./shard-answers";
 
-/** A move hands its slots over within a moment, and an election takes up to a second. */
+/** Each try repeats the query in all shards, so the pauses grow. A new leader or route ends a pause at once. */
 const RETRY_MS = { first: 5, most: 200 };
 
 export interface NodeSearchOptions extends NodeIndexesOptions, Pick<AnswerSurroundings, "pointAt"> {
   readonly level: ClusterLevel;
   readonly nodeId: number;
+  readonly leaderWaits: LeaderWaits;
   readonly random: SeededRandom;
   /** undefined if there are no other nodes. */
   readonly calls: PeerCalls | undefined;
@@ -158,8 +159,8 @@ export class NodeSearch {
     words: readonly ByteString[],
     client: { readonly hasLeft: boolean },
   ): Steps<readonly Answer[]> {
-    const { placement, clock, level, scheduler, isStopped } = this.options;
     const { kind, readable, isProfiled, wantsDefinition, knowsLists, page } = question;
+    const { placement, clock, level, leaderWaits, isStopped } = this.options;
     // Older nodes would not answer.
     if (level.isKnown && level.current < Level.search) throw noSuchIndex();
     // A very short limit is for the work of the shards. They need a moment to say that it is over.
@@ -206,7 +207,7 @@ export class NodeSearch {
       }
       if (client.hasLeft || isStopped() || clock.monotonicMs() + pauseMs >= endMs)
         throw isLeaderless ? new BasaltError("SEARCH_NO_LEADER", "A shard has no leader") : timeout();
-      yield* answerOf<void>((done) => scheduler.after(pauseMs, done));
+      yield* answerOf<void>((done) => leaderWaits.changes.next(done, pauseMs));
     }
   }
 

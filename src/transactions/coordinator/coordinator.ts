@@ -12,6 +12,7 @@ import { BlindWrites } from "./blind-writes";
 import { OptimisticReads } from "./optimistic-reads";
 import { Habits } from "./habits";
 import { LeaderRequests } from "./leader-requests";
+import type { LeaderRequestsOptions } from "./leader-requests";
 import { TransactionAttempt } from "./transaction-attempt";
 import type { AttemptEnd, AttemptScope } from "./transaction-attempt";
 import type { TransactionCommand, TransactionEnd } from "./transaction-command";
@@ -25,7 +26,7 @@ export interface CoordinatorOptions {
   readonly level: Pick<ClusterLevel, "current">;
   readonly transport: TransactionTransport;
   /** The waits that all requests share (dispatch/leader-waits.ts). Undefined if others have waited for this group in vain. */
-  readonly leaderWaits: {
+  readonly leaderWaits: Pick<LeaderRequestsOptions, "changes"> & {
     of(site: Site | undefined): ((resume: (hasLeader: boolean) => void) => void) | undefined;
   };
   readonly clock: Clock;
@@ -53,7 +54,8 @@ export class Coordinator {
   constructor(private readonly options: CoordinatorOptions) {
     const { clock, scheduler, statistics, events, placement, level } = options;
     const remembersOutcomes = (): boolean => level.current >= Level.rememberedOutcomes;
-    const requests = new LeaderRequests({ ...options, mayGiveUp: remembersOutcomes });
+    const { changes } = options.leaderWaits;
+    const requests = new LeaderRequests({ ...options, changes, mayGiveUp: remembersOutcomes });
     this.optimisticReads = new OptimisticReads(placement, requests);
     this.blindWrites = new BlindWrites(placement, scheduler, (command, done) => this.run(command, done));
     this.attemptScope = {

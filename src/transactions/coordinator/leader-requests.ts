@@ -2,7 +2,6 @@
 //
 // A machine that disappears does not close its connections, and pings need up to ten seconds to find that out. Its groups elect new
 // leaders much sooner. Every request may end as `unanswered` at any time, so giving up early is safe.
-import type { Scheduler } from "../../base/index";
 import type { Placement } from "../../kv/index";
 import type { TransactionOutcome, TransactionRequest, TransactionTransport } from "../protocol";
 
@@ -10,25 +9,13 @@ export interface LeaderRequestsOptions {
   readonly node: number;
   readonly placement: Pick<Placement, "all">;
   readonly transport: TransactionTransport;
-  readonly scheduler: Scheduler;
+  /** dispatch/leader-changes.ts */
+  readonly changes: { whenDeposed(isDeposed: () => boolean, giveUp: () => void): () => void };
   /** false while `unanswered` would turn into an error for the client. */
   mayGiveUp(): boolean;
 }
 
-interface Pending {
-  readonly node: number;
-  readonly group: number;
-  readonly done: (outcome: TransactionOutcome) => void;
-  /** The last poll has found another leader. A node that has only handed over still answers, so it gets until the next poll. */
-  isReplaced: boolean;
-}
-
-const POLL_MS = 100;
-
 export class LeaderRequests implements TransactionTransport {
-  private readonly pending = new Set<Pending>();
-  private isPolling = false;
-
   constructor(private readonly options: LeaderRequestsOptions) {}
 
   /** 0 if this node knows no leader of the group. */
@@ -45,29 +32,18 @@ export class LeaderRequests implements TransactionTransport {
     const { options } = this;
     const { transport } = options;
     if (node === options.node || !options.mayGiveUp()) return transport.request(node, group, request, done);
-    const pending = { node, group, done, isReplaced: false };
-    this.pending.add(pending);
-    this.pollLater();
-    transport.request(node, group, request, (outcome) => this.end(pending, outcome));
-  }
-
-  private end(pending: Pending, outcome: TransactionOutcome): void {
-    if (this.pending.delete(pending)) pending.done(outcome);
-  }
-
-  private pollLater(): void {
-    if (this.isPolling) return;
-    this.isPolling = true;
-    this.options.scheduler.after(POLL_MS, () => this.poll());
-  }
-
-  private poll(): void {
-    this.isPolling = false;
-    for (const pending of [...this.pending]) {
-      const leader = this.leaderOf(pending.group);
-      if (pending.isReplaced) this.end(pending, { kind: "unanswered" });
-      else pending.isReplaced = leader !== 0 && leader !== pending.node;
-    }
-    if (this.pending.size > 0) this.pollLater();
+    let hasEnded = false;
+    const end = (outcome: TransactionOutcome): void => {
+      if (hasEnded) return;
+      hasEnded = true;
+      unwatch();
+      done(outcome);
+    };
+    const isReplaced = (): boolean => {
+      const leader = this.leaderOf(group);
+      return leader !== 0 && leader !== node;
+    };
+    const unwatch = options.changes.whenDeposed(isReplaced, () => end({ kind: "unanswered" }));
+    transport.request(node, group, request, end);
   }
 }

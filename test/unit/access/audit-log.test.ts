@@ -141,7 +141,11 @@ test("an entry that shard 1 does not take is on the node's disk before its calle
       await new Promise(setImmediate);
     }
   };
-  const silent = { register: () => undefined, run: () => ({ cancel: () => undefined }) };
+  const silent = {
+    register: () => undefined,
+    awaitRoutes: () => ({ cancel: () => undefined }),
+    run: () => ({ cancel: () => undefined }),
+  };
   const before = new AuditLog({ ...options, runner: silent });
   const timeMs = Math.round(clock.wallMs());
   const kept = before.record(CHANGE).then(() => storage.readMetadata("audit entries"));

@@ -2,6 +2,7 @@
 import { PeerCalls } from "../../../src/dispatch/calls/peer-calls";
 import { OpenStreams, PeerStream, encodePart, streamService } from "../../../src/dispatch/calls/streams";
 import type { ForwardAnswer } from "../../../src/dispatch/forwarding";
+import { LeaderChanges } from "../../../src/dispatch/leader-changes";
 import { EventLoopScheduler } from "../../../src/server/event-loop";
 
 const service = streamService<string, string>("test");
@@ -13,7 +14,7 @@ function setUp() {
   const calls = new PeerCalls(
     { node: 1, process: 1, connection: 0 },
     { request: (_node, _request, done) => void waiting.push(done) },
-    scheduler,
+    new LeaderChanges(scheduler),
   );
   const answer = (head: string | null) =>
     waiting.shift()!({ kind: "answered", reply: encodePart(part(head)), replies: 1, database: 0 });
@@ -38,6 +39,7 @@ test("a call to a leader is given up when another node leads", () => {
   jest.advanceTimersByTime(5000);
   expect(done).not.toHaveBeenCalled();
   site.leader = 3;
+  calls.changes.changed();
   jest.advanceTimersByTime(200);
   expect(done.mock.calls).toEqual([["unknown"]]);
   expect(jest.getTimerCount()).toBe(0);

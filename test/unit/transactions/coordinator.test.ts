@@ -1,5 +1,5 @@
 // The coordinator of a transaction, with groups that answer as a test says.
-import { LeaderWaits } from "../../../src/dispatch/index";
+import { LeaderChanges, LeaderWaits } from "../../../src/dispatch/index";
 import { slotOfString } from "../../../src/base/index";
 import type { ByteString } from "../../../src/base/index";
 import { Coordinator } from "../../../src/transactions/index";
@@ -56,7 +56,7 @@ class Groups {
       nodeId: 9,
       level: this.level,
       clock: this.clock,
-      scheduler: this.scheduler,
+      changes: new LeaderChanges(this.scheduler),
     }),
     placement: {
       only: undefined,

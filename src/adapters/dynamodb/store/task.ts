@@ -2,6 +2,7 @@
 // Operations use no promises, so a request that needs no waiting is answered within its call, and a simulator can replay it.
 import { Level } from "../../../base/index";
 import type { Clock, ClusterLevel, Eras, Scheduler, Span } from "../../../base/index";
+import { REFUSAL_PAUSE_MS } from "../../../dispatch/index";
 import type { Operation, OperationRunner, Outcome } from "../../../dispatch/index";
 import { DynamoError, errorOfOutcome, invalid, unavailable } from "./errors";
 import type { TableOperations } from "./operations/all-operations";
@@ -161,12 +162,12 @@ export class Task {
 
   /** Waits before another try of a request that has not run. Throws a DynamoError at the deadline. */
   *pauseBeforeRetry(why: string): Flow<void> {
-    if (this.scope.clock.monotonicMs() + 2 * RETRY_MS >= this.deadlineMs) throw unavailable(why);
-    yield* this.pause(RETRY_MS);
+    if (this.scope.clock.monotonicMs() + 2 * REFUSAL_PAUSE_MS >= this.deadlineMs) throw unavailable(why);
+    yield (resume) => {
+      this.waits = [this.scope.runner.awaitRoutes(resume)];
+    };
   }
 }
-
-const RETRY_MS = 10;
 
 function outputOf<Out>(outcome: Outcome<Out>): Out {
   if (outcome.kind !== "done") throw errorOfOutcome(outcome);

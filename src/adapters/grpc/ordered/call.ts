@@ -76,8 +76,12 @@ export class Call<Value> implements Cancellable {
   }
 
   /** Lets other clients run before the next step. No operation of this call is running. */
-  pause(scheduler: Scheduler, then: () => void, delayMs = 0): void {
-    this.running = [{ cancel: scheduler.after(delayMs, then) }];
+  pause(scheduler: Scheduler, then: () => void): void {
+    this.running = [{ cancel: scheduler.after(0, then) }];
+  }
+
+  awaitRoutes(then: () => void): void {
+    this.running = [this.runner.awaitRoutes(then)];
   }
 
   answer(value: Value, index = 0): void {

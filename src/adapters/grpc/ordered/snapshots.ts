@@ -23,9 +23,6 @@ export interface ClockSurroundings {
 /** By group. */
 type Readings = ReadonlyMap<number, Reading>;
 
-/** Keys change hands within a few commits. */
-const RETRY_MS = 5;
-
 function readClocks<V>(
   call: Call<V>,
   groups: readonly number[],
@@ -66,9 +63,7 @@ function untilCovered<V>(
 ): void {
   const routes = surroundings.routes();
   const groups = failed?.ranges === routes.ranges ? routes.groups : ownersOf(routes);
-  attempt(routes, groups, () =>
-    call.pause(surroundings.scheduler, () => untilCovered(call, surroundings, attempt, routes), RETRY_MS),
-  );
+  attempt(routes, groups, () => call.awaitRoutes(() => untilCovered(call, surroundings, attempt, routes)));
 }
 
 export function latestClock<V>(

@@ -9,9 +9,6 @@ import { ERR_UNBLOCKED } from "../errors";
 import type { Command } from "../table/context";
 import type { ExecutingClient } from "./executing-client";
 
-/** How long a blocked command waits before it looks for a leader again. */
-const LEADER_POLL_MS = 100;
-
 /** The execution of the connection's commands. */
 interface SuspendableExecution {
   startedMs: number;
@@ -61,10 +58,8 @@ export class CommandWaits {
   outlastsElection(command: Command): boolean {
     const { blocked, connection } = this;
     if (blocked === undefined || (blocked.hasEnded && blocked.over === undefined)) return false;
-    const { scheduler } = connection.server;
-    this.suspend(command, (resume) =>
-      blocked.waitElsewhere((answered) => scheduler.after(LEADER_POLL_MS, answered), resume),
-    );
+    const { changes } = connection.server.leaderWaits;
+    this.suspend(command, (resume) => blocked.waitElsewhere((answered) => changes.next(answered), resume));
     return true;
   }
 

@@ -73,6 +73,7 @@ export class CommandForwarder {
     surroundings: SharingSurroundings,
   ) {
     this.sharedRequests = new SharedRequests(nodes, surroundings);
+    nodes.changes.watch(() => this.turnToNewLeaders());
   }
 
   /** The leader of a group, if it is another node; otherwise undefined. */
@@ -147,8 +148,8 @@ export class CommandForwarder {
     this.ask(to, client, AWAIT, end);
   }
 
-  /** A leader that is cut off or paused does not say that it was replaced. Call this often, so that waiting clients turn to the next one. */
-  checkLeaders(): void {
+  /** A leader that is cut off or paused does not say that it was replaced. */
+  private turnToNewLeaders(): void {
     const terms = this.placement.all.reduce((sum, { leader, term }) => sum + (leader === 0 ? 0 : term), 0);
     if (terms === this.terms) return;
     this.terms = terms;

@@ -17,7 +17,6 @@ import type { GroupView } from "./group-view";
 /** How often all keys are locked in vain before the command fails. */
 const LOCKED_TRIES = 3;
 /** The copy of the catalog follows the rows of group 1 within a moment, and slots change hands within one. */
-const POLL_MS = 10;
 /** Both may wait for an election. */
 const TIMEOUT_MS = 10_000;
 /** The same for a read that must answer without leaders. */
@@ -115,7 +114,7 @@ export class GroupReads {
 
   /** Pins the groups of a scope, as soon as they have leaders and own all its slots. */
   private *pin(client: ReadingClient, scope: ReadScope): Steps<readonly PinnedGroup[] | undefined> {
-    const { clock, leaderWaits, placement, scheduler } = this.options;
+    const { clock, leaderWaits, placement } = this.options;
     const isApplied = scope === "applied" || scope === "ledApplied" || typeof scope !== "string";
     const untilMs = clock.monotonicMs() + (isApplied ? APPLIED_TIMEOUT_MS : TIMEOUT_MS);
     let freshness: Freshness = isApplied ? "none" : client.acceptsStaleReads ? "led" : "all";
@@ -137,7 +136,7 @@ export class GroupReads {
         release(pinned);
       }
       if (clock.monotonicMs() >= untilMs) return undefined;
-      yield (resume) => void scheduler.after(POLL_MS, resume);
+      yield (resume) => void leaderWaits.changes.beforeRetry(undefined, resume);
     }
   }
 

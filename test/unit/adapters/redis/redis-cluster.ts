@@ -9,7 +9,13 @@ import type { ClusterBus } from "../../../../src/database/bus/cluster-bus";
 import type { ClusterMember, ClusterView, LedGroup } from "../../../../src/database/cluster-view";
 import { settingsWith } from "../../../../src/database/settings/live-settings";
 import type { LiveSettings } from "../../../../src/database/settings/live-settings";
-import { Forwarder, LeaderWaits, NodeReceipts, Receiver } from "../../../../src/dispatch/index";
+import {
+  Forwarder,
+  LeaderChanges,
+  LeaderWaits,
+  NodeReceipts,
+  Receiver,
+} from "../../../../src/dispatch/index";
 import { Evaluator, NodeMemory } from "../../../../src/kv/index";
 import { Participant, TransactionRouter } from "../../../../src/transactions/index";
 import type { OwnershipRow, Placement, RoundServices, Session, Site } from "../../../../src/kv/index";
@@ -199,10 +205,12 @@ export class ClusterNode {
       return evaluator;
     });
     const evaluator = (this.evaluator = this.evaluators[0]!);
+    const changes = new LeaderChanges(scheduler);
+    host.host.onLeaderChange = changes.changed;
     const leaderWaits = new LeaderWaits({
       nodeId,
       clock,
-      scheduler,
+      changes,
       level: fixedLevel(level ?? HIGHEST_LEVEL),
     });
     this.forwarder = new Forwarder({ process: 1, transport: forwarding, leaderWaits });

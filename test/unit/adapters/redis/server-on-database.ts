@@ -5,7 +5,7 @@ import { HIGHEST_LEVEL } from "../../../../src/base/level";
 import { Database } from "../../../../src/database/database";
 import type { DatabaseOptions } from "../../../../src/database/database";
 import { UNMEASURED_DISK } from "../../../../src/database/disk-space";
-import { LeaderWaits } from "../../../../src/dispatch/leader-waits";
+import { LeaderChanges, LeaderWaits } from "../../../../src/dispatch/index";
 import { SinglePlacement } from "../../../../src/kv/placement";
 import { fixedLevel } from "../../../support/fixed-level";
 
@@ -27,7 +27,7 @@ export function serverOnDatabase(options: Options): RedisServer {
       return network?.view.term ?? evaluator.leadershipTerm;
     },
   });
-  const leaderWaits = new LeaderWaits({ nodeId, clock, scheduler, level });
+  const leaderWaits = new LeaderWaits({ nodeId, clock, changes: new LeaderChanges(scheduler), level });
   const database = new Database({
     level,
     placement,

@@ -52,7 +52,11 @@ export class OrderedCluster extends OperationCluster {
     const { clock, scheduler, storage } = this.redis.node(1).host;
     return new OrderedStore({
       ...{ clock, scheduler, storage, level },
-      runner: { run: this.runOnLeader, register: () => undefined },
+      runner: {
+        run: this.runOnLeader,
+        register: () => undefined,
+        awaitRoutes: (resume) => this.runners.get(1)!.awaitRoutes(resume),
+      },
       routes: () => ROUTES,
       ledGroups: () => GROUPS,
       retentionMs,

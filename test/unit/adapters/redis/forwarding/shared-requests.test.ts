@@ -254,7 +254,6 @@ test.each(["lost", "never answered"])("a GET whose request is %s goes to the nex
   cluster.hosts.isolate(1);
   cluster.pass(4 * ELECTION_MS);
   if (fate === "lost") held[0]!.lose();
-  else cluster.node(2).server.forwarder!.checkLeaders();
   expect(repliesOf(cluster, clients)).toEqual(["value"]);
   held[0]!.pass();
   expect(repliesOf(cluster, clients)).toEqual([]);

@@ -1,0 +1,47 @@
+// A request without a leader waits for an event, and for ten seconds at most.
+import { LeaderChanges, LeaderWaits } from "../../../src/dispatch/index";
+import { EventLoopScheduler, systemClock } from "../../../src/server/event-loop";
+import { fixedLevel } from "../../support/fixed-level";
+
+function setUp(leader: number) {
+  const scheduler = new EventLoopScheduler();
+  const after = jest.spyOn(scheduler, "after");
+  const changes = new LeaderChanges(scheduler);
+  const clock = { ...systemClock, monotonicMs: () => Date.now() };
+  const waits = new LeaderWaits({ nodeId: 1, clock, changes, level: fixedLevel(6) });
+  const site = { group: 1, leader, term: 1, evaluator: undefined };
+  const resume = jest.fn();
+  waits.of(site)!(resume);
+  return { after, changes, resume, site, waits };
+}
+
+beforeEach(() => void jest.useFakeTimers());
+afterEach(() => void jest.useRealTimers());
+
+test("an election ends the wait at once, and nothing has polled for it", () => {
+  const { after, changes, resume, site } = setUp(0);
+  jest.advanceTimersByTime(5000);
+  expect(after).toHaveBeenCalledTimes(1);
+  site.leader = 2;
+  changes.changed();
+  jest.advanceTimersByTime(1);
+  expect(resume.mock.calls).toEqual([[true]]);
+  expect(jest.getTimerCount()).toBe(0);
+});
+
+test("changes of other groups do not prolong the wait, and later requests are refused at once", () => {
+  const { changes, resume, site, waits } = setUp(0);
+  jest.advanceTimersByTime(6000);
+  changes.changed();
+  jest.advanceTimersByTime(3990);
+  expect(resume).not.toHaveBeenCalled();
+  jest.advanceTimersByTime(20);
+  expect(resume.mock.calls).toEqual([[false]]);
+  expect(waits.of(site)).toBeUndefined();
+});
+
+test("a known leader that has refused is asked again without an event", () => {
+  const { resume } = setUp(2);
+  jest.advanceTimersByTime(10);
+  expect(resume.mock.calls).toEqual([[true]]);
+});
