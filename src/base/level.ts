@@ -75,6 +75,8 @@ export const Level = {
   rounds: 6,
   /** Reports of where requests arrive, which leaders follow. A zone for the leaders among the balancer's settings. */
   arrivals: 6,
+  /** Shared requests for several groups, databases and protocols. */
+  sharedByGroups: 6,
 } as const;
 
 /** The highest level that this release can run. */

@@ -57,7 +57,11 @@ export class Forwarder {
 
   /** Whether the cluster's level lets requests have tickets. */
   get hasReceipts(): boolean {
-    return this.options.leaderWaits.options.level.current >= Level.receipts;
+    return this.level >= Level.receipts;
+  }
+
+  get level(): number {
+    return this.options.leaderWaits.options.level.current;
   }
 
   /** True if this node's clients wait for answers to very many bytes. */
@@ -106,20 +110,54 @@ export class Forwarder {
         done,
       );
     if (!this.hasReceipts) return this.ask(node, request, done);
-    const { group } = site;
-    let queue = this.pending.get(group);
-    if (queue === undefined) this.pending.set(group, (queue = new PendingList()));
-    const id = ++this.lastId;
-    const resolved = (queue.first?.ticket.id ?? id) - 1;
-    request.ticket = { group, term: oldest?.term ?? site.term, id, since: oldest?.id ?? id, resolved };
-    const pending = new Pending(site, request.client, request.ticket, (answer) => done(outcomeOf(answer)));
-    queue.push(pending);
+    const pending = this.expect(site, request.client, (answer) => done(outcomeOf(answer)), oldest);
+    request.ticket = pending.ticket;
     // A pipeline keeps its term, which may be over already.
     if (site.term > pending.askedTerm) this.changes.changed();
     this.transmit(node, request, (answer) => {
       if (answer.kind !== "unknown") this.resolve(pending, answer);
       else if (pending.inquiries === 0) this.inquire(pending);
     });
+  }
+
+  /**
+   * Sends independent commands for several groups that `node` leads, with a ticket for each group. `done` hears of each group once: of all
+   * together if the answer comes, or of one after its inquiry.
+   */
+  sendToGroups(
+    node: number,
+    sites: readonly Site[],
+    request: ForwardedRequest,
+    done: (outcome: ForwardOutcome, sites: readonly Site[]) => void,
+  ): void {
+    const all = sites.map((site) =>
+      this.expect(site, request.client, (answer) => done(outcomeOf(answer), [site])),
+    );
+    request.ticket = all[0]!.ticket;
+    if (all.length > 1) request.furtherTickets = all.slice(1).map(({ ticket }) => ticket);
+    this.transmit(node, request, (answer) => {
+      if (answer.kind === "unknown") {
+        for (const pending of all) if (pending.inquiries === 0) this.inquire(pending);
+        return;
+      }
+      const open = all.filter(({ isResolved }) => !isResolved);
+      if (open.length === 0) return;
+      for (const pending of open) this.forget(pending);
+      this.statistics[answer.kind]++;
+      done(outcomeOf(answer), open.length === all.length ? sites : open.map(({ site }) => site));
+    });
+  }
+
+  private expect(site: Site, client: ClientName, done: Pending["done"], oldest?: Ticket): Pending {
+    const { group } = site;
+    let queue = this.pending.get(group);
+    if (queue === undefined) this.pending.set(group, (queue = new PendingList()));
+    const id = ++this.lastId;
+    const resolved = (queue.first?.ticket.id ?? id) - 1;
+    const ticket = { group, term: oldest?.term ?? site.term, id, since: oldest?.id ?? id, resolved };
+    const pending = new Pending(site, client, ticket, done);
+    queue.push(pending);
+    return pending;
   }
 
   /** The stand-in of a client is no longer needed. */
@@ -160,10 +198,14 @@ export class Forwarder {
 
   private resolve(pending: Pending, answer: ForwardAnswer): void {
     if (pending.isResolved) return;
-    pending.isResolved = true;
-    this.pending.get(pending.ticket.group)!.delete(pending);
+    this.forget(pending);
     this.statistics[answer.kind]++;
     pending.done(answer);
+  }
+
+  private forget(pending: Pending): void {
+    pending.isResolved = true;
+    this.pending.get(pending.ticket.group)!.delete(pending);
   }
 
   /** A leader that is cut off or paused breaks no connection for seconds. */

@@ -57,6 +57,8 @@ export interface Ticket {
 export interface ForwardedRequest {
   /** Set by the forwarder. Absent in questions that change nothing, and below the cluster level of receipts. */
   ticket?: Ticket | undefined;
+  /** Set by the forwarder, if the request writes further groups. Each ticket has an inquiry of its own. */
+  furtherTickets?: Ticket[] | undefined;
   /** Set by the forwarder, if the request is traced. */
   traceparent?: string | undefined;
   /** The request asks what became of the one with this ticket. */

@@ -51,6 +51,7 @@ const REQUEST = {
   isInquiry: varint(16),
   operation: bytes(17),
   traceparent: bytes(18),
+  furtherTickets: bytes(19),
 } as const;
 const TICKET = {
   group: varint(1),
@@ -130,14 +131,16 @@ function writeRequest(writer: Writer, request: ForwardedRequest): void {
   if (request.author !== undefined) writeTextField(writer, REQUEST.author, request.author);
   if (request.readyKey !== undefined) writeTextField(writer, REQUEST.readyKey, request.readyKey);
   putInteger(writer, REQUEST.hasWaited, request.hasWaited ? 1 : 0);
-  if (request.ticket !== undefined) writeTicket(writer, request.ticket);
+  if (request.ticket !== undefined) writeTicket(writer, REQUEST.ticket, request.ticket);
   if (request.isInquiry === true) putInteger(writer, REQUEST.isInquiry, 1);
   if (request.operation !== undefined) writeTextField(writer, REQUEST.operation, request.operation);
   if (request.traceparent !== undefined) writeTextField(writer, REQUEST.traceparent, request.traceparent);
+  if (request.furtherTickets !== undefined)
+    for (const ticket of request.furtherTickets) writeTicket(writer, REQUEST.furtherTickets, ticket);
 }
 
-function writeTicket(writer: Writer, ticket: Ticket): void {
-  writer.uint32(REQUEST.ticket).fork();
+function writeTicket(writer: Writer, tag: number, ticket: Ticket): void {
+  writer.uint32(tag).fork();
   putInteger(writer, TICKET.group, ticket.group);
   putInteger(writer, TICKET.term, ticket.term);
   putInteger(writer, TICKET.id, ticket.id);
@@ -243,6 +246,7 @@ function readRequest(reader: Reader): ForwardedRequest {
     isInquiry: undefined,
     operation: undefined,
     traceparent: undefined,
+    furtherTickets: undefined,
   };
   let protocol = 0;
   while (reader.pos < reader.len) {
@@ -292,6 +296,9 @@ function readRequest(reader: Reader): ForwardedRequest {
         break;
       case REQUEST.ticket:
         request.ticket = readNested(reader, readTicket);
+        break;
+      case REQUEST.furtherTickets:
+        (request.furtherTickets ??= []).push(readNested(reader, readTicket));
         break;
       case REQUEST.isInquiry:
         request.isInquiry = readInteger(reader) !== 0 || undefined;

@@ -29,6 +29,7 @@ def records(only_effects):
 print(json.dumps({
     "commands": [words for words, _, _ in COMMANDS],
     "request": (b"\x01" + b"".join(command(words) for words, _, _ in COMMANDS)).hex(),
+    "requestOfFormat2": (b"\x02" + b"".join(command(words) for words, _, _ in COMMANDS) + bytes([0, 0, 2]) * len(COMMANDS)).hex(),
     "answer": records(False),
     "answerToInquiry": records(True),
 }, indent=2))

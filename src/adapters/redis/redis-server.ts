@@ -132,6 +132,7 @@ export class RedisServer implements ConnectionServer, Protocol {
   readonly forwarder: CommandForwarder | undefined;
   readonly coordinator: Coordinator | undefined;
   readonly leaderWaits: LeaderWaits;
+  private standIns: StandIns | undefined;
   readonly hotKeys: HotKeys;
   readonly tracer: Tracer | undefined;
   readonly keySampler: KeySampler;
@@ -283,7 +284,8 @@ export class RedisServer implements ConnectionServer, Protocol {
   /** Lets other nodes forward commands, read a group here, and follow its changes. */
   offerServices(receiver: Receiver): void {
     const { receipts, services } = receiver;
-    receiver.commands = new StandIns(this.clientList, receipts, this.program.maxStandIns);
+    this.standIns = new StandIns(this.clientList, receipts, this.program.maxStandIns);
+    receiver.commands = this.standIns;
     receiver.offer(VIEW_SERVICE, this.viewService.serve);
     receiver.offer(CHANGE_SERVICE, this.changeFeeds.serve);
     receiver.offer(SEARCH_SERVICE, this.search.serve);
@@ -310,6 +312,7 @@ export class RedisServer implements ConnectionServer, Protocol {
 
   tick(): void {
     this.leaderChanged();
+    this.standIns?.sweep(this.clock.monotonicMs());
     this.tracking.catchUp();
     this.monitors.refresh();
     if (this.broadcasts.areWanted && !this.settings.clusterMode) {

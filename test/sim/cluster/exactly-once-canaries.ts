@@ -38,11 +38,11 @@ export const EXACTLY_ONCE_CANARIES: readonly { name: string; sabotage: ClusterSa
       sabotage: (process) =>
         withSharedService(process, (service) => {
           const runAll = service["runAll"].bind(service);
-          service["runAll"] = (request, writes) => {
-            if (writes === undefined) return runAll(request, writes);
-            writes.receipts.add = (): void => undefined;
-            const answer = runAll(request, writes);
-            Reflect.deleteProperty(writes.receipts, "add");
+          service["runAll"] = (request, byTicket) => {
+            const all = byTicket?.flatMap((writes) => writes?.receipts ?? []) ?? [];
+            for (const receipts of all) receipts.add = (): void => undefined;
+            const answer = runAll(request, byTicket);
+            for (const receipts of all) Reflect.deleteProperty(receipts, "add");
             return answer;
           };
         }),

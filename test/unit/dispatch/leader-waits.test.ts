@@ -1,13 +1,13 @@
 // A request without a leader waits for an event, and for ten seconds at most.
 import { LeaderChanges, LeaderWaits } from "../../../src/dispatch/index";
-import { EventLoopScheduler, systemClock } from "../../../src/server/event-loop";
+import { EventLoopScheduler } from "../../../src/server/event-loop";
 import { fixedLevel } from "../../support/fixed-level";
 
 function setUp(leader: number) {
   const scheduler = new EventLoopScheduler();
   const after = jest.spyOn(scheduler, "after");
   const changes = new LeaderChanges(scheduler);
-  const clock = { ...systemClock, monotonicMs: () => Date.now() };
+  const clock = { wallMs: () => Date.now(), monotonicMs: () => Date.now() };
   const waits = new LeaderWaits({ nodeId: 1, clock, changes, level: fixedLevel(6) });
   const site = { group: 1, leader, term: 1, evaluator: undefined };
   const resume = jest.fn();

@@ -103,6 +103,12 @@ export class StandIn implements ClientSocket {
     return this.connection.transaction.watcher !== undefined;
   }
 
+  /** A new stand-in could not take its place. */
+  get hasState(): boolean {
+    const { execution, transaction } = this.connection;
+    return this.isBusy || transaction.hasWatched || !execution.waits.isEmpty;
+  }
+
   /** Whether this request is the next one of its client. Others are late, or one before them is missing. */
   expects({ isFirst, number }: ForwardedRequest): boolean {
     return isFirst ? number > this.lastNumber : number === this.lastNumber + 1;

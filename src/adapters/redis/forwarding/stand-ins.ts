@@ -1,8 +1,9 @@
 // The receiving side of forwarding, on the leader: runs the commands of other nodes' clients, each through the client's
 // stand-in.
 //
-// Stand-ins are kept between requests, because they may watch keys. If there are too many, one that was not used
-// lately is closed. If it watched keys, the client's next EXEC answers as if they had changed.
+// A stand-in is kept while its client has state here: watched keys, or a place among those who wait for data. Any other one lasts only while
+// requests keep coming. If there are too many, one that was not used lately is closed.
+// If it watched keys, the client's next EXEC answers as if they had changed.
 import type {
   ClientName,
   ForwardAnswer,
@@ -14,12 +15,14 @@ import type { ClientList } from "../client-list";
 import type { StandIn } from "./stand-in";
 
 const MAX_STAND_INS = 10_000;
+/** A stand-in without state is closed when it has had no request for this long, or for up to twice as long. */
+const IDLE_MS = 1000;
 const NOTHING = Buffer.alloc(0);
 
 interface Kept {
   readonly client: ClientName;
   readonly standIn: StandIn;
-  /** It has run a request since it took its place in `all`. */
+  /** It has run a request since the last sweep, and since it took its place in `all`. */
   isUsed: boolean;
 }
 
@@ -29,6 +32,7 @@ export class StandIns implements RequestServer {
   private readonly all = new Set<Kept>();
   /** Clients of different nodes may have the same number. */
   private readonly byConnection = new Map<number, readonly Kept[]>();
+  private sweptMs = 0;
 
   constructor(
     private readonly clientList: ClientList,
@@ -72,6 +76,16 @@ export class StandIns implements RequestServer {
     else this.byConnection.delete(client.connection);
     this.all.delete(kept);
     kept.standIn.close();
+  }
+
+  /** Call this often. */
+  sweep(nowMs: number): void {
+    if (nowMs - this.sweptMs < IDLE_MS) return;
+    this.sweptMs = nowMs;
+    for (const kept of this.all) {
+      if (!kept.isUsed && !kept.standIn.hasState) this.release(kept.client);
+      kept.isUsed = false;
+    }
   }
 
   private withNumber({ connection }: ClientName): readonly Kept[] {

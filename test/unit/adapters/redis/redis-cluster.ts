@@ -433,6 +433,22 @@ export function newGatheredCluster(options: Omit<RedisClusterOptions, "groups"> 
   return cluster;
 }
 
+/** Makes a node the leader of these groups. */
+export function gatherLeaders(
+  cluster: RedisCluster,
+  node: number,
+  groups: readonly number[] = [1, 2, 3],
+): void {
+  for (const { host } of cluster.nodes.values())
+    for (const group of groups) host.groups[group - 1]!.transferLeadership(node);
+  cluster.pass(2 * ELECTION_MS);
+  const { evaluators } = cluster.node(node);
+  assert(
+    groups.every((group) => evaluators[group - 1]!.available),
+    "the node leads the groups",
+  );
+}
+
 /** Gives the slot of a key to another group. Its data do not move. */
 export function moveSlot(cluster: RedisCluster, key: string, group: number): void {
   for (const { server } of cluster.nodes.values()) {

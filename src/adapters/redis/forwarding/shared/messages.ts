@@ -3,8 +3,12 @@ import { getU32, putU32 } from "../../../../base/index";
 import type { ReplyWriter } from "../../../../resp/index";
 
 export const SHARED_SERVICE = "shared";
-/** The first byte of a request. Its commands follow. */
-export const FORMAT = 1;
+/** The first byte of a request. Its commands follow, and then the context of each. */
+export const FORMAT = 2;
+/** The format of level 5 has no contexts. All its commands have the request's ticket, database and protocol. */
+export const UNIFORM_FORMAT = 1;
+/** A context is the position of the command's ticket, its database and its protocol. */
+export const CONTEXT_BYTES = 3;
 /** A position is one byte. */
 export const MAX_COMMANDS = 256;
 export const RECORD_HEAD_BYTES = 5;

@@ -1,17 +1,19 @@
 // The leader's side of shared requests. It runs each command at once, or declines it. So no client waits for the lock or the disk of another.
 //
-// The answer has a record for each command that ran. A command with effects also logs its record as a receipt. So the answer to an inquiry has the
-// same format. It lacks only the commands without effects, which may run again.
+// The answer has a record for each command that ran. A command with effects also logs its record as a receipt, in the group of its ticket. So the
+// answer to an inquiry has the same format. It lacks the commands of other tickets, and those without effects, which may run again.
 import { textOf } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import { MAX_RECEIPT_BYTES } from "../../../../dispatch/index";
 import type {
+  ClientName,
   ForwardAnswer,
   ForwardedRequest,
   NodeReceipts,
   Receipts,
   RequestServer,
   Sender,
+  Ticket,
 } from "../../../../dispatch/index";
 import { whenCommitted } from "../../../../kv/index";
 import type { Evaluator } from "../../../../kv/index";
@@ -22,12 +24,20 @@ import type { Connection } from "../../connection/connection";
 import { ERR_REPLY_LOST } from "../../dispatch-errors";
 import type { Command } from "../../table/context";
 import { isDatabase } from "../../commands/integer-arguments";
-import { FORMAT, MAX_COMMANDS, RECORD_HEAD_BYTES, beginRecord, endRecord } from "./messages";
+import {
+  CONTEXT_BYTES,
+  FORMAT,
+  MAX_COMMANDS,
+  RECORD_HEAD_BYTES,
+  UNIFORM_FORMAT,
+  beginRecord,
+  endRecord,
+} from "./messages";
 
 /** When an answer has this size, the remaining commands are declined. */
 const ENOUGH_ANSWER_BYTES = 1024 * 1024;
 
-/** A request with writes. */
+/** The writes of one ticket. */
 interface Writes {
   readonly receipts: Receipts;
   readonly sender: Sender;
@@ -40,8 +50,8 @@ export class SharedService implements RequestServer {
   /** By the node that sends the commands. */
   private readonly connections = new Map<number, Connection>();
   private parser = new CommandParser();
-  /** It had its lease after the present request had arrived. */
-  private current: Evaluator | undefined;
+  /** They had their leases after the present request had arrived. */
+  private readonly current: Evaluator[] = [];
 
   constructor(
     private readonly clients: Pick<ClientList, "sharedStandIn">,
@@ -49,34 +59,55 @@ export class SharedService implements RequestServer {
   ) {}
 
   serve(request: ForwardedRequest, done: (answer: ForwardAnswer) => void): void {
-    const { client, command, count, database, ticket } = request;
-    if (command[0] !== FORMAT || count > MAX_COMMANDS || !isDatabase(database))
-      return done({ kind: "notSent" });
+    const { client, furtherTickets = [], ticket } = request;
+    if (!isWellFormed(request)) return done({ kind: "notSent" });
     if (ticket === undefined) return done(this.runAll(request, undefined));
-    const receipts = this.receipts.of(ticket.group);
-    if (receipts === undefined) return done({ kind: "notSent" });
-    const { evaluator } = receipts;
-    const sender = receipts.heard(client, ticket, evaluator.clock.monotonicMs());
-    if (!receipts.mayRun(sender, ticket)) return done({ kind: "notSent" });
-    const writes = { receipts, sender, id: ticket.id, sequence: 0 };
-    const answer = this.runAll(request, writes);
-    const lost = (): void => done({ kind: "unknown" });
-    if (!evaluator.available) return lost();
-    whenCommitted(
-      { source: evaluator, sequence: writes.sequence },
-      evaluator.scheduler,
-      () => done(answer),
-      lost,
-    );
+    const byTicket = [ticket, ...furtherTickets].map((each) => this.writesOf(client, each));
+    const all = byTicket.filter((writes) => writes !== undefined);
+    if (all.length === 0) return done({ kind: "notSent" });
+    const answer = this.runAll(request, byTicket);
+    if (all.some(({ receipts }) => !receipts.evaluator.available)) return done({ kind: "unknown" });
+    let uncommitted = all.length;
+    const committed = (): void => {
+      if (--uncommitted === 0) done(answer);
+    };
+    const lost = (): void => {
+      if (uncommitted > 0) done({ kind: "unknown" });
+      uncommitted = 0;
+    };
+    for (const {
+      receipts: { evaluator },
+      sequence,
+    } of all)
+      whenCommitted({ source: evaluator, sequence }, evaluator.scheduler, committed, lost);
   }
 
-  private runAll(request: ForwardedRequest, writes: Writes | undefined): ForwardAnswer {
+  /** Undefined if the commands of this ticket must not run. */
+  private writesOf(client: ClientName, ticket: Ticket): Writes | undefined {
+    const receipts = this.receipts.of(ticket.group);
+    if (receipts === undefined) return undefined;
+    const sender = receipts.heard(client, ticket, receipts.evaluator.clock.monotonicMs());
+    return receipts.mayRun(sender, ticket) ? { receipts, sender, id: ticket.id, sequence: 0 } : undefined;
+  }
+
+  /** `byTicket` is undefined for a request of reads. */
+  private runAll(
+    request: ForwardedRequest,
+    byTicket: readonly (Writes | undefined)[] | undefined,
+  ): ForwardAnswer {
     const { parser } = this;
+    const { command: bytes, count } = request;
     const connection = this.connectionFor(request);
     const { reply, server } = connection;
-    this.current = undefined;
-    parser.push(request.command, 1);
-    for (let position = 0; position < request.count && parser.next() === ParseStatus.command; position++) {
+    const contextsAt = contextsOf(request);
+    this.current.length = 0;
+    parser.push(bytes, 1, contextsAt);
+    for (let position = 0; position < count && parser.next() === ParseStatus.command; position++) {
+      const at = contextsAt + position * CONTEXT_BYTES;
+      const writes = byTicket?.[bytes[at] ?? 0];
+      connection.database = bytes[at + 1] ?? request.database;
+      reply.protocol = (bytes[at + 2] ?? request.protocol) === 3 ? 3 : 2;
+      if ((byTicket !== undefined && writes === undefined) || !isDatabase(connection.database)) continue;
       const command = server.table.resolve(parser.args);
       if (command !== undefined && this.mayRun(connection, command, writes))
         this.run(connection, command, position, writes);
@@ -90,13 +121,11 @@ export class SharedService implements RequestServer {
     return { kind: "answered", reply: records, replies: 1, database: 0 };
   }
 
-  private connectionFor({ client, database, protocol }: ForwardedRequest): Connection {
+  private connectionFor({ client }: ForwardedRequest): Connection {
     let connection = this.connections.get(client.node);
     if (connection === undefined)
       this.connections.set(client.node, (connection = this.clients.sharedStandIn(client)));
     connection.args = this.parser.args;
-    connection.database = database;
-    connection.reply.protocol = protocol;
     connection.commandStartedMs = connection.server.clock.monotonicMs();
     connection.execution.momentIsRead = false;
     return connection;
@@ -111,12 +140,18 @@ export class SharedService implements RequestServer {
       return false;
     connection.place(command);
     const { evaluator } = connection.site;
-    if (evaluator?.available !== true || (evaluator !== this.current && !evaluator.isCurrent)) return false;
-    this.current = evaluator;
+    if (evaluator?.available !== true || !this.hasLease(evaluator)) return false;
     return (
       writes === undefined ||
       (evaluator === writes.receipts.evaluator && !evaluator.busy && !evaluator.congested)
     );
+  }
+
+  private hasLease(evaluator: Evaluator): boolean {
+    if (this.current.includes(evaluator)) return true;
+    if (!evaluator.isCurrent) return false;
+    this.current.push(evaluator);
+    return true;
   }
 
   private run(connection: Connection, command: Command, position: number, writes: Writes | undefined): void {
@@ -141,6 +176,20 @@ export class SharedService implements RequestServer {
     server.accounting.answered(connection, command, start + RECORD_HEAD_BYTES, true);
     if (evaluator.keyWaits.hasReady) evaluator.keyWaits.serve();
   }
+}
+
+function isWellFormed(request: ForwardedRequest): boolean {
+  const format = request.command[0];
+  return (
+    (format === FORMAT || format === UNIFORM_FORMAT) &&
+    request.count <= MAX_COMMANDS &&
+    contextsOf(request) > 0
+  );
+}
+
+/** The offset at which the commands end. */
+function contextsOf({ command, count }: ForwardedRequest): number {
+  return command.length - (command[0] === FORMAT ? count * CONTEXT_BYTES : 0);
 }
 
 /** The last record, or one with an error if that is too long for a receipt. */

@@ -45,7 +45,7 @@ function repliesOf(cluster: RedisCluster, clients: readonly ClusterClient[]): un
 
 const vectors = JSON.parse(readFileSync(join(vectorsFolder(), "shared-requests.json"), "utf8")) as {
   commands: string[][];
-} & Record<"request" | "answer" | "answerToInquiry", string>;
+} & Record<"request" | "requestOfFormat2" | "answer" | "answerToInquiry", string>;
 const VECTOR_REPLIES = ["OK", 0, "v".repeat(300), 1];
 
 function sendEach(cluster: RedisCluster, commands: readonly string[][]): ClusterClient[] {
@@ -67,14 +67,19 @@ function holdBack(cluster: RedisCluster, what: "requests" | "answers"): Intercep
   return messages;
 }
 
-test("the writes of a turn share a request, with the bytes of the vectors", () => {
-  const { cluster, messages } = ledByOne();
-  expect(repliesOf(cluster, sendEach(cluster, vectors.commands))).toEqual(VECTOR_REPLIES);
-  expect(kindsOf(messages)).toEqual([SHARED_SERVICE]);
-  expect(messages[0]!.request.command.toString("hex")).toBe(vectors.request);
-  expect(messages[1]!.answer).toMatchObject({ reply: Buffer.from(vectors.answer, "hex") });
-  expect(cluster.node(2).forwarder.statistics.answered).toBe(vectors.commands.length);
-});
+test.each([5, 6])(
+  "the writes of a turn share a request, with the bytes of the vectors (level %i)",
+  (level) => {
+    const { cluster, messages } = ledByOne(level);
+    expect(repliesOf(cluster, sendEach(cluster, vectors.commands))).toEqual(VECTOR_REPLIES);
+    expect(kindsOf(messages)).toEqual([SHARED_SERVICE]);
+    expect(messages[0]!.request.command.toString("hex")).toBe(
+      level === 5 ? vectors.request : vectors.requestOfFormat2,
+    );
+    expect(messages[1]!.answer).toMatchObject({ reply: Buffer.from(vectors.answer, "hex") });
+    expect(cluster.node(2).forwarder.statistics.answered).toBe(vectors.commands.length);
+  },
+);
 
 test.each(["the same leader", "the next leader"])(
   "after a lost answer, %s tells which writes ran",
@@ -107,8 +112,11 @@ test("a request that arrives after its inquiry does not run", () => {
   expect(leader.call("GET", "counter")).toBe("1");
 });
 
-test("reads, writes, databases and protocols have separate requests", () => {
-  const { cluster, messages } = ledByOne();
+test.each([
+  [5, 4],
+  [6, 2],
+])("at level %i, reads and writes of several databases and protocols need %i requests", (level, count) => {
+  const { cluster, messages } = ledByOne(level);
   const [selecting, modern] = [cluster.connect(2), cluster.connect(2)];
   selecting.call("SELECT", 3);
   modern.call("HELLO", 3);
@@ -120,9 +128,9 @@ test("reads, writes, databases and protocols have separate requests", () => {
   selecting.send("GET", "key");
   modern.send("GET", "absent");
   expect(repliesOf(cluster, [...clients, selecting, modern])).toEqual(["value", 5, 1, null, null]);
-  expect(kindsOf(messages)).toEqual(new Array(4).fill(SHARED_SERVICE));
-  const { answer } = messages.findLast(({ request }) => request.protocol === 3)!;
-  expect(answer).toMatchObject({ reply: Buffer.from("\0\0\0\0\x03_\r\n") });
+  expect(kindsOf(messages)).toEqual(new Array(count).fill(SHARED_SERVICE));
+  const nulls = messages.map(({ answer }) => (answer?.kind === "answered" ? answer.reply.toString() : ""));
+  expect(nulls.join("").match(/\$-1|_/g)).toEqual(["$-1", "_"]);
 });
 
 test("a shared write wakes a client that waits for it", () => {
@@ -144,7 +152,7 @@ test("nothing runs of a request that is damaged, of another format, or a write w
     receiver.serve(plainRequest(forwarder.clientOf(0), Buffer.from(text), service), done);
     return done.mock.calls;
   };
-  for (const text of ["", "\x02GET key\r\n"]) expect(serve(text)).toEqual([[{ kind: "notSent" }]]);
+  for (const text of ["", "\x02\0", "\x03GET key\r\n"]) expect(serve(text)).toEqual([[{ kind: "notSent" }]]);
   // Releases of level 4 ask this service for GETs. After a refusal, they forward them as usual.
   expect(serve("\x01\0\0\x03key", "reads")).toEqual([[{ kind: "notSent" }]]);
   for (const text of [
