@@ -2,7 +2,10 @@
 //
 // A crowd sends either MSETs of the same keys, or scripts with the same first key. Most crowds of a run use the same node, database and
 // collections. So that node learns the habits of their script.
+//
+// In a third kind of crowd, one client pipelines writes to all groups. The others look for a later write without an earlier one.
 import type { SeededRandom } from "../../../src/base/index";
+import type { ClusterNode } from "../cluster/nodes/cluster-node";
 import { DATABASES } from "../workload/workload";
 import { collectionScript, someCollections } from "./collection-scripts";
 import type { Collections } from "./collection-scripts";
@@ -10,6 +13,8 @@ import { STRINGS } from "./shard-keys";
 import type { ShardWorld } from "./shard-world";
 
 const MAX_PAUSE_MS = 1400;
+/** About the time that a pipeline takes. */
+const READING_MS = 20;
 
 export class Crowds {
   private readonly nodeAt: number;
@@ -42,7 +47,25 @@ export class Crowds {
   private send(): void {
     const { world, random } = this;
     const node = random.chance(0.85) ? world.nodes[this.nodeAt]! : random.pick(world.nodes);
+    if (random.chance(0.3)) return this.sendPipeline(node);
     world.clients.sendAtOnce(node, this.database, random.chance(0.7) ? this.scripts() : this.writes());
+  }
+
+  private sendPipeline(node: ClusterNode): void {
+    const { world, random, database } = this;
+    const { agenda, clients, nodes } = world;
+    const keys = random.shuffle([...STRINGS]).slice(0, random.between(2, 3));
+    const name = random.pick(["SET", "APPEND"]);
+    clients.visit(
+      node,
+      database,
+      keys.map((key) => [name, key, clients.newValue()]),
+    );
+    for (let readers = 0; readers < 3; readers++) {
+      agenda.after(random.fraction() * READING_MS, () => {
+        if (!this.isCalm) clients.visit(random.pick(nodes), database, [["MGET", ...keys]]);
+      });
+    }
   }
 
   /** The first one runs alone, and the others share the next transaction. */

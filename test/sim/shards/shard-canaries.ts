@@ -309,6 +309,12 @@ export const SHARD_CANARIES: readonly ShardCanary[] = [
     },
   },
   {
+    name: "the writes of a pipeline run on several nodes at the same time",
+    sabotage: ({ server }) => {
+      server.settings.ordersPipelines = false;
+    },
+  },
+  {
     name: "a read at a timestamp does not close that time",
     needsBank: true,
     sabotage: (process) =>

@@ -188,7 +188,10 @@ export class ShardWorkload implements Workload {
   }
 }
 
+const READS = /^(?:GET|H?PTTL|HGETALL|HLEN|[LZ]RANGE|SMEMBERS)$/;
+
 export const SHARD_PIPELINES: PipelinedCommands = {
+  isRead: ([name]) => READS.test(name!),
   onOneKey: (random, value) => pick(random, ON_ONE_KEY)(random, value),
   overGroups: (random, value) => {
     for (;;) {

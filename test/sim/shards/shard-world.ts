@@ -219,7 +219,6 @@ export class ShardWorld extends SimulatedCluster {
           : this.workload,
       oneByOne: true,
       pipelined: SHARD_PIPELINES,
-      movesKeys: options.movesKeys,
       mixBytes: (bytes) => this.trace.mixBytes(bytes),
       note,
     });

@@ -44,9 +44,9 @@ function takesClients({ process, isCutFromClients }: ClusterNode): boolean {
 }
 
 export interface PipelinedCommands {
-  /** Only the commands of one key keep their order. */
   readonly onOneKey: Workload["command"];
-  /** Such a command keeps its place among all others. */
+  /** Two such commands in a row may run at the same time. All others keep their places. */
+  readonly isRead: (words: readonly string[]) => boolean;
   readonly overGroups: Workload["command"];
 }
 
@@ -65,8 +65,6 @@ export interface ClientsSurroundings {
   readonly oneByOne?: boolean;
   /** Sometimes they send a pipeline of such commands instead. */
   readonly pipelined?: PipelinedCommands;
-  /** Any keys may meet in one group. So no command is sure to keep the order of its neighbours in a pipeline. */
-  readonly movesKeys?: boolean | undefined;
   readonly mixBytes: (bytes: Buffer) => void;
   readonly note: (text: string) => void;
 }
@@ -156,9 +154,12 @@ export class ClusterClients {
     if (pipelined !== undefined && random.chance(PIPELINES)) {
       const length = random.between(2, 8);
       const commands = Array.from({ length }, () => pipelined.onOneKey(random, this.newValue));
-      return this.sendInOrderOfKeys(link, commands);
+      const reads = commands.map(pipelined.isRead);
+      if (reads.some((isRead, at) => isRead && reads[at + 1] === true))
+        return this.sendInOrderOfKeys(link, commands);
+      return commands.forEach((each) => this.sendOn(link, { words: each }));
     }
-    if (pipelined !== undefined && this.surroundings.movesKeys !== true && random.chance(PIPELINES))
+    if (pipelined !== undefined && random.chance(PIPELINES))
       return this.sendInOrder(link, transactions, pipelined);
     for (let count = oneByOne ? 1 : random.pick([1, 1, 1, 1, 2, 4]); count > 0; count--) {
       this.sendOn(link, { words: workload.command(random, this.newValue) });
@@ -249,7 +250,7 @@ export class ClusterClients {
       link.send(this.surroundings.history.operation(processes.get(words[1])!, link.database, { words }));
   }
 
-  /** Sends a pipeline whose commands all keep their order, because a command over several groups stands between any two others. */
+  /** Sends a pipeline whose commands all keep their order, and of which every other one concerns several groups. */
   private sendInOrder(link: ClusterLink, transactions: TransactionClient, commands: PipelinedCommands): void {
     const { random } = this.surroundings;
     for (let count = random.between(1, 4); count > 0; count--) {
@@ -260,23 +261,26 @@ export class ClusterClients {
     if (random.chance(0.3)) transactions.sendWithoutWaiting();
   }
 
-  /** Each command gets a new client of this node, which leaves after its reply or its timeout. */
+  /** Each command gets a new client of this node. */
   sendAtOnce(node: ClusterNode, database: number, commands: readonly (readonly string[])[]): void {
+    for (const words of commands) this.visit(node, database, [words]);
+  }
+
+  /** A new client sends a pipeline, and leaves after the replies or its timeout. */
+  visit(node: ClusterNode, database: number, commands: readonly (readonly string[])[]): void {
     const { agenda, patienceMs } = this.surroundings;
     if (!takesClients(node)) return;
-    for (const words of commands) {
-      const client = newClient();
-      const link = this.open(client, node, database);
-      this.sendOn(link, { words });
-      this.visitors++;
-      const poll = (): void => {
-        if (link.outstanding > 0 && agenda.nowMs - client.heardMs <= patienceMs)
-          return agenda.after(PAUSE_MS, poll);
-        this.visitors--;
-        this.leave(client, link);
-      };
-      poll();
-    }
+    const client = newClient();
+    const link = this.open(client, node, database);
+    for (const words of commands) this.sendOn(link, { words });
+    this.visitors++;
+    const poll = (): void => {
+      if (link.outstanding > 0 && agenda.nowMs - client.heardMs <= patienceMs)
+        return agenda.after(PAUSE_MS, poll);
+      this.visitors--;
+      this.leave(client, link);
+    };
+    poll();
   }
 
   /** One of the clients disconnects. */
