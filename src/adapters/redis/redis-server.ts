@@ -289,7 +289,7 @@ export class RedisServer implements ConnectionServer, Protocol {
     receiver.offer(VIEW_SERVICE, this.viewService.serve);
     receiver.offer(CHANGE_SERVICE, this.changeFeeds.serve);
     receiver.offer(SEARCH_SERVICE, this.search.serve);
-    services.set(SHARED_SERVICE, new SharedService(this.clientList, receipts));
+    services.set(SHARED_SERVICE, new SharedService(this.clientList, receipts, this.placement));
   }
 
   get documentation(): ReadonlyMap<string, DocumentedCommand> {

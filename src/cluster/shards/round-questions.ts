@@ -13,8 +13,6 @@ const ANSWER = Layout.of({
   clock: Layout.of({ ms: Layout.u48, counter: Layout.u16 }),
 }).format(1);
 const ANSWER_TIMEOUT_MS = 2000;
-/** The asking group serves nobody meanwhile, and the asked one has usually just been elected. */
-const ASK_AGAIN_MS = 5;
 
 export const ROUND_SERVICE: PeerService<PartName | undefined, PartAnswer | undefined> = {
   name: "round",
@@ -61,12 +59,12 @@ export class RoundQuestions {
   }
 
   private ask(part: PartName, done: (answer: PartAnswer) => void): () => void {
-    const { scheduler } = this.options;
+    const { calls, scheduler, siteOf } = this.options;
     let isWanted = true;
     const askOnce = (): void => {
       if (!isWanted || this.isStopped) return;
       this.askLeader(part, (answer) => {
-        if (answer === undefined) scheduler.after(ASK_AGAIN_MS, askOnce);
+        if (answer === undefined) calls.changes.beforeRetry(siteOf(part.group), askOnce);
         else scheduler.atTurnEnd("evaluate", () => isWanted && !this.isStopped && done(answer));
       });
     };

@@ -185,6 +185,7 @@ export class CommandExecution {
   private transact(command: Command): void {
     this.connection.reachesFar = false;
     if (this.connection.replyLog?.handsBack() === true) return this.handBack(command);
+    if (this.forwarding.forwardsWhole(command)) return;
     this.spanning ??= new SpanningExecution(this.connection, this);
     this.spanning.run(command);
   }
@@ -315,6 +316,7 @@ export class CommandExecution {
       if (outcome === notReady) return this.evaluateLoaded(command, attempt + 1, evaluator);
       evaluator.abandon();
       if (sites !== undefined || session !== evaluator.session) return this.transact(command);
+      if (replyLog?.isGuest(evaluator) === true) return this.notRun(command);
       const isRead = command.isRead || definition.onlyReads?.(connection.args) === true;
       // A transaction over several groups has no snapshot, but nothing else runs on its evaluator.
       if (isRead && !this.isSpanning) this.readLong(command, evaluator);
@@ -328,7 +330,7 @@ export class CommandExecution {
       return this.transact(command);
     }
     if (connection.author !== undefined) evaluator.activeSession.sign(connection.author);
-    if (replyLog !== undefined) replyLog.evaluated(command, evaluator.activeSession);
+    if (replyLog !== undefined) replyLog.evaluated(command, evaluator.activeSession, evaluator);
     this.finished(command, evaluator.finish());
   }
 

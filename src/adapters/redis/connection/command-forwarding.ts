@@ -1,11 +1,15 @@
 // Sends the commands of one connection to the node that leads their group. Most travel in a shared request (shared-command.ts) or in a
 // pipeline (forwarding/pipeline.ts); EXEC, WATCH and blocking commands travel alone. While no node leads, they wait for an election.
+//
+// A command over several groups takes the same ways if one node leads them all. Its ticket names one of them, the *host*.
 import { waiting } from "../../../base/index";
 import { Retries } from "../../../dispatch/index";
+import type { Site } from "../../../kv/index";
 import { ForwardedCommand } from "../forwarding/forwarded-command";
 import type { CommandForwarder } from "../forwarding/command-forwarder";
 import { Pipeline } from "../forwarding/pipeline";
 import type { Command } from "../table/context";
+import { sitesOf } from "./command-site";
 import type { CommandWaits } from "./command-waits";
 import { afterEarlierCommands } from "./earlier-commands";
 import type { ExecutingClient } from "./executing-client";
@@ -26,7 +30,7 @@ export class CommandForwarding {
   pipeline: Pipeline | undefined;
   /** Undefined until a command has to be repeated. */
   ownRetries: Retries | undefined;
-  /** The leader has given this command back, because it needs keys of other groups. */
+  /** The leader has given this command back, because it needs a transaction. */
   private farCommand: Command | undefined;
 
   constructor(
@@ -45,9 +49,7 @@ export class CommandForwarding {
         (resume) => afterEarlierCommands(connection, resume),
         () => execution.runAgain(command),
       );
-    const reachesFar = command === this.farCommand;
-    this.farCommand = undefined;
-    if (reachesFar) return execution.runOverGroups(command);
+    if (command === this.farCommand) return this.coordinate(command);
     const to = forwarder.targetOf(connection.site.leader);
     if (to === undefined) return this.awaitLeader(command, () => execution.notRun(command));
     if (command.isPipelined && !connection.transaction.hasWatched) {
@@ -56,6 +58,39 @@ export class CommandForwarding {
       return this.pipeline.add(command, connection.args, to);
     }
     this.sendAlone(command, forwarder, to);
+  }
+
+  /** Sends a command over several groups to the node that leads them all. Returns false if this node has to coordinate it. */
+  forwardsWhole(command: Command): boolean {
+    const { connection } = this;
+    const wasHandedBack = command === this.farCommand;
+    this.farCommand = undefined;
+    const host = wasHandedBack ? undefined : this.hostOf(command);
+    if (host === undefined) return false;
+    connection.enter(host);
+    this.forward(command);
+    return true;
+  }
+
+  /** The group for the ticket of a command over several groups, if another node can run it at once. */
+  private hostOf(command: Command): Site | undefined {
+    const { connection } = this;
+    const { args, isStandIn, placement, server, spansGroups, transaction } = connection;
+    const { forwarder } = server;
+    const { name } = command.spec;
+    if (forwarder === undefined || isStandIn || !spansGroups || command.mayBlock || name === "watch")
+      return undefined;
+    const isExec = name === "exec";
+    // After a lost answer, only a receipt in group 1 tells which entry all nodes must apply.
+    if (isExec && transaction.queued.some((each) => each.command.changesFirstGroup)) return undefined;
+    const sites = sitesOf(connection, command, args);
+    let host = sites?.[0];
+    if (isExec && transaction.hasWatched) {
+      host = placement.all.find(({ group }) => group === transaction.watchedGroup);
+      if (transaction.spanningWatch !== undefined || transaction.watchedAt !== host?.leader) return undefined;
+    }
+    if (host === undefined || forwarder.targetOf(host.leader) === undefined) return undefined;
+    return forwarder.together.canHost(host, sites) ? host : undefined;
   }
 
   /** Earlier commands have run on this node, and are not committed yet. Another node could commit the present one first. */
@@ -105,11 +140,18 @@ export class CommandForwarding {
       () => {
         const { refusal, wait } = forwarded;
         if (wait !== undefined) execution.waits.beginAt(to, command, wait);
-        else if (refusal === "severalGroups") execution.runOverGroups(command);
+        else if (refusal === "severalGroups") this.coordinate(command);
         else if (refusal === "noLeader") this.awaitLeader(command, answer, sentMs);
         else answer();
       },
     );
+  }
+
+  /** The leader has handed the command back. */
+  private coordinate(command: Command): void {
+    this.farCommand = command;
+    this.execution.runOverGroups(command);
+    this.farCommand = undefined;
   }
 
   private newPipeline(forwarder: CommandForwarder): Pipeline {

@@ -125,7 +125,8 @@ export class CommandIntake {
     const command = server.table.resolve(args);
     if (command !== undefined && this.mayFollow(command) && pipeline.takes(command)) {
       server.statistics.commandsTotal++;
-      countArrival(client, command, client.site.group);
+      countArrival(client, command, client.spansGroups ? 0 : client.site.group);
+      if (client.spansGroups) client.placement.arrivals?.addSpanning();
       client.lastCommand = command.name;
       if (client.tracking !== undefined) server.tracking.begin(client.tracking, command, args, []);
       pipeline.add(command, args);
@@ -141,7 +142,7 @@ export class CommandIntake {
     const { server } = client;
     if (server.settings.clusterMode || server.pause.holds(command, client.transaction)) return false;
     if (client.acceptsStaleReads && command.isRead) return false;
-    if (this.place(command) !== undefined || client.spansGroups) return false;
+    if (this.place(command) !== undefined) return false;
     return refusalOf(client, command, client.args) === undefined;
   }
 

@@ -161,7 +161,7 @@ function* signedSteps(
   if (client.reachesFar || (client.isClosed && client.replyLog?.hasTicket === true))
     return client.session.rollback();
   if (client.author !== undefined) client.session.sign(client.author);
-  client.replyLog?.evaluated(command, client.session);
+  client.replyLog?.evaluated(command, client.session, client.evaluator);
 }
 
 /** Ends the steps early if their reply grows too long, and then returns false. */

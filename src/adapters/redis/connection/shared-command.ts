@@ -15,7 +15,7 @@ import { encodeArguments } from "../forwarding/command-forwarder";
 import type { SharedRequests, Sharer } from "../forwarding/shared/shared-requests";
 import type { Command } from "../table/context";
 import { refusalOf } from "./admission";
-import { countArrival } from "./command-site";
+import { countArrival, sitesOf } from "./command-site";
 import type { ExecutingClient } from "./executing-client";
 
 /** After a command that was declined or had others behind it, this many are forwarded as usual. */
@@ -60,6 +60,7 @@ export class SharedCommand implements Sharer {
       return false;
     }
     if (args.end(args.count - 1) - args.start(0) > MAX_BYTES || !this.isPossible) return false;
+    if (!this.isAccepted(command)) return false;
     this.review();
     this.command = command;
     const bytes = encodeArguments(args);
@@ -77,19 +78,32 @@ export class SharedCommand implements Sharer {
     const args = requests.onlyCommandIn(bytes, start, end);
     const command = args && server.table.resolve(args);
     if (args === undefined || args.count < 2 || command?.isShared !== true) return false;
+    if (!this.isAccepted(command)) return false;
     const site = this.siteOf(args);
     const to = requests.nodes.targetOf(site.leader);
     if (to === undefined || server.settings.clusterMode || server.pause.isActive) return false;
     if (connection.socket.bufferedBytes > 0 || refusalOf(connection, command, args) !== undefined)
       return false;
+    const { placement } = connection;
+    const sites =
+      command.hasOneKey || placement.only !== undefined ? undefined : sitesOf(connection, command, args);
+    const isSpanning = sites !== undefined && sites.length > 1;
+    if (isSpanning && !server.forwarder!.together.canHost(site, sites)) return false;
+    if (isSpanning) placement.arrivals?.addSpanning();
     server.statistics.commandsTotal++;
-    countArrival(connection, command, site.group);
+    countArrival(connection, command, isSpanning ? 0 : site.group);
     connection.lastCommand = command.name;
     this.command = command;
     requests.join(this, to, command.isRead ? undefined : site, nowMs).add(bytes, start, end);
     return true;
   }
 
+  /** Older leaders decline commands of several keys. */
+  private isAccepted(command: Command): boolean {
+    return command.hasOneKey || this.requests.nodes.level >= Level.sharedByGroups;
+  }
+
+  /** The group of the first key. */
   private siteOf(args: Arguments): Site {
     const { placement } = this.connection;
     return placement.only ?? placement.siteOf(slotOf(args.buffer, args.start(1), args.end(1)));

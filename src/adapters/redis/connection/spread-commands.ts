@@ -77,11 +77,13 @@ export class SpreadCommands {
     const { replies, server } = connection;
     const { forwarder } = server;
     if (!connection.hasCommandsAhead || replies.answeredCount < this.usualUntil) return false;
-    if (forwarder === undefined || !this.maySpread(command)) return false;
+    if (forwarder === undefined || (server.settings.ordersPipelines && forwarder.together.areAll))
+      return false;
+    if (!this.maySpread(command)) return false;
     const isTransaction = server.settings.ordersPipelines && !command.isRead;
     const commands = this.search(command, isTransaction);
     while (isTransaction && commands.at(-1)?.command.isRead === true) commands.pop();
-    if (this.changesIn(commands) < (isTransaction ? TRANSACTION_CHANGES : 1)) {
+    if (this.changesIn(commands, isTransaction) < (isTransaction ? TRANSACTION_CHANGES : 1)) {
       this.runAsUsual(commands.length);
       return false;
     }
@@ -145,7 +147,7 @@ export class SpreadCommands {
       if (refusalOf(connection, command, args) !== undefined || !mayJoin(command, args)) break;
       const its = siteOf(connection, command, args);
       if (its === severalGroups || typeof its === "string" || its === ALL_GROUPS || its.leader === 0) break;
-      isAlike &&= this.follows(its, site);
+      isAlike &&= this.follows(its, site, isTransaction);
       if (isAlike && commands.length === ALIKE_COMMANDS) break;
       commands.push(newSpread(command, args.copyOut(), its));
     }
@@ -153,14 +155,17 @@ export class SpreadCommands {
   }
 
   /** How often these commands would wait for a reply if they ran one after another. */
-  private changesIn(commands: readonly SpreadCommand[]): number {
-    return commands.filter(({ site }, at) => at > 0 && !this.follows(site, commands[at - 1]!.site)).length;
+  private changesIn(commands: readonly SpreadCommand[], isTransaction: boolean): number {
+    return commands.filter(
+      ({ site }, at) => at > 0 && !this.follows(site, commands[at - 1]!.site, isTransaction),
+    ).length;
   }
 
   /** Whether a command for `site` need not wait for one that is under way to `earlier`. */
-  private follows(site: Site, earlier: Site): boolean {
-    const { nodeId } = this.connection.server;
-    return site === earlier || (site.leader === nodeId && earlier.leader === nodeId);
+  private follows(site: Site, earlier: Site, isTransaction: boolean): boolean {
+    const { forwarder, nodeId, settings } = this.connection.server;
+    if (site === earlier || (settings.ordersPipelines && forwarder!.together.are(site, earlier))) return true;
+    return !isTransaction && site.leader === nodeId && earlier.leader === nodeId;
   }
 
   /** Sends commands to the leaders of their groups. Calls `done` when all of these nodes have answered. */

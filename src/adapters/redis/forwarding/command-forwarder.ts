@@ -15,6 +15,7 @@ import type {
 import type { Placement, Site } from "../../../kv/index";
 import { SharedRequests } from "./shared/shared-requests";
 import type { SharingSurroundings } from "./shared/shared-requests";
+import { Together } from "./together";
 
 /** A client whose commands run elsewhere. */
 export interface AskingClient {
@@ -66,6 +67,7 @@ export class CommandForwarder {
   /** The sum of the terms of all groups that have a leader. */
   private terms = 0;
   readonly sharedRequests: SharedRequests;
+  readonly together: Together;
 
   constructor(
     readonly nodes: Forwarder,
@@ -73,6 +75,7 @@ export class CommandForwarder {
     surroundings: SharingSurroundings,
   ) {
     this.sharedRequests = new SharedRequests(nodes, surroundings);
+    this.together = new Together(nodes, placement);
     nodes.changes.watch(() => this.turnToNewLeaders());
   }
 

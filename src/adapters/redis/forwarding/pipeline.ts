@@ -8,8 +8,8 @@
 // connection runs them again, before all others: here if this node leads by then, otherwise through a new leader. The same
 // happens when a leader is lost, and the next one tells which commands have run. If nobody can tell, they get an error.
 //
-// Only commands that read or write data of the same group join a pipeline. Any other command waits until it is empty. So a client's state, such
-// as its database, never changes while commands are under way.
+// Only scripts and commands on data join a pipeline, and only for groups that are together with the first one (together.ts). That one has all
+// tickets. Any other command waits until the pipeline is empty. So a client's state, such as its database, never changes while commands are under way.
 import { RingQueue } from "../../../base/index";
 import type { ForwardOutcome, Retries, Ticket, Wait } from "../../../dispatch/index";
 import type { Site } from "../../../kv/index";
@@ -18,6 +18,7 @@ import type { Arguments } from "../../../resp/index";
 import { ERR_LEADER_LOST, ERR_NOT_PROPOSED } from "../dispatch-errors";
 import type { Command } from "../table/context";
 import type { CommandForwarder } from "./command-forwarder";
+import { sitesOf } from "../connection/command-site";
 import type { ClientContext } from "../connection/client-context";
 
 /** Commands that come while this many requests are not answered travel together in the next one. */
@@ -93,7 +94,7 @@ class Bundle {
 export class Pipeline {
   private readonly scope: PipelineScope;
   private readonly counter = new ReplyCounter();
-  /** The group of the commands, and the node that runs them. */
+  /** The group of the tickets, and the node that runs them. */
   private site: Site;
   private node = 0;
   private readonly sent = new RingQueue<Bundle>(MAX_REQUESTS);
@@ -123,19 +124,17 @@ export class Pipeline {
   /** Whether a command may follow those that are under way. */
   takes(command: Command): boolean {
     const { client, forwarder } = this.scope;
-    return (
-      command.isPipelined &&
-      client.site === this.site &&
-      client.site.leader === this.node &&
-      this.bytes < MAX_BYTES &&
-      !forwarder.nodes.isBusy
-    );
+    const { site } = this;
+    if (!command.isPipelined || site.leader !== this.node) return false;
+    if (this.bytes >= MAX_BYTES || forwarder.nodes.isBusy) return false;
+    if (!client.spansGroups) return forwarder.together.are(client.site, site);
+    return forwarder.together.canHost(site, sitesOf(client, command, client.args));
   }
 
   /** Adds a command to the next request. If the pipeline is not empty, `takes` must have allowed it. */
   add(command: Command, args: Arguments, to = this.node): void {
     this.node = to;
-    this.site = this.scope.client.site;
+    if (this.isEmpty) this.site = this.scope.client.site;
     const before = this.open?.length ?? 0;
     if (this.open === undefined) {
       const { parser, server } = this.scope.client;

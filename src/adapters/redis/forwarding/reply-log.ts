@@ -3,6 +3,9 @@
 // Commands without effects can simply run again after a failure, unless a write has followed them. Example: `GET k` and `SET k 1` are both
 // unanswered, and the SET is committed. A second GET would see the 1. So the receipt of a write includes the replies to all earlier commands
 // that the client's node may still lack. If those are long, the write is refused, and the client's node sends it again when it has them.
+//
+// A pipeline over several groups has its ticket, and all its receipts, in one of them. A command of another group is a *guest*. If its reply
+// rests on uncommitted effects, its batch joins that of the ticket's group. So no receipt is committed without the effects that it tells of.
 import { RingQueue, textOf } from "../../../base/index";
 import { MAX_RECEIPT_BYTES } from "../../../dispatch/index";
 import type { ForwardedRequest, NodeReceipts, Receipt, Receipts, Sender } from "../../../dispatch/index";
@@ -81,8 +84,16 @@ export class ReplyLog {
     const { receipts, request, sender } = this.expected.peek()!;
     const { ticket } = request;
     if (ticket === undefined) return true;
-    if (receipts?.evaluator !== evaluator || !receipts.mayRun(sender!, ticket)) return false;
+    if (receipts === undefined || !receipts.mayRun(sender!, ticket)) return false;
+    const host = receipts.evaluator;
+    if (host !== evaluator && !(command.isPipelined && host.mayJoin(evaluator) && !host.congested))
+      return false;
     return command.isRead || this.droppedId < ticket.since;
+  }
+
+  /** Whether the ticket of the present command names another group. Then the command must end in its first turn. */
+  isGuest(evaluator: Evaluator): boolean {
+    return (this.expected.peek()?.receipts?.evaluator ?? evaluator) !== evaluator;
   }
 
   /** The present command needs a transaction. Returns false if the stand-in is to coordinate it, because the request has no ticket. */
@@ -94,11 +105,13 @@ export class ReplyLog {
   }
 
   /** The present command has run, and its evaluation is about to finish. A read may have deleted an expired key, but it can run again. */
-  evaluated(command: Command, session: Session): void {
-    if (command.isRead || !session.hasWritten || !session.fits || this.client.awaited !== undefined) return;
-    const present = this.expected.peek()!;
+  evaluated(command: Command, session: Session, evaluator: Evaluator): void {
+    if (!session.fits || this.client.awaited !== undefined) return;
+    const present = this.expected.peek();
+    if (present?.receipts === undefined || present.sender === undefined) return;
     const { receipts, request, sender } = present;
-    if (receipts === undefined || sender === undefined) return;
+    if (receipts.evaluator !== evaluator && !isFinal(evaluator)) receipts.evaluator.join(evaluator);
+    if (command.isRead || !session.hasWritten) return;
     this.dropAnswered(request.ticket!.since);
     for (let each = this.unlogged.shift(); each !== undefined; each = this.unlogged.shift())
       receipts.add(sender, each);
@@ -142,4 +155,9 @@ export class ReplyLog {
     const { database, replies } = this.client;
     return { id: request.ticket!.id, position: replies.answeredCount - first, database, reply };
   }
+}
+
+/** Whether the present evaluation has neither made nor seen uncommitted effects. A script may have drawn further groups into it. */
+function isFinal({ activeSession, releasedSequence, session }: Evaluator): boolean {
+  return activeSession === session && !session.hasWritten && session.observedSequence <= releasedSequence;
 }

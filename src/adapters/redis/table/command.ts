@@ -166,6 +166,7 @@ const CHANGING_THE_CLIENT: ReadonlySet<string> = new Set([
 const REPLICATED_BESIDE_WRITES: ReadonlySet<string> = new Set([
   ...["publish", "spublish", "pfcount", "eval", "evalsha", "fcall", "script|load"],
 ]);
+const RUNNING_SCRIPTS: ReadonlySet<string> = new Set(["eval", "evalsha", "fcall"]);
 /** These usually replace a value without reading it. */
 const BLIND_WRITES: ReadonlySet<string> = new Set(["set", "setex", "psetex", "mset"]);
 /** These add data only in Basalt: they copy the rows of a value before they delete the old ones. */
@@ -288,12 +289,13 @@ export class Command<Context = never> {
     this.isShort = spec.function.kind === "evaluated" && (this.isFast || name === "set");
     // The replies of a pipeline pass the audit log by.
     this.isPipelined =
-      this.touchesKeys &&
+      (this.touchesKeys || RUNNING_SCRIPTS.has(name)) &&
       spec.function.kind === "evaluated" &&
       spec.function.inParts === undefined &&
       !this.mayBlock &&
       !this.isAudited;
-    this.isShared = this.isPipelined && this.hasOneKey && !this.hasMovableKeys;
+    this.isShared =
+      this.isPipelined && spec.keys[0] === 1 && spec.findKeys === undefined && !this.hasMovableKeys;
     this.isStandIn = isStandIn;
   }
 

@@ -42,10 +42,10 @@ export class SharedOperations {
       serve(request, done);
     };
     const run = service["run"].bind(service);
-    service["run"] = (connection, command, position, writes): void => {
+    service["run"] = (connection, command, position, ...rest): void => {
       this.running.set(connection, served[position]!);
       for (const { notes } of process.replicas) notes.forgetOrderOf(connection);
-      run(connection, command, position, writes);
+      run(connection, command, position, ...rest);
     };
   }
 }

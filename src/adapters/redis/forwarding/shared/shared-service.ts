@@ -16,11 +16,12 @@ import type {
   Ticket,
 } from "../../../../dispatch/index";
 import { whenCommitted } from "../../../../kv/index";
-import type { Evaluator } from "../../../../kv/index";
+import type { Evaluator, Placement, Site } from "../../../../kv/index";
 import { CommandParser, ParseStatus } from "../../../../resp/index";
 import type { ClientList } from "../../client-list";
 import { refusalOf } from "../../connection/admission";
 import type { Connection } from "../../connection/connection";
+import { ledSitesOf } from "../../connection/led-groups";
 import { ERR_REPLY_LOST } from "../../dispatch-errors";
 import type { Command } from "../../table/context";
 import { isDatabase } from "../../commands/integer-arguments";
@@ -39,6 +40,7 @@ const ENOUGH_ANSWER_BYTES = 1024 * 1024;
 
 /** The writes of one ticket. */
 interface Writes {
+  readonly site: Site;
   readonly receipts: Receipts;
   readonly sender: Sender;
   readonly id: number;
@@ -56,6 +58,7 @@ export class SharedService implements RequestServer {
   constructor(
     private readonly clients: Pick<ClientList, "sharedStandIn">,
     private readonly receipts: NodeReceipts,
+    private readonly placement: Pick<Placement, "all">,
   ) {}
 
   serve(request: ForwardedRequest, done: (answer: ForwardAnswer) => void): void {
@@ -85,9 +88,12 @@ export class SharedService implements RequestServer {
   /** Undefined if the commands of this ticket must not run. */
   private writesOf(client: ClientName, ticket: Ticket): Writes | undefined {
     const receipts = this.receipts.of(ticket.group);
-    if (receipts === undefined) return undefined;
+    const site = this.placement.all.find(({ group }) => group === ticket.group);
+    if (receipts === undefined || site === undefined) return undefined;
     const sender = receipts.heard(client, ticket, receipts.evaluator.clock.monotonicMs());
-    return receipts.mayRun(sender, ticket) ? { receipts, sender, id: ticket.id, sequence: 0 } : undefined;
+    return receipts.mayRun(sender, ticket)
+      ? { site, receipts, sender, id: ticket.id, sequence: 0 }
+      : undefined;
   }
 
   /** `byTicket` is undefined for a request of reads. */
@@ -109,8 +115,12 @@ export class SharedService implements RequestServer {
       reply.protocol = (bytes[at + 2] ?? request.protocol) === 3 ? 3 : 2;
       if ((byTicket !== undefined && writes === undefined) || !isDatabase(connection.database)) continue;
       const command = server.table.resolve(parser.args);
-      if (command !== undefined && this.mayRun(connection, command, writes))
-        this.run(connection, command, position, writes);
+      if (command === undefined || !this.admits(connection, command, writes)) continue;
+      connection.place(command);
+      const sites = connection.spansGroups ? ledSitesOf(connection, command, writes?.site) : undefined;
+      if (sites !== undefined) connection.enter(sites[0]!);
+      else if (connection.spansGroups) continue;
+      if (this.isReady(connection.site, writes)) this.run(connection, command, position, writes, sites);
     }
     // The rest of a damaged request must not join the next one.
     if (parser.pendingBytes > 0 || parser.next() !== ParseStatus.needMore) this.parser = new CommandParser();
@@ -131,15 +141,16 @@ export class SharedService implements RequestServer {
     return connection;
   }
 
-  private mayRun(connection: Connection, command: Command, writes: Writes | undefined): boolean {
+  private admits(connection: Connection, command: Command, writes: Writes | undefined): boolean {
     const { args, reply, server, transaction } = connection;
     if (!command.isShared || command.isRead !== (writes === undefined)) return false;
     // Only a client's own stand-in tells monitors of its commands, and waits for the end of a pause.
     if (!server.monitors.isEmpty || server.pause.holds(command, transaction)) return false;
-    if (reply.length >= ENOUGH_ANSWER_BYTES || refusalOf(connection, command, args) !== undefined)
-      return false;
-    connection.place(command);
-    const { evaluator } = connection.site;
+    return reply.length < ENOUGH_ANSWER_BYTES && refusalOf(connection, command, args) === undefined;
+  }
+
+  /** The further groups of a command are checked when they enter its evaluation. */
+  private isReady({ evaluator }: Site, writes: Writes | undefined): boolean {
     if (evaluator?.available !== true || !this.hasLease(evaluator)) return false;
     return (
       writes === undefined ||
@@ -154,10 +165,17 @@ export class SharedService implements RequestServer {
     return true;
   }
 
-  private run(connection: Connection, command: Command, position: number, writes: Writes | undefined): void {
-    const { evaluator, reply, server, session } = connection;
+  private run(
+    connection: Connection,
+    command: Command,
+    position: number,
+    writes: Writes | undefined,
+    sites: readonly Site[] | undefined,
+  ): void {
+    const { evaluator, reply, server } = connection;
     const start = beginRecord(reply);
-    if (!connection.execution.runAtOnce(command, evaluator)) return reply.rollback(start);
+    if (!connection.execution.runAtOnce(command, evaluator, sites)) return reply.rollback(start);
+    const session = evaluator.activeSession;
     endRecord(reply, start, position);
     if (writes !== undefined && session.hasWritten && session.fits) {
       const receipt = {

@@ -1,18 +1,20 @@
 // A client's node forwards to another node that leads several groups.
-import { slotOfString } from "../../../../../src/base/index";
+import { SHARED_SERVICE } from "../../../../../src/adapters/redis/forwarding/shared/messages";
+import { Level, slotOfString } from "../../../../../src/base/index";
 import { ELECTION_MS, TICK_MS } from "../../../raft/host/host-cluster";
 import type { Intercepted } from "../in-process-forwarding";
 import { gatherLeaders, moveSlot, newShardedCluster } from "../redis-cluster";
 import type { RedisCluster } from "../redis-cluster";
+import type { Words } from "../several-groups/spanning-cases";
 
 const KEYS = [0, 1, 2].map((rest) =>
   Array.from({ length: 30 }, (_, at) => `key ${at}`).find((key) => slotOfString(key) % 3 === rest)!,
 );
-const [A] = KEYS as [string, string, string];
+const [A, B, C] = KEYS as [string, string, string];
 
 /** Node 1 leads all groups. The first message of the given kind is held back. */
 function ledByOne(held?: "request" | "answer", level = 6) {
-  const cluster = newShardedCluster({ level });
+  const cluster = newShardedCluster({ level, hasRounds: level >= Level.rounds });
   gatherLeaders(cluster, 1);
   const requests: Intercepted[] = [];
   const answers: Intercepted[] = [];
@@ -96,4 +98,126 @@ test("only the stand-ins of clients with state outlast a silence", () => {
   cluster.pass(4 * TICK_MS);
   expect(pipelining.taken()).toEqual(["OK", "1", 2, 1]);
   expect([watching.taken().at(-1), waiting.taken()]).toEqual([[0], [["queue", "job"]]]);
+});
+
+const COUNT_BOTH = "redis.call('INCR', KEYS[1]) return redis.call('INCR', ARGV[1])";
+/** The commands, their replies, and the values of all keys afterwards. */
+const WHOLE: readonly [string, Words[], unknown[], unknown[]][] = [
+  ["MSETNX", [["MSETNX", A, 1, B, 2]], [1], ["1", "2", null]],
+  ["a script", [["EVAL", COUNT_BOTH, 2, B, C, A]], [1], ["1", "1", null]],
+  [
+    "EXEC",
+    [["MULTI"], ["INCR", C], ["INCR", A], ["EXEC"]],
+    ["OK", "QUEUED", "QUEUED", [1, 1]],
+    ["1", null, "1"],
+  ],
+  [
+    "a pipeline",
+    [
+      ["GET", A],
+      ["DEL", C],
+      ["INCR", B],
+      ["RENAME", B, C],
+      ["EVAL", COUNT_BOTH, 1, C, A],
+      ["GET", C],
+      ["INCR", B],
+    ],
+    [null, 0, 1, "OK", 1, "2", 1],
+    ["1", "1", "2"],
+  ],
+];
+
+describe.each(WHOLE)("%s over several groups", (_, commands, replies, values) => {
+  test("travels in one request, and needs no transaction", () => {
+    const { cluster, requests } = ledByOne();
+    const client = cluster.connect(2);
+    client.sendAll(...commands);
+    cluster.pass(2 * TICK_MS);
+    expect([client.taken(), requests.length]).toEqual([replies, 1]);
+    expect(client.call("MGET", ...KEYS)).toEqual(values);
+    for (const { server } of cluster.nodes.values()) expect(server.coordinator!.statistics.committed).toBe(0);
+  });
+
+  test.each([
+    ["request", "connection"],
+    ["answer", "connection"],
+    ["request", "leader"],
+    ["answer", "leader"],
+  ] as const)("runs once if the %s is lost with its %s", (held, lost) => {
+    const { cluster, requests } = ledByOne(held);
+    const client = cluster.connect(2);
+    client.sendAll(...commands);
+    cluster.pass(2 * TICK_MS);
+    if (lost === "leader") cluster.hosts.isolate(1);
+    else requests[0]!.lose();
+    cluster.pass(6 * ELECTION_MS);
+    expect(client.taken()).toEqual(replies);
+    expect(client.call("MGET", ...KEYS)).toEqual(values);
+  });
+
+  test("runs once if the leaders part while it is on its way", () => {
+    const { cluster, requests } = ledByOne("request");
+    const client = cluster.connect(2);
+    client.sendAll(...commands);
+    cluster.pass(TICK_MS);
+    const other = (requests[0]!.request.ticket!.group % 3) + 1;
+    gatherLeaders(cluster, 3, [other]);
+    requests[0]!.pass();
+    cluster.pass(ELECTION_MS);
+    expect(client.taken()).toEqual(replies);
+    expect(client.call("MGET", ...KEYS)).toEqual(values);
+  });
+
+  test("has the same replies below level 6", () => {
+    const { cluster } = ledByOne(undefined, 5);
+    const client = cluster.connect(2);
+    client.sendAll(...commands);
+    cluster.pass(ELECTION_MS);
+    expect(client.taken()).toEqual(replies);
+  });
+});
+
+test("MSET and MGET travel in shared requests", () => {
+  const { cluster, requests } = ledByOne();
+  const client = cluster.connect(2);
+  expect([client.call("MSET", A, 1, B, 2), client.call("MGET", C, B, A)]).toEqual(["OK", [null, "2", "1"]]);
+  expect(requests.map(({ request }) => request.operation)).toEqual([SHARED_SERVICE, SHARED_SERVICE]);
+});
+
+test.each([false, true])("EXEC runs where its client watches a key (changed: %s)", (isChanged) => {
+  const { cluster } = ledByOne();
+  const client = cluster.connect(2);
+  client.call("WATCH", C);
+  if (isChanged) cluster.connect(3).call("SET", C, 5);
+  client.sendAll(["MULTI"], ["INCR", A], ["INCR", B], ["EXEC"]);
+  cluster.pass(2 * TICK_MS);
+  expect(client.taken().at(-1)).toEqual(isChanged ? null : [1, 1]);
+  expect(cluster.node(2).server.coordinator!.statistics.committed).toBe(0);
+});
+
+test("a long write in a pipeline gets a ticket for its own group", () => {
+  const { cluster, requests } = ledByOne();
+  const client = cluster.connect(2);
+  client.sendAll(
+    ["SET", A, 1],
+    ["SETRANGE", B, 0, "x".repeat(900_000)],
+    ["EVAL", "for i = 1, 3e6 do end return redis.call('INCR', KEYS[1])", 1, C],
+  );
+  cluster.pass(4 * ELECTION_MS);
+  expect(client.taken()).toEqual(["OK", 900_000, 1]);
+  expect(requests.map(({ request }) => request.ticket!.group)).toEqual([1, 3]);
+});
+
+test("a receipt does not outlive the uncommitted value that an earlier read has seen in another group", () => {
+  const { cluster, requests } = ledByOne("request");
+  const client = cluster.connect(2);
+  client.sendAll(["INCR", A], ["GET", B], ["INCR", A]);
+  cluster.pass(TICK_MS);
+  const [host, guest] = cluster.node(1).evaluators;
+  cluster.connect(1).send("SET", B, "uncommitted");
+  requests[0]!.pass();
+  expect(host!.overlay.open.round).toBeDefined();
+  expect(host!.overlay.open.round).toBe(guest!.overlay.open.round);
+  cluster.pass(2 * TICK_MS);
+  expect(client.taken()).toEqual([1, "uncommitted", 2]);
 });
