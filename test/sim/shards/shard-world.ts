@@ -219,6 +219,7 @@ export class ShardWorld extends SimulatedCluster {
           : this.workload,
       oneByOne: true,
       pipelined: SHARD_PIPELINES,
+      movesKeys: options.movesKeys,
       mixBytes: (bytes) => this.trace.mixBytes(bytes),
       note,
     });

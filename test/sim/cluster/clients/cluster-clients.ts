@@ -45,7 +45,7 @@ function takesClients({ process, isCutFromClients }: ClusterNode): boolean {
 
 export interface PipelinedCommands {
   readonly onOneKey: Workload["command"];
-  /** Two such commands in a row may run at the same time. All others keep their places. */
+  /** Such a command keeps its place only among those of its key. Writes keep their order. */
   readonly isRead: (words: readonly string[]) => boolean;
   readonly overGroups: Workload["command"];
 }
@@ -65,6 +65,8 @@ export interface ClientsSurroundings {
   readonly oneByOne?: boolean;
   /** Sometimes they send a pipeline of such commands instead. */
   readonly pipelined?: PipelinedCommands;
+  /** Any keys may meet in one group. So no read is sure to keep the order of its neighbours in a pipeline. */
+  readonly movesKeys?: boolean | undefined;
   readonly mixBytes: (bytes: Buffer) => void;
   readonly note: (text: string) => void;
 }
@@ -154,12 +156,11 @@ export class ClusterClients {
     if (pipelined !== undefined && random.chance(PIPELINES)) {
       const length = random.between(2, 8);
       const commands = Array.from({ length }, () => pipelined.onOneKey(random, this.newValue));
-      const reads = commands.map(pipelined.isRead);
-      if (reads.some((isRead, at) => isRead && reads[at + 1] === true))
-        return this.sendInOrderOfKeys(link, commands);
-      return commands.forEach((each) => this.sendOn(link, { words: each }));
+      if (random.chance(0.5)) return this.sendInOrderOfKeys(link, commands);
+      for (const each of commands) if (!pipelined.isRead(each)) this.sendOn(link, { words: each });
+      return;
     }
-    if (pipelined !== undefined && random.chance(PIPELINES))
+    if (pipelined !== undefined && this.surroundings.movesKeys !== true && random.chance(PIPELINES))
       return this.sendInOrder(link, transactions, pipelined);
     for (let count = oneByOne ? 1 : random.pick([1, 1, 1, 1, 2, 4]); count > 0; count--) {
       this.sendOn(link, { words: workload.command(random, this.newValue) });

@@ -257,8 +257,8 @@ test("a write whose slot has moved is found in the receipts of its first group",
   expect(client.call("GET", key)).toBe(null);
 });
 
-test("a pipeline over several groups of one leader is resolved group by group", () => {
-  const cluster = newShardedCluster();
+test("an unordered pipeline over several groups of one leader is resolved group by group", () => {
+  const cluster = newShardedCluster({ settings: { ordersPipelines: false } });
   cluster.node(3).host.groups[2]!.transferLeadership(1);
   cluster.pass(2 * ELECTION_MS);
   const client = cluster.connect(2);

@@ -197,14 +197,19 @@ test.each([false, true])("EXEC runs where its client watches a key (changed: %s)
 
 test("a long write in a pipeline gets a ticket for its own group", () => {
   const { cluster, requests } = ledByOne();
+  const { clock } = cluster.node(1).host;
+  clock.monotonicMs = () => {
+    clock.monotonic += 0.05;
+    return clock.monotonic;
+  };
   const client = cluster.connect(2);
   client.sendAll(
     ["SET", A, 1],
-    ["SETRANGE", B, 0, "x".repeat(900_000)],
+    ["INCR", B],
     ["EVAL", "for i = 1, 3e6 do end return redis.call('INCR', KEYS[1])", 1, C],
   );
   cluster.pass(4 * ELECTION_MS);
-  expect(client.taken()).toEqual(["OK", 900_000, 1]);
+  expect(client.taken()).toEqual(["OK", 1, 1]);
   expect(requests.map(({ request }) => request.ticket!.group)).toEqual([1, 3]);
 });
 

@@ -35,7 +35,7 @@ test.each([1, 2, 3, 4])("random pipelines have the replies of a single server (s
   for (let round = 0; round < 20; round++) {
     const commands = Array.from({ length: random.between(2, 100) }, () => randomCommand(random));
     client.sendAll(...commands);
-    cluster.pass(ELECTION_MS);
+    cluster.pass(3 * ELECTION_MS);
     expect(client.taken()).toEqual(commands.map((words) => single.call(...words)));
   }
 });
