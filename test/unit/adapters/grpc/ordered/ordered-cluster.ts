@@ -11,7 +11,7 @@ import type { OrderedRoutes } from "../../../../../src/adapters/grpc/ordered/ran
 import type { Result } from "../../../../../src/adapters/grpc/ordered/call";
 import { HIGHEST_LEVEL, assert } from "../../../../../src/base/index";
 import type { ByteString, ClusterLevel } from "../../../../../src/base/index";
-import type { OperationRunner } from "../../../../../src/dispatch/index";
+import type { OperationRunner, Operations } from "../../../../../src/dispatch/index";
 import { onlyGroupOf } from "../../../../../src/dispatch/operations/targets";
 import { notInMemory } from "../../../../../src/storage/index";
 import { fixedLevel } from "../../../../support/fixed-level";
@@ -54,7 +54,7 @@ export class OrderedCluster extends OperationCluster {
       ...{ clock, scheduler, storage, level },
       runner: {
         run: this.runOnLeader,
-        register: () => undefined,
+        register: this.register,
         awaitRoutes: (resume) => this.runners.get(1)!.awaitRoutes(resume),
       },
       routes: () => ROUTES,
@@ -64,6 +64,12 @@ export class OrderedCluster extends OperationCluster {
       rowsPerSecond: 1e6,
     });
   }
+
+  /** An operation that meets a handover is forwarded. A further store has the same operations. */
+  private readonly register: Operations["register"] = (operation) => {
+    for (const runner of this.runners.values())
+      if (!runner["registered"].has(operation.name)) runner.register(operation);
+  };
 
   /** Input and output pass through their codec, as they do between nodes. */
   private readonly runOnLeader: OperationRunner["run"] = (operation, input, options, done) => {
