@@ -10,6 +10,7 @@ export interface Layout {
   readonly shards: number;
   /** The balancer is turned off once each node leads a shard. */
   readonly staysApart?: boolean;
+  readonly flags?: readonly string[];
 }
 
 /** Every shard has three copies. */
@@ -17,6 +18,7 @@ export const layouts = {
   one: { nodes: 3, shards: 1 },
   three: { nodes: 3, shards: 3 },
   apart: { nodes: 3, shards: 3, staysApart: true },
+  unordered: { nodes: 3, shards: 3, staysApart: true, flags: ["--ordered-pipelines", "no"] },
   six: { nodes: 6, shards: 6 },
 } as const satisfies Record<string, Layout>;
 export type LayoutName = keyof typeof layouts;
@@ -76,12 +78,12 @@ export const comparisons = {
   script: againstOne("a queue's script, five clients", { kind: "script", through: "one node" }, TRANSACTIONS),
   queue: againstOne("BullMQ, 50 jobs at a time", { kind: "bullmq", through: "one node" }, TRANSACTIONS),
   setP16: againstOne("SET, pipeline 16", commands("set", "one node", 16), { floor: 0.75 }),
-  setP16Apart: againstOne(
-    "SET, pipeline 16, leaders apart",
-    commands("set", "one node", 16),
-    { floor: 0.2 },
-    "apart",
-  ),
+  setP16Apart: {
+    title: "SET, pipeline 16, leaders apart, against `--ordered-pipelines no`",
+    base: { layout: "unordered", load: commands("set", "one node", 16) },
+    measured: { layout: "apart", load: commands("set", "one node", 16) },
+    limits: { floor: 0.5 },
+  },
   setAll: againstOne("SET on all nodes", commands("set", "all nodes"), { floor: 0.8 }),
   msetAll: againstOne("MSET of 10 keys on all nodes", commands("mset", "all nodes"), { floor: 0.6 }),
   getAll: againstOne("GET on all nodes", commands("get", "all nodes")),

@@ -53,15 +53,15 @@ export function renderReport(
   const rows = [...results].flatMap(([name, pairs]) => rowsOf(comparisons[name], pairs));
   return `# Shards, ${startedAt.slice(0, 10)}
 
-All clusters ran on one machine together with the load generator, and only one of them had load at a time. Each row compares three
-shards with one (the base) on three nodes. Unless it says otherwise, ${CLIENTS} clients that know nothing of shards use node 2, or the leader of the one shard.
+All clusters ran on one machine together with the load generator, and only one of them had load at a time. Unless a row says otherwise, it compares three
+shards with one (the base) on three nodes, and ${CLIENTS} clients that know nothing of shards use node 2, or the leader of the one shard.
 There were ${thousands(keys)} keys with values of ${VALUE_BYTES} bytes. Every shard had three copies.
 
 | load | figure | base | measured | ratio | range | floor | aim | reached |
 | --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | --- |
 ${rows.join("\n")}
 
-The work for each request, on all nodes together, with one shard → with three:
+The work for each request, on all nodes together, base → measured:
 
 | load | nodes that lead | ${Object.values(WORK_TITLES).join(" | ")} |
 | --- | ---: |${" ---: |".repeat(WORK_NAMES.length)}

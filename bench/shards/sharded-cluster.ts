@@ -53,8 +53,12 @@ export class ShardedCluster {
 
   /** Starts the nodes, and waits until each leads its share of the shards. */
   static async start(layout: LayoutName, setting: Setting): Promise<ShardedCluster> {
-    const { nodes, shards, staysApart }: Layout = layouts[layout];
-    const kind = await basaltCluster(setting.basalt, ["--shards", String(shards), "--replicas", "3"], nodes);
+    const { nodes, shards, staysApart, flags = [] }: Layout = layouts[layout];
+    const kind = await basaltCluster(
+      setting.basalt,
+      ["--shards", String(shards), "--replicas", "3", ...flags],
+      nodes,
+    );
     const metricsPorts = await Promise.all(kind.members.map(() => freePort()));
     const members = kind.members.map((member, at) => withMetrics(member, metricsPorts[at]!));
     const running = await RunningCluster.start({ ...kind, members }, setting.dataDir, setting.children);

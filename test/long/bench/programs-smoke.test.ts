@@ -75,7 +75,7 @@ test("the shards bench judges each ratio, and counts the work of a request", () 
     ...["--jobs", "1", "--loads", "set,script,queue,setP16Apart", "--no-report", "--dir", dataDir],
   );
   expect(stdout.match(/ (aim|floor|\*\*no\*\*) \|$/gm)).toHaveLength(4);
-  const [, counts = ""] = /^\| SET, pipeline 16, leaders apart \| 1 → 3 \|(.*)$/m.exec(stdout) ?? [];
+  const [, counts = ""] = /^\| SET, pipeline 16, leaders apart.* \| 3 → 3 \|(.*)$/m.exec(stdout) ?? [];
   const ofThreeShards = [...counts.matchAll(/→ ([\d.]+)/g)].map(([, count]) => Number(count) > 0);
   expect(ofThreeShards).toEqual([true, true, true, true]);
 });
