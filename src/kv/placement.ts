@@ -22,7 +22,7 @@ export interface Site {
 export interface ArrivalCounter {
   /** Call this once for each request. The group is 0 if there are several. */
   add(group: number): void;
-  /** A request reaches into several groups. This may be on any node, and more than once. */
+  /** The latest request reaches into several groups. Further calls for it do not count. */
   addSpanning(): void;
   /** The client of a request has chosen this node because it leads. */
   addRouted(): void;

@@ -9,15 +9,19 @@ export class Arrivals implements ArrivalCounter {
   private readonly byGroup = new Map<number, { count: number }>();
   private spanning = 0;
   private routed = 0;
+  /** A script reaches into other groups with many of its calls, but counts once. */
+  private isLatestCounted = true;
 
   add(group: number): void {
+    this.isLatestCounted = false;
     const counter = this.byGroup.get(group);
     if (counter === undefined) this.byGroup.set(group, { count: 1 });
     else counter.count++;
   }
 
   addSpanning(): void {
-    this.spanning++;
+    if (!this.isLatestCounted) this.spanning++;
+    this.isLatestCounted = true;
   }
 
   addRouted(): void {

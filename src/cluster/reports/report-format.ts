@@ -29,7 +29,7 @@ export type LedGroup = LaidOut<typeof LED_GROUP>;
 /** The requests of a node's own clients. */
 const ARRIVALS = Layout.of({
   perSecond: varint,
-  /** How often a request, also of another node, has reached into several groups here. */
+  /** Those that have reached into several groups. */
   spanningPerSecond: varint,
   /** Those whose clients know the shards. */
   routedPerSecond: varint,

@@ -72,9 +72,13 @@ export class ModelCluster implements BalancedCluster {
   seconds = 0;
   /** Their load comes on top of that of the shards. */
   clients: readonly ModelClients[] = [];
-  private readonly parts: readonly { readonly balancer: Balancer; readonly survey: Survey }[];
+  losesReport = (_from: number, _to: number): boolean => false;
+  private readonly parts: readonly {
+    readonly balancer: Balancer;
+    readonly survey: Survey;
+    readonly reports: ClusterReports;
+  }[];
   private readonly time = new ManualTime();
-  private readonly reports = new ClusterReports(this.time);
   private readonly random = new SeededRandom(1);
   private job: { readonly action: Job; readonly target: ModelShard; left: number } | undefined;
   private nextShard = 1;
@@ -100,7 +104,8 @@ export class ModelCluster implements BalancedCluster {
   }
 
   private newBalancer(at: number, { leaderTuning }: ModelOptions): ModelCluster["parts"][number] {
-    const { time, reports } = this;
+    const { time } = this;
+    const reports = new ClusterReports(time);
     const shared = { cluster: this, reports, recent: new RecentSteps(time), clock: time };
     const settings = { read: () => this.settings };
     const survey = new Survey({
@@ -120,7 +125,7 @@ export class ModelCluster implements BalancedCluster {
       logger: { info: () => undefined, warn: (_: unknown, text?: string) => void this.warnings.push(text!) },
     });
     balancer.start();
-    return { balancer, survey };
+    return { balancer, survey, reports };
   }
 
   join(zone = "", id = this.nodes.size + 1): ModelNode {
@@ -339,10 +344,11 @@ export class ModelCluster implements BalancedCluster {
         ...(arrivals && { arrivals: { ...arrivals, perSecond: waver(arrivals.perSecond) } }),
         ...node,
       });
-      this.reports.receive(message);
+      for (const [at, { reports }] of this.parts.entries())
+        if (!this.losesReport(node.node, at + 1)) reports.receive(message);
       this.traffic.reports++;
       this.traffic.reportBytes += message.length;
     }
-    this.reports.expire();
+    for (const { reports } of this.parts) reports.expire();
   }
 }

@@ -24,6 +24,8 @@ const OWN_SHARE = 2 / 3;
 const SOLE_SHARE = 0.9;
 /** A command over several shards costs ten times as much if their leaders are apart. So a small share of them matters. */
 const SPANNING_SHARE = 0.05;
+/** Common nodes may leave other nodes empty. That pays only if most requests gain. */
+const COPIES_SHARE = 0.5;
 /** After these times without load, waits begin again; leaders stop moving; homes are forgotten. */
 const PAUSE_MS = 2500;
 const QUIET_MS = 10_000;
@@ -58,21 +60,25 @@ export class ClientDemand {
     const sum = (field: Exclude<keyof ReportedArrivals, "groups">): number =>
       [...arrivals.values()].reduce((total, each) => total + each[field], 0);
     const perSecond = sum("perSecond");
-    for (const [shard, { lastMs }] of this.together)
-      if (nowMs - lastMs > FORGET_TOGETHER_MS) this.together.delete(shard);
+    for (const [shard, { firstMs, lastMs }] of this.together) {
+      const hasLasted = lastMs - firstMs >= this.tuning.togetherMs;
+      if (nowMs - lastMs > (hasLasted ? FORGET_TOGETHER_MS : QUIET_MS)) this.together.delete(shard);
+    }
     if (perSecond < this.tuning.leastRequests) return this.rest(nowMs);
     this.loadedMs = nowMs;
     if (sum("routedPerSecond") >= this.tuning.routedShare * perSecond) return this.release(nowMs);
     this.routedSinceMs = undefined;
     const picture = draw();
     if (!picture.isOn || hasCores(picture)) return this.forget(nowMs);
-    if (this.isPaused) this.entrances.restart(byLeaders(picture));
+    if (this.isPaused) this.entrances.restart();
     this.isPaused = false;
-    this.entrances.add(
-      picture.nodes.map(({ node }) => node),
-      arrivals,
-    );
-    this.findHomes(picture, sum("spanningPerSecond") >= SPANNING_SHARE * perSecond, nowMs);
+    this.entrances.add(arrivals);
+    // Nodes see the reports at different moments. With memories of their own, they could prefer different nodes, and pass the leaders back and forth.
+    const incumbents =
+      this.trial.arrangement === "apart" && isInCharge ? this.entrances.ranking : byLeaders(picture);
+    const nodes = picture.nodes.map(({ node }) => node);
+    this.entrances.rank([...new Set([...incumbents.filter((node) => nodes.includes(node)), ...nodes])]);
+    this.findHomes(picture, sum("spanningPerSecond") / perSecond, nowMs);
     const shared = picture.shards.filter(({ shard }) => this.homes.get(shard)?.isShared === true);
     if (isInCharge && shared.length > 1) this.observeLoad(shared, perSecond, nowMs);
     else this.trial.cancel(nowMs);
@@ -87,15 +93,11 @@ export class ClientDemand {
     const homes = new Map<number, Home>();
     let whyEven =
       nowMs - this.routedMs < QUIET_MS ? "because their clients know the shards" : NO_WISHES.whyEven;
-    for (const [shard, { node, isShared }] of this.homes) {
+    for (const [shard, { node, isShared, isInDoubt }] of this.homes) {
       if (isShared && isApart) whyEven = trial.reason;
+      else if (isInDoubt) homes.set(shard, staying("until their requests show a better node"));
       else if (node === 0) continue;
-      else if (isQuiet)
-        homes.set(shard, {
-          node: 0,
-          isFinal: false,
-          reason: "they stay where they are, because their requests have stopped lately",
-        });
+      else if (isQuiet) homes.set(shard, staying("because their requests have stopped lately"));
       else
         homes.set(shard, {
           node,
@@ -154,24 +156,27 @@ export class ClientDemand {
     this.together.clear();
   }
 
-  private findHomes(picture: Picture, hasSpanning: boolean, nowMs: number): void {
+  private findHomes(picture: Picture, spanningShare: number, nowMs: number): void {
     const { entrances, tuning } = this;
     const keyed = picture.shards.filter(({ hasKeys }) => hasKeys);
     const ids = new Set(keyed.map(({ shard }) => shard));
     for (const shard of this.homes.keys()) if (!ids.has(shard)) this.homes.delete(shard);
     const able = new Set(picture.nodes.filter((node) => mayLead(node, picture)).map(({ node }) => node));
     const ranking = entrances.ranking.filter((node) => able.has(node));
-    for (const { shard, replicas, rowsPerSecond } of keyed) {
+    for (const { shard, leader, replicas, rowsPerSecond } of keyed) {
       // Keys are hashed, so commands with several keys combine all shards that are in use.
-      const isTogether = hasSpanning && rowsPerSecond > 0;
-      if (isTogether)
+      const isTogether = spanningShare >= SPANNING_SHARE && rowsPerSecond > 0;
+      if (isTogether && spanningShare >= COPIES_SHARE)
         this.together.set(shard, { firstMs: this.together.get(shard)?.firstMs ?? nowMs, lastMs: nowMs });
       const rates = isTogether ? entrances.total : entrances.of(shard);
       const home = this.homes.get(shard) ?? new ShardHome(tuning.delaysMs);
       const candidates = ranking.filter((node) => replicas.includes(node));
       if (home.node !== 0 && !candidates.includes(home.node)) home.lose();
-      if (rates === undefined) continue;
-      const best = bestOf(candidates, rates, home.node, isTogether);
+      if (rates === undefined) {
+        home.pause();
+        continue;
+      }
+      const best = bestOf(candidates, rates, leader, isTogether);
       home.propose(best, nowMs, keyed.length === 1 ? tuning.loneDelayMs : 0);
       home.isShared = home.node !== 0 && (rates.get(best) ?? 0) < SOLE_SHARE * sumOf(rates);
       this.homes.set(shard, home);
@@ -191,6 +196,10 @@ export class ClientDemand {
     };
     this.trial.observe(sample, nowMs);
   }
+}
+
+function staying(why: string): Home {
+  return { node: 0, isFinal: false, reason: `they stay where they are, ${why}` };
 }
 
 /** `candidates` are in the order of the ranking. Returns 0 if one is as good as another. */

@@ -23,14 +23,12 @@ export class Entrances {
   /** A node overtakes another in the ranking only with `lead` times its requests. */
   constructor(private readonly lead: number) {}
 
-  /** Forgets all averages. `ranking` is the order of nodes whose requests are about equal. */
-  restart(ranking: readonly number[]): void {
-    this.ranking = ranking;
+  restart(): void {
     this.total = new Map();
     this.byShard = new Map();
   }
 
-  add(nodes: readonly number[], arrivals: ReadonlyMap<number, ReportedArrivals>): void {
+  add(arrivals: ReadonlyMap<number, ReportedArrivals>): void {
     const latest = new Map<number, Map<number, number>>();
     const note = (shard: number, node: number, perSecond: number): void =>
       void latest.set(shard, (latest.get(shard) ?? new Map<number, number>()).set(node, perSecond));
@@ -47,7 +45,6 @@ export class Entrances {
       this.total,
       new Map([...arrivals].map(([node, { perSecond }]) => [node, perSecond])),
     );
-    this.rank(nodes);
   }
 
   /** undefined if the shard has no requests. */
@@ -58,10 +55,11 @@ export class Entrances {
     return unlisted === undefined ? listed : new Map([...unlisted, ...listed]);
   }
 
-  private rank(nodes: readonly number[]): void {
+  /** `nodes` are in the order that they keep while their requests are about equal. */
+  rank(nodes: readonly number[]): void {
     const rateOf = (node: number): number => this.total.get(node) ?? 0;
     const ranked: number[] = [];
-    for (const node of new Set([...this.ranking.filter((each) => nodes.includes(each)), ...nodes])) {
+    for (const node of nodes) {
       const at = ranked.findIndex((other) => rateOf(node) > this.lead * rateOf(other));
       ranked.splice(at < 0 ? ranked.length : at, 0, node);
     }

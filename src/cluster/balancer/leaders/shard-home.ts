@@ -13,6 +13,11 @@ export class ShardHome {
 
   constructor(private readonly delaysMs: readonly number[]) {}
 
+  /** Another node is better at the moment, but has not been so for long enough. */
+  get isInDoubt(): boolean {
+    return this.candidate.node !== this.node;
+  }
+
   /** `node` is the best one at this moment. */
   propose(node: number, nowMs: number, leastDelayMs: number): void {
     if (node !== this.candidate.node) this.candidate = { node, sinceMs: nowMs };

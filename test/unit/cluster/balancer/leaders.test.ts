@@ -214,6 +214,17 @@ describe("one entrance", () => {
 });
 
 describe("clients on all nodes", () => {
+  test("get one leading node, although the nodes have seen the load begin at different places", async () => {
+    const cluster = await started();
+    cluster.clients = [{ entrances: ALL_NODES, wanted: LIGHT }];
+    cluster.losesReport = (from, to) => from !== 1 + (to % 3);
+    await cluster.pass(1);
+    cluster.losesReport = () => false;
+    await cluster.pass(MINUTE);
+    expect(leadersOf(cluster)).toEqual([1, 1, 1]);
+    expect(cluster.actions).toHaveLength(2);
+  });
+
   test("get leaders apart while that is faster, and together when the load falls", async () => {
     const cluster = await started();
     cluster.clients = [{ entrances: ALL_NODES, wanted: HEAVY, spanning: 0.2 }];
@@ -239,7 +250,7 @@ describe("shards that are used together", () => {
   test("get the same nodes and one leader, in different zones, and stay there", async () => {
     const cluster = await started({}, 6, 4, (node) => "abc"[(node - 1) % 3]!);
     expect(setsOf(cluster).size).toBeGreaterThan(1);
-    cluster.clients = [{ entrances: { 5: 1 }, wanted: LIGHT, spanning: 0.5 }];
+    cluster.clients = [{ entrances: { 5: 1 }, wanted: LIGHT, spanning: 0.8 }];
     await cluster.pass(4 * MINUTE);
     expect(setsOf(cluster).size).toBe(1);
     expect(new Set(cluster.data[0]!.voters.map((node) => cluster.nodes.get(node)!.zone)).size).toBe(3);
@@ -250,7 +261,7 @@ describe("shards that are used together", () => {
   test("keep their nodes if they are too large for three", async () => {
     const cluster = await started({}, 6, 6);
     for (const shard of cluster.data) shard.bytes = 15 * GiB;
-    cluster.clients = [{ entrances: { 5: 1 }, wanted: LIGHT, spanning: 0.5 }];
+    cluster.clients = [{ entrances: { 5: 1 }, wanted: LIGHT, spanning: 0.8 }];
     await cluster.pass(3 * MINUTE);
     expect(cluster.actions.map(({ kind }) => kind)).not.toContain("moveReplica");
   });
