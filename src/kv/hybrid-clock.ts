@@ -32,6 +32,11 @@ export class HybridClock {
     return this.lastReadMs();
   }
 
+  /** Takes the last reading of the node's time from the clock of another group, unless the own one is later. */
+  readLike(other: HybridClock): void {
+    this.wallMs = Math.max(this.wallMs, this.eraMs + other.wallMs - other.eraMs);
+  }
+
   /** The present value. It is not below any that was taken or observed. */
   read(): { readonly ms: number; readonly counter: number } {
     const ms = this.nowMs() + this.eraMs;

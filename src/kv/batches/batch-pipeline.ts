@@ -250,7 +250,8 @@ export class BatchPipeline implements RoundMember {
 
   /** The open batches of both groups will take effect together. */
   join(other: BatchPipeline): void {
-    const [{ open }, { open: theirs }] = [this.overlay, other.overlay];
+    const { open } = this.overlay;
+    const theirs = other.overlay.open;
     if (other === this || (open.round !== undefined && open.round === theirs.round)) return;
     if (open.round === undefined) new Round(this.parts.scheduler).add(this, open);
     open.round!.add(other, theirs);

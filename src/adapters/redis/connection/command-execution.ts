@@ -520,8 +520,9 @@ export class CommandExecution {
       if (sequence > 0 && !command.isRead) this.order.wrote(connection.evaluator, sequence);
       if (awaited === undefined && connection.server.forwarder !== undefined)
         this.keeper.ran(command, sequence);
-      if (awaited === undefined) this.executed(command, sequence);
-      else this.waits.begin(command, awaited, sequence);
+      if (awaited !== undefined) this.waits.begin(command, awaited, sequence);
+      else if (connection.evaluator.overlay.open.round === undefined) this.executed(command, sequence);
+      else this.executedInRound(command, sequence);
       if (keyWaits.hasReady) keyWaits.serve();
       return;
     }
@@ -553,6 +554,18 @@ export class CommandExecution {
     if (connection.isStandIn) connection.closeAfterReply();
     connection.replies.notRun();
     this.ended(command, ERR_NOT_PROPOSED);
+  }
+
+  private executedInRound(command: Command, sequence: number): void {
+    const { evaluator, replies, tracking } = this.connection;
+    // Other replies may have to wait for the end of the round in their own group.
+    if (sequence !== evaluator.overlay.open.sequence || !command.hasOneKey || tracking !== undefined)
+      return this.executed(command, sequence);
+    const { source } = replies;
+    const gate = this.order.gateFor(evaluator);
+    replies.source = gate;
+    this.executed(command, gate.overlay.open.sequence);
+    replies.source = source;
   }
 
   private executed(command: Command, sequence: number): void {

@@ -106,12 +106,12 @@ export class CommandIntake {
     // A replica may have come or gone since the last command for this group.
     const evaluator = site.evaluator ?? client.server.evaluator;
     if (site === client.site && evaluator === client.evaluator) return;
+    // Each evaluator has a clock of its own.
+    if (client.execution.momentIsRead) evaluator.hlc.readLike(client.evaluator.hlc);
     client.site = site;
     client.evaluator = evaluator;
     client.session = client.reader = evaluator.session;
     client.replies.source = evaluator;
-    // Each evaluator has a clock of its own.
-    client.execution.momentIsRead = false;
   }
 
   /**

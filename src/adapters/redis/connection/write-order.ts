@@ -7,6 +7,9 @@ export class WriteOrder {
   /** The batch that takes effect last among those of the connection's writes. */
   private source: Evaluator | undefined = undefined;
   private sequence = 0;
+  /** The group at whose open batch the last replies wait, and that batch. */
+  private gate: Evaluator | undefined = undefined;
+  private gateSequence = 0;
 
   /** Whether a write to this group could take effect before an earlier one. */
   mayOvertake(evaluator: Evaluator): boolean {
@@ -27,6 +30,20 @@ export class WriteOrder {
   wait(resume: () => void): void {
     const source = this.source!;
     whenCommitted({ source, sequence: this.sequence }, source.scheduler, resume, resume);
+  }
+
+  /**
+   * The group at whose open batch a reply may wait instead of at that of `evaluator`. All replies of a round then share one gate, which is much
+   * cheaper than one for each change of group.
+   */
+  gateFor(evaluator: Evaluator): Evaluator {
+    const { round, sequence } = evaluator.overlay.open;
+    const open = this.gate?.overlay.open;
+    if (round !== undefined && open?.round === round && open.sequence === this.gateSequence)
+      return this.gate!;
+    this.gate = evaluator;
+    this.gateSequence = sequence;
+    return evaluator;
   }
 
   /** The reply to a write waits for this batch. */
