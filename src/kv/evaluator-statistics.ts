@@ -5,6 +5,9 @@ export class EvaluatorStatistics {
   batchesTotal = 0;
   operationsTotal = 0;
   bytesTotal = 0;
+  /** Batches that were proposed as parts of rounds, and parts that a new leader has found pending. */
+  partsTotal = 0;
+  recoveredPartsTotal = 0;
   loadsTotal = 0;
   congestionsTotal = 0;
   /** Keys that were deleted because they had expired. */

@@ -185,10 +185,11 @@ export class Evaluator implements GroupListener {
     this.views = new PinnedViews(this);
     this.longReads = new LongReads(this);
     this.loads = new Loads(this);
-    const { hlc, limits, views } = this;
+    const { hlc, limits, statistics, views } = this;
     const services = options.rounds;
     this.recovery =
-      services && new RoundRecovery({ group: raft, hlc, limits, scheduler, services, storage, views });
+      services &&
+      new RoundRecovery({ group: raft, hlc, limits, scheduler, services, statistics, storage, views });
   }
 
   /** The group was removed from this node. */

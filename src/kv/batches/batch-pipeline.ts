@@ -267,6 +267,7 @@ export class BatchPipeline implements RoundMember {
   }
 
   proposePart(batch: Batch, partners: readonly PartName[]): void {
+    this.parts.statistics.partsTotal++;
     this.proposals.proposePart(batch, this.nameOf(batch), partners);
   }
 

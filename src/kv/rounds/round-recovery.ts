@@ -33,6 +33,7 @@ export interface RecoveryScope extends ProposalScope {
   readonly storage: RowStorage;
   readonly views: Pick<PinnedViews, "whenApplied">;
   readonly services: RoundServices;
+  readonly statistics: { recoveredPartsTotal: number };
 }
 
 export class RoundRecovery {
@@ -49,6 +50,7 @@ export class RoundRecovery {
     this.term = term;
     const pending = readPendingPart(storage, group.id);
     if (pending === undefined) return ended();
+    this.scope.statistics.recoveredPartsTotal++;
     const part = { ...pending, operations: readPendingOperations(storage, group.id, pending) };
     const aborted = { ...pending, operations: Buffer.alloc(0), operationCount: 0 };
     let unanswered = pending.partners.length;

@@ -100,6 +100,14 @@ function addKvMetrics(metrics: Metrics, { shards, redis }: FullNode): void {
     batches_total: ["Batches proposed", () => statistics.batchesTotal],
     operations_total: ["Operations proposed", () => statistics.operationsTotal],
     batch_bytes_total: ["Payload bytes proposed", () => statistics.bytesTotal],
+    round_parts_total: [
+      "Batches that were committed together with those of other shards",
+      () => statistics.partsTotal,
+    ],
+    recovered_parts_total: [
+      "Such batches that a new leader has found unfinished",
+      () => statistics.recoveredPartsTotal,
+    ],
     loads_total: ["Evaluations that waited for rows from disk", () => statistics.loadsTotal],
     congestions_total: [
       "Times that the server stopped reading requests at the in-flight limit",

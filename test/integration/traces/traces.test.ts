@@ -29,12 +29,14 @@ test("requests give spans without their data, and a receiver that fails disturbs
     const keys = Array.from({ length: 20 }, (_, at) => [`secret${at}`, "secret"]).flat();
     await redis.send("SET", "secret", "secret");
     await redis.send("MSET", ...keys);
+    await redis.send("FLUSHDB");
     await router.with({ traceparent: traceparentOf(1) }).execute("SET secret 1");
     await router.with({ traceparent: traceparentOf(2, "00") }).execute("SET secret 2");
     await router.with({ traceparent: "nonsense" }).execute("NOSUCHCOMMAND");
     await spans.expect([
       "SET > commit",
-      "MSET > transaction > prepare",
+      "MSET > commit",
+      "FLUSHDB > transaction > prepare",
       "caller > POST /v1/execute > commit",
       "POST /v1/execute \\(status 400\\)",
     ]);
