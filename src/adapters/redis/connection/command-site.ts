@@ -9,7 +9,6 @@ import { ERR_FOREIGN_KEY, ERR_SEVERAL_GROUPS } from "../dispatch-errors";
 import { keyPositions } from "../table/command-keys";
 import type { Command, ContextWith } from "../table/context";
 import type { ClientContext } from "./client-context";
-import type { ExecutingClient } from "./executing-client";
 
 export const severalGroups: unique symbol = Symbol("several groups");
 type SeveralGroups = typeof severalGroups;
@@ -53,7 +52,7 @@ function searchOf({ placement, transaction }: ClientContext, command: Command, a
 
 /** Tells the balancer that a client of this node has sent a command for the group, which is 0 if there are several. */
 export function countArrival(
-  { acceptsStaleReads, isStandIn, server }: ExecutingClient,
+  { acceptsStaleReads, isStandIn, server }: ClientContext,
   command: Command,
   group: number,
 ): void {
