@@ -20,7 +20,10 @@ export class ShardHome {
 
   /** `node` is the best one at this moment. */
   propose(node: number, nowMs: number, leastDelayMs: number): void {
-    if (node !== this.candidate.node) this.candidate = { node, sinceMs: nowMs };
+    // Any home is better than none. So a shard without one does not wait anew when two nodes take turns in being the best.
+    const goesOn = this.node === 0 && this.candidate.node !== 0 && node !== 0;
+    if (node !== this.candidate.node)
+      this.candidate = { node, sinceMs: goesOn ? this.candidate.sinceMs : nowMs };
     if (node === this.node) return;
     this.changesMs = this.changesMs.filter((atMs) => nowMs - atMs < REMEMBERED_MS);
     const delayMs = this.delaysMs[Math.min(this.changesMs.length, this.delaysMs.length - 1)]!;

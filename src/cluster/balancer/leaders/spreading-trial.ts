@@ -30,7 +30,7 @@ const SAMPLES = 4;
 const SATURATED_PERCENT = 85;
 /** One thread cannot do the work of more than four, whatever forwarding it saves. */
 const HOPELESS_PERCENT = 400;
-/** Throughput that rises faster would make any later arrangement look better. */
+/** Throughput that rises faster says nothing yet: the load grows, or a node compiles the code of its new role. */
 const MAX_RISE = 1.15;
 /** A verdict does not apply to a load with this many times more or fewer requests. It then lasts only a tenth of its time. */
 const OTHER_LOAD = 2;
@@ -79,7 +79,7 @@ export class SpreadingTrial {
     this.leaders = sample.leaders;
     if (this.trial !== undefined && nowMs - this.trial.atMs > TRIAL_TIMEOUT_MS) return this.cancel(nowMs);
     if (this.trial === undefined && sample.totalPercent > HOPELESS_PERCENT) return this.arrange("apart");
-    if (this.samples.length < SAMPLES) return;
+    if (this.samples.length < SAMPLES || isRising(this.samples)) return;
     const perSecond = meanRate(this.samples);
     if (this.trial !== undefined) return this.judge(this.trial.perSecond, perSecond, nowMs);
     const isApart = this.arrangement === "apart";
@@ -102,10 +102,8 @@ export class SpreadingTrial {
   }
 
   private isDue(perSecond: number, nowMs: number): boolean {
-    const { samples, verdict } = this;
-    const isRising =
-      meanRate(samples.slice(SAMPLES / 2)) > MAX_RISE * meanRate(samples.slice(0, SAMPLES / 2));
-    if (isRising || nowMs - this.cancelledMs < TRIAL_TIMEOUT_MS) return false;
+    const { verdict } = this;
+    if (nowMs - this.cancelledMs < TRIAL_TIMEOUT_MS) return false;
     if (verdict === undefined) return true;
     const ratio = perSecond / verdict[this.arrangement];
     const isOtherLoad = ratio > OTHER_LOAD || ratio < 1 / OTHER_LOAD;
@@ -127,6 +125,10 @@ export class SpreadingTrial {
     if (arrangement !== this.arrangement) this.samples = [];
     this.arrangement = arrangement;
   }
+}
+
+function isRising(samples: readonly LoadSample[]): boolean {
+  return meanRate(samples.slice(SAMPLES / 2)) > MAX_RISE * meanRate(samples.slice(0, SAMPLES / 2));
 }
 
 function meanRate(samples: readonly LoadSample[]): number {

@@ -214,6 +214,16 @@ describe("one entrance", () => {
 });
 
 describe("clients on all nodes", () => {
+  test("get one leading node, although the busiest entrance changes every few seconds", async () => {
+    const cluster = await started();
+    for (const node of [2, 3, 2, 3, 2]) {
+      cluster.clients = [{ entrances: { ...ALL_NODES, [node]: 1 }, wanted: LIGHT }];
+      await cluster.pass(3);
+    }
+    expect(nodesThatLead(cluster)).toBe(1);
+    expect(cluster.actions).toHaveLength(2);
+  });
+
   test("get one leading node, although the nodes have seen the load begin at different places", async () => {
     const cluster = await started();
     cluster.clients = [{ entrances: ALL_NODES, wanted: LIGHT }];
