@@ -163,6 +163,20 @@ export class RawNode {
     step(this.raft, localMessage(MessageType.hup, NO_NODE));
   }
 
+  /** Starts an election if the shortest possible timeout has ended. Returns whether it has. */
+  campaignIfAllowed(): boolean {
+    const { raft } = this;
+    if (
+      raft.state !== StateType.follower ||
+      raft.electionElapsed < raft.settings.electionTicks ||
+      !raft.promotable
+    )
+      return false;
+    raft.electionElapsed = 0;
+    this.campaign();
+    return true;
+  }
+
   /** Keeps `data` without copying it. The caller must not change it afterwards. */
   propose(data: Uint8Array): ProposeResult {
     if (this.raft.state === StateType.leader) return proposeData(this.raft, data);

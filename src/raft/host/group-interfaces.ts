@@ -8,6 +8,7 @@ import type { IncomingSnapshots } from "./snapshots/incoming-snapshots";
 import type { OutgoingScope } from "./snapshots/outgoing-snapshots";
 import type { NodeTime } from "./time/node-time";
 import type { PeerClocks } from "./time/peer-clocks";
+import type { SilentLeaders } from "./leadership/silent-leaders";
 import type { NodePulses } from "./pulses/node-pulses";
 
 /**
@@ -137,6 +138,7 @@ export interface GroupSurroundings {
   send(group: number, message: Message, mayWait: boolean): void;
   readonly snapshots: SnapshotSurroundings;
   readonly pulses: NodePulses;
+  readonly silentLeaders: SilentLeaders;
   /** Requests a clock measurement from another node. */
   probeClock(node: NodeId): void;
   /** Schedules the group's work for the end of this turn, and its next tick. */

@@ -156,7 +156,7 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
     if (this.isClosed || this.needsNoTicks) return true;
     const clockIsOff = this.candidacy.tick();
     if (this.rest.isFollowing) return !this.candidacy.isHeldBack;
-    this.node.tick();
+    this.candidacy.tickCore();
     if (!this.outgoing.isIdle) this.outgoing.tick(this.progress);
     this.leadership.tick(clockIsOff);
     if (clockIsOff) this.candidacy.probeClocks();

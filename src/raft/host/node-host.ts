@@ -15,6 +15,7 @@ import type { StoredConfiguration } from "./configuration-record";
 import { RaftGroup } from "./group";
 import type { DiskRoom, GroupSurroundings, GroupTiming, WorkingGroup } from "./group-interfaces";
 import { GroupWork } from "./group-work";
+import { SilentLeaders } from "./leadership/silent-leaders";
 import { LogBatches } from "./log/log-batches";
 import { Outbox } from "./messages/outbox";
 import { NodePulses } from "./pulses/node-pulses";
@@ -135,6 +136,7 @@ export class NodeHost implements StorageListener {
       clocks: this.clocks,
       time: this.time,
       pulses: this.pulses,
+      silentLeaders: new SilentLeaders(),
       random,
       timing: DEFAULT_TIMING,
       tickMs: TICK_MS,
@@ -363,6 +365,7 @@ export class NodeHost implements StorageListener {
     this.confirmTime();
     const [first] = groups.values();
     if (first !== undefined) this.timekeeper.tick(first.configuration);
+    this.surroundings.silentLeaders.tick();
     for (const group of ticking) if (group.tick()) ticking.delete(group);
   }
 

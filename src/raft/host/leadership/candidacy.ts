@@ -47,6 +47,17 @@ export class Candidacy {
     return isOff;
   }
 
+  /** The core's tick, in which a follower may begin an election. */
+  tickCore(): void {
+    const { node } = this;
+    const { leader, state } = node;
+    node.tick();
+    if (state !== StateType.follower || leader === NO_NODE) return;
+    const { silentLeaders } = this.surroundings;
+    if (node.state === StateType.follower) silentLeaders.join(nodeOfReplica(leader), node);
+    else silentLeaders.add(nodeOfReplica(leader));
+  }
+
   private update(clockIsOff: boolean): void {
     this.clockIsOff = clockIsOff;
     this.node.allowCampaigns(!this.isHeldBack);

@@ -57,6 +57,21 @@ test("the heartbeats of all groups to a member share a message batch", () => {
   expect(toTwo.reduce((sum, { messages }) => sum + messages.length, 0)).toBe((ticks / 2) * MANY.length);
 });
 
+test("the groups of a failed leader hold their elections together, and not before an election timeout", () => {
+  const cluster = new HostCluster([1, 2, 3], { groups: MANY.slice(0, 8) });
+  cluster.pass(4 * ELECTION_MS);
+  for (const { groups } of cluster.nodes.values()) for (const group of groups) group.transferLeadership(1);
+  cluster.pass(2 * ELECTION_MS);
+  const campaigning = (): number => cluster.node(2).groups.filter(({ leader }) => leader !== 1).length;
+  expect(campaigning()).toBe(0);
+  cluster.isolate(2);
+  cluster.pass(ELECTION_MS - 3 * TICK_MS);
+  expect(campaigning()).toBe(0);
+  for (let tick = 0; tick < 20 && campaigning() === 0; tick++) cluster.pass(TICK_MS);
+  cluster.pass(2 * TICK_MS);
+  expect(campaigning()).toBe(8);
+});
+
 describe("removing a group", () => {
   test("a group is removed with all its data, while the others go on", () => {
     const node = new HostNode(new MemoryDisk(), { groups: [1, 2] }).start();
