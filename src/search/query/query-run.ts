@@ -1,7 +1,7 @@
 // Runs one query on one shard's index. It finds all matches only if it is asked for them: a sorted page may test just a few documents.
 
 import type { ByteString } from "../../base/index";
-import { ALL } from "../language/query";
+import { ALL, termsOf } from "../language/query";
 import type { Condition, Nearest, Query, Term } from "../language/query";
 import type { QueryOptions } from "../language/requests";
 import { refusal } from "../language/words";
@@ -19,6 +19,8 @@ import type { Visibility } from "./visibility";
 const MAX_PROFILED_WORDS = 10_000;
 /** An estimate counts a range only up to here. */
 const MAX_COUNTED = 2000;
+/** A candidate is looked for in a block of postings, of which about this many come before it. */
+const POSTINGS_PER_CANDIDATE = 100;
 
 export function plainRun(
   store: IndexReader,
@@ -119,6 +121,13 @@ export class QueryRun {
       most: nearest.count,
       children: condition.kind === "all" ? [] : [root],
     };
+  }
+
+  /** Whether finding all matches is likely to decode more postings than these. */
+  decodesMoreThan(postings: number): boolean {
+    const counts = termsOf(this.query.condition).map((term) => this.terms.estimate(term));
+    const sumUpTo = (most: number): number => counts.reduce((sum, count) => sum + Math.min(count, most), 0);
+    return sumUpTo(Infinity) > postings && sumUpTo(POSTINGS_PER_CANDIDATE * this.estimate) > postings;
   }
 
   /** The matches among these documents, whose ids are rising. */

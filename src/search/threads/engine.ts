@@ -90,6 +90,8 @@ class TurnIsOver extends Error {
 const CHECKS_PER_READING = 16;
 const MEMORY_CHECK_MS = 5;
 const MAX_TAGS = 100_000;
+/** A query with more would use up its time on the node's thread in vain. */
+const MAX_BORROWED_POSTINGS = 25_000;
 
 export function runJob(engine: Engine, name: JobName, input: unknown): Outcome<unknown> | Slow {
   try {
@@ -344,7 +346,9 @@ function hitsIn(store: IndexReader, query: Query, guard: Guard, job: QueryJob, r
   checkDecoration(store.definition, request);
   const ranksByScore = request.sort === undefined && query.nearest === undefined && request.count > 0;
   const scorer = ranksByScore || request.withScores === true ? request.scorer : undefined;
-  const found = bestHits(new QueryRun(store, query, job, scorer, guard, profilerFor(job)), request);
+  const run = new QueryRun(store, query, job, scorer, guard, profilerFor(job));
+  if (job.snapshot?.isBorrowed === true && run.decodesMoreThan(MAX_BORROWED_POSTINGS)) throw timeout();
+  const found = bestHits(run, request);
   const bytes = found.hits.reduce((sum, { key, sortValue }) => sum + key.length + bytesIn(sortValue), 0);
   // A longer string might not be possible at all.
   if (bytes > MAX_ANSWER_BYTES) throw tooLarge();

@@ -12,7 +12,7 @@ import type { SearchBudget } from "./budget";
 import { Engine, runJob } from "./engine";
 import type { InputOf, JobName, QueryJob } from "./engine";
 
-/** The limits of one query. The memory allows 32,768 postings for a word. */
+/** The limits of one query. */
 const SHORT = { workBytes: 1024 * 1024, commandBytes: 1024 };
 /** While one query after another is given up, ever more are not tried, up to this many. */
 const MOST_SKIPPED = 63;

@@ -82,6 +82,13 @@ test("after failures in a row, ever more queries are not tried", () => {
   expect([atOnce("all"), atOnce("all")]).toEqual([undefined, 20]);
 });
 
+test("a query with many postings is left to the thread, unless a rare word lets it skip them", () => {
+  write(0, 1000);
+  atOnce("all");
+  const common = "all ".repeat(30);
+  expect([atOnce(common), atOnce(`${common} own7`), atOnce("all all")]).toEqual([undefined, 1, 1000]);
+});
+
 test("a large value is not sorted on the node's thread", () => {
   write(0, 2, "word ".repeat(300_000));
   atOnce("all");
