@@ -3,7 +3,7 @@ import type { Clock, Scheduler } from "../base/index";
 import type { RowStorage } from "../storage/index";
 import type { EvaluatorStatistics } from "./evaluator-statistics";
 import type { NodeMemory } from "./node-memory";
-import type { RoundServices } from "./rounds/round-recovery";
+import type { RoundServices } from "./rounds/round-services";
 
 export interface EvaluatorOptions extends Partial<EvaluatorLimits> {
   readonly storage: RowStorage;

@@ -45,7 +45,7 @@ import { MarkerRuns } from "./rows/marker-runs";
 import { Overlay } from "./rows/overlay";
 import { RowCache } from "./rows/row-cache";
 import { RoundRecovery } from "./rounds/round-recovery";
-import type { PartAnswer } from "./rounds/round-recovery";
+import type { PartAnswer } from "./rounds/round-services";
 import type { RoundMember } from "./rounds/round";
 import type { PartName, Reign } from "./rounds/round-rows";
 import { beginAsGuest, finishSpan, loadSpan, mayJoin } from "./rounds/spanning-evaluation";

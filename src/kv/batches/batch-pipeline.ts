@@ -15,7 +15,7 @@ import type { EvaluatorLimits } from "../evaluator-options";
 import type { EvaluatorStatistics } from "../evaluator-statistics";
 import type { HybridClock } from "../hybrid-clock";
 import { Round } from "../rounds/round";
-import type { RoundMember } from "../rounds/round";
+import type { RoundBatch, RoundMember } from "../rounds/round";
 import type { PartName, Reign } from "../rounds/round-rows";
 import type { Overlay } from "../rows/overlay";
 import type { Awaiting } from "./awaiting";
@@ -258,15 +258,16 @@ export class BatchPipeline implements RoundMember {
     if (!this.isSealScheduled && !this.waitsForLog) this.scheduleSeal();
   }
 
-  mayPropose(batch: Batch): boolean {
+  mayPropose(batch: RoundBatch): boolean {
     return this.proposals.isNext(batch);
   }
 
-  nameOf({ sequence }: Batch): PartName {
+  nameOf({ sequence }: RoundBatch): PartName {
     return { group: this.parts.group.id, reign: this.owner.reign, sequence };
   }
 
-  proposePart(batch: Batch, partners: readonly PartName[]): void {
+  proposePart(partners: readonly PartName[]): void {
+    const batch = this.proposals.waiting.peek()!;
     this.parts.statistics.partsTotal++;
     this.proposals.proposePart(batch, this.nameOf(batch), partners);
   }

@@ -11,6 +11,7 @@ import type { GroupHandle } from "../../raft/host/index";
 import { PAYLOAD_HEADER_BYTES } from "../../storage/index";
 import type { EvaluatorLimits } from "../evaluator-options";
 import type { HybridClock } from "../hybrid-clock";
+import type { RoundBatch } from "../rounds/round";
 import { entryOf, newPart } from "../rounds/round-entry";
 import type { Part } from "../rounds/round-entry";
 import type { PartName } from "../rounds/round-rows";
@@ -66,7 +67,7 @@ export class Proposals {
     return this.unended !== undefined && this.unended.batch.round!.phase !== "committed";
   }
 
-  isNext(batch: Batch): boolean {
+  isNext(batch: RoundBatch): boolean {
     return this.waiting.peek() === batch && !this.awaitsRound;
   }
 

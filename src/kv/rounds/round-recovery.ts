@@ -3,31 +3,12 @@
 import type { RowStorage } from "../../storage/index";
 import { propose } from "../batches/proposals";
 import type { ProposalScope } from "../batches/proposals";
-import type { HlcTime } from "../locks/attempt";
 import type { PinnedViews } from "../long/pinned-views";
 import { entryOf } from "./round-entry";
 import type { Part } from "./round-entry";
 import { hasLogged, readPendingOperations, readPendingPart } from "./round-rows";
 import type { PartName } from "./round-rows";
-
-/** Both outcomes are final. */
-export interface PartAnswer {
-  readonly isLogged: boolean;
-  /** Not below the entry of the part. */
-  readonly clock: HlcTime;
-}
-
-/** What a group needs from its node to take part in rounds. */
-export interface RoundServices {
-  /** Equal for groups whose voters are on the same nodes. */
-  readonly voters: string;
-  /** Whether the cluster's level allows rounds. */
-  mayUse(): boolean;
-  /** Gets this node elected for a new term, if it leads the group. */
-  renewTerm(): void;
-  /** Asks the leader of the part's group until it answers, on a later turn. Returns a function that cancels this. */
-  ask(part: PartName, done: (answer: PartAnswer) => void): () => void;
-}
+import type { PartAnswer, RoundServices } from "./round-services";
 
 export interface RecoveryScope extends ProposalScope {
   readonly storage: RowStorage;

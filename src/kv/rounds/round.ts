@@ -3,11 +3,17 @@
 //   open ──seal──▶ sealed ──no member has an earlier round──▶ proposed ──all parts are committed──▶ committed
 //     └──────────────┴───────── a member loses its leadership ───┴──▶ broken
 import type { Scheduler } from "../../base/index";
-import type { Batch } from "../batches/batch";
 import type { Doubt } from "../batches/doubt";
 import type { Verdict } from "../batches/release";
 import type { HybridClock } from "../hybrid-clock";
 import type { PartName } from "./round-rows";
+
+/** A batch, as its round sees it. */
+export interface RoundBatch {
+  readonly sequence: number;
+  round: Round | undefined;
+  isAwaited: boolean;
+}
 
 /** A group, as a round sees it. */
 export interface RoundMember {
@@ -17,9 +23,10 @@ export interface RoundMember {
   /** Ends the open batch, and begins the next one. */
   close(): void;
   /** All earlier batches are proposed, and all earlier rounds are committed. */
-  mayPropose(batch: Batch): boolean;
-  nameOf(batch: Batch): PartName;
-  proposePart(batch: Batch, partners: readonly PartName[]): void;
+  mayPropose(batch: RoundBatch): boolean;
+  nameOf(batch: RoundBatch): PartName;
+  /** Proposes the part of the batch that may be proposed. */
+  proposePart(partners: readonly PartName[]): void;
   roundCommitted(): void;
   /** Evaluates nothing more, and breaks its other rounds. Adds itself and all their members to `broken`. */
   roundBroken(broken: Set<RoundMember>): void;
@@ -30,7 +37,7 @@ export interface RoundMember {
 
 interface Share {
   readonly member: RoundMember;
-  readonly batch: Batch;
+  readonly batch: RoundBatch;
 }
 
 export class Round {
@@ -41,7 +48,7 @@ export class Round {
   constructor(private readonly scheduler: Scheduler) {}
 
   /** Adds an open batch, and all that are in one round with it. */
-  add(member: RoundMember, batch: Batch): void {
+  add(member: RoundMember, batch: RoundBatch): void {
     for (const share of batch.round?.shares ?? [{ member, batch }]) {
       share.batch.round = this;
       share.batch.isAwaited = true;
@@ -66,8 +73,8 @@ export class Round {
     this.phase = "proposed";
     this.equalizeClocks();
     const names = shares.map(({ member, batch }) => member.nameOf(batch));
-    for (const [at, { member, batch }] of shares.entries()) {
-      member.proposePart(batch, names.toSpliced(at, 1));
+    for (const [at, { member }] of shares.entries()) {
+      member.proposePart(names.toSpliced(at, 1));
       if (this.isBroken) return;
     }
   }

@@ -53,9 +53,9 @@ export class ShardRounds {
       };
       const { batches } = evaluator;
       const proposePart = batches.proposePart.bind(batches);
-      batches.proposePart = (batch, partners) => {
+      batches.proposePart = (partners) => {
         if (partners.every((partner) => partner.group > group.id)) figures.rounds++;
-        proposePart(batch, partners);
+        proposePart(partners);
       };
       const recovery = evaluator["recovery"]!;
       const end = recovery["end"].bind(recovery);
