@@ -104,7 +104,7 @@ export class Database {
       [...shared, ...(options.parameters ?? [])],
       options.rewriteConfig,
     );
-    const broadcasts = (this.broadcasts = new Broadcasts(options.network?.bus, level));
+    const broadcasts = (this.broadcasts = new Broadcasts(options.network?.bus, level, options.scheduler));
     this.confirmations = new Confirmations(nodeId, broadcasts, scheduler, level, new CatchUp(options, this));
     const missedChanges = new MissedChanges(clock, this);
     this.sharedSettings = new SharedSettings({

@@ -1,5 +1,5 @@
 // Lets this node's groups take part in rounds (kv/rounds/), and carries the one question that their recovery needs: has a group logged its part?
-import { Layout, Level } from "../../base/index";
+import { Layout, Level, assert } from "../../base/index";
 import type { ClusterLevel } from "../../base/index";
 import type { CallHandler, PeerCalls, PeerService } from "../../dispatch/index";
 import { FIRST_TIME, PART_NAME } from "../../kv/index";
@@ -41,7 +41,8 @@ export class RoundQuestions {
       get voters() {
         return raft.voterNodes;
       },
-      mayUse: () => this.options.level.use(Level.rounds),
+      mayUse: () => this.options.level.understands(Level.rounds),
+      use: () => assert(this.options.level.use(Level.rounds), "a round begins at its level"),
       renewTerm: () => raft.renewTerm(),
       ask: (part, done) => this.ask(part, done),
     };

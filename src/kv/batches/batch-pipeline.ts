@@ -11,7 +11,7 @@ import { RingQueue, assert } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
 import type { GroupHandle } from "../../raft/host/index";
 import type { Databases } from "../databases";
-import type { EvaluatorLimits } from "../evaluator-options";
+import type { EvaluatorLimits, EvaluatorOptions } from "../evaluator-options";
 import type { EvaluatorStatistics } from "../evaluator-statistics";
 import type { HybridClock } from "../hybrid-clock";
 import { Round } from "../rounds/round";
@@ -50,6 +50,7 @@ export interface BatchOwner extends ReleaseSource {
   readonly busy: boolean;
   readonly leadershipTerm: number;
   readonly reign: Reign;
+  readonly options: Pick<EvaluatorOptions, "rounds">;
   /** Somebody expects the log to have the effects of every released batch. A round's batch is then released with its end. */
   readonly followsLog: boolean;
   readonly databases: Databases;
@@ -253,7 +254,10 @@ export class BatchPipeline implements RoundMember {
     const { open } = this.overlay;
     const theirs = other.overlay.open;
     if (other === this || (open.round !== undefined && open.round === theirs.round)) return;
-    if (open.round === undefined) new Round(this.parts.scheduler).add(this, open);
+    if (open.round === undefined) {
+      this.owner.options.rounds!.use();
+      new Round(this.parts.scheduler).add(this, open);
+    }
     open.round!.add(other, theirs);
     if (!this.isSealScheduled && !this.waitsForLog) this.scheduleSeal();
   }

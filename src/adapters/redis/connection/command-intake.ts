@@ -48,6 +48,8 @@ export class CommandIntake {
     const { client } = this;
     const { server, args, execution } = client;
     const { pipeline } = execution;
+    // Not every command is placed.
+    client.spansGroups = false;
     if (pipeline !== undefined && this.follows(pipeline)) return;
     server.statistics.commandsTotal++;
     const command = server.table.resolve(args);
@@ -93,6 +95,8 @@ export class CommandIntake {
   /** Chooses the group that runs the command. Returns an error if there is none. */
   place(command: Command): string | undefined {
     const { client } = this;
+    // The last other group may have been removed while the command waited.
+    client.spansGroups = false;
     if (client.placement.only !== undefined) return undefined;
     const site = siteOf(client, command, client.args);
     client.spansGroups = site === severalGroups;

@@ -195,6 +195,7 @@ export class ClusterNode {
           return each.voterNodes;
         },
         mayUse: () => true,
+        use: () => undefined,
         renewTerm: () => each.renewTerm(),
         ask,
       };

@@ -248,3 +248,24 @@ test("without ordered pipelines, a write does not wait for the one before it", (
   cluster.settle();
   expect(cluster.connect(1).call("GET", B)).toBe("second");
 });
+
+test.each([
+  [["DBSIZE"], 2],
+  [["KEYS", B], [B]],
+])("%j may follow a forwarded command over several groups", (words, reply) => {
+  const cluster = newGatheredCluster();
+  const client = cluster.connect(2);
+  client.sendAll(["MSET", A, 1, B, 2], words);
+  cluster.pass(ELECTION_MS);
+  expect(client.taken()).toEqual(["OK", reply]);
+});
+
+test("subscribers of other nodes hear the events of a round in their order", () => {
+  const cluster = newGatheredCluster();
+  const [client, subscriber] = [cluster.connect(1), cluster.connect(3)];
+  client.call("CONFIG", "SET", "notify-keyspace-events", "E$");
+  subscriber.call("SUBSCRIBE", "__keyevent@0__:set");
+  client.sendAll(["SET", A, 1], ["SET", B, 1], ["MSET", C, 1, A, 2], ["SET", B, 2]);
+  cluster.pass(ELECTION_MS);
+  expect(subscriber.taken().map((message) => (message as string[])[2])).toEqual([A, B, C, A, B]);
+});

@@ -109,6 +109,7 @@ test("messages that wait for a commit take limited memory, and are dropped if th
   const broadcasts = new Broadcasts(
     { broadcast: (message) => sent.push(message) && 0, tell: () => true, connectedNodes: [] },
     fixedLevel(2),
+    node.evaluator.scheduler,
   );
   const write = (): AwaitedBatch => {
     node.evaluator.beginLatest().put("\u0001key", "value");

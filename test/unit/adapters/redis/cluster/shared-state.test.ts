@@ -12,6 +12,7 @@ import { AccessControl } from "../../../../../src/database/users/access-control"
 import { CommandParser } from "../../../../../src/resp/index";
 import { versionBytes } from "../../../../../src/storage/index";
 import { fixedLevel } from "../../../../support/fixed-level";
+import { TestScheduler } from "../../../kv/kv-node";
 import { ELECTION_MS, TICK_MS } from "../../../raft/host/host-cluster";
 import { newShardedCluster } from "../redis-cluster";
 import type { ClusterClient, RedisCluster, RedisClusterOptions } from "../redis-cluster";
@@ -281,7 +282,11 @@ describe("a node that starts again, and has not replayed its log,", () => {
     };
     const settings = settingsWith({ password });
     const level = fixedLevel(2);
-    const broadcasts = new Broadcasts({ broadcast: () => 0, tell: () => true, connectedNodes: [] }, level);
+    const broadcasts = new Broadcasts(
+      { broadcast: () => 0, tell: () => true, connectedNodes: [] },
+      level,
+      new TestScheduler(),
+    );
     const missedChanges = { includes: () => true, taking: (_: string, take: () => void) => take() };
     return { storage, settings, level, broadcasts, missedChanges };
   }
