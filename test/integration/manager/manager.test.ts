@@ -64,7 +64,9 @@ test("every route refuses a caller without a token, and exactly the roles that l
       ? "nobody"
       : / \/v1\/|\/auth\/me$/.test(call)
         ? "none"
-        : /\/(users|access-keys|audit|auth)|^DELETE|\/(enable|disable|reset|close-client)$/.test(call)
+        : /\/(users|access-keys|audit|auth)|^DELETE|\/(enable|disable|pin|unpin|reset|close-client)$/.test(
+              call,
+            )
           ? "admin"
           : call.startsWith("GET") && !/\/(slow-commands|clients|hot-keys|largest-keys)$/.test(call)
             ? "viewer"
