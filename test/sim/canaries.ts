@@ -122,8 +122,7 @@ export const CANARIES: readonly Canary[] = [
       evaluator: (evaluator) => {
         const following = evaluator.following.bind(evaluator);
         evaluator.following = (): void => {
-          const overlay = evaluator.overlay;
-          overlay.committedSequence = overlay.open.sequence;
+          evaluator.batches.releasedSequence = evaluator.overlay.open.sequence;
           following();
         };
       },

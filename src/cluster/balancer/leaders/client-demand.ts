@@ -78,9 +78,10 @@ export class ClientDemand {
       this.trial.arrangement === "apart" && isInCharge ? this.entrances.ranking : byLeaders(picture);
     const nodes = picture.nodes.map(({ node }) => node);
     this.entrances.rank([...new Set([...incumbents.filter((node) => nodes.includes(node)), ...nodes])]);
-    this.findHomes(picture, sum("spanningPerSecond") / perSecond, nowMs);
+    const spanningShare = sum("spanningPerSecond") / perSecond;
+    this.findHomes(picture, spanningShare, nowMs);
     const shared = picture.shards.filter(({ shard }) => this.homes.get(shard)?.isShared === true);
-    if (isInCharge && shared.length > 1) this.observeLoad(shared, perSecond, nowMs);
+    if (isInCharge && shared.length > 1) this.observeLoad(shared, perSecond, spanningShare, nowMs);
     else this.trial.cancel(nowMs);
   }
 
@@ -183,7 +184,12 @@ export class ClientDemand {
     }
   }
 
-  private observeLoad(shared: readonly ShardPicture[], perSecond: number, nowMs: number): void {
+  private observeLoad(
+    shared: readonly ShardPicture[],
+    perSecond: number,
+    spanningShare: number,
+    nowMs: number,
+  ): void {
     const busyOf = (node: number): number => this.options.reports.nodes.get(node)?.busyPercent ?? 0;
     const leaders = shared.map(({ leader }) => leader);
     const nodes = [...new Set(leaders)];
@@ -193,6 +199,7 @@ export class ClientDemand {
       busiestPercent: Math.max(0, ...crowded.map(busyOf)),
       totalPercent: nodes.reduce((sum, node) => sum + busyOf(node), 0),
       leaders: leaders.join(),
+      isSpanning: spanningShare >= COPIES_SHARE,
     };
     this.trial.observe(sample, nowMs);
   }

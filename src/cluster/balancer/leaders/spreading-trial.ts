@@ -16,6 +16,8 @@ export interface LoadSample {
   readonly totalPercent: number;
   /** Differs from the previous one if a leader has changed. */
   readonly leaders: string;
+  /** Most requests use several shards. With leaders apart, they would take turns on the locks of their keys. */
+  readonly isSpanning: boolean;
 }
 
 type Arrangement = "together" | "apart";
@@ -47,6 +49,7 @@ export class SpreadingTrial {
   /** The latest ones with the same leaders. */
   private samples: readonly LoadSample[] = [];
   private leaders = "";
+  private isSpanning = false;
 
   constructor(private readonly tuning: LeaderTuning) {}
 
@@ -64,6 +67,8 @@ export class SpreadingTrial {
     const { arrangement, trial, verdict } = this;
     if (trial !== undefined)
       return `for a few seconds, to compare the throughput with that of leaders ${trial.from}`;
+    if (this.isSpanning && arrangement === "together")
+      return "because most requests would be slower otherwise";
     if (verdict?.winner === arrangement) {
       const [together, apart] = [Math.round(verdict.together), Math.round(verdict.apart)];
       return `because a trial has measured ${together} requests a second together, and ${apart} apart`;
@@ -77,8 +82,10 @@ export class SpreadingTrial {
     // The first sample after a change has partly measured the old leaders.
     this.samples = sample.leaders === this.leaders ? [...this.samples.slice(1 - SAMPLES), sample] : [];
     this.leaders = sample.leaders;
+    this.isSpanning = sample.isSpanning;
     if (this.trial !== undefined && nowMs - this.trial.atMs > TRIAL_TIMEOUT_MS) return this.cancel(nowMs);
     if (this.trial === undefined && sample.totalPercent > HOPELESS_PERCENT) return this.arrange("apart");
+    if (sample.isSpanning && this.trial === undefined) return this.arrange("together");
     if (this.samples.length < SAMPLES || isRising(this.samples)) return;
     const perSecond = meanRate(this.samples);
     if (this.trial !== undefined) return this.judge(this.trial.perSecond, perSecond, nowMs);

@@ -248,6 +248,15 @@ describe("clients on all nodes", () => {
     expect(nodesThatLead(cluster)).toBe(1);
   });
 
+  test("get no trial if most of their requests use several shards", async () => {
+    const cluster = await started();
+    cluster.clients = [{ entrances: ALL_NODES, wanted: HEAVY, spanning: 0.8 }];
+    await cluster.pass(10);
+    expect(nodesThatLead(cluster)).toBe(1);
+    expect(await stepsWithin(cluster, 12 * MINUTE)).toBe(0);
+    expect(reasonsOf(cluster)).toContain("most requests would be slower");
+  });
+
   test("of a large and busy cluster never get their leaders together", async () => {
     const cluster = await started({}, 6, 6);
     const entrances = Object.fromEntries([...cluster.nodes.keys()].map((node) => [node, 1 / 6]));
