@@ -3,7 +3,7 @@ import { sumOfSeeds } from "../runner/seed-tests";
 import { MOVES } from "../runner/simulators";
 import { ShortcutCounts } from "./shortcut-counts";
 
-const SEEDS = 20;
+const SEEDS = 21;
 
 test("ordinary seeds pass, and together they move keys, restore a backup and moments, let the balancer act and take all shortcuts", async () => {
   const sum = await sumOfSeeds(MOVES, SEEDS);

@@ -1,5 +1,5 @@
-// Places the leaders of a run, and counts its rounds (src/kv/rounds/README.md). In a third of the runs, elections and faults alone place the
-// leaders, so they are mostly apart. In another third they return to one node. In the last third, that node changes all the time.
+// Places the leaders of a run, and counts its rounds (src/kv/rounds/README.md). In a third of the runs, each group returns to a node of its own.
+// In another third, all return to one node. In the last third, that node changes all the time. Faults move leaders in between.
 import type { SeededRandom } from "../../../src/base/index";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import type { ShardWorld } from "./shard-world";
@@ -23,19 +23,22 @@ export class ShardRounds {
     const way = (["apart", "together", "moving"] as const)[Math.floor(seed / 4) % 3];
     let target = random.pick(nodes);
     const gather = (): void => {
-      if (way === "apart" || faults["isCalm"]) return;
+      if (faults["isCalm"]) return;
       if (target.process === undefined || (way === "moving" && random.chance(MOVING)))
         target = random.pick(nodes);
-      for (const process of this.world.processes) this.handOver(process, target.nodeId);
+      const nodeOf = (group: number): number =>
+        (way === "apart" ? nodes[group % nodes.length]! : target).nodeId;
+      for (const process of this.world.processes) this.handOver(process, nodeOf);
       agenda.after(GATHER_MS, gather);
     };
     gather();
   }
 
   /** A transfer to a node that is cut off would only stop the group. */
-  private handOver({ life, replicas }: ClusterProcess, to: number): void {
+  private handOver({ life, replicas }: ClusterProcess, nodeOf: (group: number) => number): void {
     life.post(0, () => {
       for (const { group } of replicas) {
+        const to = nodeOf(group.id);
         const progress = group.progress.get(to);
         if (progress?.recentActive === true && progress.match >= group.status.commitIndex)
           group.transferLeadership(to);
