@@ -1,4 +1,4 @@
-// What operators have told the balancer: whether it is on, which nodes to drain, and the zone for leaders. All this is one row of group 1.
+// The settings of the balancer: whether it is on, which nodes to drain, and the zone for leaders. All this is one row of group 1.
 import { Layout } from "../../base/index";
 import { MetaField, metaKey } from "../../storage/index";
 import type { Storage } from "../../storage/index";

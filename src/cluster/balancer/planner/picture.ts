@@ -85,7 +85,7 @@ export interface Home {
   readonly reason: string;
 }
 
-/** What the requests of clients call for. leaders/ finds it out. */
+/** The placement that suits the requests of clients. leaders/ computes it. */
 export interface Wishes {
   /** By shard. The leaders of all other shards are evened out. */
   readonly homes: ReadonlyMap<number, Home>;
