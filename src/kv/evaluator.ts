@@ -1,6 +1,6 @@
 // The evaluator of one group: it runs commands on the leader, collects their effects in batches, and releases their
 // replies. A batch becomes one Raft entry. The next batch need not wait until that entry is committed. README.md in
-// this folder follows a command from its session to its reply.
+// this folder follows a command from its session to its reply. This file joins the parts, and follows changes of leadership. Adapters call the methods of evaluations.ts.
 //
 // An evaluator belongs to one JavaScript thread. Clock, scheduler and storage are passed in, so simulation runs this
 // very code.
@@ -10,89 +10,37 @@
 // - A batch is proposed only in the term in which it was evaluated.
 // - When leadership is lost, the overlay is dropped. Every reply that was not released is in doubt (batches/doubt.ts).
 // - Too many bytes that are not applied cause congestion: adapters then stop reading commands.
-import { assert, timeInEra } from "../base/index";
-import type { ByteString, Clock, Scheduler } from "../base/index";
+import { assert } from "../base/index";
+import type { ByteString } from "../base/index";
 import type { GroupHandle, GroupListener } from "../raft/host/index";
 import { MetaField, metaKey, notInMemory } from "../storage/index";
-import type { RowStorage } from "../storage/index";
-import { Awaiting } from "./batches/awaiting";
-import { effectsNotProposed, effectsTooLarge } from "./batches/batch";
-import { BatchPipeline, firstBatch } from "./batches/batch-pipeline";
-import type { Doubt } from "./batches/doubt";
-import type { RowWriter } from "./batches/held-value";
-import type { ReleaseWaiter } from "./batches/release";
+import { BatchPipeline } from "./batches/batch-pipeline";
 import { Databases } from "./databases";
-import { limitsOf } from "./evaluator-options";
-import type { EvaluatorLimits, EvaluatorOptions, GroupTransactions } from "./evaluator-options";
-import { EvaluatorStatistics } from "./evaluator-statistics";
-import type { KeyUsage } from "./eviction/key-usage";
-import { HybridClock } from "./hybrid-clock";
+import type { EvaluatorOptions } from "./evaluator-options";
+import { Evaluations } from "./evaluations";
 import { EvaluatedChanges } from "./key-events/evaluated-changes";
 import { KeyChanges } from "./key-events/key-changes";
 import type { CommittedEntry, KeyChangeListener } from "./key-events/key-changes";
 import { KeyWaits } from "./key-events/key-waits";
-import type { KeyWaiter } from "./key-events/key-waits";
 import { presentValue } from "./key-events/present-value";
-import { RecentChanges } from "./key-events/recent-changes";
-import { Watches } from "./key-events/watches";
 import { LongReads } from "./long/long-reads";
 import { LongWrites } from "./long/long-writes";
 import { PinnedViews } from "./long/pinned-views";
-import type { NodeMemory } from "./node-memory";
 import { Ownership } from "./ownership/ownership";
 import { Loads } from "./rows/loads";
 import { MarkerRuns } from "./rows/marker-runs";
-import { Overlay } from "./rows/overlay";
-import { RowCache } from "./rows/row-cache";
 import { RoundRecovery } from "./rounds/round-recovery";
 import type { PartAnswer } from "./rounds/round-services";
 import type { RoundMember } from "./rounds/round";
 import type { PartName, Reign } from "./rounds/round-rows";
-import { beginAsGuest, finishSpan, loadSpan, mayJoin } from "./rounds/spanning-evaluation";
-import { SpanningSession } from "./rounds/spanning-session";
-import type { SlotOwners } from "./rounds/spanning-session";
 import { GroupSession } from "./session";
-import type { KeyEvents, Session } from "./session";
-import { KeyLocks } from "./locks/key-locks";
-import type { HlcTime } from "./locks/attempt";
 
-/** After this many attempts, the next one may block on the disk, so that every command ends. */
-const ATTEMPTS_IN_MEMORY = 3;
-
-export class Evaluator implements GroupListener {
-  readonly group: number;
-  readonly limits: EvaluatorLimits;
+export class Evaluator extends Evaluations implements GroupListener {
   readonly session: GroupSession;
-  /** Set while the present evaluation has guests. */
-  private span: SpanningSession<Evaluator> | undefined;
-  private attempt = 0;
   private readonly recovery: RoundRecovery | undefined;
-  readonly clock: Clock;
-  readonly scheduler: Scheduler;
-  readonly storage: RowStorage;
-  readonly hlc: HybridClock;
-  private readonly cache: RowCache;
-  private readonly memory: NodeMemory;
-  readonly usage: KeyUsage;
-  /** Uses of keys before this time are unknown, because another leader has served them. */
-  leadsSinceMs = 0;
-  /** The last batch that has deleted orphaned elements. */
-  orphanSequence = 0;
-  readonly overlay: Overlay;
   readonly batches: BatchPipeline;
-  readonly awaiting = new Awaiting();
-  /** The keys that clients watch between WATCH and EXEC, and those that transactions over several groups have read. */
-  readonly watches = new Watches();
-  /** The keys that transactions over several groups have locked. */
-  readonly locks: KeyLocks;
-  /** Set by the group's participant in such transactions. */
-  transactions: GroupTransactions | undefined;
   /** The clients that wait for data. After each command, an adapter calls `serve` if a key is ready. */
   readonly keyWaits: KeyWaits = new KeyWaits((physical, userKey) => presentValue(this, physical, userKey));
-  readonly recentChanges: RecentChanges = new RecentChanges(() => {
-    const { isEmpty, sequence } = this.overlay.open;
-    return isEmpty ? sequence - 1 : sequence;
-  });
   /** The keys that the group serves, if it has ever taken part in a move. */
   readonly ownership: Ownership = new Ownership(this);
   readonly markerRuns: MarkerRuns = new MarkerRuns(
@@ -100,66 +48,17 @@ export class Evaluator implements GroupListener {
       !this.busy &&
       this.overlay.rowsIn(lower, upper, false).every(({ sequence }) => sequence <= this.releasedSequence),
   );
-  private readonly evaluatedChanges: EvaluatedChanges;
+  protected readonly evaluatedChanges: EvaluatedChanges;
   private readonly keyChanges = new KeyChanges();
   readonly longWrites: LongWrites;
   readonly longReads: LongReads;
   /** Snapshots of the data. */
   readonly views: PinnedViews;
-  private readonly loads: Loads;
-  /** The map of databases, in the latest and in the committed view. */
-  databases = new Databases(null);
-  private readonly relieved: (() => void)[] = [];
-  /** The term in which commands are evaluated, or were evaluated last. */
-  leadershipTerm = 0;
-  /** True from `leading` to `following`: the batches and the overlay belong to the present leadership. */
-  leads = false;
-  /** Size of the batches that are proposed and not applied. */
-  inFlightBytes = 0;
-  /** True while commands may be evaluated. */
-  available = false;
-  /** The last log entry that was applied since this node started. */
-  appliedIndex = 0;
-  /** The last log entry that this node knows to be committed, whether or not it leads. */
-  committedIndex = 0;
-  /**
-   * True while a long write holds the group. Then only committed views may begin, and everything else waits for
-   * `whenIdle`. This is a field because every command reads it. Only `LongWrites` changes it.
-   */
-  busy = false;
-  /** Set by the evictor while it falls behind. */
-  isOverfull = false;
-  /** The same for a search index. */
-  isIndexBehind = false;
-  /** Set by an adapter that publishes events about keys. */
-  events: KeyEvents | undefined;
-  /** Called when commands may be evaluated again: in a new term, or after a failed handover. */
-  onLeading: ((term: number) => void) | undefined;
-  /** Receives the time from sealing to commit for every batch. */
-  onCommit: ((ms: number) => void) | undefined;
-  /** Adds the receipts of forwarded commands to a batch. */
-  beforeSeal: ((batch: RowWriter) => void) | undefined;
-  /** Receives the committed entries while keys move to another group. */
-  onEntries: ((entries: readonly CommittedEntry[]) => void) | undefined;
-  /** The same while the group has a search index. */
-  onIndexedEntries: ((entries: readonly CommittedEntry[]) => void) | undefined;
-  readonly statistics: EvaluatorStatistics;
+  protected readonly loads: Loads;
 
-  constructor(
-    private readonly raft: GroupHandle,
-    readonly options: EvaluatorOptions,
-  ) {
+  constructor(raft: GroupHandle, options: EvaluatorOptions) {
+    super(raft, options);
     const { clock, scheduler, storage, memory } = options;
-    this.group = raft.id;
-    this.limits = limitsOf(options);
-    this.clock = clock;
-    this.scheduler = scheduler;
-    this.storage = storage;
-    this.memory = memory;
-    this.usage = memory.usage;
-    this.statistics = options.statistics ?? new EvaluatorStatistics();
-    this.hlc = new HybridClock(clock);
-    this.locks = new KeyLocks(scheduler);
     this.evaluatedChanges = new EvaluatedChanges(
       this.watches,
       this.keyWaits,
@@ -167,10 +66,7 @@ export class Evaluator implements GroupListener {
       this.recentChanges,
       this.markerRuns,
     );
-    this.cache = new RowCache(() => memory.allowanceUsed());
-    this.cache.headers.admitsAll = !memory.hasHotRows;
     memory.join(this, this.cache);
-    this.overlay = new Overlay(this.cache, firstBatch());
     this.batches = new BatchPipeline(this, this.limits, {
       group: raft,
       clock,
@@ -198,173 +94,6 @@ export class Evaluator implements GroupListener {
     this.doubt?.giveUp();
     this.cache.clear(this.overlay.open.sequence);
     this.memory.leave(this, this.cache);
-  }
-
-  // ── Evaluating; called by adapters ────────────────────────────────────────────────────────────────────────────────
-
-  /**
-   * Begins an evaluation that sees the effects of every earlier command, committed or not, and may write.
-   *
-   * `attempt` counts the earlier evaluations of this command that ended `notReady`. With `sameMoment` the evaluation
-   * uses the clock reading of the previous one, which must have begun in the same turn. With `mayHold`, the command may change
-   * the held value of the open batch (batches/held-value.ts).
-   */
-  beginLatest(attempt = 0, sameMoment = false, mayHold = false): GroupSession {
-    // A command that meets a lock must not have changed anything, so it reads the header.
-    return this.begin(false, attempt, sameMoment, mayHold && this.locks.count === 0);
-  }
-
-  /**
-   * Begins an evaluation that sees only committed effects, so its reply need not wait for a commit. Only for reads, and
-   * only while no earlier reply to the same client waits for a commit: otherwise the client could miss its own write.
-   */
-  beginCommitted(attempt = 0, sameMoment = false): GroupSession {
-    return this.begin(true, attempt, sameMoment, false);
-  }
-
-  private begin(committed: boolean, attempt: number, sameMoment: boolean, mayHold: boolean): GroupSession {
-    assert(this.available, "evaluation without leadership");
-    assert(committed || !this.busy, "nothing else is evaluated during a long write");
-    // Reads fill the cache, too. At this point no command holds a row, so old rows may go.
-    this.cache.rotateWhenFull();
-    const nowMs = sameMoment ? this.hlc.lastReadMs() : this.hlc.nowMs();
-    assert(this.span === undefined, "the last evaluation has ended");
-    this.attempt = attempt;
-    this.session.begin(committed, attempt < ATTEMPTS_IN_MEMORY ? "memory" : "anywhere", nowMs, mayHold);
-    return this.session;
-  }
-
-  /**
-   * Whether this node certainly leads now. Then an evaluation shows everything that any client has been told. Otherwise
-   * call `confirm` before the evaluation.
-   */
-  get isCurrent(): boolean {
-    return this.raft.hasLease;
-  }
-
-  /**
-   * Finds out whether this node still leads, and calls `resume` on a later turn. If it does, an evaluation that begins
-   * then shows everything that any client had been told before this call.
-   */
-  confirm(resume: (confirmed: boolean) => void): void {
-    assert(this.available, "only a leader is confirmed");
-    this.raft.confirmLeadership((confirmed) => this.scheduler.atTurnEnd("evaluate", () => resume(confirmed)));
-  }
-
-  /**
-   * Ends a successful evaluation. Its operations join the open batch. Returns the sequence that the reply must wait
-   * for, 0 if the reply may be sent now, `effectsTooLarge`, or `effectsNotProposed`.
-   */
-  finish(): number {
-    const { span } = this;
-    if (span === undefined) return this.finishOf(this.session);
-    this.span = undefined;
-    return finishSpan(span);
-  }
-
-  /**
-   * The same for effects that no client waits for. They join the next batch that is awaited, or leave after some
-   * milliseconds.
-   */
-  finishCalmly(): number {
-    const { open } = this.overlay;
-    const { isAwaited } = open;
-    const sequence = this.finish();
-    open.isAwaited = isAwaited;
-    return sequence;
-  }
-
-  finishOf(session: GroupSession): number {
-    const sequence = this.keep(session);
-    this.watches.evaluated(sequence >= 0);
-    if (sequence >= 0) session.tellAnnouncements(this, sequence);
-    return sequence;
-  }
-
-  private keep(session: GroupSession): number {
-    if (session.hasWritten) {
-      if (!session.fits) {
-        session.rollback();
-        return effectsTooLarge;
-      }
-      this.keepEffects(session);
-      this.batches.written();
-      if (!this.available) return effectsNotProposed;
-    }
-    return this.awaitedBy(session.observedSequence);
-  }
-
-  keepEffects(session: GroupSession): void {
-    this.statistics.expiredTotal += session.expiredKeys;
-    if (this.evaluatedChanges.isNeeded) session.tellChanges(this.evaluatedChanges);
-    const { open } = this.overlay;
-    // A view that shows this batch judges expiry at its time or later. So no later evaluation may judge at an earlier
-    // time.
-    open.judgedMs = Math.max(open.judgedMs, session.stampMs);
-    open.isAwaited = true;
-    this.hlc.observe(session.stampMs, 0);
-  }
-
-  /** The batch that the reply to an evaluation waits for, or 0. */
-  awaitedBy(observedSequence: number): number {
-    if (observedSequence <= this.releasedSequence) {
-      this.awaiting.goesOn();
-      return 0;
-    }
-    if (observedSequence === this.overlay.open.sequence) this.batches.hurry();
-    this.awaiting.waits();
-    return observedSequence;
-  }
-
-  /** Gives the group to a long write, or takes it back. */
-  hold(isHeld: boolean): void {
-    this.busy = isHeld;
-    this.cache.headers.reuses = !isHeld;
-    // The stages of a long write may have deleted expired keys.
-    if (!isHeld) this.recentChanges.touchAll();
-  }
-
-  /** Takes an evaluation back, as if it had not run. */
-  abandon(): void {
-    this.activeSession.rollback();
-    this.span = undefined;
-  }
-
-  /**
-   * Call this after `notReady`. Takes the evaluation back and calls `retry` when its rows are loaded, or when the lock that it
-   * has met has ended.
-   */
-  loadThen(retry: () => void): void {
-    const { span } = this;
-    this.span = undefined;
-    if (span !== undefined) return loadSpan(span, retry);
-    this.session.rollback();
-    this.load(this.session, retry);
-  }
-
-  load(session: GroupSession, retry: () => void): void {
-    this.awaiting.goesOn();
-    if (session.awaitedLock !== undefined) {
-      session.awaitedLock.waiters.push(retry);
-      if (session.awaitedLock.isEnding) this.batches.hurry();
-      return;
-    }
-    this.statistics.loadsTotal++;
-    this.loads.load(session, retry);
-  }
-
-  /** Batches up to this one are committed. A reply that depends on no later batch may be sent. */
-  get releasedSequence(): number {
-    return this.batches.releasedSequence;
-  }
-
-  /** Registers for the release or the loss of a batch that `finish` returned. */
-  waitFor(sequence: number, waiter: ReleaseWaiter): void {
-    this.batches.waitFor(sequence, waiter);
-  }
-
-  get doubt(): Doubt | undefined {
-    return this.batches.doubt;
   }
 
   /** True if adapters must stop reading commands until `whenRelieved` calls back. */
@@ -395,78 +124,10 @@ export class Evaluator implements GroupListener {
     else task();
   }
 
-  /** Logs the present time, for a reply that leaves out an expired key. Returns the same as `finish`. */
-  logTime(): number {
-    this.beginLatest().fixTime();
-    return this.finish();
-  }
-
-  /** The time of the newest committed batch. No later leader judges expiry at an earlier time. */
-  get committedClockMs(): number {
-    return timeInEra(this.batches.committedClockMs);
-  }
-
-  /** Whether a committed batch has a clock at or above `time`. Then every later write of this group gets a later time, under any leader. */
-  isClosed({ ms, counter }: HlcTime): boolean {
-    const { committedClockMs, committedClockCounter } = this.batches;
-    return ms < committedClockMs || (ms === committedClockMs && counter <= committedClockCounter);
-  }
-
-  /** Returns the same as `finish`. The time is closed when that batch is committed. */
-  closeTime({ ms, counter }: HlcTime): number {
-    this.hlc.observe(ms, counter);
-    return this.logTime();
-  }
-
-  /** Registers a client that has found no data. Call it directly behind the evaluation. */
-  awaitKeys(waiter: KeyWaiter): void {
-    this.keyWaits.add(waiter, this.databases.physical(waiter.database, undefined));
-  }
-
   /** The rows that commands have looked up or written: a measure of the group's load. */
   get rowsTotal(): number {
     const { hitsTotal, missesTotal } = this.cache.statistics;
     return hitsTotal + missesTotal + this.batches.operationsTotal;
-  }
-
-  /** Drops all cached rows. Returns false, and does nothing, unless everything that was evaluated is applied. */
-  forgetRows(): boolean {
-    const { open, appliedSequence } = this.overlay;
-    if (!open.isEmpty || appliedSequence !== open.sequence - 1) return false;
-    this.overlay.clear(open);
-    return true;
-  }
-
-  get cacheStatistics(): { rows: number; bytes: number; hitsTotal: number; missesTotal: number } {
-    return { rows: this.cache.rows, bytes: this.cache.bytes, ...this.cache.statistics };
-  }
-
-  // ── Rounds (rounds/README.md) ─────────────────────────────────────────────────────────────────────────────────────
-
-  /** Whether the open batches of both groups can be committed together. */
-  mayJoin(other: Evaluator): boolean {
-    return mayJoin(this, other);
-  }
-
-  /** If `mayJoin` allows it: the open batch takes effect only together with that of `other`, and so after all of its earlier ones. */
-  join(other: Evaluator): void {
-    this.batches.join(other.batches);
-  }
-
-  /** The session of the present evaluation, with its guests. */
-  get activeSession(): Session {
-    return this.span ?? this.session;
-  }
-
-  /**
-   * Extends the present evaluation to another group. `finish`, `abandon` and `loadThen` then cover that group,
-   * too. Returns false if it cannot take part now.
-   */
-  invite(guest: Evaluator, owners: SlotOwners<Evaluator>): boolean {
-    if (guest === this || this.span?.groups.includes(guest) === true) return true;
-    if (!beginAsGuest(this, guest, this.attempt)) return false;
-    (this.span ??= new SpanningSession<Evaluator>(this, owners)).add(guest);
-    return true;
   }
 
   get reign(): Reign {
@@ -498,7 +159,7 @@ export class Evaluator implements GroupListener {
   // ── Called by the Raft host ───────────────────────────────────────────────────────────────────────────────────────
 
   logSynced(): void {
-    this.batches.logSynced();
+    this.batches.timing.logSynced();
   }
 
   leading(term: number): void {
@@ -619,15 +280,5 @@ export class Evaluator implements GroupListener {
     if (sequence === 0) return;
     this.views.applied(sequence);
     this.memory.freed();
-  }
-
-  /** Also counts the effects of prepared transactions, which stay in memory. */
-  changeInFlight(bytes: number): void {
-    this.inFlightBytes += bytes;
-    this.memory.inFlightBytes += bytes;
-  }
-
-  relieve(): void {
-    for (const resume of this.relieved.splice(0)) resume();
   }
 }

@@ -208,7 +208,7 @@ export const CANARIES: readonly Canary[] = [
         longWrites.run = (start, done): void => {
           run(start, (sequence) => {
             done(sequence);
-            evaluator.batches.scheduleSeal();
+            evaluator.batches.timing.schedule();
           });
         };
         const asIfIdle = (run: () => void): void => {

@@ -2,11 +2,7 @@
 //
 //   open ──seal, propose──▶ uncommitted ──committed──▶ unapplied ──applied──▶ done
 //
-// A batch is sealed at the end of the turn. If the log thread is busy then, the batch stays open until that thread is free,
-// so one entry holds everything that was evaluated in the meantime. It also stays open while many operations wait for their
-// commit, or while no client waits for it.
-//
-// The open batches of several groups can be joined in a round (rounds/README.md). They are then sealed and committed together.
+// seal-timing.ts decides when a batch is sealed. The open batches of several groups can be joined in a round (rounds/README.md). They are then sealed and committed together.
 import { RingQueue, assert } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
 import type { GroupHandle } from "../../raft/host/index";
@@ -19,29 +15,13 @@ import type { RoundBatch, RoundMember } from "../rounds/round";
 import type { PartName, Reign } from "../rounds/round-rows";
 import type { Overlay } from "../rows/overlay";
 import type { Awaiting } from "./awaiting";
-import { Batch } from "./batch";
+import type { Batch } from "./batch";
+import { BatchBuffers, firstBatch } from "./batch-buffers";
 import { Doubt } from "./doubt";
 import type { RowWriter } from "./held-value";
 import { Proposals } from "./proposals";
 import type { ReleaseSource, ReleaseWaiter } from "./release";
-
-const MIN_BUFFER_BYTES = 1024;
-/** Batches follow one another in a buffer. So each has room to grow without a copy, and little room is wasted. */
-const BATCHES_IN_BUFFER = 3;
-/**
- * While many operations wait for their commit, a small open batch collects more: fewer and larger batches cost all nodes less CPU
- * time. Between distant nodes with few clients, or when commits take long, batches never wait (perf-reports/replication.md).
- */
-const MANY_UNCOMMITTED_OPERATIONS = 128;
-const LARGE_BATCH_OPERATIONS = 256;
-const LONG_COMMIT_MS = 50;
-/**
- * Where commits are this quick, a few waiting operations are reason enough. A quick commit proves that the voters are near, so it counts for
- * a long time. Slower ones then come from load, and more batches would only add to it.
- */
-const QUICK_COMMIT_MS = 4;
-const QUICK_COUNTS_MS = 60_000;
-const SOME_UNCOMMITTED_OPERATIONS = 4;
+import { SealTiming } from "./seal-timing";
 
 /** The evaluator, as the pipeline sees it. */
 export interface BatchOwner extends ReleaseSource {
@@ -77,14 +57,12 @@ interface PipelineParts {
   readonly statistics: EvaluatorStatistics;
 }
 
-export function firstBatch(sequence = 1): Batch {
-  return new Batch(sequence, MIN_BUFFER_BYTES);
-}
-
 export class BatchPipeline implements RoundMember {
   readonly hlc: HybridClock;
   private readonly overlay: Overlay;
   private readonly proposals: Proposals;
+  readonly timing: SealTiming;
+  private readonly buffers: BatchBuffers;
   /** Sealed batches, oldest first. */
   private readonly uncommitted = new RingQueue<Batch>();
   private readonly unapplied = new RingQueue<Batch>();
@@ -94,16 +72,8 @@ export class BatchPipeline implements RoundMember {
   releasedSequence = 0;
   /** A view waits until the batches up to this one are applied. */
   private shownSequence = 0;
-  private isSealScheduled = false;
   /** The operations of this group alone. `statistics` has those of the whole node. */
   operationsTotal = 0;
-  /** The open batch waits for the log thread, and is sealed when that can take it. */
-  private waitsForLog = false;
-  private cancelLingering: (() => void) | undefined;
-  private uncommittedOperations = 0;
-  private lastQuickCommitMs = -Infinity;
-  /** The likely size of the next batch. It falls slowly, because small and large batches often alternate. */
-  private expectedBytes = 0;
   /** The latest time at which an applied batch judged expiry. */
   private appliedJudgedMs = 0;
   /** The clock value of the newest committed batch. */
@@ -120,6 +90,9 @@ export class BatchPipeline implements RoundMember {
     this.overlay = parts.overlay;
     this.hlc = parts.hlc;
     this.proposals = new Proposals({ ...parts, limits }, owner);
+    const { proposals, uncommitted } = this;
+    this.timing = new SealTiming({ ...parts, limits, owner, proposals, uncommitted }, () => this.seal());
+    this.buffers = new BatchBuffers(limits.maxBatchBytes);
   }
 
   // ── Sealing ───────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -127,72 +100,16 @@ export class BatchPipeline implements RoundMember {
   /** An evaluation has written to the open batch. Seals a full batch at once, which may end the leadership. */
   written(): void {
     if (this.overlay.open.length >= this.limits.maxBatchBytes) this.seal();
-    else if (!this.isSealScheduled && !this.waitsForLog) this.scheduleSeal();
+    else this.timing.schedule();
   }
 
   /** Somebody waits for the open batch, although nobody was expected to. */
   hurry(): void {
-    const { open } = this.overlay;
-    if (open.isEmpty || open.isAwaited) return;
-    open.isAwaited = true;
-    if (!this.isSealScheduled && !this.waitsForLog) this.scheduleSeal();
+    this.timing.hurry();
   }
-
-  scheduleSeal(): void {
-    this.isSealScheduled = true;
-    this.parts.scheduler.atTurnEnd("evaluate", this.sealTurn);
-  }
-
-  private readonly sealTurn = (): void => {
-    this.isSealScheduled = false;
-    const { owner } = this;
-    const { round } = this.overlay.open;
-    // The open batch of a long write is sealed when the write ends.
-    if (!owner.available || owner.busy) return;
-    if (!(round?.holdsBack ?? this.holdsBack())) this.seal();
-  };
 
   holdsBack(): boolean {
-    const { limits, parts } = this;
-    const { open } = this.overlay;
-    if (this.proposals.isBlocked) return true;
-    if (parts.group.logIsBusy) {
-      if (!this.waitsForLog) parts.group.awaitLogSync();
-      this.waitsForLog = true;
-      return true;
-    }
-    if (open.isAwaited || open.isEmpty || limits.lingerMs === 0) return this.collectsMore;
-    this.cancelLingering ??= parts.scheduler.after(limits.lingerMs, this.lingered);
-    return true;
-  }
-
-  private readonly lingered = (): void => {
-    this.cancelLingering = undefined;
-    this.hurry();
-  };
-
-  private stopLingering(): void {
-    this.cancelLingering?.();
-    this.cancelLingering = undefined;
-  }
-
-  /** The open batch stays open until the next turn that writes, or until an earlier batch is committed. */
-  private get collectsMore(): boolean {
-    const oldest = this.uncommitted.peek();
-    const { isAwaited, operationCount } = this.overlay.open;
-    if (oldest === undefined || operationCount >= LARGE_BATCH_OPERATIONS) return false;
-    const nowMs = this.parts.clock.monotonicMs();
-    const areVotersNear = nowMs - this.lastQuickCommitMs < QUICK_COUNTS_MS;
-    const enough = areVotersNear ? SOME_UNCOMMITTED_OPERATIONS : MANY_UNCOMMITTED_OPERATIONS;
-    if (isAwaited && this.uncommittedOperations < enough) return false;
-    return nowMs - oldest.sealedAtMs < LONG_COMMIT_MS;
-  }
-
-  /** The log thread has ended a sync. Everything that was evaluated during that sync becomes one entry. */
-  logSynced(): void {
-    if (!this.waitsForLog) return;
-    this.waitsForLog = false;
-    if (this.owner.available && !this.owner.busy && !this.proposals.isBlocked) this.seal();
+    return this.timing.holdsBack();
   }
 
   /** Seals the open batch, and proposes it unless a round is before it. Afterwards the owner is not available if leadership was lost. */
@@ -206,7 +123,7 @@ export class BatchPipeline implements RoundMember {
 
   close(): void {
     const batch = this.overlay.open;
-    this.stopLingering();
+    this.timing.stopLingering();
     const held = batch.writeHeld();
     const { hlc, owner } = this;
     owner.beforeSeal?.(batch);
@@ -219,8 +136,8 @@ export class BatchPipeline implements RoundMember {
     this.count(batch);
     this.uncommitted.push(batch);
     this.proposals.waiting.push(batch);
-    this.uncommittedOperations += batch.operationCount;
-    this.overlay.sealed(this.batchAfter(batch));
+    this.timing.sealed(batch);
+    this.overlay.sealed(this.buffers.batchAfter(batch));
     this.overlay.open.held = held;
   }
 
@@ -232,19 +149,6 @@ export class BatchPipeline implements RoundMember {
     statistics.bytesTotal += length;
     statistics.batchOperations.record(operationCount);
     statistics.batchBytes.record(length);
-  }
-
-  private batchAfter(sealed: Batch): Batch {
-    const recentBytes = Math.max(sealed.length, this.expectedBytes * 0.75);
-    // A full batch exceeds its limit by a part of its last command.
-    const fullBytes = this.limits.maxBatchBytes * 1.25;
-    this.expectedBytes = Math.max(MIN_BUFFER_BYTES, Math.min(fullBytes, recentBytes)) | 0;
-    const newBytes = this.expectedBytes * BATCHES_IN_BUFFER;
-    // The open batch of an idle group must not keep the buffer of a huge one alive.
-    const isUseful =
-      sealed.bytes.length - sealed.length >= this.expectedBytes &&
-      sealed.bytes.buffer.byteLength <= 4 * newBytes;
-    return new Batch(sealed.sequence + 1, isUseful ? sealed.takeRoom() : newBytes);
   }
 
   // ── Rounds ────────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -259,7 +163,7 @@ export class BatchPipeline implements RoundMember {
       new Round(this.parts.scheduler).add(this, open);
     }
     open.round!.add(other, theirs);
-    if (!this.isSealScheduled && !this.waitsForLog) this.scheduleSeal();
+    this.timing.schedule();
   }
 
   mayPropose(batch: RoundBatch): boolean {
@@ -287,7 +191,7 @@ export class BatchPipeline implements RoundMember {
     // A proposal may find that leadership is lost. All members must have committed the round by then.
     this.parts.scheduler.atTurnEnd("evaluate", () => {
       proposals.advance();
-      this.sealTurn();
+      this.timing.sealIfDue();
       if (isEndAwaited) proposals.end();
       else proposals.endLater();
     });
@@ -339,7 +243,7 @@ export class BatchPipeline implements RoundMember {
     while (uncommitted.length > 0 && uncommitted.peek()!.index <= index)
       this.release(this.commitOldest(nowMs));
     this.proposals.committed(index);
-    if (!overlay.open.isEmpty && !this.isSealScheduled && !this.waitsForLog) this.scheduleSeal();
+    if (!overlay.open.isEmpty) this.timing.schedule();
   }
 
   /** From now on, the committed view shows the batch. */
@@ -347,10 +251,9 @@ export class BatchPipeline implements RoundMember {
     const { owner } = this;
     const batch = this.uncommitted.shift()!;
     const elapsedMs = nowMs - batch.sealedAtMs;
-    this.uncommittedOperations -= batch.operationCount;
+    this.timing.committed(batch, nowMs);
     this.unapplied.push(batch);
     this.parts.statistics.commitUs.record(elapsedMs * 1000);
-    if (elapsedMs < QUICK_COMMIT_MS) this.lastQuickCommitMs = nowMs;
     owner.onCommit?.(elapsedMs);
     this.overlay.committedSequence = batch.sequence;
     this.committedClockMs = batch.clockMs;
@@ -399,10 +302,9 @@ export class BatchPipeline implements RoundMember {
     const sealed = Array.from({ length: this.uncommitted.length }, () => this.uncommitted.shift()!);
     this.doubt = this.doubtAbout(sealed.filter(({ sequence }) => sequence < firstNotProposed));
     this.proposals.clear();
-    this.uncommittedOperations = 0;
+    this.timing.lost();
     this.unapplied.clear();
     this.unreleased = undefined;
-    this.waitsForLog = false;
     // Notify the waiters before the overlay is cleared: until then they rely on `releasedSequence`.
     for (const batch of [unreleased, ...sealed, open]) {
       for (const waiter of batch?.waiters ?? [])
@@ -428,7 +330,7 @@ export class BatchPipeline implements RoundMember {
 
   /** Forgets the open batch and all rows in memory. */
   clear(): void {
-    this.stopLingering();
+    this.timing.stopLingering();
     this.overlay.clear(firstBatch(this.overlay.open.sequence + 1));
     this.releasedSequence = this.overlay.committedSequence;
   }

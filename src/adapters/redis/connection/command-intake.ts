@@ -111,7 +111,7 @@ export class CommandIntake {
     const evaluator = site.evaluator ?? client.server.evaluator;
     if (site === client.site && evaluator === client.evaluator) return;
     // Each evaluator has a clock of its own.
-    if (client.execution.momentIsRead) evaluator.hlc.readLike(client.evaluator.hlc);
+    if (client.execution.evaluation.momentIsRead) evaluator.hlc.readLike(client.evaluator.hlc);
     client.site = site;
     client.evaluator = evaluator;
     client.session = client.reader = evaluator.session;

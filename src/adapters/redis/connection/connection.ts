@@ -134,7 +134,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   }
 
   get random(): SeededRandom {
-    return this.execution.random;
+    return this.execution.evaluation.random;
   }
 
   get protocol(): 2 | 3 {
@@ -353,7 +353,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     this.running = replies.held = true;
     if (!execution.isSuspended) this.commandStartedMs = nowMs;
     const startedMs = this.commandStartedMs;
-    execution.isResumed = execution.momentIsRead = false;
+    execution.isResumed = execution.evaluation.momentIsRead = false;
     while (!this.isWaiting && !this.closing && this.recovery === undefined && this.mayGoOn()) {
       const status = this.input.next();
       if (status === ParseStatus.needMore) {

@@ -137,7 +137,7 @@ export class SharedService implements RequestServer {
       this.connections.set(client.node, (connection = this.clients.sharedStandIn(client)));
     connection.args = this.parser.args;
     connection.commandStartedMs = connection.server.clock.monotonicMs();
-    connection.execution.momentIsRead = false;
+    connection.execution.evaluation.momentIsRead = false;
     return connection;
   }
 
@@ -174,7 +174,7 @@ export class SharedService implements RequestServer {
   ): void {
     const { evaluator, reply, server } = connection;
     const start = beginRecord(reply);
-    if (!connection.execution.runAtOnce(command, evaluator, sites)) return reply.rollback(start);
+    if (!connection.execution.evaluation.runAtOnce(command, evaluator, sites)) return reply.rollback(start);
     const session = evaluator.activeSession;
     endRecord(reply, start, position);
     if (writes !== undefined && session.hasWritten && session.fits) {
