@@ -75,7 +75,7 @@ export const Level = {
   rounds: 6,
   /** Reports of where requests arrive, which leaders follow. A zone for the leaders among the balancer's settings. */
   arrivals: 6,
-  /** Shared requests for several groups, databases and protocols. */
+  /** Shared requests for several groups, databases and protocols, with reads, writes, pipelines, scripts and transactions. */
   sharedByGroups: 6,
 } as const;
 

@@ -13,7 +13,7 @@ import { Level } from "../base/index";
 import type { Span } from "../base/index";
 import type { Site } from "../kv/index";
 import { PeerCalls } from "./calls/peer-calls";
-import { plainRequest } from "./forwarding";
+import { isEarly, plainRequest } from "./forwarding";
 import type { ClientName, ForwardAnswer, ForwardedRequest, ForwardingTransport, Ticket } from "./forwarding";
 import type { LeaderChanges } from "./leader-changes";
 import type { LeaderWaits } from "./leader-waits";
@@ -23,7 +23,8 @@ import { Pending, PendingList } from "./pending";
 
 /** The replies to the first commands of a request. The others have certainly not run. */
 export type Replies = Pick<Extract<ForwardAnswer, { kind: "answered" }>, "reply" | "replies" | "database">;
-export type ForwardOutcome = Outcome<Replies, "noLeader" | "stateLost" | "severalGroups">;
+/** `declined`: the commands need a stand-in. */
+export type ForwardOutcome = Outcome<Replies, "noLeader" | "declined" | "stateLost" | "severalGroups">;
 
 export interface ForwarderOptions {
   /** A number that differs between successive processes of this node. */
@@ -36,6 +37,7 @@ export interface ForwarderOptions {
 const MAX_UNANSWERED_BYTES = 64 * 1024 * 1024;
 /** Inquiries end after this time, even if leaders come and go. The receipts are kept for a minute. */
 const INQUIRY_TIMEOUT_MS = 30_000;
+const NO_EARLY_ANSWER: ForwardOutcome = { kind: "notRun", reason: "noLeader" };
 
 export class Forwarder {
   /** Requests by their last answer. `recovered` counts those that an inquiry has resolved. */
@@ -122,13 +124,14 @@ export class Forwarder {
 
   /**
    * Sends independent commands for several groups that `node` leads, with a ticket for each group. `done` hears of each group once: of all
-   * together if the answer comes, or of one after its inquiry.
+   * together if the answer comes, or of one after its inquiry. `early` hears of the commands without a ticket: their early answer, or that none will come.
    */
   sendToGroups(
     node: number,
     sites: readonly Site[],
     request: ForwardedRequest,
     done: (outcome: ForwardOutcome, sites: readonly Site[]) => void,
+    early: (outcome: ForwardOutcome) => void,
   ): void {
     const all = sites.map((site) =>
       this.expect(site, request.client, (answer) => done(outcomeOf(answer), [site])),
@@ -136,6 +139,11 @@ export class Forwarder {
     request.ticket = all[0]!.ticket;
     if (all.length > 1) request.furtherTickets = all.slice(1).map(({ ticket }) => ticket);
     this.transmit(node, request, (answer) => {
+      if (isEarly(answer)) {
+        this.statistics.answered++;
+        return early(outcomeOf(answer));
+      }
+      early(NO_EARLY_ANSWER);
       if (answer.kind === "unknown") {
         for (const pending of all) if (pending.inquiries === 0) this.inquire(pending);
         return;
@@ -169,7 +177,7 @@ export class Forwarder {
     const bytes = request.prelude.length + request.command.length;
     this.unansweredBytes += bytes;
     this.options.transport.request(node, request, (answer) => {
-      this.unansweredBytes -= bytes;
+      if (!isEarly(answer)) this.unansweredBytes -= bytes;
       done(answer);
     });
   }

@@ -102,6 +102,8 @@ export type ForwardAnswer =
       readonly database: number;
       /** A committed entry that includes the effects. Redis does not need it. */
       readonly index?: number | undefined;
+      /** These replies wait for no commit. The request's last answer follows. */
+      readonly isEarly?: boolean | undefined;
     }
   /** The bytes have not left, so the command certainly did not run. */
   | { readonly kind: "notSent" }
@@ -114,12 +116,16 @@ export type ForwardAnswer =
 
 export interface ForwardingTransport {
   /**
-   * Sends a request. `done` is called exactly once, on a later turn. Requests to a node arrive in order, but some may be
+   * Sends a request. `done` gets exactly one answer, on a later turn, and maybe an early one before it. Requests to a node arrive in order, but some may be
    * missing.
    */
   request(node: number, request: ForwardedRequest, done: (outcome: ForwardAnswer) => void): void;
   /** The stand-in is no longer needed. This message may get lost. */
   release(node: number, client: ClientName): void;
+}
+
+export function isEarly(answer: ForwardAnswer): boolean {
+  return answer.kind === "answered" && answer.isEarly === true;
 }
 
 const NOTHING = Buffer.alloc(0);

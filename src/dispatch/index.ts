@@ -22,7 +22,7 @@ export { MAX_RECEIPT_BYTES } from "./receipts/receipts";
 export type { Receipts } from "./receipts/receipts";
 export type { Sender } from "./receipts/sender";
 export { Receiver } from "./receiver";
-export { plainRequest } from "./forwarding";
+export { isEarly, plainRequest } from "./forwarding";
 export type { RequestServer } from "./receiver";
 export { Retries } from "./retries";
 export { jsonCodec } from "./operations/json-codec";

@@ -5,7 +5,7 @@ import type { CallHandler, PeerService } from "./calls/service";
 import type { ForwardAnswer, ForwardedRequest } from "./forwarding";
 import type { NodeReceipts } from "./receipts/node-receipts";
 
-/** Runs a request. `done` is called exactly once, possibly before this call returns. */
+/** Runs a request. `done` gets exactly one answer besides an early one, possibly before this call returns. */
 export interface RequestServer {
   serve(request: ForwardedRequest, done: (answer: ForwardAnswer) => void): void;
 }

@@ -1,4 +1,5 @@
 // Carries forwarded commands, their answers and releases to and from one node.
+import { isEarly } from "../dispatch/index";
 import type { ClientName, ForwardAnswer, ForwardedRequest } from "../dispatch/index";
 import { encodeEvents, lengthOf } from "../proto/index";
 import type { CommandEvent, Frame } from "../proto/index";
@@ -88,7 +89,7 @@ export class CommandLane extends RequestLane<CommandEvent, ForwardAnswer> {
           this.options.forwarded(event.request, (outcome) => this.answer(event.id, outcome, stream));
           break;
         case "answer":
-          this.answered(event.id, event.answer);
+          this.answered(event.id, event.answer, isEarly(event.answer));
           break;
         case "released":
           this.options.released(event.client);

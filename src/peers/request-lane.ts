@@ -93,10 +93,11 @@ export abstract class RequestLane<
     else this.departures.soon();
   }
 
-  protected answered(id: number, answer: Answer): void {
+  /** After an early answer, the request still waits for its last one. */
+  protected answered(id: number, answer: Answer, isEarly = false): void {
     const request = this.unanswered.get(id);
     this.departures.answered(id);
-    if (request === undefined) return;
+    if (request === undefined || isEarly) return request?.end(answer);
     this.unanswered.delete(id);
     this.unansweredBytes -= request.bytes;
     request.end(answer);

@@ -66,6 +66,7 @@ const ANSWER = {
   database: varint(3),
   replies: varint(4),
   index: varint(5),
+  isEarly: varint(6),
 } as const;
 
 const NO_BYTES: Buffer = Buffer.alloc(0);
@@ -156,6 +157,7 @@ function writeAnswer(writer: Writer, answer: ForwardAnswer): void {
   putInteger(writer, ANSWER.database, answer.database);
   putInteger(writer, ANSWER.replies, answer.replies);
   putInteger(writer, ANSWER.index, answer.index ?? 0);
+  if (answer.isEarly === true) putInteger(writer, ANSWER.isEarly, 1);
 }
 
 export function readEvent(reader: Reader): CommandEvent {
@@ -324,6 +326,7 @@ function readAnswer(reader: Reader): ForwardAnswer {
   let database = 0;
   let replies = 0;
   let index: number | undefined;
+  let isEarly: true | undefined;
   while (reader.pos < reader.len) {
     const tag = reader.uint32();
     switch (tag) {
@@ -343,10 +346,13 @@ function readAnswer(reader: Reader): ForwardAnswer {
         // As in all of protobuf, 0 is the same as no value.
         index = readInteger(reader) || undefined;
         break;
+      case ANSWER.isEarly:
+        isEarly = readInteger(reader) !== 0 || undefined;
+        break;
       default:
         reader.skipType(tag & 7);
     }
   }
   const kind = nameOfValue(OUTCOMES, outcome);
-  return kind === "answered" ? { kind, reply, replies, database, index } : { kind };
+  return kind === "answered" ? { kind, reply, replies, database, index, isEarly } : { kind };
 }

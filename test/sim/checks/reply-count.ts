@@ -15,17 +15,16 @@ export class ReplyCount {
       answered(...details);
     };
     // The replies to a quiet connection pass by its stream.
-    const share = connection.share.bind(connection);
-    connection.share = (...given): boolean => {
-      const isShared = (connection.share = share)(...given);
-      const shared = connection["shared"]!;
-      const replyToSocket = shared["replyToSocket"].bind(shared);
-      shared["replyToSocket"] = (...reply): void => {
+    const beginForwarding = connection.beginForwarding.bind(connection);
+    connection.beginForwarding = (): void => {
+      beginForwarding();
+      const quiet = connection["quiet"]!;
+      const replyToSocket = quiet["replyToSocket"].bind(quiet);
+      quiet["replyToSocket"] = (...reply): void => {
         replying();
         this.value++;
         replyToSocket(...reply);
       };
-      return isShared;
     };
   }
 }

@@ -8,7 +8,7 @@ import { u32String } from "../../../src/storage/keys";
 import { Space } from "../../../src/storage/row-kinds";
 import { OrderedMap } from "../storage/ordered-map";
 import { keepLostRows } from "../canaries";
-import { withSharedService } from "./clients/shared-operations";
+import { withRunEvaluations } from "./clients/shared-operations";
 import { EXACTLY_ONCE_CANARIES } from "./exactly-once-canaries";
 import { GROUP } from "./nodes/cluster-process";
 import type { ClusterSabotage } from "./nodes/cluster-process";
@@ -292,17 +292,18 @@ export const CLUSTER_CANARIES: readonly ClusterCanary[] = [
   {
     name: "a shared request takes a key for absent if it would have to wait for it",
     sabotage: (process) =>
-      withSharedService(process, (service) => {
+      withRunEvaluations(process, (evaluation) => {
         const { session } = process.evaluator;
-        const run = service["run"].bind(service);
+        const run = evaluation["run"].bind(evaluation);
         const headerOf = session.headerOf.bind(session);
-        service["run"] = (...given): void => {
+        evaluation["run"] = (...given): boolean => {
           session.headerOf = (...key) => {
             const header = headerOf(...key);
             return header === notReady ? null : header;
           };
-          run(...given);
+          const hasRun = run(...given);
           Reflect.deleteProperty(session, "headerOf");
+          return hasRun;
         };
       }),
   },

@@ -1,7 +1,7 @@
 // Canaries for the rules by which a command runs exactly once (src/dispatch/README.md, "Schedules that break simpler versions").
 import type { Receipts } from "../../../src/dispatch/index";
 import { noteLosses } from "../checks/process-notes";
-import { withSharedService } from "./clients/shared-operations";
+import { withRunEvaluations } from "./clients/shared-operations";
 import type { ClusterSabotage } from "./nodes/cluster-process";
 
 /** Changes the receipts of every term that the process leads. */
@@ -36,15 +36,8 @@ export const EXACTLY_ONCE_CANARIES: readonly { name: string; sabotage: ClusterSa
     {
       name: "the writes of a shared request leave no receipts",
       sabotage: (process) =>
-        withSharedService(process, (service) => {
-          const runAll = service["runAll"].bind(service);
-          service["runAll"] = (request, byTicket) => {
-            const all = byTicket?.flatMap((writes) => writes?.receipts ?? []) ?? [];
-            for (const receipts of all) receipts.add = (): void => undefined;
-            const answer = runAll(request, byTicket);
-            for (const receipts of all) Reflect.deleteProperty(receipts, "add");
-            return answer;
-          };
+        withRunEvaluations(process, (evaluation) => {
+          evaluation["log"] = (): void => undefined;
         }),
     },
     {

@@ -27,6 +27,8 @@ export class ClientState {
   isMonitor = false;
   /** True if this connection represents a client of another node. Its commands are never forwarded again. */
   isStandIn = false;
+  /** This many further requests go to a stand-in, because an earlier one has needed it. */
+  standInRequests = 0;
   /** True if this connection runs requests from HTTP (requests/). They see one database, also in cluster mode. */
   isRequest = false;
   /** No command waits for data beyond this time; monotonic. */

@@ -95,12 +95,7 @@ export class CommandEvaluation {
     if (evaluator.busy && passesBusyScript(connection, command, evaluator)) committed = true;
     for (;;) {
       if (!committed && evaluator.busy) return this.evaluateWhenIdle(command, attempt, evaluator);
-      if (
-        !command.isRead &&
-        this.execution.order.mayOvertake(evaluator) &&
-        !this.keepsOrder(command, evaluator)
-      )
-        return;
+      if (this.execution.order.mayOvertake(evaluator) && !this.keepsOrder(command, evaluator)) return;
       const outcome = this.runOnce(definition, evaluator, committed, attempt, sites);
       if (outcome === undefined) break;
       reply.rollback(mark);
@@ -132,7 +127,7 @@ export class CommandEvaluation {
     this.execution.finished(command, evaluator.finish());
   }
 
-  /** Returns false if the command waits until the connection's earlier writes are committed. */
+  /** Returns false if the command waits until the connection's earlier commands are committed. */
   private keepsOrder(command: Command, evaluator: Evaluator): boolean {
     const { clusterMode, ordersPipelines } = this.connection.server.settings;
     if (clusterMode || !ordersPipelines || this.execution.order.follow(evaluator)) return true;
@@ -147,16 +142,16 @@ export class CommandEvaluation {
    * Runs a command of a shared request. The caller then finishes the evaluation. Returns false if the command would have to wait: its effects are
    * taken back, and the caller must drop its reply. `sites` come from `ledSitesOf`, and the connection has entered the first.
    */
-  runAtOnce(command: Command, evaluator: Evaluator, sites?: readonly Site[]): boolean {
+  runAtOnce(command: Command, evaluator: Evaluator, committed: boolean, sites?: readonly Site[]): boolean {
     const definition = command.spec.function;
     assert(definition.kind === "evaluated", "only an evaluated command is evaluated");
-    this.seed = undefined;
+    this.forgetDraws();
     if (
       definition.preparesWrite === true &&
       earlierPreparation(this.connection, command, evaluator) !== undefined
     )
       return false;
-    const outcome = this.runOnce(definition, evaluator, command.isRead, 0, sites);
+    const outcome = this.runOnce(definition, evaluator, committed, 0, sites);
     if (outcome === undefined && !this.connection.reachesFar) return true;
     this.connection.reachesFar = false;
     evaluator.abandon();

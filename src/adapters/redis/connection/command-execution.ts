@@ -216,7 +216,7 @@ export class CommandExecution extends CommandEndings {
     connection.awaited = undefined;
     if (connection.reachesFar && connection.replies.takeBack()) return this.runOverGroups(command);
     if (sequence >= 0) {
-      if (sequence > 0 && !command.isRead) this.order.wrote(connection.evaluator, sequence);
+      if (sequence > 0) this.order.awaits(connection.evaluator, sequence);
       if (awaited === undefined && connection.server.forwarder !== undefined)
         this.keeper.ran(command, sequence);
       if (awaited !== undefined) this.waits.begin(command, awaited, sequence);

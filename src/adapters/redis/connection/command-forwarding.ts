@@ -1,5 +1,5 @@
-// Sends the commands of one connection to the node that leads their group. Most travel in a shared request (shared-command.ts) or in a
-// pipeline (forwarding/pipeline.ts); EXEC, WATCH and blocking commands travel alone. While no node leads, they wait for an election.
+// Sends the commands of one connection to the node that leads their group. Most join its pipeline (forwarding/pipeline.ts). EXEC, WATCH
+// and blocking commands travel alone. While no node leads, they wait for an election.
 //
 // A command over several groups takes the same ways if one node leads them all. Its ticket names one of them, the *host*.
 import { waiting } from "../../../base/index";
@@ -53,7 +53,6 @@ export class CommandForwarding {
     const to = forwarder.targetOf(connection.site.leader);
     if (to === undefined) return this.awaitLeader(command, () => execution.notRun(command));
     if (command.isPipelined && !connection.transaction.hasWatched) {
-      if (command.isShared && connection.share(command, to)) return;
       this.pipeline ??= this.newPipeline(forwarder);
       return this.pipeline.add(command, connection.args, to);
     }
@@ -141,6 +140,7 @@ export class CommandForwarding {
         const { refusal, wait } = forwarded;
         if (wait !== undefined) execution.waits.beginAt(to, command, wait);
         else if (refusal === "severalGroups") this.coordinate(command);
+        else if (refusal === "declined") execution.runAgain(command);
         else if (refusal === "noLeader") this.awaitLeader(command, answer, sentMs);
         else answer();
       },
@@ -156,6 +156,7 @@ export class CommandForwarding {
 
   private newPipeline(forwarder: CommandForwarder): Pipeline {
     const { connection, execution } = this;
+    connection.beginForwarding();
     return new Pipeline({
       client: connection,
       forwarder,

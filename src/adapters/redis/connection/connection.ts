@@ -37,7 +37,7 @@ import type { Loss } from "./replies/lost-replies";
 import { OutputPace } from "./replies/output-pace";
 import { ReplyStream } from "./replies/reply-stream";
 import type { ClientSocket, SocketHandler } from "../sockets/socket-layer";
-import { SharedCommand } from "./shared-command";
+import { QuietCommand } from "./quiet-command";
 import { TracedIntake } from "./traced-intake";
 import { TransactionState } from "./transaction-state";
 import { runInner } from "./inner-steps";
@@ -80,8 +80,8 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   replyLog: ReplyLog | undefined = undefined;
   /** Set while the outcome of earlier commands is in doubt. */
   recovery: Recovery | undefined = undefined;
-  /** Created for the first command that could travel in a shared request. */
-  private shared: SharedCommand | undefined = undefined;
+  /** Created when the first command on data is forwarded. */
+  private quiet: QuietCommand | undefined = undefined;
   private readonly intake: CommandIntake;
   private readonly pace = new OutputPace(this);
   /** Short commands that were answered but not timed yet. They share the time that all of them took. */
@@ -167,7 +167,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
 
   /** The present command has not ended, so no later one may run. */
   private get isWaiting(): boolean {
-    return this.execution.isSuspended || this.shared?.command !== undefined;
+    return this.execution.isSuspended || this.quiet?.command !== undefined;
   }
 
   get isQuiet(): boolean {
@@ -198,7 +198,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   leave(): void {
     if (this.execution.waits.cancel()) return this.finishAndClose();
     this.leavesAfterMs = this.isBusy ? 0 : this.server.clock.monotonicMs();
-    this.shared?.review();
+    this.quiet?.review();
   }
 
   private get mayLeave(): boolean {
@@ -279,7 +279,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     statistics.netInputBytesTotal += end - start;
     if (this.closing || this.isClosed) return;
     const nowMs = (this.lastInteractionMs = clock.monotonicMs());
-    if (this.shared?.takes(bytes, start, end, nowMs) === true) return;
+    if (this.quiet?.takes(bytes, start, end, nowMs) === true) return;
     const { authenticated } = this;
     if (!authenticated) this.parser.setAuthenticated(!this.mustAuthenticate);
     this.parser.push(bytes, start, end);
@@ -398,7 +398,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
       this.socket.end();
     }
     this.adjustReading();
-    this.shared?.review();
+    this.quiet?.review();
   }
 
   /** False while the client has to catch up. */
@@ -472,9 +472,8 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     return refusalInScript(this, command, limits, hasWritten);
   }
 
-  share(command: Command, to: number): boolean {
-    this.shared ??= new SharedCommand(this, this.server.forwarder!.sharedRequests);
-    return this.shared.run(command, to, this.execution.startedMs);
+  beginForwarding(): void {
+    this.quiet = new QuietCommand(this, this.server.forwarder!.sharedRequests);
   }
 
   place(command: Command): string | undefined {
@@ -504,7 +503,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     } else if (this.paused && !this.isWaiting) {
       this.server.scheduler.atTurnEnd("evaluate", () => this.run());
     } else {
-      this.shared?.review();
+      this.quiet?.review();
     }
   }
 }

@@ -44,10 +44,10 @@ export interface ExecutingClient extends PipelinedClient {
   /** Only for the stand-in of another node's client. */
   readonly replyLog: ReplyLog | undefined;
   readonly recovery: Recovery | undefined;
-  /** No input, command or reply waits, and no state of the client changes the way of its next command. A shared command does not count. */
+  /** No input, command or reply waits, and no state of the client changes the way of its next command. A quiet command does not count. */
   readonly isQuiet: boolean;
-  /** Sends the present command to node `to` in a shared request. Returns false if it must be forwarded as usual. */
-  share(command: Command, to: number): boolean;
+  /** The first command on data is forwarded. Later ones may take a shorter way. */
+  beginForwarding(): void;
   /** Bytes have arrived behind the present command. */
   readonly hasCommandsAhead: boolean;
   /** A parser for the commands that have arrived behind the present one. Undefined if nothing has. */

@@ -6,7 +6,7 @@
 //   node 2                 ├─ b ┤                      ├── one transaction ────────┤
 //   node 3                         ├─ c ┤              ┘
 //
-// 1. Reads are *spread*: they run at the same time, in one request for each group. The replies leave in the order of the commands.
+// 1. Reads are *spread*: they run at the same time, in one run for each group. The replies leave in the order of the commands.
 // 2. Writes must take effect in their order. So they run as one transaction, with the reads between them (spanning/spanning-execution.ts).
 //    With `--ordered-pipelines no`, they are spread like reads. Commands for one key still go to the same node, and run there in their order.
 //
@@ -20,6 +20,7 @@ import type { Arguments } from "../../../resp/index";
 import { ERR_LEADER_LOST, ERR_NOT_PROPOSED } from "../dispatch-errors";
 import { encodeArguments } from "../forwarding/command-forwarder";
 import type { CommandForwarder } from "../forwarding/command-forwarder";
+import { mayShareRun } from "../forwarding/shared/run-sharer";
 import { keyPositions } from "../table/command-keys";
 import type { Command } from "../table/context";
 import { refusalOf } from "./admission";
@@ -65,6 +66,8 @@ export class SpreadCommands {
   private startedMs = 0;
   /** When the present round began. */
   private sentMs = 0;
+  /** A leader has declined a run of that round, so the next one goes to stand-ins. */
+  private wasDeclined = false;
 
   constructor(
     private readonly connection: ExecutingClient,
@@ -181,24 +184,36 @@ export class SpreadCommands {
       else others.push(command);
     }
     let unanswered = bySite.size;
+    this.wasDeclined = false;
     if (unanswered === 0 || connection.isClosed) return server.scheduler.atTurnEnd("evaluate", done);
     const asked = new Set<number>();
+    const bytes = commands.reduce((sum, { args }) => sum + lengthOf(args), 0);
+    const isShared = mayShareRun(
+      connection,
+      forwarder.nodes.level,
+      commands.map(({ command }) => command),
+      bytes,
+    );
     for (const [site, its] of bySite) {
       const { leader } = site;
       const command = Buffer.concat(its.map(({ args }) => encodeArguments(args)));
       const outgoing = { command, count: its.length, isBehind: asked.has(leader) };
       asked.add(leader);
-      forwarder.send(leader, site, connection, outgoing, (outcome) => {
+      const arrived = (outcome: ForwardOutcome): void => {
+        this.wasDeclined ||= outcome.kind === "notRun" && outcome.reason === "declined";
         answer(its, outcome, leader === server.nodeId);
         if (--unanswered === 0) done();
-      });
+      };
+      const isRead = its.every((each) => each.command.isRead);
+      if (isShared) forwarder.share(leader, site, connection, outgoing, isRead, arrived);
+      else forwarder.send(leader, site, connection, outgoing, arrived);
     }
   }
 
   /** Writes the replies up to the first missing one, and begins the next round if there is one. */
   private reply(forwarder: CommandForwarder): void {
     const { commands, connection, execution } = this;
-    const hasProgress = this.writeReplies() > 0;
+    const hasProgress = this.writeReplies() > 0 || this.wasDeclined;
     const first = commands[0];
     if (first === undefined) return;
     const wait =

@@ -1,23 +1,25 @@
-// Keeps the order of a connection's writes to the groups that this node leads. In one group, its log does that. A write to another group joins the
-// round of the write before it, so it never takes effect without that one (kv/rounds/README.md). If it cannot join, it waits.
+// Keeps the order of a connection's commands in the groups that this node leads. In one group, its log does that. A command of another group joins the
+// round of the uncommitted one before it, so it never takes effect without that one (kv/rounds/README.md). If it cannot join, it waits.
+//
+// That includes reads. Otherwise a pipeline `SET a 1`, `GET b` and another client's `SET b 1`, then `GET a` could both find nothing.
 import { whenCommitted } from "../../../kv/index";
 import type { Evaluator } from "../../../kv/index";
 
 export class WriteOrder {
-  /** The batch that takes effect last among those of the connection's writes. */
+  /** The batch that takes effect last among those of the connection's commands. */
   private source: Evaluator | undefined = undefined;
   private sequence = 0;
   /** The group at whose open batch the last replies wait, and that batch. */
   private gate: Evaluator | undefined = undefined;
   private gateSequence = 0;
 
-  /** Whether a write to this group could take effect before an earlier one. */
+  /** Whether a command of this group could take effect before an earlier one. */
   mayOvertake(evaluator: Evaluator): boolean {
     const { source } = this;
     return source !== evaluator && source !== undefined && this.sequence > source.releasedSequence;
   }
 
-  /** Puts all further writes to the group after the earlier ones. Returns false if they have to `wait`. */
+  /** Puts all further commands of the group after the earlier ones. Returns false if they have to `wait`. */
   follow(evaluator: Evaluator): boolean {
     if (!evaluator.mayJoin(this.source!)) return false;
     evaluator.join(this.source!);
@@ -26,7 +28,7 @@ export class WriteOrder {
     return true;
   }
 
-  /** Calls `resume` when the earlier writes are committed or lost. */
+  /** Calls `resume` when the earlier commands are committed or lost. */
   wait(resume: () => void): void {
     const source = this.source!;
     whenCommitted({ source, sequence: this.sequence }, source.scheduler, resume, resume);
@@ -46,8 +48,8 @@ export class WriteOrder {
     return evaluator;
   }
 
-  /** The reply to a write waits for this batch. */
-  wrote(evaluator: Evaluator, sequence: number): void {
+  /** A reply waits for this batch. */
+  awaits(evaluator: Evaluator, sequence: number): void {
     if (evaluator === this.source && sequence < this.sequence) return;
     this.source = evaluator;
     this.sequence = sequence;

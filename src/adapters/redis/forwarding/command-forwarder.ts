@@ -13,6 +13,8 @@ import type {
   WatchedState,
 } from "../../../dispatch/index";
 import type { Placement, Site } from "../../../kv/index";
+import { RunSharer } from "./shared/run-sharer";
+import type { SharingClient } from "./shared/run-sharer";
 import { SharedRequests } from "./shared/shared-requests";
 import type { SharingSurroundings } from "./shared/shared-requests";
 import { Together } from "./together";
@@ -72,7 +74,7 @@ export class CommandForwarder {
   constructor(
     readonly nodes: Forwarder,
     private readonly placement: Placement,
-    surroundings: SharingSurroundings,
+    private readonly surroundings: SharingSurroundings,
   ) {
     this.sharedRequests = new SharedRequests(nodes, surroundings);
     this.together = new Together(nodes, placement);
@@ -84,7 +86,7 @@ export class CommandForwarder {
     return this.nodes.targetOf(leader);
   }
 
-  /** Sends commands for `site` to node `to`. Returns their ticket, if they get one. */
+  /** Sends commands for `site` to the client's stand-in on node `to`. Returns their ticket, if they get one. */
   send(
     to: number,
     site: Site,
@@ -96,6 +98,27 @@ export class CommandForwarder {
     // A connection keeps its site while there is only one group.
     this.nodes.send(to, this.placement.only ?? site, request, done, outgoing.oldest, client.trace?.span);
     return request.ticket;
+  }
+
+  /** Sends commands in the shared request, if `mayShareRun` has allowed it. `isRead`: none of them writes. */
+  share(
+    to: number,
+    site: Site,
+    client: SharingClient,
+    { command, count, queued }: Outgoing,
+    isRead: boolean,
+    done: (outcome: ForwardOutcome) => void,
+  ): void {
+    const bytes = queued === undefined ? command : Buffer.concat([preludeOf(queued), command]);
+    const sharer = new RunSharer(client, count + (queued === undefined ? 0 : queued.length + 1), count, done);
+    const written = isRead ? undefined : (this.placement.only ?? site);
+    const request = this.sharedRequests.requestFor(
+      to,
+      written,
+      sharer,
+      this.surroundings.clock.monotonicMs(),
+    );
+    request.add(sharer, written, bytes, 0, bytes.length);
   }
 
   /** Sends a command that changes no data, for a client that has no others under way. Without a reply, `answered` gets undefined. */

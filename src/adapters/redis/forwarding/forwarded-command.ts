@@ -3,12 +3,14 @@
 //
 // The client's own node decides everything that it can decide alone, such as permissions and the queue of MULTI. The
 // leader does not decide it again.
+import { roomFor } from "../../../resp/index";
 import { waitOfReply } from "../blocking/key-wait";
 import type { RemoteWait } from "../blocking/key-wait";
 import type { Command } from "../table/context";
 import { answersAlone } from "../commands/transactions/transactions";
 import { ERR_FORWARD_CHANGES_CLIENT, ERR_LEADER_LOST, ERR_NOT_PROPOSED } from "../dispatch-errors";
 import { encodeArguments } from "./command-forwarder";
+import { mayShareRun } from "./shared/run-sharer";
 import { keysOf } from "./spanning-command";
 import type { CommandForwarder } from "./command-forwarder";
 import type { ForwardOutcome, WatchedState } from "../../../dispatch/index";
@@ -68,10 +70,20 @@ export class ForwardedCommand {
       command: encodeArguments(connection.args),
       count: 1,
     };
-    this.forwarder.send(to, connection.site, connection, outgoing, (outcome) => {
+    const done = (outcome: ForwardOutcome): void => {
       this.outcome = outcome;
       arrived();
-    });
+    };
+    if (this.mayShare()) this.forwarder.share(to, connection.site, connection, outgoing, false, done);
+    else this.forwarder.send(to, connection.site, connection, outgoing, done);
+  }
+
+  private mayShare(): boolean {
+    const { hasWatched, queued } = this.connection.transaction;
+    if (!this.isExec || hasWatched) return false;
+    const bytes = queued.reduce((sum, { args }) => sum + roomFor(args), 0);
+    const commands = queued.map(({ command }) => command);
+    return mayShareRun(this.connection, this.forwarder.nodes.level, commands, bytes, true);
   }
 
   private get watchedState(): WatchedState {

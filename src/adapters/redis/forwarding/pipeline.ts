@@ -4,6 +4,8 @@
 //   requests       ├── 1 ──────┤  ├─ 2 ┤              all commands of one turn travel in one request
 //   answers                          ├── 1 ──┤ ├─ 2 ┤  replies leave in the order of the commands
 //
+// A request that has none before it is a run in the shared request (shared/). A client whose requests overlap, as here, gets a stand-in.
+//
 // If the leader refuses a command, it refuses everything behind it, too. The pipeline then takes those commands back, and the
 // connection runs them again, before all others: here if this node leads by then, otherwise through a new leader. The same
 // happens when a leader is lost, and the next one tells which commands have run. If nobody can tell, they get an error.
@@ -18,6 +20,7 @@ import type { Arguments } from "../../../resp/index";
 import { ERR_LEADER_LOST, ERR_NOT_PROPOSED } from "../dispatch-errors";
 import type { Command } from "../table/context";
 import type { CommandForwarder } from "./command-forwarder";
+import { STAND_IN_REQUESTS, mayShareRun } from "./shared/run-sharer";
 import { sitesOf } from "../connection/command-site";
 import type { ClientContext } from "../connection/client-context";
 
@@ -25,6 +28,8 @@ import type { ClientContext } from "../connection/client-context";
 const MAX_REQUESTS = 4;
 /** Commands of one client that are under way. A command beyond this waits until the others are answered. */
 const MAX_BYTES = 1024 * 1024;
+
+const isRead = (command: Command): boolean => command.isRead;
 
 /** A connection, as its pipeline sees it. */
 export interface PipelinedClient extends ClientContext {
@@ -53,6 +58,8 @@ class Bundle {
   ticket: Ticket | undefined;
   /** It was sent while an earlier one was not answered. */
   isBehind = false;
+  /** It travels in the shared request, so no other one may follow before its answer. */
+  isShared = false;
   outcome: ForwardOutcome | undefined;
 
   /** `furtherBytes`: the room for commands behind the first one. */
@@ -151,20 +158,22 @@ export class Pipeline {
   send(): void {
     const { client, forwarder } = this.scope;
     const bundle = this.open;
-    if (bundle === undefined || this.sent.length >= MAX_REQUESTS) return;
+    if (bundle === undefined) return;
     const oldest = this.sent.peek();
-    const isBehind = (bundle.isBehind = oldest !== undefined);
-    const outgoing = {
-      command: bundle.from(0),
-      count: bundle.commands.length,
-      isBehind,
-      oldest: oldest?.ticket,
-    };
+    // Only a stand-in knows whether the request before this one has run.
+    if (oldest !== undefined) client.standInRequests = STAND_IN_REQUESTS;
+    if (oldest?.isShared === true || this.sent.length >= MAX_REQUESTS) return;
+    const { commands, length } = bundle;
+    const isBehind = oldest !== undefined;
+    const outgoing = { command: bundle.from(0), count: commands.length, isBehind, oldest: oldest?.ticket };
+    const arrived = (outcome: ForwardOutcome): void => this.arrived(bundle, outcome);
     this.open = undefined;
     this.sent.push(bundle);
-    bundle.ticket = forwarder.send(this.node, this.site, client, outgoing, (outcome) =>
-      this.arrived(bundle, outcome),
-    );
+    bundle.isBehind = isBehind;
+    bundle.isShared = !isBehind && mayShareRun(client, forwarder.nodes.level, commands, length);
+    if (bundle.isShared)
+      forwarder.share(this.node, this.site, client, outgoing, commands.every(isRead), arrived);
+    else bundle.ticket = forwarder.send(this.node, this.site, client, outgoing, arrived);
   }
 
   /** Runs no further command of the client until everything is answered. */
@@ -245,10 +254,11 @@ export class Pipeline {
     this.open = undefined;
     this.bytes = 0;
     const { outcome } = refused;
-    const hasReachedFar = outcome?.kind === "notRun" && outcome.reason === "severalGroups";
+    const reason = outcome?.kind === "notRun" ? outcome.reason : undefined;
+    const hasReachedFar = reason === "severalGroups";
     if (hasReachedFar) this.scope.reachedFar(refused.commands[0]!);
     // If the leader has run something, it has probably refused the rest only to limit the length of its answer, or of its receipts.
-    const mayRepeatNow = from > 0 || refused.isBehind || hasReachedFar;
+    const mayRepeatNow = from > 0 || refused.isBehind || hasReachedFar || reason === "declined";
     const wait = mayRepeatNow ? undefined : this.scope.retries.next(this.site, refused.startedMs);
     if (client.isClosing || (!mayRepeatNow && wait === undefined)) {
       for (const bundle of bundles) this.refuse(bundle, bundle === refused ? from : 0, ERR_NOT_PROPOSED);

@@ -15,9 +15,9 @@ import { ERR_REPLY_LOST } from "../dispatch-errors";
 import type { Command } from "../table/context";
 
 /** The most bytes of earlier replies that a receipt carries. Each also counts as `REPLY_OVERHEAD_BYTES`. */
-const MAX_UNLOGGED_BYTES = 64 * 1024;
+export const MAX_UNLOGGED_BYTES = 64 * 1024;
 const REPLY_OVERHEAD_BYTES = 8;
-const LOST_REPLY = `-${ERR_REPLY_LOST}\r\n`;
+export const LOST_REPLY = `-${ERR_REPLY_LOST}\r\n`;
 
 interface LoggedClient {
   readonly replies: ReplyStream;
@@ -158,6 +158,6 @@ export class ReplyLog {
 }
 
 /** Whether the present evaluation has neither made nor seen uncommitted effects. A script may have drawn further groups into it. */
-function isFinal({ activeSession, releasedSequence, session }: Evaluator): boolean {
+export function isFinal({ activeSession, releasedSequence, session }: Evaluator): boolean {
   return activeSession === session && !session.hasWritten && session.observedSequence <= releasedSequence;
 }

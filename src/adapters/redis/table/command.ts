@@ -240,8 +240,8 @@ export class Command<Context = never> {
   readonly isShort: boolean;
   /** May be sent to the leader before the client's earlier commands are answered. */
   readonly isPipelined: boolean;
-  /** May travel to the leader in one request with the commands of other clients. */
-  readonly isShared: boolean;
+  /** Is pipelined, has a key in argument 1, and uses only keys that it names at fixed positions. */
+  readonly hasFixedKeys: boolean;
   /** Represents requests that are not in the table, such as unknown commands. */
   readonly isStandIn: boolean;
   /** From the arrival of its bytes to the release of its reply. */
@@ -294,7 +294,7 @@ export class Command<Context = never> {
       spec.function.inParts === undefined &&
       !this.mayBlock &&
       !this.isAudited;
-    this.isShared =
+    this.hasFixedKeys =
       this.isPipelined && spec.keys[0] === 1 && spec.findKeys === undefined && !this.hasMovableKeys;
     this.isStandIn = isStandIn;
   }

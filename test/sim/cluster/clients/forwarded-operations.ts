@@ -32,7 +32,7 @@ type Done = (outcome: ForwardAnswer) => void;
 interface Exchange {
   readonly request: ForwardedRequest;
   hasArrived?: boolean;
-  reply?: Buffer;
+  readonly replies: Buffer[];
 }
 
 export class ForwardedOperations {
@@ -53,14 +53,12 @@ export class ForwardedOperations {
   sent(process: ClusterProcess, request: ForwardedRequest): readonly Operation[] {
     const { client, isFirst, count } = request;
     if (request.operation === SHARED_SERVICE) {
-      this.operations.set(request, this.shared.sending);
-      this.count += count;
-      return this.shared.sending;
+      const operations = this.shared.sent(request);
+      this.count += operations.length;
+      return operations;
     }
     if (request.isInquiry === true || request.operation !== undefined) return [];
-    const connection = process.server.clients.get(client.connection);
-    // FT.DROPINDEX DD sends requests of its own.
-    const isLocal = connection?.socket instanceof LocalClient || connection?.isRequest === true;
+    const isLocal = isUnrecorded(process.server.clients.get(client.connection));
     if (isLocal || request.command.includes(READPOINT)) {
       const unrecorded = Array.from({ length: isLocal ? count : 1 }, unrecordedOperation);
       this.operations.set(request, unrecorded);
@@ -69,7 +67,7 @@ export class ForwardedOperations {
     const link = this.originOf(process, client.connection);
     assert(link !== undefined, "a command is forwarded for a client of the node");
     const start = isFirst ? link.runningAt : this.sentUpTo.get(link)!;
-    const operations = spreadTo(request, link) ?? link.operations.slice(start, start + count);
+    const operations = spreadTo(request.ticket?.group, link) ?? link.operations.slice(start, start + count);
     assert(operations.length === count, "only commands of the client are forwarded");
     this.sentUpTo.set(link, start + count);
     this.operations.set(request, operations);
@@ -83,11 +81,12 @@ export class ForwardedOperations {
    */
   labelled(process: ClusterProcess, request: ForwardedRequest, done: Done): [ForwardedRequest, Done] {
     this.sent(process, request);
-    const exchange: Exchange = { request };
+    const exchange: Exchange = { request, replies: [] };
     const answered: Done = (outcome) => {
       if (outcome.kind !== "answered") return done(outcome);
-      assert(exchange.reply?.equals(outcome.reply) === true, "a reply arrives as it was sent");
-      done({ ...outcome, reply: exchange.reply });
+      const reply = exchange.replies.shift();
+      assert(reply?.equals(outcome.reply) === true, "a reply arrives as it was sent");
+      done({ ...outcome, reply });
     };
     return [{ ...request, traceparent: String(this.exchanges.push(exchange) - 1) }, answered];
   }
@@ -97,10 +96,11 @@ export class ForwardedOperations {
     const exchange = this.exchanges[Number(request.traceparent)]!;
     assert(exchange.hasArrived !== true, "a request arrives once at most");
     exchange.hasArrived = true;
+    this.shared.arrived(request, exchange.request);
     const operations = this.operations.get(exchange.request);
     if (operations !== undefined) this.operations.set(request, operations);
     return (outcome) => {
-      if (outcome.kind === "answered") exchange.reply = outcome.reply;
+      if (outcome.kind === "answered") exchange.replies.push(outcome.reply);
       done(outcome);
     };
   }
@@ -109,7 +109,12 @@ export class ForwardedOperations {
   watch(process: ClusterProcess): void {
     const { server } = process;
     this.watchRepetitions(process);
-    this.shared.watch(process, (request) => this.operations.get(request)!);
+    this.shared.watch(process, (connection, group, count) => {
+      if (isUnrecorded(connection)) return Array.from({ length: count }, unrecordedOperation);
+      const link = this.originOf(process, connection.id);
+      assert(link !== undefined, "a run is shared for a client of the node");
+      return spreadTo(group, link) ?? link.operations.slice(link.runningAt, link.runningAt + count);
+    });
     const create = server.clientList.standIn.bind(server.clientList);
     server.clientList.standIn = (...client) => {
       const standIn = create(...client);
@@ -193,11 +198,16 @@ export class ForwardedOperations {
   }
 }
 
+/** FT.DROPINDEX DD sends requests of its own. */
+function isUnrecorded(connection: Connection | undefined): boolean {
+  return connection?.socket instanceof LocalClient || connection?.isRequest === true;
+}
+
 /** The commands of a request, if the client's pipeline is spread over several groups. */
-function spreadTo({ ticket }: ForwardedRequest, link: Origin): Operation[] | undefined {
+function spreadTo(group: number | undefined, link: Origin): Operation[] | undefined {
   const commands = link.connection.execution["spread"]?.["commands"] ?? [];
   if (commands.length === 0) return undefined;
   return commands.flatMap(({ reply, site }, at) =>
-    reply === undefined && site.group === ticket?.group ? [link.operations[link.runningAt + at]!] : [],
+    reply === undefined && site.group === group ? [link.operations[link.runningAt + at]!] : [],
   );
 }

@@ -3,6 +3,7 @@
 // have left: when a cut loses a message, or the other process ends. Sometimes the sender gives up a connection
 // that works, and a request is still running then, or arrives seconds later.
 import type { SeededRandom } from "../../../../src/base/index";
+import { isEarly } from "../../../../src/dispatch/index";
 import type { ForwardAnswer, ForwardedRequest, ForwardingTransport } from "../../../../src/dispatch/index";
 import type { ClusterNode } from "../nodes/cluster-node";
 import type { ClusterProcess } from "../nodes/cluster-process";
@@ -42,7 +43,7 @@ export class ForwardingPath implements ForwardingTransport {
     let isDone = false;
     const end = (outcome: ForwardAnswer): void => {
       if (isDone) return;
-      isDone = true;
+      isDone = !isEarly(outcome);
       done(outcome);
     };
     const receiver = nodeOf(node).process;

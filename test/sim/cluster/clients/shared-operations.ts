@@ -1,60 +1,95 @@
 // Finds the clients' operations for the commands of shared requests.
 import type { Connection } from "../../../../src/adapters/redis/connection/connection";
-import type { SharedCommand } from "../../../../src/adapters/redis/connection/shared-command";
+import { QuietCommand } from "../../../../src/adapters/redis/connection/quiet-command";
 import { SHARED_SERVICE } from "../../../../src/adapters/redis/forwarding/shared/messages";
-import type { Sharer } from "../../../../src/adapters/redis/forwarding/shared/shared-requests";
+import type { RunEvaluation } from "../../../../src/adapters/redis/forwarding/shared/run-evaluation";
+import type { Sharer } from "../../../../src/adapters/redis/forwarding/shared/shared-request";
 import type { SharedService } from "../../../../src/adapters/redis/forwarding/shared/shared-service";
 import type { ForwardedRequest } from "../../../../src/dispatch/index";
 import type { Operation } from "../../checks/history";
 import type { ClusterProcess } from "../nodes/cluster-process";
 
+/** One operation for each reply. */
+type Run = readonly Operation[];
+
 export class SharedOperations {
-  /** Of the request that is leaving. */
-  sending: readonly Operation[] = [];
   /** By the leader's connection for a node. */
   readonly running = new WeakMap<Connection, Operation>();
+  /** Of the request that is leaving. */
+  private sending: readonly Run[] = [];
+  private readonly runs = new WeakMap<ForwardedRequest, readonly Run[]>();
 
-  watch(process: ClusterProcess, operationsOf: (request: ForwardedRequest) => readonly Operation[]): void {
-    const requests = process.server.forwarder!.sharedRequests;
-    const added = new WeakMap<Sharer, Operation>();
-    const join = requests.join.bind(requests);
-    requests.join = (sharer, ...rest) => {
-      added.set(sharer, process.operationOf((sharer as SharedCommand)["connection"] as Connection));
-      return join(sharer, ...rest);
+  sent(request: ForwardedRequest): readonly Operation[] {
+    this.runs.set(request, this.sending);
+    return this.sending.flat();
+  }
+
+  arrived(decoded: ForwardedRequest, original: ForwardedRequest): void {
+    const runs = this.runs.get(original);
+    if (runs !== undefined) this.runs.set(decoded, runs);
+  }
+
+  watch(process: ClusterProcess, runOf: (connection: Connection, group: number, count: number) => Run): void {
+    const forwarder = process.server.forwarder!;
+    const requests = forwarder.sharedRequests;
+    const added = new WeakMap<Sharer, Run>();
+    let sharing: Run = [];
+    const share = forwarder.share.bind(forwarder);
+    forwarder.share = (to, site, client, outgoing, ...rest): void => {
+      sharing = runOf(client as Connection, site.group, outgoing.count);
+      share(to, site, client, outgoing, ...rest);
+    };
+    const requestFor = requests.requestFor.bind(requests);
+    requests.requestFor = (node, written, sharer, nowMs) => {
+      const quiet = sharer instanceof QuietCommand ? (sharer["connection"] as Connection) : undefined;
+      added.set(sharer, quiet === undefined ? sharing : [process.operationOf(quiet)]);
+      return requestFor(node, written, sharer, nowMs);
     };
     const send = requests["send"].bind(requests);
     requests["send"] = (shared): void => {
       this.sending = shared.sharers.map((sharer) => added.get(sharer)!);
       send(shared);
     };
-    withSharedService(process, (service) => this.watchService(process, service, operationsOf));
+    // A request for the node's own groups is served within `send`, and does not pass the network.
+    withRunEvaluations(process, (evaluation, request) =>
+      this.follow(process, evaluation, this.runs.get(request) ?? this.sending),
+    );
   }
 
-  private watchService(
-    process: ClusterProcess,
-    service: SharedService,
-    operationsOf: (request: ForwardedRequest) => readonly Operation[],
-  ): void {
-    let served: readonly Operation[] = [];
-    const serve = service.serve.bind(service);
-    service.serve = (request, done): void => {
-      served = operationsOf(request);
-      serve(request, done);
-    };
-    const run = service["run"].bind(service);
-    service["run"] = (connection, command, position, ...rest): void => {
-      this.running.set(connection, served[position]!);
+  private follow(process: ClusterProcess, evaluation: RunEvaluation, runs: readonly Run[]): void {
+    const { connection } = evaluation;
+    let operations: Operation[] = [];
+    const begin = evaluation.begin.bind(evaluation);
+    evaluation.begin = (position, ticket): void => {
+      operations = [...runs[position]!];
       for (const { notes } of process.replicas) notes.forgetOrderOf(connection);
-      run(connection, command, position, ...rest);
+      begin(position, ticket);
+    };
+    const run = evaluation["run"].bind(evaluation);
+    evaluation["run"] = (...given): boolean => {
+      this.running.set(connection, operations.shift()!);
+      return run(...given);
     };
   }
 }
 
-/** Calls `change` when the process begins to serve other nodes. */
-export function withSharedService(
-  { server }: ClusterProcess,
-  change: (service: SharedService) => void,
+/** Calls `change` before the runs of each shared request are evaluated. */
+export function withRunEvaluations(
+  process: ClusterProcess,
+  change: (evaluation: RunEvaluation, request: ForwardedRequest) => void,
 ): void {
+  withSharedService(process, (service) => {
+    const evaluationFor = service["evaluationFor"].bind(service);
+    service["evaluationFor"] = (request) => {
+      const evaluation = evaluationFor(request);
+      change(evaluation, request);
+      return evaluation;
+    };
+  });
+}
+
+/** Calls `change` when the process begins to serve other nodes. */
+function withSharedService({ server }: ClusterProcess, change: (service: SharedService) => void): void {
   const offer = server.offerServices.bind(server);
   server.offerServices = (receiver): void => {
     offer(receiver);
@@ -62,8 +97,7 @@ export function withSharedService(
   };
 }
 
-/** Simulated clients often pipeline, which would make shared requests rare. So two of three connections forget that at once. */
+/** The requests of simulated clients often overlap, which would make shared requests rare. So two of three connections forget that at once. */
 export function encourageSharing(connection: Connection): void {
-  const shared = connection["shared"];
-  if (shared !== undefined && connection.id % 3 !== 0) shared["usualCommands"] = 0;
+  if (connection.id % 3 !== 0) connection.standInRequests = 0;
 }

@@ -1,6 +1,7 @@
 // Forwards commands between servers in one process. Each message
 // arrives at the end of a turn. When a server is detached, its unanswered requests end as `unknown`.
 import type { Scheduler } from "../../../../src/base/index";
+import { isEarly } from "../../../../src/dispatch/index";
 import type {
   ForwardAnswer,
   ForwardedRequest,
@@ -49,7 +50,8 @@ export class InProcessForwarding implements ForwardingTransport {
     if (attached === undefined) return this.scheduler.atTurnEnd("evaluate", () => done({ kind: "notSent" }));
     const { receiver, unanswered } = attached;
     const answer = (outcome: ForwardAnswer): void => {
-      if (!unanswered.delete(answer)) return;
+      if (!unanswered.has(answer)) return;
+      if (!isEarly(outcome)) unanswered.delete(answer);
       this.scheduler.atTurnEnd("evaluate", () => done(outcome));
     };
     unanswered.add(answer);

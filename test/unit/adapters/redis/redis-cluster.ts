@@ -30,6 +30,7 @@ import { fixedLevel } from "../../../support/fixed-level";
 import { TestScheduler } from "../../kv/kv-node";
 import { ELECTION_MS, HostCluster, TICK_MS } from "../../raft/host/host-cluster";
 import type { HostNode } from "../../raft/host/host-node";
+import type { Connection } from "../../../../src/adapters/redis/connection/connection";
 import { TestSocket } from "./connection-node";
 import { InProcessForwarding } from "./in-process-forwarding";
 import { serverOnDatabase } from "./server-on-database";
@@ -53,6 +54,12 @@ export class ClusterClient {
 
   send(...words: readonly (ByteString | number)[]): void {
     this.handler.chunk(encodeCommand(words.map(String)));
+  }
+
+  /** All further requests go to a stand-in, as those of a client whose requests overlap do. */
+  withStandIn(): this {
+    (this.handler as Connection).standInRequests = Infinity;
+    return this;
   }
 
   /** Sends several commands in one chunk. */

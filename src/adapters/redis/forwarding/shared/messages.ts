@@ -1,34 +1,60 @@
 // The bytes of shared requests and their answers. "Formats" in adapters/redis/README.md describes them.
-import { getU32, putU32 } from "../../../../base/index";
-import type { ReplyWriter } from "../../../../resp/index";
+import { copyBytes, getU32, putU32 } from "../../../../base/index";
 
 export const SHARED_SERVICE = "shared";
-/** The first byte of a request. Its commands follow, and then the context of each. */
+/** The first byte of a request. The commands of its runs follow, and then the context of each run. */
 export const FORMAT = 2;
-/** The format of level 5 has no contexts. All its commands have the request's ticket, database and protocol. */
+/** The format of level 5 has no contexts. Each run is one command, with the request's ticket, database and protocol. */
 export const UNIFORM_FORMAT = 1;
-/** A context is the position of the command's ticket, its database and its protocol. */
-export const CONTEXT_BYTES = 3;
+/** A context is the number of the run's ticket, its database, its protocol, and the number of its commands. */
+export const CONTEXT_BYTES = 5;
+/** In place of the number of a ticket: the run only reads. */
+export const NO_TICKET = 0;
 /** A position is one byte. */
-export const MAX_COMMANDS = 256;
+export const MAX_RUNS = 256;
 export const RECORD_HEAD_BYTES = 5;
 
-const EMPTY_HEAD = Buffer.alloc(RECORD_HEAD_BYTES);
+/** Bytes that are collected for one message. */
+export class Message {
+  bytes = Buffer.allocUnsafe(0);
+  length = 0;
 
-/** Begins the record of a reply, and returns its offset. */
-export function beginRecord(writer: ReplyWriter): number {
-  writer.bytesFrom(EMPTY_HEAD, 0, RECORD_HEAD_BYTES);
-  return writer.length - RECORD_HEAD_BYTES;
+  /** Appends room for `count` bytes, and returns its offset. */
+  extend(count: number): number {
+    const { bytes, length } = this;
+    this.length += count;
+    if (this.length > bytes.length) {
+      this.bytes = Buffer.allocUnsafe(Math.max(1024, 2 * this.length));
+      if (length > 0) bytes.copy(this.bytes, 0, 0, length);
+    }
+    return length;
+  }
+
+  append(source: Buffer, start: number, end: number): void {
+    const at = this.extend(end - start);
+    copyBytes(source, start, end - start, this.bytes, at);
+  }
+
+  /** Appends a reply for the run at `position`: the first `length` bytes of `source`. */
+  appendRecord(position: number, source: Buffer, length: number): void {
+    const at = this.extend(RECORD_HEAD_BYTES + length);
+    this.bytes[at] = position;
+    putU32(this.bytes, at + 1, length);
+    copyBytes(source, 0, length, this.bytes, at + RECORD_HEAD_BYTES);
+  }
+
+  get filled(): Buffer {
+    return this.bytes.subarray(0, this.length);
+  }
 }
 
-/** The reply to the command at `position` is written. */
-export function endRecord({ length, memory }: ReplyWriter, start: number, position: number): void {
-  memory[start] = position;
-  putU32(memory, start + 1, length - start - RECORD_HEAD_BYTES);
-}
-
-/** The end of the record at `start`. That is `start` itself if the command at `position` has none, so it has not run. */
-export function recordEnd(answer: Buffer, start: number, position: number): number {
-  if (start === answer.length || answer[start] !== position) return start;
+export function recordEnd(answer: Buffer, start: number): number {
   return start + RECORD_HEAD_BYTES + getU32(answer, start + 1);
+}
+
+/** The end of the records from `start` on that belong to the run at `position`. That is `start` itself if nothing of it has run. */
+export function runEnd(answer: Buffer, start: number, position: number): number {
+  let end = start;
+  while (end < answer.length && answer[end] === position) end = recordEnd(answer, end);
+  return end;
 }

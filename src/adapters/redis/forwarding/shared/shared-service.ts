@@ -1,59 +1,30 @@
-// The leader's side of shared requests. It runs each command at once, or declines it. So no client waits for the lock or the disk of another.
+// The leader's side of shared requests: checks their tickets, passes their runs to run-evaluation.ts, and answers.
 //
-// The answer has a record for each command that ran. A command with effects also logs its record as a receipt, in the group of its ticket. So the
-// answer to an inquiry has the same format. It lacks the commands of other tickets, and those without effects, which may run again.
-import { textOf } from "../../../../base/index";
-import type { ByteString } from "../../../../base/index";
-import { MAX_RECEIPT_BYTES } from "../../../../dispatch/index";
+// An answer has a record for each command that ran. Those of the runs that only read leave at once, in an *early answer* if the request
+// also has writes. The others wait for their commits.
 import type {
   ClientName,
   ForwardAnswer,
   ForwardedRequest,
   NodeReceipts,
-  Receipts,
   RequestServer,
-  Sender,
   Ticket,
 } from "../../../../dispatch/index";
 import { whenCommitted } from "../../../../kv/index";
-import type { Evaluator, Placement, Site } from "../../../../kv/index";
+import type { Placement } from "../../../../kv/index";
 import { CommandParser, ParseStatus } from "../../../../resp/index";
 import type { ClientList } from "../../client-list";
-import { refusalOf } from "../../connection/admission";
 import type { Connection } from "../../connection/connection";
-import { ledSitesOf } from "../../connection/led-groups";
-import { ERR_REPLY_LOST } from "../../dispatch-errors";
-import type { Command } from "../../table/context";
 import { isDatabase } from "../../commands/integer-arguments";
-import {
-  CONTEXT_BYTES,
-  FORMAT,
-  MAX_COMMANDS,
-  RECORD_HEAD_BYTES,
-  UNIFORM_FORMAT,
-  beginRecord,
-  endRecord,
-} from "./messages";
-
-/** When an answer has this size, the remaining commands are declined. */
-const ENOUGH_ANSWER_BYTES = 1024 * 1024;
-
-/** The writes of one ticket. */
-interface Writes {
-  readonly site: Site;
-  readonly receipts: Receipts;
-  readonly sender: Sender;
-  readonly id: number;
-  /** The answer waits for this batch. */
-  sequence: number;
-}
+import { CONTEXT_BYTES, FORMAT, MAX_RUNS, NO_TICKET, UNIFORM_FORMAT } from "./messages";
+import type { Message } from "./messages";
+import { RunEvaluation } from "./run-evaluation";
+import type { Writes } from "./run-evaluation";
 
 export class SharedService implements RequestServer {
   /** By the node that sends the commands. */
   private readonly connections = new Map<number, Connection>();
   private parser = new CommandParser();
-  /** They had their leases after the present request had arrived. */
-  private readonly current: Evaluator[] = [];
 
   constructor(
     private readonly clients: Pick<ClientList, "sharedStandIn">,
@@ -64,25 +35,16 @@ export class SharedService implements RequestServer {
   serve(request: ForwardedRequest, done: (answer: ForwardAnswer) => void): void {
     const { client, furtherTickets = [], ticket } = request;
     if (!isWellFormed(request)) return done({ kind: "notSent" });
-    if (ticket === undefined) return done(this.runAll(request, undefined));
-    const byTicket = [ticket, ...furtherTickets].map((each) => this.writesOf(client, each));
-    const all = byTicket.filter((writes) => writes !== undefined);
-    if (all.length === 0) return done({ kind: "notSent" });
-    const answer = this.runAll(request, byTicket);
-    if (all.some(({ receipts }) => !receipts.evaluator.available)) return done({ kind: "unknown" });
-    let uncommitted = all.length;
-    const committed = (): void => {
-      if (--uncommitted === 0) done(answer);
-    };
-    const lost = (): void => {
-      if (uncommitted > 0) done({ kind: "unknown" });
-      uncommitted = 0;
-    };
-    for (const {
-      receipts: { evaluator },
-      sequence,
-    } of all)
-      whenCommitted({ source: evaluator, sequence }, evaluator.scheduler, committed, lost);
+    const tickets = ticket === undefined ? [] : [ticket, ...furtherTickets];
+    const byTicket = tickets.map((each) => this.writesOf(client, each));
+    const evaluation = this.evaluationFor(request);
+    this.runAll(request, byTicket, evaluation);
+    if (ticket === undefined) return done(answerOf(evaluation.reads));
+    if (evaluation.hasReads) done({ ...answerOf(evaluation.reads), isEarly: true });
+    const accepted = byTicket.filter((writes) => writes !== undefined);
+    if (accepted.length === 0) return done({ kind: "notSent" });
+    for (const { receipts } of accepted) evaluation.await(receipts.evaluator, 0);
+    answerWhenCommitted(evaluation, done);
   }
 
   /** Undefined if the commands of this ticket must not run. */
@@ -91,132 +53,79 @@ export class SharedService implements RequestServer {
     const site = this.placement.all.find(({ group }) => group === ticket.group);
     if (receipts === undefined || site === undefined) return undefined;
     const sender = receipts.heard(client, ticket, receipts.evaluator.clock.monotonicMs());
-    return receipts.mayRun(sender, ticket)
-      ? { site, receipts, sender, id: ticket.id, sequence: 0 }
-      : undefined;
+    return receipts.mayRun(sender, ticket) ? { site, receipts, sender, id: ticket.id } : undefined;
   }
 
-  /** `byTicket` is undefined for a request of reads. */
   private runAll(
     request: ForwardedRequest,
-    byTicket: readonly (Writes | undefined)[] | undefined,
-  ): ForwardAnswer {
+    byTicket: readonly (Writes | undefined)[],
+    evaluation: RunEvaluation,
+  ): void {
     const { parser } = this;
     const { command: bytes, count } = request;
-    const connection = this.connectionFor(request);
-    const { reply, server } = connection;
+    const { connection } = evaluation;
     const contextsAt = contextsOf(request);
-    this.current.length = 0;
+    const hasContexts = bytes[0] === FORMAT;
     parser.push(bytes, 1, contextsAt);
-    for (let position = 0; position < count && parser.next() === ParseStatus.command; position++) {
+    for (let position = 0; position < count; position++) {
       const at = contextsAt + position * CONTEXT_BYTES;
-      const writes = byTicket?.[bytes[at] ?? 0];
-      connection.database = bytes[at + 1] ?? request.database;
-      reply.protocol = (bytes[at + 2] ?? request.protocol) === 3 ? 3 : 2;
-      if ((byTicket !== undefined && writes === undefined) || !isDatabase(connection.database)) continue;
-      const command = server.table.resolve(parser.args);
-      if (command === undefined || !this.admits(connection, command, writes)) continue;
-      connection.place(command);
-      const sites = connection.spansGroups ? ledSitesOf(connection, command, writes?.site) : undefined;
-      if (sites !== undefined) connection.enter(sites[0]!);
-      else if (connection.spansGroups) continue;
-      if (this.isReady(connection.site, writes)) this.run(connection, command, position, writes, sites);
+      const ticket = hasContexts ? bytes[at]! : Math.min(byTicket.length, 1);
+      const commands = hasContexts ? (bytes[at + 3]! << 8) | bytes[at + 4]! : 1;
+      const writes = ticket === NO_TICKET ? undefined : byTicket[ticket - 1];
+      connection.database = hasContexts ? bytes[at + 1]! : request.database;
+      connection.reply.protocol = (hasContexts ? bytes[at + 2] : request.protocol) === 3 ? 3 : 2;
+      let goesOn = (ticket === NO_TICKET || writes !== undefined) && isDatabase(connection.database);
+      if (goesOn) evaluation.begin(position, writes);
+      // Once a command is declined, so is the rest of its run.
+      for (let left = commands; left > 0 && parser.next() === ParseStatus.command; left--)
+        goesOn &&= evaluation.take();
+      if (connection.transaction.isOpen) connection.transaction.discard();
     }
     // The rest of a damaged request must not join the next one.
     if (parser.pendingBytes > 0 || parser.next() !== ParseStatus.needMore) this.parser = new CommandParser();
-    server.accounting.settle(connection);
-    const records = Buffer.allocUnsafe(reply.length);
-    reply.memory.copy(records, 0, 0, reply.length);
-    reply.discard();
-    return { kind: "answered", reply: records, replies: 1, database: 0 };
+    connection.server.accounting.settle(connection);
+    connection.reply.discard();
   }
 
-  private connectionFor({ client }: ForwardedRequest): Connection {
+  private evaluationFor({ client }: ForwardedRequest): RunEvaluation {
     let connection = this.connections.get(client.node);
     if (connection === undefined)
       this.connections.set(client.node, (connection = this.clients.sharedStandIn(client)));
     connection.args = this.parser.args;
     connection.commandStartedMs = connection.server.clock.monotonicMs();
     connection.execution.evaluation.momentIsRead = false;
-    return connection;
+    return new RunEvaluation(connection);
   }
+}
 
-  private admits(connection: Connection, command: Command, writes: Writes | undefined): boolean {
-    const { args, reply, server, transaction } = connection;
-    if (!command.isShared || command.isRead !== (writes === undefined)) return false;
-    // Only a client's own stand-in tells monitors of its commands, and waits for the end of a pause.
-    if (!server.monitors.isEmpty || server.pause.holds(command, transaction)) return false;
-    return reply.length < ENOUGH_ANSWER_BYTES && refusalOf(connection, command, args) === undefined;
-  }
+function answerWhenCommitted(
+  { awaited, writes }: RunEvaluation,
+  done: (answer: ForwardAnswer) => void,
+): void {
+  if (awaited.some(({ source }) => !source.available)) return done({ kind: "unknown" });
+  let uncommitted = awaited.length;
+  const committed = (): void => {
+    if (--uncommitted === 0) done(answerOf(writes));
+  };
+  const lost = (): void => {
+    if (uncommitted > 0) done({ kind: "unknown" });
+    uncommitted = 0;
+  };
+  for (const batch of awaited) whenCommitted(batch, batch.source.scheduler, committed, lost);
+}
 
-  /** The further groups of a command are checked when they enter its evaluation. */
-  private isReady({ evaluator }: Site, writes: Writes | undefined): boolean {
-    if (evaluator?.available !== true || !this.hasLease(evaluator)) return false;
-    return (
-      writes === undefined ||
-      (evaluator === writes.receipts.evaluator && !evaluator.busy && !evaluator.congested)
-    );
-  }
-
-  private hasLease(evaluator: Evaluator): boolean {
-    if (this.current.includes(evaluator)) return true;
-    if (!evaluator.isCurrent) return false;
-    this.current.push(evaluator);
-    return true;
-  }
-
-  private run(
-    connection: Connection,
-    command: Command,
-    position: number,
-    writes: Writes | undefined,
-    sites: readonly Site[] | undefined,
-  ): void {
-    const { evaluator, reply, server } = connection;
-    const start = beginRecord(reply);
-    if (!connection.execution.evaluation.runAtOnce(command, evaluator, sites)) return reply.rollback(start);
-    const session = evaluator.activeSession;
-    endRecord(reply, start, position);
-    if (writes !== undefined && session.hasWritten && session.fits) {
-      const receipt = {
-        id: writes.id,
-        position,
-        database: 0,
-        reply: loggedRecord(connection, start, position),
-      };
-      writes.receipts.add(writes.sender, receipt);
-    }
-    const sequence = evaluator.finish();
-    if (sequence < 0 || (sequence > 0 && writes === undefined)) return reply.rollback(start);
-    if (writes !== undefined && sequence > writes.sequence) writes.sequence = sequence;
-    server.statistics.commandsTotal++;
-    server.accounting.watcher?.ran(command, connection.args, connection.database);
-    server.accounting.answered(connection, command, start + RECORD_HEAD_BYTES, true);
-    if (evaluator.keyWaits.hasReady) evaluator.keyWaits.serve();
-  }
+function answerOf(records: Message): Extract<ForwardAnswer, { kind: "answered" }> {
+  return { kind: "answered", reply: records.filled, replies: 1, database: 0 };
 }
 
 function isWellFormed(request: ForwardedRequest): boolean {
   const format = request.command[0];
   return (
-    (format === FORMAT || format === UNIFORM_FORMAT) &&
-    request.count <= MAX_COMMANDS &&
-    contextsOf(request) > 0
+    (format === FORMAT || format === UNIFORM_FORMAT) && request.count <= MAX_RUNS && contextsOf(request) > 0
   );
 }
 
 /** The offset at which the commands end. */
 function contextsOf({ command, count }: ForwardedRequest): number {
   return command.length - (command[0] === FORMAT ? count * CONTEXT_BYTES : 0);
-}
-
-/** The last record, or one with an error if that is too long for a receipt. */
-function loggedRecord({ reply }: Connection, start: number, position: number): ByteString {
-  if (reply.length - start <= MAX_RECEIPT_BYTES) return textOf(reply.memory, start, reply.length);
-  const end = beginRecord(reply);
-  reply.error(ERR_REPLY_LOST);
-  endRecord(reply, end, position);
-  const record = textOf(reply.memory, end, reply.length);
-  reply.rollback(end);
-  return record;
 }

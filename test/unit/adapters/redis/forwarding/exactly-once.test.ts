@@ -9,10 +9,12 @@ import type { Intercepted } from "../in-process-forwarding";
 import { RedisCluster, moveSlot, newShardedCluster } from "../redis-cluster";
 import type { ClusterClient } from "../redis-cluster";
 
-function ledBy1(): { cluster: RedisCluster; client: ClusterClient } {
+const INCR = "return redis.call('INCR', KEYS[1])";
+
+function ledBy1(way?: (typeof WAYS)[number]): { cluster: RedisCluster; client: ClusterClient } {
   const cluster = new RedisCluster();
   cluster.lead(1);
-  return { cluster, client: cluster.connect(2) };
+  return { cluster, client: way === "a stand-in" ? cluster.connect(2).withStandIn() : cluster.connect(2) };
 }
 
 /** Keeps back the messages of this direction until the result is called, which returns them. Inquiries pass. */
@@ -66,9 +68,14 @@ const FAILURES: [string, (cluster: RedisCluster) => void][] = [
   ["the client's node takes over", (cluster) => void cluster.lead(2)],
 ];
 
-describe.each(FAILURES)("if answers are lost and %s", (_name, fail) => {
+const WAYS = ["the shared request", "a stand-in"] as const;
+const CASES = FAILURES.flatMap(([name, fail]) => WAYS.map((way) => [way, name, fail] as const));
+
+describe.each(CASES)("if answers of %s are lost and %s", (way, _name, fail) => {
   function replies(...requests: (string | number)[][][]): [Reply[], ClusterClient] {
-    const { cluster, client } = ledBy1();
+    const { cluster, client } = ledBy1(way);
+    // The first call of a script needs a stand-in.
+    cluster.connect(1).call("EVAL", INCR, 1, "other");
     const send = (): void => requests.forEach((commands) => client.sendAll(...commands));
     return [withLostAnswers(cluster, client, send, () => fail(cluster)), client];
   }
@@ -90,8 +97,25 @@ describe.each(FAILURES)("if answers are lost and %s", (_name, fail) => {
     expect([got, client.call("GET", "k")]).toEqual([[0, null, "OK"], "1"]);
   });
 
+  test("neither do those of the same request, and reads after its last write run again", () => {
+    const [got] = replies([
+      ["DEL", "k"],
+      ["GET", "k"],
+      ["SET", "k", 1],
+      ["GET", "k"],
+      ["INCR", "k"],
+      ["GET", "k"],
+    ]);
+    expect(got).toEqual([0, null, "OK", "1", 2, "2"]);
+  });
+
+  test("an EXEC runs once", () => {
+    const [got, client] = replies([["MULTI"], ["INCR", "n"], ["EVAL", INCR, 1, "n"], ["EXEC"]]);
+    expect([got.at(-1), client.call("GET", "n")]).toEqual([[1, 2], "2"]);
+  });
+
   test("a script runs once", () => {
-    const [got, client] = replies([["EVAL", "return redis.call('INCR', KEYS[1])", 1, "n"]]);
+    const [got, client] = replies([["EVAL", INCR, 1, "n"]]);
     expect([got, client.call("GET", "n")]).toEqual([[1], "1"]);
   });
 
@@ -122,16 +146,18 @@ describe.each(FAILURES)("if answers are lost and %s", (_name, fail) => {
   });
 
   test("a script that only publishes does so once", () => {
-    const { cluster, client } = ledBy1();
+    const { cluster, client } = ledBy1(way);
+    const script = "return redis.call('PUBLISH', 'news', 'x')";
+    cluster.connect(1).call("EVAL", script, 0);
     const subscriber = cluster.connect(3);
     subscriber.call("SUBSCRIBE", "news");
-    const send = (): void => client.send("EVAL", "return redis.call('PUBLISH', 'news', 'x')", 0);
+    const send = (): void => client.send("EVAL", script, 0);
     expect(withLostAnswers(cluster, client, send, () => fail(cluster))).toEqual([1]);
     expect(subscriber.taken()).toEqual([["message", "news", "x"]]);
   });
 
   test("a request that arrives after its inquiry does not run", () => {
-    const { cluster, client } = ledBy1();
+    const { cluster, client } = ledBy1(way);
     const held = holding(cluster, "requests");
     client.send("INCR", "n");
     cluster.settle();
@@ -184,7 +210,7 @@ test("a blocked client turns to the next leader although the last one stays sile
 });
 
 test("a request that waits on the leader is cancelled by its inquiry", () => {
-  const { cluster, client } = ledBy1();
+  const { cluster, client } = ledBy1("a stand-in");
   const { evaluator } = cluster.node(1);
   let resume: (() => void) | undefined;
   evaluator.longWrites.run(
@@ -234,18 +260,22 @@ test("a write runs once although its reply is too long to be kept", () => {
   expect(client.call("LRANGE", "l", 0, -1)).toEqual(["second"]);
 });
 
-test("a write behind a long reply waits until the client's node has that reply", () => {
-  const { cluster, client } = ledBy1();
-  const old = "v".repeat(100_000);
-  client.call("SET", "k", old);
-  const send = (): void =>
-    [
+test.each(WAYS)(
+  "through %s, a write behind a long reply waits until the client's node has that reply",
+  (way) => {
+    const { cluster, client } = ledBy1(way);
+    const old = "v".repeat(100_000);
+    client.call("SET", "k", old);
+    const commands = [
       ["GET", "k"],
       ["SET", "k", "new"],
-    ].forEach((words) => client.send(...words));
-  const [read, written] = withLostAnswers(cluster, client, send, () => cluster.lead(3));
-  expect([read === old, written, client.call("GET", "k")]).toEqual([true, "OK", "new"]);
-});
+    ];
+    const send = (): void =>
+      way === "a stand-in" ? commands.forEach((words) => client.send(...words)) : client.sendAll(...commands);
+    const [read, written] = withLostAnswers(cluster, client, send, () => cluster.lead(3));
+    expect([read === old, written, client.call("GET", "k")]).toEqual([true, "OK", "new"]);
+  },
+);
 
 test("a write whose slot has moved is found in the receipts of its first group", () => {
   const cluster = newShardedCluster();

@@ -22,8 +22,8 @@ test("commands that arrive in several turns leave before the first one is answer
   cluster.lead(1);
   const follower = cluster.connect(2);
   const { statistics } = cluster.node(2).forwarder;
-  // From now on, the client is known to pipeline.
-  follower.sendAll(["GET", "key"], ["GET", "key"]);
+  // From now on, its requests are known to overlap.
+  for (let i = 0; i < 2; i++) follower.send("GET", "key");
   later(cluster, follower);
   statistics.answered = 0;
   for (let i = 0; i < 10; i++) follower.send("APPEND", "key", i);
@@ -160,7 +160,7 @@ test("a client that closes its side early still gets all replies", () => {
 test("while a client disconnects, its pipeline disturbs nobody", () => {
   const cluster = new RedisCluster();
   cluster.lead(1);
-  const [leaving, staying] = [cluster.connect(2), cluster.connect(2)];
+  const [leaving, staying] = [cluster.connect(2).withStandIn(), cluster.connect(2).withStandIn()];
   leaving.sendAll(["INCR", "n"], ["PING"]);
   staying.sendAll(["INCR", "m"], ["INCR", "m"]);
   leaving.close();

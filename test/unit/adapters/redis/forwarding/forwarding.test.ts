@@ -183,17 +183,17 @@ describe("transactions", () => {
     };
     follower.call("WATCH", "n");
     // The leader keeps only one stand-in, so this client replaces the one that watches.
-    cluster.connect(3).call("EVAL", "return 0", 0);
+    cluster.connect(3).withStandIn().call("GET", "other");
     expect(cluster.node(1).standIns.count).toBe(1);
     expect(run()).toBe(null);
     expect(run()).toEqual([1]);
     // The watching stand-in is replaced again, and this time a new one runs a command before EXEC.
     follower.call("WATCH", "n");
-    cluster.connect(3).call("EVAL", "return 0", 0);
+    cluster.connect(3).withStandIn().call("GET", "other");
     expect(follower.call("GET", "n")).toBe("1");
     expect(run()).toBe(null);
     follower.call("WATCH", "n");
-    cluster.connect(3).call("EVAL", "return 0", 0);
+    cluster.connect(3).withStandIn().call("GET", "other");
     follower.call("GET", "n");
     follower.call("WATCH", "m");
     expect(run()).toBe(null);
@@ -220,7 +220,7 @@ test("a stand-in is removed when its client disconnects", () => {
   cluster.lead(1);
   const { standIns, server } = cluster.node(1);
   const clients = [cluster.connect(2), cluster.connect(3), cluster.connect(2)];
-  for (const client of clients) client.call("EVAL", "return 0", 0);
+  for (const client of clients) client.call("WATCH", "key");
   expect(standIns.count).toBe(3);
   expect(server.clients.size).toBe(3);
   for (const client of clients) client.close();

@@ -45,7 +45,16 @@ function repliesOf(cluster: RedisCluster, clients: readonly ClusterClient[]): un
 
 const vectors = JSON.parse(readFileSync(join(vectorsFolder(), "shared-requests.json"), "utf8")) as {
   commands: string[][];
-} & Record<"request" | "requestOfFormat2" | "answer" | "answerToInquiry", string>;
+} & Record<
+  | "request"
+  | "requestOfFormat2"
+  | "requestWithRuns"
+  | "answer"
+  | "earlyAnswer"
+  | "answerToRun"
+  | "answerToInquiry",
+  string
+>;
 const VECTOR_REPLIES = ["OK", 0, "v".repeat(300), 1];
 
 function sendEach(cluster: RedisCluster, commands: readonly string[][]): ClusterClient[] {
@@ -114,7 +123,7 @@ test("a request that arrives after its inquiry does not run", () => {
 
 test.each([
   [5, 4],
-  [6, 2],
+  [6, 1],
 ])("at level %i, reads and writes of several databases and protocols need %i requests", (level, count) => {
   const { cluster, messages } = ledByOne(level);
   const [selecting, modern] = [cluster.connect(2), cluster.connect(2)];
@@ -298,8 +307,8 @@ test("the client's node checks the rights of its user", () => {
   expect(kindsOf(messages)).toEqual([SHARED_SERVICE]);
 });
 
-test("pipelines and clusters below level 5 forward as usual", () => {
-  const { cluster, messages } = ledByOne();
+test("pipelines below level 6, and all commands below level 5, go to stand-ins", () => {
+  const { cluster, messages } = ledByOne(5);
   const pipelining = cluster.connect(2);
   pipelining.sendAll(["GET", "key"], ["GET", "key"]);
   expect(repliesOf(cluster, [pipelining])).toEqual(["value", "value"]);
@@ -307,6 +316,89 @@ test("pipelines and clusters below level 5 forward as usual", () => {
   const older = ledByOne(4);
   expect(older.cluster.connect(2).call("GET", "key")).toBe("value");
   expect(kindsOf(older.messages)).toEqual(["usual"]);
+});
+
+describe("runs", () => {
+  const COUNT = "return redis.call('INCR', KEYS[1])";
+
+  test("a read and a pipeline share a request, and the read waits for no commit", () => {
+    const { cluster, messages } = ledByOne();
+    const { timing } = cluster.node(1).evaluator.batches;
+    const slow = jest.spyOn(timing, "holdsBack").mockReturnValue(true);
+    const [reader] = ask(cluster, ["absent"]);
+    const writer = cluster.connect(2);
+    writer.sendAll(...vectors.commands);
+    expect(repliesOf(cluster, [reader!, writer])).toEqual([null]);
+    slow.mockRestore();
+    timing.schedule();
+    expect(repliesOf(cluster, [writer])).toEqual(VECTOR_REPLIES);
+    expect(messages[0]!.request.command.toString("hex")).toBe(vectors.requestWithRuns);
+    expect(messages.slice(1).map(({ answer }) => answer)).toMatchObject([
+      { reply: Buffer.from(vectors.earlyAnswer, "hex"), isEarly: true },
+      { reply: Buffer.from(vectors.answerToRun, "hex") },
+    ]);
+    expect(cluster.node(2).forwarder.statistics.answered).toBe(2);
+  });
+
+  test("if both answers are lost, the read runs again and the write does not", () => {
+    const { cluster } = ledByOne();
+    const messages = holdBack(cluster, "answers");
+    const clients = sendEach(cluster, [
+      ["GET", "key"],
+      ["INCR", "counter"],
+    ]);
+    expect(repliesOf(cluster, clients)).toEqual([]);
+    messages[0]!.lose();
+    expect(repliesOf(cluster, clients)).toEqual(["value", 1]);
+  });
+
+  test("a pipeline, a script and an EXEC share a request, and need no stand-in", () => {
+    const { cluster, leader, messages } = ledByOne();
+    leader.call("EVAL", COUNT, 1, "n");
+    const clients = [cluster.connect(2), cluster.connect(2), cluster.connect(2)] as const;
+    clients[0].sendAll(["INCR", "n"], ["GET", "n"], ["INCR", "key"], ["INCR", "n"]);
+    clients[1].send("EVAL", COUNT, 1, "n");
+    clients[2].sendAll(["MULTI"], ["INCR", "n"], ["EVAL", COUNT, 1, "n"], ["EXEC"]);
+    const error: unknown = expect.stringMatching(/^ERR/);
+    expect(repliesOf(cluster, clients)).toEqual([2, "2", error, 3, 4, "OK", "QUEUED", "QUEUED", [5, 6]]);
+    expect([kindsOf(messages), cluster.node(1).standIns.count]).toEqual([[SHARED_SERVICE], 0]);
+  });
+
+  test("a declined command takes the rest of its run to a stand-in, and no other run", () => {
+    const { cluster, leader, messages } = ledByOne();
+    leader.call("SET", "long", "v".repeat(2_000_000));
+    const [declined, other] = [cluster.connect(2), cluster.connect(2)];
+    declined.sendAll(["INCR", "n"], ["BITCOUNT", "long"], ["INCR", "n"]);
+    other.sendAll(["MULTI"], ["INCR", "n"], ["EXEC"]);
+    expect(repliesOf(cluster, [declined, other])).toEqual([1, 10_000_000, 3, "OK", "QUEUED", [2]]);
+    expect(kindsOf(messages)).toEqual([SHARED_SERVICE, "usual"]);
+  });
+
+  test("a declined EXEC leaves nothing queued for the next run", () => {
+    const { cluster, leader } = ledByOne();
+    leader.call("SET", "long", "v".repeat(2_000_000));
+    const [declined, other] = [cluster.connect(2), cluster.connect(2)];
+    declined.sendAll(["MULTI"], ["INCR", "n"], ["BITCOUNT", "long"], ["EXEC"]);
+    other.send("INCR", "n");
+    expect(repliesOf(cluster, [declined, other]).slice(3)).toEqual([[2, 10_000_000], 1]);
+  });
+
+  test("the first call of a script goes to a stand-in, which waits until all nodes know the script", () => {
+    const { cluster, messages } = ledByOne();
+    expect([1, 2].map(() => cluster.connect(2).call("EVAL", COUNT, 1, "n"))).toEqual([1, 2]);
+    expect(kindsOf(messages)).toEqual([SHARED_SERVICE, "usual", SHARED_SERVICE]);
+  });
+
+  test("the rights of a user still limit its scripts", () => {
+    const { cluster, leader, messages } = ledByOne();
+    const script = "return redis.call('GET', 'key')";
+    leader.call("EVAL", script, 0);
+    leader.call("ACL", "SETUSER", "ann", "on", ">secret", "~own", "+@all");
+    const ann = cluster.connect(2);
+    ann.call("AUTH", "ann", "secret");
+    expect(ann.call("EVAL", script, 0)).toMatch(/can't access|No permissions/);
+    expect(kindsOf(messages)).toEqual(["usual"]);
+  });
 });
 
 describe("a quiet connection", () => {
@@ -327,7 +419,11 @@ describe("a quiet connection", () => {
       expect.stringMatching(/^ERR/),
     ]);
     expect(push).not.toHaveBeenCalled();
-    expect(connection).toMatchObject({ lastCommand: "incr", isBusy: false, replies: { answeredCount: 0 } });
+    expect([connection.lastCommand, connection.isBusy, connection.replies.answeredCount]).toEqual([
+      "incr",
+      false,
+      1,
+    ]);
     expect(server.table.byFullName("incr")).toMatchObject({ callsTotal: 2, failedTotal: 1 });
     expect(server.statistics.commandsTotal).toBe(3);
   });

@@ -1,10 +1,11 @@
 // A client's node forwards to another node that leads several groups.
 import { SHARED_SERVICE } from "../../../../../src/adapters/redis/forwarding/shared/messages";
+import type { Script } from "../../../../../src/adapters/redis/scripting/script-engine";
 import { Level, slotOfString } from "../../../../../src/base/index";
 import { ELECTION_MS, TICK_MS } from "../../../raft/host/host-cluster";
 import type { Intercepted } from "../in-process-forwarding";
 import { gatherLeaders, moveSlot, newShardedCluster } from "../redis-cluster";
-import type { RedisCluster } from "../redis-cluster";
+import type { ClusterClient, RedisCluster } from "../redis-cluster";
 import type { Words } from "../several-groups/spanning-cases";
 
 const KEYS = [0, 1, 2].map((rest) =>
@@ -83,7 +84,7 @@ test("only the stand-ins of clients with state outlast a silence", () => {
   const { cluster } = ledByOne();
   const { server, standIns } = cluster.node(1);
   const [pipelining, watching, waiting] = [cluster.connect(2), cluster.connect(2), cluster.connect(2)];
-  pipelining.sendAll(["SET", A, 1], ["GET", A]);
+  pipelining.withStandIn().sendAll(["SET", A, 1], ["GET", A]);
   watching.call("WATCH", "watched");
   waiting.send("BLPOP", "queue", 0);
   cluster.pass(2 * TICK_MS);
@@ -127,13 +128,24 @@ const WHOLE: readonly [string, Words[], unknown[], unknown[]][] = [
   ],
 ];
 
-describe.each(WHOLE)("%s over several groups", (_, commands, replies, values) => {
+/** Returns a client of node 2. All nodes know the script, so its first call does not need a stand-in. */
+function connect(cluster: RedisCluster, way: (typeof WAYS)[number]): ClusterClient {
+  for (const { server } of cluster.nodes.values())
+    server.scripts.remember(server.scripts.scriptOf(COUNT_BOTH) as Script);
+  return way === "a stand-in" ? cluster.connect(2).withStandIn() : cluster.connect(2);
+}
+
+const WAYS = ["the shared request", "a stand-in"] as const;
+const CASES = WHOLE.flatMap(([name, ...rest]) => WAYS.map((way) => [name, way, ...rest] as const));
+
+describe.each(CASES)("%s over several groups, through %s", (_, way, commands, replies, values) => {
   test("travels in one request, and needs no transaction", () => {
     const { cluster, requests } = ledByOne();
-    const client = cluster.connect(2);
+    const client = connect(cluster, way);
     client.sendAll(...commands);
     cluster.pass(2 * TICK_MS);
     expect([client.taken(), requests.length]).toEqual([replies, 1]);
+    expect(cluster.node(1).standIns.count).toBe(way === "a stand-in" ? 1 : 0);
     expect(client.call("MGET", ...KEYS)).toEqual(values);
     for (const { server } of cluster.nodes.values()) expect(server.coordinator!.statistics.committed).toBe(0);
   });
@@ -145,7 +157,7 @@ describe.each(WHOLE)("%s over several groups", (_, commands, replies, values) =>
     ["answer", "leader"],
   ] as const)("runs once if the %s is lost with its %s", (held, lost) => {
     const { cluster, requests } = ledByOne(held);
-    const client = cluster.connect(2);
+    const client = connect(cluster, way);
     client.sendAll(...commands);
     cluster.pass(2 * TICK_MS);
     if (lost === "leader") cluster.hosts.isolate(1);
@@ -157,7 +169,7 @@ describe.each(WHOLE)("%s over several groups", (_, commands, replies, values) =>
 
   test("runs once if the leaders part while it is on its way", () => {
     const { cluster, requests } = ledByOne("request");
-    const client = cluster.connect(2);
+    const client = connect(cluster, way);
     client.sendAll(...commands);
     cluster.pass(TICK_MS);
     const other = (requests[0]!.request.ticket!.group % 3) + 1;
@@ -170,7 +182,7 @@ describe.each(WHOLE)("%s over several groups", (_, commands, replies, values) =>
 
   test("has the same replies below level 6", () => {
     const { cluster } = ledByOne(undefined, 5);
-    const client = cluster.connect(2);
+    const client = connect(cluster, way);
     client.sendAll(...commands);
     cluster.pass(ELECTION_MS);
     expect(client.taken()).toEqual(replies);
@@ -202,7 +214,7 @@ test("a long write in a pipeline gets a ticket for its own group", () => {
     clock.monotonic += 0.05;
     return clock.monotonic;
   };
-  const client = cluster.connect(2);
+  const client = cluster.connect(2).withStandIn();
   client.sendAll(
     ["SET", A, 1],
     ["INCR", B],
@@ -213,16 +225,45 @@ test("a long write in a pipeline gets a ticket for its own group", () => {
   expect(requests.map(({ request }) => request.ticket!.group)).toEqual([1, 3]);
 });
 
-test("a receipt does not outlive the uncommitted value that an earlier read has seen in another group", () => {
-  const { cluster, requests } = ledByOne("request");
-  const client = cluster.connect(2);
-  client.sendAll(["INCR", A], ["GET", B], ["INCR", A]);
-  cluster.pass(TICK_MS);
-  const [host, guest] = cluster.node(1).evaluators;
-  cluster.connect(1).send("SET", B, "uncommitted");
-  requests[0]!.pass();
-  expect(host!.overlay.open.round).toBeDefined();
-  expect(host!.overlay.open.round).toBe(guest!.overlay.open.round);
-  cluster.pass(2 * TICK_MS);
-  expect(client.taken()).toEqual([1, "uncommitted", 2]);
-});
+test.each(WAYS)(
+  "through %s, a receipt does not outlive the uncommitted value that a read has seen in another group",
+  (way) => {
+    const { cluster, requests } = ledByOne("request");
+    const client = connect(cluster, way);
+    client.sendAll(["INCR", A], ["GET", B], ["INCR", A]);
+    cluster.pass(TICK_MS);
+    const [host, guest] = cluster.node(1).evaluators;
+    cluster.connect(1).send("SET", B, "uncommitted");
+    requests[0]!.pass();
+    expect(host!.overlay.open.round).toBeDefined();
+    expect(host!.overlay.open.round).toBe(guest!.overlay.open.round);
+    cluster.pass(2 * TICK_MS);
+    expect(client.taken()).toEqual([1, "uncommitted", 2]);
+  },
+);
+
+test.each(["this node", ...WAYS] as const)(
+  "through %s, a pipelined read does not overtake the write before it",
+  (way) => {
+    const { cluster, requests } = ledByOne("request");
+    const [first, second] = [
+      way === "this node" ? cluster.connect(1) : connect(cluster, way),
+      cluster.connect(1),
+    ];
+    // Group 1 commits nothing for a while.
+    const { timing } = cluster.node(1).evaluator.batches;
+    const slow = jest.spyOn(timing, "holdsBack").mockReturnValue(true);
+    first.sendAll(["SET", A, 1], ["GET", B]);
+    cluster.pass(TICK_MS);
+    requests[0]?.pass();
+    cluster.pass(TICK_MS);
+    second.send("SET", B, 1);
+    cluster.pass(2 * TICK_MS);
+    // With its OK, the second client could now miss A, although the first one has missed B.
+    expect(second.taken()).toEqual([]);
+    slow.mockRestore();
+    timing.schedule();
+    cluster.pass(2 * TICK_MS);
+    expect([first.taken(), second.taken(), second.call("GET", A)]).toEqual([["OK", null], ["OK"], "1"]);
+  },
+);

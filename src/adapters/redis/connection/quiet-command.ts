@@ -1,35 +1,32 @@
-// Sends a command of one connection in a shared request (forwarding/shared/). Later commands of the client must wait for it, because it may be
-// declined and run again. So this is only for clients that wait for each reply anyway.
+// A short way into the shared request (forwarding/shared/), for clients that wait for each reply.
 //
 // A connection is *quiet* while it has nothing else to do. Then the bytes go straight from its socket into the request, and from the answer to its
-// socket. They pass by its parser, execution and reply stream, which are rarely in the processor's cache (perf-reports/replication.md).
+// socket. They pass by its parser, execution and reply stream, which are rarely in the processor's cache (perf-reports/replication.md). Later
+// commands of the client wait for this one, because it may be declined and run again.
 //
-//   chunk ── quiet, and one command for another node ──┐            ┌── quiet ──────────────▶ socket
-//     └─▶ parser ─▶ intake ─▶ execution ─▶ forwarding ─┴─▶ request ─┼── otherwise ──────────▶ reply stream
-//                                                                   └── it has not run ─────▶ parser
-import { Level, slotOf } from "../../../base/index";
+//   chunk ── quiet, and one command for another node ──▶ request ─┬── still quiet ─────▶ socket
+//                                                                 ├── otherwise ───────▶ reply stream
+//                                                                 └── it has not run ──▶ parser
+import { slotOf } from "../../../base/index";
 import type { Site } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
 import { ERR_LEADER_LOST, ERR_NOT_PROPOSED } from "../dispatch-errors";
-import { encodeArguments } from "../forwarding/command-forwarder";
-import type { SharedRequests, Sharer } from "../forwarding/shared/shared-requests";
+import { RECORD_HEAD_BYTES } from "../forwarding/shared/messages";
+import { MAX_RUN_BYTES, STAND_IN_REQUESTS, isSharedAt } from "../forwarding/shared/run-sharer";
+import type { Sharer } from "../forwarding/shared/shared-request";
+import type { SharedRequests } from "../forwarding/shared/shared-requests";
 import type { Command } from "../table/context";
 import { refusalOf } from "./admission";
 import { countArrival, sitesOf } from "./command-site";
 import type { ExecutingClient } from "./executing-client";
 
-/** After a command that was declined or had others behind it, this many are forwarded as usual. */
-const USUAL_COMMANDS = 32;
-/** A longer command would delay those of other clients, and gains little. A longer reply has to meet the client's output limits. */
-const MAX_BYTES = 20 * 1024;
-
-export class SharedCommand implements Sharer {
+export class QuietCommand implements Sharer {
   /** The command that is under way. */
   command: Command | undefined = undefined;
   database = 0;
   protocol: 2 | 3 = 2;
+  readonly commandCount = 1;
   private isQuiet = false;
-  private usualCommands = 0;
 
   constructor(
     private readonly connection: ExecutingClient,
@@ -41,44 +38,25 @@ export class SharedCommand implements Sharer {
     const { connection } = this;
     this.database = connection.database;
     this.protocol = connection.protocol;
-    this.isQuiet = this.usualCommands === 0 && connection.isQuiet && this.isPossible;
+    this.isQuiet = connection.isQuiet && this.isPossible;
   }
 
   /** A shared request says nothing about its clients. This node checks their rights. */
   private get isPossible(): boolean {
-    const { author, replies, server, trace, tracking } = this.connection;
+    const { author, replies, standInRequests, trace, tracking } = this.connection;
     if (tracking !== undefined || trace !== undefined || author !== undefined) return false;
-    return replies.isUngated && server.level.current >= Level.sharedRequests;
-  }
-
-  /** Sends the present command to node `to`. Returns false if it must be forwarded as usual. */
-  run(command: Command, to: number, startedMs: number): boolean {
-    const { args, hasCommandsAhead, placement, site } = this.connection;
-    if (hasCommandsAhead) this.usualCommands = USUAL_COMMANDS;
-    if (this.usualCommands > 0) {
-      this.usualCommands--;
-      return false;
-    }
-    if (args.end(args.count - 1) - args.start(0) > MAX_BYTES || !this.isPossible) return false;
-    if (!this.isAccepted(command)) return false;
-    this.review();
-    this.command = command;
-    const bytes = encodeArguments(args);
-    // A connection keeps its site while there is only one group.
-    const written = command.isRead ? undefined : (placement.only ?? site);
-    this.requests.join(this, to, written, startedMs).add(bytes, 0, bytes.length);
-    return true;
+    return replies.isUngated && standInRequests === 0;
   }
 
   /** Sends a chunk as it is. Returns false if the connection must parse it. */
   takes(bytes: Buffer, start: number, end: number, nowMs: number): boolean {
-    if (!this.isQuiet || this.command !== undefined || end - start > MAX_BYTES) return false;
+    if (!this.isQuiet || this.command !== undefined || end - start > MAX_RUN_BYTES) return false;
     const { connection, requests } = this;
     const { server } = connection;
     const args = requests.onlyCommandIn(bytes, start, end);
     const command = args && server.table.resolve(args);
-    if (args === undefined || args.count < 2 || command?.isShared !== true) return false;
-    if (!this.isAccepted(command)) return false;
+    if (args === undefined || args.count < 2 || command?.hasFixedKeys !== true) return false;
+    if (!isSharedAt(requests.nodes.level, command)) return false;
     const site = this.siteOf(args);
     const to = requests.nodes.targetOf(site.leader);
     if (to === undefined || server.settings.clusterMode || server.pause.isActive) return false;
@@ -94,13 +72,9 @@ export class SharedCommand implements Sharer {
     countArrival(connection, command, isSpanning ? 0 : site.group);
     connection.lastCommand = command.name;
     this.command = command;
-    requests.join(this, to, command.isRead ? undefined : site, nowMs).add(bytes, start, end);
+    const written = command.isRead ? undefined : site;
+    requests.requestFor(to, written, this, nowMs).add(this, written, bytes, start, end);
     return true;
-  }
-
-  /** Older leaders decline commands of several keys. */
-  private isAccepted(command: Command): boolean {
-    return command.hasOneKey || this.requests.nodes.level >= Level.sharedByGroups;
   }
 
   /** The group of the first key. */
@@ -109,8 +83,10 @@ export class SharedCommand implements Sharer {
     return placement.only ?? placement.siteOf(slotOf(args.buffer, args.start(1), args.end(1)));
   }
 
-  replied(answer: Buffer, start: number, end: number, elapsedUs: number): void {
-    if (this.isQuiet && !this.connection.isClosing && end - start <= MAX_BYTES)
+  replied(answer: Buffer, recordAt: number, end: number, elapsedUs: number): void {
+    const start = recordAt + RECORD_HEAD_BYTES;
+    // A long reply has to meet the client's output limits.
+    if (this.isQuiet && !this.connection.isClosing && end - start <= MAX_RUN_BYTES)
       this.replyToSocket(answer, start, end, elapsedUs);
     else this.replyToStream(answer.subarray(start, end), elapsedUs);
   }
@@ -123,7 +99,7 @@ export class SharedCommand implements Sharer {
     const { connection } = this;
     if (connection.isClosing) return this.replyToStream(ERR_NOT_PROPOSED, elapsedUs);
     this.command = undefined;
-    this.usualCommands = USUAL_COMMANDS;
+    connection.standInRequests = STAND_IN_REQUESTS;
     connection.server.statistics.commandsTotal--;
     connection.runCommand(() => connection.repeat(command));
   }
@@ -148,7 +124,7 @@ export class SharedCommand implements Sharer {
     const command = this.command!;
     this.command = undefined;
     if (connection.isClosed) return;
-    if (connection.hasCommandsAhead) this.usualCommands = USUAL_COMMANDS;
+    if (connection.hasCommandsAhead) connection.standInRequests = STAND_IN_REQUESTS;
     connection.runCommand(() => {
       if (typeof its === "string") reply.error(its);
       else reply.bytesFrom(its, 0, its.length);
