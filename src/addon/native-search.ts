@@ -43,6 +43,16 @@ export interface NativeDatabase {
     scoring: Float64Array,
     candidates: Float64Array | undefined,
   ): Float64Array;
+  /**
+   * The same for the `wanted` highest scores and their ties, followed by the number of all matches. `longest` is the place of the token
+   * with the most documents.
+   */
+  bestMatches(
+    tokens: readonly ByteString[],
+    scoring: Float64Array,
+    longest: number,
+    wanted: number,
+  ): Float64Array;
   /** 1 for each document in which one token of each group stands with at most `slop` other words between them. */
   areClose(
     groups: readonly (readonly ByteString[])[],

@@ -47,8 +47,9 @@ export class ShardCatalog {
 
   /** On the leader of group 1: whether the copy shows every change, also those that are not committed yet. */
   get isCurrent(): boolean {
-    const { storage, group } = this.options;
-    const head = storage.get(group, HEAD_KEY, "anywhere");
+    const { storage, group, evaluator } = this.options;
+    const isRead = evaluator.committedIndex === this.readAtIndex;
+    const head = isRead ? null : storage.get(group, HEAD_KEY, "anywhere");
     const stored = typeof head === "string" ? versionOf(head) : 0;
     return Math.max(stored, this.writer.evaluatedVersion) <= this.routes.catalog.version;
   }

@@ -111,8 +111,9 @@ export class Words {
   /** Calls the function of each option, until the words end or `last` comes. Refuses any other word by its name. */
   options(tables: OptionTable | readonly OptionTable[], last?: string): void {
     const all = Array.isArray(tables) ? (tables as readonly OptionTable[]) : [tables as OptionTable];
-    while (!this.isOver && this.keyword !== last) {
+    while (!this.isOver) {
       const { keyword } = this;
+      if (keyword === last) return;
       const word = this.next(keyword);
       const table = all.find((each) => Object.hasOwn(each, keyword));
       if (table === undefined) throw refusal(`Unknown or unsupported argument ${shown(word)}`);

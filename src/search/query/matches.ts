@@ -6,6 +6,11 @@ export interface Matches {
   readonly scores: Float64Array;
 }
 
+/** The matches with the highest scores, and the number of all. */
+export interface BestMatches extends Matches {
+  readonly total: number;
+}
+
 export function scored(ids: Float64Array, score = 0): Matches {
   const scores = new Float64Array(ids.length);
   return { ids, scores: score === 0 ? scores : scores.fill(score) };

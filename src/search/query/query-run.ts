@@ -9,7 +9,7 @@ import type { ProfileNode, Profiler } from "../results/profile";
 import type { IndexReader } from "../store/index-reader";
 import { ConditionSearch } from "./condition-search";
 import { among, scaled, scored } from "./matches";
-import type { Matches } from "./matches";
+import type { BestMatches, Matches } from "./matches";
 import { TermSearch } from "./term-search";
 import { VectorSearch } from "./vector-search";
 import type { Guard } from "./vector-search";
@@ -72,11 +72,12 @@ export class QueryRun {
         ? undefined
         : plainRun(store, visibility, guard).matches.ids;
     this.shown = shown;
-    const searches = { store, terms: this.terms, vectors: this.vectors, check };
+    const { terms, vectors } = this;
     const rarity =
       shown &&
-      ((condition: Condition): number => new ConditionSearch(searches).find(condition, shown).ids.length);
-    this.conditions = new ConditionSearch({ ...searches, profiler, rarity });
+      ((condition: Condition): number =>
+        new ConditionSearch({ store, terms, vectors, check }).find(condition, shown).ids.length);
+    this.conditions = new ConditionSearch({ store, terms, vectors, check, profiler, rarity });
     if (profiler !== undefined || query.nearest !== undefined) this.found = this.findAll();
   }
 
@@ -128,6 +129,15 @@ export class QueryRun {
     const counts = termsOf(this.query.condition).map((term) => this.terms.estimate(term));
     const sumUpTo = (most: number): number => counts.reduce((sum, count) => sum + Math.min(count, most), 0);
     return sumUpTo(Infinity) > postings && sumUpTo(POSTINGS_PER_CANDIDATE * this.estimate) > postings;
+  }
+
+  /** The `wanted` best matches and their ties, if they can be found without a list of all matches. */
+  best(wanted: number): BestMatches | undefined {
+    const { condition } = this.query;
+    const { score, scoreField } = this.store.definition;
+    const isPlain =
+      this.found === undefined && this.visible.areAll && scoreField === undefined && score === 1;
+    return isPlain && condition.kind === "term" ? this.terms.best(condition, wanted) : undefined;
   }
 
   /** The matches among these documents, whose ids are rising. */

@@ -26,13 +26,19 @@ export function bestHits(run: QueryRun, request: SearchRequest): Hits {
   const nearest = query.nearest?.count;
   const wanted = nearest ?? (count === 0 ? 0 : offset + count);
   const isCounted = !skipsCount || wanted === 0 || wanted > MAX_HITS;
-  if (isCounted && Math.min(run.count, wanted) > MAX_HITS)
+  const best = sort === undefined && wanted > 0 && wanted <= MAX_HITS ? run.best(wanted) : undefined;
+  if (isCounted && Math.min(best?.total ?? run.count, wanted) > MAX_HITS)
     throw refusal(
       `FT.SEARCH reaches only the first ${MAX_HITS} results. Use FT.AGGREGATE WITHCURSOR for more`,
     );
-  const hits = wanted === 0 ? [] : firstHits(run, request, field, wanted);
+  const hits =
+    best !== undefined
+      ? firstOfBest(run, request, best, wanted)
+      : wanted === 0
+        ? []
+        : firstHits(run, request, field, wanted);
   return {
-    total: run.knownCount ?? hits.length,
+    total: best?.total ?? run.knownCount ?? hits.length,
     hits,
     distances: query.distances,
     nearest,
@@ -41,7 +47,7 @@ export function bestHits(run: QueryRun, request: SearchRequest): Hits {
 }
 
 function firstHits(run: QueryRun, request: SearchRequest, field: Field | undefined, wanted: number): Hit[] {
-  const { store, query, check } = run;
+  const { store, query } = run;
   const { sort } = request;
   const hitsOf = (matches: Matches): Hit[] => hitsFor(run, matches, sort?.name ?? "", field);
   if (query.nearest !== undefined) return firstMatches(run, undefined, wanted, hitsOf, byDistance);
@@ -56,11 +62,16 @@ function firstHits(run: QueryRun, request: SearchRequest, field: Field | undefin
   if (run.isEverything && store.definition.scoreField === undefined)
     return firstMatches(run, keyWalk(store), wanted, hitsOf, order);
   if (run.count <= wanted) return firstMatches(run, undefined, wanted, hitsOf, order);
+  return firstOfBest(run, request, atLeast(run.matches, highest(run.matches.scores, wanted)), wanted);
+}
 
-  // Many matches may have the score of the last wanted one, as all do for a tag. The first of these are found in the order of the keys.
-  const lowest = highest(run.matches.scores, wanted);
-  const best = atLeast(run.matches, lowest);
+/** Many matches may have the score of the last wanted one, as all do for a tag. The first of these are found in the order of the keys. */
+function firstOfBest(run: QueryRun, request: SearchRequest, best: Matches, wanted: number): Hit[] {
+  const { store, check } = run;
+  const hitsOf = (matches: Matches): Hit[] => hitsFor(run, matches, "", undefined);
+  const order = orderOf(request);
   if (best.ids.length <= 2 * wanted) return firstOf(hitsOf(best), wanted, order);
+  const lowest = highest(best.scores, wanted);
   const better = hitsOf(filtered(best, (_, at) => best.scores[at]! > lowest)).sort(order);
   const matches = better.length === 0 ? best : filtered(best, (_, at) => best.scores[at] === lowest);
   const ties = {

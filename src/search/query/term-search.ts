@@ -10,7 +10,7 @@ import { NO_SCORING } from "../store/index-reader";
 import type { IndexReader } from "../store/index-reader";
 import { TokenKind, tokenOf, wordOf } from "../store/tokens";
 import { NO_MATCHES } from "./matches";
-import type { Matches } from "./matches";
+import type { BestMatches, Matches } from "./matches";
 
 /** The usual parameters of Okapi BM25. */
 const [K1, B] = [1.2, 0.75];
@@ -29,6 +29,7 @@ interface Lookup {
 
 /** The word as it is written, the words of its stem and those of its sound count as separate terms. So the first ranks highest. */
 const Variant = { written: 1, stemmed: 2, sounding: 4 } as const;
+const VARIANTS = Object.values(Variant);
 
 /** The documents among the candidates that have one of these tokens. */
 export function tokenMatches(
@@ -88,6 +89,24 @@ export class TermSearch {
     return {
       ids: found.ids,
       scores: store.columnOf("peak", found.ids).map((peak, at) => found.scores[at]! / peak),
+    };
+  }
+
+  /** The `wanted` best matches and their ties. undefined if the postings alone do not give the scores. */
+  best(term: Term, wanted: number): BestMatches | undefined {
+    const { scorer, store } = this;
+    if (scorer === undefined || scorer === "TFIDF" || scorer === "DOCSCORE") return undefined;
+    const lookups = this.lookupsOf(term);
+    if (term.fields[0]?.type !== "TEXT" || lookups.length === 0) return undefined;
+    let longest = 0;
+    for (let at = 1; at < lookups.length; at++)
+      if (lookups[at]!.documents > lookups[longest]!.documents) longest = at;
+    const found = store.database.bestMatches(this.tokensOf(term), this.scoringOf(lookups), longest, wanted);
+    const count = found.length >> 1;
+    return {
+      ids: found.subarray(0, count),
+      scores: found.subarray(count, 2 * count),
+      total: found[2 * count]!,
     };
   }
 
@@ -162,9 +181,7 @@ export class TermSearch {
   private scoringOf(lookups: readonly Lookup[]): Float64Array {
     const { scorer, store } = this;
     const { documents, words } = store.state;
-    const variants = Object.values(Variant).filter((variant) =>
-      lookups.some((each) => each.variants & variant),
-    );
+    const variants = VARIANTS.filter((variant) => lookups.some((each) => each.variants & variant));
     const isOkapi = scorer === "BM25" || scorer === "BM25STD";
     // A word without other forms has the same tokens in all variants.
     const areAlike = lookups.every((each) => each.variants === lookups[0]!.variants);

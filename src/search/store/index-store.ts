@@ -43,6 +43,8 @@ export interface StoreOptions {
   /** The most memory for pages, and for postings that are not written yet. */
   readonly cacheBytes: number;
   readonly unflushedBytes: number;
+  /** Is called after each part of a long document. */
+  readonly dropGarbage?: () => void;
 }
 
 export interface StoreSizes {
@@ -210,7 +212,10 @@ export class IndexStore extends IndexReader implements Tables {
   }
 
   tokensOf(found: readonly Found[], takePart: (tokens: ByteString) => void): Tokens {
-    return new Tokens(this.definition, this.stopwords, this.options.lexicon, found, takePart);
+    return new Tokens(this.definition, this.stopwords, this.options.lexicon, found, (part) => {
+      takePart(part);
+      this.options.dropGarbage?.();
+    });
   }
 
   flushIfFull(): void {

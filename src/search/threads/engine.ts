@@ -32,6 +32,7 @@ import { IndexReader } from "../store/index-reader";
 import type { Snapshot, StoreState } from "../store/index-reader";
 import type { IndexStore, StoreSizes, Update } from "../store/index-store";
 import type { SearchBudget } from "./budget";
+import type { HeapWatch } from "./heap-watch";
 import { OpenStores } from "./open-stores";
 
 /** Names a store within its thread. */
@@ -50,6 +51,8 @@ export interface Timed {
 export interface QueryJob extends Handle, Timed, Visibility {
   readonly synonyms: Synonyms;
   readonly isProfiled?: boolean | undefined;
+  /** On the node's own thread: the open reader of the snapshot. */
+  readonly reader?: IndexReader;
 }
 
 /** A job that may write. */
@@ -111,13 +114,13 @@ export class Engine {
   /** Each ends a snapshot that a spare thread reads. By their handles. */
   private readonly lent = new Map<number, () => void>();
 
-  /** A query may keep the thread for `turnMs`. `checkMemory` throws if it takes too much. */
+  /** A query may keep the thread for `turnMs`. */
   constructor(
     private readonly budget: SearchBudget,
     private readonly turnMs = Infinity,
-    private readonly checkMemory?: () => void,
+    private readonly heap?: Pick<HeapWatch, "check" | "dropGarbage">,
   ) {
-    this.stores = new OpenStores(budget);
+    this.stores = new OpenStores(budget, () => heap?.dropGarbage());
   }
 
   /** `problem` says why files were deleted. */
@@ -298,6 +301,7 @@ export class Engine {
         reader.database.limit(-1);
       }
     };
+    if (job.reader !== undefined) return limited(job.reader, job.timeoutMs);
     if (job.snapshot !== undefined) {
       const reader = IndexReader.of(job.snapshot);
       try {
@@ -336,7 +340,7 @@ export class Engine {
       if (nowMs >= startMs + ms) throw timeout();
       if (nowMs < memoryMs) return;
       memoryMs = nowMs + MEMORY_CHECK_MS;
-      this.checkMemory?.();
+      this.heap?.check();
     };
     return { check, leftMs: () => Math.max(0, startMs + ms - performance.now()) };
   }

@@ -42,6 +42,11 @@ export class HeapWatch {
       throw tooMuchMemory();
   }
 
+  /** Call this within a long job that is no query. */
+  dropGarbage(): void {
+    if (this.measure() > this.liveBytes + GARBAGE_BYTES + this.budget.youngHeapBytes) this.collected();
+  }
+
   /** Call this between jobs. */
   tidy(isIdle: boolean): void {
     const bytes = this.measure();

@@ -17,7 +17,10 @@ export class OpenStores {
   private readonly lexicon = new Lexicon();
   private last: IndexStore | undefined;
 
-  constructor(private readonly budget: SearchBudget) {}
+  constructor(
+    private readonly budget: SearchBudget,
+    private readonly dropGarbage: () => void,
+  ) {}
 
   /** Files that are damaged, or of another format, are deleted. Returns what was wrong with them. */
   open(handle: number, definition: Definition, directory: string | undefined): string | undefined {
@@ -28,6 +31,7 @@ export class OpenStores {
       lexicon: this.lexicon,
       cacheBytes: (cacheBytes - unflushedBytes) * 0.75,
       unflushedBytes,
+      dropGarbage: this.dropGarbage,
     };
     try {
       this.stores.set(handle, new IndexStore(definition, options));

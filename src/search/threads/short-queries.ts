@@ -7,6 +7,7 @@
 import { searchAddon } from "../../addon/index";
 import type { SearchRequest } from "../language/requests";
 import type { Hits } from "../results/hits";
+import { IndexReader } from "../store/index-reader";
 import type { Snapshot } from "../store/index-reader";
 import type { SearchBudget } from "./budget";
 import { Engine, runJob } from "./engine";
@@ -23,8 +24,8 @@ const CHANGING_JOBS: ReadonlySet<JobName> = new Set(["open", "update", "chore", 
 /** A store is borrowed at its second query without a change between them. */
 interface Loan {
   readonly borrow: Borrow;
-  phase: "wanted" | "asked" | "lent" | "used";
-  snapshot: Snapshot | undefined;
+  phase: "wanted" | "asked" | "lent" | "used" | "ended";
+  lent: { readonly snapshot: Snapshot; readonly reader: IndexReader } | undefined;
   /** The number of queries that go to the thread after the next failure, and the number that go there now. */
   pause: number;
   skipped: number;
@@ -38,7 +39,7 @@ export class ShortQueries {
   /** By the handles of the stores, which are unique on a node. */
   private readonly loans = new Map<number, Loan>();
   private spentMs = 0;
-  private countedBytes = 0;
+  private countedBytes: number | undefined;
 
   /** `limitMs` bounds one query. After as much in one turn of the event loop, queries go to their threads, so many clients use all cores. */
   constructor(
@@ -50,15 +51,18 @@ export class ShortQueries {
 
   /** Call this for each job that is sent to a thread. */
   notice(name: JobName, { store }: { readonly store?: number }): void {
-    if (CHANGING_JOBS.has(name)) this.loans.delete(store!);
+    const loan = CHANGING_JOBS.has(name) ? this.loans.get(store!) : undefined;
+    if (loan === undefined) return;
+    giveBack(loan, "ended");
+    this.loans.delete(store!);
   }
 
   /** The store's thread must be idle. undefined if the thread has to run the query. */
   search(job: QueryJob, request: SearchRequest, borrow: Borrow): Hits | undefined {
     const loan = this.loanOf(job.store, borrow);
-    const { snapshot } = loan;
-    if (snapshot === undefined || this.spentMs >= this.limitMs || !mayBeShort(job, snapshot))
-      return undefined;
+    if (loan.lent === undefined || this.spentMs >= this.limitMs) return undefined;
+    const { snapshot, reader } = loan.lent;
+    if (!mayBeShort(job, snapshot)) return undefined;
     if (loan.skipped > 0) return void loan.skipped--;
     const startMs = performance.now();
     const { store, words, hiddenSlots, readable, synonyms, isProfiled } = job;
@@ -73,6 +77,7 @@ export class ShortQueries {
       isProfiled,
       timeoutMs,
       snapshot,
+      reader,
     };
     const outcome = runJob(this.engine, "searchHere", short);
     this.spentMs += performance.now() - startMs;
@@ -91,7 +96,7 @@ export class ShortQueries {
   private loanOf(store: number, borrow: Borrow): Loan {
     const known = this.loans.get(store);
     if (known === undefined) {
-      const loan: Loan = { borrow, phase: "wanted", snapshot: undefined, pause: 0, skipped: 0 };
+      const loan: Loan = { borrow, phase: "wanted", lent: undefined, pause: 0, skipped: 0 };
       this.loans.set(store, loan);
       return loan;
     }
@@ -101,18 +106,26 @@ export class ShortQueries {
 
   private haveCachesCounted(): void {
     const bytes = searchAddon().bytesReadAvoidingDisk();
+    this.countedBytes ??= bytes;
     if (bytes - this.countedBytes < UNCOUNTED_BYTES) return;
     this.countedBytes = bytes;
     for (const [store, loan] of this.loans) if (loan.phase === "used") renew(store, loan);
   }
 }
 
+/** An open reader would keep the connection alive after its store is closed. */
+function giveBack(loan: Loan, phase: Loan["phase"]): void {
+  loan.lent?.reader.close();
+  loan.lent = undefined;
+  loan.phase = phase;
+}
+
 function renew(store: number, loan: Loan): void {
-  loan.phase = "asked";
-  loan.snapshot = undefined;
+  giveBack(loan, "asked");
   loan.borrow(store, (snapshot) => {
+    if (loan.phase === "ended") return;
     loan.phase = "lent";
-    loan.snapshot = snapshot;
+    loan.lent = { snapshot, reader: IndexReader.of(snapshot) };
   });
 }
 

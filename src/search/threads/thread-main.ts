@@ -11,7 +11,7 @@ const TIDY_MS = { working: 10, idle: 2000 };
 
 const { budget, place, turnMs } = workerData as ThreadSettings;
 const heap = new HeapWatch(budget, place);
-const engine = new Engine(budget, turnMs, () => heap.check());
+const engine = new Engine(budget, turnMs, heap);
 const idleTimer = setTimeout(() => heap.tidy(true), TIDY_MS.idle).unref();
 const tidied = { atMs: 0 };
 

@@ -45,6 +45,8 @@ export abstract class SearchThread {
   /** Those that wait to read documents for it. The first one has its turn. */
   private readonly readers: (() => void)[] = [];
 
+  constructor(private readonly shortQueries: ShortQueries) {}
+
   get hasWaitingReaders(): boolean {
     return this.readers.length > 1;
   }
@@ -68,6 +70,7 @@ export abstract class SearchThread {
     done: (outcome: Outcome<OutputOf<Name>>) => void,
   ): void {
     this.jobs++;
+    this.shortQueries.notice(name, input as object);
     this.post(name, input, (outcome) => {
       this.jobs--;
       done(outcome as Outcome<OutputOf<Name>>);
@@ -75,7 +78,15 @@ export abstract class SearchThread {
   }
 
   /** The hits of a query, if the caller's thread can find them in a moment. */
-  abstract searchAtOnce(job: QueryJob, request: SearchRequest): Hits | undefined;
+  searchAtOnce(job: QueryJob, request: SearchRequest): Hits | undefined {
+    return this.isIdle ? this.shortQueries.search(job, request, this.borrow) : undefined;
+  }
+
+  private readonly borrow: Borrow = (store, done) =>
+    // After a failure, the query that follows finds the store closed, and reports that.
+    this.call("lend", { store }, (outcome) => "output" in outcome && done(outcome.output));
+
+  protected abstract get isIdle(): boolean;
 
   protected abstract post(name: JobName, input: object, done: Done): void;
 
@@ -143,22 +154,17 @@ class WorkerThread extends SearchThread {
   constructor(
     private readonly own: EngineWorker,
     private readonly spares: readonly EngineWorker[],
-    private readonly shortQueries: ShortQueries,
+    shortQueries: ShortQueries,
   ) {
-    super();
+    super(shortQueries);
   }
 
-  searchAtOnce(job: QueryJob, request: SearchRequest): Hits | undefined {
-    return this.own.waiting.length > 0 ? undefined : this.shortQueries.search(job, request, this.borrow);
+  protected get isIdle(): boolean {
+    return this.own.waiting.length === 0;
   }
-
-  private readonly borrow: Borrow = (store, done) =>
-    // After a failure, the query that follows finds the store closed, and reports that.
-    this.call("lend", { store }, (outcome) => "output" in outcome && done(outcome.output));
 
   protected post(name: JobName, input: object, done: Done): void {
     const { own, spares } = this;
-    this.shortQueries.notice(name, input);
     const sentMs = Number(process.hrtime.bigint() / 1_000_000n);
     own.post(name, input, sentMs, (first) => {
       if (!("snapshot" in first)) return done(first);
@@ -179,15 +185,19 @@ class WorkerThread extends SearchThread {
 
 /** Runs the jobs on the caller's thread, so that a simulation can be repeated. */
 class InlineThread extends SearchThread {
+  private readonly engine: Engine;
+
   constructor(
-    private readonly engine: Engine,
+    budget: SearchBudget,
     private readonly scheduler: Scheduler,
   ) {
-    super();
+    // A limit of real time would make runs differ.
+    super(new ShortQueries(budget, Infinity));
+    this.engine = new Engine(budget);
   }
 
-  searchAtOnce(): undefined {
-    return undefined;
+  protected get isIdle(): boolean {
+    return this.jobs === 0;
   }
 
   protected post(name: JobName, input: object, done: Done): void {
@@ -216,5 +226,5 @@ export function workerThreads(budget: SearchBudget): SearchThreads {
 }
 
 export function inlineThreads(budget: SearchBudget, scheduler: Scheduler): SearchThreads {
-  return { all: [new InlineThread(new Engine(budget), scheduler)], heaps: new Float64Array() };
+  return { all: [new InlineThread(budget, scheduler)], heaps: new Float64Array() };
 }

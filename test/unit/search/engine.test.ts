@@ -402,3 +402,21 @@ test.each([1, 2, 5, 50])(
     expect(found).toBeGreaterThan(190);
   },
 );
+
+test.each(["BM25", "TFIDF.DOCNORM", "DISMAX"])(
+  "by %s, the best of one word are those of a list of all matches",
+  (scorer) => {
+    open("t TEXT");
+    const random = new SeededRandom(1);
+    const words = ["king", "kings", "kings", "kingly", "sing", "singing", "other", "rare"];
+    write(0, 3000, () =>
+      Array.from({ length: random.between(1, 40) }, () => words[random.below(random.between(1, 8))]).join(
+        " ",
+      ),
+    );
+    const search = (text: string, count: number): unknown =>
+      decodeHits(engine.search({ ...JOB, words: [text, "SCORER", scorer, "LIMIT", "0", String(count)] }));
+    for (const word of ["king", "kings", "singing", "other", "*ing", "absent"])
+      for (const count of [1, 10, 5000]) expect(search(word, count)).toEqual(search(`${word} -none`, count));
+  },
+);

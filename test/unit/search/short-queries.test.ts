@@ -72,6 +72,7 @@ test("mistakes, vectors, long commands and closed stores are left to the thread"
     ["all ".repeat(300)],
   ])
     expect([atOnce(...words), atOnce("all")]).toEqual([undefined, 20]);
+  shortQueries.notice("close", STORE);
   engine.close({ store: 1 });
   expect(atOnce("all")).toBeUndefined();
 });

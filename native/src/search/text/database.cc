@@ -22,6 +22,16 @@ std::vector<std::string> TextsOf(Napi::Value list) {
   return texts;
 }
 
+constexpr Failure kUnfitScoring{"the scoring does not fit its tokens"};
+
+std::optional<Scoring> ScoringOf(Napi::Value numbers, size_t tokens) {
+  const std::span<const double> given = NumbersOf(numbers);
+  constexpr size_t kHead = 5;
+  const size_t variants = given.size() < kHead ? 0 : given[0];
+  if (variants > kMostVariants || given.size() != kHead + variants * (1 + tokens)) return std::nullopt;
+  return Scoring{given.subspan(kHead, variants), given.subspan(kHead + variants), given[1], given[2], given[3], given[4] != 0};
+}
+
 class Database : public Napi::ObjectWrap<Database> {
  public:
   explicit Database(const Napi::CallbackInfo& info) : ObjectWrap(info) {
@@ -99,11 +109,8 @@ class Database : public Napi::ObjectWrap<Database> {
     const Napi::Env env = info.Env();
     if (!MayRead(env)) return {};
     const std::vector<std::string> tokens = TextsOf(info[0]);
-    const std::span<const double> given = NumbersOf(info[1]);
-    constexpr size_t kHead = 5;
-    const size_t variants = given.size() < kHead ? 0 : given[0];
-    if (variants > kMostVariants || given.size() != kHead + variants * (1 + tokens.size())) return Fail(env, {"the scoring does not fit its tokens"});
-    const Scoring scoring{given.subspan(kHead, variants), given.subspan(kHead + variants), given[1], given[2], given[3], given[4] != 0};
+    const std::optional<Scoring> scoring = ScoringOf(info[1], tokens.size());
+    if (!scoring) return Fail(env, kUnfitScoring);
     const Candidates candidates = info[2].IsTypedArray() ? Candidates(NumbersOf(info[2])) : std::nullopt;
     PostingReader reader(*connection_);
     const std::vector<Occurring> postings = reader.Find(tokens, candidates, most_values_);
@@ -111,7 +118,22 @@ class Database : public Napi::ObjectWrap<Database> {
     size_t count = 0;
     for (size_t at = 0; at < postings.size(); at++) count += at == 0 || postings[at].id != postings[at - 1].id;
     auto found = Napi::Float64Array::New(env, 2 * count);
-    Score(postings, scoring, found.Data(), found.Data() + count);
+    Score(postings, *scoring, found.Data(), found.Data() + count);
+    return found;
+  }
+
+  Napi::Value BestMatches(const Napi::CallbackInfo& info) {
+    const Napi::Env env = info.Env();
+    if (!MayRead(env)) return {};
+    const std::vector<std::string> tokens = TextsOf(info[0]);
+    const std::optional<Scoring> scoring = ScoringOf(info[1], tokens.size());
+    const double longest = NumberOf(info[2]), wanted = NumberOf(info[3]);
+    if (!scoring || !(longest >= 0 && longest < tokens.size() && wanted >= 1)) return Fail(env, kUnfitScoring);
+    PostingReader reader(*connection_);
+    const Best best = reader.FindBest(tokens, longest, *scoring, wanted, most_values_);
+    if (!Succeeds(env, reader.failure())) return {};
+    auto found = Napi::Float64Array::New(env, 2 * best.ids.size() + 1);
+    *std::ranges::copy(best.scores, std::ranges::copy(best.ids, found.Data()).out).out = best.total;
     return found;
   }
 
@@ -216,6 +238,7 @@ Napi::Function DefineDatabase(Napi::Env env) {
                                 Database::InstanceMethod<&Database::UnflushedBytes>("unflushedBytes"),
                                 Database::InstanceMethod<&Database::CachedBytes>("cachedBytes"),
                                 Database::InstanceMethod<&Database::Matches>("matches"),
+                                Database::InstanceMethod<&Database::BestMatches>("bestMatches"),
                                 Database::InstanceMethod<&Database::AreClose>("areClose"),
                                 Database::InstanceMethod<&Database::Limit>("limit"),
                                 Database::InstanceMethod<&Database::Close>("close")});

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
+#include <queue>
 
 namespace basalt::search {
 namespace {
@@ -75,6 +77,30 @@ void ScoreVariants(std::span<const Occurring> postings, const Scoring scoring, d
   }
 }
 
+Occurring OccurringOf(const Posting& posting, uint32_t token) {
+  const auto capped = [](uint32_t number) { return static_cast<uint16_t>(std::min<uint32_t>(number, UINT16_MAX)); };
+  return {posting.id, token, capped(posting.frequency), capped(posting.length)};
+}
+
+/** The highest scores so far. */
+class Leaders {
+ public:
+  explicit Leaders(size_t wanted) : wanted_(wanted) {}
+
+  /** A lower score has lost. */
+  double lowest() const { return scores_.size() < wanted_ ? -HUGE_VAL : scores_.top(); }
+
+  void Offer(double score) {
+    if (!(score > lowest())) return;
+    if (scores_.size() == wanted_) scores_.pop();
+    scores_.push(score);
+  }
+
+ private:
+  const size_t wanted_;
+  std::priority_queue<double, std::vector<double>, std::greater<>> scores_;
+};
+
 }  // namespace
 
 PostingReader::PostingReader(Connection& connection)
@@ -127,24 +153,82 @@ void PostingReader::Each(std::string_view token, Candidates candidates, Expect e
   if (!failure_) read(term_.Bytes(1));
 }
 
-std::vector<Occurring> PostingReader::Find(std::span<const std::string> tokens, Candidates candidates, size_t most) {
+std::vector<Occurring> PostingReader::Find(std::span<const std::string> tokens, Candidates candidates, size_t most, uint32_t skipped) {
   std::vector<Occurring> postings;
   std::vector<size_t> ends;
   for (uint32_t token = 0; token < tokens.size() && !failure_; token++) {
+    if (token == skipped) continue;
     const size_t start = postings.size();
     const auto expect = [&](size_t count) {
       if (!candidates && start + count > most) failure_ = kTooManyValues;
       else if (!candidates && start + count > postings.capacity()) postings.reserve(std::min(most, 2 * start + count + count / 2));
     };
     Each<false>(tokens[token], candidates, expect, [&](const Posting& posting, size_t) {
-      const auto capped = [](uint32_t number) { return static_cast<uint16_t>(std::min<uint32_t>(number, UINT16_MAX)); };
-      if (postings.size() < most) postings.push_back({posting.id, token, capped(posting.frequency), capped(posting.length)});
+      if (postings.size() < most) postings.push_back(OccurringOf(posting, token));
       else failure_ = kTooManyValues;
     });
     if (postings.size() > start) ends.push_back(postings.size());
   }
   if (!failure_) MergeRuns(postings, std::move(ends));
   return postings;
+}
+
+// Most documents have only the longest token, so their frequency and their length decide. Example: once a document of 30 words with one
+// occurrence has lost, all further ones with one occurrence and at least 30 words are only counted.
+Best PostingReader::FindBest(std::span<const std::string> tokens, uint32_t longest, const Scoring& scoring, size_t wanted, size_t most) {
+  std::vector<Occurring> others = Find(tokens, std::nullopt, most, longest);
+  others.push_back({UINT64_MAX, 0, 0, 0});
+  const Occurring* other = others.data();
+  Best best;
+  Leaders leaders(wanted);
+  std::array<uint32_t, 8> losing_lengths;
+  losing_lengths.fill(UINT32_MAX);
+  const auto offer = [&](std::span<const Occurring> document) {
+    double id, score;
+    Score(document, scoring, &id, &score);
+    if (score < leaders.lowest()) return false;
+    leaders.Offer(score);
+    if (best.ids.size() >= most) failure_ = kTooManyValues;
+    best.ids.push_back(id);
+    best.scores.push_back(score);
+    return true;
+  };
+  const auto next_document = [&] {
+    const Occurring* first = other;
+    while (other->id == first->id) other++;
+    return std::span(first, other);
+  };
+  const auto offer_others_before = [&](uint64_t id) {
+    for (; other->id < id; best.total++) offer(next_document());
+  };
+  std::vector<Occurring> joined;
+  const auto consider = [&](const Posting& posting) __attribute__((noinline)) {
+    offer_others_before(posting.id);
+    const Occurring own = OccurringOf(posting, longest);
+    if (other->id == posting.id) {
+      const auto rest = next_document();
+      joined.assign(rest.begin(), rest.end());
+      // Sums of floats depend on their order.
+      joined.insert(std::ranges::upper_bound(joined, longest, {}, &Occurring::token), own);
+      offer(joined);
+    } else if (!offer({&own, 1}) && posting.frequency < losing_lengths.size()) {
+      losing_lengths[posting.frequency] = std::min(losing_lengths[posting.frequency], posting.length);
+    }
+  };
+  Each<false>(tokens[longest], std::nullopt, [&](size_t count) { best.total += count; }, [&](const Posting& posting, size_t) {
+    if (posting.id >= other->id || posting.frequency >= losing_lengths.size() || posting.length < losing_lengths[posting.frequency]) consider(posting);
+  });
+  offer_others_before(UINT64_MAX);
+
+  size_t kept = 0;
+  for (size_t at = 0; at < best.ids.size(); at++) {
+    if (best.scores[at] < leaders.lowest()) continue;
+    best.ids[kept] = best.ids[at];
+    best.scores[kept++] = best.scores[at];
+  }
+  best.ids.resize(kept);
+  best.scores.resize(kept);
+  return best;
 }
 
 void PostingReader::MarkClose(std::span<const std::vector<std::string>> groups, std::span<const double> candidates, double slop,

@@ -33,6 +33,12 @@ struct Occurring {
   uint16_t length;
 };
 
+/** Documents with rising ids, and the number of all that match. */
+struct Best {
+  std::vector<double> ids, scores;
+  size_t total = 0;
+};
+
 class PostingReader {
  public:
   explicit PostingReader(Connection& connection);
@@ -40,8 +46,14 @@ class PostingReader {
   /** The first one of any call. */
   Failure failure() const { return failure_; }
 
-  /** The postings of all tokens, in the order of their ids. Fails if they are more than `most`. */
-  std::vector<Occurring> Find(std::span<const std::string> tokens, Candidates candidates, size_t most);
+  /** The postings of all tokens but the `skipped` one, in the order of their ids. Fails if they are more than `most`. */
+  std::vector<Occurring> Find(std::span<const std::string> tokens, Candidates candidates, size_t most, uint32_t skipped = UINT32_MAX);
+
+  /**
+   * The `wanted` documents with the highest scores, and all that tie with the last one. It is fastest if `longest` is the token with the most
+   * postings. Scores must not rise with the length.
+   */
+  Best FindBest(std::span<const std::string> tokens, uint32_t longest, const Scoring& scoring, size_t wanted, size_t most);
 
   /**
    * Marks the candidates in which one position of each group can be chosen with at most `slop` other words between them. A group that a

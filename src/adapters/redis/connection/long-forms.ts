@@ -130,21 +130,46 @@ function showsKeys({ view }: PinnedReader, { args, placement }: ExecutingClient,
   );
 }
 
+/** An object literal with a getter would cost some microseconds for each command. */
+class LocalScope implements StepScope {
+  readonly clock: StepScope["clock"];
+  readonly scheduler: StepScope["scheduler"];
+
+  constructor(
+    private readonly client: ExecutingClient,
+    private readonly done: Done,
+  ) {
+    this.clock = client.server.clock;
+    this.scheduler = client.server.scheduler;
+  }
+
+  get mustEnd(): boolean {
+    return this.client.isClosed;
+  }
+
+  turnBegins(): void {
+    // The command uses no rows.
+  }
+
+  turnEnds(): void {
+    // The same.
+  }
+
+  load(): void {
+    assert(false, "a command without an evaluation loads nothing");
+  }
+
+  pause(_request: unknown, resume: () => void): void {
+    resume();
+  }
+
+  ended(): void {
+    this.done(0);
+  }
+}
+
 export function runLocally(client: ExecutingClient, steps: Steps, done: Done): void {
-  const { clock, scheduler } = client.server;
-  const scope: StepScope = {
-    clock,
-    scheduler,
-    get mustEnd() {
-      return client.isClosed;
-    },
-    turnBegins: () => undefined,
-    turnEnds: () => undefined,
-    load: () => assert(false, "a command without an evaluation loads nothing"),
-    pause: (_request, resume) => resume(),
-    ended: () => done(0),
-  };
-  new StepRunner(scope, steps).advance();
+  new StepRunner(new LocalScope(client, done), steps).advance();
 }
 
 function* signedSteps(

@@ -23,7 +23,7 @@ export function mapOf(pairs: readonly NestedReply[]): NestedReply {
 function* writeResults(
   { connection, reply }: SearchContext,
   { total, count, width }: Readonly<Record<"total" | "count" | "width", number>>,
-  results: Iterable<Readonly<Record<string, NestedReply | undefined>>>,
+  results: Iterable<ByteString | Readonly<Record<string, NestedReply | undefined>>>,
   profile: NestedReply | undefined,
 ): Steps {
   const isMap = connection.protocol === 3;
@@ -38,8 +38,10 @@ function* writeResults(
   }
   let written = 0;
   for (const result of results) {
-    for (const each of isMap ? [{ ...result, values: [] }] : Object.values(result))
-      if (each !== undefined) writeReply(reply, each);
+    if (typeof result === "string") reply.bulk(result);
+    else
+      for (const each of isMap ? [{ ...result, values: [] }] : Object.values(result))
+        if (each !== undefined) writeReply(reply, each);
     if (++written % RESULTS_A_PART !== 0) continue;
     yield (resume) => connection.sendPart(resume);
     yield "pause";
@@ -75,7 +77,9 @@ export function writeHits(
     };
   };
   const width = 1 + [withScores, withPayloads, withSortKeys, hasContent].filter(Boolean).length;
-  return writeResults(context, { total, count: hits.length, width }, mapped(hits, resultOf), profile);
+  const areKeys = width === 1 && context.connection.protocol === 2;
+  const results = areKeys ? hits.map(({ key }) => key) : mapped(hits, resultOf);
+  return writeResults(context, { total, count: hits.length, width }, results, profile);
 }
 
 /** With a cursor, the reply is a pair of the rows and its id. */
