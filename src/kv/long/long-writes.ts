@@ -12,8 +12,10 @@
 //   last turn      put the header that names the new version: now the copy exists
 //
 // Staged chunks without a header are garbage, which the sweeper finds. Their size is therefore not bounded by memory.
+// A command may also stage its rows in several long writes, and let others write between them (`keepStaged`).
 import { assert } from "../../base/index";
-import type { Clock, Scheduler } from "../../base/index";
+import type { ByteString, Clock, Scheduler } from "../../base/index";
+import { versionBytes } from "../../storage/index";
 import { effectsNotProposed } from "../batches/batch";
 import type { HybridClock } from "../hybrid-clock";
 import type { Overlay } from "../rows/overlay";
@@ -52,6 +54,9 @@ export class LongWrites {
   private readonly scope: StepScope;
   private current: { readonly runner: StepRunner; readonly done: (sequence: number) => void } | undefined;
   private readonly idle: (() => void)[] = [];
+
+  /** The lowest version of each command that stages rows in several long writes. */
+  private readonly stagings = new Set<{ readonly version: ByteString }>();
 
   constructor(
     /** Used by every long write. Reads of committed state use the evaluator's own session in between. */
@@ -96,6 +101,27 @@ export class LongWrites {
     runner.advance();
   }
 
+  /** Rows of versions from now on are no garbage until the result is called. Call this within a long write. */
+  keepStaged(): () => void {
+    const { versionMs, versionCounter } = this.session.newVersion();
+    const staging = { version: versionBytes(versionMs, versionCounter) };
+    this.stagings.add(staging);
+    return () => void this.stagings.delete(staging);
+  }
+
+  /** Whether rows of this version may still get their header. */
+  mayBeStaged(version: ByteString): boolean {
+    return [...this.stagings].some((staging) => version >= staging.version);
+  }
+
+  /** Like "stage", however few the rows are. If leadership is lost, the write is dropped, and `resume` is not called. */
+  readonly stage = (resume: () => void): void => {
+    this.evaluator.batches.seal();
+    if (!this.evaluator.available) return;
+    this.session.staged();
+    resume();
+  };
+
   /** Ends the present write and removes its effects from the open batch. It holds the group until `lost`. */
   takeBack(): void {
     if (this.current === undefined) return;
@@ -131,12 +157,7 @@ export class LongWrites {
       pause: (request, resume) => {
         session.readFrom("memory");
         if (request !== "stage" || overlay.open.length < evaluator.limits.stageBytes) return resume();
-        evaluator.batches.seal();
-        // Losing leadership has dropped this write.
-        if (!evaluator.available) return;
-        session.staged();
-        if (evaluator.congested) evaluator.whenRelieved(resume);
-        else resume();
+        this.stage(() => (evaluator.congested ? evaluator.whenRelieved(resume) : resume()));
       },
       ended: () => this.stepsEnded(),
     };

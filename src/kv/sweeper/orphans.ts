@@ -21,6 +21,7 @@ export function deleteOrphans(evaluator: Evaluator, prefix: ByteString): boolean
   const parts = elementPrefixLength(prefix) === prefix.length ? parseElementKey(prefix) : undefined;
   const upper = prefixEnd(prefix);
   if (parts === undefined || upper === undefined) return false;
+  if (evaluator.longWrites.mayBeStaged(owningVersion(parts.version))) return false;
   const header = ownership.hides(prefix) ? null : session.header(parts.db, parts.userKey);
   if (header === notReady) return notReady;
   if (header !== null && hasElementRows(header)) {

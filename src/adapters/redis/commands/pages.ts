@@ -33,9 +33,13 @@ export function copyRows(
   prefix: ByteString,
   target: ByteString,
   range = { lower: prefix, upper: prefixEnd(prefix)! },
+  isLeftOut?: (subKey: ByteString) => boolean,
 ): Steps {
   function* copy({ keys, values }: Page): Steps {
-    keys.forEach((row, i) => session.put(target + row.slice(prefix.length), values[i]!));
+    for (const [at, row] of keys.entries()) {
+      const subKey = row.slice(prefix.length);
+      if (isLeftOut?.(subKey) !== true) session.put(target + subKey, values[at]!);
+    }
   }
   return eachPageInSteps(reader, range, { ...ROW_PAGE, maxBytes: STEP_BYTES }, copy, "stage");
 }

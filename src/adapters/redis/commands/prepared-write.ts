@@ -4,7 +4,30 @@ import type { Steps } from "../../../kv/index";
 import { BEFORE_WRITING } from "../table/command";
 import type { DataContext } from "../table/data-context";
 
+/** A changed row costs as much as this many bytes, besides its own. */
+const ROW_BYTES = 512;
+/** Storing this much takes about 100 ms. */
+const MAX_BYTES_IN_PLACE = 12 * 1024 * 1024;
+/** A copy may be this many times as large as the changes. */
+const MAX_COPY_FACTOR = 16;
+
 /** After this, `context.session` may be used, and it is also the reader. */
 export function* beforeWriting(context: DataContext): Steps {
   if (context.reader !== context.session) yield BEFORE_WRITING;
+}
+
+/**
+ * Changes in place become visible together, so they hold the group until all are stored. Many are better staged as a new incarnation, with a
+ * copy of the other rows. Ask this before `beforeWriting`.
+ */
+export function isWorthCopying(
+  context: DataContext,
+  changedRows: number,
+  changedBytes: number,
+  valueBytes: number,
+): boolean {
+  const bytes = changedBytes + ROW_BYTES * changedRows;
+  return (
+    context.reader !== context.session && bytes > Math.max(MAX_BYTES_IN_PLACE, valueBytes / MAX_COPY_FACTOR)
+  );
 }

@@ -87,7 +87,7 @@ export class CommandEvaluation {
     }
     const { replyLog } = connection;
     if (replyLog !== undefined && !replyLog.mayRun(command, evaluator)) return this.execution.notRun(command);
-    if (definition.preparesWrite === true && this.awaitsPreparation(command, evaluator)) return;
+    if (connection.server.preparations.size > 0 && this.awaitsPreparation(command, evaluator)) return;
     if (!confirmed && !evaluator.isCurrent) return this.evaluateConfirmed(command, attempt, evaluator);
     const mark = reply.length;
     // A command that may wait must see everything: nobody would tell it of earlier effects when they are committed.
@@ -146,11 +146,7 @@ export class CommandEvaluation {
     const definition = command.spec.function;
     assert(definition.kind === "evaluated", "only an evaluated command is evaluated");
     this.forgetDraws();
-    if (
-      definition.preparesWrite === true &&
-      earlierPreparation(this.connection, command, evaluator) !== undefined
-    )
-      return false;
+    if (earlierPreparation(this.connection, command, evaluator) !== undefined) return false;
     const outcome = this.runOnce(definition, evaluator, committed, 0, sites);
     if (outcome === undefined && !this.connection.reachesFar) return true;
     this.connection.reachesFar = false;

@@ -4,10 +4,13 @@
 //   hold nothing     run again as a long read, up to `beforeWriting`
 //   hold the group   if no key has changed, go on from there
 //
-// Meanwhile, other such commands on the same keys wait. Any other change of a key begins the work again, and the last try keeps the group.
+// While the command only stages rows, it repeats the last step: it lets go after 20 ms, and waits until those rows are applied.
+//
+// Meanwhile, other such commands on the same keys wait. Any other change of a key begins the work again, and then every command that names
+// one of the keys for a write waits. If they still change, as by a transaction over several groups, the last try keeps the group.
 
 import type { ByteString } from "../../../base/index";
-import { Watcher, allReady, loaded } from "../../../kv/index";
+import { Watcher, allReady, effectsNotProposed, loaded } from "../../../kv/index";
 import type { Evaluator, Reader, Steps } from "../../../kv/index";
 import { BEFORE_WRITING } from "../table/command";
 import { keyPositions } from "../table/command-keys";
@@ -19,8 +22,11 @@ const HOLD_MS = 20;
 const TRIES = 3;
 const KEYS_AT_ONCE = 256;
 
-function keysOf({ args }: ExecutingClient, { spec }: Command): ByteString[] {
-  return keyPositions(spec, args).map((at) => args.string(at));
+function keysOf({ args, transaction }: ExecutingClient, command: Command): ByteString[] {
+  const commands = command.spec.name === "exec" ? transaction.queued : [{ command, args }];
+  return commands.flatMap((each) =>
+    keyPositions(each.command.spec, each.args).map((at) => each.args.string(at)),
+  );
 }
 
 /** The write for which the client's command has to wait, if there is one. */
@@ -30,20 +36,28 @@ export function earlierPreparation(
   evaluator: Evaluator,
 ): Preparation | undefined {
   const all = client.server.preparations;
-  if (all.size === 0) return undefined;
-  const keys = keysOf(client, command);
-  return [...all].find(
+  if (all.size === 0 || command.isRead) return undefined;
+  const definition = command.spec.function;
+  const prepares = definition.kind === "evaluated" && definition.preparesWrite === true;
+  const rivals = [...all].filter(
     (write) =>
-      write.evaluator === evaluator &&
-      write.database === client.database &&
-      keys.some((key) => write.keys.has(key)),
+      write.evaluator === evaluator && write.database === client.database && (prepares || write.isContested),
   );
+  const keys = rivals.length === 0 ? [] : keysOf(client, command);
+  return rivals.find((write) => keys.some((key) => write.keys.has(key)));
+}
+
+/** What follows a long write of the command. */
+interface Sequel {
+  next: "end" | "restart" | "further rows";
 }
 
 export class PreparedWrite implements Preparation {
   readonly waiters: (() => void)[] = [];
   readonly database: number;
   readonly keys: ReadonlySet<ByteString>;
+  isContested = false;
+  private releaseStaged: (() => void) | undefined;
   private watcher = new Watcher(true);
   private tries = 0;
 
@@ -128,23 +142,47 @@ export class PreparedWrite implements Preparation {
 
   private write(existing: string, rest: Steps): void {
     const { client, command, evaluator } = this;
-    const outcome = { hasChanged: false };
-    writeLong(
-      client,
-      command,
-      evaluator,
-      (sequence) =>
-        outcome.hasChanged && sequence >= 0
-          ? client.server.scheduler.atTurnEnd("evaluate", () => this.begin())
-          : this.end(sequence),
-      () => this.ifUnchanged(existing, rest, outcome),
+    const sequel: Sequel = { next: "end" };
+    const ended = (sequence: number): void => {
+      if (sequel.next === "end" || sequence < 0) return this.end(sequence);
+      this.isContested ||= sequel.next === "restart";
+      client.server.scheduler.atTurnEnd("evaluate", () =>
+        sequel.next === "restart" ? this.begin() : this.writeWhenApplied(existing, rest),
+      );
+    };
+    writeLong(client, command, evaluator, ended, () => this.ifUnchanged(existing, rest, sequel));
+  }
+
+  /** Other writes would wait behind a queue of staged rows in the log. */
+  private writeWhenApplied(existing: string, rest: Steps): void {
+    const { client, evaluator } = this;
+    if (!evaluator.available) return this.end(effectsNotProposed);
+    evaluator.views.locate(() =>
+      client.server.scheduler.atTurnEnd("evaluate", () =>
+        client.isClosed ? this.end(0) : this.write(existing, rest),
+      ),
     );
   }
 
-  private *ifUnchanged(existing: string, rest: Steps, outcome: { hasChanged: boolean }): Steps {
+  private *ifUnchanged(existing: string, rest: Steps, sequel: Sequel): Steps {
+    const { longWrites, clock } = this.evaluator;
+    const startMs = clock.monotonicMs();
     // A key that expires changes without a write.
-    outcome.hasChanged = this.watcher.touched || (yield* this.existingKeys(this.client.session)) !== existing;
-    if (!outcome.hasChanged) yield* rest;
+    if (this.watcher.touched || (yield* this.existingKeys(this.client.session)) !== existing) {
+      sequel.next = "restart";
+      return;
+    }
+    this.releaseStaged ??= longWrites.keepStaged();
+    // With very many keys, the check should not take most of the time.
+    const checkedMs = clock.monotonicMs();
+    const endMs = checkedMs + Math.max(HOLD_MS, checkedMs - startMs);
+    for (let step = rest.next(); step.done !== true; step = rest.next()) {
+      if (step.value === "stage" && clock.monotonicMs() >= endMs) {
+        sequel.next = "further rows";
+        return yield longWrites.stage;
+      }
+      yield step.value;
+    }
   }
 
   /** One digit for each key. */
@@ -162,6 +200,7 @@ export class PreparedWrite implements Preparation {
   }
 
   private end(sequence: number): void {
+    this.releaseStaged?.();
     this.watcher.end();
     this.client.server.preparations.delete(this);
     for (const resume of this.waiters.splice(0)) this.client.server.scheduler.atTurnEnd("evaluate", resume);

@@ -46,6 +46,7 @@ export interface Evaluation<Context> {
   /**
    * The command may compute for long, so it should do that without holding its group (connection/prepared-writes.ts). It reads only
    * its own keys, through `reader`. It touches `session` only after `beforeWriting`, and then reads nothing through the former reader.
+   * Others may write at each "stage" after that, so it keeps no header of the session beyond one.
    */
   readonly preparesWrite?: boolean;
   /** Is tried first, on any node. Returns true if it has run the command, which then needs no evaluation. */

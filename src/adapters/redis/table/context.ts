@@ -104,6 +104,8 @@ export interface Preparation {
   readonly evaluator: Evaluator;
   readonly database: number;
   readonly keys: ReadonlySet<ByteString>;
+  /** A change of a key has made it begin again. So all writes of its keys wait. */
+  readonly isContested: boolean;
   readonly waiters: (() => void)[];
 }
 

@@ -17,7 +17,7 @@ import { levelRefusal } from "../level";
 import { isWrongType, lookUp, placeOfKey } from "../lookup";
 import { isPauseDue } from "../many-arguments";
 import { STEP_BYTES } from "../pace";
-import { beforeWriting } from "../prepared-write";
+import { beforeWriting, isWorthCopying } from "../prepared-write";
 import { textBytesOf } from "./references";
 import { StoredDocument } from "./stored-document";
 
@@ -92,6 +92,7 @@ export function* save(
   documents: readonly StoredDocument[],
   event: string,
 ): Steps<boolean> {
+  const copied = documents.filter(({ changeSizes }) => isWorthCopying(context, ...changeSizes));
   yield* beforeWriting(context);
   const { reply, session } = context;
   const refusal = documents.some(({ place }) => place.header === null) ? documentRefusal(context) : undefined;
@@ -99,6 +100,7 @@ export function* save(
     reply.error(refusal);
     return false;
   }
+  for (const document of copied) yield* document.copyUnchanged(session);
   for (const document of documents) if (document.hasNewRows) yield* document.putRows(session);
   for (const [at, document] of documents.entries()) {
     if (!document.hasNewRows) yield* document.putRows(session);

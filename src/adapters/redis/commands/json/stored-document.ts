@@ -18,6 +18,7 @@ import type { TreeRows } from "../collections/counted-tree/counted-tree";
 import { TreeBuilder } from "../collections/counted-tree/tree-builder";
 import { eachInSteps } from "../many-arguments";
 import { Pace } from "../pace";
+import { copyRows } from "../pages";
 import { PART_BYTES, PartedRows } from "../sorted-sets/parted-rows";
 import { sorted } from "../sorted-sets/result-order";
 import type { Version } from "../sorted-sets/sorted-set-builder";
@@ -55,6 +56,8 @@ export class StoredDocument implements JsonSource, ValueStore {
   private prefix: ByteString | undefined;
   /** The incarnation that `putRows` has begun. */
   private version: Version | undefined;
+  /** The one that `copyUnchanged` has begun. */
+  private copyVersion: Version | undefined;
   /** By their keys without the prefix. null for a deleted row. */
   private readonly changes = new Map<ByteString, ByteString | null>();
   private changedBytes = 0;
@@ -212,12 +215,28 @@ export class StoredDocument implements JsonSource, ValueStore {
     return this.prefix === undefined && isReference(this.root);
   }
 
+  /** The number and the bytes of the rows that would change in place, and the bytes of the document. */
+  get changeSizes(): readonly [rows: number, bytes: number, documentBytes: number] {
+    const isInPlace = this.prefix !== undefined && isReference(this.root);
+    return isInPlace ? [this.changes.size, this.changedBytes, textBytesOf(this.root)] : [0, 0, 0];
+  }
+
+  /** Stages the unchanged rows as a new incarnation. The changed ones are then new rows. */
+  *copyUnchanged(session: Session): Steps {
+    const { changes, place } = this;
+    this.copyVersion = session.newVersion();
+    const prefix = elementsOf(place.database, place.key, this.copyVersion);
+    yield* copyRows(session, session, this.prefix!, prefix, undefined, (subKey) => changes.has(subKey));
+    this.prefix = undefined;
+  }
+
   /** RESTORE chooses the `prefix` itself. */
   *putRows(session: Session, prefix = this.prefix): Steps {
     if (!isReference(this.root)) return;
     const { database, key } = this.place;
     const step = this.hasNewRows ? "stage" : "pause";
-    prefix ??= elementsOf(database, key, (this.version = session.newVersion()));
+    if (prefix === undefined) this.version = this.copyVersion ?? session.newVersion();
+    prefix ??= elementsOf(database, key, this.version!);
     const pace = new Pace();
     for (const [subKey, row] of this.changes) {
       if (row === null) session.delete(prefix + subKey);

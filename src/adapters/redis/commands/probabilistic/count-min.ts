@@ -137,7 +137,7 @@ function* merge(context: DataContext): Steps {
   let from = 0;
   for (let bytes = 0; from < old.bytes && bytes < MAX_HELD_BYTES; from += WINDOW_BYTES) {
     if (from > 0) yield "pause";
-    const rows = yield* summedRows(sources, from);
+    const rows = yield* summedRows(sources, from, "pause");
     if (rows === undefined) throw overflow();
     if (rows.length > 0) held.push(rows);
     for (const [, { length }] of rows) bytes += ROW_OVERHEAD_BYTES + length;
@@ -155,7 +155,7 @@ function* merge(context: DataContext): Steps {
   ]);
   for (let part = 0; part < held.length || from < old.bytes; part++) {
     if (part > 0) yield "stage";
-    const rows = held[part] ?? (yield* summedRows(current, from));
+    const rows = held[part] ?? (yield* summedRows(current, from, "stage"));
     if (part >= held.length) from += WINDOW_BYTES;
     if (rows === undefined) {
       session.abandonElements(database, key, changedHeader(header!, version));
@@ -168,7 +168,11 @@ function* merge(context: DataContext): Steps {
 }
 
 /** The rows with the weighted sums of the window that begins at this byte. undefined after an overflow. */
-function* summedRows(sources: readonly Source[], from: number): Steps<Rows | undefined> {
+function* summedRows(
+  sources: readonly Source[],
+  from: number,
+  pause: "pause" | "stage",
+): Steps<Rows | undefined> {
   const bytes = Math.min(sources[0]![0].bytes - from, WINDOW_BYTES);
   const sums = new Float64Array((Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES) / COUNTER_BYTES);
   const pace = new Pace();
@@ -180,7 +184,7 @@ function* summedRows(sources: readonly Source[], from: number): Steps<Rows | und
         sums[(start + at) / COUNTER_BYTES]! += weight * page.readUInt32LE(at);
     }
     source.release();
-    if (pace.isSpentByItem(4 * bytes)) yield "pause";
+    if (pace.isSpentByItem(4 * bytes)) yield pause;
   }
   for (let at = 0; at < sums.length; at++) if (sums[at]! < 0 || sums[at]! > MAX_COUNTER) return undefined;
   const counters = Buffer.from(new Uint32Array(sums).buffer);

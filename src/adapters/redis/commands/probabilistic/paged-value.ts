@@ -7,8 +7,9 @@ import { bytesOf, textOf } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
 import type { NotReady, Reader, Session, Steps } from "../../../../kv/index";
-import { ValueEncoding, corruptRow, u32String } from "../../../../storage/index";
+import { ValueEncoding, corruptRow, getU32String, u32String } from "../../../../storage/index";
 import { Pace } from "../pace";
+import { copyRows } from "../pages";
 import type { Version } from "../sorted-sets/sorted-set-builder";
 import { elementsOf } from "../strings/string-values";
 import type { StoredValue, ValuePlace } from "../types/stored-value";
@@ -111,7 +112,7 @@ export function withoutLastZeros(page: Buffer): ByteString {
 export class PagedValue<Name extends string = string> {
   private readonly pages = new Map<number, Buffer>();
   private readonly changed = new Set<number>();
-  private readonly changedTexts = new Map<number, ByteString>();
+  private readonly changedRows = new Map<number, ByteString>();
   /** Begins the keys of the rows. Undefined if this is a new incarnation, which has none. */
   readonly prefix: ByteString | undefined;
 
@@ -213,11 +214,42 @@ export class PagedValue<Name extends string = string> {
 
   text(index: number): ByteString | NotReady {
     const number = Math.ceil(this.bytes / PAGE_BYTES) + index;
-    return this.changedTexts.get(number) ?? this.row(number);
+    return this.changedRows.get(number) ?? this.row(number);
   }
 
   setText(index: number, text: ByteString): void {
-    this.changedTexts.set(Math.ceil(this.bytes / PAGE_BYTES) + index, text);
+    this.changedRows.set(Math.ceil(this.bytes / PAGE_BYTES) + index, text);
+  }
+
+  /** Does the part of `save` that needs no session. Returns the number of the changed rows, and their bytes. */
+  *encodeChanges(): Steps<readonly [rows: number, bytes: number]> {
+    const pace = new Pace();
+    let bytes = 0;
+    for (const number of this.changed) {
+      const row = withoutLastZeros(this.pages.get(number)!);
+      this.changedRows.set(number, row);
+      this.pages.delete(number);
+      bytes += row.length;
+      if (pace.isSpentByItem(PAGE_BYTES)) yield "pause";
+    }
+    this.changed.clear();
+    return [this.changedRows.size, bytes];
+  }
+
+  /** Follows `encodeChanges`. Stages the whole value as a new incarnation. */
+  *saveAsCopy(session: Session): Steps {
+    const { changedRows, kind, place, facts } = this;
+    const version = session.newVersion();
+    const prefix = elementsOf(place.database, place.key, version);
+    yield* copyRows(session, session, this.prefix!, prefix, undefined, (subKey) =>
+      changedRows.has(getU32String(subKey, 0)),
+    );
+    const pace = new Pace();
+    for (const [number, row] of changedRows) {
+      if (row !== "") session.put(prefix + u32String(number), row);
+      if (pace.isSpentByItem(row.length)) yield "stage";
+    }
+    yield* new PagedValue(session, kind, place, facts, true).save(session, version);
   }
 
   /** Writes the changes. The time to live stays. A new incarnation gets `version`, if the command has staged rows under that. */
@@ -228,11 +260,11 @@ export class PagedValue<Name extends string = string> {
     const prefix = elementsOf(database, key, { versionMs, versionCounter });
     if (isNew && version === undefined) session.beginElements(prefix);
     const pace = new Pace();
-    for (const number of [...this.changed, ...this.changedTexts.keys()]) {
-      const row = this.changedTexts.get(number) ?? withoutLastZeros(this.pages.get(number)!);
+    for (const number of [...this.changed, ...this.changedRows.keys()]) {
+      const row = this.changedRows.get(number) ?? withoutLastZeros(this.pages.get(number)!);
       if (row === "") session.delete(prefix + u32String(number));
       else session.put(prefix + u32String(number), row);
-      if (pace.isSpentByItem(row.length)) yield "pause";
+      if (pace.isSpentByItem(row.length)) yield isNew ? "stage" : "pause";
     }
     if (isNew && header !== null) session.abandonElements(database, key, header);
     const { type, encoding, length, rest } = headOfSketch(this.kind, this.facts);

@@ -15,7 +15,7 @@ import { countLookup, placeOfKey } from "../lookup";
 import { eachInSteps, isPauseDue } from "../many-arguments";
 import { writeReply } from "../nested-replies";
 import { STEP_BYTES } from "../pace";
-import { beforeWriting } from "../prepared-write";
+import { beforeWriting, isWorthCopying } from "../prepared-write";
 import { refusal, replyOfRefusal, withRefusals } from "../refusals";
 import type { Version } from "../sorted-sets/sorted-set-builder";
 import { ItemHash } from "./item-hash";
@@ -121,11 +121,15 @@ export function* saveSketch<Name extends string>(
   value: PagedValue<Name>,
   version?: Version,
 ): Steps {
+  const isCopied =
+    value.prefix !== undefined &&
+    context.reader !== context.session &&
+    isWorthCopying(context, ...(yield* value.encodeChanges()), value.bytes);
   yield* beforeWriting(context);
   const error =
     value.place.header === null ? levelRefusal(context, Level.documents, "A filter or sketch") : undefined;
   if (error !== undefined) throw refusal(error.slice("ERR ".length));
-  yield* value.save(context.session, version);
+  yield* isCopied ? value.saveAsCopy(context.session) : value.save(context.session, version);
   notify(context, NotificationClass.module, context.args.string(0).toLowerCase(), value.place.key);
 }
 

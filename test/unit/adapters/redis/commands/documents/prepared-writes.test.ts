@@ -1,4 +1,7 @@
 // Long commands on documents and sketches compute on a snapshot, so that other clients can write meanwhile.
+import type { PreparedWrite } from "../../../../../../src/adapters/redis/connection/prepared-writes";
+import { deleteOrphans } from "../../../../../../src/kv/sweeper/orphans";
+import { Space, elementPrefixLength } from "../../../../../../src/storage/index";
 import type { Reply } from "../../../../../../src/resp/index";
 import { RedisNode } from "../../redis-node";
 import type { CommandClient } from "../../redis-node";
@@ -12,6 +15,10 @@ class Scene {
   readonly node = new RedisNode();
   readonly slow = this.node.connect();
   readonly other = this.node.connect();
+  /** While `replyOf` waits: how often the group was held, and the turns of the current and of the longest hold. */
+  holds = 0;
+  hold = 0;
+  longestHold = 0;
 
   constructor(...setup: readonly (readonly (string | number)[])[]) {
     for (const words of setup) this.other.call(...words);
@@ -33,6 +40,9 @@ class Scene {
       if (reply !== undefined) return reply;
       eachTurn?.();
       this.node.turn();
+      this.hold = this.node.kv.evaluator.busy ? this.hold + 1 : 0;
+      if (this.hold === 1) this.holds++;
+      this.longestHold = Math.max(this.longestHold, this.hold);
     }
     throw new Error("no reply");
   }
@@ -93,12 +103,89 @@ test("a key that expires meanwhile does not come back", () => {
   ]);
 });
 
-test("the command ends although its key changes all the time", () => {
+test.each([
+  [[["EXPIRE", "k", 1_000_000]], 2],
+  [[["MULTI"], ["EXPIRE", "k", 1_000_000], ["EXEC"]], 2],
+  [[["EVAL", "redis.call('EXPIRE', 'k', 1000000)", 0]], 4],
+])("the command ends although %j changes its key all the time", (commands, tries) => {
   const scene = new Scene(["JSON.SET", "k", "$", DOCUMENT]);
   scene.begin(INCREMENT);
-  let seconds = 1_000_000;
-  expect(scene.replyOf(scene.slow, () => scene.other.send(["EXPIRE", "k", seconds++]))).toMatch(/^\[2,/);
+  const write = [...scene.node.server.preparations][0] as PreparedWrite;
+  const reply = scene.replyOf(scene.slow, () => scene.other.send(...commands));
+  expect([reply, write["tries"]]).toEqual([expect.stringMatching(/^\[2,/), tries]);
   expect(scene.slow.call(...LAST_PRICE)).toBe("[2]");
+});
+
+describe("a command that stores much", () => {
+  const many = Array.from({ length: 1800 }, (_, at) => [`item${1999 - at}`, 1]).flat();
+  const sketch = [
+    ["CMS.INITBYDIM", "k", 400_000, 20],
+    ["CMS.INCRBY", "k", "old", 7],
+  ];
+  const counts = ["CMS.QUERY", "k", "old", "item1999"];
+  const wide = JSON.stringify({
+    kept: "x".repeat(50_000),
+    items: ITEMS.map(() => ({ price: 1, text: "y".repeat(400) })),
+  });
+
+  /** Deletes all that the sweeper may delete now. */
+  function sweep({ node }: Scene): void {
+    const { evaluator } = node.kv;
+    if (evaluator.busy) return;
+    const rows = node.rows(String.fromCharCode(Space.element));
+    for (const prefix of new Set(rows.map((row) => row.slice(0, elementPrefixLength(row))))) {
+      evaluator.beginLatest(Infinity);
+      deleteOrphans(evaluator, prefix);
+      evaluator.finish();
+    }
+  }
+
+  test.each([
+    [sketch, ["CMS.INCRBY", "k", ...many], counts, [7, 1]],
+    [
+      [
+        ["CMS.INITBYDIM", "k", 100_000, 20],
+        ["CMS.INCRBY", "k", "old", 7, ...many.slice(0, 40)],
+      ],
+      ["CMS.MERGE", "k", 2, "k", "k"],
+      counts,
+      [14, 2],
+    ],
+  ])("%#: lets others write, and its rows are no garbage", (setup, words, question, answer) => {
+    const scene = new Scene(...setup);
+    scene.begin(words);
+    let holds = 0;
+    const reply = scene.replyOf(scene.slow, () => {
+      if (scene.hold === 0 && scene.holds > holds) {
+        holds = scene.holds;
+        if (holds <= 3) sweep(scene);
+      }
+    });
+    expect([String(reply).startsWith("ERR"), holds > 2, scene.longestHold < 30]).toEqual([false, true, true]);
+    expect(scene.other.call(...question)).toEqual(answer);
+  });
+
+  test("a document keeps its unchanged parts", () => {
+    const scene = new Scene(["JSON.SET", "k", "$", wide]);
+    const more = "z".repeat(4000);
+    scene.begin(["JSON.STRAPPEND", "k", "$..text", `"${more}"`]);
+    scene.replyOf(scene.slow);
+    sweep(scene);
+    expect(scene.holds).toBeGreaterThan(2);
+    expect(scene.other.call("JSON.GET", "k") === wide.replaceAll('y"}', `y${more}"}`)).toBe(true);
+  });
+
+  test("a change between two stages begins the work again", () => {
+    const scene = new Scene(...sketch);
+    scene.begin(["CMS.INCRBY", "k", ...many]);
+    let isChanged = false;
+    scene.replyOf(scene.slow, () => {
+      if (isChanged || scene.holds < 2) return;
+      isChanged = true;
+      scene.other.send(["EVAL", "redis.call('CMS.INCRBY', 'k', 'old', 1)", 0]);
+    });
+    expect(scene.slow.call(...counts)).toEqual([8, 1]);
+  });
 });
 
 test("a client that is killed changes nothing, and those that wait for it go on", () => {
