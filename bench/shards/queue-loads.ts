@@ -23,8 +23,8 @@ export interface Completed {
   readonly elapsedUs: number;
 }
 
-/** Adds the jobs without a worker, and then processes them. */
-export async function runBullMq(port: number, operations: number): Promise<Completed> {
+/** Adds the jobs without a worker, and then processes them. `beforeCleanUp` runs before the queue is deleted. */
+export async function runBullMq(port: number, operations: number, beforeCleanUp?: () => Promise<void>): Promise<Completed> {
   const connection = { host: "127.0.0.1", port, maxRetriesPerRequest: null };
   const name = `bench-${Date.now()}`;
   const queue = new Queue(name, { connection });
@@ -46,6 +46,7 @@ export async function runBullMq(port: number, operations: number): Promise<Compl
   });
   const elapsedUs = (performance.now() - startedMs) * 1000;
   await worker.close();
+  await beforeCleanUp?.();
   await queue.obliterate({ force: true });
   await queue.close();
   return { operations, elapsedUs };

@@ -96,6 +96,12 @@ export const collectionWorkloads = {
     preload: "ranking",
     ...manyKeys,
   },
+  "zadd-change": {
+    title: "ZADD of a new score",
+    requests: only("digit", "ZADD", "ranking", SCORE, KEY),
+    preload: "ranking",
+    ...manyKeys,
+  },
   zpopmin: {
     title: "ZPOPMIN",
     requests: only(arrayBytes(2, KEY_BYTES), "ZPOPMIN", "ranking"),
