@@ -49,14 +49,20 @@ function crc16(source: Uint8Array, start: number, end: number): number {
  * `{user1}.age` have the same slot. An empty tag (`{}`) is ignored.
  */
 export function slotOf(source: Uint8Array, start: number, end: number): number {
-  for (let open = start; open < end; open++) {
-    if (source[open] !== 0x7b) continue;
-    for (let close = open + 1; close < end; close++) {
-      if (source[close] !== 0x7d) continue;
-      if (close === open + 1) break;
-      return crc16(source, open + 1, close) & (SLOT_COUNT - 1);
-    }
-    break;
+  let crc = 0;
+  for (let at = start; at < end; at++) {
+    const byte = source[at]!;
+    if (byte === 0x7b) return slotWithBrace(source, start, end, at);
+    crc = ((crc << 8) & 0xffff) ^ crc16Table[(crc >>> 8) ^ byte]!;
+  }
+  return crc & (SLOT_COUNT - 1);
+}
+
+function slotWithBrace(source: Uint8Array, start: number, end: number, open: number): number {
+  for (let close = open + 1; close < end; close++) {
+    if (source[close] !== 0x7d) continue;
+    if (close === open + 1) break;
+    return crc16(source, open + 1, close) & (SLOT_COUNT - 1);
   }
   return crc16(source, start, end) & (SLOT_COUNT - 1);
 }

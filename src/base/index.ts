@@ -28,6 +28,7 @@ export { SeededRandom } from "./random";
 export type { Clock, Scheduler, TurnPhase } from "./clock";
 export { TurnEndTasks } from "./turn-end-tasks";
 export { BusyMap, BusySet } from "./busy-map";
+export { RecentTexts } from "./recent-texts";
 export { RingQueue } from "./ring-queue";
 export { WaitingRoom } from "./waiting-room";
 export { LatencyHistogram } from "./latency-histogram";

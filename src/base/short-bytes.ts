@@ -11,9 +11,9 @@ const BUILT_TEXT_BYTES = 16;
 /** Up to this length, `writeText` uses a loop. */
 const LOOP_TEXT_BYTES = 16;
 /** Up to this length, `copyBytes` uses a loop. */
-const LOOP_COPY_BYTES = 20;
+const LOOP_COPY_BYTES = 40;
 /** Up to this length, `copyWords` uses a loop. */
-const WORD_COPY_BYTES = 128;
+const WORD_COPY_BYTES = 256;
 const VIEWED_MAX_BYTES = 64 * 1024;
 
 /**
@@ -30,10 +30,15 @@ const charOf = String.fromCharCode;
 /** Copies `length` bytes from `source` at `start` to `target` at `at`. Does not check bounds. */
 export function copyBytes(source: Buffer, start: number, length: number, target: Buffer, at: number): void {
   if (length > LOOP_COPY_BYTES) {
-    source.copy(target, at, start, start + length);
+    setBytes(source, start, length, target, at);
   } else {
     for (let i = 0; i < length; i++) target[at + i] = source[start + i]!;
   }
+}
+
+/** `Buffer.copy` does the same, after many checks of its arguments. */
+function setBytes(source: Buffer, start: number, length: number, target: Buffer, at: number): void {
+  target.set(new Uint8Array(source.buffer, source.byteOffset + start, length), at);
 }
 
 /** A Buffer and a DataView of the same bytes, for `copyWords`. */
@@ -54,7 +59,7 @@ export function copyWords(
   at: number,
 ): void {
   if (length > WORD_COPY_BYTES) {
-    source.bytes.copy(target.bytes, at, start, start + length);
+    setBytes(source.bytes, start, length, target.bytes, at);
     return;
   }
   const from = source.view;

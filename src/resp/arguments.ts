@@ -6,7 +6,7 @@
 //
 // Indices are not checked against `count`. Check the number of arguments first.
 import { copyBytes, textOf } from "../base/index";
-import type { ByteString } from "../base/index";
+import type { ByteString, RecentTexts } from "../base/index";
 import { floatOf } from "./float-text";
 import { bigIntegerOf, safeIntegerOf } from "./integer-text";
 
@@ -22,6 +22,8 @@ export class Arguments {
   buffer: Buffer = NO_BYTES;
   /** The number of arguments, including the command's name. */
   count = 0;
+  /** For a `buffer` that stays, and in which the same words come again and again, as in the calls of scripts. */
+  recentTexts: RecentTexts | undefined = undefined;
 
   constructor(
     /** Start and end of each argument: [start0, end0, start1, end1, …]. Only the parser may use this. */
@@ -41,7 +43,10 @@ export class Arguments {
   }
 
   string(index: number): ByteString {
-    return textOf(this.buffer, this.offsets[index << 1]!, this.offsets[(index << 1) + 1]!);
+    const { buffer, offsets, recentTexts } = this;
+    const start = offsets[index << 1]!;
+    const end = offsets[(index << 1) + 1]!;
+    return recentTexts === undefined ? textOf(buffer, start, end) : recentTexts.of(start, end);
   }
 
   /** Copies an argument to `target` at `at`, where there must be room, and returns the offset after it. */

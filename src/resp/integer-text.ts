@@ -41,6 +41,8 @@ export function safeIntegerOf(bytes: Uint8Array, start: number, end: number): nu
 /** Parses the bytes [start, end) as a 64-bit integer. Returns undefined if they are not one. */
 export function bigIntegerOf(bytes: Uint8Array, start: number, end: number): bigint | undefined {
   if (end - start > MAX_INT64_LENGTH) return undefined;
+  const safe = safeIntegerOf(bytes, start, end);
+  if (safe !== undefined) return BigInt(safe);
   const text = String.fromCharCode(...bytes.subarray(start, end));
   if (!INTEGER.test(text)) return undefined;
   const value = BigInt(text);

@@ -36,6 +36,8 @@ type NamedClient = Pick<AccountedClient, "name" | "reply" | "socket">;
 export interface InnerCall {
   readonly command: Command;
   readonly elapsedUs: number;
+  /** The number of calls that this time stands for. 0 if the call was not timed. */
+  readonly weight: number;
   readonly hasFailed: boolean;
 }
 
@@ -43,6 +45,18 @@ export interface InnerCall {
 const TOGETHER_FROM_US = 1000;
 
 const MINUS = 0x2d;
+
+/** Once scripts have called a short command often, only a sample of these calls is timed. */
+const SAMPLED_FROM_CALLS = 1024;
+/** A prime, so that the sample has all calls of a script that makes several. */
+const SAMPLED_EVERY = 17;
+
+/** The `weight` of a call that a script is about to make. */
+export function weightOfCall(command: Command): number {
+  const calls = ++command.scriptCallsTotal - SAMPLED_FROM_CALLS;
+  if (calls <= 0 || !command.isShort) return 1;
+  return calls % SAMPLED_EVERY === 0 ? SAMPLED_EVERY : 0;
+}
 
 export class CommandAccounting {
   readonly errors = new ErrorCounts();
@@ -114,10 +128,10 @@ export class CommandAccounting {
 
   /** Records the commands that a script has called. */
   noteCalls(calls: readonly InnerCall[]): void {
-    for (const { command, elapsedUs, hasFailed } of calls) {
+    for (const { command, elapsedUs, weight, hasFailed } of calls) {
       command.callsTotal++;
       if (hasFailed) command.failedTotal++;
-      this.noteTime(command, elapsedUs);
+      if (weight > 0) this.noteTime(command, elapsedUs, weight);
     }
   }
 

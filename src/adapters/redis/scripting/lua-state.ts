@@ -2,23 +2,25 @@
 //
 // A request of a script is a list of words in this buffer: their number (u32), start and end of each, then the bytes. So
 // the words of a called command are read where they lie, as those of a client's command are.
-import { byteString, copyBytes } from "../../../base/index";
+import { RecentTexts, byteString } from "../../../base/index";
 import type { ByteString } from "../../../base/index";
 import { Arguments } from "../../../resp/index";
 import type { ReplyWriter } from "../../../resp/index";
-import { loadAddon } from "../../../addon/index";
+import { ScriptRequest, loadAddon } from "../../../addon/index";
 import type { NativeScriptState } from "../../../addon/index";
 import { REDIS_VERSION } from "../redis-version";
 import { withoutFirstLine } from "./script-flags";
 
 const EXCHANGE_BYTES = 64 * 1024;
 /** Up to this length, copying a reply to the exchange buffer costs less than passing its buffer. */
-const COPIED_REPLY_BYTES = 1024;
+const COPIED_REPLY_BYTES = 256;
 /** Beyond this, a script gets Lua's error "not enough memory". */
 const MAX_STATE_BYTES = 512 * 1024 * 1024;
 /** A state that has grown beyond this, or keeps more scripts, is not used again. */
 const RETAINED_BYTES = 32 * 1024 * 1024;
 const RETAINED_SCRIPTS = 5000;
+/** A script that allocates much pauses. After other scripts, the memory is measured only now and then. */
+const MEASURED_EVERY = 16;
 /** A request is the length of its content × this, plus its kind. */
 const KINDS = 8;
 const NOTHING = Buffer.alloc(0);
@@ -37,12 +39,14 @@ export class LuaState {
   private readonly compiled = new Set<ByteString>();
   private readonly libraries = new Map<ByteString, ScriptCode>();
   private contentBytes = 0;
+  private unmeasuredUses = 0;
 
   constructor() {
     const { ScriptState } = loadAddon();
     this.native = new ScriptState(this.exchange, REDIS_VERSION, MAX_STATE_BYTES);
     this.resumeInExchange = this.native.resumer();
     this.inExchange = wordsIn(this.exchange);
+    this.inExchange.recentTexts = new RecentTexts(this.exchange);
   }
 
   /** The memory of the script's values and of compiled code. */
@@ -50,13 +54,18 @@ export class LuaState {
     return this.native.usedBytes();
   }
 
-  get isReusable(): boolean {
-    return this.compiled.size <= RETAINED_SCRIPTS && this.usedBytes <= RETAINED_BYTES;
+  /** Call this after each use. */
+  isReusable(): boolean {
+    if (this.compiled.size > RETAINED_SCRIPTS) return false;
+    if (++this.unmeasuredUses < MEASURED_EVERY) return true;
+    this.unmeasuredUses = 0;
+    return this.usedBytes <= RETAINED_BYTES;
   }
 
   /** Compiles a script unless that was done before. Returns the error, or an empty string. */
   compile({ name, code }: ScriptCode): string {
     if (this.compiled.has(name)) return "";
+    this.unmeasuredUses = MEASURED_EVERY;
     const error = this.native.compile(name, Buffer.from(withoutFirstLine(code), "latin1"));
     if (error === "") this.compiled.add(name);
     return error;
@@ -75,6 +84,7 @@ export class LuaState {
 
   load({ name, code }: ScriptCode, isNew: boolean): number {
     this.libraries.delete(name);
+    this.unmeasuredUses = MEASURED_EVERY;
     return this.asked(this.native.load(name, Buffer.from(withoutFirstLine(code), "latin1"), isNew));
   }
 
@@ -97,7 +107,8 @@ export class LuaState {
   resume(reply: Buffer = NOTHING, start = 0, end = reply.length): number {
     const length = end - start;
     if (length > COPIED_REPLY_BYTES) return this.asked(this.native.resume(reply, start, end));
-    copyBytes(reply, start, length, this.exchange, 0);
+    const { exchange } = this;
+    for (let at = 0; at < length; at++) exchange[at] = reply[start + at]!;
     return this.asked(this.resumeInExchange(length));
   }
 
@@ -107,13 +118,16 @@ export class LuaState {
 
   private asked(request: number): number {
     this.contentBytes = Math.floor(request / KINDS);
-    return request % KINDS;
+    const kind = request % KINDS;
+    if (kind === ScriptRequest.pause) this.unmeasuredUses = MEASURED_EVERY;
+    return kind;
   }
 
   /** The words of the last request. Valid until the script goes on. */
   get words(): Arguments {
     const words = this.contentBytes <= EXCHANGE_BYTES ? this.inExchange : wordsIn(this.content());
-    words.count = words.buffer.readUInt32LE(0);
+    words.count =
+      words.buffer[0]! | (words.buffer[1]! << 8) | (words.buffer[2]! << 16) | (words.buffer[3]! << 24);
     return words;
   }
 

@@ -139,7 +139,7 @@ export class ScriptEngine {
   end(script: RunningScript): void {
     const last = this.running.pop()!;
     if (last !== script) this.running[this.running.indexOf(script)] = last;
-    if (this.idle.length < MAX_IDLE_STATES && script.state.isReusable) this.idle.push(script.state);
+    if (this.idle.length < MAX_IDLE_STATES && script.state.isReusable()) this.idle.push(script.state);
   }
 
   /** The kind of a script that has run for so long that clients who would wait for it get an error. */
@@ -154,7 +154,7 @@ export class ScriptEngine {
   check(script: Script): string {
     const state = this.idle.pop() ?? new LuaState();
     const error = state.compile(script);
-    if (state.isReusable) this.idle.push(state);
+    if (state.isReusable()) this.idle.push(state);
     return error;
   }
 }

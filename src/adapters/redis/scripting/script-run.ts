@@ -10,6 +10,7 @@ import type { Announcement, Steps } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
 import { scriptAudit } from "../access/command-audit";
 import { ScriptRequest } from "../../../addon/index";
+import { weightOfCall } from "../accounting/command-accounting";
 import { denialText } from "../clients/denials";
 import { ERR_FUNCTION_LOAD_TIMEOUT } from "../errors";
 import type { Command, ContextWith, ScriptLimits } from "../table/context";
@@ -33,7 +34,7 @@ export type ScriptContext = DenialContext &
   >;
 
 /** After this many calls, other work may go first. */
-const CALLS_AT_ONCE = 16;
+const CALLS_AT_ONCE = 32;
 /** A longer message of redis.log is cut. */
 const MAX_LOG_BYTES = 64 * 1024;
 const MINUS = 0x2d;
@@ -90,6 +91,9 @@ export function* runScript<T>(
 export class ScriptRun {
   private hasWritten = false;
   private calls = 0;
+  /** Of the present call. `startedMs` counts only if the call is timed. */
+  private weight = 0;
+  private startedMs = 0;
   private request: number = ScriptRequest.done;
 
   constructor(
@@ -167,22 +171,23 @@ export class ScriptRun {
     this.hasWritten ||= command.mayReplicate;
     // A message is published when the script has succeeded. Its bytes must not change until then.
     if (command.spec.group === "pubsub") connection.args = words.copyOut();
-    const startedMs = server.clock.monotonicMs();
+    this.weight = weightOfCall(command);
+    if (this.weight > 0) this.startedMs = server.clock.monotonicMs();
     const steps = connection.runInner(command, false);
-    if (steps !== undefined) return this.callSlowly(steps, command, startedMs, offset);
-    this.called(command, startedMs, offset);
+    if (steps !== undefined) return this.callSlowly(steps, command, offset);
+    this.called(command, offset);
     return undefined;
   }
 
-  private *callSlowly(steps: Steps, command: Command, startedMs: number, offset: number): Steps {
+  private *callSlowly(steps: Steps, command: Command, offset: number): Steps {
     yield* steps;
-    this.called(command, startedMs, offset);
+    this.called(command, offset);
   }
 
-  private called(command: Command, startedMs: number, offset: number): void {
+  private called(command: Command, offset: number): void {
     const { connection, reply } = this.context;
     const mark = connection.replies.replyAt + offset;
-    this.tellOf(command, startedMs, reply.byteAt(mark) === MINUS);
+    this.tellOf(command, reply.byteAt(mark) === MINUS);
     this.answer(mark);
   }
 
@@ -195,10 +200,11 @@ export class ScriptRun {
   }
 
   /** If the whole script succeeds, the command is counted, and MONITOR shows it. */
-  private tellOf(command: Command, startedMs: number, hasFailed: boolean): void {
+  private tellOf(command: Command, hasFailed: boolean): void {
     const { connection, server } = this.context;
-    const elapsedUs = (server.clock.monotonicMs() - startedMs) * 1000;
-    this.running.calls.push({ command, elapsedUs, hasFailed });
+    const { weight } = this;
+    const elapsedUs = weight === 0 ? 0 : (server.clock.monotonicMs() - this.startedMs) * 1000;
+    this.running.calls.push({ command, elapsedUs, weight, hasFailed });
     if (command.isAudited && !hasFailed) announce(this.context, scriptAudit(connection, command));
     if (server.monitors.isEmpty) return;
     const shown = { database: connection.database, socket: { remoteAddress: "lua" } };

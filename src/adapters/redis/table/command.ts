@@ -41,6 +41,8 @@ export interface Evaluation<Context> {
    * read everything that it needs before it changes anything.
    */
   readonly mayChangeHeld?: (args: Arguments) => boolean;
+  /** The command uses many keys, and usually the same ones as its last call. So their headers stay decoded (kv/batches/held-headers.ts). */
+  readonly holdsHeaders?: boolean;
   /** Whether a write command changes nothing with these arguments. Then it can be a long read, whose reply is sent in parts. */
   readonly onlyReads?: (args: Arguments) => boolean;
   /**
@@ -190,6 +192,15 @@ const CHANGING_FIRST_GROUP: ReadonlySet<string> = new Set([
   "ft.config|set",
 ]);
 
+const SPEC_FIELDS: readonly (keyof CommandSpec)[] = [
+  ...(["name", "arity", "flags", "keys", "findKeys", "keyCountAt", "keyAccess", "keyNotes"] as const),
+  ...(["keySpecifications", "tips", "categories", "group", "function", "subcommands"] as const),
+];
+const FUNCTION_FIELDS: readonly (keyof EvaluatedFunction<never>)[] = [
+  ...(["kind", "run", "short", "mayChangeHeld", "holdsHeaders", "onlyReads", "preparesWrite"] as const),
+  ...(["withoutLeader", "askFirst", "inParts", "runOverGroups"] as const),
+];
+
 /** A command or subcommand of a running server: its row of the table, and its statistics. */
 export class Command<Context = never> {
   readonly spec: CommandSpec<Context>;
@@ -257,9 +268,11 @@ export class Command<Context = never> {
   rejectedTotal = 0;
   /** Calls that ran and replied with an error. */
   failedTotal = 0;
+  /** Calls by scripts, also those that were taken back. */
+  scriptCallsTotal = 0;
 
   constructor(spec: CommandSpec<Context>, container?: string, isStandIn = false) {
-    this.spec = spec;
+    this.spec = inOneShape(spec);
     const name = container === undefined ? spec.name : `${container}|${spec.name}`;
     this.name = name;
     this.word = spec.name.toUpperCase();
@@ -307,7 +320,16 @@ export class Command<Context = never> {
     this.callsTotal = 0;
     this.rejectedTotal = 0;
     this.failedTotal = 0;
+    this.scriptCallsTotal = 0;
   }
+}
+
+/** Rows and their functions have dozens of shapes. Under a mixed load, V8 would search a table for each field that is read. */
+function inOneShape<Context>(spec: CommandSpec<Context>): CommandSpec<Context> {
+  const blank = (fields: readonly string[]): object =>
+    Object.fromEntries(fields.map((name) => [name, undefined]));
+  const definition = Object.assign(blank(FUNCTION_FIELDS), spec.function);
+  return Object.assign(blank(SPEC_FIELDS), spec, { function: definition });
 }
 
 function namesOneKey({
