@@ -19,8 +19,8 @@ import {
 } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import type { DataContext } from "../../table/data-context";
+import { BusyTreeEditor } from "../collections/counted-tree/busy-tree-editor";
 import { EMPTY_TREE, comparePart, encodeRoot } from "../collections/counted-tree/tree-nodes";
-import { TreeEditor } from "../collections/counted-tree/tree-editor";
 import { NotificationClass, notify } from "../key-events";
 import { opener } from "../lookup";
 import { elementsOf } from "../strings/string-values";
@@ -30,7 +30,7 @@ import { SortedSetBuilder, staged } from "./sorted-set-builder";
 import type { Version } from "./sorted-set-builder";
 import { SortedSetView, TREE_ROWS } from "./sorted-set-view";
 
-export class SortedSetEditor extends SortedSetView<TreeEditor> implements HeldValue {
+export class SortedSetEditor extends SortedSetView<BusyTreeEditor> implements HeldValue {
   /** Undefined until a new set needs it. */
   private version: Version | undefined;
   /** A member whose old element has left the tree. Its new one has yet to follow. */
@@ -64,6 +64,14 @@ export class SortedSetEditor extends SortedSetView<TreeEditor> implements HeldVa
       if (this.putPacked(member, old, element)) return;
       this.spread();
     }
+    const isPut =
+      this.moving !== member && this.tree!.putQuickly(element, old === null ? undefined : old + member);
+    if (isPut === notReady || (!isPut && this.putInTree(member, old, element) === notReady)) return notReady;
+    if (old === null) this.length++;
+    this.putScore(member, element);
+  }
+
+  private putInTree(member: ByteString, old: ByteString | null, element: ByteString): void | NotReady {
     const tree = this.tree!;
     if (old !== null && this.moving !== member) {
       const place = tree.find(old + member, false);
@@ -76,8 +84,6 @@ export class SortedSetEditor extends SortedSetView<TreeEditor> implements HeldVa
     if (place === notReady) return notReady;
     tree.insert(place, element);
     this.moving = undefined;
-    if (old === null) this.length++;
-    this.putScore(member, element);
   }
 
   private putScore(member: ByteString, element: ByteString): void {
@@ -233,8 +239,8 @@ export class SortedSetEditor extends SortedSetView<TreeEditor> implements HeldVa
   }
 }
 
-function treeOf(nodes: PartedRows, prefix: ByteString, root: ByteString): TreeEditor {
-  return new TreeEditor(nodes, prefix + TREE_ROWS, root, true);
+function treeOf(nodes: PartedRows, prefix: ByteString, root: ByteString): BusyTreeEditor {
+  return new BusyTreeEditor(nodes, prefix + TREE_ROWS, root, true);
 }
 
 /** Where the packed element with this rank begins. */

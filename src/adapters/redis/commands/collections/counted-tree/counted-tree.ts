@@ -64,7 +64,7 @@ export interface LeafPart {
 /** Receives elements that follow one another. Returns false to end the visit. */
 export type PageVisitor = (elements: readonly ByteString[]) => boolean | void;
 
-interface Descent {
+export interface Descent {
   readonly steps: readonly Step[];
   readonly leaf: number;
   /** The number of elements before the leaf. */

@@ -42,8 +42,8 @@ import type { Child, NodeRows } from "./tree-nodes";
 export const LEAF_MAX_ELEMENTS = 64;
 export const LEAF_MAX_BYTES = 512;
 /** Smaller leaves join a neighbour. */
-const SMALL_LEAF_ELEMENTS = LEAF_MAX_ELEMENTS / 4;
-const SMALL_LEAF_BYTES = LEAF_MAX_BYTES / 4;
+export const SMALL_LEAF_ELEMENTS = LEAF_MAX_ELEMENTS / 4;
+export const SMALL_LEAF_BYTES = LEAF_MAX_BYTES / 4;
 export const NODE_MAX_CHILDREN = 128;
 /** Longer rows would not stay in memory. */
 export const NODE_MAX_BYTES = 4000;
@@ -64,7 +64,7 @@ export class TreeEditor extends CountedTree {
   private readonly session: TreeRows;
   private readonly isOrdered: boolean;
   /** New rows by their numbers. null for a deleted one. */
-  private changes = new Map<number, ByteString | null>();
+  protected changes = new Map<number, ByteString | null>();
   /** Rows of inner nodes as they were last read or written. A held collection needs them again and again. */
   private readonly unchanged = new Map<number, ByteString>();
 

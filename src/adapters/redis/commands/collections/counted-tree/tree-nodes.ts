@@ -205,7 +205,7 @@ export function childrenOf(row: ByteString): number {
   return (row.charCodeAt(0) << 8) | row.charCodeAt(1);
 }
 
-function separatorEnd(row: ByteString, child: number): number {
+export function separatorEnd(row: ByteString, child: number): number {
   return CHILDREN_HEAD_BYTES + childrenOf(row) * CHILD_BYTES + bytesOfSeparators(row, child);
 }
 
@@ -215,7 +215,7 @@ function bytesOfSeparators(row: ByteString, child: number): number {
 }
 
 /** The first separator is empty, so it starts where it ends. */
-function separatorStart(row: ByteString, child: number): number {
+export function separatorStart(row: ByteString, child: number): number {
   return separatorEnd(row, Math.max(0, child - 1));
 }
 
