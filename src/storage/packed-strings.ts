@@ -72,6 +72,11 @@ export class PackedCursor {
 
   /** Whether the present string equals `text`. */
   is(text: ByteString): boolean {
-    return this.end - this.start === text.length && this.packed.startsWith(text, this.start);
+    const { packed, start } = this;
+    if (this.end - start !== text.length) return false;
+    // Names of the same length usually differ at their ends.
+    for (let at = text.length - 1; at >= 0; at--)
+      if (packed.charCodeAt(start + at) !== text.charCodeAt(at)) return false;
+    return true;
   }
 }

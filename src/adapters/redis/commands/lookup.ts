@@ -170,7 +170,7 @@ export function opener<Editor extends HeldValue>(type: number, Editor: EditorCla
     const database = session.database(connection.database);
     const key = args.string(keyAt);
     const held = session.held(database, key);
-    if (held instanceof Editor) return held;
+    if (held !== undefined && held instanceof Editor) return held;
     const header = session.header(database, key);
     if (header === notReady) return notReady;
     return isWrongType(context, header, type) ? undefined : new Editor(session, database, key, header);

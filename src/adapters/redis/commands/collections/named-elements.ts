@@ -27,7 +27,7 @@ import { nextHeader } from "../types/stored-value";
 import type { StoredValue, ValuePlace } from "../types/stored-value";
 import { ROW_PAGE, eachPageInSteps } from "../pages";
 import { putLength } from "./held-length";
-import { contentIn, packedWith, packedWithout, unpackElements } from "./packed-elements";
+import { contentIn, contentsIn, packedWith, packedWithout, unpackElements } from "./packed-elements";
 
 /** The size of a row is not known before it is loaded. So a read that minds the size of its result asks for few at once. */
 export const MAX_LOADED_ROWS = 64;
@@ -60,10 +60,7 @@ export function contentsOf(
   /** The result may end early when its contents have this size. */
   enoughBytes = Infinity,
 ): (ByteString | null)[] | NotReady {
-  if (header.encoding === ValueEncoding.packed) {
-    const elements = unpackElements(header.type, header.rest);
-    return names.map((name) => elements.get(name) ?? null);
-  }
+  if (header.encoding === ValueEncoding.packed) return contentsIn(header.type, header.rest, names);
   const prefix = elementsOf(database, key, header);
   const contents: (ByteString | null)[] = [];
   let isReady = true;

@@ -15,6 +15,9 @@ export interface PackedChange {
   readonly count: number;
 }
 
+/** Up to this many names are compared with each element. For more, a `Map` is faster. */
+const FEW_NAMES = 8;
+
 function hasContents(type: number): boolean {
   return type === ValueType.hash;
 }
@@ -69,6 +72,19 @@ export function contentIn(type: number, packed: ByteString, name: ByteString): B
   return cursor.text;
 }
 
+/** The contents of several elements, with null for each absent one. */
+export function contentsIn(
+  type: number,
+  packed: ByteString,
+  names: readonly ByteString[],
+): (ByteString | null)[] {
+  const contents: (ByteString | null)[] = [];
+  const elements = names.length > FEW_NAMES ? unpackElements(type, packed) : undefined;
+  for (const name of names)
+    contents.push(elements === undefined ? contentIn(type, packed, name) : (elements.get(name) ?? null));
+  return contents;
+}
+
 /** Puts elements. `contents` has one for each name of a hash. */
 export function packedWith(
   type: number,
@@ -76,28 +92,41 @@ export function packedWith(
   names: readonly ByteString[],
   contents: readonly ByteString[],
 ): PackedChange {
-  if (names.length === 1) return packedWithOne(type, packed, names[0]!, contents[0] ?? "");
+  if (names.length <= FEW_NAMES && areDistinct(names)) return packedWithFew(type, packed, names, contents);
   const elements = unpackElements(type, packed);
   const before = elements.size;
   names.forEach((name, at) => elements.set(name, contents[at] ?? ""));
   return { packed: packElements(type, elements), count: elements.size - before };
 }
 
-/** The usual case. It replaces the content in place, and creates no strings for the other elements. */
-function packedWithOne(
+function areDistinct(names: readonly ByteString[]): boolean {
+  for (let at = 1; at < names.length; at++)
+    for (let other = 0; other < at; other++) if (names[other] === names[at]) return false;
+  return true;
+}
+
+/** The usual case. It replaces contents in place, and creates no strings for the other elements. */
+function packedWithFew(
   type: number,
   packed: ByteString,
-  name: ByteString,
-  content: ByteString,
+  names: readonly ByteString[],
+  contents: readonly ByteString[],
 ): PackedChange {
-  const cursor = new PackedCursor(packed);
-  if (!findName(type, cursor, name)) {
-    const added = hasContents(type) ? packString(name) + packString(content) : packString(name);
-    return { packed: packed + added, count: 1 };
+  let kept = packed;
+  let added = "";
+  let count = 0;
+  for (let at = 0; at < names.length; at++) {
+    const name = names[at]!;
+    const cursor = new PackedCursor(kept);
+    if (!findName(type, cursor, name)) {
+      added += hasContents(type) ? packString(name) + packString(contents[at]!) : packString(name);
+      count++;
+    } else if (hasContents(type)) {
+      cursor.next();
+      kept = kept.slice(0, cursor.at) + packString(contents[at]!) + kept.slice(cursor.end);
+    }
   }
-  if (!hasContents(type)) return { packed, count: 0 };
-  cursor.next();
-  return { packed: packed.slice(0, cursor.at) + packString(content) + packed.slice(cursor.end), count: 0 };
+  return { packed: kept + added, count };
 }
 
 /** The packed elements without those that are named. */

@@ -7,6 +7,7 @@ import { integerWithin } from "../integer-arguments";
 import { NotificationClass, notify } from "../key-events";
 import { ELEMENTS_A_TURN, LookupPace } from "../pace";
 import { openList, saveShortened } from "./list-editor";
+import type { ListEditor } from "./list-editor";
 import { indexesOf, rangeWithin } from "./list-search";
 
 /** LSET key index element */
@@ -44,16 +45,26 @@ export function* linsert(context: DataContext): Steps {
 }
 
 /** LREM key count element: a negative count removes from the back, and 0 removes all. */
-export function* lrem(context: DataContext): Steps {
+export function lrem(context: DataContext): void | NotReady | Steps {
   const { args, reply } = context;
-  const count = args.bigInteger(2);
+  const count = integerWithin(args, 2);
   if (count === undefined) return reply.error(ERR_NOT_INTEGER);
-  const list = yield* loaded(() => openList(context));
+  const list = openList(context);
+  if (list === notReady) return notReady;
   if (list === undefined) return;
   if (!list.exists) return reply.integer(0);
+  const isRemoved =
+    Math.abs(count) === 1 ? list.removeFromShort(args.string(3), count > 0 ? "left" : "right") : undefined;
+  if (isRemoved === undefined) return removeEqual(context, list, count);
+  if (isRemoved) saveShortened(context, list, "lrem");
+  reply.integer(Number(isRemoved));
+}
+
+function* removeEqual(context: DataContext, list: ListEditor, count: number): Steps {
+  const { args, reply } = context;
   if (list.length > ELEMENTS_A_TURN) yield "long";
-  const limit = count === 0n ? Infinity : Math.abs(Number(count));
-  const isReversed = count < 0n;
+  const limit = count === 0 ? Infinity : Math.abs(count);
+  const isReversed = count < 0;
   const found = yield* indexesOf(list, args.string(3), { limit, isReversed });
   yield* list.removeEach(isReversed ? found : found.reverse(), new LookupPace(context.reader));
   if (found.length > 0) saveShortened(context, list, "lrem");

@@ -69,10 +69,21 @@ export class ListEditor extends SequenceEditor implements HeldValue {
   writeRows(rows: RowWriter): void {
     const { session, database, key, header, length, expiryMs } = this;
     const { versionMs, versionCounter } = header ?? session.newVersion();
-    const version = { versionMs, versionCounter };
-    const build = (): TreeBuilder => new TreeBuilder(session, elementsOf(database, key, version), false);
-    const where = this.whereAfter(rows, build);
-    rows.putHeader(database, key, { type: ValueType.list, expiryMs, ...version, length, ...where });
+
+    const build = (): TreeBuilder =>
+      new TreeBuilder(session, elementsOf(database, key, { versionMs, versionCounter }), false);
+    const { encoding, rest, decoded } = this.whereAfter(rows, build);
+    const saved = {
+      type: ValueType.list,
+      encoding,
+      expiryMs,
+      versionMs,
+      versionCounter,
+      length,
+      rest,
+      decoded,
+    };
+    rows.putHeader(database, key, saved);
   }
 }
 

@@ -23,6 +23,14 @@ export interface LongList {
   readonly root: ByteString;
 }
 
+/**
+ * The header of a list or a stream. An editor that has made it leaves `decoded` in it. While the header is held (kv/batches/held-headers.ts),
+ * the next editor then need not read `rest`, which would make V8 copy all its pieces into one string.
+ */
+export interface SequenceHeader extends Pick<ValueHeader, "length" | "encoding" | "rest"> {
+  readonly decoded?: LongList | undefined;
+}
+
 // These limits may change at any time, because a reader accepts longer ends, of up to 255 elements.
 export const END_MAX_ELEMENTS = 32;
 export const END_MAX_BYTES = 512;

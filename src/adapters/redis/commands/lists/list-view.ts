@@ -6,7 +6,6 @@ import { notReady } from "../../../../kv/index";
 import type { NotReady, Reader, Steps } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
 import { PackedCursor, ValueEncoding } from "../../../../storage/index";
-import type { ValueHeader } from "../../../../storage/index";
 import { CountedTree, eachSlice } from "../collections/counted-tree/counted-tree";
 import type { LeafPart, PageVisitor } from "../collections/counted-tree/counted-tree";
 import { comparePart, decodeRoot } from "../collections/counted-tree/tree-nodes";
@@ -14,7 +13,7 @@ import { elementsOf } from "../strings/string-values";
 import type { StoredValue } from "../types/stored-value";
 import { replyWithPart } from "../collections/packed-elements";
 import { EMPTY_RUN, decodeLongList, elementsBetween } from "./list-ends";
-import type { Run } from "./list-ends";
+import type { Run, SequenceHeader } from "./list-ends";
 
 /** The parts of a list, in the order of their elements. */
 export interface ListParts<Tree> {
@@ -155,15 +154,15 @@ function writeRun(reply: ReplyWriter, { packed, count }: Run, from: number, to: 
 
 /** Reads the parts of a list from its header. `open` opens the tree with the given root. */
 export function partsOf<Tree>(
-  header: Pick<ValueHeader, "length" | "encoding" | "rest"> | null,
+  header: SequenceHeader | null,
   open: (root: ByteString) => Tree,
 ): ListParts<Tree> {
   if (header === null) return { front: EMPTY_RUN, openTree: undefined, root: "", back: EMPTY_RUN };
-  const { length, encoding, rest } = header;
+  const { length, encoding } = header;
   if (encoding !== ValueEncoding.elements) {
-    return { front: { packed: rest, count: length }, openTree: undefined, root: "", back: EMPTY_RUN };
+    return { front: { packed: header.rest, count: length }, openTree: undefined, root: "", back: EMPTY_RUN };
   }
-  const { front, back, root } = decodeLongList(rest);
+  const { front, back, root } = header.decoded ?? decodeLongList(header.rest);
   return { front, openTree: () => open(root), root, back };
 }
 

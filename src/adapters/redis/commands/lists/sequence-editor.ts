@@ -4,14 +4,13 @@ import type { ByteString } from "../../../../base/index";
 import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, RowWriter, Steps } from "../../../../kv/index";
 import { PACKED_MAX_ELEMENTS, PackedCursor, ValueEncoding, packString } from "../../../../storage/index";
-import type { ValueHeader } from "../../../../storage/index";
 import type { Place } from "../collections/counted-tree/counted-tree";
 import type { TreeBuilder } from "../collections/counted-tree/tree-builder";
 import type { TreeEditor } from "../collections/counted-tree/tree-editor";
 import type { LookupPace } from "../pace";
 import type { ListEnd } from "./list-end";
 import { EMPTY_RUN, END_MAX_BYTES, END_MAX_ELEMENTS, encodeLongList, withReplaced } from "./list-ends";
-import type { Run } from "./list-ends";
+import type { Run, SequenceHeader } from "./list-ends";
 import { ListView } from "./list-view";
 
 const OTHER_END: Readonly<Record<ListEnd, ListEnd>> = { left: "right", right: "left" };
@@ -115,6 +114,24 @@ export class SequenceEditor extends ListView<TreeEditor> {
     this.length--;
   }
 
+  /** Removes the first or the last element that equals `element`. Undefined if the list is long. */
+  removeFromShort(element: ByteString, end: ListEnd): boolean | undefined {
+    if (this.isLong) return undefined;
+    const { packed, count } = this.front;
+    const cursor = new PackedCursor(packed);
+    let from = -1;
+    let to = -1;
+    while ((from < 0 || end === "right") && cursor.next()) {
+      if (!cursor.is(element)) continue;
+      from = cursor.at;
+      to = cursor.end;
+    }
+    if (from < 0) return false;
+    this.front = { packed: packed.slice(0, from) + packed.slice(to), count: count - 1 };
+    this.length--;
+    return true;
+  }
+
   /** Removes the elements with these indexes, of which the highest comes first. */
   *removeEach(indexes: readonly number[], pace: LookupPace): Steps {
     for (const index of indexes) {
@@ -164,19 +181,21 @@ export class SequenceEditor extends ListView<TreeEditor> {
     rows: RowWriter,
     build: () => TreeBuilder,
     mustBeLong = false,
-  ): Pick<ValueHeader, "encoding" | "rest"> {
+  ): Omit<SequenceHeader, "length"> {
     const { length, front, back, openedTree } = this;
     const encoding = ValueEncoding.elements;
     if (this.isLong) {
-      return { encoding, rest: encodeLongList({ front, back, root: openedTree?.flush(rows) ?? this.root }) };
+      const decoded = { front, back, root: openedTree?.flush(rows) ?? this.root };
+      return { encoding, rest: encodeLongList(decoded), decoded };
     }
     if (!mustBeLong && length <= PACKED_MAX_ELEMENTS && front.packed.length <= SHORT_LIST_BYTES) {
-      return { encoding: ValueEncoding.packed, rest: front.packed };
+      return { encoding: ValueEncoding.packed, rest: front.packed, decoded: undefined };
     }
     const builder = build();
     const cursor = new PackedCursor(front.packed);
     while (cursor.next()) builder.add(cursor.text);
-    return { encoding, rest: encodeLongList({ front: EMPTY_RUN, back: EMPTY_RUN, root: builder.finish() }) };
+    const decoded = { front: EMPTY_RUN, back: EMPTY_RUN, root: builder.finish() };
+    return { encoding, rest: encodeLongList(decoded), decoded };
   }
 }
 

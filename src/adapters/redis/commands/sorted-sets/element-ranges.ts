@@ -50,8 +50,8 @@ function rankRange(args: Arguments, firstAt: number, lastAt: number): ElementRan
 }
 
 function scoreRange(args: Arguments, minAt: number, maxAt: number): ElementRange | string {
-  const min = scoreBound(args.string(minAt));
-  const max = scoreBound(args.string(maxAt));
+  const min = scoreBoundAt(args, minAt);
+  const max = scoreBoundAt(args, maxAt);
   if (min === undefined || max === undefined) return ERR_RANGE_SCORE;
   const lower = storedScore(min.score);
   const upper = storedScore(max.score);
@@ -67,6 +67,11 @@ function ranksBetween(lower: ByteString, upper: ByteString): ElementRange {
     const to = set.countBefore(upper);
     return from === notReady || to === notReady ? notReady : { from, to };
   };
+}
+
+function scoreBoundAt(args: Arguments, at: number): ReturnType<typeof scoreBound> {
+  const score = args.safeInteger(at);
+  return score === undefined ? scoreBound(args.string(at)) : { score, isExclusive: false };
 }
 
 const LEADING_SPACE = /^[ \t-\r]+/;

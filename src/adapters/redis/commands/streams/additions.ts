@@ -50,7 +50,7 @@ function additionOf(args: Arguments): Addition | string {
     if (idAt >= args.count) return trimming.error(false) ?? wrongArity("xadd");
   }
   const text = args.string(idAt);
-  const millisecond = millisecondOf(text);
+  const millisecond = text === "*" ? undefined : millisecondOf(text);
   const id = text === "*" ? undefined : (millisecond ?? idOf(text));
   if (text !== "*" && id === undefined) return ERR_STREAM_ID;
   const fieldsAt = idAt + 1;
@@ -113,7 +113,9 @@ function add(context: DataContext, addition: Addition, fields: ByteString): void
   const added = newId(addition, stream.lastId, session.nowMs);
   if ("error" in added) return reply.error(added.error);
   if (stream.append(added.id, fields) === notReady) return notReady;
-  if (addition.trimming.isWanted) return trimmed(context, stream, addition.trimming, added.id);
+  const { trimming } = addition;
+  if (trimming.isWanted && trimming.mayRemove(context, stream))
+    return trimmed(context, stream, trimming, added.id);
   stream.saveOrHold();
   notify(context, NotificationClass.stream, "xadd", stream.key);
   reply.bulk(idText(added.id));

@@ -1,6 +1,6 @@
 // Commands that remove entries or set a stream's facts: XDEL, XTRIM and XSETID.
-import { loaded } from "../../../../kv/index";
-import type { Steps } from "../../../../kv/index";
+import { loaded, notReady } from "../../../../kv/index";
+import type { NotReady, Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
 import {
   ERR_NOT_INTEGER,
@@ -17,6 +17,7 @@ import { NotificationClass, notify } from "../key-events";
 import { isPauseDue } from "../many-arguments";
 import { ELEMENTS_A_TURN, LookupPace } from "../pace";
 import { openStream } from "./stream-editor";
+import type { StreamEditor } from "./stream-editor";
 import type { StreamFacts } from "./stream-facts";
 import { LOWEST_ID, idOf } from "./stream-ids";
 import type { StreamId } from "./stream-ids";
@@ -58,7 +59,7 @@ export function* xdel(context: DataContext): Steps {
 }
 
 /** XTRIM key MAXLEN | MINID [= | ~] threshold [LIMIT count] [KEEPREF | DELREF | ACKED] */
-export function* xtrim(context: DataContext): Steps {
+export function xtrim(context: DataContext): void | NotReady | Steps {
   const { args, reply } = context;
   const trimming = new Trimming();
   for (let at = 2; at < args.count;) {
@@ -69,15 +70,20 @@ export function* xtrim(context: DataContext): Steps {
   }
   const error = trimming.error(true);
   if (error !== undefined) return reply.error(error);
-  const stream = yield* loaded(() => openStream(context));
+  const stream = openStream(context);
+  if (stream === notReady) return notReady;
   if (stream === undefined) return;
-  if (!stream.exists) return reply.integer(0);
+  if (!stream.exists || !trimming.mayRemove(context, stream)) return reply.integer(0);
+  return trim(context, stream, trimming);
+}
+
+function* trim(context: DataContext, stream: StreamEditor, trimming: Trimming): Steps {
   const removed = yield* trimming.run(context, stream);
   if (removed > 0) {
     stream.save();
     notify(context, NotificationClass.stream, "xtrim", stream.key);
   }
-  reply.integer(removed);
+  context.reply.integer(removed);
 }
 
 /** The facts that XSETID sets, or the error to reply with. */

@@ -9,6 +9,7 @@ import { TreeBuilder } from "../collections/counted-tree/tree-builder";
 import { TreeEditor } from "../collections/counted-tree/tree-editor";
 import type { ListEnd } from "../lists/list-end";
 import { EMPTY_RUN } from "../lists/list-ends";
+import type { SequenceHeader } from "../lists/list-ends";
 import { partsOf } from "../lists/list-view";
 import { SequenceEditor } from "../lists/sequence-editor";
 import { opener } from "../lookup";
@@ -30,11 +31,18 @@ const NODE_MAX_CHILDREN = 32;
 /** The last entries lie in the header until they fill a leaf. So each leaf is written once. */
 const LEAF_BYTES = 900;
 
+/** An editor also leaves these in the header that it has made. */
+interface StreamHeader extends ValueHeader, SequenceHeader {
+  readonly facts?: ByteString;
+  readonly firstEntryBytes?: number | undefined;
+}
+
 export class StreamEditor extends SequenceEditor implements HeldValue {
   protected override readonly endMaxBytes = LEAF_BYTES;
   /** The facts without the last `appended` entries, of which the newest has `appendedId`. */
   private earlierFacts: ByteString;
   private appended = 0;
+  private firstBytes: number | undefined;
   private appendedId: StreamId | undefined;
 
   constructor(
@@ -43,13 +51,14 @@ export class StreamEditor extends SequenceEditor implements HeldValue {
     readonly database: number,
     readonly key: ByteString,
     /** null if the key does not exist yet. */
-    private header: ValueHeader | null,
+    private header: StreamHeader | null,
   ) {
     const prefix = elementsLater(database, key, header);
     const open = (root: ByteString): TreeEditor =>
       new TreeEditor(session, prefix() + ENTRY_TREE, root, true, NODE_MAX_CHILDREN);
     super(header?.length ?? 0, header === null ? partsOf(null, open) : entryPartsOf(header, open));
-    this.earlierFacts = header === null ? encodeFacts(NEW_STREAM) : header.rest;
+    this.earlierFacts = header === null ? encodeFacts(NEW_STREAM) : (header.facts ?? header.rest);
+    this.firstBytes = header?.firstEntryBytes;
   }
 
   get exists(): boolean {
@@ -67,6 +76,15 @@ export class StreamEditor extends SequenceEditor implements HeldValue {
   private get encodedFacts(): ByteString {
     const { earlierFacts, appended, appendedId } = this;
     return appendedId === undefined ? earlierFacts : factsWithEntries(earlierFacts, appended, appendedId);
+  }
+
+  /** The size of the oldest entry. Ask before any entry is removed. The stream must have one. */
+  firstEntryBytes(): number | NotReady {
+    if (this.firstBytes !== undefined) return this.firstBytes;
+    const entry = this.at(0);
+    if (entry === notReady) return notReady;
+    this.firstBytes = entry.length;
+    return entry.length;
   }
 
   /** Changes some of the facts. */
@@ -132,17 +150,23 @@ export class StreamEditor extends SequenceEditor implements HeldValue {
   private put(rows: RowWriter, withRows: boolean): ValueHeader {
     const { session, database, key, header, length, expiryMs } = this;
     const { versionMs, versionCounter } = header ?? session.newVersion();
-    const version = { versionMs, versionCounter };
+
     const build = (): TreeBuilder =>
-      new TreeBuilder(session, elementsOf(database, key, version) + ENTRY_TREE, true);
-    const { encoding, rest } = this.whereAfter(rows, build, withRows);
+      new TreeBuilder(session, elementsOf(database, key, { versionMs, versionCounter }) + ENTRY_TREE, true);
+    const { encoding, rest, decoded } = this.whereAfter(rows, build, withRows);
+    const facts = this.encodedFacts.slice(0, FACTS_BYTES);
+    const hasAllEntries = header !== null && length === header.length + this.appended;
     const saved = {
       type: ValueType.stream,
       encoding,
       expiryMs,
-      ...version,
+      versionMs,
+      versionCounter,
       length,
-      rest: this.encodedFacts.slice(0, FACTS_BYTES) + rest,
+      rest: facts + rest,
+      decoded,
+      facts,
+      firstEntryBytes: hasAllEntries ? this.firstBytes : undefined,
     };
     rows.putHeader(database, key, saved);
     return saved;

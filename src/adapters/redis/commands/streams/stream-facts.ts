@@ -52,7 +52,9 @@ export function bodyOf(rest: ByteString): ByteString {
 
 /** The encoded facts after `count` more entries. The other facts are not decoded. */
 export function factsWithEntries(facts: ByteString, count: number, lastId: StreamId): ByteString {
-  const added = bigU64String(getBigU64String(facts, ADDED_AT) + BigInt(count));
+  const low = getU32String(facts, ADDED_AT + 4) + count;
+  const added =
+    u32String(getU32String(facts, ADDED_AT) + Math.floor(low / 2 ** 32)) + u32String(low % 2 ** 32);
   return (
     FORMAT +
     lastId +

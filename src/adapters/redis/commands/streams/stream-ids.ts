@@ -35,9 +35,15 @@ export function getBigU64String(text: ByteString, at: number): bigint {
   return high < 0x20_0000 ? BigInt(high * U32_RANGE + low) : (BigInt(high) << 32n) | BigInt(low);
 }
 
+/** Many ids in a row have the same milliseconds, and V8 is slow to write a number beyond 2^31. */
+let lastShown = { high: 0, low: 0, text: "0-" };
+
 /** The id as clients see it. */
 export function idText(id: StreamId): ByteString {
-  return `${u64Text(id, 0)}-${u64Text(id, U64_BYTES)}`;
+  const high = getU32String(id, 0);
+  const low = getU32String(id, 4);
+  if (high !== lastShown.high || low !== lastShown.low) lastShown = { high, low, text: `${u64Text(id, 0)}-` };
+  return lastShown.text + u64Text(id, U64_BYTES);
 }
 
 function u64Text(text: ByteString, at: number): string {

@@ -5,9 +5,9 @@ import { notReady } from "../../../../kv/index";
 import type { NotReady, Reader } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
 import { PackedCursor, ValueType } from "../../../../storage/index";
-import type { ValueHeader } from "../../../../storage/index";
 import type { DataContext } from "../../table/data-context";
 import { CountedTree } from "../collections/counted-tree/counted-tree";
+import type { SequenceHeader } from "../lists/list-ends";
 import { ListView, partsOf } from "../lists/list-view";
 import type { ListParts } from "../lists/list-view";
 import { lookUp } from "../lookup";
@@ -23,10 +23,11 @@ export const ENTRY_TREE = "\x01";
 
 /** The parts of a stream that lists have, too. `open` opens the tree with the given root. */
 export function entryPartsOf<Tree>(
-  { length, encoding, rest }: ValueHeader,
+  header: SequenceHeader,
   open: (root: ByteString) => Tree,
 ): ListParts<Tree> {
-  return partsOf({ length, encoding, rest: bodyOf(rest) }, open);
+  const { length, encoding, decoded } = header;
+  return partsOf({ length, encoding, rest: decoded === undefined ? bodyOf(header.rest) : "", decoded }, open);
 }
 
 export class StreamView extends ListView {

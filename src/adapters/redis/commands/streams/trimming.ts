@@ -7,8 +7,8 @@
 // Example: a stream has lost its first 50 entries, and 230 are left. XTRIM s MAXLEN ~ 100 may remove 130 of them. Blocks end
 // behind the 100th and the 200th entry that the stream ever had, so it can remove 50 or 150. It removes 50.
 import type { LiveSettings } from "../../../../database/index";
-import { loaded } from "../../../../kv/index";
-import type { Steps } from "../../../../kv/index";
+import { loaded, notReady } from "../../../../kv/index";
+import type { NotReady, Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
 import {
   ERR_LIMIT_NEEDS_APPROXIMATION,
@@ -90,6 +90,15 @@ export class Trimming {
     return limit !== undefined && !this.isApproximate ? ERR_LIMIT_NEEDS_APPROXIMATION : undefined;
   }
 
+  /** False if `run` would certainly remove nothing. That is the usual case, and this needs no generators. */
+  mayRemove({ server }: DataContext, stream: StreamEditor): boolean {
+    const { maxLength, rule = "KEEPREF" } = this;
+    if (maxLength === undefined) return true;
+    if (stream.length <= maxLength) return false;
+    if (!this.isApproximate || rule !== "KEEPREF") return true;
+    return this.wholeBlocks(stream, stream.length - maxLength, server.settings) !== 0;
+  }
+
   /** Removes entries, and returns their number. */
   *run(context: DataContext, stream: StreamEditor): Steps<number> {
     const { maxLength, lowestId, rule = "KEEPREF" } = this;
@@ -99,7 +108,7 @@ export class Trimming {
     if (references?.matter === true && rule === "ACKED")
       return yield* this.removeAcknowledged(context, stream, references, count);
     if (count > 0 && this.isApproximate)
-      count = yield* this.wholeBlocks(stream, count, context.server.settings);
+      count = yield* loaded(() => this.wholeBlocks(stream, count, context.server.settings));
     if (count > ENTRIES_A_TURN) yield "long";
     if (references?.matter === true) {
       for (let at = 0; at < count; at++)
@@ -133,14 +142,15 @@ export class Trimming {
     return removed;
   }
 
-  private *wholeBlocks(stream: StreamEditor, count: number, settings: LiveSettings): Steps<number> {
+  private wholeBlocks(stream: StreamEditor, count: number, settings: LiveSettings): number | NotReady {
     const { streamBlockEntries, streamBlockBytes } = settings;
     const { blocks, withoutBlocks, most: highest } = DEFAULT_LIMIT;
     const { limit = Math.min(blocks * streamBlockEntries || withoutBlocks, highest) } = this;
     const { length } = stream;
     const most = limit === 0 ? count : Math.min(count, limit);
     if (most === length) return length;
-    const { length: bytes } = yield* loaded(() => stream.at(0));
+    const bytes = stream.firstEntryBytes();
+    if (bytes === notReady) return notReady;
     const block = Math.min(
       streamBlockEntries || Infinity,
       Math.ceil((streamBlockBytes || LARGEST_BLOCK_BYTES) / bytes),
