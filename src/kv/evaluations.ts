@@ -3,6 +3,7 @@ import { assert, timeInEra } from "../base/index";
 import { effectsNotProposed, effectsTooLarge } from "./batches/batch";
 import type { BatchPipeline } from "./batches/batch-pipeline";
 import type { Doubt } from "./batches/doubt";
+import type { Holding } from "./batches/held-value";
 import type { ReleaseWaiter } from "./batches/release";
 import { GroupState } from "./group-state";
 import type { EvaluatedChanges } from "./key-events/evaluated-changes";
@@ -34,12 +35,12 @@ export abstract class Evaluations extends GroupState {
    * Begins an evaluation that sees the effects of every earlier command, committed or not, and may write.
    *
    * `attempt` counts the earlier evaluations of this command that ended `notReady`. With `sameMoment` the evaluation
-   * uses the clock reading of the previous one, which must have begun in the same turn. With `mayHold`, the command may change
-   * the held value of the open batch (batches/held-value.ts).
+   * uses the clock reading of the previous one, which must have begun in the same turn. With `holding`, the command may go on
+   * with changes that the open batch holds.
    */
-  beginLatest(attempt = 0, sameMoment = false, mayHold = false): GroupSession {
+  beginLatest(attempt = 0, sameMoment = false, holding: Holding = "nothing"): GroupSession {
     // A command that meets a lock must not have changed anything, so it reads the header.
-    return this.begin(false, attempt, sameMoment, mayHold && this.locks.count === 0);
+    return this.begin(false, attempt, sameMoment, this.locks.count === 0 ? holding : "nothing");
   }
 
   /**
@@ -47,10 +48,10 @@ export abstract class Evaluations extends GroupState {
    * only while no earlier reply to the same client waits for a commit: otherwise the client could miss its own write.
    */
   beginCommitted(attempt = 0, sameMoment = false): GroupSession {
-    return this.begin(true, attempt, sameMoment, false);
+    return this.begin(true, attempt, sameMoment, "nothing");
   }
 
-  private begin(committed: boolean, attempt: number, sameMoment: boolean, mayHold: boolean): GroupSession {
+  private begin(committed: boolean, attempt: number, sameMoment: boolean, holding: Holding): GroupSession {
     assert(this.available, "evaluation without leadership");
     assert(committed || !this.busy, "nothing else is evaluated during a long write");
     // Reads fill the cache, too. At this point no command holds a row, so old rows may go.
@@ -58,7 +59,7 @@ export abstract class Evaluations extends GroupState {
     const nowMs = sameMoment ? this.hlc.lastReadMs() : this.hlc.nowMs();
     assert(this.span === undefined, "the last evaluation has ended");
     this.attempt = attempt;
-    this.session.begin(committed, attempt < ATTEMPTS_IN_MEMORY ? "memory" : "anywhere", nowMs, mayHold);
+    this.session.begin(committed, attempt < ATTEMPTS_IN_MEMORY ? "memory" : "anywhere", nowMs, holding);
     return this.session;
   }
 

@@ -24,7 +24,7 @@ export type { ArrivalCounter, Placement, Site } from "./placement";
 export { NodeMemory } from "./node-memory";
 export { LOGICAL_DATABASES, PLAIN_DATABASE, PLAIN_PHYSICAL, physicalDatabases } from "./databases";
 export { effectsNotProposed, effectsTooLarge } from "./batches/batch";
-export type { HeldValue, RowWriter } from "./batches/held-value";
+export type { HeldValue, Holding, RowWriter } from "./batches/held-value";
 export { isReleased, laterOf, traceCommit, whenCommitted } from "./batches/release";
 export { awaitVerdict } from "./batches/doubt";
 export type { AwaitedBatch, ReleaseSource, ReleaseWaiter, Verdict } from "./batches/release";

@@ -2,7 +2,8 @@
 import { assert } from "../base/index";
 import type { ReadTier } from "../storage/index";
 import type { Batch, ChangeListener } from "./batches/batch";
-import type { HeldValue } from "./batches/held-value";
+import { HeldHeaders } from "./batches/held-headers";
+import type { HeldValue, Holding } from "./batches/held-value";
 import type { ReleaseSource } from "./batches/release";
 import type { EvaluatorLimits, EvaluatorOptions } from "./evaluator-options";
 import type { HybridClock } from "./hybrid-clock";
@@ -19,6 +20,7 @@ export interface Savepoint {
   readonly required: boolean;
   readonly announcements: number;
   readonly observedSequence: number;
+  readonly heldHeaders: number;
   /** The positions in the further groups of a spanning session. */
   readonly guests: readonly Savepoint[] | undefined;
 }
@@ -28,6 +30,7 @@ export interface EffectScope extends ReadScope {
   readonly options: Pick<EvaluatorOptions, "claimAllKeys" | "isVoid">;
   readonly limits: Pick<EvaluatorLimits, "maxEffectsBytes">;
   readonly hlc: HybridClock;
+  readonly events: { readonly wantsCreated: boolean } | undefined;
 }
 
 export abstract class SessionEffects<Scope extends EffectScope> extends SessionReads<Scope> {
@@ -45,6 +48,10 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
   protected mayHold = false;
   /** The value that this evaluation has left to the batch. */
   protected left: HeldValue | undefined;
+  /** The held headers of the open batch, if this evaluation uses them. */
+  protected heldHeaders: HeldHeaders | undefined;
+  /** False from the moment at which this evaluation needs all headers in the batch. */
+  protected holdsFurtherHeaders = false;
   private readonly announcements: Announcement[] = [];
   /** The session that makes this one's announcements. They keep their order over all groups of a command. */
   private host: SessionEffects<EffectScope> = this;
@@ -57,16 +64,21 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
     this.batch = scope.overlay.open;
   }
 
-  /** `nowMs` must not be before that of the last evaluation. With `mayHold`, the held value of the open batch stays held. */
-  begin(committed: boolean, tier: ReadTier, nowMs: number, mayHold = false): void {
+  /** `nowMs` must not be before that of the last evaluation.  */
+  begin(committed: boolean, tier: ReadTier, nowMs: number, holding: Holding = "nothing"): void {
     this.beginReading(committed, tier, nowMs);
     this.eraMs = this.hlc.eraMs;
-    this.mayHold = mayHold;
+    this.mayHold = holding === "value";
+    this.heldHeaders = undefined;
     this.left = undefined;
     this.host = this;
     // The committed view writes nothing, so it has nothing to take back.
     if (!committed) {
-      if (!mayHold) this.overlay.open.writeHeld();
+      const { open } = this.overlay;
+      if (holding !== "value") open.writeHeld();
+      // Events of new keys ask the overlay.
+      if (holding === "headers" && this.scope.events?.wantsCreated !== true) this.holdHeaders(open);
+      else if (open.heldHeaders !== undefined) open.writeHeldHeaders();
       this.mark();
     }
     this.hasTooLargeValue = false;
@@ -74,9 +86,24 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
     if (this.announcements.length > 0) this.announcements.length = 0;
   }
 
+  private holdHeaders(open: Batch): void {
+    if (open.heldHeaders?.isFull === true) open.writeHeldHeaders();
+    open.heldHeaders ??= new HeldHeaders();
+    open.heldHeaders.begin();
+    this.heldHeaders = open.heldHeaders;
+    this.holdsFurtherHeaders = true;
+  }
+
+  /** Call this before anything that reads or changes headers without naming their keys. */
+  protected releaseHeaders(): void {
+    this.heldHeaders?.releaseAll(this.batch);
+    this.holdsFurtherHeaders = false;
+  }
+
   /** Begins to take part in the evaluation of another group. */
   beginAsGuest(host: SessionEffects<EffectScope>): void {
-    this.begin(host.committed, host.tier, host.nowMs);
+    const holds = host.heldHeaders !== undefined && this.locks.count === 0;
+    this.begin(host.committed, host.tier, host.nowMs, holds ? "headers" : "nothing");
     this.host = host;
   }
 
@@ -101,6 +128,7 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
       batch.operationCount !== this.markCount ||
       batch.required !== this.markRequired ||
       this.left !== undefined ||
+      (this.heldHeaders !== undefined && this.heldHeaders.mark > 0) ||
       this.hasTooLargeValue
     );
   }
@@ -126,6 +154,8 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
    * Tells the listener of every key that this evaluation changes, and of new maps of databases.
    */
   tellChanges(listener: ChangeListener): void {
+    // No header is held after a change of the databases, so these changes came before any such one.
+    this.heldHeaders?.eachChanged((database, key) => listener.keyChanged(database, key, true, true));
     this.batch.tellChanges(this.markLength, this.markCount, listener);
     if (this.left !== undefined) listener.keyChanged(this.left.database, this.left.key, true, true);
   }
@@ -137,6 +167,7 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
     if (this.committed) return;
     const batch = this.batch;
     if (batch.length !== this.markLength) this.overlay.rollback(this.markLength, this.markCount);
+    this.heldHeaders?.rollback(0);
     batch.waiters.length = this.markWaiters;
     batch.required = this.markRequired;
     this.scope.databases.rollback(this.markDatabases);
@@ -165,6 +196,7 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
       required: batch.required,
       announcements: this.announcements.length,
       observedSequence: this.observedSequence,
+      heldHeaders: this.heldHeaders === undefined ? 0 : this.heldHeaders.mark,
       guests,
     };
   }
@@ -175,6 +207,7 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
     this.observedSequence = savepoint.observedSequence;
     this.announcements.length = announcements;
     if (batch.length !== length) this.overlay.rollback(length, count);
+    this.heldHeaders?.rollback(savepoint.heldHeaders);
     batch.waiters.length = waiters;
     batch.required = required;
     this.scope.databases.rollback(databases);

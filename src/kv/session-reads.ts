@@ -128,7 +128,7 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
   }
 
   /** The live header of a user key; null if there is none or it has expired. */
-  header(database: number, userKey: ByteString): HeaderRow | null | NotReady {
+  header(database: number, userKey: ByteString): ValueHeader | null | NotReady {
     if (this.locks.count !== 0 && this.meetsLock(database, userKey)) return notReady;
     const row = this.overlay.header(database, userKey, this.committed);
     if (row !== undefined) return this.judge(row, database);
@@ -273,7 +273,7 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
   abstract announce(announcement: Announcement): void;
 
   /** An expired key does not exist. Only the latest view may say so, because it can delete the key. */
-  protected abstract meetExpired(database: number, userKey: ByteString, row: HeaderRow): null | NotReady;
+  protected abstract meetExpired(database: number, userKey: ByteString, row: ValueHeader): null | NotReady;
 
   /** Whether a transaction has locked the key. Then the evaluation must end with `notReady`. */
   protected meetsLock(database: number, userKey: ByteString): boolean {

@@ -9,7 +9,7 @@
 // - *committed* shows only committed effects, and cannot write. The reply waits for nothing.
 //
 // Headers of Redis keys are addressed by database and user key, all other rows by their logical key.
-import { assert, keyHash, keyHashOfString } from "../base/index";
+import { assert, keyHash, keyHashOfString, textOf } from "../base/index";
 import type { ByteString } from "../base/index";
 import {
   MAX_KEY_BYTES,
@@ -20,7 +20,6 @@ import {
   elementPrefix,
   hasElementRows,
   hasFieldTimes,
-  headerKey,
   isPlainRow,
   keyExpiryOf,
   mayBeRowKey,
@@ -30,6 +29,7 @@ import {
   versionBytes,
 } from "../storage/index";
 import type { ValueHeader } from "../storage/index";
+import type { Splice } from "./batches/batch";
 import type { HeldValue } from "./batches/held-value";
 import { PLAIN_PHYSICAL } from "./databases";
 import { usageHash } from "./eviction/key-usage";
@@ -37,8 +37,8 @@ import { FIELDS_EXPIRED_BY_COMMAND, deleteExpiredFields } from "./hash-fields/ex
 import type { StoredHash } from "./hash-fields/stored-fields";
 import { authorRow } from "./key-events/key-changes";
 import type { HeaderRow } from "./rows/header-row";
-import { SessionEffects } from "./session-effects";
 import type { EffectScope } from "./session-effects";
+import { SessionHeaders } from "./session-headers";
 import { notReady } from "./steps";
 import type { NotReady } from "./steps";
 
@@ -91,7 +91,7 @@ type OfOneGroup =
 /** The session of a command on Redis keys. It may span several groups (rounds/spanning-session.ts). */
 export type Session = Omit<GroupSession, OfOneGroup>;
 
-export class GroupSession extends SessionEffects<EffectScope & { readonly events: KeyEvents | undefined }> {
+export class GroupSession extends SessionHeaders<EffectScope & { readonly events: KeyEvents | undefined }> {
   /** Puts a string as a new incarnation, straight from the bytes of the arguments, without reading the key. */
   putInlineString(
     database: number,
@@ -110,6 +110,7 @@ export class GroupSession extends SessionEffects<EffectScope & { readonly events
     }
     // The new version tells the time of this use.
     if (this.scope.usage.counting !== undefined) this.use(database, keyHash(source, keyStart, keyEnd), true);
+    if (this.heldHeaders !== undefined) this.releaseHeader(database, textOf(source, keyStart, keyEnd));
     hlc.advance();
     batch.putInlineString(
       database,
@@ -133,7 +134,18 @@ export class GroupSession extends SessionEffects<EffectScope & { readonly events
     if (userKey.length > MAX_KEY_BYTES) return this.refuseAsTooLarge();
     if (this.scope.events?.wantsCreated === true) this.tellCreated(database, userKey);
     if (this.scope.usage.counting !== undefined) this.use(database, keyHashOfString(userKey), true);
-    this.batch.putHeader(database, userKey, header);
+    this.writeHeader(database, userKey, header);
+    this.wrote();
+  }
+
+  /** False while the open batch holds changes, which rows do not show yet. */
+  get maySplice(): boolean {
+    return this.batch.held === undefined && this.heldHeaders === undefined;
+  }
+
+  /** Changes the header that `headerOf` has just returned. Ask `maySplice` before that call. */
+  putSpliced(row: HeaderRow, splice: Splice): void {
+    this.batch.putSpliced(row, splice);
     this.wrote();
   }
 
@@ -183,7 +195,7 @@ export class GroupSession extends SessionEffects<EffectScope & { readonly events
     const { held } = this.batch;
     // The changed rows of the deleted value need not be written.
     if (held?.key === userKey && held.database === database) this.batch.dropHeld();
-    this.batch.delete(headerKey(database, userKey));
+    this.writeHeader(database, userKey, null);
     this.abandonElements(database, userKey, header);
     this.scope.usage.forget(usageHash(database, keyHashOfString(userKey)));
     this.wrote();
@@ -220,6 +232,7 @@ export class GroupSession extends SessionEffects<EffectScope & { readonly events
   put(key: ByteString, value: ByteString | Uint8Array): void {
     const maxBytes = isPlainRow(key) ? PLAIN_ROW_MAX_BYTES : ELEMENT_MAX_BYTES;
     if (value.length > maxBytes || !mayBeRowKey(key)) return this.refuseAsTooLarge();
+    this.beforeRows(key);
     if (typeof value === "string") this.batch.put(key, value);
     else this.batch.putBytes(key, value);
     this.wrote();
@@ -234,6 +247,7 @@ export class GroupSession extends SessionEffects<EffectScope & { readonly events
   }
 
   delete(key: ByteString): void {
+    this.beforeRows(key);
     if (mayBeRowKey(key)) this.batch.delete(key);
     this.wrote();
   }
@@ -244,6 +258,7 @@ export class GroupSession extends SessionEffects<EffectScope & { readonly events
    */
   append(operations: Buffer, count: number, isUnread = false): void {
     const { batch } = this;
+    this.releaseHeaders();
     if (isUnread) this.overlay.indexAll();
     batch.append(operations, count);
     if (isUnread) [batch.indexedLength, batch.indexedCount] = [batch.length, batch.operationCount];
@@ -252,6 +267,7 @@ export class GroupSession extends SessionEffects<EffectScope & { readonly events
 
   /** Deletes the rows in [lower, upper). The range lies in one space. */
   deleteRange(lower: ByteString, upper: ByteString): void {
+    this.beforeRows(lower);
     this.batch.deleteRange(rowBound(lower), rowBound(upper));
     this.wrote();
   }
@@ -267,6 +283,7 @@ export class GroupSession extends SessionEffects<EffectScope & { readonly events
 
   /** Runs `write`. Its changes do not fail a transaction that watches the key. */
   withoutWatches(write: () => void): void {
+    this.releaseHeaders();
     this.batch.withoutWatches(write);
   }
 
@@ -322,6 +339,7 @@ export class GroupSession extends SessionEffects<EffectScope & { readonly events
    */
   flushDatabases(logical: readonly number[]): boolean {
     if (!this.scope.databases.canReplace(logical.length)) return false;
+    this.releaseHeaders();
     const { replaced, row } = this.scope.databases.replace(logical, this.batch.sequence);
     this.batch.put(metaKey(MetaField.databases), row);
     this.hlc.advance();
@@ -334,6 +352,7 @@ export class GroupSession extends SessionEffects<EffectScope & { readonly events
 
   /** Exchanges the contents of two logical databases. */
   swapDatabases(first: number, second: number): void {
+    this.releaseHeaders();
     const row = this.scope.databases.swap(first, second, this.batch.sequence);
     this.batch.put(metaKey(MetaField.databases), row);
     this.wrote();
@@ -390,7 +409,7 @@ export class GroupSession extends SessionEffects<EffectScope & { readonly events
     return this.locks.count === 0 || !this.awaits(this.locks.on(database, userKey, false, true));
   }
 
-  protected meetExpired(database: number, userKey: ByteString, row: HeaderRow): null | NotReady {
+  protected meetExpired(database: number, userKey: ByteString, row: ValueHeader): null | NotReady {
     if (!this.mayDeleteExpired(database, userKey)) return notReady;
     this.removeHeader(database, userKey, row);
     const isByFields = keyExpiryOf(row) !== row.expiryMs;

@@ -124,6 +124,7 @@ export class BatchPipeline implements RoundMember {
   close(): void {
     const batch = this.overlay.open;
     this.timing.stopLingering();
+    batch.writeHeldHeaders();
     const held = batch.writeHeld();
     const { hlc, owner } = this;
     owner.beforeSeal?.(batch);

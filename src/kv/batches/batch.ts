@@ -4,7 +4,7 @@
 // A batch is open while the evaluator appends to it. Then it is sealed, proposed, committed and applied. After sealing
 // its buffer is never written again, because the Raft log, the log thread and the overlay's index read it until the
 // entry is applied.
-import { WordCopier, putVarint, textOf, writeText } from "../../base/index";
+import { WordCopier, copyBytes, copyWords, putVarint, textOf, writeText } from "../../base/index";
 import type { ByteString, ViewedBytes } from "../../base/index";
 import {
   ELEMENT_KEY_PREFIX_BYTES,
@@ -28,6 +28,8 @@ import {
 import type { ValueHeader } from "../../storage/index";
 import type { HybridClock } from "../hybrid-clock";
 import type { Round } from "../rounds/round";
+import type { HeaderRow } from "../rows/header-row";
+import type { HeldHeaders } from "./held-headers";
 import type { ReleaseWaiter } from "./release";
 import { HELD_CHANGE_BYTES, HELD_MAX_BYTES } from "./held-value";
 import type { HeldValue } from "./held-value";
@@ -43,6 +45,17 @@ export interface ChangeListener {
   rowChanged(key: ByteString): void;
   /** `map` is the row with the new map of databases. */
   databasesChanged(map: ByteString): void;
+}
+
+/** A change of a header's `rest`: the bytes [from, to) of its row are replaced by the bytes [start, end) of `source`. */
+export interface Splice {
+  /** The new `length` of the header. */
+  readonly length: number;
+  readonly from: number;
+  readonly to: number;
+  readonly source: Buffer;
+  readonly start: number;
+  readonly end: number;
 }
 
 /** Answered by `finish` instead of a sequence: the effects exceeded a limit and were taken back. */
@@ -98,6 +111,8 @@ export class Batch implements ViewedBytes {
   held: HeldValue | undefined;
   /** The estimated size of its changes that are not written yet. */
   private heldBytes = 0;
+  /** Headers that scripts change in memory (held-headers.ts). */
+  heldHeaders: HeldHeaders | undefined;
   private readonly copier = new WordCopier();
 
   /** `room` is the first buffer, or its size. */
@@ -118,6 +133,7 @@ export class Batch implements ViewedBytes {
   }
 
   get isEmpty(): boolean {
+    if (this.heldHeaders !== undefined && this.heldHeaders.changedCount > 0) return false;
     return this.operationCount === 0 && !this.required && !this.hasHeldChanges && this.round === undefined;
   }
 
@@ -139,6 +155,11 @@ export class Batch implements ViewedBytes {
     this.dropHeld();
     if (hasHeldChanges) held?.writeRows(this);
     return held;
+  }
+
+  writeHeldHeaders(): void {
+    this.heldHeaders?.writeAll(this);
+    this.heldHeaders = undefined;
   }
 
   dropHeld(): void {
@@ -166,6 +187,15 @@ export class Batch implements ViewedBytes {
   delete(key: ByteString): void {
     this.reserve(key.length + TAG_BYTES + VARINT_MAX_BYTES);
     this.length = this.putKeyed(OperationTag.delete, key);
+    this.operationCount++;
+  }
+
+  deleteHeader(database: number, userKey: ByteString): void {
+    const keyBytes = HEADER_KEY_PREFIX_BYTES + userKey.length;
+    this.reserve(keyBytes + TAG_BYTES + VARINT_MAX_BYTES);
+    const { bytes, length } = this;
+    bytes[length] = OperationTag.delete;
+    this.length = putHeaderKeyOfText(bytes, putVarint(bytes, length + 1, keyBytes), database, userKey);
     this.operationCount++;
   }
 
@@ -209,6 +239,35 @@ export class Batch implements ViewedBytes {
     );
     writeText(rest, bytes, at);
     this.length = at + rest.length;
+    this.operationCount++;
+  }
+
+  /** Puts a header row again with a change. Creates no string. */
+  putSpliced(row: HeaderRow, { length, from, to, source, start, end }: Splice): void {
+    const { segment, keyStart, keyEnd, restStart, restEnd, expiryMs } = row;
+    const keyBytes = HEADER_KEY_PREFIX_BYTES + keyEnd - keyStart;
+    const restBytes = restEnd - restStart - (to - from) + (end - start);
+    const valueBytes = valueHeaderLength(expiryMs, length) + restBytes;
+    this.reserve(keyBytes + valueBytes + OPERATION_OVERHEAD_MAX_BYTES);
+    const { bytes } = this;
+    bytes[this.length] = OperationTag.put;
+    let at = putVarint(bytes, this.length + 1, keyBytes);
+    at = putHeaderKey(bytes, at, row.database, segment.bytes, keyStart, keyEnd);
+    at = putVarint(bytes, at, valueBytes);
+    at = putValueHeader(
+      bytes,
+      at,
+      row.type,
+      row.encoding,
+      expiryMs,
+      row.versionMs,
+      row.versionCounter,
+      length,
+    );
+    this.length = at + restBytes;
+    if (from > restStart) copyWords(segment, restStart, from - restStart, this, at);
+    copyBytes(source, start, end - start, bytes, at + from - restStart);
+    if (to < restEnd) copyWords(segment, to, restEnd - to, this, this.length - (restEnd - to));
     this.operationCount++;
   }
 

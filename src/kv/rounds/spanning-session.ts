@@ -7,6 +7,7 @@ import { assert, slotOf, slotOfString } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { getU32String, slotOffset, slotOfRow, u32String } from "../../storage/index";
 import type { SlotSample, ValueHeader } from "../../storage/index";
+import type { Splice } from "../batches/batch";
 import type { HeldValue } from "../batches/held-value";
 import type { StoredHash } from "../hash-fields/stored-fields";
 import type { HybridClock } from "../hybrid-clock";
@@ -88,7 +89,7 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
     return physical;
   }
 
-  header(database: number, userKey: ByteString): HeaderRow | null | NotReady {
+  header(database: number, userKey: ByteString): ValueHeader | null | NotReady {
     const session = this.ofKey(userKey);
     return session.header(this.idIn(session, database), userKey);
   }
@@ -131,6 +132,14 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
     const session = this.at(slotOf(source, keyStart, keyEnd));
     const id = this.idIn(session, database);
     session.putInlineString(id, source, keyStart, keyEnd, value, valueStart, valueEnd, expiryMs);
+  }
+
+  get maySplice(): boolean {
+    return this.groups.every(({ session }) => session.maySplice);
+  }
+
+  putSpliced(row: HeaderRow, splice: Splice): void {
+    this.ofKey(row.userKey).putSpliced(row, splice);
   }
 
   removeHeader(database: number, userKey: ByteString, header: ValueHeader): void {

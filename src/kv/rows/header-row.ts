@@ -138,6 +138,14 @@ export class HeaderRow implements ValueHeader {
     return this.segment.bytes;
   }
 
+  get keyStart(): number {
+    return this.at + RECORD_HEAD_BYTES;
+  }
+
+  get keyEnd(): number {
+    return this.keyStart + this.word(RecordWord.keyBytes);
+  }
+
   get restStart(): number {
     return this.word(RecordWord.restAt);
   }

@@ -3,6 +3,7 @@
 import type { ByteString } from "../../base/index";
 import type { Evaluator } from "../../kv/index";
 import { FIRST_TIME, notReady } from "../../kv/index";
+import { encodeValueHeader } from "../../storage/index";
 import type { OptimisticReadRequest, TransactionAnswer, TransactionKey } from "../protocol";
 import type { Answer, GroupWrites } from "./group-writes";
 
@@ -41,7 +42,7 @@ function readNow(
   const headers: (ByteString | null)[] = [];
   for (const { database, userKey } of keys) {
     const header = session.header(session.database(database), userKey);
-    if (header !== notReady) headers.push(header?.value ?? null);
+    if (header !== notReady) headers.push(header && encodeValueHeader(header));
   }
   if (session.latestNeeded) {
     // A key has expired, and an optimistic read cannot delete it.

@@ -5,9 +5,8 @@
 //
 // A command that was refused again and again locks its keys before it reads them. One that reads all keys of the databases, as KEYS
 // does, locks all of them. These locks are only in the leader's memory. They let others read, but not write.
-import { assert } from "../../base/index";
 import type { ByteString, Clock, Scheduler } from "../../base/index";
-import { Space, earlierOf, hasElementRows, hasFieldTimes } from "../../storage/index";
+import { Space, earlierOf, encodeValueHeader, hasElementRows, hasFieldTimes } from "../../storage/index";
 import { KeyLock, PLAIN_DATABASE, PLAIN_PHYSICAL, Watcher, nextExpiryOf, notReady } from "../../kv/index";
 import type { NotReady, Session } from "../../kv/index";
 import { databaseOfRow, rowInDatabase } from "../effects";
@@ -302,8 +301,7 @@ function headerOf(
   if (header === notReady || header === null) return header;
   // Elements change without their header, and the client reads them from committed data. So WATCH waits for all earlier writes.
   if (isWatch && hasElementRows(header)) session.observeAll();
-  const { value } = header;
-  assert(value !== null, "a live header has a value");
+  const value = encodeValueHeader(header);
   const { expiryMs } = header;
   if (!hasFieldTimes(header)) return { value, expiryMs };
   const changesMs = nextExpiryOf(session, { database: physical, key: userKey, header });

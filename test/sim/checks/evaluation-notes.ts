@@ -56,9 +56,9 @@ export class EvaluationNotes {
     private readonly numbers = numbersOfOneGroup(),
   ) {
     const begin = evaluator["begin"].bind(evaluator);
-    evaluator["begin"] = (committed, attempt, _, mayHold) => {
+    evaluator["begin"] = (committed, attempt, _, holding) => {
       this.committedView = committed;
-      return begin(committed, attempt, false, mayHold);
+      return begin(committed, attempt, false, holding);
     };
     const finished = (sequence: number): number => {
       // A negative sequence: the evaluator kept nothing of this evaluation.

@@ -22,7 +22,7 @@ import type { CommandEndings } from "./command-endings";
 import type { CommandForwarding } from "./command-forwarding";
 import { ALL_GROUPS } from "./command-site";
 import type { ExecutingClient } from "./executing-client";
-import { mayChangeHeld, runStepsInTurn, tooLong } from "./first-turn";
+import { holdingOf, runStepsInTurn, tooLong } from "./first-turn";
 import type { TooLong } from "./first-turn";
 import { missKeysAhead } from "./keys-ahead";
 import { readLong, readOverGroups, writeLong } from "./long-forms";
@@ -165,12 +165,13 @@ export class CommandEvaluation {
     const { connection } = this;
     const { statistics } = connection.server;
     const { keyspaceHitsTotal, keyspaceMissesTotal } = statistics;
-    const mayHold =
-      sites === undefined &&
-      definition.mayChangeHeld !== undefined &&
-      mayChangeHeld(connection, definition.mayChangeHeld);
     if (committed) evaluator.beginCommitted(attempt, this.momentIsRead);
-    else evaluator.beginLatest(attempt, this.momentIsRead, mayHold);
+    else
+      evaluator.beginLatest(
+        attempt,
+        this.momentIsRead,
+        holdingOf(connection, definition, sites !== undefined),
+      );
     this.momentIsRead = true;
     const hasAllGroups = sites === undefined || connection.include(sites);
     const outcome = hasAllGroups ? this.runInTurn(definition, attempt, sites !== undefined) : tooLong;

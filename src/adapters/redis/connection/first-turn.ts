@@ -1,7 +1,7 @@
 // The limits of a command's first turn. A command that exceeds them is taken back, and continues in long-forms.ts.
 import { notReady } from "../../../kv/index";
-import type { NotReady, Steps } from "../../../kv/index";
-import type { Arguments } from "../../../resp/index";
+import type { Holding, NotReady, Steps } from "../../../kv/index";
+import type { EvaluatedFunction } from "../table/context";
 import type { ClientContext } from "./client-context";
 
 /**
@@ -48,13 +48,14 @@ export function runStepsInTurn(
 }
 
 /** A long argument may exceed the limit of a row. The changes of a client with a mark must be told from those of others. */
-export function mayChangeHeld(
+export function holdingOf(
   { args, author }: ClientContext,
-  isAllowed: (args: Arguments) => boolean,
-): boolean {
-  return (
-    author === undefined &&
-    args.end(args.count - 1) - args.start(0) <= HELD_MAX_COMMAND_BYTES &&
-    isAllowed(args)
-  );
+  { holdsHeaders, mayChangeHeld }: EvaluatedFunction,
+  isSpanning: boolean,
+): Holding {
+  if (author !== undefined) return "nothing";
+  if (holdsHeaders === true) return "headers";
+  if (mayChangeHeld === undefined || isSpanning) return "nothing";
+  const isShort = args.end(args.count - 1) - args.start(0) <= HELD_MAX_COMMAND_BYTES;
+  return isShort && mayChangeHeld(args) ? "value" : "nothing";
 }

@@ -14,11 +14,11 @@ const MAY_WRITE = { keyNotes: `${NOTES}, RW and UPDATE` };
 const MAY_READ = { keyNotes: `${NOTES}, RO and ACCESS` };
 
 export const SCRIPT_COMMANDS: readonly CommandSpec[] = inGroup("scripting", [
-  evaluated("eval", -3, RUNS, KEYS, evaluating(false, false), MAY_WRITE),
-  evaluated("evalsha", -3, RUNS, KEYS, evaluating(false, true)),
+  evaluated("eval", -3, RUNS, KEYS, { holdsHeaders: true, run: evaluating(false, false) }, MAY_WRITE),
+  evaluated("evalsha", -3, RUNS, KEYS, { holdsHeaders: true, run: evaluating(false, true) }),
   evaluated("eval_ro", -3, RUNS_READ_ONLY, READ_KEYS, evaluating(true, false), MAY_READ),
   evaluated("evalsha_ro", -3, RUNS_READ_ONLY, READ_KEYS, evaluating(true, true)),
-  evaluated("fcall", -3, RUNS, KEYS, calling(false), MAY_WRITE),
+  evaluated("fcall", -3, RUNS, KEYS, { holdsHeaders: true, run: calling(false) }, MAY_WRITE),
   evaluated("fcall_ro", -3, RUNS_READ_ONLY, READ_KEYS, calling(true), MAY_READ),
   SCRIPT,
   FUNCTION,

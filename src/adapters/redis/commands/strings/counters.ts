@@ -13,8 +13,10 @@ import {
   ERR_NOT_FLOAT,
   ERR_NOT_INTEGER,
 } from "../../errors";
-import type { DataContext, DataFunction } from "../../table/data-context";
-import { NotificationClass, notify } from "../key-events";
+import { useSteps } from "../../table/command";
+import type { UseSteps } from "../../table/command";
+import type { DataContext, DataEvaluation } from "../../table/data-context";
+import { NotificationClass, notify, tellsEvents } from "../key-events";
 import { isWrongType, placeToChange } from "../lookup";
 import { LONG_DOUBLE_ZERO, formatLongDouble, longDoubleOf, sumOfLongDoubles } from "./long-double";
 import { putText } from "./string-values";
@@ -57,16 +59,22 @@ export function sumOf(a: number | bigint, b: number | bigint): number | bigint |
 }
 
 /** INCR and DECR. */
-export function stepping(amount: 1 | -1): DataFunction {
-  return (context) => add(context, amount);
+export function stepping(amount: 1 | -1): DataEvaluation {
+  return { short: (context) => addShort(context, amount), run: (context) => add(context, amount) };
 }
 
-export function incrby(context: DataContext): void | NotReady {
-  const { args, reply } = context;
-  const amount = args.safeInteger(2) ?? args.bigInteger(2);
-  if (amount === undefined) return reply.error(ERR_NOT_INTEGER);
-  return add(context, amount);
-}
+export const INCRBY: DataEvaluation = {
+  short(context) {
+    const amount = context.args.safeInteger(2);
+    return amount === undefined ? useSteps : addShort(context, amount);
+  },
+  run(context): void | NotReady {
+    const { args, reply } = context;
+    const amount = args.safeInteger(2) ?? args.bigInteger(2);
+    if (amount === undefined) return reply.error(ERR_NOT_INTEGER);
+    return add(context, amount);
+  },
+};
 
 export function decrby(context: DataContext): void | NotReady {
   const { args, reply } = context;
@@ -74,6 +82,27 @@ export function decrby(context: DataContext): void | NotReady {
   if (amount === undefined) return reply.error(ERR_NOT_INTEGER);
   if (amount === INT64_MIN) return reply.error(ERR_DECREMENT_OVERFLOW);
   return add(context, amount === 0 ? 0 : -amount);
+}
+
+/** Changes an existing counter within the safe integers. Creates no string: the new digits come from the reply. */
+function addShort(context: DataContext, amount: number): void | NotReady | UseSteps {
+  const { args, connection, reply, session } = context;
+  if (!session.maySplice || tellsEvents(context)) return useSteps;
+  const row = session.headerOf(
+    session.database(connection.database),
+    args.buffer,
+    args.start(1),
+    args.end(1),
+  );
+  if (row === notReady) return notReady;
+  if (row?.type !== ValueType.string) return useSteps;
+  const { restStart: from, restEnd: to } = row;
+  const value = safeIntegerOf(row.bytes, from, to);
+  if (value === undefined || !Number.isSafeInteger(value + amount)) return useSteps;
+  const start = reply.length + ":".length;
+  reply.integer(value + amount);
+  const end = reply.length - "\r\n".length;
+  session.putSpliced(row, { length: end - start, from, to, source: reply.memory, start, end });
 }
 
 function add(context: DataContext, amount: number | bigint): void | NotReady {

@@ -8,7 +8,7 @@ import { COUNTED_PAIRS, mset, msetex, msetnx } from "./string-pairs";
 import { getdel, getex } from "./string-endings";
 import { append, getrange, setrange } from "./string-ranges";
 import { lcs } from "./lcs";
-import { decrby, incrby, incrbyfloat, stepping } from "./counters";
+import { INCRBY, decrby, incrbyfloat, stepping } from "./counters";
 
 export const STRING_COMMANDS: readonly DataCommand[] = inGroup("string", [
   evaluated("get", 2, Flags.fastRead, key(Access.read), { run: get, short: getShort }),
@@ -48,7 +48,7 @@ export const STRING_COMMANDS: readonly DataCommand[] = inGroup("string", [
   evaluated("lcs", -3, Flags.read, keyRange(Access.read, 1, 2), lcs),
   evaluated("incr", 2, Flags.fastAdd, key(Access.modify), stepping(1)),
   evaluated("decr", 2, Flags.fastAdd, key(Access.modify), stepping(-1)),
-  evaluated("incrby", 3, Flags.fastAdd, key(Access.modify), incrby),
+  evaluated("incrby", 3, Flags.fastAdd, key(Access.modify), INCRBY),
   evaluated("decrby", 3, Flags.fastAdd, key(Access.modify), decrby),
   evaluated("incrbyfloat", 3, Flags.fastAdd, key(Access.modify), incrbyfloat),
 ]);

@@ -1,0 +1,69 @@
+// The short form of HSET: one field of an existing packed hash. It works on the bytes of the row, and creates no string.
+import { putVarint } from "../../../../base/index";
+import { notReady } from "../../../../kv/index";
+import type { NotReady } from "../../../../kv/index";
+import type { Arguments } from "../../../../resp/index";
+import { PACKED_MAX_BYTES, PACKED_MAX_ELEMENTS, ValueEncoding, ValueType } from "../../../../storage/index";
+import { useSteps } from "../../table/command";
+import type { UseSteps } from "../../table/command";
+import type { DataContext } from "../../table/data-context";
+import { tellsEvents } from "../key-events";
+
+/** The lengths of a packed hash's strings then have one byte or two. */
+const MAX_BYTES = Math.min(PACKED_MAX_BYTES, 0x3fff);
+/** The new packed strings. Only used within one call. */
+const source = Buffer.allocUnsafeSlow(MAX_BYTES + 4);
+
+export function hsetShort(context: DataContext): void | NotReady | UseSteps {
+  const { args, connection, reply, session } = context;
+  if (args.count !== 4 || args.length(2) + args.length(3) > MAX_BYTES) return useSteps;
+  if (!session.maySplice || tellsEvents(context)) return useSteps;
+  const row = session.headerOf(
+    session.database(connection.database),
+    args.buffer,
+    args.start(1),
+    args.end(1),
+  );
+  if (row === notReady) return notReady;
+  if (row?.type !== ValueType.hash || row.encoding !== ValueEncoding.packed) return useSteps;
+  const { bytes, restStart, restEnd } = row;
+  if (restEnd - restStart > MAX_BYTES) return useSteps;
+  const valueAt = valueOfField(bytes, restStart, restEnd, args);
+  const isNew = valueAt < 0;
+  const from = isNew ? restEnd : valueAt;
+  const to = isNew ? restEnd : endOf(bytes, valueAt);
+  const end = pack(args, 3, isNew ? pack(args, 2, 0) : 0);
+  const length = row.length + Number(isNew);
+  const restBytes = restEnd - restStart - (to - from) + end;
+  if (to > restEnd || length > PACKED_MAX_ELEMENTS || restBytes > PACKED_MAX_BYTES) return useSteps;
+  session.putSpliced(row, { length, from, to, source, start: 0, end });
+  reply.integer(Number(isNew));
+}
+
+/** Where the packed value of the field in argument 2 begins, or -1. */
+function valueOfField(bytes: Buffer, start: number, end: number, args: Arguments): number {
+  const { buffer } = args;
+  const nameAt = args.start(2);
+  const nameBytes = args.length(2);
+  for (let at = start; at < end;) {
+    const fieldAt = at + (bytes[at]! < 0x80 ? 1 : 2);
+    const valueAt = endOf(bytes, at);
+    if (valueAt - fieldAt === nameBytes) {
+      let last = nameBytes - 1;
+      while (last >= 0 && bytes[fieldAt + last] === buffer[nameAt + last]) last--;
+      if (last < 0) return valueAt;
+    }
+    at = endOf(bytes, valueAt);
+  }
+  return -1;
+}
+
+/** The end of the packed string that begins at `at`. */
+function endOf(bytes: Buffer, at: number): number {
+  const first = bytes[at]!;
+  return first < 0x80 ? at + 1 + first : at + 2 + (first & 0x7f) + (bytes[at + 1]! << 7);
+}
+
+function pack(args: Arguments, index: number, at: number): number {
+  return args.copy(index, source, putVarint(source, at, args.length(index)));
+}
