@@ -73,6 +73,8 @@ export const Level = {
   searchPages: 6,
   /** Batches of several groups that one leader commits together. */
   rounds: 6,
+  /** An older transaction revokes the locks that a younger one has taken for its reads. The younger ones wait in a queue. */
+  revokedLocks: 6,
   /** Reports of where requests arrive, which leaders follow. A zone for the leaders among the balancer's settings. */
   arrivals: 6,
   /** Shared requests for several groups, databases and protocols, with reads, writes, pipelines, scripts and transactions. */

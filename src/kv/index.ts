@@ -42,7 +42,7 @@ export type { AwaitedKeys } from "./key-events/invitation";
 export { IMPORT_MARK, authorOf, authorRow } from "./key-events/key-changes";
 export { NAMED_KEY_BYTES, PREPARED_RECORD } from "./locks/attempt";
 export type { Attempt, HlcTime } from "./locks/attempt";
-export { KeyLock, KeyLocks } from "./locks/key-locks";
+export { KeyLock, KeyLocks, isSameAttempt } from "./locks/key-locks";
 export type { LockRequest, LockedKey } from "./locks/key-locks";
 export type { Markers } from "./rows/marker-runs";
 export { scanName } from "./rows/scan";

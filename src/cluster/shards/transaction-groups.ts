@@ -1,4 +1,5 @@
 // Lets this node's groups take part in transactions over several groups, and carries the messages of transactions.
+import type { ClusterLevel } from "../../base/index";
 import { Participant, TransactionRouter, rowOfKey } from "../../transactions/index";
 import type { Evaluator } from "../../kv/index";
 import type { TransactionAnswer, TransactionKey, TransactionTransport } from "../../transactions/index";
@@ -9,6 +10,7 @@ import type { Surroundings } from "../surroundings";
 
 export interface TransactionGroupsOptions extends Omit<Surroundings, "logger"> {
   readonly node: number;
+  readonly level: Pick<ClusterLevel, "current">;
   /** Leads to the other nodes. */
   readonly network: TransactionTransport;
   /** Undefined while the node starts. */
@@ -34,6 +36,7 @@ export class TransactionGroups {
     const owns = (key: TransactionKey): boolean => placement()?.serves(raft.id, rowOfKey(key)) === true;
     const participant = new Participant(evaluator, {
       group: raft.id,
+      level: this.options.level,
       storage,
       clock,
       scheduler,

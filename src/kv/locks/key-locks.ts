@@ -313,6 +313,6 @@ export class KeyLocks {
   }
 }
 
-function isSameAttempt(one: Attempt, other: Attempt): boolean {
+export function isSameAttempt(one: Attempt, other: Attempt): boolean {
   return one.number === other.number && one.node === other.node && one.process === other.process;
 }

@@ -68,6 +68,7 @@ export class Coordinator {
       // Groups come and go.
       allGroups: () => placement.all.map(({ group }) => group),
       remembersOutcomes,
+      queuesLocks: () => level.current >= Level.revokedLocks,
       endsEarly: () => level.current >= Level.earlyEnds,
       hasLeader: (group) => requests.leaderOf(group) !== 0,
       send: (group, request, done) => requests.request(requests.leaderOf(group), group, request, done),

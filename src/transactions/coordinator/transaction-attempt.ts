@@ -40,6 +40,8 @@ export type AttemptEnd =
 export interface AttemptScope extends EvaluationSurroundings, DecisionScope {
   /** The size of the rows that all present attempts have read. */
   readonly memory: { readBytes: number };
+  /** Reads that lock their keys wait by age (group/lock-queue.ts), so all groups can be asked at once. */
+  queuesLocks(): boolean;
 }
 
 const MIB = 1024 * 1024;
@@ -124,7 +126,8 @@ export class TransactionAttempt {
     if (this.isWatched) return this.check(() => this.rows.fetch(headers, () => this.evaluate()));
     if (this.firstLocks === "allKeys") return this.lockAllKeys();
     if (headers.length === 0) return this.readClock();
-    if (this.firstLocks === "nothing") return this.rows.fetch(headers, () => this.evaluate());
+    if (this.firstLocks === "nothing" || this.scope.queuesLocks())
+      return this.rows.fetch(headers, () => this.evaluate());
     const byGroup = new Map<number, ByteString[]>();
     for (const header of headers) {
       const group = ownerOfRow(header, this.scope.routes);

@@ -8,7 +8,8 @@
 //   state, outcome            questions after a silence (recovery.ts asks them)
 //
 // An answer waits until everything on which it rests is committed. A leader that has proposed something never denies it.
-import type { Clock } from "../../base/index";
+import { Level } from "../../base/index";
+import type { Clock, ClusterLevel } from "../../base/index";
 import type { Storage } from "../../storage/index";
 import { isLater, laterIfAny } from "../../kv/index";
 import type { Evaluator, GroupTransactions, HlcTime } from "../../kv/index";
@@ -17,6 +18,7 @@ import { GroupRecords } from "./group-records";
 import { GroupWrites } from "./group-writes";
 import type { Answer } from "./group-writes";
 import { LockQueue } from "./lock-queue";
+import type { ReadLocks } from "./lock-queue";
 import { changesOf, keyName, physicalOf } from "./physical-rows";
 import type { Changes } from "./physical-rows";
 import type {
@@ -37,6 +39,7 @@ import type { RecoveryOptions } from "./recovery";
 
 export interface ParticipantOptions extends RecoveryOptions {
   readonly storage: Storage;
+  readonly level: Pick<ClusterLevel, "current">;
   /** Whether the group owns a key now. Default: it owns all. */
   readonly owns?: (key: TransactionKey) => boolean;
   /** Whether a transaction that locks all keys names all groups. Group 1 knows that. Default: yes. */
@@ -65,7 +68,12 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     // A request may wait for seconds before it leaves a lock or a record. So recovery watches from its evaluation on, not from its arrival.
     this.writes = new GroupWrites(evaluator, scheduler, () => this.recovery.watch());
     this.records = new GroupRecords(evaluator, this.writes, storage, clock, group);
-    this.queue = new LockQueue(evaluator.locks, scheduler);
+    const readLocks: ReadLocks = {
+      mayRevoke: () => options.level.current >= Level.revokedLocks,
+      has: (lock) => this.reads.hasLock(lock),
+      revoke: (attempt) => this.reads.revoke(attempt),
+    };
+    this.queue = new LockQueue(evaluator.locks, readLocks, scheduler);
     this.reads = new TransactionReads({
       writes: this.writes,
       clock,
@@ -186,7 +194,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     const time = changes.stamps ? this.freshTime() : undefined;
     const record = { attempt, participants, read, expiresMs: seen.expiresMs, effects, time, isRemembered };
     const locked = records.lockOf(record, changes);
-    if (!this.queue.passes(locked, again, refuse, request.isBlind)) return;
+    if (!this.queue.passes(locked, request.isBlind ? "blindWrite" : "prepare", again, refuse)) return;
     reads.end(attempt);
     const sequence = records.prepare(record, changes, locked);
     if (sequence >= 0) this.touch(changes);

@@ -151,7 +151,7 @@ export class TransactionReads {
       keys: lockedKeys(evaluator.databases.all(), keys, []),
       locksAll: locksAll && "writing",
     } as const;
-    if (!this.scope.queue.passes(request, again, refuse)) return false;
+    if (!this.scope.queue.passes(request, "read", again, refuse)) return false;
     const lock = new KeyLock({
       ...request,
       keys: lockedKeys(evaluator.databases.all(), [], keys),
@@ -203,11 +203,25 @@ export class TransactionReads {
   awaitData(request: AwaitRequest, done: (readyKey: ByteString | undefined) => void): void {
     const { attempt } = request;
     // Others must be able to write the keys.
-    const locks = this.attempts.get(nameOf(attempt))?.locks.splice(0) ?? [];
-    for (const lock of locks) this.scope.writes.evaluator.locks.end(lock);
+    this.unlock(attempt);
     // Something may have changed since.
     if (this.watcherOf(attempt, 0) === undefined) done(undefined);
     else this.dataWaits.await(request, done);
+  }
+
+  hasLock(lock: KeyLock): boolean {
+    return this.attempts.get(nameOf(lock.request.attempt))?.locks.includes(lock) === true;
+  }
+
+  /** An older attempt needs the keys that this one has locked. They count as changed. */
+  revoke(attempt: Attempt): void {
+    this.attempts.get(nameOf(attempt))?.watcher.touch();
+    this.unlock(attempt);
+  }
+
+  private unlock(attempt: Attempt): void {
+    const locks = this.attempts.get(nameOf(attempt))?.locks.splice(0) ?? [];
+    for (const lock of locks) this.scope.writes.evaluator.locks.end(lock);
   }
 
   end(attempt: Attempt): void {

@@ -42,6 +42,7 @@ class Node {
       const raft = this.host.openGroup(group, [1]);
       const evaluator = new Evaluator(raft, { storage, clock, scheduler, memory });
       const participant = new Participant(evaluator, {
+        level: { current: 6 },
         group,
         storage,
         clock,

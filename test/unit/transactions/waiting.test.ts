@@ -134,6 +134,11 @@ describe("while a long write waits for a moment without locks", () => {
 });
 
 describe("an attempt that locks its keys before it reads them", () => {
+  const locking = (number: number, ...keys: string[]) => ({
+    ...reading(attemptOf(number), ...(keys.length === 0 ? ["hot"] : keys)),
+    locks: true,
+  });
+
   test("keeps others from writing them until it has prepared", () => {
     const groups = new Groups(2);
     groups.set(HOME, "hot", "1");
@@ -148,9 +153,59 @@ describe("an attempt that locks its keys before it reads them", () => {
     expect([groups.read(HOME, "hot"), groups.set(HOME, "hot", "4")]).toEqual(["3", true]);
   });
 
-  test("is refused if an older one has locked them, and waits for a younger one", () => {
+  test("gets them in the order of its age, and no younger one passes it", () => {
+    const groups = new Groups(2);
+    groups.answerTo(HOME, settingA(1));
+    const [fourth, second] = [groups.ask(HOME, locking(4, "a", "b")), groups.ask(HOME, locking(2, "a", "b"))];
+    // Nobody has locked b, but older ones wait for it.
+    const third = groups.ask(HOME, locking(3, "b"));
+    expect(groups.answerTo(HOME, preparing(attemptOf(5), BOTH, [putting("b", "5")])).kind).toBe("refused");
+    const answered = (): unknown[] => [second, third, fourth].map(({ answer }) => answer?.kind);
+    const seen = [1, 2, 3].map((number) => {
+      groups.answerTo(HOME, { kind: "abort", attempt: attemptOf(number) });
+      return answered();
+    });
+    expect(seen).toEqual([
+      ["rows", undefined, undefined],
+      ["rows", "rows", undefined],
+      ["rows", "rows", "rows"],
+    ]);
+  });
+
+  test.each([
+    ["reads", locking(1)],
+    ["prepares", preparing(attemptOf(1), BOTH, [putting("hot", "1")])],
+    ["locks all keys", { ...reading(attemptOf(1)), locksAll: true }],
+  ])("loses them to an older one that %s, and is then refused", (_, request) => {
+    const groups = new Groups(2);
+    groups.answerTo(HOME, locking(2, "hot", "other"));
+    expect(groups.answerTo(HOME, request).kind).toMatch(/rows|done/);
+    groups.answerTo(HOME, { kind: "abort", attempt: attemptOf(1) });
+    const prepare = preparing(attemptOf(2), BOTH, [putting("other", "2")], { hasRead: true });
+    expect(groups.answerTo(HOME, prepare)).toMatchObject({ kind: "refused" });
+  });
+
+  test("lets a plain command go first that waits for the same lock", () => {
     const groups = new Groups(1);
-    const locking = (number: number) => ({ ...reading(attemptOf(number), "hot"), locks: true });
+    const { locks } = groups.node(HOME).evaluator;
+    groups.answerTo(HOME, locking(1));
+    const next = groups.ask(HOME, locking(2));
+    let locksFound: number | undefined;
+    locks.present[0]!.waiters.push(() => void (locksFound = locks.count));
+    groups.answerTo(HOME, { kind: "abort", attempt: attemptOf(1) });
+    expect([locksFound, next.answer?.kind]).toEqual([0, "rows"]);
+  });
+
+  test("waits for a second at most, so the attempts of a lost coordinator do not get the keys one after another", () => {
+    const groups = new Groups(1);
+    const asked = [1, 2, 3].map((number) => groups.ask(HOME, locking(number)));
+    groups.pass(1000);
+    expect(asked.map(({ answer }) => answer?.kind)).toEqual(["rows", "refused", "refused"]);
+  });
+
+  test("below level 6, is refused if an older one has locked them, and waits for a younger one", () => {
+    const groups = new Groups(1);
+    groups.level.current = 5;
     groups.answerTo(HOME, locking(2));
     expect(groups.answerTo(HOME, locking(3))).toMatchObject({ kind: "refused" });
     const older = groups.ask(HOME, locking(1));
@@ -164,8 +219,7 @@ describe("an attempt that locks its keys before it reads them", () => {
     const groups = new Groups(1);
     groups.set(HOME, "hot", "1", START_MS + 100);
     groups.node(HOME).clock.wall += 200;
-    const locking = { ...reading(attemptOf(1), "hot"), locks: true };
-    expect(groups.answerTo(HOME, locking)).toMatchObject({ kind: "rows", headers: [null] });
+    expect(groups.answerTo(HOME, locking(1))).toMatchObject({ kind: "rows", headers: [null] });
   });
 
   test("can lock all keys, so that others read but do not write", () => {
@@ -192,12 +246,11 @@ describe("an attempt that locks its keys before it reads them", () => {
 
   test("also loses locks that it got after a wait, although no further message arrives", () => {
     const groups = new Groups(1);
-    const locking = (number: number) => ({ ...reading(attemptOf(number), "hot"), locks: true });
-    groups.answerTo(HOME, locking(2));
-    const older = groups.ask(HOME, locking(1));
-    // Both coordinators are gone.
-    for (let second = 0; second < 12; second++) groups.pass(1000);
-    expect(older.answer).toMatchObject({ kind: "rows" });
+    groups.answerTo(HOME, locking(1));
+    const younger = groups.ask(HOME, locking(2));
+    groups.answerTo(HOME, { kind: "abort", attempt: attemptOf(1) });
+    for (let second = 0; second < 6; second++) groups.pass(1000);
+    expect(younger.answer).toMatchObject({ kind: "rows" });
     expect(groups.set(HOME, "hot", "2")).toBe(true);
   });
 });

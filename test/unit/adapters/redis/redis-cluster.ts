@@ -208,7 +208,10 @@ export class ClusterNode {
       };
       const evaluator = new Evaluator(each, { storage, clock, scheduler, memory, ...(rounds && { rounds }) });
       const scope = { group: each.id, storage, clock, scheduler, transport, leaderOf };
-      this.transactions.add(each.id, new Participant(evaluator, scope));
+      this.transactions.add(
+        each.id,
+        new Participant(evaluator, { ...scope, level: { current: level ?? HIGHEST_LEVEL } }),
+      );
       each.listen(evaluator);
       return evaluator;
     });
