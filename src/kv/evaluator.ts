@@ -32,6 +32,7 @@ import { MarkerRuns } from "./rows/marker-runs";
 import { RoundRecovery } from "./rounds/round-recovery";
 import type { PartAnswer } from "./rounds/round-services";
 import type { RoundMember } from "./rounds/round";
+import { readOldHeads } from "./rounds/round-rows";
 import type { PartName, Reign } from "./rounds/round-rows";
 import { GroupSession } from "./session";
 
@@ -182,6 +183,7 @@ export class Evaluator extends Evaluations implements GroupListener {
     this.orphanSequence = 0;
     this.databases = new Databases(this.metaRow(MetaField.databases));
     this.leads = true;
+    if (this.recovery !== undefined) this.batches.proposals.oldHeads = readOldHeads(this.storage, this.group);
     this.ownership.load(this.metaRow(MetaField.ownedKeys));
     this.transactions?.leading();
     this.evaluateIn(term);

@@ -16,16 +16,17 @@ def name(group, its_reign, sequence):
     return struct.pack(">I", group) + its_reign[0] + struct.pack(">Q", sequence), {"group": group, "reign": its_reign[1], "sequence": sequence}
 
 
-def head(its_reign, sequence, operation_count, pieces, *partners):
+def head(its_reign, sequence, operation_count, pieces, groups, *partners):
     value = struct.pack(">BQIII", 1, sequence, operation_count, pieces, len(partners)) + b"".join(each[0] for each in partners)
-    fields = {"sequence": sequence, "operationCount": operation_count, "pieces": pieces, "partners": [each[1] for each in partners]}
+    value += struct.pack(f">I{len(groups)}I", len(groups), *groups)
+    fields = {"sequence": sequence, "operationCount": operation_count, "pieces": pieces, "partners": [each[1] for each in partners], "groups": groups}
     return {"key": (b"\x32\x01" + its_reign[0]).hex(), "value": value.hex(), "reign": its_reign[1], "head": fields}
 
 
 partner = name(2, reign(7, 1798550000000), 41)
 far_partner = name(2**32 - 1, reign(2**53 - 1, 2**48 - 1), 2**53 - 1)
 print(json.dumps({
-    "heads": [head(reign(3, 1798549000000), 12, 0, 0), head(reign(2**40, 1), 2**33, 70000, 3, partner, far_partner)],
+    "heads": [head(reign(3, 1798549000000), 12, 0, 0, [2]), head(reign(2**40, 1), 2**33, 70000, 3, [5, 2, 2**32 - 1], partner, far_partner)],
     "pieces": [{"number": number, "key": (b"\x32\x02" + struct.pack(">I", number)).hex()} for number in (0, 258)],
     "question": {"bytes": (b"\x01" + partner[0]).hex(), "part": partner[1]},
     "answer": {"bytes": (b"\x01\x01" + (1798550000123).to_bytes(6, "big") + struct.pack(">H", 9)).hex(),

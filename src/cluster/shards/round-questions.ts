@@ -13,6 +13,8 @@ const ANSWER = Layout.of({
   clock: Layout.of({ ms: Layout.u48, counter: Layout.u16 }),
 }).format(1);
 const ANSWER_TIMEOUT_MS = 2000;
+/** The partner usually has lost its leader, too, and elects one within this time. */
+const LONG_WAIT_MS = 3000;
 
 export const ROUND_SERVICE: PeerService<PartName | undefined, PartAnswer | undefined> = {
   name: "round",
@@ -24,7 +26,7 @@ export const ROUND_SERVICE: PeerService<PartName | undefined, PartAnswer | undef
   },
 };
 
-export interface RoundQuestionsOptions extends Pick<Surroundings, "scheduler"> {
+export interface RoundQuestionsOptions extends Pick<Surroundings, "logger" | "scheduler"> {
   readonly level: ClusterLevel;
   readonly calls: PeerCalls;
   readonly siteOf: (group: number) => Site | undefined;
@@ -44,7 +46,7 @@ export class RoundQuestions {
       mayUse: () => this.options.level.understands(Level.rounds),
       use: () => assert(this.options.level.use(Level.rounds), "a round begins at its level"),
       renewTerm: () => raft.renewTerm(),
-      ask: (part, done) => this.ask(part, done),
+      ask: (part, done) => this.ask(raft.id, part, done),
     };
   }
 
@@ -59,18 +61,29 @@ export class RoundQuestions {
     this.isStopped = true;
   }
 
-  private ask(part: PartName, done: (answer: PartAnswer) => void): () => void {
-    const { calls, scheduler, siteOf } = this.options;
+  private ask(asker: number, part: PartName, done: (answer: PartAnswer) => void): () => void {
+    const { calls, logger, scheduler, siteOf } = this.options;
     let isWanted = true;
+    const cancelWarning = scheduler.after(LONG_WAIT_MS, () => {
+      if (this.isStopped) return;
+      logger.warn(
+        { group: asker, awaitedGroup: part.group },
+        "a shard serves nothing until another one has a leader, because a write over both is undecided",
+      );
+    });
     const askOnce = (): void => {
       if (!isWanted || this.isStopped) return;
       this.askLeader(part, (answer) => {
-        if (answer === undefined) calls.changes.beforeRetry(siteOf(part.group), askOnce);
-        else scheduler.atTurnEnd("evaluate", () => isWanted && !this.isStopped && done(answer));
+        if (answer === undefined) return void calls.changes.beforeRetry(siteOf(part.group), askOnce);
+        cancelWarning();
+        scheduler.atTurnEnd("evaluate", () => isWanted && !this.isStopped && done(answer));
       });
     };
     scheduler.atTurnEnd("evaluate", askOnce);
-    return () => void (isWanted = false);
+    return () => {
+      isWanted = false;
+      cancelWarning();
+    };
   }
 
   private askLeader(part: PartName, done: (answer: PartAnswer | undefined) => void): void {

@@ -57,10 +57,15 @@ interface PipelineParts {
   readonly statistics: EvaluatorStatistics;
 }
 
+/** The effects of a round also lie in the entry of its part, and then in that of its end. */
+function bytesInFlight({ length, round }: Batch): number {
+  return round === undefined ? length : 2 * length;
+}
+
 export class BatchPipeline implements RoundMember {
   readonly hlc: HybridClock;
   private readonly overlay: Overlay;
-  private readonly proposals: Proposals;
+  readonly proposals: Proposals;
   readonly timing: SealTiming;
   private readonly buffers: BatchBuffers;
   /** Sealed batches, oldest first. */
@@ -133,7 +138,7 @@ export class BatchPipeline implements RoundMember {
     batch.clockMs = hlc.ms;
     batch.clockCounter = hlc.counter;
     batch.sealedAtMs = this.parts.clock.monotonicMs();
-    owner.changeInFlight(batch.length);
+    owner.changeInFlight(bytesInFlight(batch));
     this.count(batch);
     this.uncommitted.push(batch);
     this.proposals.waiting.push(batch);
@@ -276,7 +281,7 @@ export class BatchPipeline implements RoundMember {
     for (let batch = unapplied.peek(); batch !== undefined; batch = unapplied.peek()) {
       if (batch.index > index) break;
       unapplied.shift();
-      owner.changeInFlight(-batch.length);
+      owner.changeInFlight(-bytesInFlight(batch));
       this.appliedJudgedMs = Math.max(this.appliedJudgedMs, batch.judgedMs);
       sequence = batch.sequence;
     }

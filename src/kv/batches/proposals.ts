@@ -14,7 +14,7 @@ import type { HybridClock } from "../hybrid-clock";
 import type { RoundBatch } from "../rounds/round";
 import { entryOf, newPart } from "../rounds/round-entry";
 import type { Part } from "../rounds/round-entry";
-import type { PartName } from "../rounds/round-rows";
+import type { OldHead, PartName } from "../rounds/round-rows";
 import type { Batch } from "./batch";
 import { latestOperations } from "./latest-operations";
 
@@ -47,6 +47,10 @@ export class Proposals {
   /** Sealed batches that are not proposed, oldest first. */
   readonly waiting = new RingQueue<Batch>();
   unended: Unended | undefined;
+  /** The rows of earlier reigns. */
+  oldHeads: readonly OldHead[] = [];
+  /** The partners of this reign's parts. */
+  private groups: readonly number[] = [];
   private cancelLingering: (() => void) | undefined;
 
   constructor(
@@ -87,8 +91,15 @@ export class Proposals {
   proposePart(batch: Batch, name: PartName, partners: readonly PartName[]): void {
     const { unended } = this;
     const { bytes, length, operationCount } = latestOperations(batch);
-    const part = newPart(name, partners, bytes.subarray(PAYLOAD_HEADER_BYTES, length), operationCount);
-    const entry = entryOf(unended?.part, part);
+    const part = newPart(
+      name,
+      partners,
+      bytes.subarray(PAYLOAD_HEADER_BYTES, length),
+      operationCount,
+      this.groups,
+    );
+    this.groups = part.groups;
+    const entry = this.entryOf(unended?.part, part);
     entry.maySyncInPlace = batch.maySyncInPlace;
     const index = this.log(entry);
     if (index === 0) return;
@@ -109,7 +120,7 @@ export class Proposals {
   end(): boolean {
     const { unended } = this;
     if (unended === undefined || this.awaitsRound) return true;
-    const index = this.log(entryOf(unended.part, undefined));
+    const index = this.log(this.entryOf(unended.part, undefined));
     if (index === 0) return false;
     unended.batch.index = index;
     this.unended = undefined;
@@ -129,9 +140,23 @@ export class Proposals {
 
   clear(): void {
     this.waiting.clear();
+    this.groups = [];
     this.unended = undefined;
     this.cancelLingering?.();
     this.cancelLingering = undefined;
+  }
+
+  /**
+   * A group that has committed a part together with this reign has ended all its earlier ones, and will never ask about them. So the row of an
+   * earlier reign goes when all its partners have done that.
+   */
+  private entryOf(ended: Part | undefined, next: Part | undefined): Batch {
+    const entry = entryOf(ended, next);
+    if (ended === undefined || this.oldHeads.length === 0) return entry;
+    const isNeeded = ({ groups }: OldHead): boolean => groups.some((group) => !ended.groups.includes(group));
+    for (const head of this.oldHeads) if (!isNeeded(head)) entry.delete(head.key);
+    this.oldHeads = this.oldHeads.filter(isNeeded);
+    return entry;
   }
 
   private log(batch: Batch): number {

@@ -1,7 +1,7 @@
 // The batch that carries a group's part of a round to the log, or the end of a round, or an end and the next part.
 import { Batch } from "../batches/batch";
 import { headRow, pieceKey } from "./round-rows";
-import type { PartName, PendingPart, Reign } from "./round-rows";
+import type { PartName, PendingPart } from "./round-rows";
 
 const PIECE_BYTES = 1024 * 1024;
 /** Room for a head with a few partners, and for the keys of the pieces. */
@@ -17,9 +17,11 @@ export function newPart(
   partners: readonly PartName[],
   operations: Buffer,
   operationCount: number,
+  earlierGroups: readonly number[],
 ): Part {
+  const groups = [...new Set([...earlierGroups, ...partners.map(({ group }) => group)])];
   const pieces = Math.ceil(operations.length / PIECE_BYTES);
-  return { reign, sequence, partners, operations, operationCount, pieces };
+  return { reign, sequence, partners, groups, operations, operationCount, pieces };
 }
 
 /** The effects of `ended` take effect, and `next` takes its place. Both belong to one reign. */
@@ -28,7 +30,7 @@ export function entryOf(ended: Part | undefined, next: Part | undefined): Batch 
   if (ended !== undefined) {
     entry.append(ended.operations, ended.operationCount);
     for (let number = next?.pieces ?? 0; number < ended.pieces; number++) entry.delete(pieceKey(number));
-    if (next === undefined) putEndedHead(entry, ended.reign, ended.sequence);
+    if (next === undefined) putEndedHead(entry, ended);
   }
   if (next === undefined) return entry;
   entry.put(...headRow(next.reign, next));
@@ -40,6 +42,6 @@ export function entryOf(ended: Part | undefined, next: Part | undefined): Batch 
   return entry;
 }
 
-function putEndedHead(entry: Batch, reign: Reign, sequence: number): void {
-  entry.put(...headRow(reign, { sequence, operationCount: 0, pieces: 0, partners: [] }));
+function putEndedHead(entry: Batch, { groups, reign, sequence }: Part): void {
+  entry.put(...headRow(reign, { sequence, operationCount: 0, pieces: 0, partners: [], groups }));
 }

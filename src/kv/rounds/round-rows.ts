@@ -17,6 +17,8 @@ const HEAD_LAYOUT = Layout.of({
   operationCount: Layout.u32,
   pieces: Layout.u32,
   partners: PART_NAME.list(Layout.u32),
+  /** The partners of all parts of the reign. Only these groups can ask about it. */
+  groups: Layout.u32.list(Layout.u32),
 });
 const HEAD = new StoredFormat(HEAD_LAYOUT.format(1), "The stored part of a round");
 /** The last part that a reign has logged. It has partners until its round has ended in this group. */
@@ -30,8 +32,27 @@ export interface PendingPart extends Head {
   readonly reign: Reign;
 }
 
+/** The row that an earlier reign has left. */
+export interface OldHead extends Pick<Head, "groups"> {
+  readonly key: ByteString;
+}
+
 export function headRow(reign: Reign, head: Head): [key: ByteString, value: ByteString] {
   return [HEADS + REIGN.encode(reign), HEAD.encode(head)];
+}
+
+/** The newest ones, for a reign that has logged no part yet, and has found none pending. */
+export function readOldHeads(storage: Pick<RowStorage, "scan">, group: number): OldHead[] {
+  const range = {
+    lower: HEADS,
+    upper: prefixEnd(HEADS)!,
+    maxRows: 100,
+    maxBytes: 1024 * 1024,
+    reverse: true,
+  };
+  const page = storage.scan(group, range, "anywhere");
+  assert(page !== notInMemory, "a read that may block is answered");
+  return page.keys.map((key, at) => ({ key, groups: HEAD.decode(page.values[at]!).groups }));
 }
 
 export function pieceKey(number: number): ByteString {

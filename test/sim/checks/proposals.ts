@@ -21,7 +21,7 @@ export class Proposals {
   private readonly places = new Map<number, Map<number, Proposal>>();
 
   watch(evaluator: Evaluator, epoch: () => number): void {
-    const own = evaluator.batches["proposals"];
+    const own = evaluator.batches.proposals;
     const log = own["log"].bind(own);
     own["log"] = (batch) => {
       const [term, index] = [evaluator.leadershipTerm, log(batch)];

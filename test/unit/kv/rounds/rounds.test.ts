@@ -1,7 +1,8 @@
 // Commands and pipelines over several groups that one node leads.
 import { slotOfString } from "../../../../src/base/index";
 import { readPendingPart } from "../../../../src/kv/index";
-import { newGatheredCluster } from "../../adapters/redis/redis-cluster";
+import { readOldHeads } from "../../../../src/kv/rounds/round-rows";
+import { gatherLeaders, newGatheredCluster } from "../../adapters/redis/redis-cluster";
 import type { RedisCluster } from "../../adapters/redis/redis-cluster";
 import { RedisNode } from "../../adapters/redis/redis-node";
 import { spanningCases } from "../../adapters/redis/several-groups/spanning-cases";
@@ -86,6 +87,33 @@ test("the commands of a turn share one entry in each group, and an end shares th
   }
   cluster.pass(4 * TICK_MS);
   for (const group of GROUPS) expect(readPendingPart(cluster.node(1).host.storage, group)).toBeUndefined();
+});
+
+test("the row of a leadership goes when all its partners have committed a later round with the group", () => {
+  const cluster = newGatheredCluster();
+  const client = cluster.connect(1);
+  const partnersAfter = (...keys: string[]): unknown[] => {
+    client.call("MSET", ...keys.flatMap((key) => [key, 1]));
+    cluster.pass(4 * TICK_MS);
+    return readOldHeads(cluster.node(3).host.storage, 1).map(({ groups }) => groups.toSorted());
+  };
+  expect(partnersAfter(A, B, C)).toEqual([[2, 3]]);
+  gatherLeaders(cluster, 2);
+  // Group 3 might still have to ask about the first leadership.
+  expect(partnersAfter(A, B)).toEqual([[2], [2, 3]]);
+  expect(partnersAfter(A, C)).toEqual([[2, 3]]);
+});
+
+test("the effects of a round count twice while they are in flight", () => {
+  const cluster = newGatheredCluster();
+  const { evaluator } = cluster.node(1);
+  silence(cluster, 1);
+  cluster.connect(1).send("MSET", A, "v".repeat(10_000), B, 1);
+  cluster.settle();
+  expect(evaluator.inFlightBytes).toBeGreaterThan(20_000);
+  cluster.hosts.arrives = () => true;
+  cluster.pass(ELECTION_MS);
+  expect(evaluator.inFlightBytes).toBe(0);
 });
 
 test("effects of several pieces end whole", () => {

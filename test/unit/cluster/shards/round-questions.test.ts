@@ -1,0 +1,38 @@
+// A new leader asks the partners of a pending round.
+import { RoundQuestions } from "../../../../src/cluster/shards/round-questions";
+import type { RoundQuestionsOptions } from "../../../../src/cluster/shards/round-questions";
+import { LeaderChanges } from "../../../../src/dispatch/index";
+import type { RaftGroup } from "../../../../src/raft/host/index";
+import { EventLoopScheduler } from "../../../../src/server/event-loop";
+
+beforeEach(() => void jest.useFakeTimers());
+afterEach(() => void jest.useRealTimers());
+
+test.each([
+  [2000, 0],
+  [10_000, 1],
+])("a wait of %i ms for the partner's leader is logged %i times", (waitMs, times) => {
+  const scheduler = new EventLoopScheduler();
+  const changes = new LeaderChanges(scheduler);
+  const [warn, done] = [jest.fn(), jest.fn()];
+  let isRemoved = false;
+  const options = {
+    scheduler,
+    logger: { warn },
+    calls: { changes },
+    siteOf: (group: number) => ({ group, leader: 0 }),
+    isRemoved: () => isRemoved,
+  };
+  const services = new RoundQuestions(options as unknown as RoundQuestionsOptions).servicesOf({
+    id: 1,
+  } as RaftGroup);
+  services.ask({ group: 2, reign: { term: 1, sinceMs: 1 }, sequence: 1 }, done);
+  jest.advanceTimersByTime(waitMs);
+  isRemoved = true;
+  changes.changed();
+  jest.advanceTimersByTime(10_000);
+  expect(done).toHaveBeenCalledTimes(1);
+  expect(warn.mock.calls.map(([facts]) => facts as unknown)).toEqual(
+    new Array(times).fill({ group: 1, awaitedGroup: 2 }),
+  );
+});
