@@ -4,7 +4,7 @@ import type { HealthList, NodeList } from "../../../src/cluster/balancer/balance
 import type { JobMessage } from "../../../src/cluster/jobs/job-administration";
 import { JobStream } from "../../applications/bullmq-stream";
 import { transferWithFaults, transfersGoOn } from "../../cluster/accounts/accounts-run";
-import { eventually } from "../../cluster/deadlines";
+import { eventually, pause } from "../../cluster/deadlines";
 import { withCluster } from "../../cluster/process-cluster";
 import type { ProcessCluster } from "../../cluster/process-cluster";
 
@@ -48,6 +48,26 @@ async function addShardAndKill(cluster: ProcessCluster, phase: string, victim: n
   expect((await jobIs("the job does not end", ({ endedMs }) => endedMs > 0)).state).toBe("done");
 }
 
+/** If most requests spanned shards, as those of the bank and the queue do, the balancer would keep all copies on three nodes. The result ends the reads. */
+async function readSingleKeys(cluster: ProcessCluster): Promise<() => Promise<void>> {
+  const client = await cluster.connect(1);
+  const load = { goesOn: true };
+  const reading = (async (): Promise<void> => {
+    for (let turn = 0; load.goesOn; turn++) {
+      // A read may fail while a node is lost.
+      await Promise.allSettled(
+        Array.from({ length: 100 }, () => client.send("EXISTS", `filler:${turn % 400}`)),
+      );
+      await pause(20);
+    }
+  })();
+  return async () => {
+    load.goesOn = false;
+    await reading;
+    await client.close();
+  };
+}
+
 test("a cluster grows, heals and shrinks, and nothing is lost or doubled", async () => {
   await withCluster({ size: 1, flags: ["--replace-after", "15"] }, async (cluster) => {
     const filler = await cluster.connect(1);
@@ -55,6 +75,7 @@ test("a cluster grows, heals and shrinks, and nothing is lost or doubled", async
       await filler.send("SET", `filler:${at}`, randomBytes(15_000).toString("base64"));
     await filler.close();
     const queue = new JobStream(cluster.endpoint(1)!);
+    const endReads = await readSingleKeys(cluster);
     const hasCopies =
       (total: number) =>
       ({ nodes }: NodeList): boolean => {
@@ -100,6 +121,7 @@ test("a cluster grows, heals and shrinks, and nothing is lost or doubled", async
       expect(added).toBeGreaterThan(50);
       say(`${added} jobs\n${await cluster.raft("check")}`);
     } finally {
+      await endReads();
       await queue.close();
     }
   });
