@@ -27,6 +27,7 @@ export type { ViewedBytes } from "./short-bytes";
 export { SeededRandom } from "./random";
 export type { Clock, Scheduler, TurnPhase } from "./clock";
 export { TurnEndTasks } from "./turn-end-tasks";
+export { TurnBatch } from "./turn-batch";
 export { BusyMap, BusySet } from "./busy-map";
 export { RecentTexts } from "./recent-texts";
 export { RingQueue } from "./ring-queue";

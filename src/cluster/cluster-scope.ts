@@ -7,7 +7,7 @@ import type { RaftGroup } from "../raft/host/index";
 import type { Refused } from "./administration/refusals";
 import type { ShardCatalog } from "./catalog/shard-catalog";
 import type { NodeLevel } from "./level/node-level";
-import type { Ask } from "./moves/move-messages";
+import type { Ask, UntilAnswered } from "./moves/move-messages";
 import type { NodeDirectory } from "./nodes/node-directory";
 import type { ClusterReports } from "./reports/cluster-reports";
 import type { Replica } from "./shards/shard-groups";
@@ -39,6 +39,7 @@ export interface ClusterScope extends Surroundings {
   /** Whether the catalog has the first groups, and all slots that groups have given up below the level of moves. */
   readonly isSettled: () => boolean;
   readonly ask: Ask;
+  readonly untilAnswered: UntilAnswered;
   /** A call that may be for this node needs `here`. */
   readonly calls: PeerCalls;
   /** Sends a message to one other node, or to all. */

@@ -63,6 +63,35 @@ export class LeaderChanges {
     return () => cancel();
   }
 
+  /** Resolves with true when `isSo` holds, now or after a change, or with false after `timeoutMs`. */
+  until(isSo: () => boolean, timeoutMs: number): Promise<boolean> {
+    if (isSo()) return Promise.resolve(true);
+    return new Promise((resolve) => {
+      const end = (): void => {
+        cancelTimer();
+        unwatch();
+        resolve(isSo());
+      };
+      const cancelTimer = this.scheduler.after(timeoutMs, end);
+      const unwatch = this.watch(() => (isSo() ? end() : undefined));
+    });
+  }
+
+  /** Repeats a question to the leader of a group until it has an answer other than null. `check` may end that by throwing. */
+  async untilAnswered<Answer>(
+    siteOf: () => Site | undefined,
+    ask: () => Promise<Answer | null>,
+    check: () => void,
+  ): Promise<Answer> {
+    for (;;) {
+      const answer = await ask();
+      check();
+      if (answer !== null) return answer;
+      await new Promise<void>((resume) => this.beforeRetry(siteOf(), resume));
+      check();
+    }
+  }
+
   /** Like `next`, for a request that `site` has not run. Without a site, or with group 0, the nodes disagree about the owner of its keys. */
   beforeRetry(site: Site | undefined, resume: () => void, limitMs?: number): () => void {
     const awaitsElection = site !== undefined && site.group !== 0 && site.leader === 0;

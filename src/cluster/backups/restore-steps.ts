@@ -23,8 +23,7 @@ export interface BegunRestore extends OfAttempt {
   readonly groups: ReadonlyMap<number, KeySet>;
 }
 
-const RETRY_MS = 50;
-const MAX_TRIES = 200;
+const SILENCE_MS = 10_000;
 /** Nodes poll for new users and settings ten times a second. These must apply before the keys can be read. */
 const SPREAD_MS = 500;
 
@@ -153,14 +152,19 @@ export class RestoreSteps {
     tenure: Tenure,
     ask: (group: number, keys: KeySet) => Promise<T | null>,
   ): Promise<T[]> {
-    const askOne = async ([group, keys]: readonly [number, KeySet]): Promise<T> => {
-      for (let tries = 0; tries < MAX_TRIES; tries++) {
+    const { clock, untilAnswered } = this.options;
+    const askOne = ([group, keys]: readonly [number, KeySet]): Promise<T> => {
+      // Only the pauses count, because a step may take long.
+      let endMs = clock.monotonicMs() + SILENCE_MS;
+      const askOnce = async (): Promise<T | null> => {
+        const leftMs = endMs - clock.monotonicMs();
+        if (leftMs <= 0)
+          throw new Silent(`Shard ${group} does not answer. \`basalt nodes health\` may show why.`);
         const answer = await ask(group, keys);
-        tenure.check();
-        if (answer !== null) return answer;
-        await tenure.sleep(RETRY_MS);
-      }
-      throw new Silent(`Shard ${group} does not answer. \`basalt nodes health\` may show why.`);
+        endMs = clock.monotonicMs() + leftMs;
+        return answer;
+      };
+      return untilAnswered(group, askOnce, tenure.check);
     };
     return Promise.all([...this.groups].map(askOne));
   }

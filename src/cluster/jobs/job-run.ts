@@ -33,6 +33,7 @@ export interface JobRunScope extends ClusterScope {
   readonly moveBytes?: number | undefined;
 }
 
+/** Neither the progress of a move nor the catalog's is an event. */
 const POLL_MS = 25;
 const MOVE_BYTES = 256 * 1024 * 1024;
 /** Each move reads all global indexes and streams of its source. So a large group takes larger moves, and not ever more of them. */
@@ -146,7 +147,7 @@ export class JobRun {
     }
     const onlyEmpty = job.request.kind === "add" && job.request.onlyEmpty === true;
     const keys = onlyEmpty ? await scope.ask(leg.source, "findEmpty", leg) : this.pieceOf(leg);
-    if (keys === null) return table.tenure.sleep(POLL_MS);
+    if (keys === null) return this.beforeRetry(leg.source);
     const rest = onlyEmpty ? keys : leg.keys;
     await table.update(job.id, ({ legs }, { nextMove }) =>
       keys.isEmpty
@@ -184,7 +185,7 @@ export class JobRun {
       this.status = undefined;
     }
     // Neither group takes part in another move before the source has heard of this end.
-    while ((await scope.ask(source, "end", { move })) === null) await table.tenure.sleep(POLL_MS);
+    await scope.untilAnswered(source, () => scope.ask(source, "end", { move }), table.tenure.check);
     await table.update(id, () => ({ current: undefined }));
   }
 
@@ -201,7 +202,7 @@ export class JobRun {
       targetKeys: KeySet.ofGroup(catalog, target),
     };
     // A wish must be committed before a source acts on it.
-    for (let job: Job | undefined; ; await table.tenure.sleep(POLL_MS)) {
+    for (let job: Job | undefined; ;) {
       if (job !== this.job) job = await table.tenure.evaluate(() => this.job);
       const isShort = scope.isShort(target);
       if (isShort && !this.isShort)
@@ -212,10 +213,22 @@ export class JobRun {
         wish: job.wish === "run" && this.isShort ? "pause" : job.wish,
         bytesPerSecond: job.bytesPerSecond,
       });
-      if (status !== null && status.kind !== "running") return status;
-      this.status = status ?? this.status;
-      if (status !== null) this.enter(status.phase, { "basalt.shard": source, "basalt.target": target });
+      if (status === null) {
+        await this.beforeRetry(source);
+        continue;
+      }
+      if (status.kind !== "running") return status;
+      this.status = status;
+      this.enter(status.phase, { "basalt.shard": source, "basalt.target": target });
+      await table.tenure.sleep(POLL_MS);
     }
+  }
+
+  /** A group has not answered. The job may change meanwhile, so the question is not simply repeated. */
+  private beforeRetry(group: number): Promise<void> {
+    const { calls, sites } = this.scope;
+    const site = sites.find((each) => each.group === group);
+    return this.table.tenure.wait((resume) => calls.changes.beforeRetry(site, resume));
   }
 
   private switchRoutes({ keys, target }: Leg): Promise<void> {

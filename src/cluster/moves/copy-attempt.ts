@@ -85,8 +85,8 @@ export class CopyAttempt {
   /** Call it when the attempt is committed. Resolves with true when Release is committed, or with false if the rows differ. */
   async run(): Promise<boolean> {
     const { target, keys, targetKeys } = this.outgoing;
-    while ((await this.scope.ask(target, "begin", { ...this.name, keys, targetKeys })) === null)
-      await this.beforeRetry();
+    const { ask, untilAnswered } = this.scope;
+    await untilAnswered(target, () => ask(target, "begin", { ...this.name, keys, targetKeys }), this.check);
     await this.copy();
     this.phase = "deltasync";
     // The last pages count against the rate, too.

@@ -65,6 +65,13 @@ export type Ask = <Name extends CallName>(
   body?: Buffer,
 ) => Promise<AnswerOf<Name>>;
 
+/** Repeats `ask`, a question to the leader of the group, until it is answered. It waits for elections. `check` may end that by throwing. */
+export type UntilAnswered = <Answer>(
+  group: number,
+  ask: () => Promise<Answer | null>,
+  check: () => void,
+) => Promise<Answer>;
+
 export type Envelope = {
   [Name in CallName]: { readonly group: number; readonly name: Name; readonly request: RequestOf<Name> };
 }[CallName] & {

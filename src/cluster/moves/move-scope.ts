@@ -8,7 +8,7 @@ import type { RowStorage } from "../../storage/index";
 import { putsOf } from "./chunk";
 import { pagesOf } from "./key-rows";
 import type { RowSource } from "./key-rows";
-import type { Ask, MovedKeys } from "./move-messages";
+import type { Ask, MovedKeys, UntilAnswered } from "./move-messages";
 import type { Tenure } from "./tenure";
 import type { Throttle } from "./throttle";
 
@@ -34,6 +34,7 @@ export interface MoveScope {
   /** The size of pages and chunks. */
   readonly chunkBytes: number;
   readonly ask: Ask;
+  readonly untilAnswered: UntilAnswered;
   /** Waits after `ask` has had no answer from this group. */
   readonly beforeRetry: (group: number) => Promise<void>;
   readonly announce: (moved: MovedKeys) => void;

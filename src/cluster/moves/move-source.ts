@@ -169,7 +169,7 @@ class Driver {
     const facts = known ?? (await tenure.evaluate((session) => state.factsOf(session, group, keys)));
     // The clock is not below that of Release. So the target neither reuses a version nor shows a key that has expired here.
     const clock = tenure.evaluator.hlc.read();
-    while ((await ask(target, "own", { move, clock, facts })) === null) await this.scope.beforeRetry(target);
+    await this.scope.untilAnswered(target, () => ask(target, "own", { move, clock, facts }), tenure.check);
     const bytes = this.attempt?.bytes ?? 0;
     const cutoverMs =
       this.attempt && Math.round(tenure.evaluator.clock.monotonicMs() - this.attempt.frozenMs);
@@ -186,9 +186,8 @@ class Driver {
   }
 
   private async discard({ target, targetKeys, failure }: Outgoing): Promise<void> {
-    const { ask } = this.scope;
-    while ((await ask(target, "discard", { move: this.move, targetKeys })) === null)
-      await this.scope.beforeRetry(target);
+    const { ask, tenure, untilAnswered } = this.scope;
+    await untilAnswered(target, () => ask(target, "discard", { move: this.move, targetKeys }), tenure.check);
     this.outcome = { kind: "aborted", failure };
   }
 }

@@ -7,7 +7,7 @@ import type { BackupCalls } from "../backups/backup-calls";
 import type { RoutePlacement } from "../catalog/route-placement";
 import type { Surroundings } from "../surroundings";
 import { CALL_FORMAT, MOVED_FORMAT, decodeMessage, encodeMessage } from "./move-messages";
-import type { AnswerOf, Ask, CallName, Envelope, RequestOf, MovedKeys } from "./move-messages";
+import type { AnswerOf, Ask, CallName, Envelope, RequestOf, MovedKeys, UntilAnswered } from "./move-messages";
 import { MoveStatistics } from "./move-scope";
 import type { MoveScope } from "./move-scope";
 import { MoveSource } from "./move-source";
@@ -99,7 +99,7 @@ export class NodeMoves {
     const tenure = new Tenure(evaluator, scheduler);
     const beforeRetry = (asked: number): Promise<void> =>
       tenure.wait((resume) => this.options.network.calls.changes.beforeRetry(this.siteOf(asked), resume));
-    const calling = { ask, beforeRetry, announce };
+    const calling = { ask, untilAnswered: this.untilAnswered, beforeRetry, announce };
     const scope = { group, tenure, storage, logger, throttle, statistics, state, chunkBytes, ...calling };
     const { leadershipTerm: term, ownership } = evaluator;
     const cache =
@@ -121,6 +121,9 @@ export class NodeMoves {
 
   /** For the work of group 1. */
   readonly ask: Ask = (...call) => this.askFor(this.options.placement.all[0]!.evaluator, ...call);
+
+  readonly untilAnswered: UntilAnswered = (group, ask, check) =>
+    this.options.network.calls.changes.untilAnswered(() => this.siteOf(group), ask, check);
 
   /** The clocks of both groups follow each other, so their logs agree on the order of the steps. */
   private async askFor<Name extends CallName>(

@@ -30,9 +30,9 @@ export class Tenure {
     this.hasEnded = true;
   }
 
-  check(): void {
+  readonly check = (): void => {
     if (this.isOver) throw new Interrupted();
-  }
+  };
 
   /** Resolves with undefined if the work is interrupted. Any other error is a bug, and stops the process as one in a timer does. */
   async settle<T>(work: Promise<T>): Promise<T | undefined> {

@@ -7,6 +7,7 @@ import type { Needs } from "../cluster-scope";
 import { isFinished } from "../jobs/job";
 import type { Job, NewGroups } from "../jobs/job";
 import type { Jobs } from "../jobs/jobs";
+import type { PeerCalls } from "../../dispatch/index";
 import type { Answer } from "../../peers/index";
 import { takesPart } from "../../transactions/index";
 import type { NodeDirectory } from "../nodes/node-directory";
@@ -20,7 +21,10 @@ import type { Replica } from "./shard-groups";
 import { eventually } from "../membership/membership-change";
 import { STALE_CATALOG, notLeading, refused } from "../administration/refusals";
 
-export interface ShardAdministrationOptions extends Needs<"replicas" | "catalog" | "scheduler" | "logger"> {
+export interface ShardAdministrationOptions extends Needs<
+  "replicas" | "sites" | "catalog" | "scheduler" | "logger"
+> {
+  readonly calls: Pick<PeerCalls, "changes">;
   readonly directory: Pick<NodeDirectory, "nodes" | "reaches">;
   /** The number of groups with which the cluster has begun. */
   readonly shards: number;
@@ -106,13 +110,13 @@ export class ShardAdministration {
   }
 
   private async addByOffers(): Promise<Answer<number>> {
-    const { replicas, offers, scheduler } = this.options;
+    const { calls, replicas, offers, scheduler } = this.options;
     const founded = await this.found();
     if ("refusal" in founded) return founded;
     const id = founded.value;
-    const isReady = (): boolean =>
-      replicas.some(({ group, leader }) => group === id && leader !== 0) && offers.areSettled;
-    if (await eventually(scheduler, SETTLE_TIMEOUT_MS, isReady)) return founded;
+    const hasLeader = (): boolean => replicas.some(({ group, leader }) => group === id && leader !== 0);
+    const isLed = await calls.changes.until(hasLeader, SETTLE_TIMEOUT_MS);
+    if (isLed && (await eventually(scheduler, SETTLE_TIMEOUT_MS, () => offers.areSettled))) return founded;
     return refused(
       "UNKNOWN",
       `Group ${id} was added, but has not got all its slots yet. Do not add it again: \`basalt shards list\` shows when it has.`,
@@ -175,12 +179,18 @@ export class ShardAdministration {
 
   /** Transactions end within moments, so this waits for them. */
   private async lastingNeedOf(id: number): Promise<Need> {
-    const { scheduler, clock } = this.options;
+    const { calls, clock, scheduler, sites } = this.options;
     const endMs = clock.monotonicMs() + FINISH_TIMEOUT_MS;
     for (;;) {
       const need = await this.needOf(id);
       if (need === "none" || need === "receipts" || clock.monotonicMs() >= endMs) return need;
-      await new Promise<void>((resolve) => void scheduler.after(ASK_AGAIN_MS, resolve));
+      const areLed = (): boolean => sites.every(({ leader }) => leader !== 0);
+      if (areLed()) await new Promise<void>((resolve) => void scheduler.after(ASK_AGAIN_MS, resolve));
+      else
+        await calls.changes.until(
+          () => this.first.failed || areLed(),
+          Math.ceil(endMs - clock.monotonicMs()),
+        );
       if (this.first.failed) return "noAnswer";
     }
   }

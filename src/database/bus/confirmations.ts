@@ -7,7 +7,7 @@
 // Messages to a node arrive in order, so its answer covers everything that was sent before. All commands of a turn share a round. A node
 // without a connection is not waited for. Neither is one that has stayed silent for a second, until it answers again. It is asked
 // every second, because its question may have been lost.
-import { Level } from "../../base/index";
+import { Level, TurnBatch } from "../../base/index";
 import type { ClusterLevel, Scheduler } from "../../base/index";
 import { awaitVerdict, isReleased } from "../../kv/index";
 import type { AwaitedBatch, ReleaseSource, ReleaseWaiter } from "../../kv/index";
@@ -26,7 +26,7 @@ interface Round {
 
 export class Confirmations {
   /** Waiters for the round that begins at the end of this turn. */
-  private next: (() => void)[] = [];
+  private readonly next: TurnBatch<() => void>;
   private readonly open: Round[] = [];
   private lastRound = 0;
   /** The last round that each node has confirmed. */
@@ -41,7 +41,10 @@ export class Confirmations {
     private readonly scheduler: Scheduler,
     private readonly level: Pick<ClusterLevel, "current">,
     readonly catchUp: CatchUp,
-  ) {}
+  ) {
+    // Other messages of the turn leave in the earlier phases.
+    this.next = new TurnBatch(scheduler, "send", (waiters) => this.beginRound(waiters));
+  }
 
   /**
    * A source for a gate before a reply, with the one sequence 1. It is released when `batch` is lost, or when it is committed and all nodes have
@@ -52,11 +55,11 @@ export class Confirmations {
     const confirmation = new Confirmation();
     const release = (): void => confirmation.release();
     const { doubt } = batch.source;
-    if (isReleased(batch)) this.ask(release);
+    if (isReleased(batch)) this.next.add(release);
     else {
       awaitVerdict(batch, (verdict) => {
         if (verdict !== "done") release();
-        else if (batch.source.doubt === doubt) this.ask(release);
+        else if (batch.source.doubt === doubt) this.next.add(release);
         // This node has lost its leadership meanwhile, and has taken the change back.
         else this.askToCatchUp(firstGroup.committedIndex, release);
       });
@@ -77,7 +80,7 @@ export class Confirmations {
       for (const node of broadcasts.peers)
         broadcasts.tell(node, { kind: "catchUp", node: self, number: index });
     catchUp.to(index);
-    this.ask(() => catchUp.whenDone(done));
+    this.next.add(() => catchUp.whenDone(done));
   }
 
   /** Another node wants a confirmation. */
@@ -93,17 +96,11 @@ export class Confirmations {
     this.endRounds();
   }
 
-  private ask(done: () => void): void {
-    // Other messages of this turn leave in the earlier phases.
-    if (this.next.push(done) === 1) this.scheduler.atTurnEnd("send", () => this.beginRound());
-  }
-
-  private beginRound(): void {
+  private beginRound(waiters: readonly (() => void)[]): void {
     const number = ++this.lastRound;
     const question = { kind: "confirm", node: this.self, number } as const;
     const nodes = this.broadcasts.peers.filter((node) => this.broadcasts.tell(node, question));
-    this.open.push({ number, nodes, waiters: this.next, polls: 0 });
-    this.next = [];
+    this.open.push({ number, nodes, waiters, polls: 0 });
     this.endRounds();
   }
 

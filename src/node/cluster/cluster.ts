@@ -71,7 +71,7 @@ import { ServerClusterView } from "./cluster-view";
 
 /** A cluster builds these itself. */
 type OwnScope = "self" | "group" | "evaluator" | "directory" | "isConnected" | "addressOf" | "notLeading";
-type OwnCalls = "groups" | "isSettled" | "ask" | "tell" | "broadcast";
+type OwnCalls = "groups" | "isSettled" | "ask" | "untilAnswered" | "tell" | "broadcast";
 type OwnParts = "memberLogs" | "membership" | "release" | "administered" | "peerLevels" | "listeners";
 
 export interface ClusterOptions
@@ -147,6 +147,7 @@ export class Cluster {
       directory,
       isConnected,
       ask: options.moves.ask,
+      untilAnswered: options.moves.untilAnswered,
       addressOf: (node: number): string => membership.addressOf(node),
       notLeading: (): Refused => notLeading(group.report(), shared.addressOf),
       isSettled: (): boolean => shards.isSettled,

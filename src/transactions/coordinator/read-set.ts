@@ -18,7 +18,7 @@
 //
 // Two groups have different clocks. Expiry is judged by the latest one. So a key can be expired here although its own
 // leader still shows it.
-import { assert, eraOf, textOf, timeInEra, writeText } from "../../base/index";
+import { TurnBatch, assert, eraOf, textOf, timeInEra, writeText } from "../../base/index";
 import type { ByteString, Scheduler } from "../../base/index";
 import {
   ABSENT_LENGTH,
@@ -100,7 +100,8 @@ export class ReadSet implements RowStorage {
   private readonly sources = new Map<ByteString, number>();
   private wantedRows = new Set<ByteString>();
   private wantedPages = new Map<string, ScanRequest>();
-  private waiting: (() => void)[] = [];
+  /** Everything that is wanted in one turn is requested together. */
+  private readonly waiting: TurnBatch<() => void>;
   /** Headers that have arrived since the present evaluation began. */
   private readonly lateHeaders = new Set<ByteString>();
   /** Rows that the present evaluation takes for absent although they have not been read. */
@@ -125,7 +126,9 @@ export class ReadSet implements RowStorage {
   /** The present evaluation has read a hash with a field that has expired since `judgedMs`. */
   private showsExpired = false;
 
-  constructor(private readonly scope: ReadSetScope) {}
+  constructor(private readonly scope: ReadSetScope) {
+    this.waiting = new TurnBatch(scope.scheduler, "evaluate", (waiting) => this.send(waiting));
+  }
 
   /** An evaluation begins. Its versions are above `clock`. */
   begin(guessing: GuessingEvaluation | undefined): void {
@@ -174,7 +177,7 @@ export class ReadSet implements RowStorage {
   /** Reads these rows, and those that were guessed. */
   fetch(keys: Iterable<ByteString>, arrived: () => void): void {
     for (const key of [...keys, ...this.guesses]) this.want(key);
-    this.await(arrived);
+    this.waiting.add(arrived);
   }
 
   /** Whether all keys are locked. If not, they will be, and the command runs again. */
@@ -228,7 +231,7 @@ export class ReadSet implements RowStorage {
   loadMany(_group: number, keys: readonly ByteString[], done: (values: (ByteString | null)[]) => void): void {
     if (this.guesses.size >= MAX_GUESSES) return this.guessing?.stuck();
     for (const key of keys) this.want(key);
-    this.await(() => done(keys.map((key) => this.lookUp(key)?.value ?? null)));
+    this.waiting.add(() => done(keys.map((key) => this.lookUp(key)?.value ?? null)));
   }
 
   loadScan(_group: number, request: ScanRequest, done: (page: ScanPage) => void): void {
@@ -238,7 +241,7 @@ export class ReadSet implements RowStorage {
       else this.wantedPages.set(nameOf(request), request);
     }
     if (this.hasGuessed) this.guessing?.stuck();
-    else this.await(() => done(this.findPage(request) ?? NO_ROWS));
+    else this.waiting.add(() => done(this.findPage(request) ?? NO_ROWS));
   }
 
   /** Rows never change here. If they change in their group, the transaction is refused. */
@@ -308,15 +311,9 @@ export class ReadSet implements RowStorage {
     if (this.find(key) === undefined) this.wantedRows.add(key);
   }
 
-  /** Everything that is wanted in one turn is requested together. */
-  private await(arrived: () => void): void {
-    if (this.waiting.push(arrived) === 1) this.scope.scheduler.atTurnEnd("evaluate", () => this.send());
-  }
-
-  private send(): void {
-    const { waiting, scope } = this;
+  private send(waiting: readonly (() => void)[]): void {
+    const { scope } = this;
     const byGroup = this.takeWanted();
-    this.waiting = [];
     let unanswered = byGroup.size;
     const tell = (): void => {
       for (const arrived of waiting) arrived();

@@ -45,3 +45,16 @@ test("a known leader that has refused is asked again without an event", () => {
   jest.advanceTimersByTime(10);
   expect(resume.mock.calls).toEqual([[true]]);
 });
+
+test("background work asks again after an election, and not before", async () => {
+  const { changes, site } = setUp(0);
+  const ask = jest.fn(() => Promise.resolve(site.leader === 0 ? null : "answer"));
+  const answer = changes.untilAnswered(() => site, ask, jest.fn());
+  const isLed = changes.until(() => site.leader !== 0, 5000);
+  await jest.advanceTimersByTimeAsync(900);
+  site.leader = 2;
+  changes.changed();
+  await jest.advanceTimersByTimeAsync(1);
+  expect([await answer, await isLed, ask.mock.calls.length]).toEqual(["answer", true, 2]);
+  expect(jest.getTimerCount()).toBe(0);
+});

@@ -8,8 +8,9 @@
 //
 // With several groups, each one goes to the best voter for it. Leadership is spread evenly over the nodes, so this node gets some groups
 // back after a few seconds (cluster/shards/leadership-balance.ts).
-import type { Clock, Scheduler } from "../../../base/index";
+import type { Clock } from "../../../base/index";
 import type { LedGroup } from "../../../database/index";
+import type { LeaderWaits } from "../../../dispatch/index";
 import type { Placement } from "../../../kv/index";
 import type { Topology } from "./topology";
 
@@ -31,7 +32,9 @@ interface Run {
   isForced: boolean;
 }
 
-const POLL_MS = 20;
+/** The progress of the other voters is no event. */
+const SYNC_POLL_MS = 20;
+const LONGEST_WAIT_MS = 1000;
 /** Clients wait while the next leader gets its last entries, so there must be few. */
 const MAX_MISSING_ENTRIES = 1000;
 
@@ -43,7 +46,7 @@ export class Failover {
       readonly topology: Topology;
       readonly placement: Pick<Placement, "all" | "nodesOf">;
       readonly clock: Clock;
-      readonly scheduler: Scheduler;
+      readonly leaderWaits: Pick<LeaderWaits, "changes">;
     },
   ) {}
 
@@ -72,7 +75,7 @@ export class Failover {
 
   private advance(run: Run): void {
     if (run !== this.run) return;
-    const { topology, placement, clock, scheduler } = this.options;
+    const { topology, placement, clock, leaderWaits } = this.options;
     const { ledGroups, self } = topology.view;
     const isDone = placement.all.every(({ leader }) => leader !== 0 && leader !== self);
     const isLate = clock.monotonicMs() >= run.endMs;
@@ -85,7 +88,9 @@ export class Failover {
       const next = this.nextLeader(led, run, isLastAttempt);
       if (next !== undefined) topology.view.handOver(group, next);
     }
-    scheduler.after(POLL_MS, () => this.advance(run));
+    const leftMs = Math.max(0, Math.ceil(run.endMs - clock.monotonicMs()));
+    const limitMs = this.leads || isLate ? SYNC_POLL_MS : Math.min(leftMs, LONGEST_WAIT_MS);
+    leaderWaits.changes.next(() => this.advance(run), limitMs);
   }
 
   private nextLeader(

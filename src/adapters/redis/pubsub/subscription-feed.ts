@@ -3,6 +3,7 @@
 // The messages to a node are numbered. Number 1 begins the whole table, and changes follow. A node that finds a gap asks for the whole
 // table again. So that it also notices the loss of the last message, an empty one follows every second. Each table has a
 // name of its own. Otherwise number 5 of a new table, whose beginning was lost, would seem to follow number 4 of the old one.
+import { TurnBatch } from "../../../base/index";
 import type { ByteString, Scheduler } from "../../../base/index";
 import type { Broadcasts, SubscriptionCount, SubscriptionKind } from "../../../database/index";
 import type { Subscriptions } from "./subscriptions";
@@ -25,7 +26,7 @@ interface Receiver {
 
 export class SubscriptionFeed {
   private readonly receivers = new Map<number, Receiver>();
-  private changes: Name[] = [];
+  private readonly changes: TurnBatch<Name>;
   private refreshes = 0;
   private tables = 0;
 
@@ -35,12 +36,14 @@ export class SubscriptionFeed {
     private readonly startedMs: number,
     private readonly subscriptions: Pick<Subscriptions<unknown>, "names" | "subscribersOf">,
     private readonly broadcasts: Broadcasts,
-    private readonly scheduler: Scheduler,
-  ) {}
+    scheduler: Scheduler,
+  ) {
+    this.changes = new TurnBatch(scheduler, "evaluate", (names) => this.sendChanges(names.values()));
+  }
 
   /** The number of subscribers of a name has changed. */
   changed(kind: SubscriptionKind, name: ByteString): void {
-    if (this.changes.push([kind, name]) === 1) this.scheduler.atTurnEnd("evaluate", () => this.sendChanges());
+    this.changes.add([kind, name]);
   }
 
   /** A node wants the whole table. */
@@ -67,9 +70,7 @@ export class SubscriptionFeed {
     for (const node of peers) if (!this.receivers.has(node)) this.restart(node);
   }
 
-  private sendChanges(): void {
-    const names = this.changes.values();
-    this.changes = [];
+  private sendChanges(names: Iterator<Name>): void {
     this.followConnections();
     for (let part = this.nextPart(names); part.length > 0; part = this.nextPart(names)) {
       for (const [node, receiver] of this.receivers) this.send(node, receiver, part);

@@ -11,7 +11,8 @@ import type { KeyChangeListener, Placement, Site } from "../../../kv/index";
 import { CHANGE_SERVICE, HEARTBEAT_MS } from "./change-feeds";
 import type { ChangesAnswer, ChangesRequest } from "./change-feeds";
 
-const POLL_MS = 100;
+/** A new leader is an event. A replica that ceases to be usable is not, and neither is a key that a client reads while a feed is missing. */
+const REVIEW_MS = 100;
 const SILENCE_MS = 4 * HEARTBEAT_MS;
 /** The first client that turns tracking on waits this long for the feeds. Otherwise their opening would outdate its first copies. */
 const OPENING_MS = 1000;
@@ -36,7 +37,7 @@ interface Subscription {
 export class RemoteChanges {
   private readonly subscriptions = new Map<Site, Subscription>();
   private readonly waiters = new Set<() => void>();
-  private cancelPoll: (() => void) | undefined;
+  private cancelReview: (() => void) | undefined;
 
   constructor(private readonly options: RemoteChangesOptions) {}
 
@@ -47,7 +48,7 @@ export class RemoteChanges {
 
   /** Follows the groups from now on, until no client tracks keys. */
   start(): void {
-    if (this.cancelPoll === undefined) this.poll();
+    if (this.cancelReview === undefined) this.review();
   }
 
   /** Starts, and calls `resume` on a later turn: when the feeds are open, or after `OPENING_MS`. */
@@ -63,8 +64,8 @@ export class RemoteChanges {
   }
 
   stop(): void {
-    this.cancelPoll?.();
-    this.cancelPoll = undefined;
+    this.cancelReview?.();
+    this.cancelReview = undefined;
     this.subscriptions.clear();
   }
 
@@ -73,10 +74,11 @@ export class RemoteChanges {
     return placement.all.filter((site) => !hasUsableReplica(placement, site, forwarder.nodeId));
   }
 
-  private poll(): void {
-    const { follower, forwarder, scheduler } = this.options;
-    this.cancelPoll = scheduler.after(POLL_MS, () =>
-      follower.clientCount + this.waiters.size === 0 ? this.stop() : this.poll(),
+  private review(): void {
+    const { follower, forwarder } = this.options;
+    this.cancelReview = forwarder.changes.next(
+      () => (follower.clientCount + this.waiters.size === 0 ? this.stop() : this.review()),
+      REVIEW_MS,
     );
     const { wanted, subscriptions } = this;
     for (const [site, { stream }] of subscriptions)

@@ -16,6 +16,7 @@ test.each([
   const groups = [...FIRST_CATALOG.groups, { id: 2, founders: [1], isRemoved: false }];
   const options = {
     replicas: [{ raft }],
+    sites: [{ leader: 1 }],
     catalog: { routes: { catalog: { ...FIRST_CATALOG, groups } } },
     level: { promised: Level.placement, current: Level.placement },
     jobs: { submit: () => Promise.resolve({ value: job }), list: () => (read(), [job]) },

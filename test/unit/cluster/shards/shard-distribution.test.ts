@@ -1,5 +1,6 @@
 // The first distribution of the slots, and groups that are added around it.
 import { createLogger } from "../../../../src/observability/index";
+import { LeaderChanges } from "../../../../src/dispatch/index";
 import { ShardAdministration } from "../../../../src/cluster/shards/shard-administration";
 import { ShardDistribution } from "../../../../src/cluster/shards/shard-distribution";
 import { ShardCatalog } from "../../../../src/cluster/index";
@@ -44,6 +45,8 @@ test("no group is added before the first groups have their slots", async () => {
   const { storage, scheduler, catalog, pass } = newNode();
   const answer = new ShardAdministration({
     replicas: [],
+    sites: [],
+    calls: { changes: new LeaderChanges(scheduler) },
     removal: { needOf: () => Promise.resolve("none") },
     clock: { monotonicMs: () => 0 },
     placement: { choice: () => undefined },

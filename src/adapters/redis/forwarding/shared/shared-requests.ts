@@ -7,7 +7,7 @@
 //
 // A client's part is a *run*: one command, a pipeline, or MULTI to EXEC. Runs are independent, because each client has only one under way. So the
 // leader keeps nothing about a client. Runs that only read need no ticket, and their answer waits for no write.
-import { BusySet, Level } from "../../../../base/index";
+import { BusySet, Level, TurnBatch } from "../../../../base/index";
 import type { Clock, Scheduler } from "../../../../base/index";
 import { plainRequest } from "../../../../dispatch/index";
 import type { ForwardOutcome, Forwarder } from "../../../../dispatch/index";
@@ -31,7 +31,7 @@ export interface SharingSurroundings {
 
 export class SharedRequests {
   /** The requests of this turn. */
-  private open: SharedRequest[] = [];
+  private readonly open: TurnBatch<SharedRequest>;
   private readonly unansweredReads = new BusySet<SharedRequest>();
   /** All quiet connections use these two, for one command or reply at a time. */
   private parser = new CommandParser();
@@ -41,6 +41,9 @@ export class SharedRequests {
     readonly nodes: Forwarder,
     private readonly surroundings: SharingSurroundings,
   ) {
+    this.open = new TurnBatch(surroundings.scheduler, "evaluate", (all) => {
+      for (const shared of all) this.send(shared);
+    });
     this.writer = new ReplyWriter(surroundings.pool);
   }
 
@@ -57,10 +60,10 @@ export class SharedRequests {
 
   /** The request to which the sharer must add its run. It leaves at the end of the turn. A run that may write must name its group. */
   requestFor(node: number, written: Site | undefined, sharer: Sharer, nowMs: number): SharedRequest {
-    for (const each of this.open) if (each.node === node && each.takes(sharer, written)) return each;
+    for (const each of this.open.items) if (each.node === node && each.takes(sharer, written)) return each;
     const format = this.nodes.level >= Level.sharedByGroups ? FORMAT : UNIFORM_FORMAT;
     const shared = new SharedRequest(node, format, nowMs);
-    if (this.open.push(shared) === 1) this.surroundings.scheduler.atTurnEnd("evaluate", this.sendOpen);
+    this.open.add(shared);
     return shared;
   }
 
@@ -68,12 +71,6 @@ export class SharedRequests {
   giveUpReads(): void {
     for (const shared of [...this.unansweredReads]) this.endReads(shared, NOT_RUN);
   }
-
-  private readonly sendOpen = (): void => {
-    const { open } = this;
-    this.open = [];
-    for (const shared of open) this.send(shared);
-  };
 
   private send(shared: SharedRequest): void {
     const { nodes } = this;
