@@ -41,6 +41,14 @@ export const EXACTLY_ONCE_CANARIES: readonly { name: string; sabotage: ClusterSa
         }),
     },
     {
+      name: "the rest of a run goes on after a declined command",
+      sabotage: (process) =>
+        withRunEvaluations(process, (evaluation) => {
+          const take = evaluation.take.bind(evaluation);
+          evaluation.take = (): boolean => take() || !evaluation.connection.transaction.isOpen;
+        }),
+    },
+    {
       name: "a request still runs after its inquiry",
       sabotage: withReceipts((receipts) => {
         receipts.mayRun = (_, { term }): boolean =>

@@ -3,6 +3,7 @@ import type { Connection } from "../../../../src/adapters/redis/connection/conne
 import { QuietCommand } from "../../../../src/adapters/redis/connection/quiet-command";
 import { SHARED_SERVICE } from "../../../../src/adapters/redis/forwarding/shared/messages";
 import type { RunEvaluation } from "../../../../src/adapters/redis/forwarding/shared/run-evaluation";
+import { STAND_IN_REQUESTS } from "../../../../src/adapters/redis/forwarding/shared/run-sharer";
 import type { Sharer } from "../../../../src/adapters/redis/forwarding/shared/shared-request";
 import type { SharedService } from "../../../../src/adapters/redis/forwarding/shared/shared-service";
 import type { ForwardedRequest } from "../../../../src/dispatch/index";
@@ -97,7 +98,8 @@ function withSharedService({ server }: ClusterProcess, change: (service: SharedS
   };
 }
 
-/** The requests of simulated clients often overlap, which would make shared requests rare. So two of three connections forget that at once. */
+/** The requests of simulated clients often overlap, which would make runs rare. So a third of the connections forget that at once. Another third never does. */
 export function encourageSharing(connection: Connection): void {
-  if (connection.id % 3 !== 0) connection.standInRequests = 0;
+  if (connection.id % 3 === 0) connection.standInRequests = STAND_IN_REQUESTS;
+  if (connection.id % 3 === 1) connection.standInRequests = 0;
 }

@@ -10,7 +10,7 @@ import { Level } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import type { User } from "../../../../access/index";
 import type { ForwardOutcome } from "../../../../dispatch/index";
-import type { Command } from "../../table/context";
+import type { Command } from "../../table/command";
 import { Message, RECORD_HEAD_BYTES, recordEnd } from "./messages";
 import type { Sharer } from "./shared-request";
 
