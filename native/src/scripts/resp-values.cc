@@ -72,7 +72,11 @@ class ReplyReader {
     return text;
   }
 
-  static long long ToInteger(Slice line) { return std::strtoll(line.data(), nullptr, 10); }
+  static long long ToInteger(Slice line) {
+    long long value = 0;
+    std::from_chars(line.data(), line.data() + line.size(), value);
+    return value;
+  }
 
   void PushText(Slice text) { lua_pushlstring(lua_, text.data(), text.size()); }
 

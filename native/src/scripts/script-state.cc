@@ -83,7 +83,8 @@ void* ScriptState::Allocate(void* state, void* block, size_t old_bytes, size_t n
       self.stack_.Suspend();
     }
   }
-  void* const moved = std::realloc(block, new_bytes);
+  // Nearly all blocks are new, and jemalloc has a faster way for malloc.
+  void* const moved = block == nullptr ? std::malloc(new_bytes) : std::realloc(block, new_bytes);
   if (moved != nullptr) self.used_bytes_ += new_bytes - old_bytes;
   return moved;
 }

@@ -41,6 +41,11 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
   /** The logical databases of the physical ids that the command has asked for. */
   private readonly logical = new Map<number, number>();
 
+  /** A command usually asks for the same key and the same database several times. */
+  private lastKey: ByteString | undefined;
+  private lastOwner: GroupSession;
+  private lastPhysical = -1;
+
   /** The host's evaluation has begun. */
   constructor(
     host: Group,
@@ -48,6 +53,7 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
   ) {
     this.groups = [host];
     this.host = host.session;
+    this.lastOwner = host.session;
   }
 
   /** The guest's evaluation has begun. Add it before the first command on its keys. */
@@ -55,6 +61,7 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
     const { session } = guest;
     if (session.mayWrite) this.starts[this.groups.length] = session.savepoint();
     this.groups.push(guest);
+    this.lastKey = undefined;
   }
 
   // ── Finding the group ─────────────────────────────────────────────────────────────────────────────────────────────
@@ -66,7 +73,11 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
   }
 
   private ofKey(userKey: ByteString): GroupSession {
-    return this.at(slotOfString(userKey));
+    if (userKey !== this.lastKey) {
+      this.lastKey = userKey;
+      this.lastOwner = this.at(slotOfString(userKey));
+    }
+    return this.lastOwner;
   }
 
   private ofRow(key: ByteString): GroupSession {
@@ -85,7 +96,8 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
 
   database(logical: number): number {
     const physical = this.host.database(logical);
-    this.logical.set(physical, logical);
+    if (physical !== this.lastPhysical) this.logical.set(physical, logical);
+    this.lastPhysical = physical;
     return physical;
   }
 

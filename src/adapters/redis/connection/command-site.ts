@@ -85,16 +85,24 @@ export function foreignKeys(client: ClientContext, command: Command, args: Argum
   const { placement, server, site } = client;
   // The script may run in a transaction over all groups.
   if (server.placement.only !== undefined || placement !== server.placement) return undefined;
-  const search = new SiteSearch(placement);
-  search.add(command, args);
-  if (!search.needsAll) {
-    if (search.sites.every((each) => each === site)) return undefined;
+  const only = command.hasOneKey
+    ? placement.siteOf(slotOf(args.buffer, args.start(1), args.end(1)))
+    : undefined;
+  if (only === site) return undefined;
+  const sites = only === undefined ? namedSites(placement, command, args) : [only];
+  if (sites !== undefined) {
+    if (only === undefined && sites.every((each) => each === site)) return undefined;
     placement.arrivals?.addSpanning();
-    if (!client.reachesFar && mayCrossGroups(server.settings) && client.include(search.sites))
-      return undefined;
+    if (!client.reachesFar && mayCrossGroups(server.settings) && client.include(sites)) return undefined;
   }
   reachFar(client);
   return ERR_FOREIGN_KEY;
+}
+
+function namedSites(placement: Placement, command: Command, args: Arguments): Site[] | undefined {
+  const search = new SiteSearch(placement);
+  search.add(command, args);
+  return search.needsAll ? undefined : search.sites;
 }
 
 class SiteSearch {

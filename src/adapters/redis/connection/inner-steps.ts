@@ -20,8 +20,9 @@ function tryInner(connection: ClientContext, { spec }: Command): void | NotReady
   const short = definition.kind === "evaluated" ? definition.short : undefined;
   const { reply, session } = connection;
   const mark = reply.length;
-  // A long read has no effects that could be taken back.
-  const savepoint = connection.reader === session && session.mayWrite ? session.savepoint() : undefined;
+  // Only a long write goes on after a load. A first turn is taken back as a whole, and a long read has no effects.
+  const isLongWrite = connection.reader === session && session !== connection.evaluator.activeSession;
+  const savepoint = isLongWrite && session.mayWrite ? session.savepoint() : undefined;
   const quick = short === undefined ? useSteps : short(connection);
   const outcome = quick === useSteps ? definition.run(connection) : quick;
   if (outcome === notReady) {

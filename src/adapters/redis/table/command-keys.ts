@@ -29,7 +29,9 @@ export function positionsAt(keys: KeyPlaces, args: Arguments, nameAt: number): r
 function countedKeys(args: Arguments, countAt: number, step: number): number[] {
   const count = countAt < args.count ? (args.safeInteger(countAt) ?? 0) : 0;
   if (count < 1 || count * step >= args.count - countAt) return [];
-  return Array.from({ length: count }, (_, i) => countAt + 1 + i * step);
+  const positions: number[] = [];
+  for (let i = 0; i < count; i++) positions.push(countAt + 1 + i * step);
+  return positions;
 }
 
 function keysBehind({ keyword, from, isHalf }: KeysBehindWord, args: Arguments, nameAt: number): number[] {

@@ -9,7 +9,7 @@ import { isWrongType } from "../lookup";
 import { wordsOf } from "../many-arguments";
 import { presentNames, removePresent } from "./named-elements";
 
-const ELEMENTS_A_CHUNK = 1000;
+export const ELEMENTS_A_CHUNK = 1000;
 
 /**
  * Calls `write` with ranges [from, to) of arguments, which together cover those from argument 2 on. Each element takes

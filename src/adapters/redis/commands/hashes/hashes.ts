@@ -4,10 +4,11 @@
 import type { ByteString } from "../../../../base/index";
 import { ELEMENT_MAX_BYTES, counted, loaded, notReady } from "../../../../kv/index";
 import type { FieldEditor, LiveHash, NotReady, Steps } from "../../../../kv/index";
+import type { ReplyWriter } from "../../../../resp/index";
 import { ValueType, hasFieldTimes } from "../../../../storage/index";
 import { ERR_TOO_LARGE, wrongArity } from "../../dispatch-errors";
 import type { DataContext, DataFunction } from "../../table/data-context";
-import { removeNamed, writeInChunks } from "../collections/chunked-write";
+import { ELEMENTS_A_CHUNK, removeNamed, writeInChunks } from "../collections/chunked-write";
 import { headerToChange } from "../collections/held-length";
 import { refusesNames } from "../collections/long-names";
 import { MAX_LOADED_ROWS, contentOf, contentsOf } from "../collections/named-elements";
@@ -15,14 +16,13 @@ import { NotificationClass, notify } from "../key-events";
 import { isWrongType, placeToChange } from "../lookup";
 import { MAX_ARGUMENTS_AT_ONCE, wordsOf } from "../many-arguments";
 import { STEP_BYTES } from "../pace";
+import type { ValuePlace } from "../types/stored-value";
 import { changeValue, editFields, lookUpHash, putValues, tellRemoval } from "./hash-access";
 
+type Done = (reply: ReplyWriter, added: number) => void;
+
 /** Puts the pairs of field and value in the arguments. Then calls `done` with the number of new fields. */
-function putFields(
-  context: DataContext,
-  command: string,
-  done: (added: number) => void,
-): void | NotReady | Steps {
+function putFields(context: DataContext, command: string, done: Done): void | NotReady | Steps {
   const { args, connection, reply, session } = context;
   if (args.count % 2 !== 0) return reply.error(wrongArity(command));
   for (let i = 3; i < args.count; i += 2) {
@@ -33,31 +33,53 @@ function putFields(
   const header = headerToChange(session, database, key);
   if (header === notReady) return notReady;
   if (isWrongType(context, header, ValueType.hash) || refusesNames(context, 2, 2)) return;
+  if (args.count - 2 > 2 * ELEMENTS_A_CHUNK) return putManyFields(context, database, key, done);
+  const added = putRange(context, { database, key, header }, 2, args.count);
+  if (added === notReady) return notReady;
+  notify(context, NotificationClass.hash, "hset", key);
+  done(context.reply, added);
+}
+
+function putManyFields(
+  context: DataContext,
+  database: number,
+  key: ByteString,
+  done: Done,
+): void | NotReady | Steps {
   const put = (from: number, to: number): number | NotReady => {
-    // An earlier try may have deleted expired fields.
-    const isFirst = from === 2 && (header === null || !hasFieldTimes(header));
-    const present = isFirst ? header : context.session.header(database, key);
-    if (present === notReady) return notReady;
-    const fields: ByteString[] = [];
-    const values: ByteString[] = [];
-    for (let i = from; i < to; i += 2) {
-      fields.push(args.string(i));
-      values.push(args.string(i + 1));
-    }
-    return putValues(context.session, { database, key, header: present }, fields, values);
+    const header = context.session.header(database, key);
+    return header === notReady ? notReady : putRange(context, { database, key, header }, from, to);
   };
   return writeInChunks(context, 2, put, (added) => {
     notify(context, NotificationClass.hash, "hset", key);
-    done(added);
+    done(context.reply, added);
   });
 }
 
+function putRange(
+  { args, session }: DataContext,
+  hash: ValuePlace,
+  from: number,
+  to: number,
+): number | NotReady {
+  const fields = [args.string(from)];
+  const values = [args.string(from + 1)];
+  for (let i = from + 2; i < to; i += 2) {
+    fields.push(args.string(i));
+    values.push(args.string(i + 1));
+  }
+  return putValues(session, hash, fields, values);
+}
+
+const replyWithAdded: Done = (reply, added) => reply.integer(added);
+const replyWithOk: Done = (reply) => reply.ok();
+
 export function hset(context: DataContext): void | NotReady | Steps {
-  return putFields(context, "hset", (added) => context.reply.integer(added));
+  return putFields(context, "hset", replyWithAdded);
 }
 
 export function hmset(context: DataContext): void | NotReady | Steps {
-  return putFields(context, "hmset", () => context.reply.ok());
+  return putFields(context, "hmset", replyWithOk);
 }
 
 export function hsetnx(context: DataContext): void | NotReady {
