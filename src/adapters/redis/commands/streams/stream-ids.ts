@@ -14,6 +14,7 @@ export const LOWEST_ID: StreamId = "\0".repeat(ID_BYTES);
 export const HIGHEST_ID: StreamId = "\xff".repeat(ID_BYTES);
 const U64_BYTES = 8;
 const U32_RANGE = 2 ** 32;
+const NINE_DIGITS = 1e9;
 const HIGHEST_U64 = 2n ** 64n - 1n;
 /** Any number of this many digits fits into a double. */
 const SAFE_DIGITS = 15;
@@ -35,21 +36,19 @@ export function getBigU64String(text: ByteString, at: number): bigint {
   return high < 0x20_0000 ? BigInt(high * U32_RANGE + low) : (BigInt(high) << 32n) | BigInt(low);
 }
 
-/** Many ids in a row have the same milliseconds, and V8 is slow to write a number beyond 2^31. */
-let lastShown = { high: 0, low: 0, text: "0-" };
-
 /** The id as clients see it. */
 export function idText(id: StreamId): ByteString {
-  const high = getU32String(id, 0);
-  const low = getU32String(id, 4);
-  if (high !== lastShown.high || low !== lastShown.low) lastShown = { high, low, text: `${u64Text(id, 0)}-` };
-  return lastShown.text + u64Text(id, U64_BYTES);
+  return `${u64Text(id, 0)}-${u64Text(id, U64_BYTES)}`;
 }
 
 function u64Text(text: ByteString, at: number): string {
   const high = getU32String(text, at);
   if (high >= 0x20_0000) return String(getBigU64String(text, at));
-  return String(high * U32_RANGE + getU32String(text, at + 4));
+  const value = high * U32_RANGE + getU32String(text, at + 4);
+  if (value < NINE_DIGITS) return String(value);
+  // V8 is slow to write a number beyond 2^31, as milliseconds are.
+  const lower = value % NINE_DIGITS;
+  return String(((value - lower) / NINE_DIGITS) | 0) + String((NINE_DIGITS + lower) | 0).slice(1);
 }
 
 /** The first id of this millisecond. */
