@@ -7,6 +7,7 @@
 #include "harness/json.h"
 #include "harness/sample-engine.h"
 #include "instances/table-check.h"
+#include "reads/row-load.h"
 
 using namespace basalt;
 using namespace basalt_test;
@@ -62,6 +63,22 @@ std::string RowBytes(const Page& page) {
   return packed.substr(packed.size() - page.row_bytes());
 }
 
+std::string Load(SampleEngine* engine, const std::vector<Slice>& keys, const SnapshotHandle& snapshot) {
+  RowLoad load(&engine->engine().instances(), &engine->engine().reader(), kGroup, keys, snapshot);
+  CHECK(load.Read(Tier::kMemory) == ReadResult::kFound || load.Read(Tier::kAnywhere) == ReadResult::kFound);
+  return RowBytes(load.rows());
+}
+
+/** Lets calm ticks pass until this much is inlined. */
+void Inline(SampleEngine* engine, uint64_t bytes, uint64_t room_bytes = UINT32_MAX) {
+  for (int tick = 0; Figure(engine, "segmentInlinedBytesTotal") < static_cast<double>(bytes) || tick < 20; tick++) {
+    CHECK(tick < 6000);
+    if (engine->engine().events().failed()) return;
+    engine->engine().ReclaimDeletions(room_bytes);
+    std::this_thread::sleep_for(std::chrono::milliseconds(5));
+  }
+}
+
 std::string ContentOf(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
   return std::string(std::istreambuf_iterator<char>(file), {});
@@ -82,8 +99,7 @@ TEST(SegmentsKeepLargeValuesOutOfTheTables) {
           ReadResult::kFound);
     CHECK(RowBytes(page) == KeyOf(3) + ValueOf(3, 1).substr(0, prefix));
   }
-  Page page;
-  CHECK(reader.GetTogether(kGroup, {KeyOf(1), KeyOf(2)}, nullptr, &page) && RowBytes(page) == ValueOf(1, 1) + ValueOf(2, 1));
+  CHECK(Load(&engine, {KeyOf(1), KeyOf(2)}, nullptr) == ValueOf(1, 1) + ValueOf(2, 1));
 }
 
 TEST(SegmentsReturnTheSpaceOfDeletedValuesButKeepAnIdleLog) {
@@ -116,10 +132,7 @@ TEST(SegmentsStayForSnapshotsAndCheckpointsWhileLaterOnesGo) {
     CompactLog(&engine);
   }
   WaitForSize(&engine, 5 * kKeys * kValueBytes);
-  for (int key = 0; key < kKeys; key++) {
-    Page page;
-    CHECK(engine.engine().reader().GetTogether(kGroup, {KeyOf(key)}, snapshot, &page) && RowBytes(page) == ValueOf(key, 2));
-  }
+  for (int key = 0; key < kKeys; key++) CHECK(Load(&engine, {KeyOf(key)}, snapshot) == ValueOf(key, 2));
   snapshot = nullptr;
   for (int version = 10; version <= 12; version++) Fill(&engine, version);
   CompactLog(&engine);
@@ -151,6 +164,53 @@ TEST(SegmentsMoveValuesWithoutUndoingAWrite) {
     if (round % 10 != 0) continue;
     CompactLog(&engine);
     for (const auto& [key, value] : expected) CHECK(engine.Read(KeyOf(key)) == value);
+  }
+}
+
+TEST(SegmentsHandTheirValuesToTheTablesWhenLittleIsWritten) {
+  TemporaryDirectory directory;
+  {
+    SampleEngine engine(SmallSegments(directory.path()));
+    Fill(&engine, 1);
+    CHECK(engine.engine().Checkpoint("copy", 1).ok());
+    SnapshotHandle snapshot = engine.engine().snapshots().Take();
+    Fill(&engine, 2);
+    CompactLog(&engine);
+    Inline(&engine, 0, 0);
+    CHECK(Figure(&engine, "segmentInlinedBytesTotal") == 0);
+    Inline(&engine, kKeys * kValueBytes);
+    for (int key = 0; key < kKeys; key++) CHECK(Load(&engine, {KeyOf(key)}, snapshot) == ValueOf(key, 1));
+    CHECK(Figure(&engine, "dataLiveSstBytes") < kKeys * kValueBytes / 4);
+    snapshot = nullptr;
+    WaitForSize(&engine, kKeys * kValueBytes / 4);
+    // A pass that has nothing left to do writes nothing.
+    Inline(&engine, 0);
+    const double written = Figure(&engine, "dataCompactionWrittenBytesTotal");
+    Inline(&engine, 0);
+    CHECK(Figure(&engine, "dataCompactionWrittenBytesTotal") == written);
+  }
+  SampleEngine engine(SmallSegments(directory.path())), copy(SmallSegments(directory.path() + "/checkpoints/copy"));
+  for (int key = 0; key < kKeys; key++) CHECK(engine.Read(KeyOf(key)) == ValueOf(key, 2) && copy.Read(KeyOf(key)) == ValueOf(key, 1));
+}
+
+TEST(SegmentsInlineValuesWithoutUndoingAWrite) {
+  std::mt19937_64 random(Seed("inlining"));
+  TemporaryDirectory directory;
+  SampleEngine engine(SmallSegments(directory.path()));
+  std::map<int, std::string> expected;
+  for (int round = 1; round <= 4; round++) {
+    const double inlined = Figure(&engine, "segmentInlinedBytesTotal");
+    Fill(&engine, round);
+    for (int key = 0; key < kKeys; key++) expected[key] = ValueOf(key, round);
+    CompactLog(&engine);
+    for (int step = 0; step < 30 || Figure(&engine, "segmentInlinedBytesTotal") == inlined; step++) {
+      CHECK(step < 6000);
+      const int key = static_cast<int>(random() % (kKeys / 2));
+      expected[key] = step % 3 == 0 ? "" : ValueOf(key, 10 + step % 100);
+      CHECK(engine.Write({step % 3 == 0 ? Delete(KeyOf(key)) : Put(KeyOf(key), expected[key])}));
+      engine.engine().ReclaimDeletions(UINT32_MAX);
+      for (const auto& [other, value] : expected) CHECK(engine.Read(KeyOf(other)) == value);
+    }
   }
 }
 

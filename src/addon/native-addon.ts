@@ -83,10 +83,11 @@ export interface NativeEngine {
   incarnation(): number;
   flush(): void;
   reclaimSpace(): void;
-  reclaimDeletions(): void;
+  reclaimDeletions(roomBytes: number): void;
   checkpoint(load: number, name: string, kept: number): void;
   measureGroup(load: number, group: number): void;
   releaseMemory(load: number): void;
+  limitCache(bytes: number): number;
   statistics(): Record<string, number>;
   close(): void;
   finishClose(): void;
@@ -96,7 +97,14 @@ export interface NativeEngine {
   scan(tier: number, ...request: ScanArguments): PackedAnswer;
   pinSnapshot(): number;
   releaseSnapshot(id: number): void;
-  loadMany(load: number, group: number, keys: Uint8Array, count: number, snapshot: number): void;
+  loadMany(
+    load: number,
+    group: number,
+    keys: Uint8Array,
+    count: number,
+    snapshot: number,
+    firstTier: number,
+  ): void;
   loadScan(load: number, ...request: ScanArguments): void;
   readTallies(group: number, space: number): Buffer;
   findExpiring(
@@ -131,7 +139,8 @@ export interface NativeEngine {
     snapshot: number,
   ): void;
   findGarbage(load: number, group: number, fromBytes: number, maxRows: number, databases: Uint32Array): void;
-  takeLoad(load: number): Buffer;
+  /** With `mayShare`, a result that fits is written to the shared buffer, and its length is returned. */
+  takeLoad(load: number, mayShare: boolean): Buffer | number;
 
   // Group snapshots. Each `load` is answered with the packed form that native-snapshots.ts explains.
   exportSnapshot(load: number, group: number, maxBytesPerSecond: number): AppliedRecord;
@@ -174,6 +183,8 @@ export interface AllocatorUsage {
   readonly activeBytes: number;
   /** Those pages, the allocator's own tables, and free pages that the system has not got back. */
   readonly residentBytes: number;
+  /** These free pages alone. */
+  readonly freeBytes: number;
 }
 
 /** The system calls that Node lacks. They throw errors for `asBasaltError`. */

@@ -27,6 +27,8 @@ export interface InFlightGroup {
 export interface AgingRows {
   /** The size of the young generation. */
   readonly bytes: number;
+  /** The memory of all generations. */
+  readonly heldBytes: number;
   /** The size at which the node must be asked again. */
   allowedBytes: number;
   /** `age` was called, and the new generation has not begun yet. */
@@ -47,6 +49,7 @@ export class NodeMemory {
   private readonly congested = new Set<InFlightGroup>();
   private readonly rows = new Set<AgingRows>();
   private lentBytes = 0;
+  private affordableBytes = Number.POSITIVE_INFINITY;
 
   constructor(private readonly limits: NodeMemoryLimits) {}
 
@@ -114,8 +117,21 @@ export class NodeMemory {
     this.allowanceUsed();
   }
 
+  /** The process has no more memory for hot rows at present, whatever their limit. */
+  afford(bytes: number): void {
+    if (bytes === this.affordableBytes) return;
+    this.affordableBytes = bytes;
+    this.allowanceUsed();
+  }
+
+  get heldRowsBytes(): number {
+    let bytes = 0;
+    for (const rows of this.rows) bytes += rows.heldBytes;
+    return bytes;
+  }
+
   private get roomBytes(): number {
-    let bytes = (this.limits.hotRowsBytes - this.lentBytes) / 2;
+    let bytes = Math.min(this.affordableBytes, this.limits.hotRowsBytes - this.lentBytes) / 2;
     for (const rows of this.rows) bytes -= rows.bytes;
     return bytes;
   }

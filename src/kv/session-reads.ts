@@ -56,6 +56,8 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
   awaitedLock: KeyLock | undefined;
   /** This evaluation changes nothing, so it passes keys that are locked for reading. Always true in the committed view. */
   passesReadLocks = false;
+  /** Headers that are not among the hot rows count as missing, so that other threads read them. Each evaluation begins with false. */
+  defersHeaders = false;
   /** Logical keys that were not in memory. */
   readonly missing: ByteString[] = [];
   /** Scans that were not in memory: loading them brings their blocks there. */
@@ -77,7 +79,7 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
     this.committed = this.passesReadLocks = committed;
     this.tier = tier;
     this.observedSequence = 0;
-    this.latestNeeded = false;
+    this.latestNeeded = this.defersHeaders = false;
     this.awaitedLock = undefined;
     if (this.missing.length > 0) this.missing.length = 0;
     if (this.missingScans.length > 0) this.missingScans.length = 0;
@@ -133,9 +135,7 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
     const row = this.overlay.header(database, userKey, this.committed);
     if (row !== undefined) return this.judge(row, database);
     if (userKey.length > MAX_KEY_BYTES) return null;
-    const { storage, group } = this.scope;
-    this.overlay.cache.statistics.missesTotal++;
-    const stored = this.overlay.cache.headers.readText(storage, group, this.tier, database, userKey);
+    const stored = this.storedHeader(database, userKey);
     return stored === undefined ? this.missed(database, userKey) : this.judgeStored(stored, database);
   }
 
@@ -146,10 +146,22 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
     if (row !== undefined) return this.judge(row, database);
     if (end - start > MAX_KEY_BYTES) return null;
     const { storage, group } = this.scope;
-    this.overlay.cache.statistics.missesTotal++;
+    this.overlay.cache.misses.count();
+    if (this.defersHeaders) return this.missed(database, textOf(source, start, end));
     const stored = this.overlay.cache.headers.read(storage, group, this.tier, database, source, start, end);
+    this.overlay.cache.misses.asked(stored === undefined);
     if (stored === undefined) return this.missed(database, textOf(source, start, end));
     return this.judgeStored(stored, database);
+  }
+
+  private storedHeader(database: number, userKey: ByteString): HeaderRow | undefined {
+    const { storage, group } = this.scope;
+    const { cache } = this.overlay;
+    cache.misses.count();
+    if (this.defersHeaders) return undefined;
+    const stored = cache.headers.readText(storage, group, this.tier, database, userKey);
+    cache.misses.asked(stored === undefined);
+    return stored;
   }
 
   private judge(row: HeaderRow, database: number): HeaderRow | null | NotReady {
@@ -172,10 +184,7 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
   isHeaderReady(database: number, userKey: ByteString): boolean {
     if (this.overlay.header(database, userKey, this.committed) !== undefined) return true;
     if (userKey.length > MAX_KEY_BYTES) return true;
-    const { storage, group } = this.scope;
-    this.overlay.cache.statistics.missesTotal++;
-    const { headers } = this.overlay.cache;
-    if (headers.readText(storage, group, this.tier, database, userKey) !== undefined) return true;
+    if (this.storedHeader(database, userKey) !== undefined) return true;
     this.missed(database, userKey);
     return false;
   }

@@ -70,6 +70,7 @@ export interface KeyEvents {
 
 /** The members of a session that only make sense within one group. */
 type OfOneGroup =
+  | "defersHeaders"
   | "append"
   | "beforeBulkChange"
   | "beforeRowChange"

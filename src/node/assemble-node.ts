@@ -165,7 +165,7 @@ function newDiskMonitor(
     read: readSpace,
     reclaim: () => storage.reclaimSpace(),
     unflushedBytes: () => storage.memory().memtableBytes,
-    reclaimDeletions: () => storage.reclaimDeletions(),
+    reclaimDeletions: (roomBytes) => storage.reclaimDeletions(roomBytes),
     measured: (reading) => {
       keepReserve?.(reading);
       above.cluster?.space.measured();

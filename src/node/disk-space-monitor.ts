@@ -38,8 +38,8 @@ export interface DiskSpaceMonitorOptions {
   readonly read: () => Promise<DiskReading>;
   /** Brings deletions to the disk. Nothing else would: hardly any data is written during a shortage. */
   readonly reclaim: () => void;
-  /** Does the same for large deletions, while there is no shortage. */
-  readonly reclaimDeletions: () => void;
+  /** Does the same for large deletions, while there is no shortage. It may fill `roomBytes` for a while. */
+  readonly reclaimDeletions: (roomBytes: number) => void;
   /** Both may flush this much. They wait while it does not fit, because a flush that fails ends the node. */
   readonly unflushedBytes?: () => number;
   /** Called after each reading. */
@@ -110,7 +110,7 @@ export class DiskSpaceMonitor extends Periodic implements DiskSpace {
     const isShort = freeBytes < minFreeDiskBytes * (this.isShort ? MARGIN : 1);
     if (++this.readings % READINGS_PER_RECLAIM === 0 && freeBytes >= (this.options.unflushedBytes?.() ?? 0)) {
       if (isShort) this.options.reclaim();
-      else this.options.reclaimDeletions();
+      else this.options.reclaimDeletions(Math.floor((freeBytes - minFreeDiskBytes) / 2));
     }
     if (isShort === this.isShort) return;
     this.isShort = isShort;

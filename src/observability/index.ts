@@ -5,3 +5,4 @@ export { Metrics, byLabel, countsBy } from "./metrics";
 export type { Series } from "./metrics";
 export type { Labels } from "./histogram-export";
 export { CallStatistics } from "./call-statistics";
+export { residentMemory } from "./resident-memory";

@@ -1,5 +1,5 @@
 // Public interface of server/: starts a node from its configuration.
-export { defaultMemory } from "./memory-budget";
+export { defaultMemory } from "./memory/memory-budget";
 export { startServer } from "./start-server";
 export type { RunningServer } from "./start-server";
 export { startRouter } from "./router/start-router";

@@ -33,7 +33,8 @@ import { TableScrubber } from "./disks/table-scrubber";
 import { EventLoopScheduler, SystemClock } from "./event-loop";
 import { loadIntroduce, loadNetwork } from "./grpc-network";
 import { checkBeforeJoining } from "./join-check";
-import { memoryShares, searchShare } from "./memory-budget";
+import { memoryShares, searchShare } from "./memory/memory-budget";
+import { governorOf } from "./memory/process-memory";
 import { startMetricsServer } from "./metrics/metrics-server";
 import type { MetricsServer, MetricsServerOptions } from "./metrics/metrics-server";
 import { nodeMetrics } from "./metrics/node-metrics";
@@ -125,6 +126,7 @@ export async function startServer(
     bytesPerSecond: config.scrubRate,
     found: (reason) => repair.found(reason),
   });
+  const governor = governorOf(node, surroundings);
 
   const ports: Record<string, number> = {};
   const router = new NodeRouter(node, surroundings);
@@ -149,6 +151,7 @@ export async function startServer(
     mirror?.stop();
     stopping.abort();
     scrubber.stop();
+    governor.stop();
     repair.stopFollowing();
     await metricsServer?.close();
     traffic.stop();
@@ -158,6 +161,7 @@ export async function startServer(
     await node.stop().finally(() => tracer?.stop());
   };
   try {
+    governor.start();
     await node.start();
     warnOfUnusedAccess(config, node.database, logger);
     if ((config.core?.server ?? config).routerMetricsPort !== "off")

@@ -167,11 +167,13 @@ export interface RowStorage {
 
   // Loads do the same reads on the addon's threads. Callbacks come in any order, and not at all
   // after `close` or a failure.
+  /** `areOnDisk`: `get` has just refused these rows, so it is no use to look in memory again. */
   loadMany(
     group: number,
     keys: readonly ByteString[],
     done: (values: (ByteString | null)[]) => void,
     snapshot?: Snapshot,
+    areOnDisk?: boolean,
   ): void;
   loadScan(group: number, request: ScanRequest, done: (page: ScanPage) => void): void;
   /**
@@ -236,8 +238,11 @@ export interface Storage extends RowStorage {
   flush(): void;
   /** Requests that deleted rows leave the disk soon. Repeat it while space is short: each time does a part. */
   reclaimSpace(): void;
-  /** The same for large deletions, removed groups and compacted log entries alone. Call it from time to time: it is cheap. */
-  reclaimDeletions(): void;
+  /**
+   * The same for large deletions, removed groups and compacted log entries alone. Call it from time to time: it is cheap. While little is
+   * written, it also has values compressed. Until their old copies are freed, that takes up to `roomBytes` of the disk.
+   */
+  reclaimDeletions(roomBytes?: number): void;
 
   findGarbage(group: number, request: GarbageRequest, done: (garbage: Garbage) => void): void;
   /** The tallies that have rows, by rising id. They come from memory, and include expired rows. */
@@ -266,6 +271,8 @@ export interface Storage extends RowStorage {
 
   /** Returns unused memory to the operating system. */
   releaseMemory(done: () => void): void;
+  /** Changes the size of the block cache, and returns what it then holds. Absent if the storage has none. */
+  limitCache?(bytes: number): number;
   memory(): StorageMemory;
   statistics(): StorageStatistics;
 

@@ -1,22 +1,18 @@
 // The server's memory stays within `--memory` and the overhead that the manual names, and stops growing when the caches are full.
 // A round has five million SETs over a million keys of 64 bytes. BASALT_MEMORY_SETS sets that number.
-//
-// Even such a load fills the block cache: compactions keep writing new tables, and the blocks of old ones stay until their room is needed.
-// So the budget is small, and the test checks that the cache is full before it compares rounds.
 import { appendFileSync, readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { SeededRandom } from "../../src/base/index";
-import { memoryShares } from "../../src/server/memory-budget";
 import { BasaltProcess, temporaryDirectory } from "../integration/support/basalt-process";
 
 const SETS = Number(process.env["BASALT_MEMORY_SETS"] ?? 5_000_000);
 const KEYS = 1_000_000;
 const BATCH = 4000;
 const MIB = 2 ** 20;
-const BUDGET_MIB = 64;
+const BUDGET_MIB = 128;
 /** As in docs/configuration.md. */
-const OVERHEAD_MIB = 450;
+const OVERHEAD_MIB = 150;
 const ROUNDS = 4;
 const REPLY_BYTES = "+OK\r\n".length;
 
@@ -24,11 +20,6 @@ const REPLY_BYTES = "+OK\r\n".length;
 function statusBytes(pid: number, field: "VmRSS" | "VmHWM"): number {
   const status = readFileSync(`/proc/${pid}/status`, "utf8");
   return Number(new RegExp(`${field}:\\s+(\\d+) kB`).exec(status)?.[1]) * 1024;
-}
-
-async function blockCacheBytes(server: BasaltProcess): Promise<number> {
-  const metrics = await (await fetch(`http://127.0.0.1:${server.ports["routerMetrics"]}/metrics`)).text();
-  return Number(/^basalt_memory_bytes\{owner="block_cache"\} (\d+)/m.exec(metrics)?.[1]);
 }
 
 async function load(port: number, random: SeededRandom): Promise<void> {
@@ -59,20 +50,11 @@ test("memory stays within its budget and the overhead, and hardly grows once the
   const random = new SeededRandom(Number(process.env["BASALT_TEST_SEED"] ?? 1));
   const directory = temporaryDirectory("memory");
   const flags = ["--memory", `${BUDGET_MIB}MiB`];
-  const server = await BasaltProcess.start({ directory: directory.path, flags, metricsPort: "0" });
-  const { cacheBytes } = memoryShares({
-    memory: BUDGET_MIB * MIB,
-    cacheBytes: undefined,
-    hotRowsBytes: undefined,
-    writeBufferBytes: undefined,
-  });
+  const server = await BasaltProcess.start({ directory: directory.path, flags });
   try {
     const resident: number[] = [];
     for (let round = 0; round < ROUNDS; round++) {
       await load(server.redisPort, random);
-      const cached = await blockCacheBytes(server);
-      expect(cached).toBeGreaterThan(0.8 * cacheBytes);
-      expect(cached).toBeLessThan(1.05 * cacheBytes);
       // The allocator returns free pages within ten seconds.
       await sleep(10_000);
       resident.push(statusBytes(server.pid, "VmRSS"));

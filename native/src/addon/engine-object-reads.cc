@@ -184,16 +184,14 @@ Napi::Value EngineObject::ReleaseSnapshot(const Info& info) {
   return info.Env().Undefined();
 }
 
-/** loadMany(load, group, keys, count, snapshot) */
+/** loadMany(load, group, keys, count, snapshot, firstTier) */
 Napi::Value EngineObject::LoadMany(const Info& info) {
   const napi_env env = info.Env();
   const uint64_t load = ToU64(env, info[0]);
   const uint32_t group = ToU32(env, info[1]);
   const size_t count = ToU32(env, info[3]);
   const SnapshotHandle snapshot = SnapshotOf(env, info[4]);
-  engine_->SubmitLoad([this, load, group, count, snapshot, packed = ToBytes(env, info[2]).ToString()] {
-    Page page;
-    if (!engine_->reader().GetTogether(group, UnpackKeys(packed, count), snapshot, &page)) return;
+  engine_->LoadRows(group, UnpackKeys(ToBytes(env, info[2]), count), snapshot, TierOf(env, info[5]), [this, load](const Page& page) {
     load_results_.Put(load, PackPage(page));
     engine_->events().Loaded(load);
   });
@@ -266,10 +264,14 @@ Napi::Value EngineObject::FindGarbage(const Info& info) {
   return info.Env().Undefined();
 }
 
-/** takeLoad(load): the packed result as a Buffer. */
+/** takeLoad(load, mayShare): the packed result as a Buffer, or its length in the result buffer. */
 Napi::Value EngineObject::TakeLoad(const Info& info) {
   const std::string packed = load_results_.Take(ToU64(info.Env(), info[0]));
-  return Value(info.Env(), FromBytes(info.Env(), packed.data(), packed.size()));
+  if (!info[1].As<Napi::Boolean>().Value() || packed.size() > result_bytes_) {
+    return Value(info.Env(), FromBytes(info.Env(), packed.data(), packed.size()));
+  }
+  std::memcpy(result_, packed.data(), packed.size());
+  return Value(info.Env(), FromDouble(info.Env(), static_cast<double>(packed.size())));
 }
 
 }  // namespace basalt

@@ -2,9 +2,9 @@
 #include "addon/engine-object.h"
 
 #ifdef __GLIBC__
-#include <malloc.h>
 #endif
 
+#include "addon/allocator.h"
 #include "addon/arguments.h"
 #include "addon/open-engines.h"
 #include "base/assertion.h"
@@ -83,6 +83,7 @@ Napi::Function EngineObject::Define(Napi::Env env) {
           InstanceMethod<&EngineObject::CancelCount>("cancelCount"),
           InstanceMethod<&EngineObject::SampleSlots>("sampleSlots"),
           InstanceMethod<&EngineObject::FindGarbage>("findGarbage"),
+          InstanceMethod<&EngineObject::LimitCache>("limitCache"),
           InstanceMethod<&EngineObject::TakeLoad>("takeLoad"),
           InstanceMethod<&EngineObject::ExportSnapshot>("exportSnapshot"),
           InstanceMethod<&EngineObject::ReadSnapshotChunk>("readSnapshotChunk"),
@@ -309,7 +310,7 @@ Napi::Value EngineObject::ReclaimSpace(const Info& info) {
 }
 
 Napi::Value EngineObject::ReclaimDeletions(const Info& info) {
-  engine_->ReclaimDeletions();
+  engine_->ReclaimDeletions(ToU64(info.Env(), info[0]));
   return info.Env().Undefined();
 }
 
@@ -333,13 +334,18 @@ Napi::Value EngineObject::Checkpoint(const Info& info) {
 Napi::Value EngineObject::ReleaseMemory(const Info& info) {
   const uint64_t load = ToU64(info.Env(), info[0]);
   engine_->SubmitLoad([this, load] {
-#ifdef __GLIBC__
-    malloc_trim(0);
-#endif
+    ReturnFreeMemory();
     load_results_.Put(load, std::string());
     engine_->events().Loaded(load);
   });
   return info.Env().Undefined();
+}
+
+/** limitCache(bytes): returns the bytes that the block cache then holds. */
+Napi::Value EngineObject::LimitCache(const Info& info) {
+  rocksdb::Cache* const cache = engine_->instances().cache();
+  cache->SetCapacity(ToU64(info.Env(), info[0]));
+  return Value(info.Env(), FromDouble(info.Env(), static_cast<double>(cache->GetUsage())));
 }
 
 /** measureGroup(load, group): the load's result is the size of the group's rows on disk, as a decimal number. */

@@ -52,6 +52,7 @@ class EngineObject : public Napi::ObjectWrap<EngineObject> {
   Value ReclaimDeletions(const Info& info);
   Value Checkpoint(const Info& info);
   Value ReleaseMemory(const Info& info);
+  Value LimitCache(const Info& info);
   Value MeasureGroup(const Info& info);
   Value Tables(const Info& info);
   Value CheckTable(const Info& info);

@@ -7,6 +7,7 @@
 #include "base/elapsed.h"
 #include "reports/engine-figures.h"
 #include "formats/row-format.h"
+#include "reads/row-load.h"
 #include "rocksdb/options.h"
 
 namespace basalt {
@@ -21,7 +22,7 @@ Engine::Engine(const EngineOptions& options)
       log_thread_(&instances_, &wal_, &groups_, &events_, &statistics_, options.sync),
       log_space_(&instances_, &groups_, &statistics_),
       deleted_ranges_(&instances_),
-      reclaimer_(&instances_, &groups_, &deleted_ranges_, &events_, &statistics_, [this] { return FlushData(true); }),
+      reclaimer_(options, &instances_, &groups_, &deleted_ranges_, &events_, &statistics_, [this] { return FlushData(true); }),
       tallies_(&instances_, options),
       apply_thread_(&instances_, &log_store_, &groups_, &events_, &statistics_, &deleted_ranges_, &tallies_),
       checkpoints_(&instances_, &wal_, &groups_, [this] { return FlushData(true); }),
@@ -46,6 +47,7 @@ Outcome Engine::Open(const EngineOptions& options, std::unique_ptr<Engine>* engi
   if (outcome.ok() && opened->events_.failed()) outcome = opened->events_.failure();
   if (!outcome.ok()) return outcome;
   opened->loaders_.Start(options.loader_threads);
+  opened->row_readers_.Start(std::max(2U, std::thread::hardware_concurrency()) - 1);
   opened->log_thread_.Start();
   opened->apply_thread_.Start();
   opened->collector_.Start();
@@ -123,6 +125,24 @@ void Engine::SubmitLoad(std::function<void()> job) {
   });
 }
 
+void Engine::LoadRows(uint32_t group, const std::vector<Slice>& keys, SnapshotHandle snapshot, Tier first_tier,
+                      std::function<void(const Page&)> done) {
+  auto load = std::make_shared<RowLoad>(&instances_, &reader_, group, keys, std::move(snapshot));
+  const auto read = [this, load, done = std::move(done)](Tier tier) {
+    const auto start = std::chrono::steady_clock::now();
+    const ReadResult result = load->Read(tier);
+    if (result == ReadResult::kFound) done(load->rows());
+    Add(statistics_.loads, result == ReadResult::kNotInMemory ? 0 : 1);
+    Add(statistics_.load_micros, MicrosSince(start));
+    return result;
+  };
+  const auto read_from_disk = [this, read] { loaders_.Submit([read] { read(Tier::kAnywhere); }); };
+  if (first_tier == Tier::kAnywhere) return read_from_disk();
+  row_readers_.Submit([read, read_from_disk] {
+    if (read(Tier::kMemory) == ReadResult::kNotInMemory) read_from_disk();
+  });
+}
+
 void Engine::SubmitWalk(uint64_t load, LoaderPool::Walk walk) {
   loaders_.SubmitWalk(load, [this, walk = std::move(walk)](const std::atomic<bool>& stop) {
     const auto start = std::chrono::steady_clock::now();
@@ -174,8 +194,8 @@ void Engine::ReclaimSpace() {
   });
 }
 
-void Engine::ReclaimDeletions() {
-  if (!reclaimer_.Tick()) return;
+void Engine::ReclaimDeletions(uint64_t room_bytes) {
+  if (!reclaimer_.Tick(room_bytes)) return;
   loaders_.Submit([this] {
     if (!events_.failed()) log_space_.Reclaim();
   });
@@ -271,6 +291,7 @@ void Engine::Shut(bool finish) {
   log_thread_.Stop(finish);
   apply_thread_.Stop(finish);
   reclaimer_.Stop();
+  row_readers_.Stop();
   loaders_.Stop();
   snapshots_.ReleaseAll();
   if (finish && !events_.failed() && instances_.data() != nullptr) FinishData();

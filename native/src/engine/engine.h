@@ -72,7 +72,10 @@ class Engine {
   /** Flushes deletions and requests compactions that remove the deleted rows from the disk. */
   void ReclaimSpace();
   /** The same, but only where it pays, and seldom while much is written. Called every few seconds. */
-  void ReclaimDeletions();
+  void ReclaimDeletions(uint64_t room_bytes);
+  /** Reads rows of one moment on other threads, and calls `done` there, unless a read fails. Without a snapshot, they are the latest. */
+  void LoadRows(uint32_t group, const std::vector<Slice>& keys, SnapshotHandle snapshot, Tier first_tier,
+                std::function<void(const Page&)> done);
   /** Reads entries from memory where they are held, and from the log otherwise. */
   Outcome ReadEntries(uint32_t group, uint64_t low, uint64_t high, size_t max_bytes, std::vector<HeldEntry>* to) const;
 
@@ -128,6 +131,8 @@ class Engine {
   Tallies tallies_;
   ApplyThread apply_thread_;
   LoaderPool loaders_;
+  /** These never wait for the disk. So there is one for each core that the JavaScript thread leaves. */
+  LoaderPool row_readers_;
   Checkpoints checkpoints_;
   ExportedSnapshots exported_snapshots_;
   ReceivedSnapshots received_snapshots_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "instances/table-samples.h"
+#include "instances/value-inlining.h"
 #include "memtable/memtable.h"
 #include "rocksdb/convenience.h"
 #include "rocksdb/filter_policy.h"
@@ -60,12 +61,13 @@ rocksdb::BlockBasedTableOptions TableOptions(const std::shared_ptr<rocksdb::Cach
   return table;
 }
 
-bool Supports(CompressionType type) {
-  const std::vector<CompressionType> supported = rocksdb::GetSupportedCompressions();
-  return std::find(supported.begin(), supported.end(), type) != supported.end();
-}
-
 }  // namespace
+
+CompressionType TableCompression() {
+  const std::vector<CompressionType> supported = rocksdb::GetSupportedCompressions();
+  const bool has_lz4 = std::find(supported.begin(), supported.end(), rocksdb::kLZ4Compression) != supported.end();
+  return has_lz4 ? rocksdb::kLZ4Compression : rocksdb::kNoCompression;
+}
 
 DBOptions LogInstanceOptions() {
   DBOptions options = CommonOptions();
@@ -139,14 +141,14 @@ ColumnFamilyOptions KeyValueOptions(const EngineOptions& engine, const std::shar
   // more filters.
   options.level0_file_num_compaction_trigger = 6;
   // The upper levels are small and soon rewritten, so only the lower levels are compressed.
-  if (Supports(rocksdb::kLZ4Compression)) {
-    options.compression_per_level = {rocksdb::kNoCompression, rocksdb::kNoCompression, rocksdb::kLZ4Compression};
-  } else {
-    options.compression = rocksdb::kNoCompression;
-  }
+  options.compression = rocksdb::kNoCompression;
+  options.compression_per_level = {rocksdb::kNoCompression, rocksdb::kNoCompression, TableCompression()};
+  options.compaction_filter_factory = InliningFilters();
   rocksdb::BlockBasedTableOptions table = TableOptions(cache);
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   table.whole_key_filtering = true;
+  // An index then needs a third of the memory, and a search in it touches fewer cache lines.
+  table.index_block_restart_interval = 8;
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   return options;
 }
@@ -164,7 +166,9 @@ std::shared_ptr<rocksdb::Cache> BlockCache(size_t bytes) {
   constexpr size_t kMinShardBytes = 16 * kMiB;
   int shard_bits = 0;
   while (shard_bits < 6 && bytes >> (shard_bits + 1) >= kMinShardBytes) shard_bits++;
-  return rocksdb::NewLRUCache(bytes, shard_bits);
+  // Indexes and filters may take this part before data blocks compete with them.
+  constexpr double kIndexShare = 0.8;
+  return rocksdb::NewLRUCache(bytes, shard_bits, false, kIndexShare);
 }
 
 }  // namespace basalt

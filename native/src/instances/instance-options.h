@@ -11,6 +11,9 @@
 namespace basalt {
 
 /** Both share some options: no automatic resume, bounded files and logs, no direct I/O. */
+/** LZ4, if RocksDB has it. */
+rocksdb::CompressionType TableCompression();
+
 rocksdb::DBOptions LogInstanceOptions();
 rocksdb::DBOptions DataInstanceOptions();
 

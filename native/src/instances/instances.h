@@ -74,6 +74,8 @@ class Instances {
   mutable Segments segments;
   /** False if log/ is a file system of its own. It may be too small for the values, so they are copied to the tables. */
   bool keeps_values_in_log = false;
+  /** Values are moving into the tables, so segments will soon be empty by themselves. */
+  mutable std::atomic<bool> is_inlining{false};
   /** Held while entries are applied, and by other threads that change a row after they have read it. */
   mutable std::mutex row_changes;
 

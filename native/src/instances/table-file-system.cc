@@ -27,6 +27,12 @@ IOStatus Refusal() {
   return IOStatus::Busy("the disk is needed");
 }
 
+int OpenForReads(const std::string& path) {
+  // Without access times, a read is cheaper. Only a file's owner may ask for that.
+  const int descriptor = open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOATIME);
+  return descriptor >= 0 ? descriptor : open(path.c_str(), O_RDONLY | O_CLOEXEC);
+}
+
 class TableFile : public rocksdb::FSRandomAccessFile {
  public:
   TableFile(std::string path, int descriptor) : path_(std::move(path)), descriptor_(descriptor) {}
@@ -122,7 +128,7 @@ IOStatus TableFileSystem::NewRandomAccessFile(const std::string& path, const roc
                                               std::unique_ptr<rocksdb::FSRandomAccessFile>* file,
                                               IODebugContext* debug) {
   const bool has_rows = path.ends_with(".sst") || IsSegmentPath(path);
-  const int descriptor = has_page_cache_ && has_rows ? open(path.c_str(), O_RDONLY | O_CLOEXEC) : -1;
+  const int descriptor = has_page_cache_ && has_rows ? OpenForReads(path) : -1;
   if (descriptor >= 0) {
     file->reset(new TableFile(path, descriptor));
     return IOStatus::OK();

@@ -9,7 +9,6 @@
 namespace basalt {
 
 void LoaderPool::Start(size_t max_threads) {
-  BASALT_ASSERT(max_threads >= 2, "a loader pool has at least two threads");
   max_threads_ = max_threads;
 }
 
@@ -22,6 +21,7 @@ void LoaderPool::Submit(std::function<void()> job) {
 
 void LoaderPool::SubmitWalk(uint64_t id, Walk walk) {
   BASALT_ASSERT(id != 0, "the id of a walk is not 0");
+  BASALT_ASSERT(max_threads_ >= 2, "a walk leaves a thread to the jobs");
   std::lock_guard<std::mutex> lock(mutex_);
   if (stopping_) return;
   walks_.push_back(WaitingWalk{id, std::move(walk)});

@@ -35,7 +35,7 @@ class LoaderPool {
   LoaderPool(const LoaderPool&) = delete;
   LoaderPool& operator=(const LoaderPool&) = delete;
 
-  /** Needs at least two threads, or a walk would block all jobs. */
+  /** A pool with walks needs at least two threads. */
   void Start(size_t max_threads);
   void Submit(std::function<void()> job);
   void SubmitWalk(uint64_t id, Walk walk);

@@ -19,6 +19,12 @@ constexpr uint64_t kReadAheadThresholdBytes = uint64_t{256} << 10;
 constexpr size_t kMaxReadAheadBytes = size_t{2} << 20;
 /** Each table of level 0 holds only a part of a page. What is read beyond that part is read again for the next page. */
 constexpr size_t kBulkReadAheadBytes = size_t{64} << 10;
+/**
+ * Once the block cache is full, only one read of a row in this many adds its blocks. A block that is used often soon gets in. The
+ * others no longer push it out, and their bytes stay in the processor's cache (perf-reports/rows.md). It is a prime, so that it
+ * does not keep step with pipelines.
+ */
+constexpr uint32_t kReadsPerAdmission = 13;
 
 }  // namespace
 
@@ -35,15 +41,7 @@ ReadResult Reader::Failed(const Status& status) const {
   return ReadResult::kFailed;
 }
 
-template <typename Take>
-ReadResult Reader::GetRow(Slice row_key, Tier tier, PinnableSlice* row, Take take) const {
-  Add(statistics_->gets, 1);
-  rocksdb::ColumnFamilyHandle* family = instances_->FamilyOfSpace(static_cast<uint8_t>(row_key[kGroupBytes]));
-  const SegmentPin pin(&instances_->segments);
-  std::optional<ReadWithoutWaiting> guard;
-  if (tier == Tier::kMemory) guard.emplace();
-  Status status = instances_->data()->Get(ReadOptions(), family, row_key, row);
-  if (status.ok()) status = take(DecodeValueReference(instances_->segments, *row));
+ReadResult Reader::ResultOf(const Status& status) const {
   if (status.ok()) return ReadResult::kFound;
   if (status.IsNotFound()) return ReadResult::kAbsent;
   if (!status.IsBusy()) return Failed(status);
@@ -51,60 +49,61 @@ ReadResult Reader::GetRow(Slice row_key, Tier tier, PinnableSlice* row, Take tak
   return ReadResult::kNotInMemory;
 }
 
+bool Reader::AdmitsBlocks() const {
+  thread_local uint32_t reads = 0;
+  if (++reads % kReadsPerAdmission != 0) return cache_has_room_.load(std::memory_order_relaxed);
+  const rocksdb::Cache& cache = *instances_->cache();
+  // Asking takes a lock for each shard.
+  if (reads % (kReadsPerAdmission * kReadsPerAdmission) == 0) cache_has_room_ = cache.GetUsage() < cache.GetCapacity() / 8 * 7;
+  return true;
+}
+
+ReadResult Reader::GetStored(Slice row_key, Tier tier, const rocksdb::Snapshot* snapshot, PinnableSlice* row) const {
+  Add(statistics_->gets, 1);
+  rocksdb::ColumnFamilyHandle* family = instances_->FamilyOfSpace(static_cast<uint8_t>(row_key[kGroupBytes]));
+  std::optional<ReadWithoutWaiting> guard;
+  if (tier == Tier::kMemory) guard.emplace();
+  ReadOptions options;
+  options.snapshot = snapshot;
+  options.fill_cache = AdmitsBlocks();
+  return ResultOf(instances_->data()->Get(options, family, row_key, row));
+}
+
+ReadResult Reader::ReadReferred(const ValueReference& reference, Tier tier, char* to) const {
+  std::optional<ReadWithoutWaiting> guard;
+  if (tier == Tier::kMemory) guard.emplace();
+  return ResultOf(ReadValue(instances_->segments, reference, to));
+}
+
+ReadResult Reader::Resolve(Tier tier, PinnableSlice* row) const {
+  const std::optional<ValueReference> reference = DecodeValueReference(instances_->segments, *row);
+  if (!reference) return ReadResult::kFound;
+  std::string value(reference->length, '\0');
+  const ReadResult result = ReadReferred(*reference, tier, value.data());
+  if (result != ReadResult::kFound) return result;
+  row->Reset();
+  row->GetSelf()->swap(value);
+  row->PinSelf();
+  return result;
+}
+
 ReadResult Reader::Get(Slice row_key, Tier tier, PinnableSlice* value) const {
-  return GetRow(row_key, tier, value, [&](const std::optional<ValueReference>& reference) {
-    if (!reference) return Status::OK();
-    value->Reset();
-    value->GetSelf()->resize(reference->length);
-    value->PinSelf();
-    return ReadValue(instances_->segments, *reference, value->GetSelf()->data());
-  });
+  const SegmentPin pin(&instances_->segments);
+  const ReadResult result = GetStored(row_key, tier, nullptr, value);
+  return result == ReadResult::kFound ? Resolve(tier, value) : result;
 }
 
 ReadResult Reader::GetInto(Slice row_key, Tier tier, std::span<char> room, size_t* value_bytes) const {
-  PinnableSlice row;
-  return GetRow(row_key, tier, &row, [&](const std::optional<ValueReference>& reference) {
-    *value_bytes = reference ? reference->length : row.size();
-    if (*value_bytes > room.size()) return Status::OK();
-    if (reference) return ReadValue(instances_->segments, *reference, room.data());
-    std::memcpy(room.data(), row.data(), row.size());
-    return Status::OK();
-  });
-}
-
-bool Reader::GetTogether(uint32_t group, const std::vector<Slice>& keys, const SnapshotHandle& snapshot,
-                         Page* page) const {
-  const size_t count = keys.size();
-  Add(statistics_->gets, count);
-  std::vector<std::string> row_keys(count);
-  std::vector<Slice> slices(count);
-  std::vector<rocksdb::ColumnFamilyHandle*> families(count);
-  for (size_t at = 0; at < count; at++) {
-    row_keys[at] = GroupPrefix(group);
-    row_keys[at].append(keys[at].data(), keys[at].size());
-    slices[at] = row_keys[at];
-    families[at] = instances_->FamilyOfSpace(static_cast<uint8_t>(keys[at][0]));
-  }
-  std::vector<PinnableSlice> values(count);
-  std::vector<Status> statuses(count);
-  ReadOptions options;
-  options.snapshot = snapshot.get();
   const SegmentPin pin(&instances_->segments);
-  std::string buffer;
-  instances_->data()->MultiGet(options, count, families.data(), slices.data(), values.data(), statuses.data());
-  for (size_t at = 0; at < count; at++) {
-    Slice value = values[at];
-    if (statuses[at].ok()) statuses[at] = ResolveValue(instances_->segments, &value, &buffer);
-    if (statuses[at].ok()) {
-      page->AddRow(Slice(), value);
-    } else if (statuses[at].IsNotFound()) {
-      page->AddAbsent();
-    } else {
-      Failed(statuses[at]);
-      return false;
-    }
-  }
-  return true;
+  PinnableSlice row;
+  const ReadResult result = GetStored(row_key, tier, nullptr, &row);
+  if (result != ReadResult::kFound) return result;
+  const std::optional<ValueReference> reference = DecodeValueReference(instances_->segments, row);
+  *value_bytes = reference ? reference->length : row.size();
+  if (*value_bytes > room.size()) return result;
+  if (reference) return ReadReferred(*reference, tier, room.data());
+  std::memcpy(room.data(), row.data(), row.size());
+  return result;
 }
 
 ReadResult Reader::Scan(const ScanRequest& request, Tier tier, Page* page) const {

@@ -1,7 +1,8 @@
-// Reads the applied data: single rows, several rows, and pages of a range. With Tier::kMemory, rows come only from
+// Reads the applied data: single rows, and pages of a range. With Tier::kMemory, rows come only from
 // memtables, the block cache or the system's page cache, and the result can be kNotInMemory. Safe on every thread.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <span>
 #include <string>
@@ -13,6 +14,7 @@
 #include "reports/events.h"
 #include "reports/statistics.h"
 #include "rocksdb/slice.h"
+#include "wal/references.h"
 
 namespace basalt {
 
@@ -38,6 +40,10 @@ class Page {
   void AddAbsent() {
     lengths_.push_back(0);
     lengths_.push_back(kAbsentLength);
+  }
+  void Reserve(size_t rows, size_t bytes) {
+    lengths_.reserve(2 * rows);
+    bytes_.reserve(bytes);
   }
   void set_done(bool done) { done_ = done; }
 
@@ -75,25 +81,25 @@ class Reader {
   ReadResult Get(Slice row_key, Tier tier, rocksdb::PinnableSlice* value) const;
   /** The same, but writes the value to `room` if it fits there. */
   ReadResult GetInto(Slice row_key, Tier tier, std::span<char> room, size_t* value_bytes) const;
-  /**
-   * Adds one row with an empty key for each of `keys`, in their order. Returns false after a failure, which is already
-   * reported. It may wait for the disk. Without a snapshot, it reads the latest rows.
-   */
-  bool GetTogether(uint32_t group, const std::vector<Slice>& keys, const SnapshotHandle& snapshot, Page* page) const;
+  /** The row as RocksDB holds it, which may be a reference. */
+  ReadResult GetStored(Slice row_key, Tier tier, const rocksdb::Snapshot* snapshot, rocksdb::PinnableSlice* row) const;
+  /** If `row` is a reference, replaces it by its value. The caller has held a SegmentPin or a snapshot since before GetStored. */
+  ReadResult Resolve(Tier tier, rocksdb::PinnableSlice* row) const;
   ReadResult Scan(const ScanRequest& request, Tier tier, Page* page) const;
 
   /** Reports a failed read as a failure of the engine. */
   ReadResult Failed(const Status& status) const;
 
  private:
-  /** Reads the row as RocksDB holds it. Then `take` gets its reference, if it is one, and may read the value. */
-  template <typename Take>
-  ReadResult GetRow(Slice row_key, Tier tier, rocksdb::PinnableSlice* row, Take take) const;
+  ReadResult ReadReferred(const ValueReference& reference, Tier tier, char* to) const;
+  bool AdmitsBlocks() const;
+  ReadResult ResultOf(const Status& status) const;
   ReadResult Walk(const ScanRequest& request, Tier tier, Page* page) const;
 
   const Instances* instances_;
   EventQueue* events_;
   Statistics* statistics_;
+  mutable std::atomic<bool> cache_has_room_{true};
 };
 
 }  // namespace basalt

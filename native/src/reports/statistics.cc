@@ -48,6 +48,7 @@ void AppendCounters(const Statistics& statistics, Figures* figures) {
   put("loadTimeMicrosTotal", statistics.load_micros);
   put("dataFlushesTotal", statistics.data_flushes);
   put("segmentMovedBytesTotal", statistics.segment_moved_bytes);
+  put("segmentInlinedBytesTotal", statistics.inlined_bytes);
   put("snapshotExportedBytesTotal", statistics.exported_bytes);
   put("snapshotReceivedBytesTotal", statistics.received_bytes);
 }

@@ -55,6 +55,7 @@ struct Statistics {
 
   Counter data_flushes{0};
   Counter segment_moved_bytes{0};
+  Counter inlined_bytes{0};
 
   // Group snapshots.
   Counter exported_bytes{0};

@@ -27,7 +27,7 @@ bool Overlap(const rocksdb::SstFileMetaData& one, const rocksdb::SstFileMetaData
 }  // namespace
 
 bool CompactTables(rocksdb::DB* database, ColumnFamilyHandle* family, const std::vector<rocksdb::SstFileMetaData>& tables,
-                   const rocksdb::LevelMetaData& level) {
+                   const rocksdb::LevelMetaData& level, rocksdb::CompressionType compression) {
   std::vector<std::string> names;
   uint64_t bytes = 0;
   for (const auto& table : tables) {
@@ -41,7 +41,7 @@ bool CompactTables(rocksdb::DB* database, ColumnFamilyHandle* family, const std:
   struct statvfs disk {};
   if (statvfs(tables.front().db_path.c_str(), &disk) != 0 || disk.f_bavail * disk.f_frsize < 2 * bytes) return false;
   rocksdb::CompactionOptions options;
-  options.compression = rocksdb::kDisableCompressionOption;
+  options.compression = compression;
   options.output_file_size_limit = database->GetOptions(family).target_file_size_base;
   // It is refused while another compaction has these tables. A failed write is reported as for any compaction.
   return database->CompactFiles(options, family, names, level.level).ok();

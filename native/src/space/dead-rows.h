@@ -11,9 +11,12 @@
 
 namespace basalt {
 
-/** Merges `tables` into `level`, and waits for it. Returns false if the disk lacks the space, or RocksDB refuses. */
+/**
+ * Merges `tables` into `level`, and waits for it. Returns false if the disk lacks the space, or RocksDB refuses. By default the
+ * level decides on the compression.
+ */
 bool CompactTables(rocksdb::DB* database, ColumnFamilyHandle* family, const std::vector<rocksdb::SstFileMetaData>& tables,
-                   const rocksdb::LevelMetaData& level);
+                   const rocksdb::LevelMetaData& level, rocksdb::CompressionType compression = rocksdb::kDisableCompressionOption);
 
 class DeadRows {
  public:

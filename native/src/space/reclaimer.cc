@@ -25,6 +25,10 @@ constexpr uint64_t kQuietRows = 1000;
  */
 constexpr uint64_t kLoadedRows = 10'000;
 constexpr int kTicksBetweenEstimates = 6;
+/** Values are inlined after this many ticks, each with less than a segment of log. */
+constexpr int kCalmTicks = 3;
+/** Fewer segments are not worth it. */
+constexpr uint64_t kSegmentsBeforeInlining = 8;
 
 /** Dead rows are compacted when they reach both figures. With a share of a third, two bytes are written to free one. */
 struct Threshold {
@@ -52,13 +56,17 @@ std::vector<DeletedRange> RangesBetween(std::vector<uint32_t> groups) {
 
 }  // namespace
 
-bool Reclaimer::Tick() {
+bool Reclaimer::Tick(uint64_t room_bytes) {
   // A move deletes its source piece by piece, and each compaction in between would rewrite the pieces that are left.
-  const uint64_t logged = statistics_->log_bytes;
-  const bool is_busy = logged - std::exchange(logged_at_tick_, logged) > kBusyLogBytes;
+  const uint64_t logged = statistics_->log_bytes - logged_at_tick_;
+  logged_at_tick_ += logged;
+  const bool is_busy = logged > kBusyLogBytes;
+  calm_ticks_ = logged < segment_bytes_ ? std::min(calm_ticks_ + 1, kCalmTicks) : 0;
+  room_bytes_ = room_bytes;
   const uint64_t sequence = instances_->data()->GetLatestSequenceNumber();
   const uint64_t rows = sequence - std::exchange(sequence_at_tick_, sequence);
   const bool is_quiet = rows < kQuietRows && !is_busy;
+  is_quiet_ = is_quiet;
   is_loaded_ = rows > kLoadedRows;
   ticks_since_estimate_ = std::min(ticks_since_estimate_ + 1, kTicksBetweenEstimates);
   if (is_busy && ++postponed_ticks_ <= kMaxPostponedTicks) return false;
@@ -79,6 +87,7 @@ void Reclaimer::Request(Work work) {
   std::lock_guard<std::mutex> lock(mutex_);
   if (stopping_) return;
   requested_ = std::max(requested_, work);
+  is_urgent_ = requested_ == Work::kAll;
   if (!thread_.joinable()) thread_ = std::thread([this] { Run(); });
   wake_.notify_one();
 }
@@ -99,6 +108,7 @@ void Reclaimer::Run() {
     std::unique_lock<std::mutex> lock(mutex_);
     wake_.wait(lock, [this] { return stopping_ || requested_ != Work::kNone; });
     const Work work = std::exchange(requested_, Work::kNone);
+    is_urgent_ = false;
     lock.unlock();
     if (stopping_ || events_->failed()) return;
     if (work == Work::kAll) {
@@ -110,6 +120,7 @@ void Reclaimer::Run() {
       if (work != Work::kRanges) is_unfinished_ = !ReclaimRows(work);
       CompactRiddledRange();
       if (!is_loaded_) ReclaimRanges();
+      InlineValues();
     }
   }
 }
@@ -119,6 +130,7 @@ bool Reclaimer::ReclaimRows(Work work) {
   // A compaction keeps the rows that a snapshot sees. Short reads do not matter.
   uint64_t oldest = 0;
   instances_->data()->GetIntProperty(rocksdb::DB::Properties::kOldestSnapshotSequence, &oldest);
+  if (oldest == instances_->data()->GetLatestSequenceNumber()) oldest = 0;
   if (std::exchange(oldest_snapshot_, oldest) == oldest && oldest != 0) return false;
   bool is_done = oldest == 0;
   for (ColumnFamilyHandle* family : instances_->data_families()) {
@@ -146,6 +158,15 @@ void Reclaimer::CompactRiddledRange() {
     gaps.Forget(due->begin, due->end);
   }
   if (rows) CheckRead(rows->status());
+}
+
+void Reclaimer::InlineValues() {
+  if (calm_ticks_ < kCalmTicks || instances_->segments.FileBytes() < kSegmentsBeforeInlining * segment_bytes_) return;
+  const auto should_stop = [this] {
+    const bool is_calm = calm_ticks_ == kCalmTicks && statistics_->log_bytes < logged_at_tick_ + segment_bytes_;
+    return !is_calm || is_urgent_ || stopping_ || events_->failed();
+  };
+  CheckRead(inliner_.Run({is_quiet_, room_bytes_, should_stop}));
 }
 
 void Reclaimer::CheckRead(const Status& status) {

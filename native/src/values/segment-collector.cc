@@ -148,7 +148,8 @@ void SegmentCollector::SetUse(uint32_t segment, SegmentUse use) {
 Status SegmentCollector::Estimate(size_t count) {
   std::vector<SegmentHandle> all = instances_->segments.All();
   std::erase_if(all, [this](const SegmentHandle& segment) { return retired_.contains(segment->number); });
-  const uint64_t writes = instances_->log()->GetLatestSequenceNumber() + instances_->data()->GetLatestSequenceNumber();
+  const uint64_t writes =
+      instances_->log()->GetLatestSequenceNumber() + instances_->data()->GetLatestSequenceNumber() + statistics_->inlined_bytes;
   if (std::exchange(writes_seen_, writes) != writes) outdated_estimates_ = all.size();
   const auto is_next = [this](const SegmentHandle& segment) { return segment->number > last_estimated_; };
   std::rotate(all.begin(), std::find_if(all.begin(), all.end(), is_next), all.end());
@@ -178,7 +179,8 @@ std::pair<SegmentHandle, double> SegmentCollector::Choose() const {
   }
   const double wanted = std::max(static_cast<double>(kFreeGarbage * segment_bytes_), live * kGarbagePerLiveByte);
   const double allowed = is_quiet() ? static_cast<double>(segment_bytes_) : wanted;
-  const double max_share = garbage > std::min(allowed, static_cast<double>(room_bytes_ / 4)) ? kCostlyShare : kCheapShare;
+  const bool wants_space = garbage > std::min(allowed, static_cast<double>(room_bytes_ / 4)) && !instances_->is_inlining;
+  const double max_share = wants_space ? kCostlyShare : kCheapShare;
   // An estimate may be too low by chance. Its segment is then emptied later, when that costs less.
   return {least_share <= max_share ? emptiest : nullptr, std::min(max_share + 0.1, least_share + 0.25)};
 }

@@ -34,6 +34,14 @@ export class Generation {
     readonly spare: Segment[] = [],
   ) {}
 
+  get heldBytes(): number {
+    const { segments, slots, spare } = this;
+    // Only the first few segments are small.
+    let bytes = slots.byteLength + (spare.length + Math.max(0, segments.length - 6)) * SEGMENT_MAX_BYTES;
+    for (const segment of segments.slice(0, 6)) bytes += segment.bytes.length;
+    return bytes;
+  }
+
   /** The slot of a key, or -1. */
   find(hash: number, database: number, source: Uint8Array, start: number, end: number): number {
     const { slots, mask } = this;

@@ -1,8 +1,7 @@
 // Loads the rows that evaluations did not find in memory.
 //
-// All rows that a turn missed are requested together at its end. Each job costs a thread's wake-up and an event, so the rows share
-// jobs. The disk still works on all of them at once, because the read that missed has asked it for the block
-// (native/src/instances/table-file-system.h).
+// Each job costs a thread's wake-up and an event, so the rows of several evaluations share one. A job leaves when it is full, or at
+// the end of the turn. The disk works on all its rows at once (native/src/reads/row-load.h).
 //
 // A write may overtake a load. Then the loaded value is stale and must not be cached. Example:
 // 1. GET k finds nothing in memory. Batches up to 7 are applied. The load begins.
@@ -20,8 +19,8 @@ import type { GroupSession } from "../session";
 
 /** The number of loader threads. */
 const PARALLEL_JOBS = 32;
-/** The most rows that share a job. */
-const MAX_SHARED = 8;
+/** A job is full with this many rows. */
+const MAX_SHARED = 16;
 
 /** The parts of the evaluator that loading needs. */
 export interface LoadScope {
@@ -33,81 +32,79 @@ export interface LoadScope {
   readonly leadershipTerm: number;
 }
 
-/** The rows that the evaluations of a turn have missed. */
-interface Missed {
-  /** The last applied batch and the term at the first of these evaluations. They decide whether the rows may be cached. */
+/** The rows of one job. */
+interface Job {
+  /** The last applied batch and the term at the first evaluation that missed them. They decide whether the rows may be cached. */
   readonly begun: number;
   readonly term: number;
-  /** For each key, a call for each evaluation that waits for it. */
-  readonly arrived: Map<ByteString, (() => void)[]>;
+  readonly keys: ByteString[];
+  readonly arrived: (() => void)[];
+  /** Each row was looked for in the page cache, so the disk is working on it. */
+  areOnDisk: boolean;
 }
 
 export class Loads {
-  private missed: Missed | undefined;
+  private open: Job | undefined;
 
   constructor(private readonly scope: LoadScope) {}
 
   /** Starts the reads that the last evaluation of `session` missed. Calls `arrived` when all of them have finished. */
   load(session: GroupSession, arrived: () => void): void {
-    const { group, storage, scheduler, overlay, leadershipTerm: term } = this.scope;
-    const scans = session.missingScans.splice(0);
-    const keys = new Set(session.missing.splice(0));
-    let waiting = scans.length + keys.size;
+    const { group, storage } = this.scope;
+    const missing = session.missing.splice(0);
+    const parts = missing.length === 1 ? [missing] : jobsOf([...new Set(missing)], MAX_SHARED);
+    let waiting = session.missingScans.length + parts.length;
     assert(waiting > 0, "a command was not ready and nothing was missing");
     const oneArrived = (): void => {
       if (--waiting === 0) arrived();
     };
-    for (const request of scans) storage.loadScan(group, request, oneArrived);
-    if (keys.size === 0) return;
-    if (this.missed === undefined) {
-      this.missed = { begun: overlay.appliedSequence, term, arrived: new Map() };
-      scheduler.atTurnEnd("evaluate", () => this.turnEnded());
-    }
-    const calls = this.missed.arrived;
-    for (const key of keys) {
-      const others = calls.get(key);
-      if (others === undefined) calls.set(key, [oneArrived]);
-      else others.push(oneArrived);
-    }
+    for (const request of session.missingScans.splice(0)) storage.loadScan(group, request, oneArrived);
+    for (const keys of parts) this.add(keys, !session.defersHeaders, oneArrived);
   }
 
-  private turnEnded(): void {
-    const missed = this.missed!;
-    this.missed = undefined;
-    const keys = [...missed.arrived.keys()];
+  private add(keys: readonly ByteString[], areOnDisk: boolean, arrived: () => void): void {
+    const { overlay, scheduler, leadershipTerm: term } = this.scope;
+    const isNew = this.open === undefined;
+    const job = (this.open ??= { begun: overlay.appliedSequence, term, keys: [], arrived: [], areOnDisk });
+    job.areOnDisk &&= areOnDisk;
+    job.keys.push(...keys);
+    job.arrived.push(arrived);
+    if (job.keys.length >= MAX_SHARED && this.scope.available) this.submit(job);
+    else if (isNew) scheduler.atTurnEnd("evaluate", () => this.submit(job));
+  }
+
+  private submit(job: Job): void {
+    if (job !== this.open) return;
+    this.open = undefined;
+    const { group, storage, available } = this.scope;
     // The storage may be closed. The commands run again and are told that this node does not lead.
-    if (!this.scope.available) return tellArrived(missed, keys);
-    for (const job of jobsOf(keys, MAX_SHARED)) this.read(missed, job);
+    if (!available) return tellArrived(job);
+    const loaded = (values: readonly (ByteString | null)[]): void => {
+      this.keepAll(job, values);
+      tellArrived(job);
+    };
+    storage.loadMany(group, job.keys, loaded, undefined, job.areOnDisk);
   }
 
-  private read(missed: Missed, keys: readonly ByteString[]): void {
-    const { group, storage, overlay } = this.scope;
-    storage.loadMany(group, keys, (values) => {
-      // First index all sealed batches: only then are `knows` and `forgottenSequence` up to date. A row that a newer
-      // batch may have changed is not cached.
-      overlay.indexAll();
-      const { scope } = this;
-      if (
-        scope.available &&
-        scope.leadershipTerm === missed.term &&
-        overlay.cache.forgottenSequence <= missed.begun
-      ) {
-        keys.forEach((key, i) => {
-          if (!overlay.knows(key)) keep(overlay, key, values[i]!);
-        });
-      }
-      tellArrived(missed, keys);
+  private keepAll({ begun, term, keys }: Job, values: readonly (ByteString | null)[]): void {
+    const { overlay, available, leadershipTerm } = this.scope;
+    // First index all sealed batches: only then are `knows` and `forgottenSequence` up to date. A row that a newer
+    // batch may have changed is not cached.
+    overlay.indexAll();
+    if (!available || leadershipTerm !== term || overlay.cache.forgottenSequence > begun) return;
+    keys.forEach((key, i) => {
+      if (!overlay.knows(key)) keep(overlay, key, values[i]!);
     });
   }
 }
 
-function tellArrived({ arrived }: Missed, keys: readonly ByteString[]): void {
-  for (const key of keys) for (const call of arrived.get(key)!) call();
+function tellArrived({ arrived }: Job): void {
+  for (const call of arrived) call();
 }
 
 function keep(overlay: Overlay, key: ByteString, value: ByteString | null): void {
   if (key.charCodeAt(0) !== Space.header) overlay.cache.elements.keep(key, value);
-  else if (value !== null) overlay.cache.headers.loaded(databaseOfKey(key), userKeyOfHeader(key), value);
+  else overlay.cache.headers.loaded(databaseOfKey(key), userKeyOfHeader(key), value);
 }
 
 /** Divides keys among jobs for the storage threads. By default, as many threads as possible take part. */

@@ -91,6 +91,10 @@ export abstract class RecordTable {
     return this.young.rows + this.old.rows;
   }
 
+  get heldBytes(): number {
+    return this.young.heldBytes + this.old.heldBytes + this.recent.heldBytes;
+  }
+
   /** Whether there is no old generation. */
   get isYoung(): boolean {
     return this.old.rows === 0;

@@ -15,6 +15,7 @@
 import type { AgingRows } from "../node-memory";
 import { ElementTable } from "./element-table";
 import { HeaderTable } from "./header-table";
+import { Misses } from "./misses";
 import type { RowBudget } from "./record-table";
 import { WholeCollections } from "./whole-collections";
 
@@ -38,6 +39,7 @@ export class RowCache implements AgingRows {
   allowedBytes = Number.POSITIVE_INFINITY;
   isDue = false;
   readonly statistics = { hitsTotal: 0, missesTotal: 0, rotationsTotal: 0 };
+  readonly misses = new Misses(this.statistics);
 
   /** `allowanceUsed` is called when the rows need more than `allowedBytes`. */
   constructor(private readonly allowanceUsed: () => void) {}
@@ -45,6 +47,11 @@ export class RowCache implements AgingRows {
   /** Bytes of the young generation, about half of the total. */
   get bytes(): number {
     return this.budget.youngBytes;
+  }
+
+  /** All memory of both generations, including what waits to be used again. */
+  get heldBytes(): number {
+    return this.headers.heldBytes + this.elements.heldBytes;
   }
 
   get rows(): number {

@@ -6,7 +6,7 @@ import { ioThreadsOf } from "../../config/index";
 import { MAX_CORES, nodeOfCore } from "../../base/index";
 import { addressOf } from "../../cluster/index";
 import type { ServerConfig } from "../../config/index";
-import { defaultMemory } from "../memory-budget";
+import { defaultMemory } from "../memory/memory-budget";
 import type { StartedCore } from "./calls";
 
 export const LOOPBACK = "127.0.0.1";

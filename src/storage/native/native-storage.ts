@@ -37,7 +37,6 @@ import {
   unpackValues,
 } from "./native-packing";
 import { NativeSnapshots } from "./native-snapshots";
-import type { AddLoad } from "./native-snapshots";
 import { MAX_ROW_KEY_BYTES, checkRange, checkRowKey } from "../row-limits";
 import { EXPIRY_KINDS } from "../tallies";
 import type { ExpiringPage, ExpiringRequest, RowCount, Tally } from "../tallies";
@@ -103,7 +102,7 @@ export class NativeStorage implements Storage {
   private readonly copies: NativeCheckpoints;
   private phase: Phase = "open";
   private listener: StorageListener | undefined;
-  private readonly loads = new BusyMap<number, (packed: Buffer) => void>();
+  private readonly loads = new BusyMap<number, { unpack: (packed: Buffer) => void; copies: boolean }>();
   private lastLoad = 0;
   private closing: Promise<void> | undefined;
   private onClosed: () => void = () => undefined;
@@ -184,8 +183,8 @@ export class NativeStorage implements Storage {
     this.usable.reclaimSpace();
   }
 
-  reclaimDeletions(): void {
-    this.usable.reclaimDeletions();
+  reclaimDeletions(roomBytes = 0): void {
+    this.usable.reclaimDeletions(roomBytes);
   }
 
   get(group: number, key: ByteString, tier: ReadTier): ByteString | null | NotInMemory {
@@ -226,14 +225,23 @@ export class NativeStorage implements Storage {
     keys: readonly ByteString[],
     done: (values: (ByteString | null)[]) => void,
     snapshot?: Snapshot,
+    areOnDisk = false,
   ): void {
-    const load = this.addLoad((packed) => done(unpackValues(packed)));
+    const load = this.addLoad((packed) => done(unpackValues(packed)), true);
     keys.forEach(checkRowKey);
-    if (load !== undefined) this.engine.loadMany(load, group, packKeys(keys), keys.length, snapshot?.id ?? 0);
+    if (load !== undefined)
+      this.engine.loadMany(
+        load,
+        group,
+        packKeys(keys),
+        keys.length,
+        snapshot?.id ?? 0,
+        tierOf(areOnDisk ? "anywhere" : "memory"),
+      );
   }
 
   loadScan(group: number, request: ScanRequest, done: (page: ScanPage) => void): void {
-    const load = this.addLoad((packed) => done(unpackPage(packed)));
+    const load = this.addLoad((packed) => done(unpackPage(packed)), true);
     if (load !== undefined) this.engine.loadScan(load, ...this.scanArguments(group, request));
   }
 
@@ -311,6 +319,10 @@ export class NativeStorage implements Storage {
   releaseMemory(done: () => void): void {
     const load = this.addLoad(() => done());
     if (load !== undefined) this.engine.releaseMemory(load);
+  }
+
+  limitCache(bytes: number): number {
+    return this.phase === "open" ? this.engine.limitCache(bytes) : 0;
   }
 
   memory(): StorageMemory {
@@ -404,10 +416,11 @@ export class NativeStorage implements Storage {
     return [group, lower.length, upper.length, maxRows, maxBytes, flags, valuePrefixBytes, snapshot?.id ?? 0];
   }
 
-  private readonly addLoad: AddLoad = (unpack) => {
+  /** `copies`: `unpack` is done with the bytes before it calls anything else, so they need no buffer of their own. */
+  private readonly addLoad = (unpack: (packed: Buffer) => void, copies = false): number | undefined => {
     if (this.phase === "failed") return undefined;
     this.checkUsable();
-    this.loads.set(++this.lastLoad, unpack);
+    this.loads.set(++this.lastLoad, { unpack, copies });
     return this.lastLoad;
   };
 
@@ -464,9 +477,9 @@ export class NativeStorage implements Storage {
   }
 
   private finishLoad(load: number): void {
-    const packed = this.engine.takeLoad(load);
-    const unpack = this.loads.get(load);
+    const waiting = this.loads.get(load);
+    const packed = this.engine.takeLoad(load, waiting?.copies ?? true);
     this.loads.delete(load);
-    unpack?.(packed);
+    waiting?.unpack(typeof packed === "number" ? this.result.subarray(0, packed) : packed);
   }
 }

@@ -10,7 +10,7 @@ import type { FullNode } from "../../../src/protocols/index";
 import { OutputBlockPool } from "../../../src/resp/output-blocks";
 import { ApiPorts } from "../../../src/server/api-ports/api-ports";
 import { EventLoopScheduler, SystemClock } from "../../../src/server/event-loop";
-import { memoryShares } from "../../../src/server/memory-budget";
+import { memoryShares } from "../../../src/server/memory/memory-budget";
 import type { NodeRouter } from "../../../src/server/router/node-router";
 import { openNativeStorage } from "../../../src/storage/native/native-storage";
 import { serverConfigWith } from "../../support/server-config";

@@ -24,6 +24,7 @@ class Group implements InFlightGroup {
 }
 
 class Rows implements AgingRows {
+  readonly heldBytes = 0;
   bytes = 0;
   oldBytes = 0;
   allowedBytes = 0;
@@ -99,7 +100,7 @@ describe("writes in flight", () => {
     one.propose(499);
     memory.awaitRelief(one);
     one.apply(998);
-    memory.leave(one, { bytes: 0, allowedBytes: 0, isDue: false, age: () => undefined });
+    memory.leave(one, { bytes: 0, allowedBytes: 0, heldBytes: 0, isDue: false, age: () => undefined });
     expect(memory.isCongested(other)).toBe(false);
   });
 });

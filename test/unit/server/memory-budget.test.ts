@@ -1,5 +1,5 @@
 // Tests how the memory budget is divided between caches and write buffers.
-import { defaultMemory, memoryShares } from "../../../src/server/memory-budget";
+import { defaultMemory, memoryShares } from "../../../src/server/memory/memory-budget";
 
 const MIB = 2 ** 20;
 const NONE = {

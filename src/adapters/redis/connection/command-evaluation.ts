@@ -28,6 +28,9 @@ import { missKeysAhead } from "./keys-ahead";
 import { readLong, readOverGroups, writeLong } from "./long-forms";
 import { PreparedWrite, earlierPreparation } from "./prepared-writes";
 
+/** About three commands. For fewer, a job costs the JavaScript thread more than the reads. */
+const DEFERRED_PIPELINE_BYTES = 80;
+
 /** The execution of the connection's commands. */
 interface EvaluatingExecution extends CommandEndings {
   readonly forwarding: CommandForwarding;
@@ -46,6 +49,8 @@ export class CommandEvaluation {
   private draws: SeededRandom | undefined;
   /** This node's replica lacked the keys of a stale read, so the command's next try goes to the leader. */
   private hasMissedKeys = false;
+  /** The commands whose rows were loaded ahead. If these rows are gone again, the commands read them themselves. */
+  private loadedAhead = 0;
 
   constructor(
     private readonly connection: ExecutingClient,
@@ -96,7 +101,9 @@ export class CommandEvaluation {
     for (;;) {
       if (!committed && evaluator.busy) return this.evaluateWhenIdle(command, attempt, evaluator);
       if (this.execution.order.mayOvertake(evaluator) && !this.keepsOrder(command, evaluator)) return;
-      const outcome = this.runOnce(definition, evaluator, committed, attempt, sites);
+      const defers =
+        evaluator.overlay.cache.misses.areFrequent && attempt === 0 && this.mayDefer(command, evaluator);
+      const outcome = this.runOnce(definition, evaluator, committed, attempt, sites, defers);
       if (outcome === undefined) break;
       reply.rollback(mark);
       const session = evaluator.activeSession;
@@ -127,6 +134,14 @@ export class CommandEvaluation {
     this.execution.finished(command, evaluator.finish());
   }
 
+  /** Whether other threads should read the command's keys, and those of the commands behind it (keys-ahead.ts). */
+  private mayDefer(command: Command, evaluator: Evaluator): boolean {
+    const { parser, spansGroups } = this.connection;
+    if (this.loadedAhead-- > 0 || spansGroups || this.execution.isSpanning) return false;
+    if (!command.readsKeys || !(command.isShort || command.isRead)) return false;
+    return parser.pendingBytes >= DEFERRED_PIPELINE_BYTES || evaluator.overlay.cache.misses.expectsDisk();
+  }
+
   /** Returns false if the command waits until the connection's earlier commands are committed. */
   private keepsOrder(command: Command, evaluator: Evaluator): boolean {
     const { clusterMode, ordersPipelines } = this.connection.server.settings;
@@ -147,7 +162,7 @@ export class CommandEvaluation {
     assert(definition.kind === "evaluated", "only an evaluated command is evaluated");
     this.forgetDraws();
     if (earlierPreparation(this.connection, command, evaluator) !== undefined) return false;
-    const outcome = this.runOnce(definition, evaluator, committed, 0, sites);
+    const outcome = this.runOnce(definition, evaluator, committed, 0, sites, false);
     if (outcome === undefined && !this.connection.reachesFar) return true;
     this.connection.reachesFar = false;
     evaluator.abandon();
@@ -161,6 +176,7 @@ export class CommandEvaluation {
     committed: boolean,
     attempt: number,
     sites: readonly Site[] | undefined,
+    defersHeaders: boolean,
   ): void | NotReady | TooLong {
     const { connection } = this;
     const { statistics } = connection.server;
@@ -172,6 +188,7 @@ export class CommandEvaluation {
         this.momentIsRead,
         holdingOf(connection, definition, sites !== undefined),
       );
+    if (defersHeaders) evaluator.session.defersHeaders = true;
     this.momentIsRead = true;
     const hasAllGroups = sites === undefined || connection.include(sites);
     const outcome = hasAllGroups ? this.runInTurn(definition, attempt, sites !== undefined) : tooLong;
@@ -239,7 +256,7 @@ export class CommandEvaluation {
 
   private evaluateLoaded(command: Command, attempt: number, evaluator: Evaluator): void {
     const name = evaluator.activeSession.awaitedLock === undefined ? "read from disk" : "wait for lock";
-    missKeysAhead(this.connection);
+    this.loadedAhead = missKeysAhead(this.connection);
     this.execution.suspend(
       (resume) => evaluator.loadThen(waiting(this.connection.trace?.span, name, resume)),
       () => this.evaluateAgain(command, attempt, evaluator),

@@ -1,5 +1,6 @@
 // The sections of INFO that describe the present state: Server, Clients, Memory, Persistence, CPU, Storage.
 import * as os from "node:os";
+import { residentMemory } from "../../../../observability/index";
 import * as path from "node:path";
 import { shownClients } from "../../cluster/cores";
 import { groupFigures } from "../../accounting/group-figures";
@@ -102,6 +103,7 @@ export function memoryLines(server: ServerServices): Lines {
     `used_memory_hot_rows:${memory.hotRowsBytes}`,
     `used_memory_in_flight:${memory.inFlightBytes}`,
     `used_memory_key_usage:${server.database.dataLimit.usageBytes}`,
+    ...residentLines(server, memory),
     ...both("total_system_memory", total),
     ...scriptLines(server, memory),
     ...both("used_data", server.database.dataLimit.usedBytes),
@@ -119,6 +121,19 @@ export function memoryLines(server: ServerServices): Lines {
     `mem_allocator:${server.program.allocator?.name ?? "libc"}`,
     "active_defrag_running:0",
     "lazyfree_pending_objects:0",
+  ];
+}
+
+/** With `used_memory`, these add up to the resident memory. */
+function residentLines({ program }: ServerServices, memory: MemoryFigures): Lines {
+  const { mappedBytes } = residentMemory();
+  const freeBytes =
+    (program.allocator?.usage()?.freeBytes ?? 0) + memory.heapCommittedBytes - memory.heapBytes;
+  const restBytes = Math.max(0, memory.residentBytes - memory.usedBytes - mappedBytes);
+  return [
+    `resident_mapped_files:${mappedBytes}`,
+    `resident_free:${Math.min(freeBytes, restBytes)}`,
+    `resident_other:${Math.max(0, restBytes - freeBytes)}`,
   ];
 }
 

@@ -6,10 +6,9 @@
 //   hot rows        464 MiB      single rows that are used often; the fastest to read
 //   block cache     464 MiB      blocks of 4 KiB from RocksDB's tables, their indexes and filters
 //
-// Nothing is allocated before it is used. The process needs more than this budget: about 150 MiB for Node.js, up to
-// 450 MiB under the heaviest writing, and what clients have in flight.
+// Nothing is allocated before it is used. The caches get less when the rest of the process needs it (memory-governor.ts).
 import { totalmem } from "node:os";
-import type { ServerConfig } from "../config/index";
+import type { ServerConfig } from "../../config/index";
 
 const MIB = 2 ** 20;
 /** Up to this many write buffers exist at a time. */

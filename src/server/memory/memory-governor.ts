@@ -1,0 +1,111 @@
+// Keeps the process within `--memory`. Heaps, buffers and compactions grow and shrink with the load, and cannot be given fixed parts.
+// So the governor reads what is resident, and leaves the two caches what remains.
+//
+// Example, with 256 MiB: the process may have 320 MiB of its own, and aims at 296. If everything else takes 140 MiB, the caches get
+// 156. The hot rows hold only 40, so the block cache may grow to 116.
+//
+// Freed memory often stays resident: the allocator keeps it for later, and dead buffers wait for a collection. Near the limit, the
+// governor therefore gives the first back, and starts the second.
+import { Periodic } from "../../base/index";
+import type { Clock, Scheduler } from "../../base/index";
+
+const MIB = 2 ** 20;
+/** Node.js needs this much without any data, besides the pages of its code. */
+const RUNTIME_BYTES = 64 * MIB;
+/** Left for what the process allocates between two readings. */
+const HEADROOM_BYTES = 24 * MIB;
+const [NEAR_INTERVAL_MS, FAR_INTERVAL_MS] = [50, 1000];
+/** More than a busy node allocates within the longer interval. */
+const FAR_BYTES = 512 * MIB;
+/** Each cache keeps this part of its share. Without it, every read would also load an index. */
+const LEAST_SHARE = 1 / 4;
+/** The caches change in steps of this part of the budget, so that small swings evict nothing. */
+const STEP_SHARE = 1 / 64;
+/** Collections that the governor starts take at most this part of the time. */
+const COLLECTING_SHARE = 1 / 50;
+
+export interface GovernedProcess {
+  /** Resident, without the pages of mapped files. */
+  ownBytes(): number;
+  /** The part of that which the allocator could give back. */
+  freeBytes(): number;
+  releaseFree(done: () => void): void;
+  collectGarbage(): void;
+  hotRowsBytes(): number;
+  limitHotRows(bytes: number): void;
+  /** Returns the bytes that the block cache then holds. */
+  limitBlockCache(bytes: number): number;
+}
+
+export interface GovernedCache {
+  readonly bytes: number;
+  /** An option has set the size. */
+  readonly isFixed: boolean;
+}
+
+export interface GovernorOptions {
+  readonly memoryBytes: number;
+  readonly hotRows: GovernedCache;
+  readonly blockCache: GovernedCache;
+  readonly process: GovernedProcess;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+}
+
+export class MemoryGovernor extends Periodic {
+  private blockCacheBytes: number;
+  private isReleasing = false;
+  private nextCollectionMs = 0;
+
+  constructor(private readonly options: GovernorOptions) {
+    super(options.scheduler, NEAR_INTERVAL_MS);
+    this.blockCacheBytes = options.blockCache.bytes;
+  }
+
+  protected poll(): void {
+    const { memoryBytes, process } = this.options;
+    const aimBytes = memoryBytes + RUNTIME_BYTES - HEADROOM_BYTES;
+    const ownBytes = process.ownBytes();
+    this.intervalMs = aimBytes - ownBytes > FAR_BYTES ? FAR_INTERVAL_MS : NEAR_INTERVAL_MS;
+    // The allocator's figures are not free, and matter only near the limit.
+    const freeBytes = ownBytes > aimBytes - HEADROOM_BYTES ? process.freeBytes() : 0;
+    this.divide(aimBytes - (ownBytes - freeBytes));
+    if (ownBytes <= aimBytes) return;
+    if (freeBytes > HEADROOM_BYTES / 4) this.release();
+    if (ownBytes - freeBytes > aimBytes + HEADROOM_BYTES / 2) this.collect();
+  }
+
+  /** `spareBytes` is negative if the caches must shrink. */
+  private divide(spareBytes: number): void {
+    const { blockCache, hotRows, memoryBytes, process } = this.options;
+    const stepBytes = memoryBytes * STEP_SHARE;
+    const within = (cache: GovernedCache, bytes: number, mostBytes: number): number =>
+      cache.isFixed
+        ? cache.bytes
+        : Math.floor(Math.max(cache.bytes * LEAST_SHARE, Math.min(mostBytes, bytes - (bytes % stepBytes))));
+    const blocksBytes = process.limitBlockCache(this.blockCacheBytes);
+    const rowsBytes = process.hotRowsBytes();
+    const bothBytes = spareBytes + blocksBytes + rowsBytes;
+    // Each cache may take what the other does not use. The block cache follows at once, the hot rows only as they age.
+    const rowsLimit = within(hotRows, bothBytes - Math.min(blocksBytes, bothBytes / 2), hotRows.bytes);
+    process.limitHotRows(rowsLimit);
+    this.blockCacheBytes = within(blockCache, bothBytes - rowsBytes, blockCache.bytes + hotRows.bytes);
+    process.limitBlockCache(this.blockCacheBytes);
+  }
+
+  private release(): void {
+    if (this.isReleasing) return;
+    this.isReleasing = true;
+    this.options.process.releaseFree(() => {
+      this.isReleasing = false;
+    });
+  }
+
+  private collect(): void {
+    const { clock, process } = this.options;
+    const startedMs = clock.monotonicMs();
+    if (startedMs < this.nextCollectionMs) return;
+    process.collectGarbage();
+    this.nextCollectionMs = startedMs + (clock.monotonicMs() - startedMs) / COLLECTING_SHARE;
+  }
+}
