@@ -12,6 +12,7 @@ export {
   machineCpuUs,
   processUsage,
   mappedFileBytes,
+  peakResidentBytes,
   residentBytes,
   totalUs,
 } from "./process-usage";

@@ -1,5 +1,5 @@
-// Prevents the page cache from answering a server's reads of its tables. Every 250 ms it drops the cached pages of all
-// table files that the server has open. It uses `dd` of coreutils, because Node has no `posix_fadvise`.
+// Prevents the page cache from answering a server's reads of its tables. By default every 250 ms, it drops the cached pages of all
+// table files that the server has open. It uses Python, which the build needs anyway, because Node has no `posix_fadvise`.
 //
 // A page can still be read twice between two sweeps, so some reads are answered from memory. The bytes that the server
 // read from the disk (/proc/PID/io) show how many were not.
@@ -11,20 +11,32 @@ import { setTimeout as sleep } from "node:timers/promises";
 const SWEEP_EVERY_MS = 250;
 const TABLE_FILE = /\.(sst|wal|values)$/;
 /** Drops the cached pages of each file. Skips files that were deleted in the meantime. */
-const DROP = 'for file; do dd if="$file" iflag=nocache count=0 status=none 2>/dev/null; done; true';
+const DROP = `
+import os, sys
+for path in sys.argv[1:]:
+    try:
+        file = os.open(path, os.O_RDONLY)
+    except FileNotFoundError:
+        continue
+    os.posix_fadvise(file, 0, 0, os.POSIX_FADV_DONTNEED)
+    os.close(file)
+`;
 
 export class PageCacheDropper {
   private stopped = false;
   private readonly sweeping: Promise<void>;
 
-  private constructor(private readonly pid: number) {
+  private constructor(
+    private readonly pid: number,
+    private readonly everyMs: number,
+  ) {
     this.sweeping = this.sweep();
   }
 
   /** Drops the pages once, then repeatedly until `stop`. */
-  static async start(pid: number): Promise<PageCacheDropper> {
+  static async start(pid: number, everyMs = SWEEP_EVERY_MS): Promise<PageCacheDropper> {
     await dropPages(tableFiles(pid));
-    return new PageCacheDropper(pid);
+    return new PageCacheDropper(pid, everyMs);
   }
 
   async stop(): Promise<void> {
@@ -34,7 +46,7 @@ export class PageCacheDropper {
 
   private async sweep(): Promise<void> {
     while (!this.stopped) {
-      await sleep(SWEEP_EVERY_MS);
+      await sleep(this.everyMs);
       await dropPages(tableFiles(this.pid));
     }
   }
@@ -43,7 +55,7 @@ export class PageCacheDropper {
 /** Drops the cached pages of the files, except for pages that are not yet written to the disk. */
 export async function dropPages(files: readonly string[]): Promise<void> {
   if (files.length === 0) return;
-  const child = spawn("sh", ["-c", DROP, "sh", ...files], { stdio: "ignore" });
+  const child = spawn("python3", ["-IS", "-c", DROP, ...files], { stdio: "ignore" });
   await once(child, "exit");
 }
 

@@ -40,6 +40,11 @@ export function residentBytes(pid: number): number {
   return numberAfter("VmRSS:", readIfAllowed(`/proc/${pid}/status`)) * 1024;
 }
 
+/** The highest resident memory since the start. */
+export function peakResidentBytes(pid: number): number {
+  return numberAfter("VmHWM:", readIfAllowed(`/proc/${pid}/status`)) * 1024;
+}
+
 /** The part of the resident memory that maps files, mostly code. */
 export function mappedFileBytes(pid: number): number {
   return numberAfter("RssFile:", readIfAllowed(`/proc/${pid}/status`)) * 1024;

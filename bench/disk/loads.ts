@@ -1,0 +1,28 @@
+// The loads on data that is larger than memory, with the floors of their ratios. Loads that write come last, because they change
+// where the values lie.
+import type { Distribution, WorkloadName } from "../load/index";
+
+export interface DiskLoad {
+  readonly title: string;
+  readonly workload: WorkloadName;
+  readonly pipeline?: number;
+  readonly distribution?: Distribution;
+  /** The servers' files are thrown out of the page cache all the time. */
+  readonly isCold?: boolean;
+  readonly floor?: number;
+}
+
+export const READS: readonly DiskLoad[] = [
+  { title: "GET", workload: "get", floor: 1 },
+  { title: "GET, pipeline 16", workload: "get", pipeline: 16, floor: 0.9 },
+  { title: "YCSB C: skewed GET", workload: "get", distribution: "zipfian" },
+  { title: "cold GET", workload: "get", isCold: true, floor: 1.1 },
+  { title: "cold GET, pipeline 16", workload: "get", pipeline: 16, isCold: true, floor: 1.1 },
+];
+
+export const WRITES: readonly DiskLoad[] = [
+  { title: "cold, 90 % reads", workload: "mostly-get", isCold: true, floor: 1.1 },
+  { title: "YCSB B: skewed, 95 % reads", workload: "nearly-all-get", distribution: "zipfian" },
+  { title: "YCSB A: skewed, 50 % reads", workload: "mixed", distribution: "zipfian" },
+  { title: "cold SET", workload: "set", isCold: true },
+];
