@@ -1,5 +1,5 @@
 // Asks a server one thing at a time, for example INFO. Not meant for a load that saturates it.
-import { once } from "node:events";
+import { on, once } from "node:events";
 import { request as httpRequest } from "node:http";
 import type { IncomingMessage, RequestOptions } from "node:http";
 import { connect } from "node:net";
@@ -33,18 +33,28 @@ export class Questions {
 
   /** Returns the reply to a command. Throws if it is an error reply. */
   async ask(...words: readonly string[]): Promise<Reply> {
-    this.socket.write(encodeCommand(words));
-    for (;;) {
-      const [chunk] = (await once(this.socket, "data", {
-        signal: AbortSignal.timeout(ANSWER_LIMIT_MS),
-      })) as [Buffer];
-      this.parser.push(chunk);
-      const reply = this.parser.next();
-      if (reply instanceof ReplyError) {
-        throw new BasaltError("ERROR_REPLY", `${words[0]} was answered with ${reply.message}.`);
+    const [reply] = await this.askAll([words]);
+    return reply as Reply;
+  }
+
+  /** The same for a pipeline, which leaves in one write. */
+  async askAll(commands: readonly (readonly string[])[]): Promise<Reply[]> {
+    this.socket.write(Buffer.concat(commands.map((words) => encodeCommand(words))));
+    const replies: Reply[] = [];
+    // Unlike `once`, this misses no chunk that follows another one in the same turn.
+    for await (const [chunk] of on(this.socket, "data", { signal: AbortSignal.timeout(ANSWER_LIMIT_MS) })) {
+      this.parser.push(chunk as Buffer);
+      for (let reply = this.parser.next(); reply !== undefined; reply = this.parser.next()) {
+        if (reply instanceof ReplyError)
+          throw new BasaltError(
+            "ERROR_REPLY",
+            `${commands[replies.length]![0]} was answered with ${reply.message}.`,
+          );
+        replies.push(reply);
       }
-      if (reply !== undefined) return reply;
+      if (replies.length === commands.length) break;
     }
+    return replies;
   }
 
   /** The fields of an INFO section by name. */

@@ -144,6 +144,16 @@ export function withSmallCaches(kind: ServerKind, bytes: number): ServerKind | u
   return { ...kind, args: (port, dataDir) => [...args(port, dataDir), ...cacheArgs(bytes)] };
 }
 
+/** The same node of Basalt with its metrics on a port. */
+export function withMetrics(node: ServerProgram, metricsPort: number): ServerProgram {
+  const args = (port: number, dataDir: string): string[] => {
+    const words = node.args(port, dataDir);
+    words[words.indexOf("--router-metrics-port") + 1] = String(metricsPort);
+    return words;
+  };
+  return { ...node, args };
+}
+
 /** In a long run, Redis has to rewrite its log, as the others have to compact. This is its default. */
 export function withLogRewrites(kind: ServerKind): ServerKind {
   if (kind.name !== "redis") return kind;

@@ -9,7 +9,7 @@ const JOB_BYTES = 200;
 const CONCURRENCY = 50;
 const SCRIPT_CLIENTS = 5;
 /** Adds a task and takes one. As in real queues, the script builds the names of its keys. */
-const SCRIPT = `
+export const QUEUE_SCRIPT = `
 local prefix, worker, added = KEYS[1], ARGV[1], ARGV[2]
 redis.call("ZADD", prefix .. ":alive", added, worker)
 redis.call("HSET", prefix .. ":bodies", added, "work")
@@ -24,7 +24,11 @@ export interface Completed {
 }
 
 /** Adds the jobs without a worker, and then processes them. `beforeCleanUp` runs before the queue is deleted. */
-export async function runBullMq(port: number, operations: number, beforeCleanUp?: () => Promise<void>): Promise<Completed> {
+export async function runBullMq(
+  port: number,
+  operations: number,
+  beforeCleanUp?: () => Promise<void>,
+): Promise<Completed> {
   const connection = { host: "127.0.0.1", port, maxRetriesPerRequest: null };
   const name = `bench-${Date.now()}`;
   const queue = new Queue(name, { connection });
@@ -62,7 +66,7 @@ export async function runScript(ports: readonly number[], seconds: number): Prom
   let operations = 0;
   const work = async (client: Questions, worker: number): Promise<void> => {
     for (; performance.now() < startedMs + seconds * 1000; operations++) {
-      const body = await client.ask("EVAL", SCRIPT, "1", "tasks", String(worker), String(task++));
+      const body = await client.ask("EVAL", QUEUE_SCRIPT, "1", "tasks", String(worker), String(task++));
       if (body !== "work") throw new BasaltError("WRONG_REPLY", "The script has not returned a task.");
     }
   };

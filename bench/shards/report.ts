@@ -41,6 +41,7 @@ const WORK_TITLES: Readonly<Record<keyof WorkCounts, string>> = {
   raftMessages: "Raft messages",
   forwardingMessages: "forwarding messages",
   entries: "log entries",
+  loggedBytes: "bytes logged",
 };
 const WORK_NAMES = Object.keys(WORK_TITLES) as readonly (keyof WorkCounts)[];
 

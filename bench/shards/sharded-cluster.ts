@@ -10,8 +10,8 @@ import { GeneratorProcess } from "../load/index";
 import type { LoadSpec, SlotRange } from "../load/index";
 import { processUsage, totalUs, untilQuiet } from "../measure/index";
 import { Questions } from "../questions";
-import { freePort } from "../servers/index";
-import type { ServerKind, ServerProgram } from "../servers/index";
+import { freePort, withMetrics } from "../servers/index";
+import type { ServerKind } from "../servers/index";
 import { CLIENTS, VALUE_BYTES, layouts } from "./comparisons";
 import type { CommandLoad, Entrance, Layout, LayoutName, Load } from "./comparisons";
 import { runBullMq, runScript } from "./queue-loads";
@@ -194,15 +194,6 @@ export function commandSpec(
   const data = { keys, valueBytes: VALUE_BYTES, distribution: "uniform", seed: 1 } as const;
   const servers = { port: port!, otherPorts, ...(knowsShards ? { slots } : {}) };
   return { ...servers, workload, clients, pipeline, ...data };
-}
-
-function withMetrics(member: ServerProgram, metricsPort: number): ServerProgram {
-  const args = (port: number, dataDir: string): string[] => {
-    const words = member.args(port, dataDir);
-    words[words.indexOf("--router-metrics-port") + 1] = String(metricsPort);
-    return words;
-  };
-  return { ...member, args };
 }
 
 function leadersOf(slots: readonly SlotRange[]): number[] {

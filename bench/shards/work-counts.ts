@@ -7,20 +7,23 @@ const SERIES = {
   raftMessages: /^basalt_cluster_messages_sent_total\{lane="(urgent|bulk)"/,
   forwardingMessages: /^basalt_cluster_messages_sent_total\{lane="(?!urgent|bulk)/,
   entries: /^basalt_storage_log_entries_total /,
+  loggedBytes: /^basalt_storage_log_bytes_total /,
 } as const;
 
 export type WorkCounts = Readonly<Record<keyof typeof SERIES, number>>;
 
 /** Returns a function that tells the work since this call. */
 export async function countWork(metricsPorts: readonly number[]): Promise<() => Promise<WorkCounts>> {
+  const isAlone = metricsPorts.length === 1;
   const before = await scrape(metricsPorts);
   return async () => {
     const after = await scrape(metricsPorts);
     const growth = (series: RegExp): number => sumOf(series, after) - sumOf(series, before);
     return {
       syncs: growth(SERIES.syncs),
-      raftMessages: growth(SERIES.raftMessages),
-      forwardingMessages: growth(SERIES.forwardingMessages),
+      raftMessages: isAlone ? 0 : growth(SERIES.raftMessages),
+      forwardingMessages: isAlone ? 0 : growth(SERIES.forwardingMessages),
+      loggedBytes: growth(SERIES.loggedBytes),
       entries: growth(SERIES.entries),
     };
   };

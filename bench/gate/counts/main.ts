@@ -1,0 +1,77 @@
+// `npm run bench:counts`: counts the work for a request, and fails if it has grown. README.md in the folder above says why.
+import { readFileSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { Children } from "../../children";
+import { runProgram, say } from "../../command-line";
+import type { GivenOptions, ProgramHelp } from "../../command-line";
+import { serverKinds } from "../../servers/index";
+import { CountedNodes } from "./counted-nodes";
+import { FIGURES, exceeded, rounded } from "./limits";
+import type { Counts, Recorded } from "./limits";
+import { COUNTED_LOADS } from "./loads";
+
+/** This file is compiled to build/bench/gate/counts/main.js. */
+const ROOT = join(__dirname, "../../../..");
+const RECORDED = join(ROOT, "bench/counts.json");
+const NODE = Number.parseInt(process.versions.node, 10);
+const [FIRST_SLICES, THOROUGH_SLICES] = [2, 8];
+
+const help = {
+  command: "npm run bench:counts",
+  summary: "Counts the work for each request, and compares it with bench/counts.json.",
+  options: {
+    load: { placeholder: "L[,L…]", meaning: `only some of ${Object.keys(COUNTED_LOADS).join(", ")}` },
+    record: { meaning: "write the counts to bench/counts.json" },
+    require: { placeholder: "FILE", meaning: "a script that each node loads first, to test the gate" },
+  },
+} as const satisfies ProgramHelp<string>;
+
+async function gate(options: GivenOptions<keyof typeof help.options>, children: Children): Promise<number> {
+  const required = options.has("require") ? [resolve(options.text("require")!)] : [];
+  const setting = { root: ROOT, basalt: serverKinds(ROOT).basalt, required, dataDir: tmpdir(), children };
+  const recorded = JSON.parse(readFileSync(RECORDED, "utf8")) as Recorded;
+  const loads: Record<string, Counts> = { ...recorded.loads };
+  const failures: string[] = [];
+  let [one, three]: (CountedNodes | undefined)[] = [];
+  say(
+    `| for a request; against the record | ${FIGURES.join(" | ")} |\n|---|${"---:|".repeat(FIGURES.length)}`,
+  );
+  for (const name of options.list("load", Object.keys(COUNTED_LOADS)) ?? Object.keys(COUNTED_LOADS)) {
+    const load = COUNTED_LOADS[name]!;
+    if (load.on === "one node") one ??= await CountedNodes.one(setting);
+    else three ??= await CountedNodes.three(setting);
+    const nodes = (load.on === "one node" ? one : three)!;
+    const before = recorded.loads[name];
+    const missed = (counts: Counts): readonly string[] =>
+      before === undefined ? ["there is no record"] : exceeded(counts, before, recorded.node === NODE);
+    let counts = await nodes.count(load, FIRST_SLICES);
+    if (options.has("record") || missed(counts).length > 0) counts = await nodes.count(load, THOROUGH_SLICES);
+    const shown = rounded(counts);
+    const cells = FIGURES.map((figure) => {
+      const base = before?.[figure] ?? 0;
+      return base === 0 ? shown[figure] : `${shown[figure]}; ${(counts[figure] / base).toFixed(2)}`;
+    });
+    say(`| ${name} | ${cells.join(" | ")} |`);
+    failures.push(...missed(counts).map((figure) => `${name}: ${figure}`));
+    loads[name] = shown;
+  }
+  if (options.has("record")) {
+    writeFileSync(RECORDED, `${JSON.stringify({ node: NODE, loads }, undefined, 2)}\n`);
+    return 0;
+  }
+  if (recorded.node !== NODE)
+    say(`Allocations are not judged, because the record is of Node ${recorded.node}.`);
+  say(
+    failures.length === 0
+      ? "No request needs more work."
+      : `More work than recorded: ${failures.join("; ")}.`,
+  );
+  return failures.length === 0 ? 0 : 1;
+}
+
+runProgram(help, (options) => {
+  const children = new Children();
+  children.stopOnSignals();
+  return gate(options, children).finally(() => children.stop());
+});

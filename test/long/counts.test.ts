@@ -1,0 +1,22 @@
+// Tests the gate of counted work: it holds for this build, and every load fails it if the server wastes 30 % of its CPU time.
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
+import { COUNTED_LOADS } from "../../bench/gate/counts/loads";
+
+function gate(...words: string[]) {
+  const entry = join(__dirname, "../../bench/gate/counts/main.js");
+  return spawnSync(process.execPath, [entry, ...words], { encoding: "utf8", timeout: 280_000 });
+}
+
+test("the recorded counts hold", () => {
+  const { status, stdout } = gate();
+  expect(stdout).toContain("No request needs more work.");
+  expect(status).toBe(0);
+}, 300_000);
+
+test("a slow-down of 30 % is found in every load", () => {
+  const { status, stdout } = gate("--require", join(__dirname, "slow-down.js"));
+  process.stdout.write(stdout);
+  for (const name of Object.keys(COUNTED_LOADS)) expect(stdout).toContain(` ${name}: sourceCharacters`);
+  expect(status).toBe(1);
+}, 300_000);
