@@ -1,4 +1,5 @@
 // The loads of `npm run bench:apps`, their targets, and one measured run.
+import type { SeededRandom } from "../../src/base/index";
 import type { Children } from "../children";
 import { GeneratorProcess, workloads } from "../load/index";
 import type { WorkloadName } from "../load/index";
@@ -21,6 +22,7 @@ export interface Server {
 
 export interface Setting {
   readonly children: Children;
+  readonly random: SeededRandom;
   readonly seconds: number;
   readonly jobs: number;
 }
@@ -81,10 +83,11 @@ function pipelined(workload: WorkloadName, floor: number): Load {
   const { title, preload } = workloads[workload];
   const withGenerator = async <T>(
     { port }: Server,
-    { children }: Setting,
+    { children, random }: Setting,
     use: (generator: GeneratorProcess) => Promise<T>,
   ): Promise<T> => {
-    const spec = { port, workload, ...PIPELINE, distribution: "uniform", seed: 1 } as const;
+    // With the same seed, a run would give most members the scores that they have already.
+    const spec = { port, workload, ...PIPELINE, distribution: "uniform", seed: random.next32() } as const;
     const generator = await children.started(GeneratorProcess.start(spec, children.environment));
     try {
       return await use(generator);

@@ -1,7 +1,7 @@
 // `npm run bench:apps`: applications through their real libraries, on one node, on a cluster and on Redis. Writes a dated report.
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { BasaltError } from "../../src/base/index";
+import { BasaltError, SeededRandom } from "../../src/base/index";
 import { Children } from "../children";
 import { runProgram, say, usage } from "../command-line";
 import type { GivenOptions, ProgramHelp } from "../command-line";
@@ -47,7 +47,8 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
     load: loads[name]!,
     names: loads[name]!.servers.filter((server) => wanted.includes(server)),
   }));
-  if (plan.every(({ names }) => names.length === 0)) throw usage("None of these loads runs on these servers.");
+  if (plan.every(({ names }) => names.length === 0))
+    throw usage("None of these loads runs on these servers.");
   for (const kind of wanted.includes("redis") ? [kinds.basalt, kinds.redis] : [kinds.basalt]) {
     if (kind.version() === undefined)
       throw new BasaltError("NOT_INSTALLED", `${kind.title} is missing: ${kind.remedy}.`);
@@ -56,7 +57,7 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
   const data = diskDirectory(given === undefined ? [tmpdir(), join(ROOT, "data-bench")] : [given]);
   const environment = readEnvironment(ROOT, process.argv.slice(2), data.fileSystem, help.command);
   const children = new Children();
-  const setting = { children, seconds, jobs };
+  const setting = { children, random: new SeededRandom(1), seconds, jobs };
   const results = new Map<RowName, Run[]>();
   children.stopOnSignals();
   try {
