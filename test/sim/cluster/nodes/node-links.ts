@@ -215,7 +215,8 @@ export class NodeLinks implements Links {
       if (linksOf(other.nodeId) === other) admitted(other.nodeId);
       return true;
     }
-    refused(other.nodeId, this.nodeId, greeting);
+    // The greeting of a process that has ended may arrive after that of the next one. It is rightly refused.
+    if (!other.life.isDead) refused(other.nodeId, this.nodeId, greeting);
     return false;
   }
 
