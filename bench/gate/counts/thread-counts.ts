@@ -1,8 +1,6 @@
 // What the probe in a server reports, and how it is asked.
 import type { Profiler } from "node:inspector";
 import { connect } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { json } from "node:stream/consumers";
 
 export interface ThreadCounts {
@@ -13,8 +11,9 @@ export interface ThreadCounts {
   readonly addonCalls: number;
 }
 
+/** An abstract socket, which leaves no file behind. */
 export function probeAddress(pid: number): string {
-  return join(tmpdir(), `basalt-probe-${pid}`);
+  return `\0basalt-probe-${pid}`;
 }
 
 /** The counts of a process since the last call. */
