@@ -11,7 +11,6 @@ import { ServerProcess, freePort, withMetrics } from "../../servers/index";
 import type { ServerKind } from "../../servers/index";
 import { countWork } from "../../shards/work-counts";
 import type { Counts } from "./limits";
-import { FIGURES } from "./limits";
 import { ONE_NODE_FLAGS } from "./loads";
 import type { CountedLoad } from "./loads";
 import { takeCounts } from "./thread-counts";
@@ -66,8 +65,8 @@ export class CountedNodes {
     return new CountedNodes(cluster.members, metricsPorts);
   }
 
-  /** Timers and slow turns only add work. So each figure is the lowest of some slices. */
-  async count(load: CountedLoad, slices: number): Promise<Counts> {
+  /** Returns the counts of each slice. */
+  async count(load: CountedLoad, slices: number): Promise<Counts[]> {
     const client = await Questions.connect(this.nodes[load.on === "leader" ? 1 : 0]!.port);
     try {
       const data = this.requests.has(load) ? [] : (load.data ?? []);
@@ -76,9 +75,7 @@ export class CountedNodes {
       await this.send(client, load);
       const all: Counts[] = [];
       while (all.length < slices) all.push(await this.slice(client, load));
-      return Object.fromEntries(
-        FIGURES.map((name) => [name, Math.min(...all.map((each) => each[name]))]),
-      ) as Counts;
+      return all;
     } finally {
       client.close();
     }
@@ -92,12 +89,13 @@ export class CountedNodes {
   }
 
   private async slice(client: Questions, load: CountedLoad): Promise<Counts> {
-    // Metrics make the nodes work, too.
+    // Two passes: metrics make the threads work, and heartbeats go on while the probes answer.
     const workSince = await countWork(this.metricsPorts);
+    await this.send(client, load);
+    const { syncs, raftMessages, forwardingMessages, loggedBytes } = await workSince();
     await Promise.all(this.nodes.map(({ pid }) => takeCounts(pid)));
     await this.send(client, load);
     const threads = await Promise.all(this.nodes.map(({ pid }) => takeCounts(pid)));
-    const { syncs, raftMessages, forwardingMessages, loggedBytes } = await workSince();
     const each = (total: number): number => total / (PIPELINES_IN_SLICE * load.pipeline);
     const sum = (name: keyof (typeof threads)[0]): number =>
       threads.reduce((total, counts) => total + counts[name], 0);

@@ -31,6 +31,11 @@ export function exceeded(counts: Counts, recorded: Counts, isSameNode: boolean):
   );
 }
 
+/** One figure of each kind, from those of several slices. */
+export function summary(slices: readonly Counts[], pick: (values: number[]) => number): Counts {
+  return Object.fromEntries(FIGURES.map((name) => [name, pick(slices.map((each) => each[name]))])) as Counts;
+}
+
 export function rounded(counts: Counts): Counts {
   return Object.fromEntries(FIGURES.map((name) => [name, Number(counts[name].toPrecision(3))])) as Counts;
 }

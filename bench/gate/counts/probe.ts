@@ -13,6 +13,9 @@ import type { ThreadCounts } from "./thread-counts";
 
 type Callable = (this: unknown, ...given: unknown[]) => unknown;
 
+/** Timers and the pace of other threads decide how often these are called. */
+const UNCOUNTED = ["constructor", "poll", "limitCache"];
+
 let addonCalls = 0;
 
 /** Also counts the calls of a function that the addon returns. */
@@ -29,7 +32,7 @@ function countedClass(native: new (...given: unknown[]) => object): unknown {
   class Counted extends native {}
   const methods = Object.entries(Object.getOwnPropertyDescriptors(native.prototype));
   for (const [name, { value }] of methods) {
-    if (name !== "constructor" && typeof value === "function")
+    if (!UNCOUNTED.includes(name) && typeof value === "function")
       Object.defineProperty(Counted.prototype, name, { value: counted(value as Callable) });
   }
   return Counted;
