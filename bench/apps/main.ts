@@ -17,13 +17,13 @@ import type { RowName } from "./report";
 /** This file is compiled to build/bench/apps/main.js. */
 const ROOT = join(__dirname, "../../..");
 const kinds = serverKinds(ROOT);
-/** The leaders of a cluster gather at the node of their clients in about 7 s. */
-const GATHERING_MS = 10_000;
+/** The leaders of a cluster gather at the node of their clients after about 7 s of steady load. Cold code and the pauses between runs delay that. */
+const GATHERING_MS = 40_000;
 
 const help = {
   command: "npm run bench:apps",
   summary:
-    "Compares Basalt with Redis for BullMQ, a session store, a rate limiter and pipelines. Takes about five minutes. Writes a report.",
+    "Compares Basalt with Redis for BullMQ, a session store, a rate limiter and pipelines. Takes about eight minutes. Writes a report.",
   options: {
     repeat: { placeholder: "N", meaning: "repetitions of each load", fallback: "5" },
     seconds: { placeholder: "N", meaning: "duration of each load except BullMQ", fallback: "2" },
