@@ -93,7 +93,11 @@ export function storedVectorOf(
 /** For the cosine, a vector gets the length 1. So the inner product is enough. */
 function prepared({ metric }: VectorSpec, vector: Float32Array): Float32Array | string {
   let squares = 0;
-  for (let at = 0; at < vector.length; at++) squares += vector[at]! * vector[at]!;
+  for (let at = 0; at < vector.length; at++) {
+    // This turns -0 into 0. Copies of a vector are recognized by their bytes.
+    vector[at]! += 0;
+    squares += vector[at]! * vector[at]!;
+  }
   if (!Number.isFinite(squares)) return "the vector has a number that is not finite";
   if (metric === "IP" && squares > MAX_SQUARES) return "the vector is too long for distances of 32 bits";
   if (metric !== "COSINE" || squares === 0) return vector;

@@ -403,6 +403,35 @@ test.each([1, 2, 5, 50])(
   },
 );
 
+test.each([0, 1])(
+  "copies of a vector of %ds hide no other, and are all found, also after a restart and without the first",
+  (number) => {
+    const schema = "v VECTOR HNSW 10 TYPE FLOAT32 DIM 24 DISTANCE_METRIC L2 M 8 EF_CONSTRUCTION 64";
+    const random = new SeededRandom(1);
+    const vectors = Array.from({ length: 2000 }, (_, key) =>
+      blobOf(Array.from({ length: 24 }, () => (key % 4 === 0 ? number : random.fraction() - 0.5))),
+    );
+    const nearest = (key: number, count: number): number[] =>
+      keysOf(
+        ask("search", [`*=>[KNN ${count} @v $v HYBRID_POLICY BATCHES]`, "PARAMS", "2", "v", vectors[key]!]),
+      ).map(Number);
+    const check = (firstCopy: number): void => {
+      const others = Array.from({ length: 200 }, (_, at) => 4 * at + 101);
+      expect(others.filter((key) => nearest(key, 1)[0] === key).length).toBeGreaterThan(194);
+      const copies = [...vectors.keys()].filter((key) => key % 4 === 0 && key >= firstCopy);
+      expect(nearest(0, copies.length).sort((one, other) => one - other)).toEqual(copies);
+    };
+    open(schema);
+    write(0, vectors.length, (key) => vectors[key]!);
+    check(0);
+    write(0, 10);
+    check(10);
+    engine.close({ store: 1 });
+    open(schema);
+    check(10);
+  },
+);
+
 test.each(["BM25", "TFIDF.DOCNORM", "DISMAX"])(
   "by %s, the best of one word are those of a list of all matches",
   (scorer) => {

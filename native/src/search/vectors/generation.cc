@@ -1,5 +1,6 @@
 #include "search/vectors/generation.h"
 
+#include <ranges>
 #include <unordered_set>
 
 namespace basalt::search {
@@ -21,7 +22,7 @@ Failure Generation::Open(size_t count) {
 }
 
 size_t Generation::memory_bytes() const {
-  return (file_.ids().capacity() + removed_by_.capacity()) * sizeof(uint64_t) + (graph_ ? graph_->memory_bytes() : 0);
+  return (file_.ids().capacity() + removed_by_.capacity()) * sizeof(uint64_t) + (graph_ ? graph_->memory_bytes() + copies_.memory_bytes() : 0);
 }
 
 void Generation::Remove(std::span<const double> ids, uint64_t removal) {
@@ -45,13 +46,24 @@ void Generation::KeepOnly(std::span<const double> ids, uint64_t removal) {
   }
 }
 
+bool Generation::NeedsNode(uint32_t slot) {
+  if (!copies_.Add(slot)) return false;
+  if (file_.NumbersOf(slot).find_first_not_of('\0') != std::string_view::npos) return true;
+  zeros_ = slot;
+  return false;
+}
+
 Failure Generation::Link(size_t most) {
   if (!graph_) return {};
   std::vector<uint32_t> slots;
-  for (; linked_ < file_.count() && slots.size() < most; linked_++) {
-    if (IsLiving(linked_)) slots.push_back(linked_);
-    // A query may still see this vector, and would not find it in the graph.
-    else skipped_removal_ = std::max(skipped_removal_, removed_by_[linked_]);
+  for (size_t taken = 0; linked_ < file_.count() && taken < most; linked_++) {
+    if (IsLiving(linked_)) {
+      taken++;
+      if (NeedsNode(linked_)) slots.push_back(linked_);
+    } else {
+      // A query may still see this vector, and would not find it in the graph.
+      skipped_removal_ = std::max(skipped_removal_, removed_by_[linked_]);
+    }
   }
   return slots.empty() ? Failure() : graph_->Insert(slots);
 }
@@ -92,6 +104,27 @@ void Generation::Scan(Moment moment, const char* query, size_t from, size_t to, 
   }
 }
 
+Failure Generation::SearchGraph(const char* query, size_t count, size_t breadth, const std::function<bool(uint32_t)>& is_allowed,
+                                std::vector<Neighbour>& found) const {
+  // The latest copies are the least likely to be removed.
+  const auto copies_of = [&](uint32_t slot) { return copies_.Of(slot) | std::views::reverse; };
+  const auto is_wanted = [&](uint32_t slot) { return is_allowed(slot) || std::ranges::any_of(copies_of(slot), std::cref(is_allowed)); };
+  std::vector<Neighbour> nodes;
+  if (const Failure failure = graph_->Search(query, count, breadth, is_wanted, nodes)) return failure;
+  if (zeros_) {
+    const Neighbour zeros{file_.Distance(query, true, file_[*zeros_], query), *zeros_};
+    nodes.insert(std::ranges::upper_bound(nodes, zeros.distance, {}, &Neighbour::distance), zeros);
+  }
+  for (const Neighbour& node : nodes) {
+    if (found.size() < count && is_allowed(node.slot)) found.push_back(node);
+    for (const uint32_t copy : copies_of(node.slot)) {
+      if (found.size() == count) return {};
+      if (is_allowed(copy)) found.push_back({node.distance, copy});
+    }
+  }
+  return {};
+}
+
 Failure Generation::Nearest(Moment moment, const char* query, size_t count, size_t breadth, std::optional<std::span<const double>> allowed,
                             Deadline deadline, std::vector<double>& found) const {
   size_t tests = 0;
@@ -106,7 +139,7 @@ Failure Generation::Nearest(Moment moment, const char* query, size_t count, size
   std::vector<Neighbour> neighbours;
   const bool has_all = graph_ && skipped_removal_ <= moment.removals;
   if (has_all && linked_ > 0) {
-    if (const Failure failure = graph_->Search(query, count, breadth, is_allowed, neighbours)) return failure;
+    if (const Failure failure = SearchGraph(query, count, breadth, is_allowed, neighbours)) return failure;
   }
   for (uint32_t slot = has_all ? linked_ : 0; slot < moment.count && !is_late; slot++) {
     if (is_allowed(slot)) neighbours.push_back({file_.Distance(query, true, file_[slot], file_[slot + 1]), slot});
@@ -139,7 +172,15 @@ Failure Generation::LoadGraph(FILE* file) {
   if (fread(&linked, sizeof linked, 1, file) != 1) return {"a graph's file cannot be read"};
   if (linked > file_.count()) return {};
   linked_ = linked;
-  return graph_->Load(file, linked_);
+  if (const Failure failure = graph_->Load(file, linked_)) return failure;
+  // The file does not list the copies. Each comes after its first vector.
+  std::vector<bool> is_node(linked_);
+  for (const uint32_t slot : graph_->slots()) is_node[slot] = true;
+  std::vector<uint32_t> missing;
+  for (uint32_t slot = 0; slot < linked_; slot++) {
+    if ((is_node[slot] || IsLiving(slot)) && NeedsNode(slot) && !is_node[slot]) missing.push_back(slot);
+  }
+  return missing.empty() ? Failure() : graph_->Insert(missing);
 }
 
 }  // namespace basalt::search

@@ -3,6 +3,7 @@
 
 #include <optional>
 
+#include "search/vectors/copies.h"
 #include "search/vectors/graph.h"
 
 namespace basalt::search {
@@ -22,7 +23,7 @@ class Generation {
 
   const VectorFile& file() const { return file_; }
   size_t living() const { return living_; }
-  /** The vectors before this slot are in the graph, or were removed before they got there. */
+  /** The vectors before this slot are in the graph, need no node, or were removed before they got there. */
   size_t linked() const { return graph_ ? linked_ : file_.count(); }
   size_t memory_bytes() const;
   size_t disk_bytes() const { return file_.count() * file_.record_bytes() + (graph_ ? graph_->arena_bytes() : 0); }
@@ -56,7 +57,7 @@ class Generation {
                   Deadline deadline, std::vector<double>& found) const;
 
   Failure SaveGraph(FILE* file) const;
-  /** Call this right after `Open`. A graph that is newer than the vectors is not taken. */
+  /** Call this right after `Open` and `KeepOnly`. A graph that is newer than the vectors is not taken. */
   Failure LoadGraph(FILE* file);
 
  private:
@@ -64,10 +65,18 @@ class Generation {
 
   /** Of the document that begins at `slot`, which moves on to the next one. */
   float NearestOfDocument(Moment moment, const char* query, size_t& slot, const char* next) const;
+  /** Notes the vector. Returns false if searches find it without a node of its own. */
+  bool NeedsNode(uint32_t slot);
+  /** Adds at most `count` allowed vectors, among which are the copies of the nodes that the graph finds. */
+  Failure SearchGraph(const char* query, size_t count, size_t breadth, const std::function<bool(uint32_t slot)>& is_allowed,
+                      std::vector<Neighbour>& found) const;
 
   const std::string path_;
   VectorFile file_;
   std::optional<Graph> graph_;
+  Copies copies_{file_};
+  /** The first vector of zeros, a usual placeholder. It is near to all others, and as a node would displace their links to each other. */
+  std::optional<uint32_t> zeros_;
   /** By slot: the number of the call that has removed the vector. */
   std::vector<uint64_t> removed_by_;
   size_t living_ = 0;

@@ -33,6 +33,9 @@ class Graph {
   size_t memory_bytes() const { return index_.capacity() * sizeof(void*) + slots_.capacity() * sizeof(uint32_t); }
   size_t arena_bytes() const { return arena_.bytes(); }
 
+  /** Those of the nodes. */
+  std::span<const uint32_t> slots() const { return std::span(slots_).first(index_.size()); }
+
   Failure Insert(std::span<const uint32_t> slots);
 
   /** `query` is padded. */

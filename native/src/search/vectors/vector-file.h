@@ -4,6 +4,7 @@
 
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "search/failure.h"
@@ -35,6 +36,8 @@ class VectorFile {
   const std::vector<uint64_t>& ids() const { return ids_; }
   /** Valid until the next record is appended. */
   const char* operator[](size_t slot) const { return mapping_ + slot * record_bytes_; }
+  /** The record without its trailer. */
+  std::string_view NumbersOf(size_t slot) const { return {(*this)[slot], record_bytes_ - sizeof(Trailer)}; }
 
   /** `vector_at` returns the numbers of a vector, without padding. */
   template <typename VectorAt>
