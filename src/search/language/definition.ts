@@ -5,6 +5,7 @@ import { parseExpression } from "./expression";
 import { COORDINATE_SYSTEMS } from "./shapes";
 import type { CoordinateSystem } from "./shapes";
 import { DEFAULT_STOPWORDS, languageOf, lowerCase } from "./text";
+import { normalText } from "./tokenizer";
 import { Words, refusal, shown } from "./words";
 
 const MAX_FIELDS = 1024;
@@ -67,6 +68,8 @@ export interface Definition {
   /** NOOFFSETS and its like. */
   readonly options: string[];
   stopwords: readonly ByteString[];
+  /** Those of STOPWORDS, as FT.INFO shows them. */
+  givenStopwords?: readonly ByteString[];
   readonly fields: Field[];
   /** The sources to read from a document: those of the fields in their order, then those that the options name. */
   readonly sources: ByteString[];
@@ -90,7 +93,10 @@ export function parseDefinition(list: readonly ByteString[]): Definition {
       SCORE: (option) => (definition.score = words.number(option, 0, 1)),
       SCORE_FIELD: (option) => (definition.scoreField = words.next(option)),
       PAYLOAD_FIELD: (option) => (definition.payloadField = words.next(option)),
-      STOPWORDS: (option) => (definition.stopwords = words.counted(option).map(lowerCase)),
+      STOPWORDS: (option) => {
+        definition.givenStopwords = words.counted(option).map(lowerCase);
+        definition.stopwords = definition.givenStopwords.map(normalText);
+      },
       ...{ MAXTEXTFIELDS: note, NOOFFSETS: note, NOHL: note, NOFREQS: note, SKIPINITIALSCAN: note },
     },
     "SCHEMA",

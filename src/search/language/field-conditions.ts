@@ -8,7 +8,8 @@ import { NOTHING } from "./query";
 import type { Bound, Condition, Nearest, Pattern } from "./query";
 import type { QueryScanner } from "./query-scanner";
 import { RELATIONS, shapeOf } from "./shapes";
-import { lowerCase, unescaped } from "./text";
+import { unescaped } from "./text";
+import { foldedCase } from "./tokenizer";
 import { vectorOfBlob } from "./vectors";
 import { Words, refusal, shown } from "./words";
 
@@ -53,7 +54,7 @@ export function tagCondition(field: Field, scanner: QueryScanner): Condition {
   do {
     const { text, ...given } = tagPattern(scanner);
     if (text === "") checkEmptyIsIndexed([field]);
-    const pattern = { ...given, text: field.flags.includes("CASESENSITIVE") ? text : lowerCase(text) };
+    const pattern = { ...given, text: field.flags.includes("CASESENSITIVE") ? text : foldedCase(text) };
     children.push({ kind: "term", fields: [field], pattern });
   } while (scanner.skip("|"));
   if (!scanner.skip("}")) throw scanner.mistake();

@@ -6,8 +6,9 @@ import { affixPattern, checkEmptyIsIndexed, wildcardPattern } from "./field-cond
 import { NOTHING } from "./query";
 import type { Condition, Intersection, Pattern, Synonyms, Term } from "./query";
 import type { QueryOptions } from "./requests";
-import { isAscii, soundOf, stemOf, unescaped } from "./text";
-import { isUnspaced, normalText, piecesOf } from "./tokenizer";
+import { isAscii, soundOf, unescaped } from "./text";
+import { gapsAmong, isUnspaced, normalStem, normalText, piecesOf } from "./tokenizer";
+import type { PlacedWord } from "./tokenizer";
 import { refusal } from "./words";
 
 type Fields = readonly Field[];
@@ -17,6 +18,13 @@ const MAX_LOOKUPS = 250_000;
 
 function exact(text: ByteString): Pattern {
   return { kind: "exact", text };
+}
+
+/** The words of a pattern or a synonym. Only characters beyond ASCII divide it. */
+function divided(text: ByteString): readonly [words: ByteString[], gaps: number] {
+  if (isAscii(text)) return [[normalText(unescaped(text))], 0];
+  const placed = piecesOf(text).flat();
+  return [placed.map(({ word }) => word), gapsAmong(placed)];
 }
 
 function joined(kind: "and" | "or", parts: readonly (Condition | undefined)[]): Condition | undefined {
@@ -29,6 +37,7 @@ export class TextConditions {
   readonly sounding: Term[] = [];
   private readonly stopwords: readonly ByteString[];
   private lookups = 0;
+  private normalSynonyms: readonly (readonly ByteString[])[] | undefined;
 
   /** `check` throws when the time is over. */
   constructor(
@@ -68,7 +77,7 @@ export class TextConditions {
 
   /** The text has a star before it, after it, or both. Of several words, they concern the first and the last. */
   affixed(fields: Fields, before: string, text: ByteString, after: string): Condition {
-    const words = isAscii(text) ? [normalText(unescaped(text))] : piecesOf(text).flat();
+    const [words, gaps] = divided(text);
     const patterns = words.map((word, at) =>
       isUnspaced(word)
         ? exact(word)
@@ -77,6 +86,7 @@ export class TextConditions {
     return this.sequence(
       fields,
       patterns.filter(({ kind, text: word }) => kind !== "exact" || !this.stopwords.includes(word)),
+      gaps,
     );
   }
 
@@ -93,10 +103,11 @@ export class TextConditions {
 
   /** Any character is one mistake away from any other. So text without spaces must occur as it is. */
   fuzzy(fields: Fields, text: ByteString, distance: number): Condition | undefined {
-    const words = isAscii(text) ? [normalText(unescaped(text))] : piecesOf(text).flat();
+    const [words, gaps] = divided(text);
     return this.sequence(
       fields,
       words.map((word) => (isUnspaced(word) ? exact(word) : { kind: "fuzzy", text: word, distance })),
+      gaps,
     );
   }
 
@@ -109,41 +120,46 @@ export class TextConditions {
   }
 
   /** Words that follow one another in one field. */
-  private sequence(fields: Fields, patterns: readonly Pattern[]): Condition {
+  private sequence(fields: Fields, patterns: readonly Pattern[], gaps: number): Condition {
     if (patterns.length < 2) return patterns.length === 0 ? NOTHING : this.term(fields, patterns[0]!);
     const inField = (field: Field): Condition => ({
       kind: "and",
       children: patterns.map((pattern) => this.term([field], pattern)),
-      slop: 0,
+      slop: gaps,
       isInOrder: true,
     });
     return { kind: "or", children: fields.map(inField) };
   }
 
   /** `expands` adds synonyms, and the stem and the sound of a single word. */
-  private words(fields: Fields, all: readonly ByteString[], expands: boolean): Condition | undefined {
-    const words = all.filter((word) => !this.stopwords.includes(word));
-    if (words.length === 0) return undefined;
-    if (!expands) return this.sequence(fields, words.map(exact));
+  private words(fields: Fields, all: readonly PlacedWord[], expands: boolean): Condition | undefined {
+    const kept = all.filter(({ word }) => !this.stopwords.includes(word));
+    if (kept.length === 0) return undefined;
+    const words = kept.map(({ word }) => word);
     const text = words.join("");
-    if (words.length > 1 && !isUnspaced(text)) return this.sequence(fields, words.map(exact));
-    const others = new Set(this.synonyms.flatMap(([, group]) => (group.includes(text) ? group : [])));
+    const verbatim = (): Condition => this.sequence(fields, words.map(exact), gapsAmong(all));
+    if (!expands || (words.length > 1 && !isUnspaced(text))) return verbatim();
+    this.normalSynonyms ??= this.synonyms.map(([, group]) =>
+      group.map((word) => (isAscii(word) ? word : normalText(word))),
+    );
+    const others = new Set(this.normalSynonyms.flatMap((group) => (group.includes(text) ? group : [])));
     others.delete(text);
     return joined("or", [
-      words.length > 1 ? this.sequence(fields, words.map(exact)) : this.stemmed(fields, text),
-      ...[...others].map((other) =>
-        this.sequence(fields, (isAscii(other) ? [other] : piecesOf(other).flat()).map(exact)),
-      ),
+      words.length > 1 ? verbatim() : this.stemmed(fields, kept[0]!),
+      ...[...others].map((other) => {
+        const [parts, gaps] = isAscii(other) ? [[other], 0] : divided(other);
+        return this.sequence(fields, parts.map(exact), gaps);
+      }),
     ]);
   }
 
-  private stemmed(fields: Fields, word: ByteString): Term {
+  private stemmed(fields: Fields, { word, written }: PlacedWord): Term {
     const { kind, pattern } = this.term(fields, exact(word));
     const term: Term = {
       kind,
       fields,
       pattern,
-      stem: stemOf(word, this.options.language ?? this.definition.language),
+      stem: normalStem(written, this.options.language ?? this.definition.language),
       sound: fields.some(({ phonetic }) => phonetic !== undefined) ? soundOf(word) : undefined,
     };
     if (term.sound !== undefined) this.sounding.push(term);

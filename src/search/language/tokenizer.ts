@@ -4,6 +4,7 @@
 //   "King’s—½ café"          king s 1⁄2 café            punctuation and spaces of any script divide
 //   "用Kafka很快"             用 kafka 很 快             in a script without spaces, each character is a word
 //   "100€ ＵＳＤ"             100 € usd                 so is a symbol beyond ASCII. Case and width do not count
+//   "Straße ΟΔΟΣ Ilık"       strasse οδοσ ilik         letters with the same capital count as one
 //   "a\-b"                   a-b                       a backslash joins
 //
 // A query finds the words of one *piece*, between which nothing stands, as a phrase.
@@ -11,7 +12,7 @@
 import { isUtf8 } from "node:buffer";
 import { bytesOf } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import { isAscii, toUtf8, unescaped } from "./text";
+import { isAscii, stemOf, toUtf8, unescaped } from "./text";
 
 /** In the bytes of a query: letters, digits, the underscore, anything beyond ASCII, and any character after a backslash. */
 export const WORD = String.raw`(?:[\w\x80-\xff]|\\[^])+`;
@@ -35,8 +36,14 @@ const WORDS = new RegExp(
   ].join("|"),
   "gu",
 );
+const PUNCTUATION = String.raw`(?![_\\])\p{P}`;
+/** Punctuation within a text without spaces. It takes a position, so that no word is found across it. */
+const GAP = String.raw`(?=\p{P})(?<=[${UNSPACED}]\p{M}{0,16}\s{0,8})(?:${PUNCTUATION}|\s){1,16}(?!\p{P})(?=[${UNSPACED}])`;
+const WORDS_AND_GAPS = new RegExp(`${WORDS.source}|${GAP}`, "gu");
+const STARTS_GAP = new RegExp(`^${PUNCTUATION}`, "u");
+const IGNORED = /[\p{Cf}\p{Variation_Selector}]/gu;
 /** Lower case gives the dotted capital I a second dot. */
-const IGNORED = /[\p{Cf}\p{Variation_Selector}]|(?<=i)\u0307/gu;
+const SECOND_DOT = /(?<=i)\u0307/g;
 const HAS_UNSPACED = new RegExp(`[${UNSPACED}]`, "u");
 
 const CHARACTERS_OR_STRAY_BYTE =
@@ -63,15 +70,35 @@ function encoded(text: string): ByteString {
   );
 }
 
-/** Lower case, which does not depend on stray bytes elsewhere in the text. */
+/** Capitals join ß with ss, and ı with i. Lower case chooses its sigma by the place in the word, which a prefix does not know. */
+function folded(text: string): string {
+  return text
+    .toLowerCase()
+    .toUpperCase()
+    .toLowerCase()
+    .replaceAll("ς", "σ")
+    .replace(SECOND_DOT, "")
+    .normalize("NFC");
+}
+
+/** The same for all cases of a text, and however its accents are encoded. Stray bytes stay as they are. */
 export function foldedCase(text: ByteString): ByteString {
-  return encoded(decoded(text).toLowerCase());
+  return isAscii(text) ? text.toLowerCase() : encoded(folded(decoded(text)));
+}
+
+function plain(text: string): string {
+  return text.normalize("NFKC").replace(IGNORED, "");
 }
 
 function normal(text: string): ByteString {
-  return isAscii(text)
-    ? text.toLowerCase()
-    : encoded(text.normalize("NFKC").toLowerCase().replace(IGNORED, ""));
+  return isAscii(text) ? text.toLowerCase() : encoded(folded(plain(text)));
+}
+
+/** The stem of a result of `writtenWords`. It is folded afterwards, because Turkish endings depend on the difference of ı and i. */
+export function normalStem(written: string, language: string): ByteString {
+  const word = unescaped(written);
+  if (isAscii(word)) return foldedCase(stemOf(word.toLowerCase(), language));
+  return foldedCase(stemOf(encoded(plain(word).toLowerCase().replace(SECOND_DOT, "")), language));
 }
 
 /** The form in which the index has a word, or a part of one. */
@@ -88,9 +115,13 @@ export function isUnspaced(text: ByteString): boolean {
   return !isAscii(text) && HAS_UNSPACED.test(decoded(text));
 }
 
-/** The characters of each word, with its escapes. These are no ByteStrings. */
+export function isGap(written: string): boolean {
+  return STARTS_GAP.test(written);
+}
+
+/** The characters of each word, with its escapes, and of each gap. These are no ByteStrings. */
 export function writtenWords(text: ByteString): readonly string[] {
-  return (isAscii(text) ? text.toLowerCase().match(ASCII_WORDS) : decoded(text).match(WORDS)) ?? [];
+  return (isAscii(text) ? text.toLowerCase().match(ASCII_WORDS) : decoded(text).match(WORDS_AND_GAPS)) ?? [];
 }
 
 /** The first character of the text that begins at this byte or after it. */
@@ -118,6 +149,7 @@ export function* slicesOf(text: ByteString): Generator<ByteString> {
 
 export interface PlacedWord {
   readonly word: ByteString;
+  readonly written: string;
   /** In bytes. */
   readonly start: number;
   readonly end: number;
@@ -131,19 +163,28 @@ export function* placedWords(text: ByteString): Generator<PlacedWord> {
     end = start + encoded(written).length;
     passed = index + written.length;
     const word = normalWord(written);
-    if (word !== "") yield { word, start, end };
+    if (word !== "") yield { word, written, start, end };
   }
 }
 
 /** The words of each piece. */
-export function piecesOf(text: ByteString): ByteString[][] {
-  if (/^\w{1,4096}$/.test(text)) return [[text.toLowerCase()]];
-  const pieces: ByteString[][] = [];
+export function piecesOf(text: ByteString): PlacedWord[][] {
+  if (/^\w{1,4096}$/.test(text))
+    return [[{ word: text.toLowerCase(), written: text, start: 0, end: text.length }]];
+  const pieces: PlacedWord[][] = [];
   let previousEnd = -1;
-  for (const { word, start, end } of placedWords(text)) {
-    if (start !== previousEnd) pieces.push([]);
-    pieces.at(-1)!.push(word);
-    previousEnd = end;
+  for (const placed of placedWords(text)) {
+    if (placed.start !== previousEnd) pieces.push([]);
+    pieces.at(-1)!.push(placed);
+    previousEnd = placed.end;
   }
   return pieces;
+}
+
+/** The most gaps that a document may have between these words. */
+export function gapsAmong(words: readonly PlacedWord[]): number {
+  return words.filter(({ word, start }, at) => {
+    const before = words[at - 1];
+    return before !== undefined && before.end !== start && isUnspaced(before.word) && isUnspaced(word);
+  }).length;
 }

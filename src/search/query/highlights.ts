@@ -6,8 +6,8 @@ import { knownField } from "../language/field-conditions";
 import { termsOf } from "../language/query";
 import type { Query } from "../language/query";
 import type { Highlight, SearchRequest, Summary } from "../language/requests";
-import { soundOf, stemOf } from "../language/text";
-import { placedWords } from "../language/tokenizer";
+import { soundOf } from "../language/text";
+import { normalStem, placedWords } from "../language/tokenizer";
 import { refusal } from "../language/words";
 import { MAX_ANSWER_BYTES, tooLarge } from "../results/lines";
 import { matcherOf } from "./term-search";
@@ -52,11 +52,11 @@ export function decorator(
   return (name, text) => {
     const [highlight, summary] = [decoration(request.highlight, name), decoration(request.summary, name)];
     if (highlight === undefined && summary === undefined) return text;
-    const words = Array.from(placedWords(text), ({ word, start, end }) => {
+    const words = Array.from(placedWords(text), ({ word, written, start, end }) => {
       check();
       const isFound =
         matchers.some((fits) => fits(word)) ||
-        stems.has(stemOf(word, language)) ||
+        stems.has(normalStem(written, language)) ||
         (sounds.size > 0 && sounds.has(soundOf(word) ?? ""));
       if (isFound) bytes += (highlight?.open.length ?? 0) + (highlight?.close.length ?? 0);
       return { start, end, isFound };

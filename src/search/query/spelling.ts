@@ -4,7 +4,7 @@ import type { ByteString } from "../../base/index";
 import { termsOf } from "../language/query";
 import type { Condition, Query, Synonyms } from "../language/query";
 import type { SpellRequest } from "../language/requests";
-import { isUnspaced } from "../language/tokenizer";
+import { isUnspaced, normalText } from "../language/tokenizer";
 import { refusal, shown } from "../language/words";
 import type { IndexReader } from "../store/index-reader";
 import { visibleCounter } from "./query-run";
@@ -36,8 +36,8 @@ export function spellingOf(
     return dictionaries.get(name)!;
   };
   const [included, excluded] = [
-    request.included.flatMap(wordsOf),
-    new Set(request.excluded.flatMap(wordsOf)),
+    request.included.flatMap(wordsOf).map((word) => [normalText(word), word] as const),
+    new Set(request.excluded.flatMap(wordsOf).map(normalText)),
   ];
   const [count, search] = [visibleCounter(store, job, guard), new TermSearch(store, undefined, guard.check)];
   const checked = termsOf(query.condition).filter(
@@ -48,9 +48,11 @@ export function spellingOf(
   const terms = [...new Map(checked.map(({ fields, pattern }) => [pattern.text, fields]))].map(
     ([text, fields]) => {
       const pattern = { kind: "fuzzy", text, distance: request.distance } as const;
-      const listed = new Set(included.filter(matcherOf(pattern)));
+      const fits = matcherOf(pattern);
+      // A word of a dictionary keeps its spelling.
+      const listed = new Map(included.filter(([normal]) => fits(normal)));
       const similar = new Set([
-        ...listed,
+        ...listed.keys(),
         ...fields.flatMap((field) => [...search.words(field, pattern).keys()]),
       ]);
       if ((total += similar.size) > MAX_SIMILAR_WORDS)
@@ -61,7 +63,13 @@ export function spellingOf(
         pattern: { kind: "exact", text: word },
       });
       const counted = [...similar].map((word) => [word, count(exactly(word))] as const);
-      return [text, counted.filter(([word, documents]) => documents > 0 || listed.has(word))] as const;
+      const found = counted.filter(([word, documents]) => documents > 0 || listed.has(word));
+      return [
+        text,
+        found.map(
+          ([word, documents]) => [word === text ? word : (listed.get(word) ?? word), documents] as const,
+        ),
+      ] as const;
     },
   );
   return { documents: count({ kind: "all" }), terms };

@@ -10,7 +10,7 @@ import type { Value } from "../language/values";
 import { storedVectorOf } from "../language/vectors";
 import { numberOf } from "../language/words";
 import { firstValue, itemsOf, optionOf, parseJson, valuesOf } from "./document";
-import type { Found } from "./document";
+import type { Document, Found } from "./document";
 
 /** The table `sorts` has only the beginnings of texts and keys. */
 const SORTED_BYTES = { text: 48, key: 128 };
@@ -82,6 +82,15 @@ export function entriesOf(
       ]);
   }
   return entries;
+}
+
+/** Whether any value can keep a document out of the index. */
+export function mayNotFit({ on, fields }: Definition): boolean {
+  return on === "JSON" || fields.some(({ type }) => type !== "TEXT" && type !== "TAG");
+}
+
+export function fitsFields(definition: Definition, { key, found }: Document): boolean {
+  return found !== undefined && typeof entriesOf(definition, key, found, true) !== "string";
 }
 
 /** In JSON, each match is a vector or an array of vectors. Or all matches are the numbers of one vector. */

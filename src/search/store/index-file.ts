@@ -7,7 +7,7 @@ import type { NativeDatabase } from "../../addon/index";
 import { damage } from "../language/words";
 
 /** Raise it when tables or tokens change. A file of another format is deleted, and built again. */
-export const INDEX_FORMAT = 3;
+export const INDEX_FORMAT = 4;
 const FILE = "index.sqlite";
 /** A step of shrinking moves at most this many pages. */
 const SHRUNK_PAGES = 2048;

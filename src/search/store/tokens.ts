@@ -8,8 +8,8 @@ import { createHash } from "node:crypto";
 import { keyHashOfString } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import type { Definition, Field } from "../language/definition";
-import { isLanguage, lowerCase, soundOf, stemOf, toUtf8 } from "../language/text";
-import { normalWord, slicesOf, writtenWords } from "../language/tokenizer";
+import { isLanguage, soundOf, toUtf8 } from "../language/text";
+import { foldedCase, isGap, normalStem, normalWord, slicesOf, writtenWords } from "../language/tokenizer";
 import { optionOf, valuesOf } from "./document";
 import type { Found } from "./document";
 
@@ -55,7 +55,9 @@ export function digestOf(bytes: ByteString): string {
 
 /** Everything about a word that does not depend on its index. */
 interface KnownWord {
+  /** Empty for a gap. */
   readonly plain: ByteString;
+  readonly isGap: boolean;
   // These are texts of tokens. `stem` is undefined if the word is its own stem.
   readonly text: ByteString;
   readonly stem: ByteString | undefined;
@@ -86,10 +88,11 @@ export class Lexicon {
   learn(cut: string, language: string): KnownWord {
     // V8 cuts a longer word out of its text without a copy, so the cache would keep the whole text alive.
     const written = cut.length > 12 ? structuredClone(cut) : cut;
-    const plain = normalWord(written);
-    const stem = stemOf(plain, language);
+    const plain = isGap(written) ? "" : normalWord(written);
+    const stem = normalStem(written, language);
     const word = {
       plain,
+      isGap: isGap(written),
       text: tokenText(plain),
       stem: stem === plain ? undefined : tokenText(stem),
       sound: undefined,
@@ -162,7 +165,7 @@ export class Tokens {
       const tag = separator === "" ? text : trimmed(text.slice(start, end));
       if (tag !== "" || flags.includes("INDEXEMPTY"))
         this.rest +=
-          NOWHERE + tokenOf(field, TokenKind.word, flags.includes("CASESENSITIVE") ? tag : lowerCase(tag));
+          NOWHERE + tokenOf(field, TokenKind.word, flags.includes("CASESENSITIVE") ? tag : foldedCase(tag));
       this.endPartIfFull();
       start = end + 1;
     }
@@ -178,6 +181,7 @@ export class Tokens {
       const known = lexicon.wordsOf(language);
       for (const written of writtenWords(slice)) {
         const word = known.get(written) ?? lexicon.learn(written, language);
+        if (word.isGap) this.rest += NEXT;
         if (word.plain === "" || stopwords.has(word.plain)) continue;
         this.rest += wordHead + word.text;
         if (hasStems && word.stem !== undefined) this.rest += stemHead + word.stem;

@@ -534,10 +534,35 @@ test("FT.DROP keeps the documents only with KEEPDOCS, also in a transaction", ()
   expect(["FT.DROP a", "FT.DROPINDEX a DD"].map(run)).toEqual(["Unknown index name", "Unknown index name"]);
 });
 
-test("DD also deletes a document that the index has left out", () => {
-  const { run } = newShop();
+test.each([
+  ["alone", ["FT.DROPINDEX books DD"]],
+  ["within MULTI", ["MULTI", "FT.DROP books", "EXEC"]],
+  ["during a build", ["FT.ALTER books SCHEMA ADD year NUMERIC", "FT.DROPINDEX books DD"]],
+])("DD %s keeps a document that the index has left out", (_, lines) => {
+  const { node, run } = newShop();
   run("HSET b:1 price much");
-  expect(["FT.DROPINDEX books DD", "DBSIZE"].map(run)).toEqual(["OK", 0]);
+  run("FT.SEARCH books *");
+  const [thread] = node.server.search.loaded.indexes["threads"].all;
+  const call = thread!.call.bind(thread);
+  // No build finds room on the disk.
+  thread!.call = (name, input, done) =>
+    call(name, input, (outcome) => {
+      if ("output" in outcome && ["open", "update", "chore"].includes(name))
+        Object.assign(outcome.output as object, { isDiskShort: true });
+      done(outcome);
+    });
+  lines.forEach(run);
+  expect(["FT._LIST", "KEYS *"].map(run)).toEqual([[], ["b:1"]]);
+});
+
+test("with SKIPINITIALSCAN, DD keeps the older keys", () => {
+  const { run } = newShop();
+  run("FT.CREATE later SKIPINITIALSCAN SCHEMA price NUMERIC");
+  run("HSET b:2 year 1855");
+  run("HSET b:4 price 1");
+  expect(JSON.stringify(["MULTI", "FT.DROP later", "EXEC"].map(run)[2])).toContain("within MULTI");
+  expect(run("FT.DROPINDEX later DD")).toBe("OK");
+  expect((run("KEYS *") as string[]).sort()).toEqual(["b:1", "b:3"]);
 });
 
 test("with SKIPINITIALSCAN, an index has the keys that are written after it", () => {

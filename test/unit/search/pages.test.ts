@@ -139,6 +139,14 @@ test.each([
   ["SORTBY 1 @n GROUPBY 1 @t", 60],
 ])("%s returns %d rows", (steps, count) => expect(call(`FT.AGGREGATE i * ${steps}`)).toHaveLength(count + 1));
 
+test("DD deletes on each shard only what the index has", () => {
+  const own = newCluster();
+  own.call("FT.CREATE later PREFIX 1 d: SKIPINITIALSCAN SCHEMA n NUMERIC");
+  for (let at = 0; at < 320; at++) own.call(`HSET d:new${at} n ${at < 20 ? "x" : at}`);
+  expect([own.call("FT.DROPINDEX later DD", 2), own.call("DBSIZE")]).toEqual(["OK", ITEMS.length + 20]);
+  expect([own.call("FT.DROPINDEX i DD", 3), own.call("DBSIZE")]).toEqual(["OK", 20]);
+});
+
 test.each(["FT.DROPINDEX i DD", "FT.DROP i"])(
   "%s deletes the documents of all shards, for a user with only that command",
   (line) => {

@@ -1,7 +1,7 @@
 // Words in several scripts, and beside odd characters.
 import { toUtf8 } from "../../../src/search/index";
 import { formatTime, parseTime } from "../../../src/search/language/times";
-import { piecesOf, placedWords, slicesOf, writtenWords } from "../../../src/search/language/tokenizer";
+import { isGap, piecesOf, placedWords, slicesOf, writtenWords } from "../../../src/search/language/tokenizer";
 import { RedisNode } from "../adapters/redis/redis-node";
 
 /** Most are the start of the Universal Declaration of Human Rights. */
@@ -52,6 +52,61 @@ describe.each(["english", "chinese"])("an index in %s", (index) => {
   );
 });
 
+describe("spellings", () => {
+  /** The queries that find the text in a field. */
+  function finding(text: string, schema: string, queries: readonly string[]): string[] {
+    const own = new RedisNode().connect();
+    own.call("FT.CREATE", "i", ...toUtf8(schema).split(" "));
+    own.call("FT.SYNUPDATE", "i", "g", toUtf8("Fuß"), "foot");
+    own.call("HSET", "k", "t", toUtf8(text));
+    return queries.filter(
+      (query) => String(own.call("FT.SEARCH", "i", toUtf8(query), "NOCONTENT", "DIALECT", 2)) === "1,k",
+    );
+  }
+
+  test.each([
+    ["ΟΔΟΣΤΡΩΜΑ", "SCHEMA t TEXT", "ΟΔΟΣ* οδος* *ΔΟΣ* w'ΟΔΟΣ*'"],
+    ["ΚΟΣΜΟΣ", "LANGUAGE greek SCHEMA t TEXT", "ΚΟΣ* *Σ κοσμοσ κοσμος κοσμου"],
+    ["ΚΟΣΜΟΣ", "SCHEMA t TAG", "@t:{ΚΟΣ*} @t:{κοσμος} @t:{*Σ}"],
+    ["İzmir,Straße,cafe\u0301", "SCHEMA t TAG", "@t:{izmir} @t:{İZMİR} @t:{STRASSE} @t:{café}"],
+    ["ılık kitapları", "LANGUAGE turkish SCHEMA t TEXT", "Ilık ILIK ILI* kitap kitaplarımız"],
+    ["Straße FUSS", "SCHEMA t TEXT", "STRASSE STRAẞE strass* foot"],
+    ["eins DASS zwei", "STOPWORDS 1 daß SCHEMA t TEXT", '"eins\u3000zwei"'],
+  ])("%s with %s is found by %s", (text, schema, queries) =>
+    expect(finding(text, schema, queries.split(" "))).toEqual(queries.split(" ")),
+  );
+
+  test("punctuation ends a word in a script without spaces, but a line does not", () => {
+    const found = ["中国", "人民", '"中国。人民"', '"中国 人民"', "中国。人*", "日报"];
+    expect(finding("中国。人民日\n报", "SCHEMA t TEXT", ["国人", '"国人"', "国人*", ...found])).toEqual(
+      found,
+    );
+  });
+
+  test.each([
+    ["ΚΟΣ", "ΚΟΣΜΟΣ Κος"],
+    ["STRASS", "Strasse Straße"],
+    ["stras", "Strasse Straße"],
+    ["Straß", "Strasse Straße"],
+    ["I", "izle İzmir ılık"],
+    ["izm", "İzmir"],
+    ["ILIK", "ılık"],
+  ])("FT.SUGGET completes %s", (start, texts) => {
+    for (const text of "ΚΟΣΜΟΣ Κος Straße Strasse Strand İzmir izle ılık".split(" "))
+      client.call("FT.SUGADD", "s", toUtf8(text), 1);
+    expect((client.call("FT.SUGGET", "s", toUtf8(start)) as string[]).sort()).toEqual(
+      toUtf8(texts).split(" "),
+    );
+  });
+
+  test("a hyphen means not, as the manual says", () => {
+    const queries = ["covid-19", '"covid 19"', "covid\\-19"];
+    expect(finding("covid-19", "SCHEMA t TEXT", queries)).toEqual(['"covid 19"']);
+    expect(finding("covid\\-19", "SCHEMA t TEXT", queries)).toEqual(["covid\\-19"]);
+    expect(finding("covid-19", "SCHEMA t TAG", ["@t:{covid\\-19}"])).toHaveLength(1);
+  });
+});
+
 test("a mark in a text of several scripts surrounds its word", () => {
   expect(client.call("FT.SEARCH", "english", "memcached", "HIGHLIGHT")).toEqual([
     1,
@@ -83,7 +138,9 @@ test("no character hides the Latin words beside it, unless it is a letter, a dig
   for (let code = 0; code < 0x20000; code++) {
     const character = String.fromCodePoint(code);
     if (joins.test(character)) continue;
-    const words = piecesOf(toUtf8(`one${character}two`)).flat();
+    const words = piecesOf(toUtf8(`one${character}two`))
+      .flat()
+      .map(({ word }) => word);
     if (words[0] !== "one" || words.at(-1) !== "two") hiding.push(code.toString(16));
   }
   expect(hiding).toEqual([]);
@@ -105,7 +162,8 @@ test.each(["chinese", "russian", "thai", "english"])(
     const text = toUtf8(`${TEXTS[key]!}\\ a `.repeat(5000));
     const slices = [...slicesOf(text)];
     expect(slices.length).toBeGreaterThan(1);
-    expect(slices.flatMap(writtenWords).join()).toBe(writtenWords(text).join());
+    const wordsIn = (part: string): string[] => writtenWords(part).filter((written) => !isGap(written));
+    expect(slices.flatMap(wordsIn).join()).toBe(wordsIn(text).join());
   },
 );
 

@@ -115,7 +115,7 @@ export function* dropIndex(context: SearchContext): Steps {
   const indexes = yield* listToChange(context);
   const index = indexNamed(indexes, args.string(1));
   if (index === undefined) throw noSuchIndex();
-  if (deletes) yield* deleteAtOnce(context, parseDefinition(index.words));
+  if (deletes) yield* deleteAtOnce(context, index);
   store(
     context,
     indexes.filter((each) => each !== index),

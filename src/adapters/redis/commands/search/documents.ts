@@ -6,7 +6,7 @@ import { JsonError, checkDocumentBytes, parsePath, selectMatches } from "../../.
 import type { JsonPath } from "../../../../json/index";
 import { allReady, liveHashOf, loaded, nextExpiryOf } from "../../../../kv/index";
 import type { Reader, Steps } from "../../../../kv/index";
-import { refusal, shown } from "../../../../search/index";
+import { coversKey, fitsFields, mayNotFit, membership, refusal, shown } from "../../../../search/index";
 import type { Definition, Document, DocumentSource, Found, Pairs } from "../../../../search/index";
 import { ValueType } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
@@ -31,6 +31,7 @@ export function pathOf(source: ByteString): JsonPath {
 export class Documents implements DocumentSource {
   private readonly database: number;
   private readonly paths = new Map<ByteString, JsonPath>();
+  private isMember: ((document: Document) => boolean) | undefined;
 
   constructor(
     private readonly reader: Reader,
@@ -77,6 +78,16 @@ export class Documents implements DocumentSource {
       if (!(error instanceof BasaltError) || error.code !== "SEARCH_REFUSED") throw error;
       return { key, dueMs, problem: error.message };
     }
+  }
+
+  /** Whether a build of the index would add the key. */
+  *isIndexable(value: StoredValue): Steps<boolean> {
+    const { definition } = this;
+    if (!coversKey(definition, value.key)) return false;
+    if (definition.filter === undefined && !mayNotFit(definition)) return true;
+    const document = yield* this.forIndex(value.key, value);
+    this.isMember ??= membership(definition);
+    return this.isMember(document) && fitsFields(definition, document);
   }
 
   *found(value: StoredValue, sources: readonly ByteString[]): Steps<readonly Found[]> {

@@ -1,6 +1,6 @@
 // The reply of FT.INFO.
 
-import { DEFAULT_STOPWORDS, numberText, parseDefinition } from "../../../../search/index";
+import { numberText, parseDefinition } from "../../../../search/index";
 import type { Field, ListedIndex, SearchFigures, ShardInfo } from "../../../../search/index";
 import type { NestedReply } from "../nested-replies";
 
@@ -78,7 +78,7 @@ export function infoOf(
     indexing: Number(shards.some(({ builtShare }) => builtShare < 1)),
     percent_indexed: double(sum("builtShare") / shards.length),
     indexing_paused: Number(shards.some(({ isPaused }) => isPaused === true)),
-    stopwords_list: definition.stopwords === DEFAULT_STOPWORDS ? undefined : definition.stopwords,
+    stopwords_list: definition.givenStopwords,
     "Index Errors": {
       "indexing failures": sum("failuresTotal"),
       "last indexing error": problem,

@@ -8,7 +8,7 @@ import type { SharedChangeContext } from "../unkeyed-rows";
 export type SearchContext = SharedChangeContext &
   ContextWith<
     "hasLeft" | "isStandIn" | "protocol" | "replies" | "sendPart" | "socket" | "user",
-    "nodeId" | "placement" | "runRequest" | "scheduler" | "search"
+    "clock" | "nodeId" | "placement" | "runRequest" | "scheduler" | "search"
   >;
 
 /** Clients compare this text, so it has no code. */

@@ -68,12 +68,14 @@ export function reading(isOne: boolean): (context: SearchContext) => Steps {
   };
 }
 
-/** An index follows its keys, so the key is deleted with or without DD. */
+/** An index follows its keys, so the key is deleted with or without DD. One whose values keep it out of the index stays. */
 export function* remove(context: SearchContext): Steps {
   const { args, reply, session } = context;
   new Words(wordsFrom(args, 3)).options({ DD: () => undefined });
   let deleted = 0;
-  yield* eachDocument(context, [args.string(2)], function* ({ database, key, header }) {
+  yield* eachDocument(context, [args.string(2)], function* (value, documents) {
+    if (!(yield* documents.isIndexable(value))) return;
+    const { database, key, header } = value;
     session.removeHeader(database, key, header);
     notify(context, NotificationClass.generic, "del", key);
     deleted++;

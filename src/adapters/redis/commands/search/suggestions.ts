@@ -7,7 +7,16 @@ import { prefixEnd } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
-import { Words, editDistance, firstOf, fromUtf8, lowerCase, refusal, toUtf8 } from "../../../../search/index";
+import {
+  Words,
+  editDistance,
+  firstOf,
+  foldedCase,
+  fromUtf8,
+  lowerCase,
+  refusal,
+  toUtf8,
+} from "../../../../search/index";
 import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { writeReply } from "../nested-replies";
@@ -19,6 +28,12 @@ import { wordsFrom } from "./search-context";
 
 const ZERO = scoreBytes(0);
 const MAX = { textBytes: 1024, payloadBytes: 16 * 1024, results: 1000 };
+/** Folded letters, and how a member may spell them in lower case. */
+const SPELLINGS = Object.entries({ i: ["i", "ı", "i\u0307"], s: ["s"], ss: ["ß"], σ: ["σ", "ς"] }).flatMap(
+  ([folded, all]) => all.map((spelling) => [toUtf8(folded), toUtf8(spelling)] as const),
+);
+
+type Ranks = readonly [from: number, to: number];
 
 interface Suggestion {
   readonly lower: ByteString;
@@ -48,11 +63,42 @@ function textIn({ args }: DataContext): ByteString {
 }
 
 /** Of the members that begin with `start`. */
-function* ranksOf(set: SortedSetView, start: ByteString): Steps<readonly [from: number, to: number]> {
+function* ranksOf(set: SortedSetView, start: ByteString): Steps<Ranks> {
   return [
     yield* loaded(() => set.countBefore(ZERO + start)),
     yield* loaded(() => set.countBefore(prefixEnd(ZERO + start)!)),
   ];
+}
+
+/** Of the members that begin with any spelling of `lower`, in order and each once. Only spellings that the list has are followed. */
+function* ranksOfSpellings(set: SortedSetView, lower: ByteString): Steps<readonly Ranks[]> {
+  const found = [yield* ranksOf(set, lower)];
+  const begun: (readonly [spelled: ByteString, rest: ByteString])[] = [["", foldedCase(lower)]];
+  for (const [spelled, rest] of begun) {
+    if (spelled === lower && rest === "") continue;
+    const ranks = spelled === "" ? undefined : yield* ranksOf(set, spelled);
+    if (ranks !== undefined && ranks[0] === ranks[1]) continue;
+    if (rest === "") found.push(ranks ?? found[0]!);
+    else begun.push(...nextSpellings(rest).map(([more, after]) => [spelled + more, after] as const));
+  }
+  let end = 0;
+  return found
+    .sort((one, other) => one[0] - other[0])
+    .flatMap(([from, to]) => {
+      const start = Math.max(from, end);
+      end = Math.max(end, to);
+      return start < to ? [[start, to] as const] : [];
+    });
+}
+
+/** The spellings of a folded text up to its first letter that has several, each with the rest of the text. */
+function nextSpellings(text: ByteString): (readonly [spelled: ByteString, rest: ByteString])[] {
+  const at = text.search(/[is]|\xcf\x83/);
+  if (at < 0) return [[text, ""]];
+  const rest = text.slice(at);
+  return SPELLINGS.filter(([folded]) => rest.startsWith(folded) || folded.startsWith(rest)).map(
+    ([folded, spelling]) => [text.slice(0, at) + spelling, rest.slice(folded.length)],
+  );
 }
 
 function headOf(text: ByteString): ByteString {
@@ -111,7 +157,8 @@ export function* count(context: DataContext): Steps {
 export function* get(context: DataContext): Steps {
   const { args, reply } = context;
   const [start, words] = [lowerCase(textIn(context)), new Words(wordsFrom(args, 3))];
-  const [flags, characters] = [new Set<string>(), fromUtf8(start).length];
+  const folded = foldedCase(start);
+  const [flags, characters] = [new Set<string>(), fromUtf8(folded).length];
   const note = (option: string): unknown => flags.add(option);
   let most = 5;
   words.options({
@@ -122,27 +169,30 @@ export function* get(context: DataContext): Steps {
   });
   const isNear = (lower: ByteString): boolean =>
     [-1, 0, 1].some(
-      (more) => editDistance(toUtf8(fromUtf8(lower).slice(0, characters + more)), start, 1) <= 1,
+      (more) => editDistance(toUtf8(fromUtf8(lower).slice(0, characters + more)), folded, 1) <= 1,
     );
   const ranked = (element: ByteString): Suggestion | [] => {
     const found = suggestionOf(memberOf(element));
-    const share = found === undefined ? 0 : found.lower.startsWith(start) ? 1 : isNear(found.lower) ? 0.5 : 0;
+    if (found === undefined) return [];
+    const own = foldedCase(found.lower);
+    const share = found.lower.startsWith(start) || own.startsWith(folded) ? 1 : isNear(own) ? 0.5 : 0;
     return share === 0
       ? []
       : {
-          ...found!,
-          score: (share * found!.score) / Math.sqrt(1 + Math.abs(found!.lower.length - start.length)),
+          ...found,
+          score: (share * found.score) / Math.sqrt(1 + Math.abs(found.lower.length - start.length)),
         };
   };
   const set = yield* loaded(() => readSortedSet(context));
   if (set === undefined) return;
   let best: Suggestion[] = [];
   if (set !== null) {
-    const [from, to] = yield* ranksOf(set, flags.has("FUZZY") ? "" : start);
-    if (to - from > MAX.results) yield "long";
-    yield* set.eachPage(from, to, false, (elements) => {
-      best = firstOf([...best, ...elements.flatMap(ranked)], most, (one, other) => other.score - one.score);
-    });
+    const all = yield* ranksOfSpellings(set, flags.has("FUZZY") ? "" : start);
+    if (all.reduce((sum, [from, to]) => sum + to - from, 0) > MAX.results) yield "long";
+    for (const [from, to] of all)
+      yield* set.eachPage(from, to, false, (elements) => {
+        best = firstOf([...best, ...elements.flatMap(ranked)], most, (one, other) => other.score - one.score);
+      });
   }
   writeReply(
     reply,
