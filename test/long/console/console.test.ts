@@ -318,7 +318,9 @@ step("the page Search shows an index with its failure, and runs a query", async 
   await client.query("FT.CREATE people PREFIX 1 person: SCHEMA name TEXT age NUMERIC");
   await client.query("HSET person:1 name Ada age 36");
   await client.query("HSET person:2 name Bob age old");
+  for (let at = 10; at < 30; at++) await client.query(`HSET person:${at} name Eve`);
   await tab.follow("Search");
+  await tab.sees("The first 20 of 21 documents", tab.card("Query"));
   await tab.sees("person:2: field age: a value is no number", tab.card("Indexes"));
   await tab.page.getByLabel("Search for").fill("ada");
   await tab.button("Search").click();
@@ -328,6 +330,7 @@ step("the page Search shows an index with its failure, and runs a query", async 
   await tab.button("Search").click();
   await tab.sees("Syntax error", tab.card("Query"));
   await client.query("FT.DROPINDEX people DD");
+  await client.query("DEL person:2");
   await tab.follow("Access");
 });
 

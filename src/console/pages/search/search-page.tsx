@@ -111,6 +111,11 @@ export function SearchPage(): JSX.Element {
   );
 }
 
+function shownOf(total: number, listed: number): string {
+  const documents = counted(total, "document");
+  return listed < total ? `The first ${whole(listed)} of ${documents}` : documents;
+}
+
 function QueryCard({ names }: { names: readonly string[] }): JSX.Element {
   const { client } = useSession();
   const search = useSearch();
@@ -144,7 +149,7 @@ function QueryCard({ names }: { names: readonly string[] }): JSX.Element {
   return (
     <Card
       title="Query"
-      note={result && joined(counted(result.total, "document"), duration(result.ms))}
+      note={result && joined(shownOf(result.total, result.found.length), duration(result.ms))}
       tools={tools}
       loaded={loaded}
     >
