@@ -11,7 +11,7 @@ import type { Arguments } from "../../../../resp/index";
 import type { QueuedCommand } from "../transaction-state";
 import type { Command, CommandContext } from "../../table/context";
 import { refusalOf } from "../admission";
-import { severalGroups, siteOf } from "../command-site";
+import { countArrival, severalGroups, siteOf } from "../command-site";
 import type { ExecutingClient } from "../executing-client";
 import { MAX_SHARED_COMMANDS } from "./hot-keys";
 
@@ -34,6 +34,10 @@ export function takePipelined(connection: ExecutingClient, first: Command): read
   if (following.length === 0) return [];
   const commands = [{ command: first, args: connection.args.copyOut() }, ...following];
   connection.skip(following.length);
+  for (const { command } of following) {
+    countArrival(connection, command, 0);
+    connection.placement.arrivals?.addSpanning();
+  }
   return commands;
 }
 

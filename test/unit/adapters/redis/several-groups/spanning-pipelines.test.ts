@@ -1,6 +1,7 @@
 // Commands over several groups that a client sends without waiting for the replies. They share transactions, but each has the reply that a
 // server with one group gives.
 import { slotOfString } from "../../../../../src/base/index";
+import { Arrivals } from "../../../../../src/cluster/reports/arrivals";
 import { ELECTION_MS, TICK_MS } from "../../../raft/host/host-cluster";
 import { newShardedCluster } from "../redis-cluster";
 import { RedisNode } from "../redis-node";
@@ -203,4 +204,15 @@ test("blind writes of several clients for the same groups share a transaction, a
   expect(clients.slice(1).flatMap((client) => client.taken())).toEqual(Array(5).fill("OK"));
   expect(cluster.node(1).server.coordinator!.statistics).toMatchObject({ committed: 2, refused: 0 });
   expect(String(clients[1]!.call("MGET", ...pairs.flat()))).toBe("0,0,1,1,2,2,3,3,4,4,5,5");
+});
+
+test("the balancer hears of every command of a shared transaction, so that a busy client does not look idle", () => {
+  const cluster = newShardedCluster();
+  const client = cluster.connect(1);
+  const arrivals = new Arrivals();
+  Object.assign(cluster.node(1).server.placement, { arrivals });
+  client.sendAll(...Array.from({ length: 20 }, (_, at) => addJob(at)));
+  cluster.pass(ELECTION_MS);
+  const { perSecond, spanningPerSecond } = arrivals.take(1000)!;
+  expect([perSecond, spanningPerSecond]).toEqual([20, 20]);
 });
