@@ -31,7 +31,6 @@ const ON_INDEX = [
   "spellcheck",
   "syndump",
   "synupdate",
-  "tagvals",
 ];
 
 const SURROUNDINGS: Readonly<Record<string, Surroundings>> = {
@@ -59,6 +58,8 @@ const SURROUNDINGS: Readonly<Record<string, Surroundings>> = {
   "ft.alter": { before: [FIRST_DATABASE, NO_INDEX, ["FT.CREATE", "index:0", "SCHEMA", "other", "TAG"]] },
   "ft.create": { before: [FIRST_DATABASE, NO_INDEX] },
   "ft.hybrid": { before: [FIRST_DATABASE, VECTORS] },
+  // An index that another command has left may have no such tag.
+  "ft.tagvals": { before: [FIRST_DATABASE, NO_INDEX, INDEX] },
   "latency|graph": {
     // A graph needs a sample: something that lasted longer than a threshold.
     before: [
