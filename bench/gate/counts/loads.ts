@@ -47,7 +47,7 @@ export const COUNTED_LOADS: Readonly<Record<string, CountedLoad>> = {
     on: "one node",
     pipeline: 16,
     data: times(LARGE_KEYS, (at) => ["SET", `large:${at}`, VALUE.repeat(16)]),
-    request: (at) => ["GET", `large:${at % LARGE_KEYS}`],
+    request: (at) => ["GET", `large:${(at * 7919) % LARGE_KEYS}`],
   },
   search: {
     on: "one node",
