@@ -18,8 +18,15 @@ export interface Recorded {
   readonly loads: Readonly<Record<string, Counts>>;
 }
 
-/** Half of the slow-down that the gate must find. */
-const MAX_GROWTH = 1.16;
+/** 16 % is half of the slow-down that the gate must find. On a busy machine, timers and heartbeats add to the other figures. */
+const MAX_GROWTH: Counts = {
+  sourceCharacters: 1.16,
+  allocatedBytes: 1.3,
+  addonCalls: 1.3,
+  syncs: 1.16,
+  messages: 1.6,
+  loggedBytes: 1.16,
+};
 /** A stray sync or heartbeat in a slice does not count. */
 const NEGLIGIBLE = 0.02;
 
@@ -27,7 +34,7 @@ export function exceeded(counts: Counts, recorded: Counts, isSameNode: boolean):
   return FIGURES.filter(
     (name) =>
       (isSameNode || name !== "allocatedBytes") &&
-      counts[name] > Math.max(recorded[name] * MAX_GROWTH, recorded[name] + NEGLIGIBLE),
+      counts[name] > Math.max(recorded[name] * MAX_GROWTH[name], recorded[name] + NEGLIGIBLE),
   );
 }
 

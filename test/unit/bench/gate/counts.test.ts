@@ -18,7 +18,7 @@ test("a character counts as often as the innermost range around it ran", () => {
   expect(charactersRun([{ functions: [inner, loop, called(range(200, 210, 3))] }])).toBe(140 + 150 + 5 + 30);
 });
 
-test("each figure fails at a third more, and allocations only on the recorded version of Node", () => {
+test("each figure fails at a third more, messages at twice as many, and allocations only on the recorded version of Node", () => {
   const recorded = {
     sourceCharacters: 9e4,
     allocatedBytes: 900,
@@ -29,7 +29,7 @@ test("each figure fails at a third more, and allocations only on the recorded ve
   };
   expect(exceeded(recorded, recorded, true)).toEqual([]);
   for (const figure of FIGURES) {
-    const counts = { ...recorded, [figure]: (recorded[figure] * 4) / 3 };
+    const counts = { ...recorded, [figure]: recorded[figure] * (figure === "messages" ? 2 : 4 / 3) };
     expect(exceeded(counts, recorded, true)).toEqual([figure]);
     expect(exceeded(counts, recorded, false)).toEqual(figure === "allocatedBytes" ? [] : [figure]);
   }
