@@ -1,4 +1,4 @@
-// What web servers ask of Redis for each of their requests, through the usual libraries.
+// The commands that web servers send to Redis for each request, through the usual libraries.
 import { promisify } from "node:util";
 import { RedisStore } from "connect-redis";
 import session from "express-session";

@@ -69,7 +69,7 @@ function serve(): void {
       scripts = result.filter(({ url }) => !url.includes("/bench/gate/counts/"));
     });
     const counts = { sourceCharacters: charactersRun(scripts), allocatedBytes, addonCalls };
-    // What this function has done belongs to no request.
+    // This function's own work belongs to no request.
     addonCalls = 0;
     collections.start();
     usedBefore = getHeapStatistics().used_heap_size;

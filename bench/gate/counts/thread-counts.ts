@@ -1,4 +1,4 @@
-// What the probe in a server reports, and how it is asked.
+// The counts that the probe in a server reports, and the call that fetches them.
 import type { Profiler } from "node:inspector";
 import { connect } from "node:net";
 import { json } from "node:stream/consumers";

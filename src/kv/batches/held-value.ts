@@ -20,7 +20,7 @@
 import type { ByteString } from "../../base/index";
 import type { ValueHeader } from "../../storage/index";
 
-/** What an evaluation may leave to the open batch: a held value, or the headers that it changes (held-headers.ts). */
+/** The changes that an evaluation may leave to the open batch: a held value, or the headers that it changes (held-headers.ts). */
 export type Holding = "nothing" | "value" | "headers";
 
 /** Receives the rows of a held value. A batch and a session do. */

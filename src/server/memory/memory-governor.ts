@@ -1,5 +1,5 @@
 // Keeps the process within `--memory`. Heaps, buffers and compactions grow and shrink with the load, and cannot be given fixed parts.
-// So the governor reads what is resident, and leaves the two caches what remains.
+// So the governor reads the resident size, and gives the two caches the rest of the budget.
 //
 // Example, with 256 MiB: the process may have 320 MiB of its own, and aims at 296. If everything else takes 140 MiB, the caches get
 // 156. The hot rows hold only 40, so the block cache may grow to 116.

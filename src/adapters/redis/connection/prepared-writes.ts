@@ -47,7 +47,7 @@ export function earlierPreparation(
   return rivals.find((write) => keys.some((key) => write.keys.has(key)));
 }
 
-/** What follows a long write of the command. */
+/** The step after a long write of the command. */
 interface Sequel {
   next: "end" | "restart" | "further rows";
 }
