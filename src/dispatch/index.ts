@@ -12,7 +12,7 @@ export type { Codec, Operation, OperationRunner, Rows, Target } from "./operatio
 export { Operations } from "./operations/operations";
 export { Forwarder } from "./forwarder";
 export type { ForwardOutcome } from "./forwarder";
-export { LeaderChanges, REFUSAL_PAUSE_MS } from "./leader-changes";
+export { LONGEST_PAUSE_MS, LeaderChanges, REFUSAL_PAUSE_MS } from "./leader-changes";
 export { LeaderWaits } from "./leader-waits";
 export type { Wait } from "./leader-waits";
 export { NodeReceipts } from "./receipts/node-receipts";

@@ -10,7 +10,7 @@ import type { Site } from "../kv/index";
 /** A leader that is known may still refuse: it is not ready yet, or its connection is down. This node gets no event when that ends. */
 export const REFUSAL_PAUSE_MS = 10;
 /** Callers check their deadlines, and whether they were cancelled, at least this often. */
-const LONGEST_PAUSE_MS = 1000;
+export const LONGEST_PAUSE_MS = 1000;
 /** A node that has only handed its group over still answers, and gets this long for it. */
 const HANDOVER_MS = 100;
 

@@ -254,7 +254,7 @@ export class RedisServer implements ConnectionServer, Protocol {
     this.failover = new Failover({ ...options, topology: this.topology, placement: this.placement });
     this.masterNames = new MasterNames(settings);
     this.switchMessages = new SwitchMessages(this.topology, this.masterNames, this.publisher);
-    options.leaderWaits.changes.watch(() => this.switchMessages.leaderChanged());
+    options.leaderWaits.changes.watch(() => this.leaderChanged());
     this.ports = new Ports({
       pool: options.pool,
       scheduler: options.scheduler,
@@ -312,7 +312,7 @@ export class RedisServer implements ConnectionServer, Protocol {
   }
 
   tick(): void {
-    this.leaderChanged();
+    this.switchMessages.checkAddress();
     this.standIns?.sweep(this.clock.monotonicMs());
     this.tracking.catchUp();
     this.monitors.refresh();

@@ -1,5 +1,6 @@
 // Administration of this node's Raft groups: what the RaftAdmin service does. Every change is logged.
 import { coreOf, machineOf } from "../../base/index";
+import type { LeaderChanges } from "../../dispatch/index";
 import type { Answer } from "../../peers/index";
 import type { GroupReport, RaftGroup } from "../../raft/host/index";
 import { FIRST_GROUP } from "../../routing/index";
@@ -38,6 +39,7 @@ export type MemberDirectory = Omit<Membership, "nodes" | "isSettled" | "join">;
 export interface RaftAdministrationOptions extends Needs<"scheduler" | "logger"> {
   readonly group: (id: number) => RaftGroup | undefined;
   readonly directory: MemberDirectory;
+  readonly changes: LeaderChanges;
 }
 
 /** How long a new voter may take to catch up, if the caller names no index. */
@@ -186,7 +188,7 @@ export class GroupAdministration {
       }
       this.options.logger.info({ group: id, to }, "leadership is being transferred, as requested");
       const isOver = (): boolean => !group.report().isHandingOver && group.leader !== 0;
-      const isKnown = await eventually(this.options.scheduler, TRANSFER_TIMEOUT_MS, isOver);
+      const isKnown = await this.options.changes.until(isOver, TRANSFER_TIMEOUT_MS);
       const { leader } = group;
       if (isKnown && leader === to) return { value: to };
       if (leader === report.id) {

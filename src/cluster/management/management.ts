@@ -162,9 +162,9 @@ export class Management {
 
   /** Waits a moment for the report of the shard's leader, or of this one. */
   async untilLed(shard: number, node?: number): Promise<void> {
-    const { reports, scheduler } = this.options;
+    const { reports, calls } = this.options;
     const leader = (): number => reports.groupOf(shard)?.leader ?? 0;
-    await eventually(scheduler, CATCH_UP_MS, () => (node === undefined ? leader() !== 0 : leader() === node));
+    await calls.changes.until(() => (node === undefined ? leader() !== 0 : leader() === node), CATCH_UP_MS);
   }
 
   /** Oldest first. Only the leader knows how far a move is. Without its answer, this node's rows must do. */

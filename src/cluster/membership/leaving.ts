@@ -1,11 +1,9 @@
 // Before a node stops, it hands the leadership of its groups over. Otherwise clients would have to wait for an election.
-import type { Scheduler } from "../../base/index";
+import type { LeaderChanges } from "../../dispatch/index";
 import type { Answer } from "../../peers/index";
-import type { Logger } from "../../observability/index";
 import type { GroupReport, RaftGroup } from "../../raft/host/index";
 import type { Needs } from "../cluster-scope";
 import { bestAmong } from "./leader-choice";
-import { eventually } from "./membership-change";
 
 /** Handing over takes a few round trips. If it fails, it takes two election timeouts. */
 const HANDOVER_MS = 3000;
@@ -15,6 +13,7 @@ const SILENCE_MS = 200;
 const MAX_SILENCE_LOOKS = 10;
 
 export interface LeavingNode extends Needs<"groups" | "scheduler" | "logger"> {
+  readonly changes: LeaderChanges;
   /** The number of requests that other nodes have forwarded to this one. */
   readonly servedRequests: () => number;
   /** Ends the connections of this node's own clients. */
@@ -26,9 +25,9 @@ export interface LeavingNode extends Needs<"groups" | "scheduler" | "logger"> {
  * connection would have an unknown outcome. So the node refuses requests until no more arrive.
  */
 export async function leave(node: LeavingNode): Promise<void> {
-  const { groups, servedRequests, drain, scheduler, logger } = node;
+  const { groups, servedRequests, drain, scheduler } = node;
   const handOverAll = async (): Promise<boolean> =>
-    !(await Promise.all(groups().map((group) => handOver(group, scheduler, logger)))).includes(false);
+    !(await Promise.all(groups().map((group) => handOver(group, node)))).includes(false);
   let hasSuccessors = await handOverAll();
   await drain();
   for (let look = 0; hasSuccessors && look < MAX_SILENCE_LOOKS; look++) {
@@ -48,7 +47,7 @@ function leadsHere(group: RaftGroup): boolean {
  * Resolves with false if no other node takes over. The first attempt often fails in a rolling restart, because a voter that
  * has just started does not campaign yet.
  */
-async function handOver(group: RaftGroup, scheduler: Scheduler, logger: Logger): Promise<boolean> {
+async function handOver(group: RaftGroup, { changes, logger }: LeavingNode): Promise<boolean> {
   if (!leadsHere(group)) return true;
   const isReplaced = (): boolean => group.leader !== 0 && !leadsHere(group);
   const mayAsk = (): boolean => group.status.leading && !group.report().isHandingOver;
@@ -58,7 +57,7 @@ async function handOver(group: RaftGroup, scheduler: Scheduler, logger: Logger):
   };
   let asked: number | undefined;
   for (let attempts = 0; ; attempts++) {
-    await eventually(scheduler, HANDOVER_MS, () => isReplaced() || mayAsk());
+    await changes.until(() => isReplaced() || mayAsk(), HANDOVER_MS);
     if (isReplaced()) break;
     if (attempts === MAX_ATTEMPTS || !mayAsk()) return giveUp("No other node has taken over.");
     const next = successor(group.report(), asked);

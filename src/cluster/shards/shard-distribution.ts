@@ -1,14 +1,13 @@
 // Distributes the slots of a new cluster over its groups. All first members have agreed on the number of groups, and have opened them.
 // The leader of group 1 then decides who owns which slots. Until a node knows that, it runs no command with keys.
-import { Periodic } from "../../base/index";
+import type { LeaderChanges } from "../../dispatch/index";
 import type { Logger } from "../../observability/index";
 import type { Needs } from "../cluster-scope";
 import { chooseRing, firstDistribution } from "./shard-founding";
 import type { RingConfig } from "./shard-founding";
 
-const POLL_MS = 50;
-
-export interface ShardDistributionOptions extends Needs<"catalog" | "scheduler"> {
+export interface ShardDistributionOptions extends Needs<"catalog" | "evaluator"> {
+  readonly changes: LeaderChanges;
   readonly shards: number;
   readonly ring: RingConfig;
   readonly logger: Pick<Logger, "warn">;
@@ -17,9 +16,22 @@ export interface ShardDistributionOptions extends Needs<"catalog" | "scheduler">
 }
 
 /** Stops by itself when the slots are distributed. */
-export class ShardDistribution extends Periodic {
-  constructor(private readonly options: ShardDistributionOptions) {
-    super(options.scheduler, POLL_MS);
+export class ShardDistribution {
+  private isStopped = false;
+  private cancelWait: (() => void) | undefined;
+
+  constructor(private readonly options: ShardDistributionOptions) {}
+
+  start(): void {
+    if (this.isStopped) return;
+    const { changes, evaluator } = this.options;
+    const resume = (): void => void this.distribute().then(() => this.start());
+    this.cancelWait = evaluator.available ? changes.beforeRetry(undefined, resume) : changes.next(resume);
+  }
+
+  stop(): void {
+    this.isStopped = true;
+    this.cancelWait?.();
   }
 
   private get isDistributed(): boolean {
@@ -27,11 +39,11 @@ export class ShardDistribution extends Periodic {
   }
 
   /** Does nothing unless this node leads group 1. If the change fails, this node or another one tries again. */
-  protected async poll(): Promise<void> {
+  private async distribute(): Promise<void> {
     const { catalog, shards, founders, ring, logger } = this.options;
     if (this.isDistributed) return (await chooseRing(ring, catalog, logger)) ? this.stop() : undefined;
     const { version } = catalog.routes.catalog;
-    // The copy may have caught up since the last poll. A second distribution would take slots with keys from groups that were added.
+    // The copy may have caught up since the last try. A second distribution would take slots with keys from groups that were added.
     await catalog.writer.change(version, (present) =>
       present.groups.length > 1 ? "distributed" : firstDistribution(present, shards, founders, ring),
     );

@@ -126,7 +126,7 @@ export class Cluster {
   private cancelWatch: (() => void) | undefined;
 
   constructor(private readonly options: ClusterOptions) {
-    const { config, storage, scheduler, logger, catalog, replicas } = options;
+    const { config, storage, scheduler, catalog, replicas } = options;
     const self = config.nodeId;
     const { raft: group, evaluator } = replicas[0]!;
     const directory = new NodeDirectory({
@@ -146,6 +146,7 @@ export class Cluster {
       evaluator,
       directory,
       isConnected,
+      changes: options.calls.changes,
       ask: options.moves.ask,
       untilAnswered: options.moves.untilAnswered,
       addressOf: (node: number): string => membership.addressOf(node),
@@ -218,7 +219,7 @@ export class Cluster {
       backups: this.backups,
       balancer: balancing.administration,
       upgrades: new Upgrade({ ...shared, peers: peerLevels, membership }),
-      administration: new GroupAdministration({ group: groupOf, directory: membership, scheduler, logger }),
+      administration: new GroupAdministration({ ...shared, group: groupOf, directory: membership }),
       replicas: new ReplicaDigests({ group: groupOf, storage, scheduler }),
       listReplicas: () => listReplicas(self, shared.groups()),
       shards,
@@ -325,7 +326,7 @@ export class Cluster {
 
   /** Prepares a stop: another node takes over, and clients get replies to everything that they have sent. */
   async leave({ protocols }: Database): Promise<void> {
-    const { replicas, scheduler, logger } = this.options;
+    const { replicas, calls, scheduler, logger } = this.options;
     if (this.first.isAlone || this.first.failed) return;
     this.standing.noteAcceptance();
     this.balancing.stop();
@@ -334,6 +335,7 @@ export class Cluster {
       groups: () => replicas.map(({ raft }) => raft),
       servedRequests: () => this.network.servedRequests,
       drain: async () => void (await Promise.all(protocols.map(async (each) => each.drain?.()))),
+      changes: calls.changes,
       scheduler,
       logger,
     });

@@ -149,7 +149,7 @@ export interface GroupSurroundings {
   collects(group: WorkingGroup): void;
   /** The group's voters have changed. */
   reconfigured(): void;
-  /** The group has another leader or term, as far as this node knows. */
+  /** The group has another leader or term, as far as this node knows. Or this node has become ready to lead it, also after a handover that failed. */
   leaderChanged(): void;
   /** The next log batch will contain another entry. `isAwaited` has the same meaning as in `propose`. */
   proposed(isAwaited: boolean): void;

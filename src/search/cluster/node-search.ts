@@ -2,6 +2,7 @@
 
 import { BasaltError, Level } from "../../base/index";
 import type { ByteString, ClusterLevel, SeededRandom } from "../../base/index";
+import { LONGEST_PAUSE_MS } from "../../dispatch/index";
 import type { LeaderWaits, PeerCalls } from "../../dispatch/index";
 import { answerOf, answersOf } from "../../kv/index";
 import type { Site, Steps } from "../../kv/index";
@@ -17,7 +18,7 @@ import type { Answer, CursorQuestion, Question, ShardQuestion } from "./search-m
 import { ShardRun } from "./shard-answers";
 import type { AnswerSurroundings } from "./shard-answers";
 
-/** Each try repeats the query in all shards, so the pauses grow. A new leader or route ends a pause at once. */
+/** Each try repeats the query in all shards, so the pauses grow. A new leader or route ends a pause at once. Without a leader, only that ends it. */
 const RETRY_MS = { first: 5, most: 200 };
 
 export interface NodeSearchOptions extends NodeIndexesOptions, Pick<AnswerSurroundings, "pointAt"> {
@@ -207,7 +208,8 @@ export class NodeSearch {
       }
       if (client.hasLeft || isStopped() || clock.monotonicMs() + pauseMs >= endMs)
         throw isLeaderless ? new BasaltError("SEARCH_NO_LEADER", "A shard has no leader") : timeout();
-      yield* answerOf<void>((done) => leaderWaits.changes.next(done, pauseMs));
+      const leftMs = Math.min(Math.ceil(endMs - pauseMs - clock.monotonicMs()), LONGEST_PAUSE_MS);
+      yield* answerOf<void>((done) => leaderWaits.changes.next(done, isLeaderless ? leftMs : pauseMs));
     }
   }
 

@@ -9,6 +9,7 @@ import { FIRST_TIME, isLater, laterTime, nextTime } from "../../kv/index";
 import type { EvaluatorStatistics, KeyEvents, Placement, Site } from "../../kv/index";
 import type { Attempt, HlcTime, TransactionTransport } from "../protocol";
 import { BlindWrites } from "./blind-writes";
+import type { LeaderEvents } from "./decision";
 import { OptimisticReads } from "./optimistic-reads";
 import { Habits } from "./habits";
 import { LeaderRequests } from "./leader-requests";
@@ -27,6 +28,7 @@ export interface CoordinatorOptions {
   readonly transport: TransactionTransport;
   /** The waits that all requests share (dispatch/leader-waits.ts). Undefined if others have waited for this group in vain. */
   readonly leaderWaits: Pick<LeaderRequestsOptions, "changes"> & {
+    readonly changes: LeaderEvents;
     of(site: Site | undefined): ((resume: (hasLeader: boolean) => void) => void) | undefined;
   };
   readonly clock: Clock;
@@ -70,7 +72,8 @@ export class Coordinator {
       remembersOutcomes,
       queuesLocks: () => level.current >= Level.revokedLocks,
       endsEarly: () => level.current >= Level.earlyEnds,
-      hasLeader: (group) => requests.leaderOf(group) !== 0,
+      changes,
+      siteOf: (group) => placement.all.find((site) => site.group === group),
       send: (group, request, done) => requests.request(requests.leaderOf(group), group, request, done),
     };
   }

@@ -4,22 +4,30 @@
 //   a group says no ───────▶ refused
 //   an answer is lost ─────▶ ask the home until it knows ──▶ committed, refused or unknown
 import { SLOT_COUNT } from "../../base/index";
-import type { Scheduler } from "../../base/index";
+import type { Clock } from "../../base/index";
 import { FIRST_TIME, laterIfAny, laterTime } from "../../kv/index";
+import type { Site } from "../../kv/index";
 import type { RowRoutes } from "../../routing/index";
 import { encodeEffects, locksAllKeys } from "../effects";
 import type { Effect } from "../effects";
 import type { Attempt, HlcTime, PrepareRequest, TransactionOutcome, TransactionRequest } from "../protocol";
 
+/** dispatch/leader-changes.ts. Both call `resume` after the next change of a leader, and within a second at the latest. */
+export interface LeaderEvents {
+  next(resume: () => void, limitMs?: number): void;
+  /** A leader that is known, and has refused, gets only a short pause. */
+  beforeRetry(site: Site | undefined, resume: () => void): void;
+}
+
 export interface DecisionScope {
-  readonly scheduler: Scheduler;
+  readonly clock: Clock;
+  readonly changes: LeaderEvents;
   readonly routes: RowRoutes;
   /** Whether homes can remember outcomes for coordinators. They can from cluster level 3 on. */
   remembersOutcomes(): boolean;
   /** Whether other groups than the home can be told of a commit. They can from cluster level 4 on. */
   endsEarly(): boolean;
-  /** Whether this node knows a leader of the group. */
-  hasLeader(group: number): boolean;
+  siteOf(group: number): Site | undefined;
   send(group: number, request: TransactionRequest, done: (outcome: TransactionOutcome) => void): void;
 }
 
@@ -38,9 +46,12 @@ export interface Part extends Pick<PrepareRequest, "clock" | "hasRead" | "isBlin
   readonly effects: readonly Effect[];
 }
 
-const RETRY_MS = 100;
-/** Ten seconds. */
-const MAX_TRIES = 100;
+/** A home that has not decided is asking the other groups. It does not tell the coordinator their answers. */
+const UNDECIDED_PAUSE_MS = 100;
+/** For all waits for leaders together. */
+const TIMEOUT_MS = 10_000;
+/** If a wait takes longer, this process was paused, and the groups may have had leaders all the time. */
+const LONGEST_WAIT_MS = 1000;
 
 export class Decision {
   private readonly participants: readonly number[];
@@ -54,6 +65,7 @@ export class Decision {
   private clock = FIRST_TIME;
   private index = 0;
   private locksAll = false;
+  private waitedMs = 0;
 
   constructor(
     private readonly scope: DecisionScope,
@@ -96,7 +108,7 @@ export class Decision {
       this.listener.refused(outcome, group);
     } else if (this.phase === "preparing") {
       this.phase = "askingHome";
-      this.askHome(1);
+      this.askHome();
     }
   }
 
@@ -109,7 +121,7 @@ export class Decision {
   }
 
   /** A group may have prepared or not. The home finds out. */
-  private askHome(tries: number): void {
+  private askHome(): void {
     const { attempt, isRemembered, scope } = this;
     scope.send(this.home, { kind: "outcome", attempt, isRemembered }, (answer) => {
       if (this.phase === "decided") return;
@@ -120,21 +132,24 @@ export class Decision {
         return this.committed();
       }
       const outcome = answer.kind === "outcome" ? answer.outcome : undefined;
+      const areLed = this.participants.every((group) => (scope.siteOf(group)?.leader ?? 0) !== 0);
       // While all groups have leaders, the decision will come. A long write may delay it.
-      const isOnItsWay =
-        isRemembered && outcome === "undecided" && this.participants.every((group) => scope.hasLeader(group));
-      if (outcome === "aborted" || outcome === "unknown" || (tries === MAX_TRIES && !isOnItsWay)) {
+      if (isRemembered && outcome === "undecided" && areLed) this.waitedMs = 0;
+      if (outcome === "aborted" || outcome === "unknown" || this.waitedMs >= TIMEOUT_MS) {
         this.phase = "decided";
         return outcome === "aborted" ? this.listener.aborted() : this.listener.unknown();
       }
-      scope.scheduler.after(RETRY_MS, () => this.askHome(isOnItsWay ? 1 : tries + 1));
+      const again = this.afterWait(() => this.askHome());
+      if (outcome === "undecided") scope.changes.next(again, areLed ? UNDECIDED_PAUSE_MS : undefined);
+      else scope.changes.beforeRetry(scope.siteOf(this.home), again);
     });
   }
 
   private committed(): void {
     this.phase = "decided";
     this.listener.committed(this.index);
-    this.tellHome(1);
+    this.waitedMs = 0;
+    this.tellHome();
     const { attempt, scope, time, clock } = this;
     if (this.locksAll || !scope.endsEarly()) return;
     // Their locks end a commit sooner. If this is lost, the home tells them.
@@ -143,11 +158,24 @@ export class Decision {
   }
 
   /** If no message arrives, the home asks the others. But then it has to remember the outcome for a minute. */
-  private tellHome(tries: number): void {
+  private tellHome(): void {
     const { attempt, scope, time, clock } = this;
     scope.send(this.home, { kind: "commit", attempt, time, clock }, ({ kind }) => {
-      if (kind !== "done" && this.isRemembered && tries < MAX_TRIES)
-        scope.scheduler.after(RETRY_MS, () => this.tellHome(tries + 1));
+      if (kind === "done" || !this.isRemembered || this.waitedMs >= TIMEOUT_MS) return;
+      scope.changes.beforeRetry(
+        scope.siteOf(this.home),
+        this.afterWait(() => this.tellHome()),
+      );
     });
+  }
+
+  /** Adds the time from now until the result is called to `waitedMs`. */
+  private afterWait(next: () => void): () => void {
+    const { clock } = this.scope;
+    const sinceMs = clock.monotonicMs();
+    return () => {
+      this.waitedMs += Math.min(clock.monotonicMs() - sinceMs, LONGEST_WAIT_MS);
+      next();
+    };
   }
 }

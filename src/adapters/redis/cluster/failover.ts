@@ -10,6 +10,7 @@
 // back after a few seconds (cluster/shards/leadership-balance.ts).
 import type { Clock } from "../../../base/index";
 import type { LedGroup } from "../../../database/index";
+import { LONGEST_PAUSE_MS } from "../../../dispatch/index";
 import type { LeaderWaits } from "../../../dispatch/index";
 import type { Placement } from "../../../kv/index";
 import type { Topology } from "./topology";
@@ -34,7 +35,6 @@ interface Run {
 
 /** The progress of the other voters is no event. */
 const SYNC_POLL_MS = 20;
-const LONGEST_WAIT_MS = 1000;
 /** Clients wait while the next leader gets its last entries, so there must be few. */
 const MAX_MISSING_ENTRIES = 1000;
 
@@ -89,7 +89,7 @@ export class Failover {
       if (next !== undefined) topology.view.handOver(group, next);
     }
     const leftMs = Math.max(0, Math.ceil(run.endMs - clock.monotonicMs()));
-    const limitMs = this.leads || isLate ? SYNC_POLL_MS : Math.min(leftMs, LONGEST_WAIT_MS);
+    const limitMs = this.leads || isLate ? SYNC_POLL_MS : Math.min(leftMs, LONGEST_PAUSE_MS);
     leaderWaits.changes.next(() => this.advance(run), limitMs);
   }
 

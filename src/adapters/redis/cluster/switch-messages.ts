@@ -23,6 +23,7 @@ export class SwitchMessages {
   /** The last leader that clients know. */
   private announced: Endpoint | undefined;
   private announcedNode = 0;
+  private lacksAddress = true;
   private calls = 0;
 
   constructor(topology: Topology, names: MasterNames, publisher: MessagePublisher) {
@@ -31,15 +32,24 @@ export class SwitchMessages {
     this.publisher = publisher;
   }
 
-  /** The leader, or what is known about it, may have changed. */
   leaderChanged(): void {
+    if (this.topology.view.leader !== this.announcedNode) this.announce();
+  }
+
+  /** A node's address is no event. It may change, or become known after the node's election. Call this often. */
+  checkAddress(): void {
+    if (this.lacksAddress || ++this.calls % CALLS_PER_ADDRESS_CHECK === 0) this.announce();
+  }
+
+  private announce(): void {
     const { topology } = this;
-    if (topology.view.leader === this.announcedNode && ++this.calls % CALLS_PER_ADDRESS_CHECK !== 0) return;
+    this.lacksAddress = topology.view.leader !== 0;
     const { master } = topology;
     if (!topology.hasLeader || master === undefined) return;
     // All subscribers get the same message. It names ports with TLS only if there are no others.
     const subscriber = { localAddress: "", isEncrypted: master.redisPort === 0 };
     if (!topology.serves(master, subscriber)) return;
+    this.lacksAddress = false;
     this.announcedNode = master.id;
     const before = this.announced;
     const now = (this.announced = topology.endpointOf(master, subscriber));

@@ -114,6 +114,7 @@ export class Leadership {
     if (this.isAnnounced || this.term === 0 || this.scope.applyWork.appliedIndex < this.firstIndex) return;
     this.isAnnounced = true;
     this.listener?.leading(this.term);
+    this.scope.surroundings.leaderChanged();
     // Reads may already wait for a confirmation.
     this.scope.wake();
   }
@@ -200,6 +201,7 @@ export class Leadership {
     this.handover = undefined;
     if (givesUp) this.listener?.leading(this.term);
     else this.renewTerm();
+    surroundings.leaderChanged();
   }
 
   /**

@@ -2,6 +2,7 @@
 import { RaftState } from "../../../../src/base/raft-state";
 import { GroupAdministration } from "../../../../src/cluster/administration/raft-administration";
 import type { Transfer } from "../../../../src/cluster/membership/leader-choice";
+import { LeaderChanges } from "../../../../src/dispatch/index";
 import type { Answer } from "../../../../src/peers/index";
 import { ConfChangeTransition, ConfChangeType } from "../../../../src/raft/core/index";
 import { createLogger } from "../../../../src/observability/index";
@@ -24,7 +25,10 @@ class AdministeredCluster extends HostCluster {
 
   administration(id: number): GroupAdministration {
     const node = this.node(id);
+    const changes = new LeaderChanges(node.scheduler);
+    node.host.onLeaderChange = changes.changed;
     return new GroupAdministration({
+      changes,
       group: (group) => (group === GROUP ? node.group : undefined),
       scheduler: node.scheduler,
       logger,

@@ -1,4 +1,5 @@
 // A node that stops lets another one lead first, if there is one.
+import { LeaderChanges } from "../../../../src/dispatch/index";
 import { createLogger } from "../../../../src/observability/index";
 import { nextLeader } from "../../../../src/cluster/membership/leader-choice";
 import { leave as leaveCluster } from "../../../../src/cluster/membership/leaving";
@@ -8,10 +9,12 @@ import { ELECTION_MS, HostCluster, TICK_MS } from "../../raft/host/host-cluster"
 const logger = createLogger("silent");
 
 async function leave(cluster: HostCluster, id: number, parts: Partial<LeavingNode> = {}): Promise<void> {
-  const { group, scheduler } = cluster.node(id);
+  const { group, host, scheduler } = cluster.node(id);
+  const changes = new LeaderChanges(scheduler);
+  host.onLeaderChange = changes.changed;
   let isDone = false;
   const node = { groups: () => [group], servedRequests: () => 0, drain: () => Promise.resolve() };
-  void leaveCluster({ ...node, scheduler, logger, ...parts }).then(() => (isDone = true));
+  void leaveCluster({ ...node, changes, scheduler, logger, ...parts }).then(() => (isDone = true));
   for (let ticks = 0; ticks < 200 && !isDone; ticks++) {
     for (let promises = 0; promises < 20; promises++) await Promise.resolve();
     cluster.pass(TICK_MS);

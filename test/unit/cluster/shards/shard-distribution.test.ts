@@ -20,15 +20,16 @@ function newNode() {
       for (let promises = 0; promises < 10; promises++) await Promise.resolve();
     }
   };
-  return { storage, scheduler, catalog, pass };
+  return { storage, scheduler, evaluator, catalog, pass };
 }
 
 test("a node that hears of further groups while it waits does not distribute the slots again", async () => {
-  const { catalog, pass } = newNode();
+  const { catalog, evaluator, pass } = newNode();
   const late = newNode();
   new ShardDistribution({
     catalog,
-    scheduler: late.scheduler,
+    evaluator,
+    changes: new LeaderChanges(late.scheduler),
     shards: 3,
     founders: [1],
     ring: {},

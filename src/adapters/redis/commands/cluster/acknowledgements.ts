@@ -24,15 +24,13 @@ import { writeReply } from "../nested-replies";
 
 type WaitContext = ContextWith<
   "inputEnded" | "isClosing" | "isStandIn" | "replies" | "unblock",
-  "clock" | "forwarder" | "placement" | "scheduler" | "topology"
+  "forwarder" | "leaderWaits" | "placement" | "scheduler" | "topology"
 > & { readonly connection: AskingClient };
 
-/** How often the members' progress is looked at. */
+/** The progress of this node's followers is no event. New leaders, and the answers of other leaders, are. */
 const POLL_MS = 5;
 /** Timers count in 31 bits. */
 const LONGEST_WAIT_MS = 2 ** 30;
-/** Another leader that did not answer is asked again after this time. */
-const ASK_AGAIN_MS = 100;
 /** Other leaders answer at the end of the wait, too. This is the time that their last answers may take. */
 const LAST_ANSWERS_MS = 500;
 
@@ -45,31 +43,50 @@ function* synced(context: WaitContext, wanted: bigint, timeoutAt: number): Steps
   const timeoutMs = args.bigInteger(timeoutAt);
   if (timeoutMs === undefined) return ERR_TIMEOUT_NOT_INTEGER;
   if (timeoutMs < 0n) return ERR_TIMEOUT_NEGATIVE;
-  const { scheduler, clock } = server;
+  const { scheduler, leaderWaits } = server;
   if (connection.transaction.isRunning) return new OwnCount(server).value;
 
   // The batch of a write gets its log index when it is sealed, and `commitIndex` covers it when it is committed.
   yield* earlierCommandsEnded(connection);
   const own = new OwnCount(server);
-  const others = connection.isStandIn ? undefined : new OtherCounts(context, ["WAIT", wanted, timeoutMs]);
-  const wait: { endedBy?: "time" | "error" } = {};
+  const wait: { endedBy?: "time" | "error"; isLate?: true; resume?: (() => void) | undefined } = {};
+  const wake = (): void => scheduler.atTurnEnd("evaluate", () => wait.resume?.());
+  const others = connection.isStandIn
+    ? undefined
+    : new OtherCounts(context, ["WAIT", wanted, timeoutMs], wake);
+  let cancelGrace: (() => void) | undefined;
+  const end = (withError: boolean): void => {
+    wait.endedBy = withError ? "error" : "time";
+    cancelGrace ??= scheduler.after(LAST_ANSWERS_MS, () => {
+      wait.isLate = true;
+      wake();
+    });
+    wake();
+  };
   const endMs = timeoutMs < LONGEST_WAIT_MS ? Number(timeoutMs) : LONGEST_WAIT_MS;
-  const cancel = timeoutMs === 0n ? undefined : scheduler.after(endMs, () => void (wait.endedBy = "time"));
-  connection.unblock = (withError) => void (wait.endedBy = withError ? "error" : "time");
-  let graceMs = LAST_ANSWERS_MS;
+  const cancel = timeoutMs === 0n ? undefined : scheduler.after(endMs, () => end(false));
+  connection.unblock = end;
   try {
     for (;;) {
-      others?.ask(clock.monotonicMs());
+      others?.ask();
       const count = Math.min(own.value, others?.value ?? Infinity);
       if (wait.endedBy === "error") return ERR_UNBLOCKED;
-      const isLate = wait.endedBy === "time" && (graceMs -= POLL_MS) < 0;
       const isKnown = others?.areComplete !== false;
       if (isKnown && (BigInt(count) >= wanted || wait.endedBy === "time")) return count;
-      if (isLate || connection.inputEnded || connection.isClosing) return Math.min(count, majorityOf(server));
-      yield (resume) => void scheduler.after(POLL_MS, resume);
+      if (wait.isLate === true || connection.inputEnded || connection.isClosing)
+        return Math.min(count, majorityOf(server));
+      yield (resume) => {
+        wait.resume = (): void => {
+          wait.resume = undefined;
+          cancelPause();
+          resume();
+        };
+        const cancelPause = leaderWaits.changes.next(wait.resume, own.value < wanted ? POLL_MS : undefined);
+      };
     }
   } finally {
     cancel?.();
+    cancelGrace?.();
     connection.unblock = undefined;
   }
 }
@@ -110,12 +127,14 @@ class OwnCount {
 
 /** The counts of the other nodes that lead groups. The client's writes may be in any group. */
 class OtherCounts {
-  private readonly counts = new Map<number, { count: number | undefined; askAgainMs: number }>();
+  /** By node. Undefined until it has answered. */
+  private readonly counts = new Map<number, number | undefined>();
   private readonly command: Buffer;
 
   constructor(
     private readonly context: WaitContext,
     words: readonly (string | bigint)[],
+    private readonly changed: () => void,
   ) {
     this.command = encodeCommand(words.map(String));
   }
@@ -127,30 +146,36 @@ class OtherCounts {
   }
 
   /** Sends the question to leaders that were not asked yet. */
-  ask(nowMs: number): void {
+  ask(): void {
     const { connection, server } = this.context;
     for (const node of this.leaders) {
-      const known = this.counts.get(node);
-      if (known !== undefined && (known.count !== undefined || nowMs < known.askAgainMs)) continue;
-      const asked = { count: undefined as number | undefined, askAgainMs: Infinity };
-      this.counts.set(node, asked);
+      if (this.counts.has(node)) continue;
+      this.counts.set(node, undefined);
       server.forwarder?.ask(node, connection, this.command, (reply) => {
         const count = /^:([0-9]+)\r\n$/.exec(reply?.toString("latin1") ?? "")?.[1];
-        if (count === undefined) asked.askAgainMs = server.clock.monotonicMs() + ASK_AGAIN_MS;
-        else asked.count = Number(count);
+        if (count === undefined) return this.askAgain(node);
+        this.counts.set(node, Number(count));
+        this.changed();
       });
     }
+  }
+
+  private askAgain(node: number): void {
+    this.context.server.leaderWaits.changes.beforeRetry(undefined, () => {
+      this.counts.delete(node);
+      this.changed();
+    });
   }
 
   /** Every group has a leader, and all of them have answered. */
   get areComplete(): boolean {
     const { placement } = this.context.server;
     const isLed = placement.all.every(({ leader }) => leader !== 0);
-    return isLed && this.leaders.every((node) => this.counts.get(node)?.count !== undefined);
+    return isLed && this.leaders.every((node) => this.counts.get(node) !== undefined);
   }
 
   get value(): number {
-    return Math.min(...this.leaders.map((node) => this.counts.get(node)?.count ?? Infinity));
+    return Math.min(...this.leaders.map((node) => this.counts.get(node) ?? Infinity));
   }
 }
 

@@ -86,12 +86,10 @@ test(`no client keeps an outdated value (seed ${SEED})`, () => {
       if (random.chance(0.2)) cluster.settle();
       if (random.chance(0.1)) cluster.pass(TICK_MS);
       if (random.chance(0.04)) trouble(cluster, random);
-      for (const { server } of cluster.nodes.values()) server.leaderChanged();
       for (const each of clients) each.take();
     }
     cluster.hosts.heal();
     cluster.pass(3 * ELECTION_MS);
-    for (const { server } of cluster.nodes.values()) server.leaderChanged();
     cluster.settle();
     const reader = cluster.connect(1);
     const present = new Map(KEYS.map((key) => [key, reader.call("GET", key)]));

@@ -113,14 +113,13 @@ describe("in a cluster", () => {
     expect(clients.map(outdated)).toEqual([[["a"]], [], [["a"]]]);
   });
 
-  test("a new leader makes all copies count as outdated", () => {
+  test("all copies count as outdated when the leader is lost, and again when there is a new one", () => {
     const cluster = new RedisCluster();
     cluster.lead(1);
     const client = connect(cluster, 3);
     client.call("GET", "a");
     cluster.lead(2);
-    cluster.node(3).server.leaderChanged();
     cluster.settle();
-    expect(outdated(client)).toEqual([null]);
+    expect(outdated(client)).toEqual([null, null]);
   });
 });
