@@ -40,11 +40,8 @@ export interface ClusterScope extends Surroundings {
   readonly isSettled: () => boolean;
   readonly ask: Ask;
   readonly untilAnswered: UntilAnswered;
-  /** A call that may be for this node needs `here`. */
+  /** A call that may be for this node needs `here`, or it is encoded. */
   readonly calls: PeerCalls;
-  /** Sends a message to one other node, or to all. */
-  readonly tell: (node: number, message: Buffer) => void;
-  readonly broadcast: (message: Buffer) => void;
 }
 
 export type Needs<Name extends keyof ClusterScope> = Pick<ClusterScope, Name>;

@@ -116,7 +116,6 @@ export { chunkOf } from "./moves/chunk";
 export type { Chunk } from "./moves/chunk";
 export type { MoveStatistics } from "./moves/move-scope";
 export { MOVE_SERVICE, NodeMoves } from "./moves/node-moves";
-export type { MoveNetwork } from "./moves/node-moves";
 export { NodeDirectory } from "./nodes/node-directory";
 export { NEW_MEMBER } from "./nodes/node-row";
 export type { NodeRow } from "./nodes/node-row";

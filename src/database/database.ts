@@ -10,7 +10,6 @@ import type { CoordinatorOptions } from "../transactions/index";
 import { Broadcasts } from "./bus/broadcasts";
 import { decodeBusMessage } from "./bus/bus-message";
 import { CatchUp } from "./bus/catch-up";
-import type { ClusterBus } from "./bus/cluster-bus";
 import { Confirmations } from "./bus/confirmations";
 import type { ClusterView } from "./cluster-view";
 import type { DiskSpace } from "./disk-space";
@@ -41,8 +40,7 @@ export interface DatabaseOptions {
   /** Leads to the groups in which transactions take part. Absent if there is only one group. */
   readonly transactions?: Pick<CoordinatorOptions, "processNumber" | "transport">;
   /** Absent if there is no other node. */
-  readonly network?:
-    { readonly forwarder: Forwarder; readonly view: ClusterView; readonly bus: ClusterBus } | undefined;
+  readonly network?: { readonly forwarder: Forwarder; readonly view: ClusterView } | undefined;
   /** They may change at any time. Read them when they are used. */
   readonly settings: LiveSettings;
   /** Further parameters, which need more than the settings. */
@@ -104,7 +102,7 @@ export class Database {
       [...shared, ...(options.parameters ?? [])],
       options.rewriteConfig,
     );
-    const broadcasts = (this.broadcasts = new Broadcasts(options.network?.bus, level, options.scheduler));
+    const broadcasts = (this.broadcasts = new Broadcasts(options.network?.forwarder.calls, level, scheduler));
     this.confirmations = new Confirmations(nodeId, broadcasts, scheduler, level, new CatchUp(options, this));
     const missedChanges = new MissedChanges(clock, this);
     this.sharedSettings = new SharedSettings({

@@ -12,9 +12,9 @@
 import { Level } from "../base/index";
 import type { Span } from "../base/index";
 import type { Site } from "../kv/index";
-import { PeerCalls } from "./calls/peer-calls";
+import type { PeerCalls } from "./calls/peer-calls";
 import { isEarly, plainRequest } from "./forwarding";
-import type { ClientName, ForwardAnswer, ForwardedRequest, ForwardingTransport, Ticket } from "./forwarding";
+import type { ClientName, ForwardAnswer, ForwardedRequest, Ticket } from "./forwarding";
 import type { LeaderChanges } from "./leader-changes";
 import type { LeaderWaits } from "./leader-waits";
 import { failureOf } from "./outcome";
@@ -27,9 +27,8 @@ export type Replies = Pick<Extract<ForwardAnswer, { kind: "answered" }>, "reply"
 export type ForwardOutcome = Outcome<Replies, "noLeader" | "declined" | "stateLost" | "severalGroups">;
 
 export interface ForwarderOptions {
-  /** A number that differs between successive processes of this node. */
-  readonly process: number;
-  readonly transport: ForwardingTransport;
+  /** Requests use the same links, and name the same process. */
+  readonly calls: PeerCalls;
   readonly leaderWaits: LeaderWaits;
 }
 
@@ -53,7 +52,7 @@ export class Forwarder {
   constructor(private readonly options: ForwarderOptions) {
     this.nodeId = options.leaderWaits.options.nodeId;
     this.changes = options.leaderWaits.changes;
-    this.calls = new PeerCalls(this.clientOf(0), options.transport, this.changes);
+    this.calls = options.calls;
     this.changes.watch(() => this.inquireOfNewLeaders());
   }
 
@@ -82,15 +81,7 @@ export class Forwarder {
   }
 
   clientOf(connection: number): ClientName {
-    return { node: this.nodeId, process: this.options.process, connection };
-  }
-
-  /** Sends a request that may be repeated whatever became of it. `done` is called once, on a later turn. */
-  ask(node: number, request: ForwardedRequest, done: (outcome: ForwardOutcome) => void): void {
-    this.transmit(node, request, (answer) => {
-      this.statistics[answer.kind]++;
-      done(outcomeOf(answer));
-    });
+    return { node: this.nodeId, process: this.calls.self.process, connection };
   }
 
   /**
@@ -111,7 +102,7 @@ export class Forwarder {
         request,
         done,
       );
-    if (!this.hasReceipts) return this.ask(node, request, done);
+    if (!this.hasReceipts) return this.sendWithoutTicket(node, request, done);
     const pending = this.expect(site, request.client, (answer) => done(outcomeOf(answer)), oldest);
     request.ticket = pending.ticket;
     // A pipeline keeps its term, which may be over already.
@@ -133,6 +124,7 @@ export class Forwarder {
     done: (outcome: ForwardOutcome, sites: readonly Site[]) => void,
     early: (outcome: ForwardOutcome) => void,
   ): void {
+    if (sites.length === 0) return this.sendWithoutTicket(node, request, early);
     const all = sites.map((site) =>
       this.expect(site, request.client, (answer) => done(outcomeOf(answer), [site])),
     );
@@ -156,6 +148,17 @@ export class Forwarder {
     });
   }
 
+  private sendWithoutTicket(
+    node: number,
+    request: ForwardedRequest,
+    done: (outcome: ForwardOutcome) => void,
+  ): void {
+    this.transmit(node, request, (answer) => {
+      this.statistics[answer.kind]++;
+      done(outcomeOf(answer));
+    });
+  }
+
   private expect(site: Site, client: ClientName, done: Pending["done"], oldest?: Ticket): Pending {
     const { group } = site;
     let queue = this.pending.get(group);
@@ -170,13 +173,13 @@ export class Forwarder {
 
   /** The stand-in of a client is no longer needed. */
   release(node: number, client: ClientName): void {
-    this.options.transport.release(node, client);
+    this.calls.links.release(node, client);
   }
 
   private transmit(node: number, request: ForwardedRequest, done: (answer: ForwardAnswer) => void): void {
     const bytes = request.prelude.length + request.command.length;
     this.unansweredBytes += bytes;
-    this.options.transport.request(node, request, (answer) => {
+    this.calls.links.request(node, request, (answer) => {
       if (!isEarly(answer)) this.unansweredBytes -= bytes;
       done(answer);
     });

@@ -50,11 +50,11 @@ export class LeaderChanges {
     return cancel;
   }
 
-  /** Calls `giveUp` a moment after `isDeposed` has become true of a node that owes an answer. The result cancels that. */
-  whenDeposed(isDeposed: () => boolean, giveUp: () => void): () => void {
+  /** Calls `giveUp` a moment after another node than `node`, which owes an answer, has begun to lead. The result cancels that. */
+  whenReplaced(site: Pick<Site, "leader">, node: number, giveUp: () => void): () => void {
     let cancel = (): void => undefined;
     const check = (): void => {
-      if (!isDeposed()) return;
+      if (site.leader === 0 || site.leader === node) return;
       cancel();
       cancel = this.scheduler.after(HANDOVER_MS, giveUp);
     };

@@ -11,9 +11,8 @@ import type { TableCommand } from "../access/index";
 import { ROUND_SERVICE, archiveHoldOf, snapshotLog, timeLog } from "../cluster/index";
 import { Database, UNMEASURED_DISK } from "../database/index";
 import type { DatabaseOptions, DiskSpace, GroupState, LiveSettings, Protocol } from "../database/index";
-import type { ForwardingTransport } from "../dispatch/index";
 import { NodeHost } from "../raft/host/index";
-import { LeaderChanges, LeaderWaits, NodeReceipts, Operations, PeerCalls, Receiver } from "../dispatch/index";
+import { LeaderWaits, NodeReceipts, Operations, Receiver } from "../dispatch/index";
 import { BasaltError, assert } from "../base/index";
 import { AllKeysLock } from "../transactions/index";
 import { Cluster } from "./cluster/cluster";
@@ -70,6 +69,7 @@ export function assembleNode<M extends Makers>(machine: NodeOptions, makers: M):
     const newControl = (given: NodeOptions): Cluster | undefined =>
       (above.control = newCluster(shards, { diskSpace, ...dispatch }, given, above));
     const cluster = (above.cluster = newControl(options));
+    if (cluster !== undefined) shards.calls.links = cluster.peerLinks;
     // Nobody has asked a node that is alone to split its shards.
     const tuning = { balancer: { isOnAtFirst: false }, ...options.tuning };
     const loneControl = (): Cluster => newControl({ ...options, network: NO_NETWORK, tuning })!;
@@ -115,26 +115,7 @@ function newHost(options: NodeOptions, above: Above): NodeHost {
 }
 
 function newShards(host: NodeHost, options: NodeOptions, above: Above): NodeShards {
-  const { config, processNumber, scheduler, tuning } = options;
-  const request: ForwardingTransport["request"] = (node, message, done) => {
-    if (above.cluster === undefined) scheduler.atTurnEnd("evaluate", () => done({ kind: "notSent" }));
-    else above.cluster.links.request(node, message, done);
-  };
   return new NodeShards(host, options, {
-    network: {
-      request: (node, group, request, done) => {
-        if (above.cluster === undefined) scheduler.atTurnEnd("evaluate", () => done({ kind: "notSent" }));
-        else above.cluster.links.requestTransaction(node, group, request, done);
-      },
-    },
-    moveNetwork: {
-      calls: new PeerCalls(
-        { node: config.nodeId, process: processNumber, connection: 0 },
-        { request },
-        new LeaderChanges(scheduler),
-      ),
-      broadcast: (message) => void above.cluster?.links.broadcast(message),
-    },
     groupState: groupStateOf(above),
     requests: () =>
       above.protocols.reduce(
@@ -148,7 +129,7 @@ function newShards(host: NodeHost, options: NodeOptions, above: Above): NodeShar
     },
     opened: (group) => {
       for (const protocol of above.protocols) protocol.serve?.(group.evaluator);
-      tuning?.opened?.(group);
+      options.tuning?.opened?.(group);
     },
   });
 }
@@ -260,7 +241,7 @@ function newDatabase(
     diskSpace: cluster?.space ?? shared.diskSpace,
     parameters: parametersOf(config.core?.server ?? config, logger),
     rewriteConfig: configRewriter(config),
-    network: cluster && { forwarder: cluster.forwarder, view: cluster.view, bus: cluster.links },
+    network: cluster && { forwarder: cluster.forwarder, view: cluster.view },
   });
 }
 

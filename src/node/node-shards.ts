@@ -17,20 +17,16 @@ import {
   TransactionGroups,
   TroubleKind,
 } from "../cluster/index";
-import type { MoveNetwork, OpenGroup } from "../cluster/index";
+import type { OpenGroup } from "../cluster/index";
 import type { GroupState } from "../database/index";
-import type { PeerCalls } from "../dispatch/index";
+import { LeaderChanges, PeerCalls } from "../dispatch/index";
 import { EvaluatorStatistics, NodeMemory, SweeperStatistics } from "../kv/index";
 import type { NodeHost } from "../raft/host/index";
 import { FIRST_GROUP } from "../routing/index";
-import type { TransactionTransport } from "../transactions/index";
 import type { NodeOptions } from "./node-options";
 
 /** The parts that are built on top of the shards. */
 export interface ShardUsers {
-  /** Leads to the groups of other nodes. */
-  readonly network: TransactionTransport;
-  readonly moveNetwork: MoveNetwork;
   readonly groupState: GroupState;
   /** The number of requests of clients so far. */
   readonly requests: () => number;
@@ -68,11 +64,12 @@ export class NodeShards {
   constructor(
     readonly host: NodeHost,
     options: NodeOptions,
-    { network, moveNetwork, groupState, requests, isHeld, opened, elected }: ShardUsers,
+    { groupState, requests, isHeld, opened, elected }: ShardUsers,
   ) {
-    this.calls = moveNetwork.calls;
     const { config, logger, clock, scheduler, hotRowsBytes, tuning = {} } = options;
     const { storage, start } = options.disk;
+    const self = { node: config.nodeId, process: options.processNumber, connection: 0 };
+    this.calls = new PeerCalls(self, new LeaderChanges(scheduler));
     const shared = { storage, clock, scheduler, logger, level: options.disk.level };
     this.reports = new ClusterReports(clock);
     this.times = new GroupTimes({
@@ -94,7 +91,7 @@ export class NodeShards {
       ...shared,
       node: config.nodeId,
       placement: () => this.placement,
-      network,
+      calls: this.calls,
     }));
     this.rounds = new RoundQuestions({
       ...shared,
@@ -159,7 +156,7 @@ export class NodeShards {
     this.moves = new NodeMoves({
       ...shared,
       placement,
-      network: moveNetwork,
+      calls: this.calls,
       requests,
       state: groupState,
       chunkBytes: tuning.moves?.chunkBytes,

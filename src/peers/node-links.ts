@@ -1,7 +1,7 @@
 // The network between the nodes of a cluster: Raft batches, and commands that clients have sent to another node than the
 // leader. Several lanes lead to each node, each with a queue of its own.
 import { Level, machineOf } from "../base/index";
-import type { ClientName, ForwardAnswer, ForwardedRequest, ForwardingTransport } from "../dispatch/index";
+import type { ClientName, ForwardAnswer, ForwardedRequest, PeerLinks } from "../dispatch/index";
 import type { TransactionOutcome, TransactionRequest } from "../transactions/index";
 import type { LaneName } from "../proto/index";
 import type { PeerBatch, PeerTransport } from "../raft/host/index";
@@ -18,7 +18,7 @@ import type { Relay } from "./route";
 import { socketWires } from "./socket-wires";
 import type { Wires } from "./wires";
 
-export class NodeLinks implements PeerTransport, ForwardingTransport {
+export class NodeLinks implements PeerTransport, PeerLinks {
   /** Counters of each lane, for all nodes together. */
   readonly statistics: LinkStatistics = {
     urgent: new LaneStatistics(),
@@ -108,7 +108,6 @@ export class NodeLinks implements PeerTransport, ForwardingTransport {
     this.peer(node).commands.request(request, done);
   }
 
-  /** Sends a request of a transaction. `kv/` describes the interface: `TransactionTransport`. */
   requestTransaction(
     node: number,
     group: number,
@@ -122,17 +121,14 @@ export class NodeLinks implements PeerTransport, ForwardingTransport {
     this.peers.get(node)?.commands.release(client);
   }
 
-  /** Sends a message to all known nodes. Returns to how many of them it did not leave. */
   broadcast(message: Buffer): number {
     return [...this.peers.values()].filter((peer) => !peer.commands.broadcast(message)).length;
   }
 
-  /** Sends a message to one node, in order with the broadcasts. Returns false if it did not leave. */
   tell(node: number, message: Buffer): boolean {
     return this.peers.get(node)?.commands.broadcast(message) === true;
   }
 
-  /** The nodes that such messages can reach. */
   get connectedNodes(): readonly number[] {
     return [...this.peers].filter(([, peer]) => peer.commands.isConnected).map(([node]) => node);
   }

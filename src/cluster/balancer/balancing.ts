@@ -58,7 +58,7 @@ export class Balancing extends Periodic {
       leaderTuning: balancerTuning?.leaders,
       isInCharge: () => evaluator.available && level.current >= Level.reports,
       tell: (node, message) =>
-        node === self ? void handovers.receive(message) : options.tell(node, message),
+        void (node === self ? handovers.receive(message) : options.calls.tell(node, message)),
     }));
     this.administration = new BalancerAdministration({ ...options, survey, balancer, settings, history });
     const isWanted = (): boolean => {

@@ -38,15 +38,10 @@ export const MOVE_SERVICE: PeerService<MoveCall, MoveReply> = {
   },
 };
 
-export interface MoveNetwork {
-  readonly calls: PeerCalls;
-  broadcast(message: Buffer): void;
-}
-
 export interface NodeMovesOptions
   extends Omit<Surroundings, "storage">, Pick<MoveScope, "storage" | "state"> {
   readonly placement: Pick<RoutePlacement, "all" | "hasSharedRows" | "owners">;
-  readonly network: MoveNetwork;
+  readonly calls: PeerCalls;
   /** The number of requests of clients so far. */
   readonly requests: () => number;
   readonly chunkBytes?: number | undefined;
@@ -98,7 +93,7 @@ export class NodeMoves {
     for (const [other, { scope }] of this.led) if (!scope.tenure.evaluator.leads) this.led.delete(other);
     const tenure = new Tenure(evaluator, scheduler);
     const beforeRetry = (asked: number): Promise<void> =>
-      tenure.wait((resume) => this.options.network.calls.changes.beforeRetry(this.siteOf(asked), resume));
+      tenure.wait((resume) => this.options.calls.changes.beforeRetry(this.siteOf(asked), resume));
     const calling = { ask, untilAnswered: this.untilAnswered, beforeRetry, announce };
     const scope = { group, tenure, storage, logger, throttle, statistics, state, chunkBytes, ...calling };
     const { leadershipTerm: term, ownership } = evaluator;
@@ -123,7 +118,7 @@ export class NodeMoves {
   readonly ask: Ask = (...call) => this.askFor(this.options.placement.all[0]!.evaluator, ...call);
 
   readonly untilAnswered: UntilAnswered = (group, ask, check) =>
-    this.options.network.calls.changes.untilAnswered(() => this.siteOf(group), ask, check);
+    this.options.calls.changes.untilAnswered(() => this.siteOf(group), ask, check);
 
   /** The clocks of both groups follow each other, so their logs agree on the order of the steps. */
   private async askFor<Name extends CallName>(
@@ -133,10 +128,9 @@ export class NodeMoves {
     request: RequestOf<Name>,
     body: Buffer = NOTHING,
   ): Promise<AnswerOf<Name>> {
-    const { network } = this.options;
     const site = this.siteOf(group);
     if (site === undefined || this.isStopped) return null;
-    const reached = await network.calls.ask(site.leader, {
+    const reached = await this.options.calls.ask(site.leader, {
       service: MOVE_SERVICE,
       // The name decides the types of the request and its answer.
       input: { head: { group, name, request, clock: asker?.hlc.read() } as Envelope, body },
@@ -165,7 +159,7 @@ export class NodeMoves {
 
   private readonly announce = (moved: MovedKeys): void => {
     this.options.placement.owners.hear(moved);
-    this.options.network.broadcast(encodeMessage(MOVED_FORMAT, moved));
+    this.options.calls.broadcast(encodeMessage(MOVED_FORMAT, moved));
   };
 
   private async answer(envelope: Envelope, body: Buffer): Promise<MoveReply> {

@@ -76,10 +76,10 @@ export class Replication {
   }
 
   private confirm(group: number, epoch: number): void {
-    const { config, replicas, tell } = this.options;
+    const { config, replicas, calls } = this.options;
     const { leader } = replicas[0]!;
     if (leader === config.nodeId) this.upkeep.confirm(group, epoch);
-    else if (leader !== 0) tell(leader, CONFIRMATION.toMessage({ group, epoch }));
+    else if (leader !== 0) calls.tell(leader, CONFIRMATION.toMessage({ group, epoch }));
   }
 
   private setOf(group: number): ReplicaSet | undefined {

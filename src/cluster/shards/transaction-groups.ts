@@ -1,8 +1,10 @@
 // Lets this node's groups take part in transactions over several groups, and carries the messages of transactions.
 import type { ClusterLevel } from "../../base/index";
+import { transactionCalls } from "../../dispatch/index";
+import type { PeerCalls } from "../../dispatch/index";
 import { Participant, TransactionRouter, rowOfKey } from "../../transactions/index";
-import type { Evaluator } from "../../kv/index";
-import type { TransactionAnswer, TransactionKey, TransactionTransport } from "../../transactions/index";
+import type { Evaluator, Site } from "../../kv/index";
+import type { TransactionAnswer, TransactionKey } from "../../transactions/index";
 import type { RaftGroup } from "../../raft/host/index";
 import type { RoutePlacement } from "../catalog/route-placement";
 import { FIRST_GROUP } from "../../routing/index";
@@ -11,8 +13,7 @@ import type { Surroundings } from "../surroundings";
 export interface TransactionGroupsOptions extends Omit<Surroundings, "logger"> {
   readonly node: number;
   readonly level: Pick<ClusterLevel, "current">;
-  /** Leads to the other nodes. */
-  readonly network: TransactionTransport;
+  readonly calls: PeerCalls;
   /** Undefined while the node starts. */
   readonly placement: () =>
     Pick<RoutePlacement, "all" | "serves" | "areAllGroups" | "hasSharedRows"> | undefined;
@@ -27,7 +28,12 @@ export class TransactionGroups {
   private readonly participants = new Map<number, Participant>();
 
   constructor(private readonly options: TransactionGroupsOptions) {
-    this.router = new TransactionRouter(options);
+    const network = transactionCalls(options.calls, options.level, (group) => this.siteOf(group));
+    this.router = new TransactionRouter({ ...options, network });
+  }
+
+  private siteOf(group: number): Site | undefined {
+    return this.options.placement()?.all.find((site) => site.group === group);
   }
 
   /** Call this before the group can lead. */
@@ -41,7 +47,7 @@ export class TransactionGroups {
       clock,
       scheduler,
       transport: this.router,
-      leaderOf: (group) => placement()?.all.find((site) => site.group === group)?.leader ?? 0,
+      leaderOf: (group) => this.siteOf(group)?.leader ?? 0,
       owns,
       namesAllGroups: (groups) => raft.id !== FIRST_GROUP || placement()?.areAllGroups(groups) === true,
       isRemoved: (group) => this.removed.has(group),

@@ -3,11 +3,11 @@
 // Memory is limited. Messages beyond the limits reach only the clients of this node, and are counted.
 import { Level } from "../../base/index";
 import type { ClusterLevel, Scheduler } from "../../base/index";
+import type { Notices } from "../../dispatch/index";
 import { awaitVerdict, isReleased } from "../../kv/index";
 import type { AwaitedBatch } from "../../kv/index";
 import { encodeBusMessage } from "./bus-message";
 import type { BusMessage } from "./bus-message";
-import type { ClusterBus } from "./cluster-bus";
 
 const MAX_MESSAGE_BYTES = 16 * 1024 * 1024;
 /** All messages that wait for a commit. */
@@ -23,7 +23,7 @@ export class Broadcasts {
   private readonly early: { readonly number: number; readonly bytes: Buffer }[] = [];
 
   constructor(
-    private readonly bus: ClusterBus | undefined,
+    private readonly bus: Notices | undefined,
     private readonly level: ClusterLevel,
     private readonly scheduler: Scheduler,
   ) {}

@@ -6,8 +6,8 @@ import type { ByteString, Scheduler } from "../../base/index";
 import { BasaltError, bytesOf } from "../../base/index";
 import { packStrings, unpackStrings } from "../../storage/index";
 import type { ClientName } from "../forwarding";
-import type { CallLimits, PeerCalls, Reached } from "./peer-calls";
-import type { PeerService } from "./service";
+import type { CallLimits, PeerCalls } from "./peer-calls";
+import type { PeerService, Reached } from "./service";
 
 export interface StreamPart<Head> {
   readonly head: Head;

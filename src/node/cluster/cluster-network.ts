@@ -3,7 +3,7 @@ import { BasaltError, errorText, machineOf } from "../../base/index";
 import { ioThreadsOf } from "../../config/index";
 import type { Database } from "../../database/index";
 import type { Introduction } from "../../peers/index";
-import type { ForwardAnswer, ForwardedRequest, ForwardingTransport, Receiver } from "../../dispatch/index";
+import type { ForwardAnswer, ForwardedRequest, PeerLinks, Receiver } from "../../dispatch/index";
 import type {
   AdministeredNode,
   ClusterScope,
@@ -128,8 +128,8 @@ export class ClusterNetwork {
     this.options.directory.tell(this.row);
   }
 
-  /** Carries the requests of this node's clients to the leaders of their groups. */
-  transport(): ForwardingTransport {
+  /** The links, and a way to this node itself. */
+  peerLinks(): PeerLinks {
     const { config, scheduler } = this.options;
     const { nodeId } = config;
     const { links } = this;
@@ -142,6 +142,13 @@ export class ClusterNetwork {
       release: (node, client) => {
         if (node === nodeId) this.options.receiver.commands?.release(client);
         else links.release(node, client);
+      },
+      requestTransaction: (node, group, request, done) =>
+        links.requestTransaction(node, group, request, done),
+      tell: (node, message) => links.tell(node, message),
+      broadcast: (message) => links.broadcast(message),
+      get connectedNodes(): readonly number[] {
+        return links.connectedNodes;
       },
     };
   }

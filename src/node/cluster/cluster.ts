@@ -42,7 +42,7 @@ import {
 import type { ClusterView, Database, DiskSpace } from "../../database/index";
 import type { RaftGroup } from "../../raft/host/index";
 import { Forwarder } from "../../dispatch/index";
-import type { LeaderWaits } from "../../dispatch/index";
+import type { LeaderWaits, PeerLinks } from "../../dispatch/index";
 import type {
   AdministeredNode,
   ArchivingOptions,
@@ -71,7 +71,7 @@ import { ServerClusterView } from "./cluster-view";
 
 /** A cluster builds these itself. */
 type OwnScope = "self" | "group" | "evaluator" | "directory" | "isConnected" | "addressOf" | "notLeading";
-type OwnCalls = "groups" | "isSettled" | "ask" | "untilAnswered" | "tell" | "broadcast";
+type OwnCalls = "groups" | "isSettled" | "ask" | "untilAnswered";
 type OwnParts = "memberLogs" | "membership" | "release" | "administered" | "peerLevels" | "listeners";
 
 export interface ClusterOptions
@@ -153,8 +153,6 @@ export class Cluster {
       notLeading: (): Refused => notLeading(group.report(), shared.addressOf),
       isSettled: (): boolean => shards.isSettled,
       groups: (): readonly RaftGroup[] => replicas.map(({ raft }) => raft),
-      tell: (node: number, message: Buffer): void => void this.links.tell(node, message),
-      broadcast: (message: Buffer): void => void this.links.broadcast(message),
     };
     const placed = (this.replication = new Replication({
       ...shared,
@@ -166,7 +164,7 @@ export class Cluster {
     const groupOf = (id: number): RaftGroup | undefined =>
       replicas.find((replica) => replica.group === id)?.raft;
     const { level } = options;
-    const tell = shared.broadcast;
+    const tell = options.calls.broadcast;
     const peerLevels = (this.peerLevels = new PeerLevels({ self, level, storage, tell }));
     level.isAlone = (): boolean => group.isAlone && membership.isSettled && membership.nodes.length === 1;
     level.isFounded = (): boolean => this.network.clusterId !== "";
@@ -269,8 +267,7 @@ export class Cluster {
       archiving,
       options.receiver.receipts,
     ];
-    const { leaderWaits, processNumber } = options;
-    this.forwarder = new Forwarder({ process: processNumber, transport: network.transport(), leaderWaits });
+    this.forwarder = new Forwarder(options);
     this.log = new ClusterLog({
       ...shared,
       isFounded: () => network.clusterId !== "",
@@ -289,6 +286,10 @@ export class Cluster {
 
   get links(): Links {
     return this.network.links;
+  }
+
+  get peerLinks(): PeerLinks {
+    return this.network.peerLinks();
   }
 
   /** The members to which this node has had no connection for a while. */

@@ -12,8 +12,6 @@ import { BlindWrites } from "./blind-writes";
 import type { LeaderEvents } from "./decision";
 import { OptimisticReads } from "./optimistic-reads";
 import { Habits } from "./habits";
-import { LeaderRequests } from "./leader-requests";
-import type { LeaderRequestsOptions } from "./leader-requests";
 import { TransactionAttempt } from "./transaction-attempt";
 import type { AttemptEnd, AttemptScope } from "./transaction-attempt";
 import type { TransactionCommand, TransactionEnd } from "./transaction-command";
@@ -27,7 +25,7 @@ export interface CoordinatorOptions {
   readonly level: Pick<ClusterLevel, "current">;
   readonly transport: TransactionTransport;
   /** The waits that all requests share (dispatch/leader-waits.ts). Undefined if others have waited for this group in vain. */
-  readonly leaderWaits: Pick<LeaderRequestsOptions, "changes"> & {
+  readonly leaderWaits: {
     readonly changes: LeaderEvents;
     of(site: Site | undefined): ((resume: (hasLeader: boolean) => void) => void) | undefined;
   };
@@ -54,11 +52,10 @@ export class Coordinator {
   private lastStart = FIRST_TIME;
 
   constructor(private readonly options: CoordinatorOptions) {
-    const { clock, scheduler, statistics, events, placement, level } = options;
-    const remembersOutcomes = (): boolean => level.current >= Level.rememberedOutcomes;
+    const { clock, scheduler, statistics, events, placement, level, transport } = options;
     const { changes } = options.leaderWaits;
-    const requests = new LeaderRequests({ ...options, changes, mayGiveUp: remembersOutcomes });
-    this.optimisticReads = new OptimisticReads(placement, requests);
+    const siteOf = (group: number): Site | undefined => placement.all.find((site) => site.group === group);
+    this.optimisticReads = new OptimisticReads(placement, transport);
     this.blindWrites = new BlindWrites(placement, scheduler, (command, done) => this.run(command, done));
     this.attemptScope = {
       clock,
@@ -69,12 +66,12 @@ export class Coordinator {
       memory: { readBytes: 0 },
       // Groups come and go.
       allGroups: () => placement.all.map(({ group }) => group),
-      remembersOutcomes,
+      remembersOutcomes: () => level.current >= Level.rememberedOutcomes,
       queuesLocks: () => level.current >= Level.revokedLocks,
       endsEarly: () => level.current >= Level.earlyEnds,
       changes,
-      siteOf: (group) => placement.all.find((site) => site.group === group),
-      send: (group, request, done) => requests.request(requests.leaderOf(group), group, request, done),
+      siteOf,
+      send: (group, request, done) => transport.request(siteOf(group)?.leader ?? 0, group, request, done),
     };
   }
 

@@ -1,4 +1,4 @@
-// Delivers the requests of transactions to the participants: those of this node directly, all others through the network.
+// Delivers the requests of transactions to the participants: those of this node directly, all others as calls (dispatch/calls/transaction-calls.ts).
 import type { Scheduler } from "../../base/index";
 import type {
   TransactionAnswer,
@@ -11,8 +11,8 @@ import type {
 export interface TransactionRouterOptions {
   readonly node: number;
   readonly scheduler: Scheduler;
-  /** Leads to the other nodes. Absent if there are none. */
-  readonly network?: TransactionTransport | undefined;
+  /** Leads to the other nodes. */
+  readonly network: TransactionTransport;
 }
 
 export class TransactionRouter implements TransactionTransport {
@@ -39,7 +39,7 @@ export class TransactionRouter implements TransactionTransport {
     // A participant may answer while its evaluator commits a batch. Nothing new may be evaluated then.
     const later = (outcome: TransactionOutcome): void => scheduler.atTurnEnd("evaluate", () => done(outcome));
     if (node === this.options.node) this.serve(group, request, later);
-    else if (network === undefined || node === 0) later({ kind: "notSent" });
+    else if (node === 0) later({ kind: "notSent" });
     else network.request(node, group, request, done);
   }
 

@@ -1,6 +1,8 @@
 // Calls and streams between nodes end exactly once, whatever the other node does.
 import { PeerCalls } from "../../../src/dispatch/calls/peer-calls";
+import { noLinks } from "../../../src/dispatch/calls/peer-links";
 import { OpenStreams, PeerStream, encodePart, streamService } from "../../../src/dispatch/calls/streams";
+import { transactionCalls } from "../../../src/dispatch/calls/transaction-calls";
 import type { ForwardAnswer } from "../../../src/dispatch/forwarding";
 import { LeaderChanges } from "../../../src/dispatch/leader-changes";
 import { EventLoopScheduler } from "../../../src/server/event-loop";
@@ -11,11 +13,11 @@ const part = (head: string | null) => ({ head: head as string, strings: [] });
 function setUp() {
   const waiting: ((answer: ForwardAnswer) => void)[] = [];
   const scheduler = new EventLoopScheduler();
-  const calls = new PeerCalls(
-    { node: 1, process: 1, connection: 0 },
-    { request: (_node, _request, done) => void waiting.push(done) },
-    new LeaderChanges(scheduler),
-  );
+  const calls = new PeerCalls({ node: 1, process: 1, connection: 0 }, new LeaderChanges(scheduler), {
+    ...noLinks(scheduler),
+    request: (_node, _request, done) => void waiting.push(done),
+    requestTransaction: () => undefined,
+  });
   const answer = (head: string | null) =>
     waiting.shift()!({ kind: "answered", reply: encodePart(part(head)), replies: 1, database: 0 });
   return { calls, scheduler, answer, waiting, done: jest.fn() };
@@ -36,6 +38,8 @@ test("a call to a leader is given up when another node leads", () => {
   const { calls, done } = setUp();
   const site = { group: 1, leader: 2, term: 1, evaluator: undefined };
   calls.send(2, { service, input: part("a"), whileLeading: site }, done);
+  site.leader = 0;
+  calls.changes.changed();
   jest.advanceTimersByTime(5000);
   expect(done).not.toHaveBeenCalled();
   site.leader = 3;
@@ -44,6 +48,23 @@ test("a call to a leader is given up when another node leads", () => {
   expect(done.mock.calls).toEqual([["unknown"]]);
   expect(jest.getTimerCount()).toBe(0);
 });
+
+test.each([
+  [2, []],
+  [3, [[{ kind: "unanswered" }]]],
+])(
+  "a transaction gives up on a replaced leader only if its home remembers outcomes: level %i",
+  (level, ends) => {
+    const { calls, done } = setUp();
+    const site = { leader: 2 };
+    const request = { kind: "optimisticRead", keys: [], since: { term: 0, sequence: 0 } } as const;
+    transactionCalls(calls, { current: level }, () => site).request(2, 1, request, done);
+    site.leader = 3;
+    calls.changes.changed();
+    jest.advanceTimersByTime(200);
+    expect(done.mock.calls).toEqual(ends);
+  },
+);
 
 test("one refusal ends all calls of a stream, and later ones are not sent", () => {
   const { calls, answer, waiting, done } = setUp();

@@ -4,11 +4,14 @@ import type { ByteString, Span } from "../../../base/index";
 import { encodeCommand, roomFor, writeArguments } from "../../../resp/index";
 import type { Arguments } from "../../../resp/index";
 import type { User } from "../../../access/index";
+import { reachedBy } from "../../../dispatch/index";
 import type {
+  CallLimits,
   ClientName,
   ForwardOutcome,
   ForwardedRequest,
   Forwarder,
+  FramedService,
   Ticket,
   WatchedState,
 } from "../../../dispatch/index";
@@ -53,6 +56,12 @@ interface Represented {
   nodes: number[];
   lastNumber: number;
 }
+
+/** Runs a command that changes no data in a client's stand-in. Released nodes expect it as a forwarded request without a ticket. */
+const STAND_IN: FramedService<ForwardedRequest, Buffer> = {
+  send: (links, node, request, done) =>
+    links.request(node, request, (answer) => done(reachedBy(answer, (reply) => reply))),
+};
 
 const AWAIT = encodeCommand(["AWAIT"]);
 const DOLLAR = 0x24;
@@ -121,18 +130,20 @@ export class CommandForwarder {
     request.add(sharer, written, bytes, 0, bytes.length);
   }
 
-  /** Sends a command that changes no data, for a client that has no others under way. Without a reply, `answered` gets undefined. */
-  ask(
+  /** The command must change no data, and the client must have no others under way. Without a reply, `answered` gets undefined. */
+  callStandIn(
     to: number,
     client: AskingClient,
     question: Buffer | Outgoing,
     answered: (reply: Buffer | undefined) => void,
+    limits?: CallLimits,
   ): void {
     const outgoing =
       "command" in question ? question : ({ command: question, count: 1, watched: "any" } as const);
-    this.nodes.ask(to, this.requestTo(to, client, outgoing), (outcome) => {
-      answered(outcome.kind === "done" ? outcome.value.reply : undefined);
-    });
+    const call = { ...limits, service: STAND_IN, input: this.requestTo(to, client, outgoing) };
+    this.nodes.calls.send(to, call, (reached) =>
+      answered(typeof reached === "string" ? undefined : reached.output),
+    );
   }
 
   private requestTo(node: number, client: AskingClient, outgoing: Outgoing): ForwardedRequest {
@@ -171,7 +182,7 @@ export class CommandForwarder {
       answered(reply?.[0] === DOLLAR ? bulkOf(reply) : undefined);
     };
     this.awaiting.set(client.id, { to, site, end });
-    this.ask(to, client, AWAIT, end);
+    this.callStandIn(to, client, AWAIT, end);
   }
 
   /** A leader that is cut off or paused does not say that it was replaced. */

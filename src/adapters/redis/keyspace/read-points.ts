@@ -57,7 +57,10 @@ export function* readPoints(
       asks.push((done) => pointsHere(client, led, time, done));
     } else if (leader !== 0 && forwarder !== undefined) {
       const request = encodeCommand([READPOINT, time, ...led.map(({ group }) => String(group))]);
-      asks.push((done) => forwarder.ask(leader, client, request, (reply) => done(pointsOf(reply))));
+      const limits = { whileLeading: led[0] };
+      asks.push((done) =>
+        forwarder.callStandIn(leader, client, request, (reply) => done(pointsOf(reply)), limits),
+      );
     }
   }
   return (yield* answersOf(asks)).flat();

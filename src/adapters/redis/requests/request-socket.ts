@@ -133,7 +133,7 @@ export class RequestSocket implements ClientSocket {
       readyKey: undefined,
       hasWaited: false,
     } as const;
-    server.forwarder!.ask(
+    server.forwarder!.callStandIn(
       node,
       client,
       { command: Buffer.concat([READONLY!, buffer]), count: 2 },

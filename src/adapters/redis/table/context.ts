@@ -140,7 +140,7 @@ interface ClusterServices
   /** Commands run again if their leader is lost before they take effect. */
   readonly repeatsCommands: boolean;
   /** Sends commands to other nodes. Undefined if there are none. */
-  readonly forwarder: Pick<CommandForwarder, "ask" | "targetOf"> | undefined;
+  readonly forwarder: Pick<CommandForwarder, "callStandIn" | "targetOf"> | undefined;
   /** The names of the master in SENTINEL commands. */
   readonly masterNames: MasterNames;
   /** Tells Sentinel clients if there is a new leader since the last call. */

@@ -5,17 +5,19 @@ import type { StandIns } from "../../../../src/adapters/redis/forwarding/stand-i
 import type { RedisServer } from "../../../../src/adapters/redis/redis-server";
 import { HIGHEST_LEVEL, SeededRandom, assert, slotOfString } from "../../../../src/base/index";
 import type { ByteString } from "../../../../src/base/index";
-import type { ClusterBus } from "../../../../src/database/bus/cluster-bus";
 import type { ClusterMember, ClusterView, LedGroup } from "../../../../src/database/cluster-view";
 import { settingsWith } from "../../../../src/database/settings/live-settings";
 import type { LiveSettings } from "../../../../src/database/settings/live-settings";
 import {
   Forwarder,
   LeaderChanges,
+  PeerCalls,
+  transactionCalls,
   LeaderWaits,
   NodeReceipts,
   Receiver,
 } from "../../../../src/dispatch/index";
+import type { PeerLinks } from "../../../../src/dispatch/index";
 import { Evaluator, NodeMemory } from "../../../../src/kv/index";
 import { Participant, TransactionRouter } from "../../../../src/transactions/index";
 import type { OwnershipRow, Placement, RoundServices, Session, Site } from "../../../../src/kv/index";
@@ -186,16 +188,19 @@ export class ClusterNode {
   constructor(
     readonly host: HostNode,
     forwarding: InProcessForwarding,
-    bus: ClusterBus,
-    network: TransactionTransport,
+    links: PeerLinks,
     { level, maxStandIns, settings }: RedisClusterOptions,
     ask: RoundServices["ask"] | undefined,
   ) {
     const { storage, scheduler, clock } = host;
     const { nodeId } = storage;
     const memory = new NodeMemory({ hotRowsBytes: 1 << 20, maxInFlightBytes: 1 << 20 });
+    const changes = new LeaderChanges(scheduler);
+    const calls = new PeerCalls({ node: nodeId, process: 1, connection: 0 }, changes, links);
+    const groupOf = (id: number): RaftGroup | undefined => host.groups.find((each) => each.id === id);
+    const network = transactionCalls(calls, fixedLevel(level ?? HIGHEST_LEVEL), groupOf);
     const transport = (this.transactions = new TransactionRouter({ node: nodeId, scheduler, network }));
-    const leaderOf = (id: number): number => host.groups.find((each) => each.id === id)?.leader ?? 0;
+    const leaderOf = (id: number): number => groupOf(id)?.leader ?? 0;
     this.evaluators = host.groups.map((each) => {
       const rounds = ask && {
         get voters() {
@@ -216,7 +221,6 @@ export class ClusterNode {
       return evaluator;
     });
     const evaluator = (this.evaluator = this.evaluators[0]!);
-    const changes = new LeaderChanges(scheduler);
     host.host.onLeaderChange = changes.changed;
     const leaderWaits = new LeaderWaits({
       nodeId,
@@ -224,7 +228,7 @@ export class ClusterNode {
       changes,
       level: fixedLevel(level ?? HIGHEST_LEVEL),
     });
-    this.forwarder = new Forwarder({ process: 1, transport: forwarding, leaderWaits });
+    this.forwarder = new Forwarder({ calls, leaderWaits });
     this.server = serverOnDatabase({
       evaluator,
       ...(host.groups.length > 1 && {
@@ -245,7 +249,7 @@ export class ClusterNode {
       shutdown: () => undefined,
       maxStandIns,
       ...(level !== undefined && { level: fixedLevel(level) }),
-      network: { bus, view: (this.view = new GroupView(host)), forwarder: this.forwarder },
+      network: { view: (this.view = new GroupView(host)), forwarder: this.forwarder },
       leaderWaits,
     });
     this.receiver = new Receiver(new NodeReceipts({ placement: this.server.placement, storage, scheduler }));
@@ -310,8 +314,7 @@ export class RedisCluster {
         new ClusterNode(
           host,
           this.forwarding,
-          this.busOf(id),
-          this.network,
+          this.linksOf(id),
           options,
           options.hasRounds === true ? this.askFrom(id) : undefined,
         ),
@@ -350,7 +353,7 @@ export class RedisCluster {
   }
 
   /** Carries messages to the servers of the other nodes, in the next turn. */
-  private busOf(self: number): ClusterBus {
+  private linksOf(self: number): PeerLinks {
     const { disconnected } = this;
     const others = (): number[] =>
       [1, 2, 3].filter((id) => id !== self && !disconnected.has(id) && !disconnected.has(self));
@@ -361,6 +364,9 @@ export class RedisCluster {
       return true;
     };
     return {
+      request: (...given) => this.forwarding.request(...given),
+      release: this.forwarding.release,
+      requestTransaction: (...given) => this.network.request(...given),
       tell,
       broadcast: (message) => others().filter((node) => !tell(node, message)).length,
       get connectedNodes() {

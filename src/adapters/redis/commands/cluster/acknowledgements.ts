@@ -151,7 +151,7 @@ class OtherCounts {
     for (const node of this.leaders) {
       if (this.counts.has(node)) continue;
       this.counts.set(node, undefined);
-      server.forwarder?.ask(node, connection, this.command, (reply) => {
+      server.forwarder?.callStandIn(node, connection, this.command, (reply) => {
         const count = /^:([0-9]+)\r\n$/.exec(reply?.toString("latin1") ?? "")?.[1];
         if (count === undefined) return this.askAgain(node);
         this.counts.set(node, Number(count));

@@ -41,7 +41,7 @@ export function askOtherNodes(
   if (forwarder === undefined || others.length === 0) return done([]);
   const answers: (string | undefined)[] = [];
   for (const { id } of others) {
-    forwarder.ask(id, connection, command, (answer) => {
+    forwarder.callStandIn(id, connection, command, (answer) => {
       if (answers.push(answer?.toString("latin1")) === others.length) done(answers);
     });
   }

@@ -36,5 +36,7 @@ function askFormerLeader(connection: ExecutingClient, done: (isUntouched: boolea
   const { watchedAt } = transaction;
   if (watchedAt === 0 || forwarder === undefined) return done(!transaction.hasChangedHere);
   const question = { watched: "kept", queued: [], command: EXEC, count: 1 } as const;
-  forwarder.ask(watchedAt, connection, question, (reply) => done(reply?.toString("latin1") === NOTHING_DONE));
+  forwarder.callStandIn(watchedAt, connection, question, (reply) =>
+    done(reply?.toString("latin1") === NOTHING_DONE),
+  );
 }

@@ -80,9 +80,7 @@ export class SharedRequests {
     const request = { ...plain, database, protocol, count: sharers.length };
     const endReads = (outcome: ForwardOutcome): void => this.endReads(shared, outcome);
     if (shared.hasReads) this.unansweredReads.add(shared);
-    if (sites.length === 0) {
-      nodes.ask(node, request, endReads);
-    } else if (sites.every(({ leader }) => leader === node)) {
+    if (sites.every(({ leader }) => leader === node)) {
       nodes.sendToGroups(
         node,
         sites,

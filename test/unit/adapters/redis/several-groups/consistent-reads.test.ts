@@ -158,7 +158,7 @@ test("a node that is asked for the read point of a removed group answers without
     ...{ author: undefined, readyKey: undefined, hasWaited: false },
   };
   const answered = jest.fn();
-  server.forwarder!.ask(1, client, encodeCommand(["READPOINT", "read", "9"]), answered);
+  server.forwarder!.callStandIn(1, client, encodeCommand(["READPOINT", "read", "9"]), answered);
   cluster.pass(TICK_MS);
   expect(answered).toHaveBeenCalledWith(Buffer.from("*0\r\n"));
 });
