@@ -3,10 +3,10 @@ import { isEarly } from "../dispatch/index";
 import type { ClientName, ForwardAnswer, ForwardedRequest } from "../dispatch/index";
 import { encodeEvents, lengthOf } from "../proto/index";
 import type { CommandEvent, Frame } from "../proto/index";
+import type { Departures } from "./departures";
 import type { LaneStatistics } from "./lane";
 import type { LaneStream } from "./lane-stream";
 import { RequestLane } from "./request-lane";
-import type { Timers } from "./wires";
 
 const MIB = 1024 * 1024;
 /** Longest command, with its transaction. Replies have the same limit (redis/forwarding/stand-in.ts). */
@@ -32,7 +32,7 @@ export interface CommandListener {
 }
 
 export interface CommandLaneOptions extends CommandListener {
-  readonly timers: Timers;
+  readonly departures: Departures;
   /** For tests. */
   readonly maxUnansweredBytes?: number | undefined;
 }
@@ -48,7 +48,7 @@ export class CommandLane extends RequestLane<CommandEvent, ForwardAnswer> {
     statistics: LaneStatistics,
     private readonly options: CommandLaneOptions,
   ) {
-    super("commands", node, statistics, options.timers);
+    super("commands", node, statistics, options.departures);
   }
 
   request(request: ForwardedRequest, done: Done): void {
@@ -98,7 +98,7 @@ export class CommandLane extends RequestLane<CommandEvent, ForwardAnswer> {
           this.options.heard(event.message);
       }
     }
-    this.departures.received();
+    this.frameEnded();
   }
 
   private answer(id: number, outcome: ForwardAnswer, stream: LaneStream): void {

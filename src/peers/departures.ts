@@ -1,36 +1,31 @@
-// Decides when the events of a lane leave. Those of one turn share a frame.
+// Decides when the requests, answers and notices for one node leave. Those of one turn leave together, whatever their lane, so a trunk
+// writes once.
 //
-// If many requests are not answered, the next ones wait for the answers to the last frame, but no longer than a moment. So they share a frame,
-// too, which saves both nodes CPU time (perf-reports/replication.md). A client that is alone never waits.
+// If a lane has many unanswered requests, the next ones wait for the answers to its last frame, but no longer than a moment, or until
+// anything else leaves. That saves both nodes CPU time (perf-reports/replication.md). A client that is alone never waits.
 import type { Timers } from "./wires";
 
 /** With more unanswered requests than this, further ones wait. */
-const FEW_UNANSWERED = 8;
+export const FEW_UNANSWERED = 8;
 const GATHERING_MS = 1;
 
 export class Departures {
+  /** Each sends everything that waits in one lane. */
+  readonly lanes: (() => void)[] = [];
   private isScheduled = false;
-  /** The last request that has left; 0 if it is answered. */
-  private awaitedId = 0;
   /** Set while requests wait for the answers to the last frame. */
   private cancelGathering: (() => void) | undefined;
 
-  /** `leave` sends everything that waits. */
-  constructor(
-    private readonly timers: Timers,
-    private readonly leave: () => void,
-  ) {}
+  constructor(readonly timers: Timers) {}
 
   /** Whether the waiting events must not leave yet. */
   get isGathering(): boolean {
     return this.cancelGathering !== undefined;
   }
 
-  /** A request was queued. */
-  requested(unanswered: number): void {
-    if (this.isScheduled) return;
-    if (this.awaitedId === 0 || unanswered <= FEW_UNANSWERED) return this.soon();
-    this.cancelGathering ??= this.timers.after(GATHERING_MS, () => this.now());
+  /** Everything that waits leaves after a moment at the latest. */
+  gather(): void {
+    if (!this.isScheduled) this.cancelGathering ??= this.timers.after(GATHERING_MS, () => this.now());
   }
 
   /** Everything that waits leaves at the end of the turn, in the same write as its log entries. */
@@ -43,33 +38,9 @@ export class Departures {
     });
   }
 
-  /** The request has left. */
-  left(id: number): void {
-    this.awaitedId = id;
-  }
-
-  answered(id: number): void {
-    if (id === this.awaitedId) this.awaitedId = 0;
-  }
-
-  /** All events of a frame were received. */
-  received(): void {
-    if (this.isGathering && this.awaitedId === 0) this.now();
-  }
-
-  /** The connection is gone, and all events with it. */
-  lost(): void {
-    this.stopGathering();
-    this.awaitedId = 0;
-  }
-
-  private now(): void {
-    this.stopGathering();
-    this.leave();
-  }
-
-  private stopGathering(): void {
+  now(): void {
     this.cancelGathering?.();
     this.cancelGathering = undefined;
+    for (const leave of this.lanes) leave();
   }
 }

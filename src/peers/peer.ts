@@ -2,6 +2,7 @@
 import { Level } from "../base/index";
 import type { LaneName } from "../proto/index";
 import { CommandLane } from "./command-lane";
+import { Departures } from "./departures";
 import type { Lane } from "./lane";
 import { LinkLog } from "./link-log";
 import type { LinkStatistics, NodeLinksOptions } from "./node-links-options";
@@ -39,8 +40,9 @@ export class Peer {
     this.bulk = new RaftLane("bulk", node, statistics.bulk, raft);
     const { forwarded, released, heard } = options;
     const maxUnansweredBytes = limits?.unansweredBytes;
+    const departures = new Departures(reach.wires);
     this.commands = new CommandLane(node, statistics.commands, {
-      timers: reach.wires,
+      departures,
       forwarded,
       released,
       heard,
@@ -50,7 +52,7 @@ export class Peer {
       node,
       statistics.transactions,
       options.transactionRequested,
-      reach.wires,
+      departures,
     );
     this.log = new LinkLog(node, logger, clock, () => this.isConnected);
   }

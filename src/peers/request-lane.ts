@@ -8,10 +8,10 @@
 //   no connection, or a limit is exceeded              → `notSent`
 import { BusyMap, RingQueue } from "../base/index";
 import type { LaneName } from "../proto/index";
-import { Departures } from "./departures";
+import { FEW_UNANSWERED } from "./departures";
+import type { Departures } from "./departures";
 import { Lane } from "./lane";
 import type { LaneStatistics } from "./lane";
-import type { Timers } from "./wires";
 
 /** A frame takes waiting events until their contents have this length. */
 const FRAME_BYTES = 1024 * 1024;
@@ -36,17 +36,18 @@ export abstract class RequestLane<
   private readonly unanswered = new BusyMap<number, Unanswered<Answer>>();
   protected unansweredBytes = 0;
   private lastId = 0;
-  protected readonly departures: Departures;
+  /** The last request that has left; 0 if it is answered. */
+  private awaitedId = 0;
   protected abstract readonly unknown: Answer;
 
   constructor(
     name: LaneName,
     node: number,
     statistics: LaneStatistics,
-    private readonly timers: Timers,
+    private readonly departures: Departures,
   ) {
     super(name, node, statistics);
-    this.departures = new Departures(timers, () => this.stream?.pump());
+    departures.lanes.push(() => this.stream?.pump());
   }
 
   /** The event leaves the queue. Returns its length. */
@@ -69,7 +70,7 @@ export abstract class RequestLane<
       const request = event.kind === "request" ? this.unanswered.get(event.id!) : undefined;
       if (request === undefined) continue;
       request.hasLeft = true;
-      this.departures.left(event.id!);
+      this.awaitedId = event.id!;
     }
     this.statistics.sent += events.length;
     return events.length === 0 ? undefined : this.encode(events, bytes);
@@ -77,7 +78,7 @@ export abstract class RequestLane<
 
   protected refuse(done: Done<Answer>): void {
     this.statistics.dropped++;
-    this.timers.afterTurn(() => done(NOT_SENT));
+    this.departures.timers.afterTurn(() => done(NOT_SENT));
   }
 
   /** Returns the id for a request. `bytes` is the memory that it needs, if the lane counts that. */
@@ -89,14 +90,20 @@ export abstract class RequestLane<
 
   protected push(event: Event): void {
     this.queue.push(event);
-    if (event.kind === "request") this.departures.requested(this.unanswered.size);
+    const mayWait = event.kind === "request" && this.awaitedId !== 0 && this.unanswered.size > FEW_UNANSWERED;
+    if (mayWait) this.departures.gather();
     else this.departures.soon();
+  }
+
+  /** All events of a frame were received. */
+  protected frameEnded(): void {
+    if (this.departures.isGathering && this.awaitedId === 0 && this.queue.length > 0) this.departures.now();
   }
 
   /** After an early answer, the request still waits for its last one. */
   protected answered(id: number, answer: Answer, isEarly = false): void {
     const request = this.unanswered.get(id);
-    this.departures.answered(id);
+    if (id === this.awaitedId) this.awaitedId = 0;
     if (request === undefined || isEarly) return request?.end(answer);
     this.unanswered.delete(id);
     this.unansweredBytes -= request.bytes;
@@ -104,12 +111,12 @@ export abstract class RequestLane<
   }
 
   protected lost(): void {
-    this.departures.lost();
+    this.awaitedId = 0;
     this.statistics.dropped += this.queue.length;
     while (this.queue.shift() !== undefined);
     this.unansweredBytes = 0;
     for (const request of this.unanswered.values())
-      this.timers.afterTurn(() => request.end(request.hasLeft ? this.unknown : NOT_SENT));
+      this.departures.timers.afterTurn(() => request.end(request.hasLeft ? this.unknown : NOT_SENT));
     this.unanswered.clear();
   }
 }

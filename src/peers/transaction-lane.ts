@@ -5,10 +5,10 @@
 import type { TransactionAnswer, TransactionOutcome, TransactionRequest } from "../transactions/index";
 import { encodeTransactions } from "../proto/index";
 import type { Frame, SentTransactionEvent } from "../proto/index";
+import type { Departures } from "./departures";
 import type { LaneStatistics } from "./lane";
 import type { LaneStream } from "./lane-stream";
 import { RequestLane } from "./request-lane";
-import type { Timers } from "./wires";
 
 /** Serves a request for a group of this node. */
 export type ServeTransaction = (
@@ -26,9 +26,9 @@ export class TransactionLane extends RequestLane<SentTransactionEvent, Transacti
     node: number,
     statistics: LaneStatistics,
     private readonly serve: ServeTransaction,
-    timers: Timers,
+    departures: Departures,
   ) {
-    super("transactions", node, statistics, timers);
+    super("transactions", node, statistics, departures);
   }
 
   request(group: number, request: TransactionRequest, done: (outcome: TransactionOutcome) => void): void {
@@ -49,7 +49,7 @@ export class TransactionLane extends RequestLane<SentTransactionEvent, Transacti
         else this.statistics.dropped++;
       });
     }
-    this.departures.received();
+    this.frameEnded();
   }
 }
 

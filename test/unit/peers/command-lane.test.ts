@@ -4,6 +4,8 @@ import { SYSTEM_TIMERS } from "../../../src/peers/socket-wires";
 import { PassThrough } from "node:stream";
 import { MessageStream } from "../../../src/peers/message-stream";
 import { CommandLane } from "../../../src/peers/command-lane";
+import { Departures } from "../../../src/peers/departures";
+import { TransactionLane } from "../../../src/peers/transaction-lane";
 import { LaneStatistics } from "../../../src/peers/lane";
 import { PING_EVERY_MS } from "../../../src/peers/peer-service";
 import { decodeFrame, encodeEvents } from "../../../src/proto/index";
@@ -49,10 +51,13 @@ test("each outcome of a stand-in is passed on, and answers may come in another o
   ]);
 });
 
-test("while many requests wait for an answer, further ones share a frame, which leaves when the last frame is answered, or soon", async () => {
-  const never = (): void => undefined;
+const never = (): void => undefined;
+
+/** A lane with eight unanswered requests, each in a frame of its own, and a ninth one that waits. */
+async function gatheringLane() {
+  const departures = new Departures({ ...SYSTEM_TIMERS, atTurnEnd: (_, task) => process.nextTick(task) });
   const lane = new CommandLane(1, new LaneStatistics(), {
-    timers: { ...SYSTEM_TIMERS, atTurnEnd: (_, task) => process.nextTick(task) },
+    departures,
     forwarded: never,
     released: never,
     heard: never,
@@ -64,8 +69,21 @@ test("while many requests wait for an answer, further ones share a frame, which 
     await new Promise<void>((resolve) => process.nextTick(resolve));
   };
   for (let sent = 0; sent < 9; sent++) await send();
-  // Eight frames with one request each. The ninth request waits.
   expect(stream.frames).toEqual([1, 1, 1, 1, 1, 1, 1, 1]);
+  return { departures, stream, send };
+}
+
+test("waiting requests leave together with a message of a transaction", async () => {
+  const { departures, stream } = await gatheringLane();
+  const transactions = new TransactionLane(1, new LaneStatistics(), never, departures);
+  transactions.connect(new FrameRecorder(new PassThrough(), { received: never }, never), 4);
+  transactions.request(1, { kind: "optimisticRead", keys: [], since: { term: 0, sequence: 0 } }, never);
+  await new Promise<void>((resolve) => process.nextTick(resolve));
+  expect([stream.frames.length, transactions.statistics.sent]).toEqual([9, 1]);
+});
+
+test("while many requests wait for an answer, further ones share a frame, which leaves when the last frame is answered, or soon", async () => {
+  const { stream, send } = await gatheringLane();
   await send();
   stream.listener.received(encodeEvents([{ kind: "answer", id: 8, answer: { kind: "unknown" } }]));
   expect(stream.frames.slice(8)).toEqual([2]);
