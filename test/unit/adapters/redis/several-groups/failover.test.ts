@@ -32,18 +32,25 @@ function killAt(
       for (const done of [...unanswered]) done({ kind: "unanswered" });
     });
   };
-  for (const [id, { transactions, host }] of cluster.nodes) {
+  for (const [id, { forwarder, transactions, host }] of cluster.nodes) {
+    const { links } = forwarder.calls;
+    const isSwallowed = (node: number): boolean => isSilent && isDead() && node === victim;
+    forwarder.calls.links = Object.assign(Object.create(links) as typeof links, {
+      requestTransaction: (...[node, group, message, done]: Parameters<typeof links.requestTransaction>) =>
+        isSwallowed(node) ||
+        links.requestTransaction(node, group, message, (outcome) => isSwallowed(node) || done(outcome)),
+    });
     const request = transactions.request.bind(transactions);
     transactions.request = (node, group, message, done): void => {
-      if (isDead() && (id === victim || (isSilent && node === victim))) return;
-      if (isDead() && node === victim)
+      if (isDead() && id === victim) return;
+      if (isDead() && node === victim && !isSilent)
         return host.scheduler.atTurnEnd("evaluate", () => done({ kind: "notSent" }));
       const once = (outcome: TransactionOutcome): void => void (unanswered.delete(once) && done(outcome));
       if (node === victim && id !== victim) unanswered.add(once);
       count();
       request(node, group, message, (outcome) => {
         count();
-        if (node !== victim || id === victim) done(outcome);
+        if (node !== victim || id === victim || isSilent) done(outcome);
         else if (!isDead()) once(outcome);
       });
     };
