@@ -8,6 +8,7 @@
 #include "base/thread-urgency.h"
 #include "formats/row-format.h"
 #include "gaps/skipping-database.h"
+#include "instances/counters.h"
 #include "instances/info-log.h"
 #include "instances/instance-options.h"
 #include "instances/table-file-system.h"
@@ -129,12 +130,6 @@ Outcome OpenInstance(const rocksdb::DBOptions& options, const std::string& path,
   return Outcome("DIR_FORMAT", "The files in " + path +
                                    " have a later format: this program does not know column family " + unknown +
                                    ". Use the program that wrote them, or another directory.");
-}
-
-std::shared_ptr<rocksdb::Statistics> Counters() {
-  std::shared_ptr<rocksdb::Statistics> statistics = rocksdb::CreateDBStatistics();
-  statistics->set_stats_level(rocksdb::StatsLevel::kExceptHistogramOrTimers);
-  return statistics;
 }
 
 void CloseInstance(std::unique_ptr<rocksdb::DB>* database, std::vector<ColumnFamilyHandle*>* handles) {

@@ -6,6 +6,7 @@
 #include "formats/row-format.h"
 #include "instances/table-file-system.h"
 #include "rocksdb/options.h"
+#include "rocksdb/perf_level.h"
 #include "wal/references.h"
 
 namespace basalt {
@@ -66,7 +67,11 @@ ReadResult Reader::GetStored(Slice row_key, Tier tier, const rocksdb::Snapshot* 
   ReadOptions options;
   options.snapshot = snapshot;
   options.fill_cache = AdmitsBlocks();
-  return ResultOf(instances_->data()->Get(options, family, row_key, row));
+  // Only iterators need the thread's counters (gaps/skipping-iterator.cc). A lookup would raise one for each comparison of keys.
+  rocksdb::SetPerfLevel(rocksdb::PerfLevel::kDisable);
+  const Status status = instances_->data()->Get(options, family, row_key, row);
+  rocksdb::SetPerfLevel(rocksdb::PerfLevel::kEnableCount);
+  return ResultOf(status);
 }
 
 ReadResult Reader::ReadReferred(const ValueReference& reference, Tier tier, char* to) const {
