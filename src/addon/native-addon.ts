@@ -104,6 +104,7 @@ export interface NativeEngine {
     count: number,
     snapshot: number,
     firstTier: number,
+    maxValueBytes: number,
   ): void;
   loadScan(load: number, ...request: ScanArguments): void;
   readTallies(group: number, space: number): Buffer;

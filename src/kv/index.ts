@@ -57,3 +57,4 @@ export { FieldEditor } from "./hash-fields/field-editor";
 export { HashBuilder } from "./hash-fields/hash-builder";
 export { counted, eachField, expiriesOf, liveHashOf } from "./hash-fields/live-fields";
 export type { LiveHash } from "./hash-fields/live-fields";
+export { deferHeader, deferMember } from "./rows/rows-ahead";

@@ -1,7 +1,8 @@
 // What a session reads, in one of its two views (session.ts explains them).
-import { assert, keyHashOfString, textOf } from "../base/index";
+import { assert, bytesOf, keyHashOfString, textOf } from "../base/index";
 import type { ByteString } from "../base/index";
 import {
+  RowKeys,
   MAX_KEY_BYTES,
   Space,
   headerKey,
@@ -58,6 +59,10 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
   passesReadLocks = false;
   /** Headers that are not among the hot rows count as missing, so that other threads read them. Each evaluation begins with false. */
   defersHeaders = false;
+  /** The same for elements. Only for commands that read one element, so that one load is enough. */
+  defersElements = false;
+  /** The rows that were left to other threads without a try. */
+  readonly deferred = new RowKeys();
   /** Logical keys that were not in memory. */
   readonly missing: ByteString[] = [];
   /** Scans that were not in memory: loading them brings their blocks there. */
@@ -79,8 +84,9 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
     this.committed = this.passesReadLocks = committed;
     this.tier = tier;
     this.observedSequence = 0;
-    this.latestNeeded = this.defersHeaders = false;
+    this.latestNeeded = this.defersHeaders = this.defersElements = false;
     this.awaitedLock = undefined;
+    if (this.deferred.count > 0) this.deferred.clear();
     if (this.missing.length > 0) this.missing.length = 0;
     if (this.missingScans.length > 0) this.missingScans.length = 0;
     this.nowMs = nowMs;
@@ -89,7 +95,7 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
   }
 
   get hasMissed(): boolean {
-    return this.missing.length > 0 || this.missingScans.length > 0;
+    return this.deferred.count > 0 || this.missing.length > 0 || this.missingScans.length > 0;
   }
 
   /** How long a key was not used, and its counter for the LFU policies. */
@@ -147,9 +153,12 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
     if (end - start > MAX_KEY_BYTES) return null;
     const { storage, group } = this.scope;
     this.overlay.cache.misses.count();
-    if (this.defersHeaders) return this.missed(database, textOf(source, start, end));
+    if (this.defersHeaders) {
+      this.deferred.addHeader(database, source, start, end);
+      return notReady;
+    }
     const stored = this.overlay.cache.headers.read(storage, group, this.tier, database, source, start, end);
-    this.overlay.cache.misses.asked(stored === undefined);
+    this.askedFor(stored);
     if (stored === undefined) return this.missed(database, textOf(source, start, end));
     return this.judgeStored(stored, database);
   }
@@ -160,8 +169,14 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
     cache.misses.count();
     if (this.defersHeaders) return undefined;
     const stored = cache.headers.readText(storage, group, this.tier, database, userKey);
-    cache.misses.asked(stored === undefined);
+    this.askedFor(stored);
     return stored;
+  }
+
+  private askedFor(stored: HeaderRow | undefined): void {
+    const { misses } = this.overlay.cache;
+    misses.asked(stored === undefined);
+    if (stored !== undefined && stored.type !== 0) misses.found();
   }
 
   private judge(row: HeaderRow, database: number): HeaderRow | null | NotReady {
@@ -202,7 +217,18 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
       return this.counted(this.overlay.valueOf(row));
     }
     if (!mayBeRowKey(key) || this.overlay.cache.whole.covers(key)) return null;
+    const { misses } = this.overlay.cache;
+    if (this.defersElements) {
+      misses.count();
+      this.deferred.add(key);
+      return notReady;
+    }
     const value = this.scope.storage.get(this.scope.group, key, this.tier);
+    if (this.committed && value !== null) {
+      misses.count();
+      misses.asked(value === notInMemory);
+      if (value !== notInMemory) misses.found();
+    }
     if (value === notInMemory) {
       this.missing.push(key);
       return notReady;
@@ -307,7 +333,8 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
   }
 
   private missed(database: number, userKey: ByteString): NotReady {
-    this.missing.push(headerKey(database, userKey));
+    if (this.defersHeaders) this.deferred.addHeader(database, bytesOf(userKey), 0, userKey.length);
+    else this.missing.push(headerKey(database, userKey));
     return notReady;
   }
 }

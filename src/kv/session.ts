@@ -70,7 +70,9 @@ export interface KeyEvents {
 
 /** The members of a session that only make sense within one group. */
 type OfOneGroup =
+  | "deferred"
   | "defersHeaders"
+  | "defersElements"
   | "append"
   | "beforeBulkChange"
   | "beforeRowChange"

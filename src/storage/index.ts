@@ -28,6 +28,8 @@ export {
   u32String,
   userKeyOfHeader,
 } from "./keys";
+export { LOADED_VALUE_MAX_BYTES, RowKeys } from "./row-keys";
+export type { ValueReceiver } from "./row-keys";
 export {
   COMMIT_TIME,
   groupRowKey,
@@ -70,6 +72,7 @@ export {
   hasLongName,
   isLongName,
   isMemberRow,
+  memberRowKey,
   nameInRow,
   nameSubKey,
   namedValue,

@@ -10,7 +10,14 @@
 import { createHash } from "node:crypto";
 import { keyHashOfString } from "../base/index";
 import type { ByteString } from "../base/index";
-import { VERSION_BYTES, elementPrefixLength, getU32String, hashedSubKey, u32String } from "./keys";
+import {
+  VERSION_BYTES,
+  elementPrefix,
+  elementPrefixLength,
+  getU32String,
+  hashedSubKey,
+  u32String,
+} from "./keys";
 import { PackedCursor, packString } from "./packed-strings";
 import { ValueEncoding, ValueType, versionBytes } from "./value-header";
 import type { ValueHeader } from "./value-header";
@@ -37,6 +44,19 @@ export function isMemberRow(header: ValueHeader, key: ByteString): boolean {
   if (!key.startsWith(versionBytes(versionMs, versionCounter), subKeyAt - VERSION_BYTES)) return false;
   if (type === ValueType.sortedSet) return key.startsWith(MEMBER_ROWS, subKeyAt);
   return type === ValueType.hash || type === ValueType.set;
+}
+
+/** The key of the row that has a field or member of this value. Undefined if the value has no such rows. */
+export function memberRowKey(
+  { type, encoding, versionMs, versionCounter }: ValueHeader,
+  database: number,
+  userKey: ByteString,
+  name: ByteString,
+): ByteString | undefined {
+  const hasRows = type === ValueType.hash || type === ValueType.set || type === ValueType.sortedSet;
+  if (!hasRows || encoding !== ValueEncoding.elements) return undefined;
+  const prefix = elementPrefix(database, userKey, versionBytes(versionMs, versionCounter));
+  return prefix + (type === ValueType.sortedSet ? MEMBER_ROWS : "") + nameSubKey(name);
 }
 
 export function isLongName(bytes: number): boolean {

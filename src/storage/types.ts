@@ -16,6 +16,7 @@ import type { TableFiles } from "./damage";
 import type { GroupSnapshots } from "./group-snapshot";
 import type { LogBatch } from "./log-batch";
 import type { ExpiringPage, ExpiringRequest, RowCount, Tally, TallyName } from "./tallies";
+import type { RowKeys, ValueReceiver } from "./row-keys";
 
 export type { AppliedRecord, GroupLogState, HardStateRecord } from "../addon/index";
 
@@ -175,6 +176,11 @@ export interface RowStorage {
     snapshot?: Snapshot,
     areOnDisk?: boolean,
   ): void;
+  /**
+   * `loadMany` without strings, for rows that may well be in memory. Calls `each` for every key whose value is not too long, and then
+   * `done`. `each` must copy the bytes, and must not call the storage. The keys must not change before `done`.
+   */
+  loadBytes(group: number, keys: RowKeys, each: ValueReceiver, done: () => void): void;
   loadScan(group: number, request: ScanRequest, done: (page: ScanPage) => void): void;
   /**
    * Counts rows exactly. It reads only those that are hidden, or have expired and are not deleted yet. The returned function

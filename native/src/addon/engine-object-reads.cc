@@ -184,14 +184,15 @@ Napi::Value EngineObject::ReleaseSnapshot(const Info& info) {
   return info.Env().Undefined();
 }
 
-/** loadMany(load, group, keys, count, snapshot, firstTier) */
+/** loadMany(load, group, keys, count, snapshot, firstTier, maxValueBytes) */
 Napi::Value EngineObject::LoadMany(const Info& info) {
   const napi_env env = info.Env();
   const uint64_t load = ToU64(env, info[0]);
   const uint32_t group = ToU32(env, info[1]);
   const size_t count = ToU32(env, info[3]);
   const SnapshotHandle snapshot = SnapshotOf(env, info[4]);
-  engine_->LoadRows(group, UnpackKeys(ToBytes(env, info[2]), count), snapshot, TierOf(env, info[5]), [this, load](const Page& page) {
+  const std::vector<Slice> keys = UnpackKeys(ToBytes(env, info[2]), count);
+  engine_->LoadRows(group, keys, snapshot, TierOf(env, info[5]), ToU32(env, info[6]), [this, load](const Page& page) {
     load_results_.Put(load, PackPage(page));
     engine_->events().Loaded(load);
   });

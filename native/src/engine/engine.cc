@@ -126,8 +126,8 @@ void Engine::SubmitLoad(std::function<void()> job) {
 }
 
 void Engine::LoadRows(uint32_t group, const std::vector<Slice>& keys, SnapshotHandle snapshot, Tier first_tier,
-                      std::function<void(const Page&)> done) {
-  auto load = std::make_shared<RowLoad>(&instances_, &reader_, group, keys, std::move(snapshot));
+                      uint32_t max_value_bytes, std::function<void(const Page&)> done) {
+  auto load = std::make_shared<RowLoad>(&instances_, &reader_, group, keys, std::move(snapshot), max_value_bytes);
   const auto read = [this, load, done = std::move(done)](Tier tier) {
     const auto start = std::chrono::steady_clock::now();
     const ReadResult result = load->Read(tier);

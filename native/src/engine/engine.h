@@ -74,7 +74,7 @@ class Engine {
   /** The same, but only where it pays, and seldom while much is written. Called every few seconds. */
   void ReclaimDeletions(uint64_t room_bytes);
   /** Reads rows of one moment on other threads, and calls `done` there, unless a read fails. Without a snapshot, they are the latest. */
-  void LoadRows(uint32_t group, const std::vector<Slice>& keys, SnapshotHandle snapshot, Tier first_tier,
+  void LoadRows(uint32_t group, const std::vector<Slice>& keys, SnapshotHandle snapshot, Tier first_tier, uint32_t max_value_bytes,
                 std::function<void(const Page&)> done);
   /** Reads entries from memory where they are held, and from the log otherwise. */
   Outcome ReadEntries(uint32_t group, uint64_t low, uint64_t high, size_t max_bytes, std::vector<HeldEntry>* to) const;

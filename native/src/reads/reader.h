@@ -23,6 +23,8 @@ enum class ReadResult : uint8_t { kFound, kAbsent, kNotInMemory, kFailed };
 
 /** The length that marks a row without a value. */
 constexpr uint32_t kAbsentLength = 0xffffffff;
+/** The length that marks a row whose value was left out. */
+constexpr uint32_t kTooLongLength = 0xfffffffe;
 
 /**
  * Rows in the packed form that crosses to JavaScript in one piece. Little-endian u32 words come first: the number of
@@ -37,9 +39,10 @@ class Page {
     bytes_.append(key.data(), key.size());
     bytes_.append(value.data(), value.size());
   }
-  void AddAbsent() {
+  /** `mark` is kAbsentLength or kTooLongLength. */
+  void AddWithoutValue(uint32_t mark) {
     lengths_.push_back(0);
-    lengths_.push_back(kAbsentLength);
+    lengths_.push_back(mark);
   }
   void Reserve(size_t rows, size_t bytes) {
     lengths_.reserve(2 * rows);

@@ -13,8 +13,9 @@ namespace basalt {
 
 class RowLoad {
  public:
-  /** `keys` are logical keys. Without a snapshot, the first step takes one. */
-  RowLoad(const Instances* instances, const Reader* reader, uint32_t group, const std::vector<Slice>& keys, SnapshotHandle snapshot);
+  /** `keys` are logical keys. Without a snapshot, the first step takes one. Values above `max_value_bytes` are left out. */
+  RowLoad(const Instances* instances, const Reader* reader, uint32_t group, const std::vector<Slice>& keys, SnapshotHandle snapshot,
+          uint32_t max_value_bytes = UINT32_MAX);
 
   /** Reads the rows that are still missing. kFound: all are known. A failure is already reported. */
   ReadResult Read(Tier tier);
@@ -22,17 +23,21 @@ class RowLoad {
   Page rows() const;
 
  private:
-  enum class Phase : uint8_t { kMissing, kStored, kComplete, kAbsent };
+  enum class Phase : uint8_t { kMissing, kStored, kComplete, kAbsent, kTooLong };
   struct Row {
     std::string key;
     Phase phase = Phase::kMissing;
     rocksdb::PinnableSlice value;
   };
 
+  /** A step that waits begins with the block that was requested last. The others have usually come by then, so it sleeps once. */
+  Row& InTurn(size_t turn, Tier tier) { return rows_[tier == Tier::kMemory ? turn : rows_.size() - 1 - turn]; }
+  bool IsTooLong(Slice stored) const;
   ReadResult Resolve(Tier tier);
 
   const Instances* const instances_;
   const Reader* const reader_;
+  const uint32_t max_value_bytes_;
   SnapshotHandle snapshot_;
   std::vector<Row> rows_;
 };

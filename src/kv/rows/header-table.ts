@@ -1,8 +1,13 @@
 // The header rows in memory, by database and user key. record-table.ts has the structure.
-import { assert, keyHash } from "../../base/index";
+import { assert, copyBytes, copyWords, getU32, keyHash } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import { HEADER_KEY_PREFIX_BYTES, NOT_IN_MEMORY_LENGTH, putHeaderKey } from "../../storage/index";
-import type { ReadTier, Storage } from "../../storage/index";
+import {
+  ABSENT_LENGTH,
+  HEADER_KEY_PREFIX_BYTES,
+  NOT_IN_MEMORY_LENGTH,
+  putHeaderKey,
+} from "../../storage/index";
+import type { RowKeys, ReadTier, Storage } from "../../storage/index";
 import { UNIT_BITS, UNIT_MASK } from "./generation";
 import { RECORD_HEAD_BYTES } from "./header-row";
 import type { HeaderRow } from "./header-row";
@@ -46,6 +51,40 @@ export class HeaderTable extends RecordTable {
       if (valueBytes === NOT_IN_MEMORY_LENGTH) return undefined;
       room = keyBytes + valueBytes;
     }
+  }
+
+  /** Whether any version of the key is in memory. Unlike `find`, this does not count as a use. */
+  has(keys: RowKeys, index: number): boolean {
+    const { bytes } = keys;
+    const at = keys.start(index);
+    const database = getU32(bytes, at + 1);
+    const hash = getU32(bytes, at + 7) | 0;
+    const start = at + HEADER_KEY_PREFIX_BYTES;
+    const end = keys.end(index);
+    return (
+      this.young.find(hash, database, bytes, start, end) >= 0 ||
+      this.old.find(hash, database, bytes, start, end) >= 0 ||
+      this.recent.find(hash, database, bytes, start, end) >= 0
+    );
+  }
+
+  /** Adds a loaded row, unless its key has one. The arguments after `keys` are those of a `ValueReceiver`. */
+  keepLoaded(keys: RowKeys, index: number, values: Buffer, valueStart: number, valueEnd: number): void {
+    if (this.has(keys, index)) return;
+    const { bytes } = keys;
+    const at = keys.start(index);
+    const database = getU32(bytes, at + 1);
+    const hash = getU32(bytes, at + 7) | 0;
+    const start = at + HEADER_KEY_PREFIX_BYTES;
+    const keyBytes = keys.end(index) - start;
+    const valueBytes = valueEnd - valueStart;
+    const generation = this.generationFor(hash, database, bytes, start, start + keyBytes);
+    const reference = generation.reserve(RECORD_HEAD_BYTES + keyBytes + valueBytes);
+    const segment = generation.segments[reference >>> UNIT_BITS]!;
+    const keyAt = (reference & UNIT_MASK) * 8 + RECORD_HEAD_BYTES;
+    copyWords(keys, start, keyBytes, segment, keyAt);
+    copyBytes(values, valueStart, valueBytes, segment.bytes, keyAt + keyBytes);
+    this.add(generation, reference, hash, database, keyBytes, valueStart < 0 ? ABSENT_LENGTH : valueBytes);
   }
 
   readText(

@@ -2,71 +2,54 @@
 //
 // Each job costs a thread's wake-up and an event, so the rows of several evaluations share one. A job leaves when it is full, or at
 // the end of the turn. The disk works on all its rows at once (native/src/reads/row-load.h).
-//
-// A write may overtake a load. Then the loaded value is stale and must not be cached. Example:
-// 1. GET k finds nothing in memory. Batches up to 7 are applied. The load begins.
-// 2. SET k is evaluated, committed and applied with batch 8.
-// 3. The load returns the value from before. Memory has a row of k from batch 8, so the loaded value is dropped.
-//
-// If the row from batch 8 had been evicted by then, `forgottenSequence` would be at least 8. That is above 7, so the
-// value would be dropped, too. In both cases GET k is then evaluated again.
+// Deferred rows have jobs of their own (deferred-loads.ts).
 import { assert } from "../../base/index";
-import type { ByteString, Scheduler } from "../../base/index";
+import type { ByteString } from "../../base/index";
 import { Space, databaseOfKey, userKeyOfHeader } from "../../storage/index";
-import type { RowStorage } from "../../storage/index";
+import { DeferredLoads } from "./deferred-loads";
+import { MAX_SHARED, mayCache } from "./load-scope";
+import type { LoadScope, LoadStart } from "./load-scope";
 import type { Overlay } from "./overlay";
 import type { GroupSession } from "../session";
 
 /** The number of loader threads. */
 const PARALLEL_JOBS = 32;
-/** A job is full with this many rows. */
-const MAX_SHARED = 16;
-
-/** The parts of the evaluator that loading needs. */
-export interface LoadScope {
-  readonly group: number;
-  readonly storage: RowStorage;
-  readonly scheduler: Scheduler;
-  readonly overlay: Overlay;
-  readonly available: boolean;
-  readonly leadershipTerm: number;
-}
 
 /** The rows of one job. */
-interface Job {
-  /** The last applied batch and the term at the first evaluation that missed them. They decide whether the rows may be cached. */
-  readonly begun: number;
-  readonly term: number;
+interface Job extends LoadStart {
   readonly keys: ByteString[];
   readonly arrived: (() => void)[];
-  /** Each row was looked for in the page cache, so the disk is working on it. */
-  areOnDisk: boolean;
 }
 
 export class Loads {
   private open: Job | undefined;
+  private readonly deferred: DeferredLoads;
 
-  constructor(private readonly scope: LoadScope) {}
+  constructor(private readonly scope: LoadScope) {
+    this.deferred = new DeferredLoads(scope);
+  }
 
   /** Starts the reads that the last evaluation of `session` missed. Calls `arrived` when all of them have finished. */
   load(session: GroupSession, arrived: () => void): void {
-    const { group, storage } = this.scope;
-    const missing = session.missing.splice(0);
-    const parts = missing.length === 1 ? [missing] : jobsOf([...new Set(missing)], MAX_SHARED);
-    let waiting = session.missingScans.length + parts.length;
-    assert(waiting > 0, "a command was not ready and nothing was missing");
+    assert(session.hasMissed, "a command was not ready and nothing was missing");
+    let waiting = 0;
     const oneArrived = (): void => {
       if (--waiting === 0) arrived();
     };
+    waiting += this.deferred.add(session.deferred, oneArrived);
+    if (!session.hasMissed) return;
+    const { group, storage } = this.scope;
+    const missing = session.missing.splice(0);
+    const parts = missing.length === 1 ? [missing] : jobsOf([...new Set(missing)], MAX_SHARED);
+    waiting += session.missingScans.length + parts.length;
     for (const request of session.missingScans.splice(0)) storage.loadScan(group, request, oneArrived);
-    for (const keys of parts) this.add(keys, !session.defersHeaders, oneArrived);
+    for (const keys of parts) this.add(keys, oneArrived);
   }
 
-  private add(keys: readonly ByteString[], areOnDisk: boolean, arrived: () => void): void {
+  private add(keys: readonly ByteString[], arrived: () => void): void {
     const { overlay, scheduler, leadershipTerm: term } = this.scope;
     const isNew = this.open === undefined;
-    const job = (this.open ??= { begun: overlay.appliedSequence, term, keys: [], arrived: [], areOnDisk });
-    job.areOnDisk &&= areOnDisk;
+    const job = (this.open ??= { begun: overlay.appliedSequence, term, keys: [], arrived: [] });
     job.keys.push(...keys);
     job.arrived.push(arrived);
     if (job.keys.length >= MAX_SHARED && this.scope.available) this.submit(job);
@@ -83,16 +66,14 @@ export class Loads {
       this.keepAll(job, values);
       tellArrived(job);
     };
-    storage.loadMany(group, job.keys, loaded, undefined, job.areOnDisk);
+    // Each row was looked for in the page cache, so the disk is working on it.
+    storage.loadMany(group, job.keys, loaded, undefined, true);
   }
 
-  private keepAll({ begun, term, keys }: Job, values: readonly (ByteString | null)[]): void {
-    const { overlay, available, leadershipTerm } = this.scope;
-    // First index all sealed batches: only then are `knows` and `forgottenSequence` up to date. A row that a newer
-    // batch may have changed is not cached.
-    overlay.indexAll();
-    if (!available || leadershipTerm !== term || overlay.cache.forgottenSequence > begun) return;
-    keys.forEach((key, i) => {
+  private keepAll(job: Job, values: readonly (ByteString | null)[]): void {
+    if (!mayCache(this.scope, job)) return;
+    const { overlay } = this.scope;
+    job.keys.forEach((key, i) => {
       if (!overlay.knows(key)) keep(overlay, key, values[i]!);
     });
   }

@@ -5,11 +5,14 @@
 // out of the packed bytes, except entry payloads, which are views of a Buffer of their own.
 import { bytesOf, getU64 } from "../../base/index";
 import type { ByteString } from "../../base/index";
+import type { RowKeys, ValueReceiver } from "../row-keys";
 import type { ExpiringPage, RowCount, Tally } from "../tallies";
 import type { Garbage, ScanPage, SlotSample, StoredEntry } from "../types";
 
 /** The length of a value that does not exist. */
 const ABSENT = 0xffff_ffff;
+/** The length of a value that was left out. */
+const TOO_LONG = 0xffff_fffe;
 
 /** Packs keys: first all lengths, then all bytes. */
 export function packKeys(keys: readonly ByteString[]): Buffer {
@@ -22,6 +25,15 @@ export function packKeys(keys: readonly ByteString[]): Buffer {
     packed.writeUInt32LE(key.length, index * 4);
     at += packed.write(key, at, "latin1");
   }
+  return packed;
+}
+
+export function packRowKeys(keys: RowKeys): Buffer {
+  const { count } = keys;
+  const packed = Buffer.allocUnsafe(count * 4 + keys.start(count));
+  for (let index = 0; index < count; index++)
+    packed.writeUInt32LE(keys.end(index) - keys.start(index), index * 4);
+  keys.bytes.copy(packed, count * 4, 0, keys.start(count));
   return packed;
 }
 
@@ -50,6 +62,16 @@ export function unpackValues(packed: Buffer): (ByteString | null)[] {
     values[row] = length === ABSENT ? null : packed.toString("latin1", at, (at += length));
   }
   return values;
+}
+
+/** The same without copies. */
+export function passValues(packed: Buffer, each: ValueReceiver): void {
+  const rows = packed.readUInt32LE(0);
+  for (let row = 0, at = 8 + rows * 8; row < rows; row++) {
+    const length = packed.readUInt32LE(12 + row * 8);
+    if (length === ABSENT) each(row, packed, -1, -1);
+    else if (length !== TOO_LONG) each(row, packed, at, (at += length));
+  }
 }
 
 /** Decodes log entries: count, 0; for each entry its term (f64), type and payload length; then the payloads. */

@@ -12,6 +12,8 @@ import { BasaltError, BusyMap, assert } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { isDamage } from "../damage";
 import type { TableFiles } from "../damage";
+import { LOADED_VALUE_MAX_BYTES } from "../row-keys";
+import type { RowKeys, ValueReceiver } from "../row-keys";
 import type { LogBatch } from "../log-batch";
 import { Event, NOT_IN_MEMORY_ANSWER, Tier, asBasaltError } from "../../addon/index";
 import type {
@@ -26,7 +28,9 @@ import { NativeCheckpoints } from "./native-checkpoints";
 import { openEngine } from "./native-engine";
 import type { NativeStorageOptions } from "./native-engine";
 import {
+  packRowKeys,
   packKeys,
+  passValues,
   unpackCount,
   unpackEntries,
   unpackExpiring,
@@ -65,6 +69,7 @@ import type {
 const SCRATCH_BYTES = 2 * MAX_ROW_KEY_BYTES + 1024;
 const RESULT_BYTES = 256 * 1024;
 const MAX_EVENTS = 256;
+const ANY_LENGTH = 0xffff_ffff;
 
 /** open → failed → closing → closed, or open → closing → closed. `failed` means that the listener has been told. */
 type Phase = "open" | "failed" | "closing" | "closed";
@@ -237,6 +242,24 @@ export class NativeStorage implements Storage {
         keys.length,
         snapshot?.id ?? 0,
         tierOf(areOnDisk ? "anywhere" : "memory"),
+        ANY_LENGTH,
+      );
+  }
+
+  loadBytes(group: number, keys: RowKeys, each: ValueReceiver, done: () => void): void {
+    const load = this.addLoad((packed) => {
+      passValues(packed, each);
+      done();
+    }, true);
+    if (load !== undefined)
+      this.engine.loadMany(
+        load,
+        group,
+        packRowKeys(keys),
+        keys.count,
+        0,
+        Tier.memory,
+        LOADED_VALUE_MAX_BYTES,
       );
   }
 

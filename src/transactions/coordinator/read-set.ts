@@ -249,6 +249,10 @@ export class ReadSet implements RowStorage {
     return { id: 0, release: () => undefined };
   }
 
+  loadBytes(): void {
+    assert(false, "an evaluation over a read set defers no rows");
+  }
+
   countRows(): () => void {
     assert(false, "a command over whole databases is not evaluated over a read set");
   }

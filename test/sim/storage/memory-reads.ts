@@ -5,6 +5,8 @@ import type { ByteString } from "../../../src/base/index";
 import { u32String } from "../../../src/storage/keys";
 import { checkRange, checkRowKey } from "../../../src/storage/row-limits";
 import type { ExpiringPage, ExpiringRequest, RowCount, Tally } from "../../../src/storage/tallies";
+import { LOADED_VALUE_MAX_BYTES } from "../../../src/storage/row-keys";
+import type { RowKeys, ValueReceiver } from "../../../src/storage/row-keys";
 import { ABSENT_LENGTH, NOT_IN_MEMORY_LENGTH, notInMemory } from "../../../src/storage/types";
 import type {
   CountRequest,
@@ -108,6 +110,20 @@ export abstract class MemoryReads {
     keys.forEach(checkRowKey);
     const wanted = keys.map((key) => prefix + key);
     this.load(snapshot, (image) => wanted.map((key) => image.get(key) ?? null), done);
+  }
+
+  loadBytes(group: number, keys: RowKeys, each: ValueReceiver, done: () => void): void {
+    const texts = Array.from({ length: keys.count }, (_, index) => keys.text(index));
+    this.loadMany(group, texts, (values) => {
+      values.forEach((value, index) => {
+        if (value !== null && value.length > LOADED_VALUE_MAX_BYTES) return;
+        const bytes = Buffer.from(` ${value ?? ""} `, "latin1");
+        each(index, bytes, value === null ? -1 : 1, value === null ? -1 : bytes.length - 1);
+        // The addon uses its buffer again.
+        bytes.fill(0);
+      });
+      done();
+    });
   }
 
   loadScan(group: number, request: ScanRequest, done: (page: ScanPage) => void): void {

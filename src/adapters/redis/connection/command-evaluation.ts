@@ -24,7 +24,7 @@ import { ALL_GROUPS } from "./command-site";
 import type { ExecutingClient } from "./executing-client";
 import { holdingOf, runStepsInTurn, tooLong } from "./first-turn";
 import type { TooLong } from "./first-turn";
-import { missKeysAhead } from "./keys-ahead";
+import { missKeysAhead, readsOneMember } from "./keys-ahead";
 import { readLong, readOverGroups, writeLong } from "./long-forms";
 import { PreparedWrite, earlierPreparation } from "./prepared-writes";
 
@@ -103,7 +103,14 @@ export class CommandEvaluation {
       if (this.execution.order.mayOvertake(evaluator) && !this.keepsOrder(command, evaluator)) return;
       const defers =
         evaluator.overlay.cache.misses.areFrequent && attempt === 0 && this.mayDefer(command, evaluator);
-      const outcome = this.runOnce(definition, evaluator, committed, attempt, sites, defers);
+      const outcome = this.runOnce(
+        definition,
+        evaluator,
+        committed,
+        attempt,
+        sites,
+        defers ? command : undefined,
+      );
       if (outcome === undefined) break;
       reply.rollback(mark);
       const session = evaluator.activeSession;
@@ -139,7 +146,9 @@ export class CommandEvaluation {
     const { parser, spansGroups } = this.connection;
     if (this.loadedAhead-- > 0 || spansGroups || this.execution.isSpanning) return false;
     if (!command.readsKeys || !(command.isShort || command.isRead)) return false;
-    return parser.pendingBytes >= DEFERRED_PIPELINE_BYTES || evaluator.overlay.cache.misses.expectsDisk();
+    if (parser.pendingBytes >= DEFERRED_PIPELINE_BYTES) return true;
+    const { misses } = evaluator.overlay.cache;
+    return misses.areShared(this.connection.server.scheduler) || misses.expectsDisk();
   }
 
   /** Returns false if the command waits until the connection's earlier commands are committed. */
@@ -162,21 +171,21 @@ export class CommandEvaluation {
     assert(definition.kind === "evaluated", "only an evaluated command is evaluated");
     this.forgetDraws();
     if (earlierPreparation(this.connection, command, evaluator) !== undefined) return false;
-    const outcome = this.runOnce(definition, evaluator, committed, 0, sites, false);
+    const outcome = this.runOnce(definition, evaluator, committed, 0, sites, undefined);
     if (outcome === undefined && !this.connection.reachesFar) return true;
     this.connection.reachesFar = false;
     evaluator.abandon();
     return false;
   }
 
-  /** Begins an evaluation, and runs the command in it. Hits and misses count only if the command ends. */
+  /** Begins an evaluation, and runs the command in it. Hits and misses count only if the command ends. `deferring` is the command, if other threads are to read its rows. */
   private runOnce(
     definition: EvaluatedFunction,
     evaluator: Evaluator,
     committed: boolean,
     attempt: number,
     sites: readonly Site[] | undefined,
-    defersHeaders: boolean,
+    deferring: Command | undefined,
   ): void | NotReady | TooLong {
     const { connection } = this;
     const { statistics } = connection.server;
@@ -188,7 +197,10 @@ export class CommandEvaluation {
         this.momentIsRead,
         holdingOf(connection, definition, sites !== undefined),
       );
-    if (defersHeaders) evaluator.session.defersHeaders = true;
+    if (deferring !== undefined) {
+      evaluator.session.defersHeaders = true;
+      evaluator.session.defersElements = readsOneMember(deferring);
+    }
     this.momentIsRead = true;
     const hasAllGroups = sites === undefined || connection.include(sites);
     const outcome = hasAllGroups ? this.runInTurn(definition, attempt, sites !== undefined) : tooLong;
@@ -256,7 +268,7 @@ export class CommandEvaluation {
 
   private evaluateLoaded(command: Command, attempt: number, evaluator: Evaluator): void {
     const name = evaluator.activeSession.awaitedLock === undefined ? "read from disk" : "wait for lock";
-    this.loadedAhead = missKeysAhead(this.connection);
+    this.loadedAhead = missKeysAhead(this.connection, this.execution.isSpanning);
     this.execution.suspend(
       (resume) => evaluator.loadThen(waiting(this.connection.trace?.span, name, resume)),
       () => this.evaluateAgain(command, attempt, evaluator),

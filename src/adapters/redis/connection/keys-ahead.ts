@@ -4,13 +4,17 @@
 // Example: GET a, GET b, SET c 1, GET d, and no row is in memory. GET a cannot run. The rows of b and d are loaded with
 // that of a. SET does not read c.
 //
-// While most rows come from storage, a pipeline does the same for those that are in the page cache. Other threads then read them,
-// and the JavaScript thread serves other clients meanwhile.
+// Other threads read these rows, and the JavaScript thread serves other clients meanwhile. While most rows come from storage, a
+// pipeline does the same for those that are in the page cache.
+//
+// The row of a field is known only when the header of its hash is in memory. So HGETs may need two loads, each for all of them.
 //
 // This is only a guess about what these commands will read. They run later, as always.
+import { deferHeader, deferMember } from "../../../kv/index";
 import { ParseStatus } from "../../../resp/index";
 import type { CommandParser } from "../../../resp/index";
 import { keyPositions } from "../table/command-keys";
+import type { Command } from "../table/context";
 import { siteOf } from "./command-site";
 import type { ExecutingClient } from "./executing-client";
 
@@ -20,10 +24,20 @@ interface WaitingClient extends ExecutingClient {
 }
 
 const MAX_KEYS = 128;
+const FIRST_ARGUMENT: readonly number[] = [1];
+/** A longer name is not worth a string. */
+const MAX_NAME_BYTES = 1024;
+const MEMBER_READS = new Set(["hget", "hexists", "hstrlen", "sismember", "zscore"]);
+
+/** Whether the command reads only the header and the row of the name behind its key. */
+export function readsOneMember(command: Command): boolean {
+  return MEMBER_READS.has(command.name);
+}
 
 /** Notes the keys of the following commands as missing, unless their rows are in memory. Returns the number of these commands. */
-export function missKeysAhead(client: WaitingClient): number {
-  const { parser, session, database, server, site } = client;
+export function missKeysAhead(client: WaitingClient, isTransaction: boolean): number {
+  const { parser, database, server, site } = client;
+  const { session, overlay } = client.evaluator;
   if (parser.pendingBytes === 0) return 0;
   const ahead = parser.ahead();
   const { args } = ahead;
@@ -35,8 +49,17 @@ export function missKeysAhead(client: WaitingClient): number {
     if (command === undefined || command.changesClient) break;
     if (!command.readsKeys) continue;
     if (client.placement.only === undefined && siteOf(client, command, args) !== site) continue;
-    for (const at of keyPositions(command.spec, args).slice(0, MAX_KEYS - keys)) {
-      session.isHeaderReady(physical, args.string(at));
+    const positions = command.hasOneKey ? FIRST_ARGUMENT : keyPositions(command.spec, args);
+    for (const at of positions) {
+      if (at >= args.count || keys === MAX_KEYS) break;
+      const start = args.start(at);
+      const end = args.end(at);
+      // The rows of a transaction come from the leaders of their groups.
+      if (isTransaction) session.isHeaderReady(physical, args.string(at));
+      else if (!deferHeader(overlay, session.deferred, physical, args.buffer, start, end)) {
+        if (args.count === 3 && args.length(2) <= MAX_NAME_BYTES && readsOneMember(command))
+          deferMember(overlay, session.deferred, physical, args.buffer, start, end, args.string(2));
+      }
       keys++;
     }
   }

@@ -1,6 +1,8 @@
 // Makes the same reads on both storages and compares the answers, either random single reads or everything. The twin
 // always answers from memory. The native storage may answer a memory read with "not in memory". The same rows are then
 // compared by a load. This runs in the child process of the differential test.
+import { RowKeys } from "../../../../src/storage/row-keys";
+import type { ValueReceiver } from "../../../../src/storage/row-keys";
 import { deepStrictEqual } from "node:assert/strict";
 import { createHash } from "node:crypto";
 import type { ByteString, SeededRandom } from "../../../../src/base/index";
@@ -156,6 +158,14 @@ export class PairReader {
     for (const key of keys) await this.get(group, key);
     await this.load("loadMany", (storage, done: (values: (ByteString | null)[]) => void) => {
       storage.loadMany(group, keys, done);
+    });
+    await this.load("loadBytes", (storage, done: (values: [number, ByteString | null][]) => void) => {
+      const list = new RowKeys();
+      for (const key of keys) list.add(key);
+      const values: [number, ByteString | null][] = [];
+      const each: ValueReceiver = (index, bytes, start, end) =>
+        void values.push([index, start < 0 ? null : bytes.toString("latin1", start, end)]);
+      storage.loadBytes(group, list, each, () => done(values));
     });
     const [pinned] = this.pinned;
     if (pinned === undefined) return;

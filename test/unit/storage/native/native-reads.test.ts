@@ -1,4 +1,5 @@
 // Tests how the native storage reads rows: single ones, pages, snapshots and loads.
+import { LOADED_VALUE_MAX_BYTES, RowKeys } from "../../../../src/storage/row-keys";
 import type { ByteString } from "../../../../src/base/index";
 import {
   ABSENT_LENGTH,
@@ -143,6 +144,25 @@ test("a key or bound that is longer than any row's is refused", () => {
   expect(node.scan({ lower: bound, upper: bound })).toEqual({ keys: [], values: [], done: true });
   expect(() => node.scan({ lower: `${longest}kk` })).toThrow("bounds");
   expect(() => node.scan({ upper: "\u0041" })).toThrow("column family");
+});
+
+test("a load of bytes leaves out values that are too long, and nothing else", async () => {
+  const longest = "v".repeat(LOADED_VALUE_MAX_BYTES);
+  await node.write(put(row("longest"), longest));
+  await node.write(put(row("too long"), `${longest}v`));
+  const keys = new RowKeys();
+  for (const name of ["too long", "07", "no", "longest", "empty"]) keys.add(row(name));
+  const values = new Map<number, string | null>();
+  await new Promise<void>((resolve) =>
+    node.storage.loadBytes(
+      GROUP,
+      keys,
+      (index, bytes, start, end) =>
+        values.set(index, start < 0 ? null : bytes.toString("latin1", start, end)),
+      resolve,
+    ),
+  );
+  expect(Object.fromEntries(values)).toEqual({ 1: "value 7", 2: null, 3: longest, 4: "" });
 });
 
 test("each of many loads is answered with its own rows", async () => {

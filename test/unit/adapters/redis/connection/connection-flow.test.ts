@@ -42,26 +42,6 @@ describe("a connection is paused", () => {
     expect(node.evaluator.statistics.loadsTotal).toBe(1);
   });
 
-  test("while most rows come from storage, other threads read those of a pipeline, also from the page cache", () => {
-    const node = new ConnectionNode({ hotRowsBytes: 4000, isInMemory: () => true });
-    const keys = Array.from({ length: 200 }, (_, at) => `key${at}`);
-    for (const key of keys) node.ask(`SET ${key} 7`);
-    for (let at = 0; at < 30; at++) node.ask(`SET other${at} ${"x".repeat(500)}`, `GET other${at}`);
-    for (const key of keys.slice(20)) node.ask(`GET ${key}`);
-    const { statistics } = node.evaluator;
-    expect(statistics.loadsTotal).toBe(0);
-    const [client, writer] = [node.client(), node.client()];
-    client.send(...keys.slice(0, 10).map((key) => `GET ${key}`), "GET absent", "INCR key10", "GET key10");
-    expect(client.text()).toBe("");
-    // The load is under way, and its row is outdated.
-    writer.send("SET key9 8");
-    node.settle();
-    node.loadAll();
-    node.settle();
-    expect(client.replies()).toEqual([...Array<string>(9).fill("7"), "8", null, 8, "8"]);
-    expect(statistics.loadsTotal).toBe(1);
-  });
-
   test("a read is repeated after at most three loads and may then block", () => {
     const node = new ConnectionNode({ hotRowsBytes: 0, isInMemory: () => false });
     const client = node.client();
