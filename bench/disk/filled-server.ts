@@ -4,7 +4,7 @@ import { createReadStream } from "node:fs";
 import { finished } from "node:stream/promises";
 import type { Children } from "../children";
 import { GeneratorProcess } from "../load/index";
-import type { LoadSpec } from "../load/index";
+import type { LoadSpec, PreloadName } from "../load/index";
 import { PageCacheDropper, cpuBetween, processUsage, tableFiles, totalUs } from "../measure/index";
 import { ServerProcess } from "../servers/index";
 import type { ServerKind } from "../servers/index";
@@ -51,9 +51,9 @@ export class FilledServer {
     return new FilledServer(server, generator, spec);
   }
 
-  /** Returns the keys written per second. They go in MSETs, because Kvrocks syncs each command of a pipeline. */
-  async fill(): Promise<number> {
-    const { elapsedUs } = await this.generator.preload(this.spec.keys, ["strings-in-bulk"]);
+  /** Returns the keys written per second. */
+  async fill(preload: PreloadName): Promise<number> {
+    const { elapsedUs } = await this.generator.preload(this.spec.keys, [preload]);
     return (this.spec.keys / elapsedUs) * 1e6;
   }
 

@@ -1,9 +1,10 @@
-// Workloads for lists, hashes, sets, sorted sets and streams. There are three kinds:
+// Workloads for lists, hashes, sets, sorted sets and streams. There are four kinds:
 //
 // - Updates of one large collection, as in redis-benchmark. Every request adds a new element or removes one. Before the
 //   run, the collection has as many elements as the load has keys. A run ends early when it has removed half of them.
 // - Reads of a whole small collection, or of 100 elements.
 // - Reads of one element, spread over many small collections.
+// - Reads of one element of a large collection.
 import {
   HASH_OF_20,
   KEY,
@@ -154,6 +155,17 @@ export const collectionWorkloads = {
     title: "ZSCORE of small sorted sets",
     requests: only(`$10\r\n${ONE_SCORE}\r\n`.length, "ZSCORE", SMALL_SORTED_SET, "element-03"),
     preload: "small-sorted-sets",
+    ...manyKeys,
+  },
+  "hget-large": {
+    title: "HGET of a large hash",
+    requests: only("value", "HGET", "fields", KEY),
+    preload: "fields",
+  },
+  "zscore-large": {
+    title: "ZSCORE of a large sorted set",
+    requests: only("any", "ZSCORE", "ranking", KEY),
+    preload: "ranking",
     ...manyKeys,
   },
 } as const satisfies Record<string, WorkloadForm<keyof typeof collectionPreloads>>;
