@@ -68,6 +68,11 @@ export class Doubt {
     this.end("unknown");
   }
 
+  /** The owner knows that no further batch will be committed. */
+  discard(): void {
+    this.end("decided");
+  }
+
   private verdictOf(sequence: number): Verdict {
     const at = sequence - this.lost.firstSequence;
     if (at < this.committed) return "done";

@@ -66,6 +66,8 @@ export class Scratch {
   /** The evaluation has not happened. Its reply becomes an error, and its announcements are dropped. */
   drop(): void {
     this.evaluator.following();
+    // No log will ever decide these batches. Clients that have one of their messages would wait for that.
+    this.evaluator.doubt?.discard();
   }
 }
 

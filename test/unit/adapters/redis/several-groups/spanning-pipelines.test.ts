@@ -192,6 +192,20 @@ describe("clients of one node that change the same key", () => {
   });
 });
 
+test("a transaction that runs again publishes once, and does not hold up the subscribers of its node", () => {
+  const cluster = newShardedCluster();
+  const subscribers = [1, 2].map((node) => cluster.connect(node));
+  for (const subscriber of subscribers) subscriber.call("SUBSCRIBE", "news");
+  const script =
+    "redis.call('PUBLISH', 'news', redis.call('INCR', 'shared')) redis.call('MSET', KEYS[1], 1, KEYS[2], 1)";
+  for (const name of ["a", "b", "c"])
+    cluster.connect(1).send("EVAL", script, 2, keyOf(1, name), keyOf(2, name));
+  cluster.pass(ELECTION_MS);
+  expect(cluster.node(1).server.coordinator!.statistics.refused).toBeGreaterThan(0);
+  for (const subscriber of subscribers)
+    expect(subscriber.taken().sort()).toEqual(["1", "2", "3"].map((count) => ["message", "news", count]));
+});
+
 test("blind writes of several clients for the same groups share a transaction, also if a client leaves", () => {
   const cluster = newShardedCluster();
   const clients = Array.from({ length: 6 }, () => cluster.connect(1));
