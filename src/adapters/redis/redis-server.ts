@@ -134,6 +134,7 @@ export class RedisServer implements ConnectionServer, Protocol {
   readonly leaderWaits: LeaderWaits;
   private standIns: StandIns | undefined;
   readonly hotKeys: HotKeys;
+  unreadOutputBytes = 0;
   readonly tracer: Tracer | undefined;
   readonly keySampler: KeySampler;
   readonly randomPools = new RandomPools();

@@ -68,6 +68,7 @@ function addMemoryMetrics(metrics: Metrics, redis: RedisServer): void {
       held_log: figures.heldLogBytes,
       lua: figures.luaBytes,
       search: figures.searchBytes,
+      sockets: figures.socketBytes,
     });
   };
   const parts = (): Series => {
@@ -76,7 +77,7 @@ function addMemoryMetrics(metrics: Metrics, redis: RedisServer): void {
   };
   metrics.add("basalt_memory_", {
     bytes: ["Memory by owner, without overlaps", owners],
-    within_bytes: ["Parts of heap and external memory, by owner", parts],
+    within_bytes: ["Parts of basalt_memory_bytes, by owner", parts],
     resident_bytes: ["Resident memory of the process", () => process.memoryUsage.rss()],
     peak_bytes: ["Highest memory usage measured", () => redis.peakMemoryBytes],
   });

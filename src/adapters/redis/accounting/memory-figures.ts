@@ -1,6 +1,6 @@
 // Breaks down the memory of the process: V8's heap, memory outside the heap, Lua, and RocksDB's caches and memtables.
 //
-// Every byte is counted once in the sum. Hot rows, parser input and replies lie inside the heap or external memory, so
+// Every byte is counted once in the sum. Hot rows, parser input and replies lie inside other figures, so
 // their figures are shown separately and not added. Gathering all figures takes about 0.1 ms.
 import { getHeapStatistics } from "node:v8";
 import type { ServerWith } from "../table/context";
@@ -25,7 +25,9 @@ export interface MemoryFigures {
   readonly luaBytes: number;
   /** The caches of search, and the heaps of its threads. */
   readonly searchBytes: number;
-  /** The sum of heap, external memory, and that of Lua, search and RocksDB. */
+  /** Replies that the addon holds for clients that have not read them. */
+  readonly socketBytes: number;
+  /** The sum of heap, external memory, and that of Lua, search, sockets and RocksDB. */
   readonly usedBytes: number;
   readonly peakBytes: number;
   readonly residentBytes: number;
@@ -49,7 +51,13 @@ export function memoryFigures(server: MeasuredServer): MemoryFigures {
   const luaBytes = scripts.stateBytes;
   const { cacheBytes = 0, threadBytes = 0 } = server.search.figures ?? {};
   const searchBytes = cacheBytes + threadBytes;
+  let [clientBytes, socketBytes] = [0, 0];
+  for (const { parser, replies, socket } of server.clients.values()) {
+    clientBytes += replies.pendingBytes + parser.pendingBytes;
+    if (socket.buffersInAddon === true) socketBytes += socket.bufferedBytes;
+  }
   const usedBytes =
+    socketBytes +
     searchBytes +
     heapBytes +
     external +
@@ -59,10 +67,6 @@ export function memoryFigures(server: MeasuredServer): MemoryFigures {
     figures.tableReaderBytes +
     figures.heldLogBytes;
   server.peakMemoryBytes = Math.max(server.peakMemoryBytes, usedBytes);
-  let clientBytes = 0;
-  for (const connection of server.clients.values()) {
-    clientBytes += connection.replies.pendingBytes + connection.parser.pendingBytes;
-  }
   return {
     heapBytes,
     heapCommittedBytes,
@@ -70,6 +74,7 @@ export function memoryFigures(server: MeasuredServer): MemoryFigures {
     ...figures,
     luaBytes,
     searchBytes,
+    socketBytes,
     usedBytes,
     peakBytes: server.peakMemoryBytes,
     residentBytes: rss,

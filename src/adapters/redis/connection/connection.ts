@@ -312,6 +312,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     this.trace?.check();
     this.server.forget(this);
     this.cancel?.();
+    this.pace.count();
     this.pace.resume();
   }
 
@@ -391,6 +392,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   flush(readMs?: number): void {
     if (this.isClosed || this.running) return;
     this.replies.send(readMs);
+    this.pace.count();
     if (this.replies.pendingBytes > 0) this.checkOutput();
     if (this.isClosed) return;
     if (this.closing && !this.endSent && !this.isBusy) {
@@ -404,12 +406,15 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   /** False while the client has to catch up. */
   private mayGoOn(): boolean {
     // Sending makes room now. Later, room comes when a batch is committed or the kernel has taken bytes.
-    if (this.reply.length >= this.server.settings.outputLimitBytes) {
+    const { limitBytes } = this.pace;
+    if (this.reply.length >= limitBytes) {
       this.replies.send();
       // The socket of a stand-in may end the connection in this call.
       if (this.closing) return false;
     }
-    return !this.pace.isOverLimit;
+    return (
+      this.socket.bufferedBytes < limitBytes && this.reply.length < this.server.settings.outputLimitBytes
+    );
   }
 
   private adjustReading(): void {

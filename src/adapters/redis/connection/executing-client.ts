@@ -20,6 +20,8 @@ export interface ConnectionServer extends ServerServices {
   readonly parserLimits: Partial<ParserLimits>;
   readonly forwarder: CommandForwarder | undefined;
   readonly hotKeys: HotKeys;
+  /** The output that the sockets of slow clients hold (replies/output-pace.ts). */
+  unreadOutputBytes: number;
   readonly tracer: Tracer | undefined;
   readonly newRepetition: RecoveringClient["server"]["newRepetition"];
   readonly confirmations: Confirmations;

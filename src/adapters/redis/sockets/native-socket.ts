@@ -64,6 +64,10 @@ export class NativeSocket implements ClientSocket {
     return this.pendingBytes + (this.isBacked ? this.layer.native.queuedBytes(this.id) : 0);
   }
 
+  get buffersInAddon(): boolean {
+    return true;
+  }
+
   get isOpen(): boolean {
     return this.phase === Phase.open;
   }

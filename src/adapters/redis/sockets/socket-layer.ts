@@ -16,6 +16,8 @@ export interface ClientSocket {
   readonly fileDescriptor: number;
   /** Bytes written but not yet taken by the kernel. */
   readonly bufferedBytes: number;
+  /** The addon holds these bytes, so they are no part of Node's external memory. Default: false. */
+  readonly buffersInAddon?: boolean;
   /** Takes ownership of the block. */
   write(block: OutputBlock): void;
   /** Sends bytes that are valid only during the call. */

@@ -190,7 +190,7 @@ export type Subscriber = Pick<ClientServices, "protocol" | "push">;
 
 interface Identity extends Pick<ClientState, "homeNode" | "isRequest" | "isStandIn"> {
   readonly id: number;
-  readonly socket: Pick<ClientSocket, "localAddress" | "remoteAddress">;
+  readonly socket: Pick<ClientSocket, "bufferedBytes" | "buffersInAddon" | "localAddress" | "remoteAddress">;
   readonly createdAtMs: number;
   /** The client's line in CLIENT LIST. */
   readonly listing: string;

@@ -97,6 +97,8 @@ function mallocStats({ reply, server }: InfoContext): void {
     ["table_readers", memory.tableReaderBytes],
     ["held_log", memory.heldLogBytes],
     ["lua", memory.luaBytes],
+    ["search", memory.searchBytes],
+    ["sockets", memory.socketBytes],
   ];
   const head = `${"owner".padEnd(28)} ${"used".padStart(14)} ${"committed".padStart(14)}\n`;
   reply.verbatim(

@@ -1,5 +1,9 @@
 // Watches how fast a client takes its output. A long read waits for a slow client. Messages from other clients cannot wait, so
 // a client that does not read them is disconnected.
+//
+// Many slow clients must not each hold `--output-limit-bytes`. While all sockets together hold twice that much, the node is *crowded*,
+// and a client's commands already wait at 64 KiB. But some clients send a whole pipeline before they read, and would wait for ever.
+// So the node goes on reading, and a client that has sent another MiB gets its full limit.
 import { assert } from "../../../../base/index";
 import { OutputGuard } from "../../clients/output-guard";
 import type { ClientSocket } from "../../sockets/socket-layer";
@@ -11,6 +15,9 @@ import type { ExecutingClient } from "../executing-client";
  * holds a snapshot of the data.
  */
 const STALLED_CLIENT_MS = 60_000;
+const CROWDED_LIMITS = 2;
+const CROWDED_OUTPUT_BYTES = 64 * 1024;
+const CROWDED_INPUT_BYTES = 1024 * 1024;
 
 export interface PacedClient extends ExecutingClient {
   readonly execution: CommandExecution;
@@ -19,6 +26,8 @@ export interface PacedClient extends ExecutingClient {
 
 export class OutputPace {
   private readonly guard = new OutputGuard();
+  /** This client's part of the server's `unreadOutputBytes`. */
+  private countedBytes = 0;
   /** Continues a long read when the client has caught up. */
   private caughtUp: (() => void) | undefined;
 
@@ -27,6 +36,26 @@ export class OutputPace {
   get isOverLimit(): boolean {
     const { replies, server } = this.client;
     return replies.isOver(server.settings.outputLimitBytes);
+  }
+
+  /** Replies of this size are sent before the next command runs. If the socket still holds this much, that command waits. */
+  get limitBytes(): number {
+    const { client } = this;
+    const { outputLimitBytes } = client.server.settings;
+    if (client.server.unreadOutputBytes < CROWDED_LIMITS * outputLimitBytes) return outputLimitBytes;
+    if (client.isStandIn || client.isRequest || client.parser.pendingBytes >= CROWDED_INPUT_BYTES)
+      return outputLimitBytes;
+    return Math.min(CROWDED_OUTPUT_BYTES, outputLimitBytes);
+  }
+
+  /** Call it when the output in the socket may have changed. */
+  count(): void {
+    const { isClosed, server, socket } = this.client;
+    const heldBytes = isClosed ? 0 : socket.bufferedBytes;
+    // Less output may leave without a call of `drained`.
+    const bytes = heldBytes < CROWDED_OUTPUT_BYTES ? 0 : heldBytes;
+    server.unreadOutputBytes += bytes - this.countedBytes;
+    this.countedBytes = bytes;
   }
 
   /** Disconnects the client if it reads its output too slowly. */

@@ -129,6 +129,40 @@ describe("a connection is paused", () => {
     expect(client.socket.paused).toBe(false);
   });
 
+  describe("many clients that do not take their replies", () => {
+    const [LIMIT, GETS] = [2 ** 20, 200];
+    function crowd() {
+      const node = new ConnectionNode({ outputLimitBytes: LIMIT });
+      node.ask(`SET a ${"x".repeat(10_000)}`);
+      const slowClient = () => {
+        const client = node.client();
+        client.socket.takesAll = false;
+        client.send(...Array.from({ length: GETS }, () => "GET a"));
+        return client;
+      };
+      return { slowClient, clients: Array.from({ length: 20 }, slowClient) };
+    }
+
+    test("share a limit, and get all replies when they read again", () => {
+      const { clients, slowClient } = crowd();
+      expect(clients.reduce((sum, { socket }) => sum + socket.bufferedBytes, 0)).toBeLessThan(4 * LIMIT);
+      clients.shift()!.close();
+      for (const client of clients.reverse()) {
+        while (client.socket.bufferedBytes > 0) client.drain();
+        expect(client.replies()).toHaveLength(GETS);
+      }
+      for (const next of [slowClient(), slowClient()])
+        expect(next.socket.bufferedBytes).toBeGreaterThanOrEqual(LIMIT);
+    });
+
+    test("do not stop one that sends a long pipeline before it reads", () => {
+      const client = crowd().clients.at(-1)!;
+      expect(client.socket.paused).toBe(false);
+      client.send(`SET b ${"x".repeat(2 * LIMIT)}`);
+      expect(client.socket.bufferedBytes).toBeGreaterThanOrEqual(LIMIT);
+    });
+  });
+
   test("a long pipeline is not paused while the kernel takes all replies", () => {
     const node = new ConnectionNode({ outputLimitBytes: 1000 });
     node.ask(`SET a ${"x".repeat(400)}`);
