@@ -165,7 +165,7 @@ export async function startServer(
     await node.start();
     warnOfUnusedAccess(config, node.database, logger);
     if ((config.core?.server ?? config).routerMetricsPort !== "off")
-      metrics = nodeMetrics(node, { apis, mirror, scrubber });
+      metrics = nodeMetrics(node, { apis, governor, mirror, scrubber });
     if (config.routerMetricsPort !== "off") {
       const listener = { ...config, port: config.routerMetricsPort, certificates, logger };
       metricsServer = await startMetricsServer({ ...listener, ...monitored(node, metrics!, askCores) });

@@ -6,6 +6,8 @@
 //
 // Freed memory often stays resident: the allocator keeps it for later, and dead buffers wait for a collection. Near the limit, the
 // governor therefore gives the first back, and starts the second.
+//
+// If all that is not enough for five seconds, it logs a warning. It logs the next one only after the process has fitted for a while.
 import { Periodic } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
 
@@ -23,6 +25,8 @@ const LEAST_SHARE = 1 / 4;
 const STEP_SHARE = 1 / 64;
 /** Collections that the governor starts take at most this part of the time. */
 const COLLECTING_SHARE = 1 / 50;
+/** An excess begins and ends only when it has lasted this long, so a size that swings around the limit does not fill the log. */
+const [EXCESS_BEGINS_MS, EXCESS_ENDS_MS] = [5000, 30_000];
 
 export interface GovernedProcess {
   /** Resident, without the pages of mapped files. */
@@ -50,9 +54,14 @@ export interface GovernorOptions {
   readonly process: GovernedProcess;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
+  readonly logger: Record<"info" | "warn", (figures: object, text: string) => void>;
 }
 
 export class MemoryGovernor extends Periodic {
+  /** The process stays larger than the manual promises. */
+  isOverBudget = false;
+  /** The time of the last reading that agreed with `isOverBudget`. */
+  private agreedMs: number;
   private blockCacheBytes: number;
   private isReleasing = false;
   private nextCollectionMs = 0;
@@ -60,6 +69,7 @@ export class MemoryGovernor extends Periodic {
   constructor(private readonly options: GovernorOptions) {
     super(options.scheduler, NEAR_INTERVAL_MS);
     this.blockCacheBytes = options.blockCache.bytes;
+    this.agreedMs = options.clock.monotonicMs();
   }
 
   protected poll(): void {
@@ -67,12 +77,29 @@ export class MemoryGovernor extends Periodic {
     const aimBytes = memoryBytes + RUNTIME_BYTES - HEADROOM_BYTES;
     const ownBytes = process.ownBytes();
     this.intervalMs = aimBytes - ownBytes > FAR_BYTES ? FAR_INTERVAL_MS : NEAR_INTERVAL_MS;
+    this.reportExcess(ownBytes);
     // The allocator's figures are not free, and matter only near the limit.
     const freeBytes = ownBytes > aimBytes - HEADROOM_BYTES ? process.freeBytes() : 0;
     this.divide(aimBytes - (ownBytes - freeBytes));
     if (ownBytes <= aimBytes) return;
     if (freeBytes > HEADROOM_BYTES / 4) this.release();
     if (ownBytes - freeBytes > aimBytes + HEADROOM_BYTES / 2) this.collect();
+  }
+
+  private reportExcess(ownBytes: number): void {
+    const { clock, logger, memoryBytes } = this.options;
+    // With the pages of the code, this is about the 150 MiB that the manual allows.
+    const isOver = ownBytes > memoryBytes + RUNTIME_BYTES + HEADROOM_BYTES;
+    const nowMs = clock.monotonicMs();
+    if (isOver === this.isOverBudget) this.agreedMs = nowMs;
+    if (nowMs - this.agreedMs < (isOver ? EXCESS_BEGINS_MS : EXCESS_ENDS_MS)) return;
+    this.isOverBudget = isOver;
+    this.agreedMs = nowMs;
+    const figures = { ownBytes, memoryBytes };
+    if (!isOver) return logger.info(figures, "this node is within its memory budget again");
+    const advice =
+      "INFO memory shows the owners. Raise --memory, or look for large commands and slow readers.";
+    logger.warn({ ...figures, advice }, "this node stays over its memory budget");
   }
 
   /** `spareBytes` is negative if the caches must shrink. */

@@ -5,6 +5,7 @@ import { loadAddon } from "../../addon/index";
 import type { Clock, Scheduler } from "../../base/index";
 import type { ServerConfig } from "../../config/index";
 import { residentMemory } from "../../observability/index";
+import type { Logger } from "../../observability/index";
 import type { FullNode } from "../../protocols/index";
 import { defaultMemory, memoryShares } from "./memory-budget";
 import { MemoryGovernor } from "./memory-governor";
@@ -18,7 +19,12 @@ function loadCollector(): () => void {
 
 export function governorOf(
   node: FullNode,
-  { config, clock, scheduler }: { config: ServerConfig; clock: Clock; scheduler: Scheduler },
+  {
+    config,
+    clock,
+    scheduler,
+    logger,
+  }: { config: ServerConfig; clock: Clock; scheduler: Scheduler; logger: Logger },
 ): MemoryGovernor {
   const { storage } = node.options.disk;
   const { memory } = node.shards;
@@ -32,6 +38,7 @@ export function governorOf(
     blockCache: { bytes: cacheBytes, isFixed: config.cacheBytes !== undefined },
     clock,
     scheduler,
+    logger,
     process: {
       ownBytes: () => residentMemory().ownBytes,
       freeBytes: () => allocator.usage()?.freeBytes ?? 0,

@@ -7,6 +7,7 @@ import type { FullNode } from "../../protocols/index";
 import type { RaftGroup } from "../../raft/host/index";
 import type { ApiPorts } from "../api-ports/api-ports";
 import type { TableScrubber } from "../disks/table-scrubber";
+import type { MemoryGovernor } from "../memory/memory-governor";
 import type { CatalogMirror } from "../mirror/catalog-mirror";
 import {
   addArchiveMetrics,
@@ -20,11 +21,12 @@ import { addRedisMetrics } from "./redis-metrics";
 /** The parts of the process that lie outside of its node. */
 export interface MeasuredParts {
   readonly apis: ApiPorts;
+  readonly governor: MemoryGovernor;
   readonly mirror: CatalogMirror | undefined;
   readonly scrubber: TableScrubber;
 }
 
-export function nodeMetrics(node: FullNode, { apis, mirror, scrubber }: MeasuredParts): Metrics {
+export function nodeMetrics(node: FullNode, { apis, governor, mirror, scrubber }: MeasuredParts): Metrics {
   const { shards, redis, cluster } = node;
   const metrics = new Metrics();
   metrics.addProcessMetrics();
@@ -49,6 +51,10 @@ export function nodeMetrics(node: FullNode, { apis, mirror, scrubber }: Measured
       () => mirror?.publishedVersion ?? 0,
     ],
     catalog_mirror_failures_total: ["Failed tries to write to that mirror", () => mirror?.failuresTotal ?? 0],
+    memory_over_budget: [
+      "1 while the process stays larger than --memory allows",
+      () => governor.isOverBudget,
+    ],
     storage_damaged: ["1 while this node has damaged files, or copies its data again", () => node.isDamaged],
     scrub_bytes_total: ["Bytes that the background check has read", () => scrubbed.bytesTotal],
     scrub_passes_total: ["Complete checks of all table files", () => scrubbed.passesTotal],

@@ -8,7 +8,9 @@ function governed({ memory = 256, isFixed = false } = {}) {
   let [nowMs, dueMs, poll] = [0, 0, () => {}];
   const own = () => model.others + model.free + model.garbage + model.rows + model.blocks;
   const cache = { bytes: ((memory - 24) / 2) * MIB, isFixed };
+  const logged: string[] = [];
   new MemoryGovernor({
+    logger: { warn: () => logged.push("over"), info: () => logged.push("within") },
     memoryBytes: memory * MIB,
     hotRows: cache,
     blockCache: cache,
@@ -49,7 +51,7 @@ function governed({ memory = 256, isFixed = false } = {}) {
       model.blocks = Math.min(model.blocks + 4, limits.blocks);
     }
   };
-  return { model, own, pass };
+  return { model, own, pass, logged };
 }
 
 describe("the memory governor", () => {
@@ -92,6 +94,26 @@ describe("the memory governor", () => {
     pass(10_000);
     expect([model.rows, model.blocks]).toEqual([29, 29]);
     expect(model.collections).toBeLessThanOrEqual(11);
+  });
+
+  test("a process that stays over its budget says so once, and again only after it has fitted for a while", () => {
+    const { model, pass, logged } = governed();
+    const grow = (others: number, ms: number) => {
+      model.others = others;
+      pass(ms);
+    };
+    grow(230, 60_000);
+    grow(1000, 3000);
+    grow(60, 1000);
+    expect(logged).toEqual([]);
+    for (let swing = 0; swing < 5; swing++) {
+      grow(1000, 10_000);
+      grow(60, 10_000);
+    }
+    expect(logged).toEqual(["over"]);
+    grow(60, 30_000);
+    grow(1000, 10_000);
+    expect(logged).toEqual(["over", "within", "over"]);
   });
 
   test("a cache whose size was set by an option keeps it", () => {
