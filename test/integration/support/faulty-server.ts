@@ -1,7 +1,7 @@
 // The entry point of a server whose disk can fail. It runs the usual command line with the test build of the addon.
 //
 // BASALT_TEST_FAULTS (JSON) controls the file system. `seed` and `powerLossAtOperation` apply from the start.
-// `runningFaults` (see RunningFaults) apply when a SIGUSR2 arrives. SIGPWR cuts the power.
+// `runningFaults` (see RunningFaults) and `reclaimEveryMs` apply when a SIGUSR2 arrives. SIGPWR cuts the power.
 import { join } from "node:path";
 import { performance } from "node:perf_hooks";
 import { runCommandLine, serve } from "../../../src/cli/index";
@@ -12,10 +12,14 @@ import type { RunningFaults, TestFaults } from "../../../src/addon/index";
 
 interface Steering extends TestFaults {
   readonly runningFaults?: RunningFaults;
+  /** Shortens the ticks of the reclaimer, so that a test need not wait half a minute until the node counts as calm. */
+  readonly reclaimEveryMs?: number;
 }
 
 const ADDON = join(__dirname, "..", "..", "..", "..", "native", "build", "Release", "basalt_test.node");
-const { runningFaults, ...testFaults } = JSON.parse(process.env["BASALT_TEST_FAULTS"] ?? "{}") as Steering;
+const { runningFaults, reclaimEveryMs, ...testFaults } = JSON.parse(
+  process.env["BASALT_TEST_FAULTS"] ?? "{}",
+) as Steering;
 
 void runCommandLine(process.argv.slice(2), {
   version: "test",
@@ -31,7 +35,11 @@ void runCommandLine(process.argv.slice(2), {
       startServer: (given, logger) =>
         startServer(given, logger, (options) => {
           const storage = new NativeStorage({ ...options, addonPath: ADDON, testFaults });
-          process.on("SIGUSR2", () => storage.setFaults(runningFaults ?? {}));
+          process.on("SIGUSR2", () => {
+            storage.setFaults(runningFaults ?? {});
+            if (reclaimEveryMs !== undefined)
+              setInterval(() => storage.reclaimDeletions(2 ** 31), reclaimEveryMs);
+          });
           process.on("SIGPWR", () => storage.cutPower());
           return storage;
         }),
