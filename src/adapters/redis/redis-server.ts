@@ -371,10 +371,7 @@ export class RedisServer implements ConnectionServer, Protocol {
     return this.clientList.newRepetition(...given);
   }
 
-  /**
-   * Tells Sentinel clients, and those that cache keys, if the cluster's view shows another leader. A listening server looks by itself every 100 ms. Call
-   * this to tell them sooner.
-   */
+  /** Tells Sentinel clients, and those that cache keys, if the cluster's view shows another leader. */
   leaderChanged(): void {
     this.switchMessages.leaderChanged();
     if (this.tracking.clientCount > 0) this.tracking.leaderIs(this.leaders);
