@@ -1,5 +1,5 @@
 // Tests the compiled `index.js` of every room: its exports must be plain properties that V8 can read fast.
-// scripts/setup explains why. The check runs in a process of its own, because it needs a V8 flag.
+// scripts/tune-output.mjs explains why. The check runs in a process of its own, because it needs a V8 flag.
 import { spawnSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { basename, dirname, join } from "node:path";

@@ -46,7 +46,8 @@ beforeEach(() => {
   ]) {
     mkdirSync(join(checkout, name), { recursive: true });
   }
-  copyFileSync(join(REPOSITORY, "scripts", "setup"), join(checkout, "scripts", "setup"));
+  for (const name of ["setup", "tune-output.mjs"])
+    copyFileSync(join(REPOSITORY, "scripts", name), join(checkout, "scripts", name));
   file("scripts/build-native", "#!/bin/sh\nexit 0\n");
   chmodSync(join(checkout, "scripts", "build-native"), 0o755);
   file("scripts/build-console", "#!/bin/sh\nmkdir -p build/console\n: > build/console/index.html\n");
@@ -127,6 +128,34 @@ test("re-exports become plain properties, even in output that an older setup has
   setup();
   const compiled = readFileSync(join(checkout, "build/src/index.js"), "utf8");
   expect(compiled).toBe('"use strict";\nexports.put = batch_1.$put;\nexports.$of2 = batch_1.$put; // kept\n');
+});
+
+test("exports and fields are assigned only once, unless the constructor may leave a field out", () => {
+  const lines = (exported: string, always: string) => [
+    exported,
+    "class Row {",
+    always,
+    "    sometimes;",
+    "    later;",
+    "    constructor(always) {",
+    "        this.always = always;",
+    "        if (always) {",
+    "            this.sometimes = 1;",
+    "        }",
+    "    }",
+    "    change() {",
+    "        this.later = 1;",
+    "    }",
+    "}",
+    "class Other {",
+    "    always;",
+    "}",
+  ];
+  setup();
+  file("build/src/row.js", lines("exports.Row = exports.Other = void 0;", "    always;").join("\n"));
+  file("src/other.ts", "// changed");
+  setup();
+  expect(readFileSync(join(checkout, "build/src/row.js"), "utf8").split("\n")).toEqual(lines("", ""));
 });
 
 test("a changed console is bundled again", () => {
