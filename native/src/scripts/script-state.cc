@@ -1,6 +1,5 @@
 #include "scripts/script-state.h"
 
-#include <cstdlib>
 #include <cstring>
 #include <utility>
 
@@ -68,7 +67,7 @@ void* ScriptState::Allocate(void* state, void* block, size_t old_bytes, size_t n
   ScriptState& self = *static_cast<ScriptState*>(state);
   if (new_bytes == 0) {
     self.used_bytes_ -= old_bytes;
-    std::free(block);
+    self.blocks_.Free(block, old_bytes);
     return nullptr;
   }
   if (self.is_limited_ && new_bytes > old_bytes && self.used_bytes_ + new_bytes - old_bytes > self.max_bytes_) {
@@ -83,8 +82,7 @@ void* ScriptState::Allocate(void* state, void* block, size_t old_bytes, size_t n
       self.stack_.Suspend();
     }
   }
-  // Nearly all blocks are new, and jemalloc has a faster way for malloc.
-  void* const moved = block == nullptr ? std::malloc(new_bytes) : std::realloc(block, new_bytes);
+  void* const moved = self.blocks_.Resize(block, old_bytes, new_bytes);
   if (moved != nullptr) self.used_bytes_ += new_bytes - old_bytes;
   return moved;
 }

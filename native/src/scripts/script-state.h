@@ -20,6 +20,7 @@
 
 #include "base/bytes.h"
 #include "scripts/script-stack.h"
+#include "scripts/small-blocks.h"
 
 namespace basalt {
 
@@ -124,6 +125,7 @@ class ScriptState {
   /** Called on the script's stack: suspends it, and raises an error if it was killed meanwhile. */
   void Wait(lua_State* lua, Request request);
 
+  SmallBlocks blocks_;
   lua_State* lua_ = nullptr;
   ScriptStack stack_;
   std::string output_;
