@@ -211,10 +211,10 @@ export const serverOptions = {
     "memory for the cache of frequently used rows; 0 turns it off",
     PART_OF_MEMORY,
   ),
-  maxInFlightBytes: option(
+  maxInFlightBytes: optional(
     bytesKind(1 * MiB, 16 * GiB),
-    32 * MiB,
     "limit for accepted writes that are not applied yet; at the limit, clients have to wait",
+    "32MiB, at most 1/16 of --memory",
   ),
   minFreeDisk: optional(
     bytesKind(0, 1024 * TiB),

@@ -34,6 +34,7 @@ export interface NodeOptions {
   readonly network: NodeNetwork | undefined;
   /** The memory for cached rows of all groups. */
   readonly hotRowsBytes: number;
+  readonly maxInFlightBytes: number;
   readonly users?: Pick<DatabaseOptions, "userFile" | "configuredUsers">;
   /** Without it, the node can reach no archive. */
   readonly openArchive?: OpenArchive;

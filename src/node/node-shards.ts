@@ -99,7 +99,7 @@ export class NodeShards {
       siteOf: (group) => this.groups.of(group) ?? this.placement.all.find((site) => site.group === group),
       isRemoved: (group) => transactions.removed.has(group),
     });
-    this.memory = new NodeMemory({ hotRowsBytes, maxInFlightBytes: config.maxInFlightBytes });
+    this.memory = new NodeMemory({ hotRowsBytes, maxInFlightBytes: options.maxInFlightBytes });
     const groups = (this.groups = new ShardGroups({
       ...shared,
       host,

@@ -33,7 +33,7 @@ import { TableScrubber } from "./disks/table-scrubber";
 import { EventLoopScheduler, SystemClock } from "./event-loop";
 import { loadIntroduce, loadNetwork } from "./grpc-network";
 import { checkBeforeJoining } from "./join-check";
-import { memoryShares, searchShare } from "./memory/memory-budget";
+import { inFlightShare, memoryShares, searchShare } from "./memory/memory-budget";
 import { governorOf } from "./memory/process-memory";
 import { startMetricsServer } from "./metrics/metrics-server";
 import type { MetricsServer, MetricsServerOptions } from "./metrics/metrics-server";
@@ -303,6 +303,7 @@ async function openNode(
       disk,
       network: await loadNetwork(withPeers, disk.start, clock, logger),
       hotRowsBytes,
+      maxInFlightBytes: inFlightShare(config),
       users,
       openArchive: archiveOpener(redisProcess.dataDirectory),
     };

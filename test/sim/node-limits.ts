@@ -36,8 +36,8 @@ export function evaluatorLimits(limits: NodeLimits): EvaluatorLimits {
 
 /** The limits that are options of a server. */
 export function configuredLimits(limits: NodeLimits): Partial<ServerConfig> {
-  const { maxInFlightBytes, outputLimitBytes, sweptRowsPerSecond: sweepRate } = limits;
-  return { maxInFlightBytes, outputLimitBytes, sweepRate, maxClients: 1000 };
+  const { outputLimitBytes, sweptRowsPerSecond: sweepRate } = limits;
+  return { outputLimitBytes, sweepRate, maxClients: 1000 };
 }
 
 /** What a simulated process tells Redis clients about itself. */

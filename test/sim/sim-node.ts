@@ -117,6 +117,7 @@ export class SimProcess {
         disk: diskOfOneNode(this.storage, nodeId),
         network: undefined,
         hotRowsBytes: limits.hotRowsBytes,
+        maxInFlightBytes: limits.maxInFlightBytes,
         tuning: {
           host: { compaction: { keepEntries: limits.keepEntries }, maxLogBytes: limits.maxLogBytes },
           evaluator: (nodeTime) => ({

@@ -17,6 +17,7 @@ const WRITE_BUFFERS = 3;
 const MAX_WRITE_BUFFER_BYTES = 64 * MIB;
 /** The largest cache of hot rows that `--hot-rows-bytes` accepts. */
 const MAX_HOT_ROWS_BYTES = 2 ** 34;
+const MAX_IN_FLIGHT_BYTES = 32 * MIB;
 const WRITE_BUFFER_SHARE = 1 / 32;
 
 type Share = "writeBufferBytes" | "hotRowsBytes" | "cacheBytes";
@@ -31,6 +32,14 @@ export function memoryShares(
   const hotRows = Math.min(MAX_HOT_ROWS_BYTES, wholeMebibytes(rest / 2));
   const { writeBufferBytes = writeBuffer, hotRowsBytes = hotRows, cacheBytes = rest - hotRows } = options;
   return { writeBufferBytes, hotRowsBytes, cacheBytes };
+}
+
+/** The limit for writes that are not applied yet. Their buffers stay in memory for a while after that, so they take several times as much. */
+export function inFlightShare({
+  memory = defaultMemory(),
+  maxInFlightBytes,
+}: Pick<ServerConfig, "memory" | "maxInFlightBytes">): number {
+  return maxInFlightBytes ?? Math.min(MAX_IN_FLIGHT_BYTES, wholeMebibytes(memory / 16));
 }
 
 /** The part that search takes from the hot rows, while the node has an index. */

@@ -47,7 +47,13 @@ async function main(name: string, dataDir: string): Promise<void> {
     level,
     loadAskToJoin: () => Promise.reject(new Error("alone")),
   });
-  const machine = { ...surroundings, random: new SeededRandom(1), processNumber: 1, hotRowsBytes: 1 << 20 };
+  const machine = {
+    ...surroundings,
+    random: new SeededRandom(1),
+    processNumber: 1,
+    hotRowsBytes: 1 << 20,
+    maxInFlightBytes: 32 << 20,
+  };
   const node = assembleNode(
     { ...machine, disk: { storage, level, start }, network: undefined },
     await protocolOf(name),

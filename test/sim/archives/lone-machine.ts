@@ -79,6 +79,7 @@ export class LoneMachine {
         disk: { storage, level, start },
         network: undefined,
         hotRowsBytes: 1 << 20,
+        maxInFlightBytes: 32 << 20,
         ...(archive && { openArchive: archive.openFor(scheduler) }),
         tuning: { ...(archive && { archive: archive.limits }), ...(compaction && { host: { compaction } }) },
       },

@@ -64,7 +64,7 @@ describe("defaults", () => {
       cacheBytes: undefined,
       writeBufferBytes: undefined,
       hotRowsBytes: undefined,
-      maxInFlightBytes: 32 * 2 ** 20,
+      maxInFlightBytes: undefined,
       minFreeDisk: undefined,
       maxData: 0,
       maxmemoryPolicy: "noeviction",

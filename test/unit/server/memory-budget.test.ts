@@ -1,5 +1,5 @@
 // Tests how the memory budget is divided between caches and write buffers.
-import { defaultMemory, memoryShares } from "../../../src/server/memory/memory-budget";
+import { defaultMemory, inFlightShare, memoryShares } from "../../../src/server/memory/memory-budget";
 
 const MIB = 2 ** 20;
 const NONE = {
@@ -23,6 +23,17 @@ test.each([64, 100, 1000, 4096, 100_000, 1_000_000])(
     const { writeBufferBytes, hotRowsBytes, cacheBytes } = memoryShares({ ...NONE, memory: mebibytes * MIB });
     expect(3 * writeBufferBytes + hotRowsBytes + cacheBytes).toBe(mebibytes * MIB);
     expect(Math.min(writeBufferBytes, hotRowsBytes, cacheBytes)).toBeGreaterThanOrEqual(MIB);
+  },
+);
+
+test.each([
+  [128, undefined, 8],
+  [4096, undefined, 32],
+  [128, 64 * MIB, 64],
+])(
+  "with %i MiB and the option %s, %i MiB of writes may be in flight",
+  (memory, maxInFlightBytes, expected) => {
+    expect(inFlightShare({ memory: memory * MIB, maxInFlightBytes })).toBe(expected * MIB);
   },
 );
 

@@ -175,6 +175,7 @@ export class ClusterProcess implements Replica {
             ),
         },
         hotRowsBytes: limits.hotRowsBytes,
+        maxInFlightBytes: limits.maxInFlightBytes,
         ...(surroundings.archive && { openArchive: surroundings.archive.openFor(life) }),
         tuning: this.tuning(random),
       },
