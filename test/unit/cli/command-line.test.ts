@@ -53,7 +53,7 @@ test("the help of `serve` lists every option with its default", async () => {
   const { printed: help } = await run("serve", "--help");
   for (const key of Object.keys(serverOptions)) expect(help).toContain(`--${optionName(key)} `);
   expect(help).toContain("[6379]");
-  expect(help).toContain("[32MiB]");
+  expect(help).toContain("[16MiB]");
   expect(help).toMatch(/--manager-metrics-port PORT.*\[9091, if it is free\]/);
   expect(help).toMatch(/--grpc-port PORT.*\[7379 in a cluster, else off\]/);
   for (const line of help.split("\n")) expect(line.length).toBeLessThanOrEqual(132);
