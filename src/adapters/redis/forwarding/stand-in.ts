@@ -14,12 +14,11 @@ import { RingQueue, assert } from "../../../base/index";
 import { ReplyCounter } from "../../../resp/index";
 import type { OutputBlock, OutputBlockPool } from "../../../resp/index";
 import type { Connection } from "../connection/connection";
+import { ENOUGH_ANSWER_BYTES } from "../connection/replies/output-pace";
 import type { ClientSocket } from "../sockets/socket-layer";
 import type { ClientName, ForwardAnswer, ForwardedRequest, NodeReceipts } from "../../../dispatch/index";
 import { ReplyLog } from "./reply-log";
 
-/** When a request has this many bytes of replies, its remaining commands have to be sent again. */
-const ENOUGH_REPLY_BYTES = 1024 * 1024;
 /** A reply is sent in one piece, so its length is limited. */
 const MAX_REPLY_BYTES = 128 * 1024 * 1024;
 const TOO_LONG = Buffer.from(
@@ -160,7 +159,7 @@ export class StandIn implements ClientSocket {
       running.replies++;
       running.completeBytes = running.bytes;
       if (running.isComplete) this.answer(running.outcome(this.connection.database));
-      else if (running.bytes > ENOUGH_REPLY_BYTES) this.connection.closeAfterReply();
+      else if (running.bytes >= ENOUGH_ANSWER_BYTES) this.connection.closeAfterReply();
     } else if (running.bytes - running.completeBytes > MAX_REPLY_BYTES) {
       this.answer(running.outcome(this.connection.database, TOO_LONG));
       this.refuse();

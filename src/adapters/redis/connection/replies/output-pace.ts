@@ -18,6 +18,8 @@ const STALLED_CLIENT_MS = 60_000;
 const CROWDED_LIMITS = 2;
 const CROWDED_OUTPUT_BYTES = 64 * 1024;
 const CROWDED_INPUT_BYTES = 1024 * 1024;
+/** A leader cannot see how fast a client of another node reads. So an answer ends at this size, and that node asks for the rest. */
+export const ENOUGH_ANSWER_BYTES = 1024 * 1024;
 
 export interface PacedClient extends ExecutingClient {
   readonly execution: CommandExecution;
@@ -42,9 +44,9 @@ export class OutputPace {
   get limitBytes(): number {
     const { client } = this;
     const { outputLimitBytes } = client.server.settings;
+    if (client.isStandIn) return Math.min(ENOUGH_ANSWER_BYTES, outputLimitBytes);
     if (client.server.unreadOutputBytes < CROWDED_LIMITS * outputLimitBytes) return outputLimitBytes;
-    if (client.isStandIn || client.isRequest || client.parser.pendingBytes >= CROWDED_INPUT_BYTES)
-      return outputLimitBytes;
+    if (client.isRequest || client.parser.pendingBytes >= CROWDED_INPUT_BYTES) return outputLimitBytes;
     return Math.min(CROWDED_OUTPUT_BYTES, outputLimitBytes);
   }
 

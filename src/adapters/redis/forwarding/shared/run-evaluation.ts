@@ -14,12 +14,10 @@ import type { Evaluator, Site } from "../../../../kv/index";
 import { refusalOf } from "../../connection/admission";
 import type { Connection } from "../../connection/connection";
 import { ledSitesOf } from "../../connection/led-groups";
+import { ENOUGH_ANSWER_BYTES } from "../../connection/replies/output-pace";
 import type { Command } from "../../table/context";
 import { LOST_REPLY, MAX_UNLOGGED_BYTES, isFinal } from "../reply-log";
 import { Message } from "./messages";
-
-/** When the answers have this size, the remaining commands are declined. */
-const ENOUGH_ANSWER_BYTES = 1024 * 1024;
 
 /** A ticket whose runs may write. */
 export interface Writes {

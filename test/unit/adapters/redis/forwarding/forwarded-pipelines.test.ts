@@ -126,6 +126,20 @@ test.each([
   },
 );
 
+test("a leader answers about a MiB at a time, so a client that does not read cannot fill its own node", () => {
+  const cluster = new RedisCluster();
+  cluster.lead(1);
+  const follower = cluster.connect(2);
+  const value = "v".repeat(100_000);
+  follower.call("SET", "long", value);
+  const { statistics } = cluster.node(2).forwarder;
+  statistics.answered = 0;
+  follower.sendAll(...Array.from({ length: 110 }, () => ["GET", "long"]));
+  const [replies] = later(cluster, follower);
+  expect(replies!.filter((reply) => reply === value)).toHaveLength(110);
+  expect(statistics.answered).toBe(10);
+});
+
 test("below level 3, commands that have left without an answer are unknown, and are not sent again", () => {
   const cluster = new RedisCluster({ level: 2 });
   cluster.lead(1);
