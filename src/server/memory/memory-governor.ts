@@ -23,8 +23,8 @@ const FAR_BYTES = 512 * MIB;
 const LEAST_SHARE = 1 / 4;
 /** The caches change in steps of this part of the budget, so that small swings evict nothing. */
 const STEP_SHARE = 1 / 64;
-/** Collections that the governor starts take at most this part of the time. */
-const COLLECTING_SHARE = 1 / 50;
+/** Collections that the governor starts take at most this part of the time: while they free memory, and while they do not. */
+const [USEFUL_SHARE, FUTILE_SHARE] = [1 / 6, 1 / 50];
 /** An excess begins and ends only when it has lasted this long, so a size that swings around the limit does not fill the log. */
 const [EXCESS_BEGINS_MS, EXCESS_ENDS_MS] = [5000, 30_000];
 
@@ -82,8 +82,8 @@ export class MemoryGovernor extends Periodic {
     const freeBytes = ownBytes > aimBytes - HEADROOM_BYTES ? process.freeBytes() : 0;
     this.divide(aimBytes - (ownBytes - freeBytes));
     if (ownBytes <= aimBytes) return;
-    if (freeBytes > HEADROOM_BYTES / 4) this.release();
-    if (ownBytes - freeBytes > aimBytes + HEADROOM_BYTES / 2) this.collect();
+    if (ownBytes - freeBytes > aimBytes + HEADROOM_BYTES / 2) this.collect(ownBytes - freeBytes);
+    if (process.freeBytes() > HEADROOM_BYTES / 4) this.release();
   }
 
   private reportExcess(ownBytes: number): void {
@@ -128,11 +128,13 @@ export class MemoryGovernor extends Periodic {
     });
   }
 
-  private collect(): void {
+  private collect(usedBytes: number): void {
     const { clock, process } = this.options;
     const startedMs = clock.monotonicMs();
     if (startedMs < this.nextCollectionMs) return;
     process.collectGarbage();
-    this.nextCollectionMs = startedMs + (clock.monotonicMs() - startedMs) / COLLECTING_SHARE;
+    const freedBytes = usedBytes - (process.ownBytes() - process.freeBytes());
+    const share = freedBytes > HEADROOM_BYTES / 2 ? USEFUL_SHARE : FUTILE_SHARE;
+    this.nextCollectionMs = startedMs + (clock.monotonicMs() - startedMs) / share;
   }
 }

@@ -96,6 +96,18 @@ describe("the memory governor", () => {
     expect(model.collections).toBeLessThanOrEqual(11);
   });
 
+  test("garbage that keeps coming is collected often, if the caches cannot make room for it", () => {
+    const { model, own, pass } = governed({ memory: 128 });
+    model.others = 130;
+    let peak = 0;
+    for (let reading = 0; reading < 200; reading++) {
+      model.garbage += 5;
+      if (reading > 20) peak = Math.max(peak, own());
+      pass(50);
+    }
+    expect(peak).toBeLessThanOrEqual(128 + 64);
+  });
+
   test("a process that stays over its budget says so once, and again only after it has fitted for a while", () => {
     const { model, pass, logged } = governed();
     const grow = (others: number, ms: number) => {
