@@ -43,8 +43,8 @@ test("every node takes the longest value, and a node that joins gets versions an
     await eventually(90_000, "a node still has its whole log", async () => {
       expect(await first!.put("long", LONGEST_VALUE)).toMatchObject({ success: true });
       const { output } = await basalt("raft", "status", "--group", "1", "--json");
-      const copies: { status: { lastSnapshotIndex: number } }[] = JSON.parse(output).members;
-      return copies.every(({ status }) => status.lastSnapshotIndex > 0) || undefined;
+      const group = JSON.parse(output) as { members: { status: { lastSnapshotIndex: number } }[] };
+      return group.members.every(({ status }) => status.lastSnapshotIndex > 0) || undefined;
     });
 
     const fourth = await start(4, "--grpc-port", addresses[3]!.split(":")[1]!, "--join", addresses[0]!);
