@@ -22,8 +22,8 @@ const NAMES: Readonly<Record<string, string>> = {
 /** Commands that nodes below `Level.currentCommands` do not know. Such a node cannot read a user whose rules name one. */
 const CURRENT = String.raw`hp?expire(?:at|time)?|hp?ttl|hpersist|hgetdel|hgetex|hsetex|msetex|cluster\|slot-stats`;
 
-/** The same for `Level.deletingCommands`. */
-const DELETING = String.raw`xackdel|xdelex|cf\.compact|ft\.drop`;
+/** The same for `Level.deletingCommands` and `Level.feeds`. */
+const DELETING = String.raw`xackdel|xdelex|cf\.compact|ft\.drop|feed(?:\|[a-z]+)?`;
 
 /** The categories of the commands that Redis has in modules. */
 export const MODULE_CATEGORIES: readonly string[] = [

@@ -79,6 +79,8 @@ export const Level = {
   arrivals: 6,
   /** Shared requests for several groups, databases and protocols, with reads, writes, pipelines, scripts and transactions. */
   sharedByGroups: 6,
+  /** Feeds of changes, and users whose rules name FEED. */
+  feeds: 6,
 } as const;
 
 /** The highest level that this release can run. */

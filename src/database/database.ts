@@ -13,6 +13,8 @@ import { CatchUp } from "./bus/catch-up";
 import { Confirmations } from "./bus/confirmations";
 import type { ClusterView } from "./cluster-view";
 import type { DiskSpace } from "./disk-space";
+import type { Feeds } from "./feeds";
+import { KnownFeeds } from "./known-feeds";
 import type { Protocol } from "./protocol";
 import type { LiveSettings } from "./settings/live-settings";
 import type { Parameter } from "./settings/parameter";
@@ -78,11 +80,14 @@ export class Database {
   /** All protocols share it, so that all attempts of this process have different numbers. */
   readonly coordinator: Coordinator | undefined;
   readonly dataLimit: DataLimit;
+  readonly knownFeeds: KnownFeeds;
   readonly startedAtMs: number;
   /** Set by a protocol that publishes events about keys. */
   keyEvents: KeyEvents | undefined;
   /** Set by a protocol that has search. Counts the replicas of indexes on this node that are in a state. */
   countIndexes: ((state: "failed" | "paused") => number) | undefined;
+  /** Set by a protocol that has feeds. */
+  feeds: Feeds | undefined;
   /** The storage may have failed, so nothing may use it unasked. */
   isStopped = false;
   /** The nodes that were connected at the last tick. */
@@ -92,6 +97,7 @@ export class Database {
   constructor(readonly options: DatabaseOptions) {
     const { nodeId, clock, scheduler, level, settings, evaluator, transactions } = options;
     const { protocols } = this;
+    this.knownFeeds = new KnownFeeds(options);
     const shared = redisParameters(settings, {
       limitsChanged: () => protocols.forEach((each) => each.limitsChanged?.()),
       dataLimitChanged: () => this.dataLimit.changed(),
@@ -127,6 +133,7 @@ export class Database {
       node: nodeId,
       statistics: evaluator.statistics,
       events: () => this.keyEvents,
+      knownFeeds: () => this.knownFeeds.list,
     };
     this.coordinator = transactions && new Coordinator({ ...coordinating, ...transactions });
     this.dataLimit = new DataLimit({

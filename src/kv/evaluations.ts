@@ -126,6 +126,7 @@ export abstract class Evaluations extends GroupState {
   keepEffects(session: GroupSession): void {
     this.statistics.expiredTotal += session.expiredKeys;
     if (this.evaluatedChanges.isNeeded) session.tellChanges(this.evaluatedChanges);
+    if (session.captured !== undefined) this.feeds.keep(session.captured);
     const { open } = this.overlay;
     // A view that shows this batch judges expiry at its time or later. So no later evaluation may judge at an earlier
     // time.

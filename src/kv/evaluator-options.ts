@@ -2,6 +2,7 @@
 import type { Clock, Scheduler } from "../base/index";
 import type { RowStorage } from "../storage/index";
 import type { EvaluatorStatistics } from "./evaluator-statistics";
+import type { FeedList } from "./feeds/feed-list";
 import type { NodeMemory } from "./node-memory";
 import type { RoundServices } from "./rounds/round-services";
 
@@ -19,6 +20,8 @@ export interface EvaluatorOptions extends Partial<EvaluatorLimits> {
   readonly isVoid?: () => boolean;
   /** Only for the evaluator of a transaction over several groups: see `Session.claimAllKeys`. */
   readonly claimAllKeys?: () => boolean;
+  /** Only for that evaluator: the feeds of which this node has heard. */
+  readonly knownFeeds?: () => FeedList;
 }
 
 export interface EvaluatorLimits {

@@ -18,6 +18,7 @@ import { BatchPipeline } from "./batches/batch-pipeline";
 import { Databases } from "./databases";
 import type { EvaluatorOptions } from "./evaluator-options";
 import { Evaluations } from "./evaluations";
+import { StreamRescue } from "./feeds/stream-rescue";
 import { EvaluatedChanges } from "./key-events/evaluated-changes";
 import { KeyChanges } from "./key-events/key-changes";
 import type { CommittedEntry, KeyChangeListener } from "./key-events/key-changes";
@@ -49,6 +50,7 @@ export class Evaluator extends Evaluations implements GroupListener {
       !this.busy &&
       this.overlay.rowsIn(lower, upper, false).every(({ sequence }) => sequence <= this.releasedSequence),
   );
+  readonly streamRescue: StreamRescue = new StreamRescue(this);
   protected readonly evaluatedChanges: EvaluatedChanges;
   private readonly keyChanges = new KeyChanges();
   readonly longWrites: LongWrites;
@@ -68,6 +70,7 @@ export class Evaluator extends Evaluations implements GroupListener {
       this.markerRuns,
     );
     memory.join(this, this.cache);
+    this.feeds.onStranded = this.streamRescue.stranded;
     this.batches = new BatchPipeline(this, this.limits, {
       group: raft,
       clock,
@@ -185,7 +188,9 @@ export class Evaluator extends Evaluations implements GroupListener {
     this.leads = true;
     if (this.recovery !== undefined) this.batches.proposals.oldHeads = readOldHeads(this.storage, this.group);
     this.ownership.load(this.metaRow(MetaField.ownedKeys));
+    this.feeds.leading();
     this.transactions?.leading();
+    this.streamRescue.leading();
     this.evaluateIn(term);
   }
 
@@ -228,6 +233,8 @@ export class Evaluator extends Evaluations implements GroupListener {
     this.changeInFlight(-this.inFlightBytes);
     this.batches.lost();
     this.ownership.load(null);
+    this.feeds.following();
+    this.streamRescue.following();
     this.watches.touchAll();
     this.markerRuns.clear();
     this.transactions?.following();
@@ -281,6 +288,7 @@ export class Evaluator extends Evaluations implements GroupListener {
     this.views.appliedUpTo(index);
     if (sequence === 0) return;
     this.views.applied(sequence);
+    this.feeds.applied();
     this.memory.freed();
   }
 }

@@ -10,6 +10,7 @@ import { limitsOf } from "./evaluator-options";
 import type { EvaluatorLimits, EvaluatorOptions, GroupTransactions } from "./evaluator-options";
 import { EvaluatorStatistics } from "./evaluator-statistics";
 import type { KeyUsage } from "./eviction/key-usage";
+import { GroupFeeds } from "./feeds/group-feeds";
 import { HybridClock } from "./hybrid-clock";
 import type { CommittedEntry } from "./key-events/key-changes";
 import { RecentChanges } from "./key-events/recent-changes";
@@ -48,6 +49,7 @@ export abstract class GroupState {
   });
   /** The map of databases, in the latest and in the committed view. */
   databases = new Databases(null);
+  readonly feeds: GroupFeeds = new GroupFeeds(this);
   protected readonly relieved: (() => void)[] = [];
   /** The term in which commands are evaluated, or were evaluated last. */
   leadershipTerm = 0;

@@ -6,6 +6,8 @@ import { HeldHeaders } from "./batches/held-headers";
 import type { HeldValue, Holding } from "./batches/held-value";
 import type { ReleaseSource } from "./batches/release";
 import type { EvaluatorLimits, EvaluatorOptions } from "./evaluator-options";
+import { CapturedChanges } from "./feeds/captured-changes";
+import type { GroupFeeds } from "./feeds/group-feeds";
 import type { HybridClock } from "./hybrid-clock";
 import type { Announcement } from "./reader";
 import { SessionReads } from "./session-reads";
@@ -21,6 +23,7 @@ export interface Savepoint {
   readonly announcements: number;
   readonly observedSequence: number;
   readonly heldHeaders: number;
+  readonly captured: number;
   /** The positions in the further groups of a spanning session. */
   readonly guests: readonly Savepoint[] | undefined;
 }
@@ -30,6 +33,7 @@ export interface EffectScope extends ReadScope {
   readonly options: Pick<EvaluatorOptions, "claimAllKeys" | "isVoid">;
   readonly limits: Pick<EvaluatorLimits, "maxEffectsBytes">;
   readonly hlc: HybridClock;
+  readonly feeds: GroupFeeds;
   readonly events: { readonly wantsCreated: boolean } | undefined;
 }
 
@@ -57,6 +61,9 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
   private host: SessionEffects<EffectScope> = this;
   /** Expired keys that this evaluation deleted. */
   expiredKeys = 0;
+  /** The changes of this evaluation that feeds want. undefined while there is no feed. */
+  captured: CapturedChanges | undefined = undefined;
+  private lastCaptured: CapturedChanges | undefined = undefined;
 
   constructor(scope: Scope) {
     super(scope);
@@ -72,6 +79,7 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
     this.heldHeaders = undefined;
     this.left = undefined;
     this.host = this;
+    this.captured = undefined;
     // The committed view writes nothing, so it has nothing to take back.
     if (!committed) {
       const { open } = this.overlay;
@@ -80,10 +88,26 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
       if (holding === "headers" && this.scope.events?.wantsCreated !== true) this.holdHeaders(open);
       else if (open.heldHeaders !== undefined) open.writeHeldHeaders();
       this.mark();
+      if (!this.scope.feeds.list.isEmpty) this.beginCapture();
     }
     this.hasTooLargeValue = false;
     this.expiredKeys = 0;
     if (this.announcements.length > 0) this.announcements.length = 0;
+  }
+
+  protected beginCapture(): CapturedChanges {
+    const { feeds } = this.scope;
+    this.lastCaptured ??= new CapturedChanges(feeds, (database, key) => {
+      const held = this.heldHeaders?.find(database, key)?.header;
+      return held === undefined ? feeds.headerOf(database, key) : held;
+    });
+    this.lastCaptured.clear();
+    return (this.captured = this.lastCaptured);
+  }
+
+  /** A command begins. Feeds report its changes as this event. */
+  nameChanges(event: string): void {
+    this.captured?.beginCommand(event);
   }
 
   private holdHeaders(open: Batch): void {
@@ -105,6 +129,7 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
     const holds = host.heldHeaders !== undefined && this.locks.count === 0;
     this.begin(host.committed, host.tier, host.nowMs, holds ? "headers" : "nothing");
     this.host = host;
+    if (host.captured !== undefined) this.nameChanges(host.captured.event);
   }
 
   /** `nowMs` as the milliseconds of a timestamp. Compare this with versions and commit times. */
@@ -168,6 +193,7 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
     const batch = this.batch;
     if (batch.length !== this.markLength) this.overlay.rollback(this.markLength, this.markCount);
     this.heldHeaders?.rollback(0);
+    this.captured?.clear();
     batch.waiters.length = this.markWaiters;
     batch.required = this.markRequired;
     this.scope.databases.rollback(this.markDatabases);
@@ -197,6 +223,7 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
       announcements: this.announcements.length,
       observedSequence: this.observedSequence,
       heldHeaders: this.heldHeaders === undefined ? 0 : this.heldHeaders.mark,
+      captured: this.captured === undefined ? 0 : this.captured.mark(),
       guests,
     };
   }
@@ -208,6 +235,7 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
     this.announcements.length = announcements;
     if (batch.length !== length) this.overlay.rollback(length, count);
     this.heldHeaders?.rollback(savepoint.heldHeaders);
+    this.captured?.rollback(savepoint.captured);
     batch.waiters.length = waiters;
     batch.required = required;
     this.scope.databases.rollback(databases);

@@ -75,6 +75,7 @@ export abstract class SessionHeaders<Scope extends EffectScope> extends SessionE
   /** null deletes the header. */
   protected writeHeader(database: number, userKey: ByteString, header: ValueHeader | null): void {
     const { batch, heldHeaders } = this;
+    this.captured?.header(database, userKey, header);
     if (heldHeaders !== undefined) {
       const mayHold =
         this.holdsFurtherHeaders && (header === null || restBytesOf(header) <= HELD_REST_MAX_BYTES);

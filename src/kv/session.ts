@@ -33,6 +33,8 @@ import type { Splice } from "./batches/batch";
 import type { HeldValue } from "./batches/held-value";
 import { PLAIN_PHYSICAL } from "./databases";
 import { usageHash } from "./eviction/key-usage";
+import type { ValueTexts } from "./feeds/captured-changes";
+import { FEED_LIST_ROW } from "./feeds/feed-list";
 import { FIELDS_EXPIRED_BY_COMMAND, deleteExpiredFields } from "./hash-fields/expired-fields";
 import type { StoredHash } from "./hash-fields/stored-fields";
 import { authorRow } from "./key-events/key-changes";
@@ -60,6 +62,8 @@ export interface KeyEvents {
    * blind.
    */
   readonly wantsPrevious: boolean;
+  /** For the entries of feeds. */
+  readonly texts?: ValueTexts;
   created(session: Session, database: number, userKey: ByteString): void;
   /** An evaluation found an expired key and deleted it. */
   expired(session: Session, database: number, userKey: ByteString): void;
@@ -70,6 +74,7 @@ export interface KeyEvents {
 
 /** The members of a session that only make sense within one group. */
 type OfOneGroup =
+  | "captured"
   | "deferred"
   | "defersHeaders"
   | "defersElements"
@@ -127,6 +132,7 @@ export class GroupSession extends SessionHeaders<EffectScope & { readonly events
       hlc.ms,
       hlc.counter,
     );
+    this.captured?.string(database, source, keyStart, keyEnd, valueSource, valueStart, valueEnd, expiryMs);
     this.wrote();
   }
 
@@ -149,6 +155,7 @@ export class GroupSession extends SessionHeaders<EffectScope & { readonly events
   /** Changes the header that `headerOf` has just returned. Ask `maySplice` before that call. */
   putSpliced(row: HeaderRow, splice: Splice): void {
     this.batch.putSpliced(row, splice);
+    this.captured?.touched(row.database, row.userKey);
     this.wrote();
   }
 
@@ -220,7 +227,9 @@ export class GroupSession extends SessionHeaders<EffectScope & { readonly events
     const { database, key } = hash;
     if (!this.mayDeleteExpired(database, key)) return notReady;
     const isCostly = hasElementRows(hash.header) && this.overlay.operationCount > MAX_OPERATIONS_TO_SEARCH;
+    this.captured?.because("hexpired");
     const header = isCostly ? hash.header : deleteExpiredFields(this, hash, maxFields);
+    this.captured?.because(undefined);
     if (header === notReady) return notReady;
     this.fixTime();
     const logical = this.scope.databases.logical(database);
@@ -238,6 +247,7 @@ export class GroupSession extends SessionHeaders<EffectScope & { readonly events
     this.beforeRows(key);
     if (typeof value === "string") this.batch.put(key, value);
     else this.batch.putBytes(key, value);
+    this.captureRow(key, value);
     this.wrote();
   }
 
@@ -252,6 +262,7 @@ export class GroupSession extends SessionHeaders<EffectScope & { readonly events
   delete(key: ByteString): void {
     this.beforeRows(key);
     if (mayBeRowKey(key)) this.batch.delete(key);
+    this.captureRow(key, null);
     this.wrote();
   }
 
@@ -314,6 +325,7 @@ export class GroupSession extends SessionHeaders<EffectScope & { readonly events
     if (!this.mayHold) return false;
     this.left = value;
     this.batch.hold(value);
+    this.captured?.held(value.database, value.key);
     this.wrote();
     return true;
   }
@@ -343,6 +355,7 @@ export class GroupSession extends SessionHeaders<EffectScope & { readonly events
   flushDatabases(logical: readonly number[]): boolean {
     if (!this.scope.databases.canReplace(logical.length)) return false;
     this.releaseHeaders();
+    this.captured?.flushed(logical, this.database(0));
     const { replaced, row } = this.scope.databases.replace(logical, this.batch.sequence);
     this.batch.put(metaKey(MetaField.databases), row);
     this.hlc.advance();
@@ -356,6 +369,7 @@ export class GroupSession extends SessionHeaders<EffectScope & { readonly events
   /** Exchanges the contents of two logical databases. */
   swapDatabases(first: number, second: number): void {
     this.releaseHeaders();
+    this.captured?.swapped(first, second, this.database(0));
     const row = this.scope.databases.swap(first, second, this.batch.sequence);
     this.batch.put(metaKey(MetaField.databases), row);
     this.wrote();
@@ -384,6 +398,12 @@ export class GroupSession extends SessionHeaders<EffectScope & { readonly events
   }
 
   // ──────────────────────────────────────────────────────────────────────────────────────────────────────────────────
+
+  /** The first feed begins with the row that defines it. */
+  private captureRow(key: ByteString, value: ByteString | Uint8Array | null): void {
+    if (this.captured !== undefined) this.captured.row(key, value);
+    else if (key === FEED_LIST_ROW) this.beginCapture().row(key, value);
+  }
 
   private refuseAsTooLarge(): void {
     this.hasTooLargeValue = true;
@@ -414,8 +434,10 @@ export class GroupSession extends SessionHeaders<EffectScope & { readonly events
 
   protected meetExpired(database: number, userKey: ByteString, row: ValueHeader): null | NotReady {
     if (!this.mayDeleteExpired(database, userKey)) return notReady;
-    this.removeHeader(database, userKey, row);
     const isByFields = keyExpiryOf(row) !== row.expiryMs;
+    this.captured?.because(isByFields ? "hexpired" : "expired");
+    this.removeHeader(database, userKey, row);
+    this.captured?.because(undefined);
     if (!isByFields) this.expiredKeys++;
     const { events, databases } = this.scope;
     if (events !== undefined) {

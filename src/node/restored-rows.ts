@@ -6,7 +6,7 @@ import type { ByteString } from "../base/index";
 import type { RenewRow } from "../cluster/index";
 import { SETTINGS_KEY, decodeSettings, encodeSettings } from "../database/index";
 import type { Database } from "../database/index";
-import { notReady } from "../kv/index";
+import { FEED_LIST_ROW, FeedList, notReady } from "../kv/index";
 import { VERSION_BYTES, versionBytes } from "../storage/index";
 
 type Readers = Pick<Database, "parameters" | "access" | "protocols">;
@@ -49,6 +49,7 @@ export const renewRow: RenewRow = (session, key, value) => {
     return versionBytes(versionMs, versionCounter);
   };
   if (key === USERS_VERSION) return value.slice(0, -VERSION_BYTES) + newVersion();
+  if (key === FEED_LIST_ROW) return FeedList.decode(value).restored().encode();
   if (key !== SETTINGS_KEY) return value;
   const present = session.get(key);
   if (present === notReady) return notReady;

@@ -27,10 +27,12 @@ export function redisProtocol(given: RedisProcess): ProtocolMaker<RedisServer> {
     const table = new CommandTable(given.commands?.(ALL_COMMANDS) ?? ALL_COMMANDS);
     return {
       commands: table.all,
-      attach: ({ database, shards, options: { config, logger, tuning } }) =>
+      attach: ({ database, operations, shards, options: { config, logger, tuning } }) =>
         new RedisServer(database, {
           ...given,
           table,
+          operations,
+          isRemoved: (group) => shards.catalog.routes.catalog.groups.some(({ id, isRemoved }) => id === group && isRemoved),
           configFile: config.configFile,
           socketLayer: config.socketLayer,
           maxStandIns: tuning?.maxStandIns,

@@ -29,10 +29,12 @@ const KINDS = {
   intent: { space: 0x22, orderedKey: "plain" },
   orderedVersion: { space: 0x21, orderedKey: "escaped" },
   orderedValue: { space: 0x25, orderedKey: "escaped" },
+  feedState: { space: 0x26, slotAt: 1 },
   groupRow: { space: 0x24 },
   transaction: { space: 0x30 },
   receipt: { space: 0x31 },
   round: { space: 0x32 },
+  outbox: { space: 0x33 },
   tombstone: { space: 0x40, slotAt: 6, stays: true },
 } as const satisfies Record<string, RowKind>;
 
@@ -83,6 +85,7 @@ export const MetaField = {
   settings: 14,
   table: 15,
   indexes: 16,
+  feeds: 17,
   ownedKeys: 0x20,
   job: 0x21,
   replicationFactor: 0x28,
@@ -111,7 +114,7 @@ export const TABLE_DEFINITIONS: RowRange = {
 /** The prefixes of the rows that belong to no key, but to the user. Backups include them. */
 export const USER_ROWS = {
   /** Every group has a copy, so commands find them in the group of their keys. */
-  inEveryGroup: [MetaField.library, MetaField.script, MetaField.table, MetaField.indexes].map(metaKey),
+  inEveryGroup: [MetaField.library, MetaField.script, MetaField.table, MetaField.indexes, MetaField.feeds].map(metaKey),
   inFirstGroup: [MetaField.user, MetaField.settings].map(metaKey),
 } as const;
 

@@ -1,5 +1,6 @@
 // Checks Redis's rows of a backup before they are stored.
 import type { ByteString } from "../../base/index";
+import { FEED_LIST_ROW, FeedList } from "../../kv/index";
 import {
   MetaField,
   Space,
@@ -11,6 +12,7 @@ import {
   metaKey,
   userKeyOfHeader,
 } from "../../storage/index";
+import { FEED_STATE } from "./feeds/feed-state";
 import { decodeLibrary } from "./scripting/function-libraries";
 import { isValidHeader } from "./commands/types/value-types";
 import { DICTIONARIES_ROW, INDEX_LIST_ROW, checkIndexList, decodeDictionaries } from "../../search/index";
@@ -19,6 +21,8 @@ const LIBRARIES_VERSION = metaKey(MetaField.library);
 
 export function isReadableRow(key: ByteString, value: ByteString): boolean {
   if (key === INDEX_LIST_ROW) checkIndexList(value);
+  if (key === FEED_LIST_ROW) FeedList.decode(value);
+  if (key.charCodeAt(0) === Space.feedState) FEED_STATE.decode(value);
   if (key === DICTIONARIES_ROW) decodeDictionaries(value);
   if (key === LIBRARIES_VERSION) return value.startsWith("\x01") && value.length === 1 + VERSION_BYTES;
   if (key.startsWith(LIBRARIES_VERSION)) decodeLibrary(key.slice(LIBRARIES_VERSION.length), value);

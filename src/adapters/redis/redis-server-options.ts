@@ -1,6 +1,7 @@
 // What a Redis server needs besides its database.
 import type { Cores } from "./cluster/cores";
 import type { SearchProcess } from "./commands/search/search-host";
+import type { FeedServices } from "./feeds/node-feeds";
 import type { Program } from "./program";
 import type { OutputBlockPool } from "../../resp/index";
 import type { ScriptLog } from "./scripting/script-engine";
@@ -8,7 +9,7 @@ import type { SocketLayerName } from "./sockets/socket-layer";
 import type { CommandTable } from "./table/command-table";
 import type { CommandContext } from "./table/context";
 
-export interface RedisServerOptions extends Program, SearchProcess {
+export interface RedisServerOptions extends Program, SearchProcess, FeedServices {
   readonly pool: OutputBlockPool;
   readonly table: CommandTable<CommandContext>;
   /** Absent if the server has only one. */

@@ -34,6 +34,8 @@ import { deliver } from "./cluster/received-messages";
 import { SlotMap } from "./cluster/slot-map";
 import { SwitchMessages } from "./cluster/switch-messages";
 import { Topology } from "./cluster/topology";
+import { NodeFeeds } from "./feeds/node-feeds";
+import { VALUE_TEXTS } from "./feeds/value-texts";
 import { StandIns } from "./forwarding/stand-ins";
 import { isReadableRow } from "./readable-rows";
 import type { User } from "../../access/index";
@@ -123,6 +125,7 @@ export class RedisServer implements ConnectionServer, Protocol {
   readonly accounting: CommandAccounting;
   readonly scripts: ScriptEngine;
   readonly search: SearchLoader;
+  readonly feeds: NodeFeeds;
   readonly checkpoints: Checkpoints;
   readonly diskSpace: DiskSpace;
   /** For COMMAND DOCS. Created at the first request. */
@@ -199,7 +202,7 @@ export class RedisServer implements ConnectionServer, Protocol {
     if (broadcasts.areWanted && !settings.clusterMode)
       this.subscriptions.onChange = (kind, name) => this.subscriptionFeed.changed(kind, name);
     this.publisher = new Publisher(this.subscriptions, this.broadcasts);
-    this.notifications = database.keyEvents = new Notifications(settings, this.publisher);
+    this.notifications = database.keyEvents = new Notifications(settings, this.publisher, VALUE_TEXTS);
     this.monitors = new Monitors(clock, this.broadcasts);
     this.pause = new ClientPause(clock, options.scheduler);
     this.clientWatch = new ClientWatch(this);
@@ -243,6 +246,7 @@ export class RedisServer implements ConnectionServer, Protocol {
       coordinator: this.coordinator,
       isStopped: () => database.isStopped,
     });
+    this.feeds = new NodeFeeds(database, program);
     this.search = searchOf(database, program, forwarder?.nodes.calls);
     for (const { evaluator } of this.placement.all) if (evaluator !== undefined) this.serve(evaluator);
     const clusterId = options.storage.incarnation.toString(16);
@@ -279,6 +283,7 @@ export class RedisServer implements ConnectionServer, Protocol {
   /** Clients can use this group of the node. Groups that are added while the server runs have to be announced, too. */
   serve(evaluator: Evaluator): void {
     evaluator.events = this.notifications;
+    this.feeds.serve(evaluator);
     evaluator.onCommit = (ms) => this.accounting.noteLatency("aof-fsync-always", ms);
     if (this.tracking.clientCount > 0) this.changeFeeds.listen(evaluator, this.tracking, true);
   }
@@ -325,6 +330,7 @@ export class RedisServer implements ConnectionServer, Protocol {
     if (this.ticks++ % TICKS_PER_MEMORY_SAMPLE === 0) memoryFigures(this);
     this.strangers.expire();
     this.search.tick();
+    this.feeds.tick();
   }
 
   get isHeld(): boolean {

@@ -1,16 +1,12 @@
 // Stops the writes of a group for the last step of a move. It is a lock of all keys for reading, as `KEYS` in a transaction takes, and lives
 // only in the leader's memory. So reads go on, and every write already knows how to wait for it.
-import { KeyLock } from "../../kv/index";
-import type { Attempt } from "../../kv/index";
+import { KeyLock, YOUNGEST_ATTEMPT } from "../../kv/index";
 import type { Tenure } from "./tenure";
 
 const LONGEST_WAIT_MS = 1000;
-const END_OF_TIME = { ms: Number.MAX_SAFE_INTEGER, counter: 0 };
-/** It is younger than every transaction, so they wait for it and are not refused. */
-const HOLDER: Attempt = { started: END_OF_TIME, age: END_OF_TIME, node: 0, process: 0, number: 0 };
 
 export class Freeze {
-  private readonly lock = new KeyLock({ attempt: HOLDER, keys: [], locksAll: "reading", expiresMs: 0 });
+  private readonly lock = new KeyLock({ attempt: YOUNGEST_ATTEMPT, keys: [], locksAll: "reading", expiresMs: 0 });
   private readonly cancelTimer: () => void;
 
   /**

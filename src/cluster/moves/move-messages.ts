@@ -2,7 +2,7 @@
 import { BasaltError, Layout } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { parseWithKeySets } from "../../kv/index";
-import type { HlcTime } from "../../kv/index";
+import type { Backlogs, HlcTime } from "../../kv/index";
 import type { KeySet } from "../../routing/index";
 import type { BackupCalls, OfAttempt, WithChunk } from "../backups/backup-calls";
 
@@ -49,8 +49,14 @@ export interface MoveCalls extends BackupCalls {
   chunk(request: WithChunk & { number: number; isBulk?: boolean | undefined }): number;
   /** The target pins its rows after this number of chunks, and hashes them. It answers "pending" until it has their digest. */
   validate(request: OfAttempt & { chunks: number; bytesPerSecond: number }): string;
-  own(request: { move: number; clock: HlcTime; facts: ByteString }): true;
+  own(request: { move: number; clock: HlcTime; facts: ByteString; feeds?: SourceBacklogs | undefined }): true;
   discard(request: Pick<MovePlan, "move" | "targetKeys">): true;
+}
+
+/** The changes that the source has yet to deliver to feeds. */
+interface SourceBacklogs {
+  readonly source: number;
+  readonly backlogs: Backlogs;
 }
 
 export type CallName = keyof MoveCalls;

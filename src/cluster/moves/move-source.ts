@@ -5,7 +5,7 @@
 //                     │  ↺ new attempt
 //                     └────────Abort────▶ aborted ───end──▶ idle
 import type { ByteString } from "../../base/index";
-import type { Outgoing, OwnershipRow, Session } from "../../kv/index";
+import type { Backlogs, Outgoing, OwnershipRow, Session } from "../../kv/index";
 import { KeySet } from "../../routing/index";
 import { CopyAttempt } from "./copy-attempt";
 import type { Steering } from "./copy-attempt";
@@ -166,10 +166,12 @@ class Driver {
   private async handOver({ keys, target }: Outgoing, known: ByteString | undefined): Promise<void> {
     const { tenure, ask, announce, state, group } = this.scope;
     const { move } = this;
+    const backlogs = tenure.evaluator.feeds.list.isEmpty ? undefined : await this.committedBacklogs();
     const facts = known ?? (await tenure.evaluate((session) => state.factsOf(session, group, keys)));
     // The clock is not below that of Release. So the target neither reuses a version nor shows a key that has expired here.
     const clock = tenure.evaluator.hlc.read();
-    await this.scope.untilAnswered(target, () => ask(target, "own", { move, clock, facts }), tenure.check);
+    const feeds = backlogs && { source: group, backlogs };
+    await this.scope.untilAnswered(target, () => ask(target, "own", { move, clock, facts, feeds }), tenure.check);
     const bytes = this.attempt?.bytes ?? 0;
     const cutoverMs =
       this.attempt && Math.round(tenure.evaluator.clock.monotonicMs() - this.attempt.frozenMs);
@@ -183,6 +185,12 @@ class Driver {
       announce({ move, keys, group: target });
       await tenure.sleep(ANNOUNCE_MS);
     } while (this.outgoing !== undefined);
+  }
+
+  /** A position in a batch that is lost might never be reached, and the target's changes would wait for ever. */
+  private committedBacklogs(): Promise<Backlogs | undefined> {
+    const { tenure } = this.scope;
+    return tenure.evaluate(() => tenure.evaluator.feeds.backlogs);
   }
 
   private async discard({ target, targetKeys, failure }: Outgoing): Promise<void> {

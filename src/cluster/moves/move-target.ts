@@ -94,7 +94,7 @@ export class MoveTarget {
     return null;
   }
 
-  own({ move, clock, facts }: RequestOf<"own">): Promise<AnswerOf<"own">> {
+  own({ move, clock, facts, feeds }: RequestOf<"own">): Promise<AnswerOf<"own">> {
     const { tenure, state, group } = this.scope;
     const { ownership, hlc } = tenure.evaluator;
     return tenure.evaluate((session) => {
@@ -103,8 +103,11 @@ export class MoveTarget {
       if (row.lastMove > move || row.move === undefined) return true;
       // A deposed leader may still be wiping for an earlier attempt.
       if (!row.garbage.intersect(row.move.keys).isEmpty) return null;
+      // A flush that the source has ended must come first here, too.
+      if (feeds !== undefined && session.beforeBulkChange() === notReady) return notReady;
       if (state.adopt(session, group, facts) === notReady) return notReady;
       hlc.observe(clock.ms, clock.counter);
+      if (feeds !== undefined) tenure.evaluator.feeds.follow(feeds.source, feeds.backlogs);
       ownership.write(session, { ...row, owned: row.owned.union(row.move.keys), move: undefined });
       return true;
     });

@@ -1,6 +1,7 @@
 // Asks the leaders of all groups whether an emptied group is still needed. It is needed while
 //
 //   - a transaction in which it takes part is remembered anywhere (transactions/README.md, "Removing a group"), or a round with it is pending, or
+//   - it has changes that a feed has not delivered, or
 //   - it has receipts, and a node may still ask what became of a forwarded write. Receipts go after a minute. The group can go sooner if
 //     every node says that it awaits no answer from it.
 //
@@ -16,7 +17,7 @@ import { eventually } from "../membership/membership-change";
 import type { Replica } from "./shard-groups";
 
 /** In the order of their numbers in an answer. */
-const NEEDS = ["none", "transaction", "receipts"] as const;
+const NEEDS = ["none", "transaction", "receipts", "feed"] as const;
 export type Need = (typeof NEEDS)[number] | "noAnswer";
 
 export const QUESTION = Layout.of({ asked: Layout.u32, emptied: Layout.u32 }).format(1);
@@ -96,6 +97,7 @@ export class RemovalChecks {
     const partners = readPendingPart(storage, group)?.partners ?? [];
     if (takesPart(storage, [group], emptied) || partners.some((partner) => partner.group === emptied))
       return "transaction";
+    if (group === emptied && evaluator.feeds.backlogs !== undefined) return "feed";
     return group === emptied && hasReceipts(storage, group) ? "receipts" : "none";
   }
 }

@@ -49,6 +49,7 @@ const ASK_AGAIN_MS = 100;
 const NEED_TEXTS: Readonly<Record<Exclude<Need, "none">, string>> = {
   transaction:
     "takes part in a transaction that has not ended in all groups. Has every group a leader? Try again later.",
+  feed: "has changes that a feed has not delivered. See: basalt feed list",
   receipts:
     "still keeps the replies to its last writes, in case a node asks for them. Try again in a minute.",
   noAnswer:

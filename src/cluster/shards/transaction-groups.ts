@@ -3,6 +3,7 @@ import type { ClusterLevel } from "../../base/index";
 import { transactionCalls } from "../../dispatch/index";
 import type { PeerCalls } from "../../dispatch/index";
 import { Participant, TransactionRouter, rowOfKey } from "../../transactions/index";
+import { FEED_LIST_ROW } from "../../kv/index";
 import type { Evaluator, Site } from "../../kv/index";
 import type { TransactionAnswer, TransactionKey } from "../../transactions/index";
 import type { RaftGroup } from "../../raft/host/index";
@@ -40,6 +41,9 @@ export class TransactionGroups {
   add(raft: RaftGroup, evaluator: Evaluator): void {
     const { storage, clock, scheduler, placement } = this.options;
     const owns = (key: TransactionKey): boolean => placement()?.serves(raft.id, rowOfKey(key)) === true;
+    // Feeds wait until every group has logged a flush. A new group would not, before it has copied their list.
+    const lacksFeeds = (): boolean =>
+      placement()?.hasSharedRows(raft.id) !== true && storage.get(FIRST_GROUP, FEED_LIST_ROW, "anywhere") !== null;
     const participant = new Participant(evaluator, {
       group: raft.id,
       level: this.options.level,
@@ -49,7 +53,7 @@ export class TransactionGroups {
       transport: this.router,
       leaderOf: (group) => this.siteOf(group)?.leader ?? 0,
       owns,
-      namesAllGroups: (groups) => raft.id !== FIRST_GROUP || placement()?.areAllGroups(groups) === true,
+      namesAllGroups: (groups) => (raft.id === FIRST_GROUP ? placement()?.areAllGroups(groups) === true : !lacksFeeds()),
       isRemoved: (group) => this.removed.has(group),
     });
     this.participants.set(raft.id, participant);

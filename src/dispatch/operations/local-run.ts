@@ -164,6 +164,7 @@ export class LocalRun<In, Out> implements Run {
       this.afterCommit(evaluator.finish(), () =>
         this.end({ kind: "done", value, index: evaluator.committedIndex }),
       );
+      if (evaluator.keyWaits.hasReady) evaluator.keyWaits.serve();
     }
   }
 

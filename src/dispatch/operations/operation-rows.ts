@@ -90,6 +90,12 @@ export class OperationRows implements Rows {
     return this.session.newVersion();
   }
 
+  withKeys(): Evaluator {
+    assert(this.place.group !== undefined, "an operation uses Redis keys in one group");
+    this.session.passesReadLocks = !this.session.mayWrite;
+    return this.place.evaluator;
+  }
+
   groupOf(key: ByteString): number {
     return ownerOfRow(key, this.place.routes);
   }

@@ -1,6 +1,6 @@
 // An operation is a request of any protocol, described so that `dispatch/` can run it wherever its rows are.
 import type { ByteString, Span, Tracer } from "../../base/index";
-import type { Markers, HlcTime, NotReady, Page, ScanLimits, GroupSession, Steps } from "../../kv/index";
+import type { Evaluator, Markers, HlcTime, NotReady, Page, ScanLimits, GroupSession, Steps } from "../../kv/index";
 import type { KeySet } from "../../routing/index";
 import type { RowCount, TallyName } from "../../storage/index";
 import type { Outcome } from "../outcome";
@@ -43,6 +43,11 @@ export interface Rows extends Pick<
   closeTime(time: HlcTime): Steps;
   /** Counts the rows of this group, with all that it has acknowledged. Only for an operation of one group, once, and with at least one tally. */
   count(tallies: readonly TallyName[]): Steps<GroupCounts>;
+  /**
+   * The group's evaluator, whose session has the present evaluation, for an operation that also uses Redis keys. It must have a target
+   * in the slot of each such key. Only for an operation of one group.
+   */
+  withKeys(): Evaluator;
   /** The group that owns a row. */
   groupOf(key: ByteString): number;
 }

@@ -38,6 +38,7 @@ export interface BatchOwner extends ReleaseSource {
   readonly onCommit: ((ms: number) => void) | undefined;
   /** May add rows to a batch that is about to be sealed. */
   readonly beforeSeal: ((batch: RowWriter) => void) | undefined;
+  readonly feeds: { seal(): void };
   /** This node does not lead any more. */
   following(): void;
   /** Nothing more may be evaluated. */
@@ -133,6 +134,7 @@ export class BatchPipeline implements RoundMember {
     const held = batch.writeHeld();
     const { hlc, owner } = this;
     owner.beforeSeal?.(batch);
+    owner.feeds.seal();
     batch.maySyncInPlace = this.parts.awaiting.seal(batch);
     hlc.observe(hlc.eraMs + hlc.lastReadMs(), 0);
     batch.clockMs = hlc.ms;

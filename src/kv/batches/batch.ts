@@ -64,7 +64,7 @@ export const effectsTooLarge = -1;
 /** Answered by `finish` instead of a sequence: leadership was lost, and nothing was proposed. */
 export const effectsNotProposed = -2;
 
-const SPACES_OF_KEYS: readonly number[] = [Space.header, Space.element, Space.tombstone, Space.receipt];
+const SPACES_OF_KEYS: readonly number[] = [Space.header, Space.element, Space.tombstone, Space.receipt, Space.outbox];
 const TAG_BYTES = 1;
 /** Buffers double until they reach this size. Then they grow in steps of it. */
 const GROWTH_MAX_BYTES = 256 * 1024 * 1024;
@@ -85,7 +85,7 @@ export class Batch implements ViewedBytes {
   isAwaited = false;
   /** The JavaScript thread may sync the batch itself (awaiting.ts). */
   maySyncInPlace = false;
-  /** The batch changes rows other than those of Redis keys and receipts. */
+  /** The batch changes rows other than those of Redis keys, receipts and outboxes. */
   changesOtherRows = false;
   /** Set if the batch takes effect only together with batches of other groups. */
   round: Round | undefined = undefined;

@@ -146,10 +146,10 @@ export class Evictor {
   }
 
   private remove(victim: Victim): Freed | NotReady {
-    const { session, databases, ownership, events, statistics } = this.evaluator;
+    const { session, databases, ownership, events, feeds, statistics } = this.evaluator;
     const { database, userKey } = victim;
     const [row, logical] = [headerKey(database, userKey), databases.logical(database)];
-    if (logical < 0 || ownership.hides(row)) return 0;
+    if (logical < 0 || ownership.hides(row) || feeds.list.isStream(userKey)) return 0;
     const header = session.header(database, userKey);
     if (header === notReady) return notReady;
     if (header === null || this.isSpared(victim, header)) return 0;
@@ -162,6 +162,7 @@ export class Evictor {
       ? elementPrefix(database, userKey, versionBytes(header.versionMs, header.versionCounter))
       : undefined;
     const freed = prefix === undefined || isString ? bytes : this.measure(prefix, header.length, bytes);
+    session.nameChanges("evicted");
     session.removeHeader(database, userKey, header);
     // Left to the sweeper, the elements would still count in the next round.
     for (const rows of prefix === undefined

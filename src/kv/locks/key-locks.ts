@@ -77,7 +77,7 @@ export class KeyLocks {
   /** Marks below this number are from an earlier leadership. */
   private firstMark = 0;
   private readonly locks = new Set<KeyLock>();
-  /** The lock of a transaction that has locked all keys. It is the only one. */
+  /** The lock of a transaction that has locked all keys. It is the only one until its end is evaluated. */
   private whole: KeyLock | undefined;
   private readonly entries = new KeyIndex<Entry>();
   private readonly entriesOf = new Map<KeyLock, Entry[]>();
@@ -94,7 +94,9 @@ export class KeyLocks {
 
   add(lock: KeyLock): void {
     const { keys, locksAll } = lock.request;
-    assert(this.whole === undefined && (locksAll === false || this.count === 0), "locks do not conflict");
+    // The end of a flush locks the streams of feeds.
+    const isFree = locksAll === false ? this.whole?.isEnding !== false : this.count === 0;
+    assert(isFree, "locks do not conflict");
     this.count++;
     lock.number = ++this.lastNumber;
     this.locks.add(lock);
@@ -146,7 +148,8 @@ export class KeyLocks {
    * latest view.
    */
   on(database: number, userKey: ByteString, onlyReads: boolean, isLatest: boolean): KeyLock | undefined {
-    if (this.whole !== undefined) return this.wholeFor(onlyReads, isLatest);
+    const whole = this.wholeFor(onlyReads, isLatest);
+    if (whole !== undefined) return whole;
     for (const { lock, isWritten } of this.entries.of(database, userKey))
       if ((!onlyReads || (isWritten && !this.isAfterMark(lock))) && !this.isPassed(lock, isLatest))
         return lock;

@@ -17,6 +17,7 @@ import { assert } from "../../base/index";
 import type { ByteString, Clock, Scheduler } from "../../base/index";
 import { versionBytes } from "../../storage/index";
 import { effectsNotProposed } from "../batches/batch";
+import type { GroupFeeds } from "../feeds/group-feeds";
 import type { HybridClock } from "../hybrid-clock";
 import type { Overlay } from "../rows/overlay";
 import type { GroupSession } from "../session";
@@ -33,6 +34,7 @@ export interface LongWriteScope {
   readonly overlay: Overlay;
   readonly hlc: HybridClock;
   readonly locks: KeyLocks;
+  readonly feeds: GroupFeeds;
   readonly limits: Pick<EvaluatorLimits, "stageBytes">;
   readonly available: boolean;
   readonly releasedSequence: number;
@@ -116,6 +118,9 @@ export class LongWrites {
 
   /** Like "stage", however few the rows are. If leadership is lost, the write is dropped, and `resume` is not called. */
   readonly stage = (resume: () => void): void => {
+    const { captured } = this.session;
+    // A stage may delete expired keys, and stays even if the write is dropped.
+    if (captured !== undefined) this.evaluator.feeds.keep(captured);
     this.evaluator.batches.seal();
     if (!this.evaluator.available) return;
     this.session.staged();

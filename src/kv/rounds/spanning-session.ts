@@ -286,6 +286,10 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
     this.host.announce(announcement);
   }
 
+  nameChanges(event: string): void {
+    for (const { session } of this.groups) session.nameChanges(event);
+  }
+
   observeAll(): void {
     for (const { session } of this.groups) session.observeAll();
   }

@@ -146,8 +146,8 @@ export class Sweeper {
   }
 
   private deleteDatabase(database: number): boolean {
-    if (this.evaluator.databases.isNamed(database)) return false;
-    const { session } = this.evaluator;
+    const { databases, session, streamRescue } = this.evaluator;
+    if (databases.isNamed(database) || streamRescue.needs(database)) return false;
     for (const space of DATABASE_SPACES) {
       const { lower, upper } = databaseRange(space, database);
       session.deleteGarbage(lower, upper);

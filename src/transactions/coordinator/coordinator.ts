@@ -6,6 +6,7 @@
 import { Level } from "../../base/index";
 import type { ByteString, Clock, ClusterLevel, Scheduler, Span } from "../../base/index";
 import { FIRST_TIME, isLater, laterTime, nextTime } from "../../kv/index";
+import { FeedList } from "../../kv/index";
 import type { EvaluatorStatistics, KeyEvents, Placement, Site } from "../../kv/index";
 import type { Attempt, HlcTime, TransactionTransport } from "../protocol";
 import { BlindWrites } from "./blind-writes";
@@ -34,6 +35,8 @@ export interface CoordinatorOptions {
   readonly statistics: EvaluatorStatistics;
   /** Receives the events of keys that commands do not report themselves. */
   readonly events: () => KeyEvents | undefined;
+  /** The feeds of which this node has heard. Default: none. */
+  readonly knownFeeds?: () => FeedList;
 }
 
 const REFUSALS_BEFORE_LOCKS = 2;
@@ -62,6 +65,7 @@ export class Coordinator {
       scheduler,
       statistics,
       events,
+      knownFeeds: options.knownFeeds ?? (() => FeedList.EMPTY),
       routes: placement,
       memory: { readBytes: 0 },
       // Groups come and go.

@@ -45,12 +45,13 @@ export class Evaluation {
     private readonly command: TransactionCommand,
     private readonly outcome: EvaluationOutcome,
   ) {
-    const { clock, scheduler, statistics, events } = surroundings;
+    const { clock, scheduler, statistics, events, knownFeeds } = surroundings;
     this.scratch = new Scratch({
       clock,
       scheduler,
       statistics,
       events,
+      knownFeeds,
       rows,
       proposed: (payload) => {
         assert(!this.hasProposed, "a transaction proposes its effects once");

@@ -26,7 +26,7 @@ import {
   metaKey,
   readPayloadHeader,
 } from "../../storage/index";
-import { LOGICAL_DATABASES, authorOf, authorRow, physicalDatabases } from "../../kv/index";
+import { LOGICAL_DATABASES, NOTES_ROW, authorOf, authorRow, divideNotes, physicalDatabases } from "../../kv/index";
 import { databaseOfRow, rowInDatabase } from "../effects";
 import type { Effect } from "../effects";
 import type { HlcTime } from "../protocol";
@@ -70,9 +70,11 @@ export function divideEffects(
     toAllGroups(changesOf(physical));
   }
   let changesShared = false;
+  let notes: ByteString | undefined;
   for (const reader = operations(); reader.next();) {
     const key = textOf(payload, reader.keyStart, reader.keyEnd);
     if (key === AUTHOR) sign(byGroup, authorOf(payload, reader));
+    if (key === NOTES_ROW) notes = textOf(payload, reader.valueStart, reader.valueEnd);
     const target = targetOf(key, physical);
     if (target === undefined) continue;
     const value = textOf(payload, reader.valueStart, reader.valueEnd);
@@ -85,6 +87,12 @@ export function divideEffects(
     const space = key.charCodeAt(0);
     if (space === Space.header) headers.add(key);
     else if (space === Space.element) headers.add(headerKeyOfElement(key));
+  }
+  if (notes !== undefined) {
+    const divided = divideNotes(notes, (slot) => routes.siteOf(slot).group);
+    // Two swaps may cancel each other. Feeds still need them in all groups, and in one order.
+    if (divided.hasBarrier) toAllGroups([LOCK_ALL_KEYS]);
+    for (const [group, effects] of byGroup) effects.push({ kind: "put", key: NOTES_ROW, value: divided.partOf(group) });
   }
   return { clock: { ms: hlcMs, counter: hlcCounter }, byGroup, headers };
 }
@@ -186,7 +194,8 @@ function changesOf(physical: readonly number[]): Effect[] {
 /** The key that the row has in its group. undefined if the group does without the row. */
 function targetOf(key: ByteString, physical: readonly number[] | undefined): ByteString | undefined {
   // Each group writes its own map, and tombstones for the databases that it has emptied.
-  if (key === DATABASES || key === AUTHOR || key.startsWith(DATABASE_TOMBSTONE)) return undefined;
+  if (key === DATABASES || key.startsWith(DATABASE_TOMBSTONE)) return undefined;
+  if (key === AUTHOR || key === NOTES_ROW) return undefined;
   const database = databaseOfRow(key);
   if (database === undefined || physical === undefined) return key;
   const logical = physical.indexOf(database);

@@ -8,7 +8,7 @@
 import type { Clock, Scheduler } from "../../base/index";
 import type { GroupHandle } from "../../raft/host/index";
 import { Evaluator, NodeMemory } from "../../kv/index";
-import type { EvaluatorStatistics, KeyEvents } from "../../kv/index";
+import type { EvaluatorStatistics, FeedList, KeyEvents } from "../../kv/index";
 import type { GuessingEvaluation, ReadSet } from "./read-set";
 
 /** A group logs the effects of a transaction in a record, so they have a limit. */
@@ -21,6 +21,7 @@ export interface ScratchOptions {
   readonly scheduler: Scheduler;
   readonly statistics: EvaluatorStatistics;
   readonly events: () => KeyEvents | undefined;
+  readonly knownFeeds: () => FeedList;
   /** Receives all effects of the evaluation, as the payload of a log entry. */
   readonly proposed: (payload: Buffer) => void;
 }
@@ -31,7 +32,7 @@ export class Scratch {
   private term = 0;
 
   constructor(private readonly options: ScratchOptions) {
-    const { rows, clock, scheduler, statistics, events, proposed } = options;
+    const { rows, clock, scheduler, statistics, events, knownFeeds, proposed } = options;
     this.group = new ScratchGroup(proposed);
     this.evaluator = new Evaluator(this.group, {
       storage: rows,
@@ -45,6 +46,7 @@ export class Scratch {
       maxEntryBytes: Number.POSITIVE_INFINITY,
       stageBytes: Number.POSITIVE_INFINITY,
       maxEffectsBytes: MAX_EFFECTS_BYTES,
+      knownFeeds,
       isVoid: () => rows.hasGuessed,
       claimAllKeys: () => rows.claimAllKeys(),
     });

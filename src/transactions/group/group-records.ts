@@ -9,7 +9,7 @@ import type { Storage } from "../../storage/index";
 import type { Evaluator, LockRequest } from "../../kv/index";
 import type { GroupWrites } from "./group-writes";
 import { FIRST_TIME, KeyLock, isLater, laterTime } from "../../kv/index";
-import { applyEffect, changesOf, lockedKeys } from "./physical-rows";
+import { applyEffects, changesOf, lockedKeys } from "./physical-rows";
 import type { Changes } from "./physical-rows";
 import type { Attempt, HlcTime } from "../protocol";
 import { floorRow, nameOf, outcomeRow, preparedRows, readRecords } from "./records";
@@ -166,7 +166,7 @@ export class GroupRecords {
     // Groups that have locked all keys do not end early, so they wait for this outcome.
     const isCalm = lock.waiters.length === 0 && !changes.locksAll;
     const sequence = writes.write((session) => {
-      if (isCommitted) for (const effect of changes.effects) applyEffect(session, effect, time ?? FIRST_TIME);
+      if (isCommitted) applyEffects(session, changes.effects, record, time ?? FIRST_TIME);
       for (const key of rowKeys) session.delete(key);
       if (hasOutcome) session.put(...outcomeRow(outcome));
     }, isCalm);

@@ -2,7 +2,7 @@
 import { assert } from "../../base/index";
 import type { Scheduler } from "../../base/index";
 import { effectsNotProposed, effectsTooLarge, whenCommitted } from "../../kv/index";
-import type { Evaluator, Session } from "../../kv/index";
+import type { Evaluator, GroupSession } from "../../kv/index";
 import type { TransactionAnswer } from "../protocol";
 
 export type Answer = (answer: TransactionAnswer) => void;
@@ -33,7 +33,7 @@ export class GroupWrites {
   }
 
   /** Evaluates a change. Returns its batch, or `effectsNotProposed`. `isCalm`: no client waits for it. */
-  write(change: (session: Session) => void, isCalm = false): number {
+  write(change: (session: GroupSession) => void, isCalm = false): number {
     const { evaluator } = this;
     change(evaluator.beginLatest());
     const sequence = isCalm ? evaluator.finishCalmly() : evaluator.finish();

@@ -13,12 +13,14 @@ import {
   stampedKey,
   withVersion,
 } from "../../storage/index";
-import { PLAIN_DATABASE, PLAIN_PHYSICAL } from "../../kv/index";
-import type { LockedKey, HlcTime, Session } from "../../kv/index";
+import { NOTES_ROW, PLAIN_DATABASE, PLAIN_PHYSICAL } from "../../kv/index";
+import type { GroupSession, LockedKey, HlcTime, Session } from "../../kv/index";
 import { databaseOfRow, decodeEffects, rowInDatabase } from "../effects";
 import type { Effect } from "../effects";
 import type { TransactionKey } from "../protocol";
 import { keyOfRow } from "../transaction-keys";
+import { nameOf } from "./records";
+import type { PreparedRecord } from "./records";
 
 export function physicalRow(session: Session, key: ByteString): ByteString {
   const logical = databaseOfRow(key);
@@ -43,7 +45,21 @@ export function physicalRange(
   };
 }
 
-export function applyEffect(session: Session, effect: Effect, commitTime: HlcTime): void {
+export function applyEffects(
+  session: GroupSession,
+  effects: readonly Effect[],
+  { attempt, participants }: Pick<PreparedRecord, "attempt" | "participants">,
+  commitTime: HlcTime,
+): void {
+  const { captured } = session;
+  if (captured !== undefined) captured.transaction = { name: nameOf(attempt), groups: participants };
+  for (const effect of effects) {
+    if (effect.kind === "put" && effect.key === NOTES_ROW) captured?.noted(effect.value);
+    else applyEffect(session, effect, commitTime);
+  }
+}
+
+function applyEffect(session: Session, effect: Effect, commitTime: HlcTime): void {
   switch (effect.kind) {
     case "put":
       if (needsKeyStamp(effect.key))

@@ -5,6 +5,7 @@ import { ALL_TYPES } from "./types/value-types";
 import { BITMAP_COMMANDS } from "./bits/table";
 import { CLIENT_COMMANDS } from "./clients/table";
 import { CLUSTER_COMMANDS } from "./cluster/table";
+import { FEED_COMMANDS } from "./feeds/feed-commands";
 import { GEO_COMMANDS } from "./geo/table";
 import { HYPERLOGLOG_COMMANDS } from "./hyperloglogs/hyperloglogs";
 import { KEY_COMMANDS } from "./keys/table";
@@ -30,4 +31,5 @@ export const ALL_COMMANDS: readonly CommandSpec[] = [
   ...TRANSACTION_COMMANDS,
   ...SCRIPT_COMMANDS,
   ...SEARCH_COMMANDS,
+  ...FEED_COMMANDS,
 ];

@@ -103,14 +103,7 @@ export class CommandEvaluation {
       if (this.execution.order.mayOvertake(evaluator) && !this.keepsOrder(command, evaluator)) return;
       const defers =
         evaluator.overlay.cache.misses.areFrequent && attempt === 0 && this.mayDefer(command, evaluator);
-      const outcome = this.runOnce(
-        definition,
-        evaluator,
-        committed,
-        attempt,
-        sites,
-        defers ? command : undefined,
-      );
+      const outcome = this.runOnce(command, definition, evaluator, committed, attempt, sites, defers);
       if (outcome === undefined) break;
       reply.rollback(mark);
       const session = evaluator.activeSession;
@@ -171,21 +164,22 @@ export class CommandEvaluation {
     assert(definition.kind === "evaluated", "only an evaluated command is evaluated");
     this.forgetDraws();
     if (earlierPreparation(this.connection, command, evaluator) !== undefined) return false;
-    const outcome = this.runOnce(definition, evaluator, committed, 0, sites, undefined);
+    const outcome = this.runOnce(command, definition, evaluator, committed, 0, sites, false);
     if (outcome === undefined && !this.connection.reachesFar) return true;
     this.connection.reachesFar = false;
     evaluator.abandon();
     return false;
   }
 
-  /** Begins an evaluation, and runs the command in it. Hits and misses count only if the command ends. `deferring` is the command, if other threads are to read its rows. */
+  /** Begins an evaluation, and runs the command in it. Hits and misses count only if the command ends. With `defers`, other threads read its rows. */
   private runOnce(
+    command: Command,
     definition: EvaluatedFunction,
     evaluator: Evaluator,
     committed: boolean,
     attempt: number,
     sites: readonly Site[] | undefined,
-    deferring: Command | undefined,
+    defers: boolean,
   ): void | NotReady | TooLong {
     const { connection } = this;
     const { statistics } = connection.server;
@@ -197,9 +191,10 @@ export class CommandEvaluation {
         this.momentIsRead,
         holdingOf(connection, definition, sites !== undefined),
       );
-    if (deferring !== undefined) {
+    if (!committed) evaluator.session.nameChanges(command.event);
+    if (defers) {
       evaluator.session.defersHeaders = true;
-      evaluator.session.defersElements = readsOneMember(deferring);
+      evaluator.session.defersElements = readsOneMember(command);
     }
     this.momentIsRead = true;
     const hasAllGroups = sites === undefined || connection.include(sites);

@@ -15,11 +15,12 @@ export function runInner(connection: ClientContext, command: Command, mayStage: 
 }
 
 /** A try that ends with `notReady` is taken back. */
-function tryInner(connection: ClientContext, { spec }: Command): void | NotReady | Steps {
+function tryInner(connection: ClientContext, { spec, event }: Command): void | NotReady | Steps {
   const definition = spec.function;
   const short = definition.kind === "evaluated" ? definition.short : undefined;
   const { reply, session } = connection;
   const mark = reply.length;
+  session.nameChanges(event);
   // Only a long write goes on after a load. A first turn is taken back as a whole, and a long read has no effects.
   const isLongWrite = connection.reader === session && session !== connection.evaluator.activeSession;
   const savepoint = isLongWrite && session.mayWrite ? session.savepoint() : undefined;

@@ -106,6 +106,7 @@ export function writeLong(
         return noSteps();
       }
       client.session = client.reader = session;
+      session.nameChanges(command.event);
       return signedSteps(client, command, steps, () => (refusal = replyTooLarge));
     },
     (sequence) => {

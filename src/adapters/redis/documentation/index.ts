@@ -1,5 +1,6 @@
 // The documentation of all commands by full name, such as "config|get".
 import type { ByteString } from "../../../base/index";
+import { FEED_DOCUMENTATION } from "../commands/feeds/documentation";
 import { SEARCH_DOCUMENTATION } from "../commands/search/documentation";
 import { ALL_TYPES } from "../commands/types/value-types";
 import { CLUSTER_DOCUMENTATION } from "./cluster";
@@ -16,6 +17,7 @@ const ROWS = [
   ...BITS_AND_PLACES_DOCUMENTATION,
   ...CLUSTER_DOCUMENTATION,
   ...CONNECTION_DOCUMENTATION,
+  ...FEED_DOCUMENTATION,
   ...KEYS_DOCUMENTATION,
   ...SCRIPTS_AND_CHANNELS_DOCUMENTATION,
   ...SEARCH_DOCUMENTATION,

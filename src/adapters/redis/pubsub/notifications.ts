@@ -7,7 +7,7 @@
 import type { ByteString } from "../../../base/index";
 import { KeyspaceEvent } from "../../../database/index";
 import type { LiveSettings } from "../../../database/index";
-import type { Announcement, AwaitedBatch, KeyEvents, Session } from "../../../kv/index";
+import type { Announcement, AwaitedBatch, KeyEvents, Session, ValueTexts } from "../../../kv/index";
 
 const PLACES = KeyspaceEvent.keyspace | KeyspaceEvent.keyevent;
 
@@ -26,7 +26,7 @@ export class Notifications implements KeyEvents {
   private readonly settings: LiveSettings;
   private readonly publisher: EventPublisher;
 
-  constructor(settings: LiveSettings, publisher: EventPublisher) {
+  constructor(settings: LiveSettings, publisher: EventPublisher, readonly texts: ValueTexts) {
     this.settings = settings;
     this.publisher = publisher;
   }

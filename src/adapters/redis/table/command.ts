@@ -175,12 +175,12 @@ const BLIND_WRITES: ReadonlySet<string> = new Set(["set", "setex", "psetex", "ms
 /** These add data only in Basalt: they copy the rows of a value before they delete the old ones. */
 const COPYING_ROWS: ReadonlySet<string> = new Set(["rename", "renamenx", "move"]);
 
-/** Each group has its own map of databases, and its own copies of libraries, scripts and the definitions of indexes. */
+/** Each group has its own map of databases, and its own copies of libraries, scripts and the definitions of indexes and feeds. */
 const CHANGING_ALL_GROUPS: ReadonlySet<string> = new Set([
   ...["flushall", "flushdb", "swapdb", "script|load", "script|flush"],
   ...["function|load", "function|delete", "function|flush", "function|restore"],
   ...["ft.create", "ft.alter", "ft.drop", "ft.dropindex", "ft.synupdate", "ft.dictadd", "ft.dictdel"],
-  ...["ft.aliasadd", "ft.aliasupdate", "ft.aliasdel"],
+  ...["ft.aliasadd", "ft.aliasupdate", "ft.aliasdel", "feed|create", "feed|delete", "feed|mark"],
 ]);
 
 /** Users and settings are rows of group 1. */
@@ -208,6 +208,8 @@ export class Command<Context = never> {
   readonly name: string;
   /** The word that names it, in upper case. For a subcommand this is the second word of the request. */
   readonly word: string;
+  /** Names its changes in feeds. */
+  readonly event: string;
   readonly subcommands: readonly Command<Context>[];
   /** May read from committed state, if no earlier reply to the client waits for a commit. */
   readonly isRead: boolean;
@@ -276,6 +278,7 @@ export class Command<Context = never> {
     const name = container === undefined ? spec.name : `${container}|${spec.name}`;
     this.name = name;
     this.word = spec.name.toUpperCase();
+    this.event = BLIND_WRITES.has(name) ? "set" : name === "unlink" ? "del" : name.replace("|", "-");
     this.subcommands = (spec.subcommands ?? []).map((each) => new Command(each, spec.name));
     const { flags } = spec;
     const isWrite = flags.includes("write");

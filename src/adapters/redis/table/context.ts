@@ -6,7 +6,7 @@
 // Commands import these types instead of the classes `RedisServer` and `Connection`, which avoids import cycles.
 import type { SearchLoader } from "../../../search/index";
 import type * as generic from "./command";
-import type { Database } from "../../../database/index";
+import type { Database, Feeds } from "../../../database/index";
 import type {
   Announcement,
   AwaitedBatch,
@@ -86,6 +86,7 @@ export interface ServerServices extends DataServer, NodeServices, ClusterService
   readonly documentation: ReadonlyMap<string, DocumentedCommand>;
   readonly scripts: ScriptEngine;
   readonly search: SearchLoader;
+  readonly feeds: Feeds;
   readonly keySampler: KeySampler;
   readonly clients: ReadonlyMap<number, OtherClient>;
   readonly pause: ClientPause;

@@ -1,0 +1,155 @@
+// The feeds on one node: a carrier for each outbox of the groups that it leads, and the upkeep of the streams that lie in these groups.
+import { assert } from "../../../base/index";
+import type { ByteString, Clock, Scheduler } from "../../../base/index";
+import type { Database, FeedReport, Feeds } from "../../../database/index";
+import type { LeaderChanges, Operation, OperationRunner, Operations } from "../../../dispatch/index";
+import type { Evaluator, Feed, Outbox } from "../../../kv/index";
+import type { SearchLog } from "../../../search/index";
+import { slotOfRow } from "../../../storage/index";
+import { Carrier, DELIVERY_TIMEOUT_MS } from "./carrier";
+import type { CarrierScope } from "./carrier";
+import { deliveryOperation } from "./delivery";
+import type { Delivery, Receipt } from "./delivery";
+import { exceedsLimits, stateKey, stateOf } from "./feed-state";
+import { GROUP_STATUS, outboxParts, reportOf, reportsOf, storedStream, streamPart } from "./feed-status";
+import type { GroupPart } from "./feed-status";
+import { breakOf, isUsable } from "./feed-stream";
+
+/** Every feed is looked at once a second. */
+const TICKS_A_CHECK = 10;
+const STATUS_TIMEOUT_MS = 3000;
+/** The pages that all carriers of a node have under way. */
+const MAX_PAGES_BYTES = 8 * 1024 * 1024;
+
+export interface FeedServices {
+  /** Absent on a server that is no part of a node. It has no feeds. */
+  readonly operations?: Operations;
+  readonly isRemoved?: (group: number) => boolean;
+  readonly log?: SearchLog;
+}
+
+export class NodeFeeds implements CarrierScope, Feeds {
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly changes: LeaderChanges;
+  readonly delivery: Operation<Delivery, Receipt>;
+  /** As the groups see them that this node leads, at the last check. */
+  led: readonly FeedReport[] = [];
+  pagesBytes = 0;
+  private readonly carriers = new WeakMap<Outbox, Carrier>();
+  /** The ids of the feeds whose streams are being repaired or trimmed. */
+  private readonly inUpkeep = new Set<ByteString>();
+  private ticks = 0;
+
+  constructor(
+    private readonly database: Database,
+    private readonly services: FeedServices,
+  ) {
+    const { clock, scheduler, leaderWaits } = database.options;
+    const { operations, isRemoved = () => false } = services;
+    this.clock = clock;
+    this.scheduler = scheduler;
+    this.changes = leaderWaits.changes;
+    this.delivery = deliveryOperation(isRemoved);
+    operations?.register(this.delivery);
+    operations?.register(GROUP_STATUS);
+    database.feeds = this;
+  }
+
+  get runner(): OperationRunner {
+    assert(this.services.operations !== undefined, "a server with feeds is part of a node");
+    return this.services.operations;
+  }
+
+  get isHeld(): boolean {
+    return this.database.isStopped || this.database.isHeld;
+  }
+
+  reserve(bytes: number): boolean {
+    if (this.pagesBytes + bytes > MAX_PAGES_BYTES) return false;
+    this.pagesBytes += bytes;
+    return true;
+  }
+
+  free(bytes: number): void {
+    this.pagesBytes -= bytes;
+  }
+
+  serve(evaluator: Evaluator): void {
+    evaluator.feeds.onBacklog = (outbox) => {
+      let carrier = this.carriers.get(outbox);
+      if (carrier === undefined) this.carriers.set(outbox, (carrier = new Carrier(this, evaluator, outbox)));
+      if (!this.isHeld) evaluator.streamRescue.resume();
+      carrier.wake();
+    };
+  }
+
+  /** Starts the work that no write starts: that of a new leader, and that which was held or found no memory. */
+  tick(): void {
+    const parts: GroupPart[] = [];
+    const feeds = new Map<ByteString, Feed>();
+    const isCheck = this.ticks++ % TICKS_A_CHECK === 0;
+    for (const { evaluator } of this.database.options.placement.all) {
+      if (evaluator?.available !== true || evaluator.feeds.list.isEmpty) continue;
+      if (!this.isHeld) evaluator.streamRescue.resume();
+      evaluator.feeds.applied();
+      if (!isCheck) continue;
+      outboxParts(evaluator).forEach((part, at) => {
+        const { feed } = evaluator.feeds.outboxes[at]!;
+        feeds.set(feed.id, feed);
+        parts.push({ ...part, ...this.checkStream(evaluator, feed) });
+      });
+    }
+    if (isCheck) this.note([...feeds.values()].map((feed) => reportOf(feed, parts, true)));
+  }
+
+  /** undefined unless the group has the stream. */
+  private checkStream(evaluator: Evaluator, feed: Feed): Partial<GroupPart> | undefined {
+    const key = stateKey(feed);
+    if (this.database.options.placement.siteOf(slotOfRow(key)!).evaluator !== evaluator) return undefined;
+    const state = stateOf(feed, evaluator.feeds.stored(key));
+    const header = storedStream(evaluator, feed);
+    if (!isUsable(header)) return streamPart(state, true);
+    if (breakOf(feed, state, header) !== undefined || exceedsLimits(feed, state, evaluator.hlc.nowMs()))
+      this.keepUp(evaluator, feed);
+    return streamPart(state, false);
+  }
+
+  /** A delivery without records. If it fails, the next check begins another one. */
+  private keepUp({ hlc }: Evaluator, { id: feed, stream }: Feed): void {
+    if (this.isHeld || this.inUpkeep.has(feed)) return;
+    this.inUpkeep.add(feed);
+    this.runner.run(
+      this.delivery,
+      { feed, stream, clock: hlc.read(), group: 0, start: 0, records: [] },
+      { consistency: "strong", deadlineMs: this.clock.monotonicMs() + DELIVERY_TIMEOUT_MS },
+      () => void this.inUpkeep.delete(feed),
+    );
+  }
+
+  private note(reports: readonly FeedReport[]): void {
+    const { log } = this.services;
+    for (const { name: feed, state, lagMs, backlogBytes, entries, gaps } of reports) {
+      const before = this.led.find(({ name }) => name === feed);
+      if (state !== "current" && state !== before?.state)
+        log?.warn({ feed, state, lagMs, backlogBytes }, "a feed cannot deliver its changes. See: basalt feed list");
+      // A node that has just got the stream cannot tell how old its gaps are.
+      if (before !== undefined && gaps > before.gaps && (before.entries > 0 || entries === gaps))
+        log?.warn({ feed, gaps }, "a feed has a gap, so its consumers have missed changes");
+    }
+    this.led = reports;
+  }
+
+  list(done: (reports: readonly FeedReport[] | undefined) => void): void {
+    const { all } = this.database.options.placement;
+    const options = { consistency: "strong", deadlineMs: this.clock.monotonicMs() + STATUS_TIMEOUT_MS } as const;
+    const statuses: Parameters<typeof reportsOf>[0][number][] = all.map(() => undefined);
+    let open = all.length;
+    all.forEach(({ group }, at) =>
+      this.runner.run(GROUP_STATUS, { group }, options, (outcome) => {
+        if (outcome.kind === "done") statuses[at] = outcome.value;
+        if (--open === 0) done(reportsOf(statuses));
+      }),
+    );
+  }
+}
