@@ -109,7 +109,7 @@ const TABLE: readonly Line[] = [
     ],
   },
   { rooms: [room("node", "deterministic")] },
-  { rooms: [room("protocols", "deterministic")] },
+  { rooms: [room("protocols", "deterministic"), room("standby", "deterministic")] },
   {
     rooms: [
       room(

@@ -1,15 +1,15 @@
-// Reads the base and the entries that lead to one moment of a shard.
+// Reads the base and the entries that lead to one moment of a shard, or the entries after a known one.
 import { BasaltError } from "../base/index";
 import type { StoredEntry } from "../storage/index";
 import type { ArchiveFiles } from "./archive-files";
 import { baseBefore, chainOf, holeError, holesIn } from "./chains";
 import type { Chain } from "./chains";
-import { listingOf } from "./file-names";
+import { filesFrom, listingOf } from "./file-names";
 import type { ShardFile } from "./file-names";
 import { readAhead } from "./read-ahead";
 import { momentOf, pagesOf } from "./segments";
 import type { Moment } from "./segments";
-import type { ArchiveWindow, Span } from "./window";
+import type { ArchiveWindow, LogPoint, Span } from "./window";
 
 export interface Destination {
   readonly files: ArchiveFiles;
@@ -28,10 +28,25 @@ export class ChainReader {
   private constructor(
     private readonly destination: Destination,
     private chain: Chain,
+    private readonly findChain: () => Promise<Chain>,
+    private readonly aheadBytes?: number,
   ) {}
 
   static async open(destination: Destination, shard: number): Promise<ChainReader> {
-    return new ChainReader(destination, await wholeChain(destination, shard));
+    const find = (): Promise<Chain> => wholeChain(destination, shard);
+    return new ChainReader(destination, await find(), find);
+  }
+
+  /** The entries that continue a log from `point`, at least up to the end of the span. It lists no older file. */
+  static async after(
+    source: Omit<Destination, "moment">,
+    shard: number,
+    point: LogPoint,
+    aheadBytes: number,
+  ): Promise<AsyncGenerator<readonly StoredEntry[], void, void>> {
+    const destination = { ...source, moment: { ms: Infinity, counter: 0 } };
+    const find = (): Promise<Chain> => wholeChain(destination, shard, point);
+    return new ChainReader(destination, await find(), find, aheadBytes).entriesAfter(point.index);
   }
 
   get base(): ShardFile | undefined {
@@ -67,7 +82,8 @@ export class ChainReader {
       const end = rest.findIndex(({ lastMs }) => lastMs > moment.ms);
       const wanted = end < 0 ? rest : rest.slice(0, end + 1);
       try {
-        for await (const [file, pages] of readAhead(wanted, (each) => pagesOf(files, each, times))) {
+        const opened = readAhead(wanted, (each) => pagesOf(files, each, times), this.aheadBytes);
+        for await (const [file, pages] of opened) {
           if (file.first > reached + 1)
             throw holeError(files, shard, { first: reached + 1, last: file.first - 1, fromMs: 0 });
           for await (const page of pages) {
@@ -80,24 +96,46 @@ export class ChainReader {
         // The cluster may have joined the file with others since it was listed.
         if (!(error instanceof BasaltError) || error.code !== "ARCHIVE_MISSING" || failedAt === reached)
           throw error;
-        this.chain = await wholeChain(this.destination, shard);
+        this.chain = await this.findChain();
         if ((this.base?.last ?? 0) > reached) throw error;
       }
     }
   }
 }
 
-async function wholeChain({ files, window, span, moment }: Destination, shard: number): Promise<Chain> {
+/** With `after`, the chain begins there, and has no base. */
+async function wholeChain(
+  { files, window, span, moment }: Destination,
+  shard: number,
+  after?: LogPoint,
+): Promise<Chain> {
   const end = span.shards[shard];
   if (end === undefined)
     throw new BasaltError("ARCHIVE_MISSING", `The archive in ${files.target} lacks shard ${shard}.`);
+  const { history = 0, lastIndex } = end;
   // A listing can miss segments that are being joined. So only the second one proves a hole.
   for (let isProof = false; ; isProof = true) {
-    const chain = chainOf(await listingOf(files, shard), window, shard, end.history ?? 0);
-    const [hole] = holesIn(chain, { ...span, fromMs: moment.ms, toMs: moment.ms });
-    if (hole === undefined) return chain;
-    if (isProof) throw holeError(files, shard, hole);
+    const listing =
+      after === undefined
+        ? await listingOf(files, shard)
+        : {
+            bases: [],
+            segments: await filesFrom(files, shard, "segments", { history, index: after.index + 1 }),
+          };
+    const chain = chainOf(listing, window, shard, history);
+    const [hole] =
+      after === undefined
+        ? holesIn(chain, { ...span, fromMs: moment.ms, toMs: moment.ms })
+        : chain.holes.filter(({ first, last }) => last > after.index && first <= lastIndex);
+    if (hole === undefined) return after === undefined ? chain : continuing(chain, after);
+    if (isProof)
+      throw holeError(files, shard, { ...hole, first: Math.max(hole.first, (after?.index ?? 0) + 1) });
   }
+}
+
+/** The reader then checks that the files have the same entry at this point. */
+function continuing(chain: Chain, { index, ms }: LogPoint): Chain {
+  return ms === 0 ? chain : { ...chain, times: new Map([...chain.times, [index, ms]]) };
 }
 
 function isAfter(time: Moment | undefined, { ms, counter }: Moment): boolean {

@@ -58,14 +58,24 @@ export async function lastFileOf(
   files: ArchiveFiles,
   shard: number,
   kind: FileKind,
-  { history, index }: { readonly history: number; readonly index: number },
+  from: { readonly history: number; readonly index: number },
 ): Promise<ShardFile | undefined> {
-  let last: ShardFile | undefined;
+  return (await filesFrom(files, shard, kind, from)).at(-1);
+}
+
+/** The complete files of a history that end with entry `index` or a later one. */
+export async function filesFrom(
+  files: ArchiveFiles,
+  shard: number,
+  kind: FileKind,
+  { history, index }: { readonly history: number; readonly index: number },
+): Promise<readonly ShardFile[]> {
+  const found: ShardFile[] = [];
   for await (const file of filesOf(files, shard, kind, prefixOf(history) + padded(index))) {
     if (file.history !== history) break;
-    if (!file.isPartial) last = file;
+    if (!file.isPartial) found.push(file);
   }
-  return last;
+  return found;
 }
 
 async function* filesOf(

@@ -13,6 +13,8 @@ export { readAhead } from "./read-ahead";
 export { Replay } from "./replay";
 export { Segment, momentOf, pagesOf } from "./segments";
 export type { Moment, SegmentStart } from "./segments";
+export { ShardTail } from "./shard-tail";
+export type { ArchivedBatch } from "./shard-tail";
 export { extendedSpans, trimmedSpans, trustedAfter } from "./spans";
 export type { ShardProgress } from "./spans";
 export { archiveOpener } from "./stores/open-archive";

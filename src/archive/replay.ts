@@ -6,6 +6,8 @@ import { outcomeOf, receiveBase } from "./bases";
 import { ChainReader } from "./chain-reader";
 import type { Destination } from "./chain-reader";
 import type { ShardFile } from "./file-names";
+import { momentOf } from "./segments";
+import type { LogPoint } from "./window";
 
 export interface ReplayOptions extends Destination {
   /** A new one, which nobody else uses. */
@@ -30,6 +32,8 @@ export class Replay implements StorageListener {
   private group = 0;
   private last = { index: 0, term: 0 };
   private batchEnds = new BatchEnds(0);
+  private lastMs = 0;
+  private reached: LogPoint = { index: 0, ms: 0 };
   /** The pages that are not applied yet. `ticket` is 0 once the page is synced. */
   private pages: {
     ticket: number;
@@ -47,8 +51,8 @@ export class Replay implements StorageListener {
     options.storage.listen(this);
   }
 
-  /** Applies the group's entries up to the moment. */
-  async replay(group: number): Promise<void> {
+  /** Applies the group's entries up to the moment. Resolves with the end of the last whole batch. */
+  async replay(group: number): Promise<LogPoint> {
     const reader = await ChainReader.open(this.options, group);
     await this.begin(group, reader.base);
     for await (const page of reader.pages()) {
@@ -56,6 +60,7 @@ export class Replay implements StorageListener {
       this.options.read(this.append(page));
     }
     await this.until(() => this.pages.length === 0);
+    return this.reached;
   }
 
   /** Applies one more batch, and empties the log: a node that joins later must get a snapshot, not the changes of the old members. */
@@ -120,6 +125,8 @@ export class Replay implements StorageListener {
     }
     this.group = group;
     this.batchEnds = new BatchEnds(this.last.index);
+    this.lastMs = base?.lastMs ?? 0;
+    this.reached = { index: this.last.index, ms: this.lastMs };
     this.progress = { ...this.progress, applied: this.last.index, persisted: this.last.index };
   }
 
@@ -127,9 +134,12 @@ export class Replay implements StorageListener {
   private append(entries: readonly StoredEntry[]): number {
     if (entries.length === 0) return 0;
     const batch = this.compaction();
-    for (const { index, term, type, payload } of entries) {
+    for (const entry of entries) {
+      const { index, term, type, payload } = entry;
       batch.append(this.group, index, term, type, payload);
       this.batchEnds.add(index, term, type, payload);
+      this.lastMs = momentOf(entry)?.ms ?? this.lastMs;
+      if (this.batchEnds.last === index) this.reached = { index, ms: this.lastMs };
     }
     const { index, term } = entries.at(-1)!;
     this.last = { index, term };

@@ -81,6 +81,8 @@ export const Level = {
   sharedByGroups: 6,
   /** Feeds of changes, and users whose rules name FEED. */
   feeds: 6,
+  /** The directory of a standby, and the stop of all writes for a planned switch to one. */
+  standby: 6,
 } as const;
 
 /** The highest level that this release can run. */

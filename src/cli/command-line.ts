@@ -1,7 +1,15 @@
 // The subcommands of `basalt`. Does not touch the real process: it prints through the `CommandLine` object and returns exit codes, so
 // tests can run it directly.
-import { loadServerConfig, routerOptions, serverOptions, withoutLogins } from "../config/index";
+import {
+  loadOptions,
+  loadServerConfig,
+  routerOptions,
+  serverOptions,
+  standbyOptions,
+  withoutLogins,
+} from "../config/index";
 import type { RouterConfig, ServerConfig } from "../config/index";
+import type { StandbySource } from "../server/index";
 import { completionCommand } from "./completion";
 import { LOCAL_CLUSTER } from "./local-cluster";
 import { Program } from "./program";
@@ -11,7 +19,7 @@ import type { Loader, Subcommand, Terminal } from "./subcommand";
 export interface CommandLine extends Terminal {
   readonly version: string;
   /** These run a server or a router until it stops, and return the exit code. */
-  serve(config: ServerConfig): Promise<number>;
+  serve(config: ServerConfig, standby?: StandbySource): Promise<number>;
   route(config: RouterConfig): Promise<number>;
 }
 
@@ -35,6 +43,7 @@ const SUMMARIES = {
   "backup DIR": "write one moment of a running cluster to a folder",
   "archive COMMAND": "back up continuously, to S3 or a folder",
   "restore FROM": "load a backup into an empty cluster, or bring back a moment of an archive",
+  "standby FROM": "follow an archive as a copy in another region; show or promote that copy",
   "import FILE": "load a dump file, a live Redis or an export of DynamoDB",
   "export FILE": "write the Redis keys to a dump file that Redis can load",
   "config from-redis FILE": "turn a redis.conf into a configuration file",
@@ -44,7 +53,14 @@ const SUMMARIES = {
 type NameIn<Form> = Form extends `${infer Name} ${string}` ? Name : never;
 type Name = NameIn<keyof typeof SUMMARIES>;
 
-function loadersOf(line: CommandLine, program: Program): Readonly<Record<Name, Loader>> {
+/** After `standby`, these words are no archive. */
+const STANDBY_ACTIONS = ["status", "promote", "cancel-switch"];
+
+function loadersOf(
+  line: CommandLine,
+  program: Program,
+  words: readonly string[],
+): Readonly<Record<Name, Loader>> {
   return {
     serve: () => serveCommand(line),
     cluster: () => LOCAL_CLUSTER,
@@ -64,6 +80,10 @@ function loadersOf(line: CommandLine, program: Program): Readonly<Record<Name, L
     backup: async () => (await import("./backup/backup-commands.js")).BACKUP,
     archive: async () => (await import("./archive/archive-command.js")).ARCHIVE,
     restore: async () => (await import("./backup/backup-commands.js")).RESTORE,
+    standby: async () =>
+      STANDBY_ACTIONS.includes(words[1] ?? "")
+        ? (await import("./archive/standby-command.js")).STANDBY_ACTIONS
+        : standbyCommand(line),
     import: async () => (await import("./transfer/transfer.js")).importCommand(),
     export: async () => (await import("./transfer/transfer.js")).EXPORT,
     config: async () => (await import("./config/config-command.js")).CONFIG,
@@ -80,7 +100,7 @@ export function runCommandLine(words: readonly string[], line: CommandLine): Pro
   const complain = (sentence: string): void =>
     line.complain(withoutLogins(sentence, [...words, ...variables]));
   const program = new Program(words, { ...line, complain });
-  const loaders = loadersOf(line, program);
+  const loaders = loadersOf(line, program, words);
   for (const [form, summary] of Object.entries(SUMMARIES))
     program.list(form, summary, loaders[form.split(" ")[0] as Name]);
   program.listHelp();
@@ -108,6 +128,32 @@ Sizes can have units, such as 64MB or 64MiB. A port that is set to off stays clo
     options: serverOptions,
     loadWithFile: loadServerConfig,
     run: ({ options }) => line.serve(options),
+  });
+}
+
+function standbyCommand(line: CommandLine): Subcommand {
+  return subcommand({
+    usage: "FROM [OPTIONS]",
+    argument: "<FROM>",
+    description: `Runs a node that follows the archive in FROM, which is s3://BUCKET/PREFIX or a folder. It serves reads, and needs no
+connection to the primary. It takes the options of serve, and has its exit codes. These commands talk to a running standby:
+
+  basalt standby status          show the moment up to which it has the data
+  basalt standby promote         make it a primary. See: basalt standby promote --help
+  basalt standby cancel-switch   let the primary take writes again, after a planned switch was interrupted`,
+    options: { ...standbyOptions, ...serverOptions },
+    loadWithFile: ({ flags, environment }) => ({
+      ...loadServerConfig({ flags: flags.filter(({ key }) => !(key in standbyOptions)), environment }),
+      ...loadOptions(
+        standbyOptions,
+        { flags: flags.filter(({ key }) => key in standbyOptions), environment },
+        () => undefined,
+      ),
+    }),
+    async run({ options: { delay = 0, s3Endpoint, keyFile, ...config } }, from) {
+      const { placeOf } = await import("./archive/archive-command.js");
+      return line.serve(config, { place: placeOf(from, { s3Endpoint, keyFile }), delayMs: delay * 1000 });
+    },
   });
 }
 

@@ -15,6 +15,12 @@ const processPort: ProcessPort = {
   monotonicMs: () => performance.now(),
 };
 
+function untilSignalled(): AbortSignal {
+  const signalled = new AbortController();
+  for (const name of ["SIGTERM", "SIGINT"]) process.once(name, () => signalled.abort());
+  return signalled.signal;
+}
+
 async function main(): Promise<number> {
   const hasSecrets = hideSecrets();
   const givenMask = keepFilesPrivate();
@@ -26,7 +32,7 @@ async function main(): Promise<number> {
     onInterrupt: (handler) => void process.once("SIGINT", handler),
     print: (text) => process.stdout.write(text),
     complain: (sentence) => processPort.complain(sentence),
-    async serve(config) {
+    async serve(config, standby) {
       const logger = createLogger(config.logLevel);
       if (hasSecrets && process.env["npm_lifecycle_event"] === "start") {
         logger.warn(
@@ -34,7 +40,11 @@ async function main(): Promise<number> {
         );
       }
       protectData(config.dataDir, givenMask, logger);
-      const { startCores: startServer } = await import("../server/index.js");
+      const { startCores, loadStandby } = await import("../server/index.js");
+      const startServer =
+        standby === undefined
+          ? startCores
+          : async () => (await loadStandby())(config, standby, logger, untilSignalled());
       const code = await serve({ config, startServer, logger, version, process: processPort });
       await flushLogger(logger);
       return code;

@@ -236,6 +236,20 @@ export interface Archive {
   readonly notes: readonly string[];
 }
 
+export interface Standby {
+  /** False on a primary. The other fields are then empty. */
+  readonly standby: boolean;
+  /** The place of the archive that it follows. */
+  readonly source: string;
+  readonly moment: string | null;
+  /** The age of the moment up to which it has the data. It includes the delay. */
+  readonly lag_ms: number;
+  readonly delay_ms: number;
+  readonly behind: boolean;
+  /** Why it cannot follow its archive. Empty if it can. */
+  readonly problem: string;
+}
+
 export interface Balancer {
   readonly enabled: boolean;
   readonly node: string;
@@ -443,6 +457,8 @@ export class ManagerCalls extends Calls {
   readonly failoverHistory = this.call<[], Failover[]>("GET /failover/history");
   /** Continuous backup, and the moments that it can restore. */
   readonly getArchive = this.call<[], Archive>("GET /archive");
+  /** Whether this node is a standby, and how far it is behind. */
+  readonly getStandby = this.call<[], Standby>("GET /standby");
   /** What the balancer does, and what it waits for. */
   readonly balancer = this.call<[], Balancer>("GET /balancer");
   /** Keep the leaders in one zone. */

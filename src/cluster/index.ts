@@ -4,7 +4,7 @@ export type { RedisPorts } from "./addresses";
 export type { AdministeredNode, OpenPorts } from "./administration/administered-node";
 export { listReplicas } from "./administration/group-status";
 export type { MemberMessage, NodeReplicas, StatusResponse } from "./administration/group-status";
-export { OPERATIONS } from "./administration/operations";
+export { OPERATIONS, perform } from "./administration/operations";
 export type {
   AdminOperation,
   BackupOperation,
@@ -24,7 +24,15 @@ export { ARCHIVE_SERVICE, Archiving } from "./archive/archiving";
 export type { ArchivingOptions } from "./archive/archiving";
 export { ARCHIVE_CAUSES } from "./archive/archive-problems";
 export { ENTRY_ID, momentBefore } from "./archive/audited-moment";
-export { restoreDirectory } from "./archive/restored-directory";
+export { FIELDS_OF_OLD_CLUSTER, restoreDirectory, unplacedRows } from "./archive/restored-directory";
+export { PlannedSwitch } from "./archive/planned-switch";
+export { STANDBY_CAUSES } from "./archive/standby-control";
+export type {
+  PromoteStandbyRequest,
+  StandbyCause,
+  StandbyControl,
+  StandbyStatus,
+} from "./archive/standby-control";
 export type { RowSum } from "./backups/backup-calls";
 export { FRAME_HEAD, FRAME_HEAD_BYTES, NO_ROWS, TABLE_ROWS, addRows, rowsOf } from "./backups/backup-rows";
 export { Backups } from "./backups/backups";
@@ -59,6 +67,7 @@ export {
 } from "./catalog/distribution-messages";
 export type { CatalogEvent, RouteMessage, WatchRequest } from "./catalog/distribution-messages";
 export { RoutePlacement } from "./catalog/route-placement";
+export { ALL_CHANGE_ROWS } from "./catalog/catalog-rows";
 export { ShardCatalog } from "./catalog/shard-catalog";
 export type { ShardFacts } from "./catalog/shard-facts";
 export { SlotOffers } from "./catalog/slot-offers";
@@ -80,6 +89,7 @@ export type {
   SubmitJobRequest,
 } from "./jobs/job-administration";
 export { Jobs } from "./jobs/jobs";
+export { GroupRow } from "./group-rows";
 export { NodeLevel } from "./level/node-level";
 export { PeerLevels, toldLevels } from "./level/peer-levels";
 export { Upgrade } from "./level/upgrade";
@@ -140,7 +150,7 @@ export { ShardAdministration } from "./shards/shard-administration";
 export { ShardDistribution } from "./shards/shard-distribution";
 export { foundShards } from "./shards/shard-founding";
 export { ShardGroups } from "./shards/shard-groups";
-export type { OpenGroup, ShardGroupsOptions } from "./shards/shard-groups";
+export type { OpenGroup, Replica, ShardGroupsOptions } from "./shards/shard-groups";
 export { TransactionGroups } from "./shards/transaction-groups";
 export { snapshotLog } from "./snapshot-log";
 export { eventually } from "./membership/membership-change";
@@ -151,3 +161,5 @@ export { FirstMeeting, messageOf } from "./start/first-meeting";
 export type { AskToJoin } from "./start/joining";
 export { completeRestoring, refuseIncompleteCheckpoint } from "./start/restoring";
 export { GroupTimes, timeLog } from "./time/group-times";
+export { readStandbyRole, writeStandbyRole } from "./start/standby-role";
+export type { StandbyRole } from "./start/standby-role";

@@ -54,6 +54,25 @@ export const archiveOptions = {
   ...clusterOptions,
 };
 
+/** `basalt standby FROM` takes these besides the options of a server. */
+export const standbyOptions = {
+  delay: optional(
+    secondsKind(0, 3650 * 86_400),
+    "stay this far behind, as a guard against mistakes, such as 1h",
+  ),
+  ...archivePlace,
+};
+
+export const promoteOptions = {
+  at: optional(
+    textKind("TIME"),
+    "promote with the data up to this time, or up to the latest or the current moment",
+    "latest, or with --delay current",
+  ),
+  primary: optional(addressKind, "for a planned switch: gRPC port or admin port of any node of the primary"),
+  ...clusterOptions,
+};
+
 export const restoreOptions = {
   at: optional(textKind("TIME"), 'the moment, such as "2026-12-28 14:03:07", "10 minutes ago" or latest'),
   before: optional(

@@ -8,7 +8,15 @@ export { badOption, unknownName } from "./sources";
 export type { GivenValue } from "./sources";
 export { loadOptions } from "./option-values";
 export type { ConfigSources } from "./option-values";
-export { archiveOptions, restoreOptions, clientOptions, clusterOptions, jobOptions } from "./client-options";
+export {
+  archiveOptions,
+  restoreOptions,
+  clientOptions,
+  clusterOptions,
+  jobOptions,
+  promoteOptions,
+  standbyOptions,
+} from "./client-options";
 export { localClusterOptions } from "./local-cluster-options";
 export {
   accessKeyOptions,

@@ -1,5 +1,5 @@
 // Finds variables that begin with BASALT_ but set nothing. They are no error, because other programs may share the environment.
-import { clientOptions } from "./client-options";
+import { clientOptions, standbyOptions } from "./client-options";
 import { localClusterOptions } from "./local-cluster-options";
 import { nearest } from "./nearest-name";
 import { environmentName } from "./option-table";
@@ -24,6 +24,7 @@ export function unknownVariables(environment: NodeJS.ProcessEnv): string[] {
     ...localClusterOptions,
     ...importOptions,
     ...routerOptions,
+    ...standbyOptions,
   })
     .map(environmentName)
     .filter((name) => name !== MISLEADING);

@@ -149,7 +149,7 @@ export class Database {
   }
 
   get isHeld(): boolean {
-    return this.protocols.some(({ isHeld }) => isHeld);
+    return this.options.placement.standby !== undefined || this.protocols.some(({ isHeld }) => isHeld);
   }
 
   /** Takes the stored settings, and starts the protocols. */

@@ -6,6 +6,7 @@ import type { Doubt } from "./batches/doubt";
 import type { Holding } from "./batches/held-value";
 import type { ReleaseWaiter } from "./batches/release";
 import { GroupState } from "./group-state";
+import { isLater } from "./hlc-time";
 import type { EvaluatedChanges } from "./key-events/evaluated-changes";
 import type { KeyWaits } from "./key-events/key-waits";
 import type { KeyWaiter } from "./key-events/key-waits";
@@ -116,6 +117,10 @@ export abstract class Evaluations extends GroupState {
         session.rollback();
         return effectsTooLarge;
       }
+      if (this.options.standby !== undefined) {
+        session.dropEffects();
+        return this.awaitedBy(0);
+      }
       this.keepEffects(session);
       this.batches.written();
       if (!this.available) return effectsNotProposed;
@@ -197,17 +202,21 @@ export abstract class Evaluations extends GroupState {
 
   /** The time of the newest committed batch. No later leader judges expiry at an earlier time. */
   get committedClockMs(): number {
-    return timeInEra(this.batches.committedClockMs);
+    return this.options.standby === undefined ? timeInEra(this.batches.committedClockMs) : Infinity;
   }
 
   /** Whether a committed batch has a clock at or above `time`. Then every later write of this group gets a later time, under any leader. */
   isClosed({ ms, counter }: HlcTime): boolean {
+    const { standby } = this.options;
+    if (standby !== undefined) return !isLater({ ms, counter }, standby.closedTime);
     const { committedClockMs, committedClockCounter } = this.batches;
     return ms < committedClockMs || (ms === committedClockMs && counter <= committedClockCounter);
   }
 
   /** Returns the same as `finish`. The time is closed when that batch is committed. */
   closeTime({ ms, counter }: HlcTime): number {
+    // Only a later step closes it.
+    if (this.options.standby !== undefined) return effectsNotProposed;
     this.hlc.observe(ms, counter);
     return this.logTime();
   }

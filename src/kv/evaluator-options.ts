@@ -5,6 +5,7 @@ import type { EvaluatorStatistics } from "./evaluator-statistics";
 import type { FeedList } from "./feeds/feed-list";
 import type { NodeMemory } from "./node-memory";
 import type { RoundServices } from "./rounds/round-services";
+import type { StandbyState } from "./standby-state";
 
 export interface EvaluatorOptions extends Partial<EvaluatorLimits> {
   readonly storage: RowStorage;
@@ -16,6 +17,8 @@ export interface EvaluatorOptions extends Partial<EvaluatorLimits> {
   readonly statistics?: EvaluatorStatistics;
   /** Without these, the group takes part in no round. */
   readonly rounds?: RoundServices;
+  /** On a standby, only `Evaluator.copy` changes rows. The effects of evaluations, such as the deletion of an expired key, are dropped. */
+  readonly standby?: StandbyState | undefined;
   /** Tells whether the present evaluation rests on a guess and will be taken back. By default, none does. */
   readonly isVoid?: () => boolean;
   /** Only for the evaluator of a transaction over several groups: see `Session.claimAllKeys`. */

@@ -15,6 +15,7 @@ import type { ByteString } from "../base/index";
 import type { GroupHandle, GroupListener } from "../raft/host/index";
 import { MetaField, metaKey, notInMemory } from "../storage/index";
 import { BatchPipeline } from "./batches/batch-pipeline";
+import { propose } from "./batches/proposals";
 import { Databases } from "./databases";
 import type { EvaluatorOptions } from "./evaluator-options";
 import { Evaluations } from "./evaluations";
@@ -160,6 +161,22 @@ export class Evaluator extends Evaluations implements GroupListener {
     this.options.rounds!.renewTerm();
   }
 
+  /**
+   * Logs rows on a standby, and returns the index of their last entry, or 0 if the disk has failed. As after a loss of leadership, nothing in
+   * memory is valid any more. Call `leading` when the entry is applied.
+   */
+  copy(write: (session: GroupSession) => void): number {
+    const { hlc, limits, raft, session } = this;
+    this.following();
+    this.databases = new Databases(this.metaRow(MetaField.databases));
+    session.begin(false, "anywhere", hlc.nowMs());
+    write(session);
+    const batch = this.overlay.open;
+    this.batches.clear();
+    this.recentChanges.touchAll();
+    return propose({ group: raft, hlc, limits, scheduler: this.scheduler }, batch, this.leadershipTerm);
+  }
+
   // ── Called by the Raft host ───────────────────────────────────────────────────────────────────────────────────────
 
   logSynced(): void {
@@ -171,7 +188,7 @@ export class Evaluator extends Evaluations implements GroupListener {
     if (this.leads && this.leadershipTerm === term) return this.evaluateIn(term);
     const applied = this.storage.readApplied(this.group);
     this.hlc.observe(applied.hlcMs, applied.hlcCounter);
-    if (this.recovery === undefined) this.beginTerm(term);
+    if (this.recovery === undefined || this.options.standby !== undefined) this.beginTerm(term);
     else this.recovery.leading(term, () => this.beginTerm(term));
   }
 
@@ -186,12 +203,17 @@ export class Evaluator extends Evaluations implements GroupListener {
     this.orphanSequence = 0;
     this.databases = new Databases(this.metaRow(MetaField.databases));
     this.leads = true;
-    if (this.recovery !== undefined) this.batches.proposals.oldHeads = readOldHeads(this.storage, this.group);
     this.ownership.load(this.metaRow(MetaField.ownedKeys));
+    // The unfinished work in a standby's rows belongs to its primary, whose log ends it.
+    if (this.options.standby === undefined) this.takeUpWork();
+    this.evaluateIn(term);
+  }
+
+  private takeUpWork(): void {
+    if (this.recovery !== undefined) this.batches.proposals.oldHeads = readOldHeads(this.storage, this.group);
     this.feeds.leading();
     this.transactions?.leading();
     this.streamRescue.leading();
-    this.evaluateIn(term);
   }
 
   private metaRow(field: number): ByteString | null {

@@ -3,7 +3,7 @@ export { Evaluator } from "./evaluator";
 export type { EvaluatorLimits, GroupTransactions } from "./evaluator-options";
 export { EvaluatorStatistics } from "./evaluator-statistics";
 export { ELEMENT_MAX_BYTES, GroupSession } from "./session";
-export { PART_NAME, readPendingPart } from "./rounds/round-rows";
+export { PART_NAME, hasLogged, readPendingOperations, readPendingPart } from "./rounds/round-rows";
 export type { PartName } from "./rounds/round-rows";
 export type { PartAnswer, RoundServices } from "./rounds/round-services";
 export type { KeyEvents, Session } from "./session";
@@ -47,11 +47,24 @@ export type { LockRequest, LockedKey } from "./locks/key-locks";
 export type { Markers } from "./rows/marker-runs";
 export { scanName } from "./rows/scan";
 export { FIRST_TIME, isLater, laterIfAny, laterTime, nextTime } from "./hlc-time";
-export { OWNERSHIP_ROW, hiddenKeysOf, parseWithKeySets } from "./ownership/ownership-row";
+export {
+  OWNERSHIP_ROW,
+  decodeOwnership,
+  encodeOwnership,
+  hiddenKeysOf,
+  parseWithKeySets,
+} from "./ownership/ownership-row";
 export type { Incoming, Outgoing, OwnershipRow } from "./ownership/ownership-row";
 export { OwnedView } from "./long/owned-view";
 export type { ReadView } from "./long/owned-view";
-export { READ_ONLY_ROW, ReadOnlyGroups, decodeReadOnly, encodeReadOnly } from "./read-only-groups";
+export {
+  ALL_READ_ONLY,
+  READ_ONLY_ROW,
+  ReadOnlyGroups,
+  decodeReadOnly,
+  encodeReadOnly,
+} from "./read-only-groups";
+export { StandbyState, atOneStep } from "./standby-state";
 export { nextExpiryOf } from "./hash-fields/expired-fields";
 export { FieldEditor } from "./hash-fields/field-editor";
 export { HashBuilder } from "./hash-fields/hash-builder";

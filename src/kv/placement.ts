@@ -6,6 +6,7 @@ import type { ByteString } from "../base/index";
 import type { Route, WantedNodes } from "../routing/index";
 import type { Evaluator } from "./evaluator";
 import type { ReadOnlyGroups } from "./read-only-groups";
+import type { StandbyState } from "./standby-state";
 
 /** A group, as one node sees it. */
 export interface Site {
@@ -42,6 +43,7 @@ export interface Placement {
   /** The nodes whose replicas of a group have caught up once. undefined if every node has one. */
   nodesOf?(group: number): WantedNodes | undefined;
   readonly readOnly?: ReadOnlyGroups;
+  readonly standby?: StandbyState | undefined;
   readonly arrivals?: ArrivalCounter;
 }
 

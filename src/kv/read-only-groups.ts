@@ -8,6 +8,8 @@ import { MetaField, metaKey } from "../storage/index";
 import type { Storage } from "../storage/index";
 
 export const READ_ONLY_ROW = metaKey(MetaField.readOnlyGroups);
+/** In the list, this stands for all groups, and for users, settings and functions. A planned switch to a standby sets it. */
+export const ALL_READ_ONLY = 0;
 const LIST = new StoredFormat(Layout.u32.list().format(1), "The list of read-only shards");
 
 export function encodeReadOnly(groups: readonly number[]): ByteString {
@@ -21,14 +23,25 @@ export function decodeReadOnly(row: ByteString | null): readonly number[] {
 
 export class ReadOnlyGroups {
   /** A field, because every command reads it. */
-  isAny = false;
+  isAny: boolean;
   private groups: ReadonlySet<number> = new Set();
   private row: ByteString | null = null;
 
-  constructor(private readonly storage: Pick<Storage, "get">) {}
+  constructor(
+    private readonly storage: Pick<Storage, "get">,
+    readonly isStandby = false,
+  ) {
+    this.isAny = isStandby;
+  }
 
+  /** Whether the operator has closed this very group. */
   has(group: number): boolean {
     return this.groups.has(group);
+  }
+
+  /** Whether clients can change nothing at all. */
+  get isAll(): boolean {
+    return this.isStandby || this.groups.has(ALL_READ_ONLY);
   }
 
   /** Takes the state that this node has applied. */
@@ -36,6 +49,6 @@ export class ReadOnlyGroups {
     const row = this.storage.get(FIRST_GROUP, READ_ONLY_ROW, "anywhere");
     if (typeof row !== "string" || row === this.row) return;
     this.groups = new Set(decodeReadOnly((this.row = row)));
-    this.isAny = this.groups.size > 0;
+    this.isAny = this.isStandby || this.groups.size > 0;
   }
 }

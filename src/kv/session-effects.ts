@@ -199,6 +199,13 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
     this.scope.databases.rollback(this.markDatabases);
   }
 
+  /** The evaluation succeeds without its effects. Its announcements, such as a published message, stay. */
+  dropEffects(): void {
+    const announcements = [...this.announcements];
+    this.rollback();
+    for (const announcement of announcements) this.announcements.push(announcement);
+  }
+
   /** The evaluation has succeeded. Runs its announcements. */
   tellAnnouncements(source: ReleaseSource, sequence: number): void {
     if (this.announcements.length === 0) return;

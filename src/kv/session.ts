@@ -84,6 +84,7 @@ type OfOneGroup =
   | "begin"
   | "beginAsGuest"
   | "deleteGarbage"
+  | "dropEffects"
   | "expiredKeys"
   | "hasMissed"
   | "missing"

@@ -208,6 +208,7 @@ function newCluster(
     audit: (event) => above.node!.access.audit.record(event),
     activity: () => above.node!.activity?.(),
     openPorts: () => above.node!.openPorts,
+    standby: () => above.node!.standby,
     traffic: () => above.node!.traffic,
     spread: (index) => above.node!.spread(index),
     balancerTuning: tuning?.balancer,

@@ -48,6 +48,15 @@ export interface DiskSpaceMonitorOptions {
   readonly logger: DiskSpaceLog;
 }
 
+function shareOf(totalBytes: number): number {
+  return Math.floor(totalBytes * DEFAULT_MIN_FREE_SHARE);
+}
+
+/** The default of --min-free-disk on a disk of this size. */
+export function defaultMinFreeBytes(totalBytes: number): number {
+  return Math.min(DEFAULT_MIN_FREE_BYTES, shareOf(totalBytes));
+}
+
 export class DiskSpaceMonitor extends Periodic implements DiskSpace {
   isShort = false;
   freeBytes: number | undefined;
@@ -100,8 +109,7 @@ export class DiskSpaceMonitor extends Periodic implements DiskSpace {
     const { settings, logger } = this.options;
     if (!this.hasDefault) {
       this.hasDefault = true;
-      const share = Math.floor(totalBytes * DEFAULT_MIN_FREE_SHARE);
-      settings.minFreeDiskBytes = Math.min(settings.minFreeDiskBytes, share);
+      settings.minFreeDiskBytes = Math.min(settings.minFreeDiskBytes, shareOf(totalBytes));
     }
     const { minFreeDiskBytes } = settings;
     this.freeBytes = freeBytes;

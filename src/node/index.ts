@@ -5,3 +5,4 @@ export type { NodeNetwork } from "./cluster/links";
 export type { DiskReading } from "./disk-space-monitor";
 export type { Node } from "./node";
 export type { DamageState, NodeDisk, NodeTuning } from "./node-options";
+export { defaultMinFreeBytes } from "./disk-space-monitor";

@@ -12,6 +12,7 @@ import type {
 } from "../cluster/index";
 import type { ServerConfig } from "../config/index";
 import type { DatabaseOptions } from "../database/index";
+import type { StandbyState } from "../kv/index";
 import type { Logger } from "../observability/index";
 import type { NodeHostOptions } from "../raft/host/index";
 import type { Storage } from "../storage/index";
@@ -38,6 +39,8 @@ export interface NodeOptions {
   readonly users?: Pick<DatabaseOptions, "userFile" | "configuredUsers">;
   /** Without it, the node can reach no archive. */
   readonly openArchive?: OpenArchive;
+  /** Only for a standby. Its owner then sets `Node.standby`. It has no network, and does no work that would write. */
+  readonly standby?: StandbyState | undefined;
   readonly tuning?: NodeTuning;
 }
 

@@ -66,7 +66,7 @@ export class NodeShards {
     options: NodeOptions,
     { groupState, requests, isHeld, opened, elected }: ShardUsers,
   ) {
-    const { config, logger, clock, scheduler, hotRowsBytes, tuning = {} } = options;
+    const { config, logger, clock, scheduler, hotRowsBytes, standby, tuning = {} } = options;
     const { storage, start } = options.disk;
     const self = { node: config.nodeId, process: options.processNumber, connection: 0 };
     this.calls = new PeerCalls(self, new LeaderChanges(scheduler));
@@ -108,6 +108,7 @@ export class NodeShards {
       memory: this.memory,
       statistics: new EvaluatorStatistics(),
       sweeperStatistics: new SweeperStatistics(),
+      standby,
       rowsPerSecond: config.sweepRate,
       evaluatorOptions: tuning.evaluator,
       isHeld,
@@ -115,6 +116,7 @@ export class NodeShards {
       retired: (group) => logger.info({ group }, "a shard has moved away: this node deletes its replica"),
       deleted: () => this.follow(),
       leading: (group, term) => {
+        if (standby !== undefined) return this.serve(group);
         if (group === this.first && !group.raft.isAlone) logger.info({ term }, "this node leads");
         this.times.catchUp(group.evaluator);
         this.placement.leads(group);
@@ -148,7 +150,14 @@ export class NodeShards {
     }));
     const { routes, writer } = catalog;
     this.updateSites();
-    const placement = (this.placement = new RoutePlacement(routes, sites, storage, catalog, scheduler));
+    const placement = (this.placement = new RoutePlacement(
+      routes,
+      sites,
+      storage,
+      catalog,
+      scheduler,
+      standby,
+    ));
     const { changed } = this.calls.changes;
     host.onLeaderChange = changed;
     placement.onChange = changed;
@@ -173,8 +182,18 @@ export class NodeShards {
     if (awaitsCatalog) this.joinPoint = new JoinPoint({ storage, catalog, scheduler, reached: follow });
   }
 
+  /** The groups in which this node does background work. */
   readonly ledGroups = (): readonly number[] =>
-    this.groups.all.filter(({ evaluator }) => evaluator.available).map(({ group }) => group);
+    this.placement.standby === undefined
+      ? this.groups.all.filter(({ evaluator }) => evaluator.available).map(({ group }) => group)
+      : [];
+
+  /** A standby's group serves reads again. It takes up none of the primary's work. */
+  private serve(group: OpenGroup): void {
+    this.placement.leads(group);
+    this.moves.leads(group.group, group.evaluator);
+    this.calls.changes.changed();
+  }
 
   private follow(): void {
     if (this.isStopped) return;
@@ -199,6 +218,7 @@ export class NodeShards {
 
   /** Begins the periodic work: sweeping, and giving slots to new groups. */
   startUpkeep(): void {
+    if (this.placement.standby !== undefined) return;
     this.groups.startSweepers();
     this.offers.start();
     this.times.start();

@@ -3,6 +3,7 @@ import {
   ARCHIVE_CAUSES,
   ARCHIVE_SETTING,
   BalancerSettings,
+  STANDBY_CAUSES,
   TroubleKind,
   completeRestoring,
   foundShards,
@@ -10,7 +11,14 @@ import {
   readJobs,
   refuseIncompleteCheckpoint,
 } from "../cluster/index";
-import type { NodeActivity, OpenPorts, RedisPorts, TrafficHistory, Trouble } from "../cluster/index";
+import type {
+  NodeActivity,
+  OpenPorts,
+  RedisPorts,
+  StandbyControl,
+  TrafficHistory,
+  Trouble,
+} from "../cluster/index";
 import type { Database } from "../database/index";
 import type { Operations } from "../dispatch/index";
 import type { Cluster } from "./cluster/cluster";
@@ -28,6 +36,8 @@ export class Node {
   activity: (() => Promise<NodeActivity>) | undefined;
   /** The server notes the ports that it has opened for clients. */
   openPorts: OpenPorts = {};
+  /** The owner of a standby sets this after `start`. */
+  standby: StandbyControl | undefined;
   /** Resolves only if the node cannot continue: its disk has failed, or the cluster does not accept it. */
   readonly failed: Promise<Error>;
   /** Set at once when the storage fails. `failed` waits until the clients have their error replies. */
@@ -88,7 +98,8 @@ export class Node {
     await first.leading;
     const { term, appliedIndex, persistedIndex } = first.raft.status;
     logger.info({ term, appliedIndex, replayedFrom: persistedIndex }, "leading");
-    await catalog.start();
+    if (this.options.standby === undefined) await catalog.start();
+    else catalog.readUnplaced();
     if (start.kind === "member" && start.isRestoring === true) {
       refuseIncompleteCheckpoint(catalog.routes.catalog, config);
       const { evaluator, group } = first;
@@ -98,7 +109,7 @@ export class Node {
         "this node has begun a new cluster with the data of a checkpoint",
       );
     }
-    await foundShards(config, catalog, storage, logger);
+    if (this.options.standby === undefined) await foundShards(config, catalog, storage, logger);
     await groups.leading();
     // The log may have changed users and passwords.
     this.database.access.refresh();
@@ -137,7 +148,8 @@ export class Node {
 
   /** Whether the manager has left jobs unfinished, or has turned the balancer on, or whether there is an archive. */
   private get hasControlWork(): boolean {
-    const { disk, scheduler } = this.options;
+    const { disk, scheduler, standby } = this.options;
+    if (standby !== undefined) return false;
     const settings = new BalancerSettings({ ...disk, scheduler, evaluator: this.shards.first.evaluator });
     if (ARCHIVE_SETTING.read(disk.storage) !== undefined) return true;
     return settings.read().mode === "on" || !readJobs(disk.storage).jobs.every(isFinished);
@@ -162,6 +174,8 @@ export class Node {
     const each = (kind: TroubleKind, values: readonly number[]): Trouble[] =>
       values.map((value) => ({ kind, value }));
     const unless0 = (kind: TroubleKind, value: number): Trouble[] => each(kind, value === 0 ? [] : [value]);
+    const standby = this.standby?.status;
+    const { readOnly } = this.shards.placement;
     return [
       ...unless0(TroubleKind.wrongClock, Math.ceil(Math.abs(host.clockErrorMs) / 1000)),
       ...each(TroubleKind.unconfirmedTime, host.time.isConfirmed ? [] : [0]),
@@ -170,6 +184,12 @@ export class Node {
       ...each(TroubleKind.unreachable, cluster.unreachableNodes),
       ...each(TroubleKind.archiveBehind, causes.includes("behind") ? [Math.ceil(lagMs / 1000)] : []),
       ...each(TroubleKind.archiveFails, failures),
+      ...each(TroubleKind.standbyFails, standby?.cause ? [STANDBY_CAUSES.indexOf(standby.cause)] : []),
+      ...unless0(
+        TroubleKind.standbyBehind,
+        standby?.isBehind ? Math.ceil((standby.lagMs - standby.delayMs) / 1000) : 0,
+      ),
+      ...each(TroubleKind.writesStopped, readOnly.isAll && !readOnly.isStandby ? [0] : []),
       ...unless0(TroubleKind.indexFails, this.database.countIndexes?.("failed") ?? 0),
       ...unless0(TroubleKind.indexPaused, this.database.countIndexes?.("paused") ?? 0),
       ...unless0(TroubleKind.crashes, this.crashes.ofLoop),
@@ -180,6 +200,8 @@ export class Node {
   /** Why clients should use another node; undefined if this one is ready. */
   whyNotReady(): string | undefined {
     const { first, placement, catalog } = this.shards;
+    // Its groups pause for each step, but that only delays reads.
+    if (placement.standby !== undefined) return this.storageFailure?.message;
     const isPlaced = catalog.routes.catalog.groups.some(({ replicas }) => replicas !== undefined);
     if (isPlaced) return whyMostAreLeaderless(placement.all);
     return whyNotReady(first.evaluator, this.cluster?.view) ?? whyOneIsLeaderless(placement.all);

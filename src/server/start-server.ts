@@ -46,6 +46,7 @@ import { CatalogMirror } from "./mirror/catalog-mirror";
 import { openMirror } from "./mirror/open-mirror";
 import { servePasswordResets } from "./password-resets";
 import { NodeRouter } from "./router/node-router";
+import { standbyStateOf } from "./standby/directory-role";
 import type { OtlpTracer } from "./traces/otlp-tracer";
 
 export interface RunningServer {
@@ -80,6 +81,9 @@ interface OwnPort {
 
 type OpenStorage = (options: NativeStorageOptions) => Storage;
 
+/** Makes the standby of a node whose directory is that of one. */
+type Follow = (node: FullNode) => { start(): Promise<void>; stop(): Promise<void> };
+
 interface Surroundings {
   readonly config: ServerConfig;
   readonly logger: Logger;
@@ -88,6 +92,7 @@ interface Surroundings {
   readonly tracer: Tracer | undefined;
   readonly askCores: AskCores | undefined;
   readonly tuning: NodeTuning;
+  readonly mayFollow: boolean;
 }
 
 /** Tests pass `openStorage` to replace RocksDB. */
@@ -97,6 +102,7 @@ export async function startServer(
   openStorage: OpenStorage = openNativeStorage,
   askCores?: AskCores,
   tuning: NodeTuning = {},
+  follow?: Follow,
 ): Promise<RunningNode> {
   const config = { ...given, maxClients: clientsThatFit(given, logger) };
   const tracer = await loadTracer(config, logger);
@@ -106,6 +112,7 @@ export async function startServer(
     tracer,
     askCores,
     tuning,
+    mayFollow: follow !== undefined,
     clock: new SystemClock(),
     scheduler: new EventLoopScheduler(),
   };
@@ -147,7 +154,9 @@ export async function startServer(
   const listeners = new Map<string, OwnPort>();
   let metrics: Metrics | undefined;
   let metricsServer: MetricsServer | undefined;
+  let standby: ReturnType<Follow> | undefined;
   const stop = async (): Promise<void> => {
+    if (node.storageFailure === undefined) await Promise.race([standby?.stop(), node.failed]);
     mirror?.stop();
     stopping.abort();
     scrubber.stop();
@@ -163,6 +172,8 @@ export async function startServer(
   try {
     governor.start();
     await node.start();
+    standby = node.options.standby && follow!(node);
+    await standby?.start();
     warnOfUnusedAccess(config, node.database, logger);
     if ((config.core?.server ?? config).routerMetricsPort !== "off")
       metrics = nodeMetrics(node, { apis, governor, mirror, scrubber });
@@ -278,6 +289,7 @@ async function openNode(
   const isDiskFull = reserve.prepareStart();
   const storage = await repair.open(() => openStorage({ ...options, isDiskFull }));
   try {
+    const standby = standbyStateOf(storage, config, surroundings.mayFollow);
     const disk = await diskOf({ storage, repair, reserve }, surroundings, openStorage);
     const isClosed = disk.start.kind === "member" && disk.start.isAlone && grpcPortOf(config, true) === "off";
     const withPeers = isClosed && config.core !== undefined ? withPrivatePeers(config) : config;
@@ -301,7 +313,8 @@ async function openNode(
         spareCores: () => Math.max(0, Math.floor(availableParallelism() - loadavg()[0]!)),
       },
       disk,
-      network: await loadNetwork(withPeers, disk.start, clock, logger),
+      standby,
+      network: standby === undefined ? await loadNetwork(withPeers, disk.start, clock, logger) : undefined,
       hotRowsBytes,
       maxInFlightBytes: inFlightShare(config),
       users,

@@ -52,6 +52,7 @@ export {
   OperationTag,
   PAYLOAD_HEADER_BYTES,
   PayloadFlag,
+  endsBatch,
   putPayloadHeader,
   readPayloadHeader,
 } from "./payload";

@@ -97,6 +97,7 @@ export const MetaField = {
   firstLevel: 0x34,
   archive: 0x38,
   archiveChain: 0x39,
+  standby: 0x3a,
   shardFacts: 0x40,
   readOnlyGroups: 0x41,
 } as const;
@@ -114,7 +115,13 @@ export const TABLE_DEFINITIONS: RowRange = {
 /** The prefixes of the rows that belong to no key, but to the user. Backups include them. */
 export const USER_ROWS = {
   /** Every group has a copy, so commands find them in the group of their keys. */
-  inEveryGroup: [MetaField.library, MetaField.script, MetaField.table, MetaField.indexes, MetaField.feeds].map(metaKey),
+  inEveryGroup: [
+    MetaField.library,
+    MetaField.script,
+    MetaField.table,
+    MetaField.indexes,
+    MetaField.feeds,
+  ].map(metaKey),
   inFirstGroup: [MetaField.user, MetaField.settings].map(metaKey),
 } as const;
 

@@ -9,6 +9,8 @@ export type { ShortForm, TransactionCommand, TransactionEnd } from "./coordinato
 export { TransactionRouter } from "./coordinator/transaction-router";
 export { WatchedKeys } from "./coordinator/watched-keys";
 export type { Effect } from "./effects";
+export { CopiedRecords } from "./group/copied-records";
+export type { UnendedTransaction } from "./group/copied-records";
 export { Overtaking } from "./group/overtaking";
 export { Participant } from "./group/participant";
 export { takesPart } from "./group/records";

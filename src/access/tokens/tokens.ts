@@ -47,6 +47,7 @@ export class Tokens {
   /** The connections of `basalt router` carry the tokens of many callers in turn. */
   private readonly checked = new Map<string, CheckedToken>();
   private known: SigningKeys = [];
+  private isKeyStored = true;
   private row: ByteString | undefined;
   private readAtIndex = -1;
   private asking: Promise<boolean> | undefined;
@@ -105,11 +106,14 @@ export class Tokens {
 
   async addKey(mode: NewKey["mode"]): Promise<Outcome<SigningKeys> | "belowLevel"> {
     if (!this.options.level.use(Level.management)) return "belowLevel";
-    const outcome = await outcomeOf(this.options, addSigningKey, {
-      secret: randomBytes(32).toString("base64"),
-      mode,
-    });
+    const secret = randomBytes(32).toString("base64");
+    const outcome = await outcomeOf(this.options, addSigningKey, { secret, mode });
     if (outcome.kind === "done") this.take(outcome.value);
+    // A standby cannot store a key, and its primary has none yet. People must be able to log in all the same.
+    if (outcome.kind === "notRun" && outcome.reason === "readOnly" && this.keys.length === 0) {
+      this.known = [{ id: 1, secret, createdMs: this.options.clock.wallMs() }];
+      this.isKeyStored = false;
+    }
     return outcome;
   }
 
@@ -124,7 +128,9 @@ export class Tokens {
   }
 
   private take(keys: SigningKeys): void {
-    if ((keys[0]?.id ?? 0) > (this.known[0]?.id ?? 0)) this.known = keys;
+    if ((keys[0]?.id ?? 0) <= (this.isKeyStored ? (this.known[0]?.id ?? 0) : 0)) return;
+    this.known = keys;
+    this.isKeyStored = true;
   }
 
   /** Strangers can cause this, so only one question is under way. Whoever finds one under way needs the next: that one may be too old. */

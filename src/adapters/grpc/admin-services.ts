@@ -3,7 +3,7 @@ import { status as Status } from "@grpc/grpc-js";
 import type { ServerUnaryCall, ServerWritableStream, handleUnaryCall } from "@grpc/grpc-js";
 import type { AuditEvent } from "../../access/index";
 import { AssertionFailure, assert, errorText } from "../../base/index";
-import { OPERATIONS } from "../../cluster/index";
+import { OPERATIONS, perform } from "../../cluster/index";
 import type {
   AdminOperation,
   AdministeredNode,
@@ -64,7 +64,7 @@ export async function runOperation(
 ): Promise<Outcome> {
   try {
     // The schema has decoded the request, so it has the operation's type.
-    return await operation.run(node, request as never);
+    return await perform(operation, node, request as never);
   } catch (error) {
     // It stops the process.
     if (error instanceof AssertionFailure) throw error;

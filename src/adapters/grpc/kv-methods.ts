@@ -36,7 +36,10 @@ const NOT_RUN: Readonly<Record<NotRunReason, readonly [StatusName, string]>> = {
   timeout: ["UNAVAILABLE", "The call has not run, because it has waited too long. Try again."],
   overloaded: ["RESOURCE_EXHAUSTED", "The call has not run, because the node is overloaded. Try again."],
   noSpace: ["RESOURCE_EXHAUSTED", "The call has not run, because a disk is short of space."],
-  readOnly: ["FAILED_PRECONDITION", "The call has not run, because it would change a read-only shard."],
+  readOnly: [
+    "FAILED_PRECONDITION",
+    "The call has not run, because it would change a read-only shard or a standby.",
+  ],
   tooLarge: ["RESOURCE_EXHAUSTED", "The call has not run, because it reads or writes too much."],
 };
 

@@ -34,6 +34,8 @@ export const ERR_DISK_IS_SHORT =
 export const ERR_DATA_IS_FULL = "OOM command not allowed when used memory > 'maxmemory'.";
 export const ERR_DISKS_ARE_SHORT =
   "OOM command not allowed when too few nodes of the cluster have as much free disk space as 'min-free-disk'. Delete data or enlarge the disks";
+/** Redis's own text, by which clients know that they must find the primary. */
+export const ERR_READ_ONLY_REPLICA = "READONLY You can't write against a read only replica.";
 export const ERR_READ_ONLY_SHARD = "READONLY You can't write against a read only shard.";
 export const ERR_MAX_CLIENTS = "ERR max number of clients reached";
 

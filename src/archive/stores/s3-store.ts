@@ -17,6 +17,8 @@ const PART_BYTES = 8 * 1024 * 1024;
 /** S3 allows 10,000. */
 const MAX_PARTS = 9000;
 const TIMEOUTS = { connectionTimeout: 5000, socketTimeout: 30_000 } as const;
+/** A standby has a file of each shard open, and needs them all to go on. So no request may wait for another one's connection. */
+const AGENT = { keepAlive: true, maxSockets: Infinity } as const;
 /** A download or listing that breaks is tried again after these pauses. They come on top of the client's own quick tries. */
 const PAUSES_MS = [0, 200, 1000, 2000, 4000, 8000, 15_000];
 /** With another conditional write. */
@@ -52,7 +54,7 @@ export class S3Store implements ObjectStore {
       // Not all servers know AWS's newer checksums. All know Content-MD5, and a bucket with Object Lock takes no upload without a checksum.
       requestChecksumCalculation: "WHEN_REQUIRED",
       responseChecksumValidation: "WHEN_REQUIRED",
-      requestHandler: TIMEOUTS,
+      requestHandler: { ...TIMEOUTS, httpAgent: AGENT, httpsAgent: AGENT },
     });
     this.client.middlewareStack.add(
       (next) => (call) => {

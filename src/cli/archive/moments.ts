@@ -127,6 +127,6 @@ export function windowText(windows: readonly TimeRange[]): string {
     : `The window has gaps. It is:\n  ${lines.join("\n  ")}`;
 }
 
-function exactText(ms: number): string {
+export function exactText(ms: number): string {
   return new Date(ms).toISOString().replace("T", " ");
 }

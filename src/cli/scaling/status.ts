@@ -1,7 +1,8 @@
 // `basalt status`: health, nodes, shards and the archive on one screen.
 import { BasaltError } from "../../base/index";
-import type { ArchiveStatus, LevelStatus } from "../../cluster/index";
+import type { ArchiveStatus, LevelStatus, StandbyStatus } from "../../cluster/index";
 import { clusterOptions } from "../../config/index";
+import { standbyText } from "../archive/standby-command";
 import { JSON_SWITCH, LIST_TIMEOUT_MS, withCluster } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
 import { reasonOf } from "../raft/raft-group";
@@ -26,7 +27,8 @@ async function showStatus(cluster: ClusterClient): Promise<boolean> {
   const { address } = await cluster.admin.entrance();
   // Only the archive needs a leader. The rest must show also while there is none.
   const archive = await archiveOf(cluster);
-  const [health, list, levels] = await Promise.all([
+  const [standby, health, list, levels] = await Promise.all([
+    standbyOf(cluster),
     cluster.ask("getHealth", {}),
     cluster.ask("listNodes", {}),
     cluster.ask("getLevel", {}),
@@ -39,11 +41,22 @@ async function showStatus(cluster: ClusterClient): Promise<boolean> {
     `Basalt at ${address} is ${state}.\n`,
     problemsText(problems) + nodesText(list),
     shardsText(shards, MAX_LISTED_SHARDS),
-    archiveText(archive) + upgradeText(levels),
+    standby === undefined ? archiveText(archive) + upgradeText(levels) : standbyText(standby),
   ];
   const { level } = levels;
-  cluster.show({ state, address, level, problems, nodes: list.nodes, shards, archive }, parts.join("\n"));
+  cluster.show(
+    { state, address, level, problems, nodes: list.nodes, shards, archive, standby },
+    parts.join("\n"),
+  );
   return state === "healthy";
+}
+
+/** undefined for a primary, also for one whose release has no standbys. */
+async function standbyOf(cluster: ClusterClient): Promise<StandbyStatus | undefined> {
+  const answer = await cluster.ask("standbyStatus", {}).catch(reasonOf);
+  if (!(answer instanceof BasaltError)) return answer.isStandby ? answer : undefined;
+  if (answer.code === "UNIMPLEMENTED") return undefined;
+  throw answer;
 }
 
 /** undefined if the leader's release has no archive. */

@@ -2,6 +2,8 @@
 import type { Audit, UserChange } from "../../access/index";
 import type { Answer } from "../../peers/index";
 import type { ArchiveAdministration } from "../archive/archive-administration";
+import type { PlannedSwitch } from "../archive/planned-switch";
+import type { StandbyControl } from "../archive/standby-control";
 import type { Backups } from "../backups/backups";
 import type { BalancerAdministration } from "../balancer/balancer-administration";
 import type { Distribution } from "../catalog/distribution";
@@ -32,6 +34,9 @@ export interface AdministeredNode {
   readonly activity: () => Promise<NodeActivity> | undefined;
   readonly administration: GroupAdministration;
   readonly archive: ArchiveAdministration;
+  /** undefined on a primary. */
+  readonly standby: () => StandbyControl | undefined;
+  readonly plannedSwitch: PlannedSwitch;
   readonly backups: Backups;
   readonly balancer: BalancerAdministration;
   readonly replicas: ReplicaDigests;

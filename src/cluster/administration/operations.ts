@@ -2,6 +2,8 @@
 import type { Right, UserChange } from "../../access/index";
 import type { Answer } from "../../peers/index";
 import type { StartArchiveRequest } from "../archive/archive-administration";
+import { NO_STANDBY } from "../archive/standby-control";
+import type { PromoteStandbyRequest } from "../archive/standby-control";
 import type { Backups } from "../backups/backups";
 import type { Drain } from "../balancer/balancer-administration";
 import {
@@ -29,6 +31,8 @@ export interface AdminOperation {
   readonly right?: Right;
   /** The audit entry of a change, or undefined if this call changes nothing. Fields may be missing, because refusals are recorded, too. */
   readonly audit?: (input: Fields, output: Fields) => readonly [action: string, id?: unknown] | undefined;
+  /** A standby refuses all other operations that have an audit entry. */
+  readonly runsOnStandby?: true;
   readonly run: (node: AdministeredNode, input: never) => Answer<unknown> | Promise<Answer<unknown>>;
 }
 
@@ -174,6 +178,7 @@ export const OPERATIONS = {
   closeClient: {
     right: "administer",
     audit: () => ["client.close"],
+    runsOnStandby: true,
     run: (node, client: { id: number; address: string }) => watch(node, (each) => each.closeClient(client)),
   },
 
@@ -206,9 +211,27 @@ export const OPERATIONS = {
     run: ({ archive }, request: { readonly files: readonly string[] }) => archive.noteDamage(request),
   },
 
+  // Standbys, and the primary's part of a planned switch.
+  standbyStatus: { right: "view", run: ({ standby }) => ({ value: standby()?.status ?? NO_STANDBY }) },
+  promoteStandby: {
+    audit: () => ["standby.promote"],
+    runsOnStandby: true,
+    run: ({ standby }, request: PromoteStandbyRequest) =>
+      standby()?.promote(request) ?? refused("FAILED_PRECONDITION", "This node is no standby."),
+  },
+  stopWrites: {
+    audit: () => ["cluster.stop_writes"],
+    run: ({ plannedSwitch }, request: { readonly cluster: string }) => plannedSwitch.stopWrites(request),
+  },
+  resumeWrites: {
+    audit: () => ["cluster.resume_writes"],
+    run: ({ plannedSwitch }) => plannedSwitch.resumeWrites(),
+  },
+
   // Backups.
   beginBackup: {
     audit: () => ["backup.begin"],
+    runsOnStandby: true,
     run: ({ backups }, request: Backup<"beginBackup">) => backups.beginBackup(request),
   },
   readBackup: { run: ({ backups }, request: Backup<"readBackup">) => backups.readBackup(request) },
@@ -226,6 +249,23 @@ export const OPERATIONS = {
     run: ({ backups }, request: Backup<"finishRestore">) => backups.finishRestore(request),
   },
 } satisfies Record<string, AdminOperation>;
+
+export const ON_STANDBY = refused(
+  "FAILED_PRECONDITION",
+  "This node is a standby. Make the change on its primary, or run: basalt standby promote",
+);
+
+/** All ports run operations through this. */
+export function perform(
+  { audit, run, runsOnStandby }: AdminOperation,
+  node: AdministeredNode,
+  input: never,
+): Answer<unknown> | Promise<Answer<unknown>> {
+  const standby = node.standby();
+  if (standby === undefined) return run(node, input);
+  if (audit !== undefined && runsOnStandby !== true) return ON_STANDBY;
+  return standby.whenBetweenSteps().then(() => run(node, input));
+}
 
 async function watch<T>(
   node: AdministeredNode,

@@ -55,7 +55,7 @@ export class CatalogWriter {
   ): void {
     const { evaluator, engine } = this;
     const again = (): void => this.attempt(expected, make, done, attempt + 1);
-    if (!evaluator.available) return done("notLeading");
+    if (!this.mayWrite) return done("notLeading");
     if (this.mustWait(again)) return;
     const session = evaluator.beginLatest(attempt);
     // This also waits for a transaction that has locked all keys. So a new group comes before it, or after its end.
@@ -93,13 +93,18 @@ export class CatalogWriter {
 
   private takeTime(done: (time: Timestamp | undefined) => void): void {
     const { evaluator } = this;
-    if (!evaluator.available) return done(undefined);
+    if (!this.mayWrite) return done(undefined);
     if (this.mustWait(() => this.takeTime(done))) return;
     const session = evaluator.beginLatest();
     const { versionMs: ms, versionCounter: counter } = session.newVersion();
     // The batch carries the time, so the next leader continues above it.
     session.fixTime();
     this.whenCommitted((outcome) => done(outcome === "changed" ? { ms, counter } : undefined));
+  }
+
+  /** The catalog and the time of a standby are those of its primary. */
+  private get mayWrite(): boolean {
+    return this.evaluator.available && this.evaluator.options.standby === undefined;
   }
 
   /** Whether the evaluator takes no commands now. It then calls `resume` later. */

@@ -2,7 +2,7 @@
 import { SLOT_COUNT, assert } from "../../base/index";
 import type { ByteString, Scheduler } from "../../base/index";
 import { ReadOnlyGroups } from "../../kv/index";
-import type { Placement, Site } from "../../kv/index";
+import type { Placement, Site, StandbyState } from "../../kv/index";
 import { NO_GROUP, orderedRouteOf, ownerOfRow, settledNodesOf } from "../../routing/index";
 import type { KeySet, Route, RouteEngine, WantedNodes } from "../../routing/index";
 import type { Storage } from "../../storage/index";
@@ -40,8 +40,9 @@ export class RoutePlacement implements Placement {
     private readonly storage: Pick<Storage, "get">,
     private readonly copy: { readonly isCurrent: boolean },
     scheduler: Scheduler,
+    readonly standby?: StandbyState | undefined,
   ) {
-    this.readOnly = new ReadOnlyGroups(storage);
+    this.readOnly = new ReadOnlyGroups(storage, standby !== undefined);
     this.owners = new KnownOwners(routes, scheduler, () => this.refresh());
     for (const site of all) if (site.evaluator?.available === true) this.leads(site);
     this.refresh();

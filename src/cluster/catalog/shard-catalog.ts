@@ -6,7 +6,10 @@
 import type { Scheduler } from "../../base/index";
 import type { Evaluator } from "../../kv/index";
 import { RouteEngine } from "../../routing/index";
+import type { Catalog } from "../../routing/index";
+import { MetaField, metaKey } from "../../storage/index";
 import type { Storage } from "../../storage/index";
+import { rowsBelow } from "../group-rows";
 import {
   CATALOG_ROWS,
   CHANGE_ROWS_END,
@@ -59,6 +62,15 @@ export class ShardCatalog {
     return new Promise((resolve) => this.refresh(resolve));
   }
 
+  /** A standby calls this instead of `start`, and after each change. It has all groups, wherever its primary keeps them. */
+  readUnplaced(): void {
+    const { storage, group } = this.options;
+    const stored = storedCatalog(storage);
+    this.readAtIndex = storage.readApplied(group).index;
+    if (stored !== undefined && stored.version > this.routes.catalog.version)
+      this.routes.replace(unplaced(stored, storage.nodeId));
+  }
+
   /** Whether the copy is at least as new as this entry of group 1. */
   reaches(index: number): boolean {
     return this.readAtIndex >= index;
@@ -98,4 +110,22 @@ export class ShardCatalog {
     this.cancel = this.options.scheduler.after(REFRESH_MS, () => this.refresh(() => undefined));
     done();
   }
+}
+
+/** undefined for a cluster that has always had one shard. */
+export function storedCatalog(storage: Storage): Catalog | undefined {
+  const rows = [...rowsBelow(storage, metaKey(MetaField.catalog))];
+  if (rows.length === 0) return undefined;
+  return decodeCatalog(
+    rows.map(([key]) => key),
+    rows.map(([, value]) => value),
+  );
+}
+
+/** The catalog of a node that has all groups alone. */
+export function unplaced(catalog: Catalog, self: number): Catalog {
+  return {
+    ...catalog,
+    groups: catalog.groups.map(({ id, isRemoved }) => ({ id, isRemoved, founders: [self] })),
+  };
 }

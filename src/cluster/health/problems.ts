@@ -3,6 +3,8 @@
 // A problem is `unhealthy` if a client can be refused because of it, and otherwise `degraded`.
 import { ARCHIVE_CAUSES } from "../archive/archive-problems";
 import type { ArchiveCause } from "../archive/archive-problems";
+import { STANDBY_CAUSES } from "../archive/standby-control";
+import type { StandbyCause } from "../archive/standby-control";
 import { CLOCK_ADVICE, RESET_ADVICE } from "../time/group-times";
 import type { HealthState, ShardHealth } from "./shard-health";
 import { TroubleKind } from "./troubles";
@@ -106,6 +108,18 @@ const ARCHIVE_PROBLEMS: Readonly<Record<ArchiveCause, readonly [text: string, ef
   history: ["the continuous backup has begun a new history", "Its window has a gap."],
   rival: ["the archive is ahead of this cluster", "Another copy of the cluster may be writing to it."],
   clock: ["the continuous backup has moments of a wrong time", "Check the clocks of the machines."],
+};
+const STANDBY_PROBLEMS: Readonly<Record<StandbyCause, string>> = {
+  store: "the standby cannot read the store of its archive",
+  archive: "the standby cannot use its archive",
+  disk: "the standby has no disk space for further changes",
+  rebuild: "the standby starts again from a base",
+};
+const STANDBY_ADVICE = "Its data are getting older. To see why, run: basalt standby status";
+const WRITES_STOPPED: Problem = {
+  state: "unhealthy",
+  text: "writes are stopped for a switch to a standby",
+  nextStep: "If the standby was promoted, stop this cluster. If not, run: basalt standby cancel-switch",
 };
 
 const TROUBLES: readonly (Wording & { readonly kind: TroubleKind })[] = [
@@ -238,7 +252,15 @@ function nodeProblems({ nodes }: Judged, down: readonly number[]): Problem[] {
     ),
     ...TROUBLES.flatMap((wording) => about("node", withTrouble(wording.kind), wording)),
     ...archiveProblems(up),
+    ...up.flatMap(({ troubles }) => troubles.flatMap(standbyProblems)),
+    ...(withTrouble(TroubleKind.writesStopped).length > 0 ? [WRITES_STOPPED] : []),
   ];
+}
+
+function standbyProblems({ kind, value }: Trouble): Problem[] {
+  const degraded = (text: string): Problem[] => [{ state: "degraded", text, nextStep: STANDBY_ADVICE }];
+  if (kind === TroubleKind.standbyBehind) return degraded(`the standby is ${value} seconds behind`);
+  return kind === TroubleKind.standbyFails ? degraded(STANDBY_PROBLEMS[STANDBY_CAUSES[value]!]) : [];
 }
 
 function archiveProblems(nodes: readonly JudgedNode[]): Problem[] {

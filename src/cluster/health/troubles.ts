@@ -26,6 +26,12 @@ export enum TroubleKind {
   indexFails = 11,
   /** `value`: how many wait for disk space before their build goes on. */
   indexPaused = 12,
+  /** `value`: by how many seconds a standby is behind, beyond its delay. */
+  standbyBehind = 13,
+  /** `value`: why a standby cannot follow, as a place in `STANDBY_CAUSES`. */
+  standbyFails = 14,
+  /** A planned switch has stopped all writes. */
+  writesStopped = 15,
 }
 
 export interface Trouble {

@@ -2,7 +2,7 @@
 import type { Answer } from "../../peers/index";
 import { KeySet } from "../../routing/index";
 import type { AdministeredNode } from "../administration/administered-node";
-import { OPERATIONS } from "../administration/operations";
+import { ON_STANDBY, OPERATIONS, perform } from "../administration/operations";
 import type { AdminOperation, ManagedName, OperationMethods } from "../administration/operations";
 import { mapped } from "../administration/refusals";
 import type { ClusterScope } from "../cluster-scope";
@@ -46,14 +46,14 @@ export function controlHandlers(options: ControlHandlersOptions, keyCounts: KeyC
     answer,
     index: replicas[0]!.evaluator.committedIndex,
   });
-  const changedJob = (answer: Answer<Job>): Changed<ManagedJob> =>
-    changed(mapped(answer, (job) => resharding.describe(job)));
-  const handlerOf =
-    ({ run, audit }: AdminOperation) =>
-    async (input: never) => {
-      const answer = await run(administered, input);
-      return audit === undefined ? answer : changed(answer);
-    };
+  const changeJob = async (change: () => Promise<Answer<Job>>): Promise<Changed<ManagedJob>> => {
+    const answer = administered.standby() === undefined ? await change() : ON_STANDBY;
+    return changed(mapped(answer, (job) => resharding.describe(job)));
+  };
+  const handlerOf = (operation: AdminOperation) => async (input: never) => {
+    const answer = await perform(operation, administered, input);
+    return operation.audit === undefined ? answer : changed(answer);
+  };
   const managed = Object.entries(OPERATIONS).filter(([, operation]) => "right" in operation);
   const operations = Object.fromEntries(
     managed.map(([name, each]) => [name, handlerOf(each)]),
@@ -66,8 +66,8 @@ export function controlHandlers(options: ControlHandlersOptions, keyCounts: KeyC
     // Released nodes exchange these in other forms than the table has.
     setRepairs: (isOn: boolean) => operations.setRepairs({ isOn }),
     setBalancer: (isOn: boolean) => operations.setBalancer({ isOn }),
-    submitJob: async (request: SubmittedRequest) => changedJob(await shardChanges.submit(request)),
-    steerJob: async ({ id, wish }: Pick<Job, "id" | "wish">) => changedJob(await jobs.steer(id, wish)),
+    submitJob: (request: SubmittedRequest) => changeJob(() => shardChanges.submit(request)),
+    steerJob: ({ id, wish }: Pick<Job, "id" | "wish">) => changeJob(() => jobs.steer(id, wish)),
     listJobs: (_: null): readonly ManagedJob[] => jobs.list().map((each) => resharding.describe(each)),
 
     // On the leader of the shard.

@@ -10,6 +10,8 @@ import type { Catalog } from "../../routing/index";
 import type { NodeActivity } from "../administration/node-activity";
 import { BELOW_LEVEL, refused } from "../administration/refusals";
 import type { ArchiveStatus } from "../archive/archive-administration";
+import { NO_STANDBY } from "../archive/standby-control";
+import type { StandbyStatus } from "../archive/standby-control";
 import type { BalancerStatus } from "../balancer/balancer-administration";
 import type { Balancing } from "../balancer/balancing";
 import type { Surveyed } from "../balancer/survey";
@@ -178,6 +180,10 @@ export class Management {
   async balancer(): Promise<Managed<BalancerStatus>> {
     const reached = await this.read("getBalancer", {});
     return typeof reached === "string" ? "noLeader" : reached.output;
+  }
+
+  get standby(): StandbyStatus {
+    return this.options.administered.standby()?.status ?? NO_STANDBY;
   }
 
   async archive(): Promise<Managed<ArchiveStatus>> {

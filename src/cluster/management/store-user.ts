@@ -15,6 +15,7 @@ export interface StoreUserOptions extends ClusterScope {
 }
 
 export async function storeUser(options: StoreUserOptions, change: UserChange): Promise<Answer<undefined>> {
+  if (options.readOnly.isAll) return refused("FAILED_PRECONDITION", "The cluster takes no writes.");
   const access = options.access();
   const tenure = new Tenure(options.evaluator, options.scheduler);
   const name = textOfUtf8(change.name);

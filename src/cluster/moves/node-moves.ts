@@ -40,7 +40,7 @@ export const MOVE_SERVICE: PeerService<MoveCall, MoveReply> = {
 
 export interface NodeMovesOptions
   extends Omit<Surroundings, "storage">, Pick<MoveScope, "storage" | "state"> {
-  readonly placement: Pick<RoutePlacement, "all" | "hasSharedRows" | "owners">;
+  readonly placement: Pick<RoutePlacement, "all" | "hasSharedRows" | "owners" | "standby">;
   readonly calls: PeerCalls;
   /** The number of requests of clients so far. */
   readonly requests: () => number;
@@ -103,7 +103,8 @@ export class NodeMoves {
     const source = new MoveSource(scope);
     const target = new MoveTarget(scope, wiper, () => placement.hasSharedRows(group));
     this.led.set(group, { scope, source, target, wiper, cache });
-    if (ownership.row === undefined) return;
+    // A standby serves backups, but leaves the moves in its rows to the primary.
+    if (ownership.row === undefined || placement.standby !== undefined) return;
     source.start();
     scheduler.atTurnEnd("evaluate", () => wiper.start());
   }

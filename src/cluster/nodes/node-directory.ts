@@ -154,6 +154,8 @@ export class NodeDirectory {
   private write(): void {
     const { evaluator } = this.options;
     const missing = this.missingRows();
+    // A standby has no other nodes, and stores no rows of its own.
+    if (evaluator.options.standby !== undefined) return void this.take(missing);
     if (missing.length === 0 || !evaluator.available || evaluator.congested) return;
     const session = evaluator.beginLatest();
     for (const row of missing) session.put(nodeRowKey(row.node), NODE_ROW.encode(row));

@@ -8,6 +8,7 @@ import type {
   NodeMemory,
   SharedPause,
   Site,
+  StandbyState,
   SweeperStatistics,
 } from "../../kv/index";
 import type { NodeHost, RaftGroup } from "../../raft/host/index";
@@ -36,6 +37,7 @@ export interface ShardGroupsOptions extends Omit<Surroundings, "logger"> {
   readonly sweeperStatistics: SweeperStatistics;
   readonly transactions: TransactionGroups;
   readonly rounds: RoundQuestions;
+  readonly standby?: StandbyState | undefined;
   /** For all sweepers of the node together. */
   readonly rowsPerSecond: number;
   /** Whether clients are paused. */
@@ -209,9 +211,11 @@ export class ShardGroups {
     const voters = isRestoring ? [replicaIdOf(storage.nodeId, generation)] : founders;
     const raft = host.openGroup(id, voters, isRestoring, generation);
     const { open, options } = this;
-    const shared = { storage, clock, scheduler, memory, statistics, lingerMs: LINGER_MS };
+    const { standby } = options;
+    const ownClock = standby?.clockOf(clock) ?? clock;
+    const shared = { storage, clock: ownClock, scheduler, memory, statistics, standby, lingerMs: LINGER_MS };
     const rounds = options.rounds.servicesOf(raft);
-    const evaluator = new Evaluator(raft, { ...shared, rounds, ...options.evaluatorOptions?.(clock) });
+    const evaluator = new Evaluator(raft, { ...shared, rounds, ...options.evaluatorOptions?.(ownClock) });
     const leading = new Promise<void>((resolve) => {
       evaluator.onLeading = (term) => {
         options.leading(replica, term);

@@ -130,8 +130,9 @@ export class LocalRun<In, Out> implements Run {
     const isRead = this.request.operation.kind === "read";
     const session = isRead ? evaluator.beginCommitted(loads) : evaluator.beginLatest(loads);
     this.lockMark = evaluator.locks.mark(this.lockMark);
-    const readOnly = this.request.operation.isClientWrite && this.place.routes.readOnly;
-    const rows = new OperationRows(this.place, session, this.lockMark, readOnly);
+    const { readOnly } = this.place.routes;
+    const isGuarded = this.request.operation.isClientWrite === true || readOnly?.isStandby === true;
+    const rows = new OperationRows(this.place, session, this.lockMark, isGuarded ? readOnly : undefined);
     rows.counted = this.counted;
     const value = this.runSteps(rows);
     if (rows.meetsReadOnly) {

@@ -74,7 +74,8 @@ export class OperationRows implements Rows {
   }
 
   get clock(): HlcTime {
-    return this.place.evaluator.hlc.read();
+    const { hlc, options } = this.place.evaluator;
+    return options.standby?.closedTime ?? hlc.read();
   }
 
   get ownedKeys(): KeySet | undefined {
@@ -196,7 +197,9 @@ export class OperationRows implements Rows {
   /** The record of a client's transaction is no data, and lies in any group. */
   private isReadOnly(key: ByteString, groups: ReadOnlyGroups): boolean {
     return (
-      isTableRow(key) || (key.charCodeAt(0) !== Space.clientTransaction && groups.has(this.groupOf(key)))
+      groups.isAll ||
+      isTableRow(key) ||
+      (key.charCodeAt(0) !== Space.clientTransaction && groups.has(this.groupOf(key)))
     );
   }
 

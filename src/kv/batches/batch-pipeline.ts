@@ -30,7 +30,7 @@ export interface BatchOwner extends ReleaseSource {
   readonly busy: boolean;
   readonly leadershipTerm: number;
   readonly reign: Reign;
-  readonly options: Pick<EvaluatorOptions, "rounds">;
+  readonly options: Pick<EvaluatorOptions, "rounds" | "standby">;
   /** Somebody expects the log to have the effects of every released batch. A round's batch is then released with its end. */
   readonly followsLog: boolean;
   readonly databases: Databases;
@@ -128,6 +128,7 @@ export class BatchPipeline implements RoundMember {
   }
 
   close(): void {
+    assert(this.owner.options.standby === undefined, "a standby logs only the rows of its primary");
     const batch = this.overlay.open;
     this.timing.stopLingering();
     batch.writeHeldHeaders();

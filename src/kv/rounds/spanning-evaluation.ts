@@ -11,7 +11,7 @@ import type { SpannedGroup, SpanningSession } from "./spanning-session";
 
 /** An evaluator, as a spanning evaluation sees it. */
 export interface SpanningGroup extends SpannedGroup, ReleaseSource {
-  readonly options: Pick<EvaluatorOptions, "rounds">;
+  readonly options: Pick<EvaluatorOptions, "rounds" | "standby">;
   readonly available: boolean;
   readonly busy: boolean;
   readonly isCurrent: boolean;
@@ -76,6 +76,7 @@ function keep(span: Span): number {
     span.rollback();
     return effectsTooLarge;
   }
+  if (host.options.standby !== undefined) for (const { session } of groups) session.dropEffects();
   const isFinal = ({ releasedSequence, session }: SpanningGroup): boolean =>
     session.observedSequence <= releasedSequence;
   if (!span.hasWritten && groups.every(isFinal)) return host.awaitedBy(0);

@@ -21,6 +21,7 @@ import {
   MembershipUpkeep,
   NodeDirectory,
   PeerLevels,
+  PlannedSwitch,
   REMOVAL_SERVICE,
   Release,
   RemovalChecks,
@@ -81,7 +82,7 @@ export interface ClusterOptions
     Pick<ManagementOptions, "traffic" | "spread">,
     Pick<StoreUserOptions, "access">,
     Pick<ArchivingOptions, "openArchive" | "archiveLimits">,
-    Pick<AdministeredNode, "activity" | "openPorts"> {
+    Pick<AdministeredNode, "activity" | "openPorts" | "standby"> {
   readonly times: GroupTimes;
   readonly diskSpace: DiskSpace & ReportedDisk;
   readonly moves: NodeMoves;
@@ -214,6 +215,8 @@ export class Cluster {
       shardChanges: new ShardChanges({ ...shared, jobs, shards, replicaControl: placed.control }),
       audit: options.audit,
       archive,
+      standby: options.standby,
+      plannedSwitch: new PlannedSwitch({ ...shared, archiving }),
       backups: this.backups,
       balancer: balancing.administration,
       upgrades: new Upgrade({ ...shared, peers: peerLevels, membership }),
@@ -255,18 +258,22 @@ export class Cluster {
     });
     this.network = network;
     this.standing = new Standing({ ...shared, network });
-    this.periodic = [
-      directory,
-      upkeep,
-      placed,
-      memberLogs,
-      distribution,
-      balancing,
-      this.reporter,
-      jobs,
-      archiving,
-      options.receiver.receipts,
-    ];
+    const { reporter } = this;
+    // A standby only shows its state.
+    this.periodic = options.readOnly.isStandby
+      ? [directory, reporter]
+      : [
+          directory,
+          upkeep,
+          placed,
+          memberLogs,
+          distribution,
+          balancing,
+          reporter,
+          jobs,
+          archiving,
+          options.receiver.receipts,
+        ];
     this.forwarder = new Forwarder(options);
     this.log = new ClusterLog({
       ...shared,

@@ -9,6 +9,7 @@ const SCHEMAS = join(__dirname, "../../../../src/proto");
 const ADMIN_SCHEMAS = [
   "raft-admin",
   "archive",
+  "standby",
   "backups",
   "balancer",
   "basalt-admin",

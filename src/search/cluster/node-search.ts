@@ -4,7 +4,7 @@ import { BasaltError, Level } from "../../base/index";
 import type { ByteString, ClusterLevel, SeededRandom } from "../../base/index";
 import { LONGEST_PAUSE_MS } from "../../dispatch/index";
 import type { LeaderWaits, PeerCalls } from "../../dispatch/index";
-import { answerOf, answersOf } from "../../kv/index";
+import { answerOf, answersOf, atOneStep } from "../../kv/index";
 import type { Site, Steps } from "../../kv/index";
 import { KeySet, coverAllSlots } from "../../routing/index";
 import { isSearchError, noSuchIndex, timeout } from "../language/words";
@@ -186,7 +186,8 @@ export class NodeSearch {
         return this.ask(site.leader, { head, strings: words }, timeoutMs + RETRY_MS.most, site);
       });
       const isLeaderless = sites.some(({ leader }) => leader === 0);
-      const answers = isLeaderless ? [] : (yield* answersOf(asks)).filter((answer) => answer !== undefined);
+      const given = isLeaderless ? [] : yield* atOneStep(placement.standby, () => answersOf(asks));
+      const answers = (given ?? []).filter((answer) => answer !== undefined);
       const failure = answers.find(({ head }) => head.failure !== undefined)?.head.failure;
       if (failure !== undefined) throw new BasaltError(failure.code, failure.message);
       const areAll =

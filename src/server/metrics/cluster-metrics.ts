@@ -2,8 +2,8 @@
 import type { ClusterView } from "../../database/index";
 import type { NodeLinks } from "../../peers/index";
 import { timesOf } from "../../archive/index";
-import { ARCHIVE_CAUSES, problemsOf } from "../../cluster/index";
-import type { Archiving, Balancing, Job, Jobs, MoveStatistics } from "../../cluster/index";
+import { ARCHIVE_CAUSES, STANDBY_CAUSES, problemsOf } from "../../cluster/index";
+import type { Archiving, Balancing, Job, Jobs, MoveStatistics, StandbyControl } from "../../cluster/index";
 import { byLabel, countsBy } from "../../observability/index";
 import type { Metrics, Series } from "../../observability/index";
 import type { RaftGroup } from "../../raft/host/index";
@@ -195,6 +195,31 @@ export function addArchiveMetrics(metrics: Metrics, archiving: () => Archiving |
     joined_total: ["Large files that it has made from small ones", total("joinedTotal")],
     failures_total: ["Steps that have failed, and were tried again", total("failuresTotal")],
     gaps_total: ["Times that a log could not wait for the store", total("gapsTotal")],
+  });
+}
+
+/** `standby` returns undefined on a primary. */
+export function addStandbyMetrics(metrics: Metrics, standby: () => StandbyControl | undefined): void {
+  const seconds = (name: "momentMs" | "lagMs" | "delayMs") => (): number =>
+    (standby()?.status[name] ?? 0) / 1000;
+  const total = (name: keyof StandbyControl["statistics"]) => (): number => standby()?.statistics[name] ?? 0;
+  metrics.add("basalt_standby_", {
+    on: ["1 while this node is a standby", () => standby() !== undefined],
+    moment_seconds: ["The time up to which it has the data of its primary", seconds("momentMs")],
+    lag_seconds: ["The age of that moment, with the delay", seconds("lagMs")],
+    delay_seconds: ["Its --delay", seconds("delayMs")],
+    problem: [
+      "1 for the cause for which it cannot follow its archive",
+      () =>
+        countsBy(
+          "cause",
+          STANDBY_CAUSES,
+          STANDBY_CAUSES.filter((cause) => cause === standby()?.status.cause),
+        ),
+    ],
+    steps_total: ["Steps in which it has applied changes", total("stepsTotal")],
+    bytes_total: ["The size of these changes", total("bytesTotal")],
+    failures_total: ["Tries to follow the archive that have failed", total("failuresTotal")],
   });
 }
 

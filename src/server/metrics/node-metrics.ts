@@ -11,6 +11,7 @@ import type { MemoryGovernor } from "../memory/memory-governor";
 import type { CatalogMirror } from "../mirror/catalog-mirror";
 import {
   addArchiveMetrics,
+  addStandbyMetrics,
   addBalancerMetrics,
   addClusterMetrics,
   addElectionMetrics,
@@ -40,6 +41,7 @@ export function nodeMetrics(node: FullNode, { apis, governor, mirror, scrubber }
     addMoveMetrics(metrics, cluster.jobs, shards.moves.statistics);
   }
   addArchiveMetrics(metrics, () => node.builtControl?.archiving);
+  addStandbyMetrics(metrics, () => node.standby);
   const scrubbed = scrubber.statistics;
   metrics.add("basalt_", {
     clock_error_seconds: [

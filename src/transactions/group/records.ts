@@ -139,13 +139,17 @@ export interface StoredRecords {
 
 /** Reads what this node's replica of a group remembers. */
 export function readRecords(storage: Pick<Storage, "scan">, group: number): StoredRecords {
+  return decodeRecords(recordRows(storage, group));
+}
+
+export function recordRows(storage: Pick<Storage, "scan">, group: number): readonly Row[] {
   const rows: Row[] = [];
   let { lower } = RECORD_RANGE;
   for (;;) {
     const page = storage.scan(group, { lower, upper: RECORD_RANGE.upper, ...PAGE }, "anywhere");
     assert(page !== notInMemory, "a read that may block is answered");
     page.keys.forEach((key, at) => rows.push([key, page.values[at]!]));
-    if (page.done) return decodeRecords(rows);
+    if (page.done) return rows;
     lower = page.keys[page.keys.length - 1]! + "\0";
   }
 }

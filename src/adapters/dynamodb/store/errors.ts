@@ -64,7 +64,7 @@ export function errorOfOutcome(outcome: Exclude<Outcome<unknown>, { kind: "done"
     case "readOnly":
       return new DynamoError(
         "AccessDeniedException",
-        "The request would change a read-only shard. It has not run.",
+        "The request would change a read-only shard or a standby. It has not run.",
       );
     case "tooLarge":
       return invalid("The request or its effects are too large.");

@@ -19,6 +19,7 @@ import {
   FAILOVER,
   FAILOVER_STATUS,
   NODE,
+  STANDBY,
   TIME_RESET,
   TRAFFIC,
   WITH_ID,
@@ -160,6 +161,24 @@ export const CLUSTER_ROUTES: readonly ManagerRoute[] = [
         failing: status.isFailing,
         problems: [...status.problems],
         notes: [...status.notes],
+      };
+    },
+  }),
+  managerRoute("getStandby", "GET /standby", {
+    ...accessOf("standbyStatus"),
+    summary: "Whether this node is a standby, and how far it is behind",
+    reply: STANDBY,
+    handle(scope) {
+      const { isStandby, source, momentMs, lagMs, delayMs, isBehind, problem } = managementOf(scope).standby;
+      const moment = isStandby ? timeOf(momentMs) : null;
+      return {
+        standby: isStandby,
+        source,
+        moment,
+        lag_ms: lagMs,
+        delay_ms: delayMs,
+        behind: isBehind,
+        problem,
       };
     },
   }),

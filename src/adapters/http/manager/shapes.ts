@@ -190,6 +190,18 @@ export const ARCHIVE = named("Archive", {
   notes: list(text(), { description: "Earlier incidents that have taken moments out of the window." }),
 });
 
+export const STANDBY = named("Standby", {
+  standby: flag({ description: "False on a primary. The other fields are then empty." }),
+  source: text({ description: "The place of the archive that it follows." }),
+  moment: orNull(TIME),
+  lag_ms: integer({
+    description: "The age of the moment up to which it has the data. It includes the delay.",
+  }),
+  delay_ms: integer(),
+  behind: flag(),
+  problem: text({ description: "Why it cannot follow its archive. Empty if it can." }),
+});
+
 export const BALANCER = named("Balancer", {
   enabled: flag(),
   node: ID,

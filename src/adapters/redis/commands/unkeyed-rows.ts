@@ -3,7 +3,7 @@
 import type { Steps } from "../../../kv/index";
 import type { ContextWith } from "../table/context";
 
-export type SharedChangeContext = ContextWith<"placement" | "reachesFar", "coordinator">;
+export type SharedChangeContext = ContextWith<"placement" | "reachesFar", "coordinator" | "placement">;
 
 /** Call this before reading anything on which such a change depends. */
 export function* beforeUnkeyedChange({ session }: SharedChangeContext): Steps {

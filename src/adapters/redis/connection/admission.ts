@@ -4,13 +4,7 @@ import type { Site } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
 import { denialText } from "../clients/denials";
 import type { Command } from "../table/context";
-import {
-  ERR_DATA_IS_FULL,
-  ERR_DISKS_ARE_SHORT,
-  ERR_DISK_IS_SHORT,
-  ERR_READ_ONLY_SHARD,
-  wrongArity,
-} from "../dispatch-errors";
+import { ERR_DATA_IS_FULL, ERR_DISKS_ARE_SHORT, ERR_DISK_IS_SHORT, wrongArity } from "../dispatch-errors";
 import {
   ERR_DEBUG_NOT_ALLOWED,
   ERR_KEY_TOO_LONG,
@@ -24,7 +18,7 @@ import {
 import { keysOf } from "../forwarding/spanning-command";
 import { severalGroups, siteOf } from "./command-site";
 import { hasTooLongKey, hasTooLongWord, hasTooManyLongNames, isLong } from "./key-limit";
-import { writesReadOnly } from "./read-only";
+import { readOnlyRefusal } from "./read-only";
 import type { ClientContext } from "./client-context";
 import { isLocalAddress } from "../sockets/socket-layer";
 
@@ -63,8 +57,9 @@ export function refusalOf(connection: ClientContext, command: Command, args: Arg
     return unknownSubcommand(spec.name, args.string(1));
   }
   const { diskSpace, placement, settings } = connection.server;
-  if (placement.readOnly?.isAny === true && writesReadOnly(connection, command, args))
-    return ERR_READ_ONLY_SHARD;
+  const readOnly =
+    placement.readOnly?.isAny === true ? readOnlyRefusal(connection, command, args) : undefined;
+  if (readOnly !== undefined) return readOnly;
   if (settings.maxDataBytes !== 0 && exceedsLimit(connection, command)) return ERR_DATA_IS_FULL;
   if (!diskSpace.isRefusedSomewhere || !lacksSpace(connection, command, args)) return undefined;
   return diskSpace.isShort ? ERR_DISK_IS_SHORT : ERR_DISKS_ARE_SHORT;

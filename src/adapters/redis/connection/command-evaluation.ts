@@ -27,6 +27,7 @@ import type { TooLong } from "./first-turn";
 import { missKeysAhead, readsOneMember } from "./keys-ahead";
 import { readLong, readOverGroups, writeLong } from "./long-forms";
 import { PreparedWrite, earlierPreparation } from "./prepared-writes";
+import { readOnlyRefusal } from "./read-only";
 
 /** About three commands. For fewer, a job costs the JavaScript thread more than the reads. */
 const DEFERRED_PIPELINE_BYTES = 80;
@@ -86,6 +87,8 @@ export class CommandEvaluation {
         command.isRead &&
         !command.mayBlock &&
         !this.hasMissedKeys &&
+        // Its rows are in the middle of a step.
+        connection.placement.standby === undefined &&
         hasUsableReplica(connection.placement, connection.site, connection.server.nodeId);
       this.hasMissedKeys = false;
       return readsHere ? this.readLong(command, evaluator, true) : this.execution.forwarding.forward(command);
@@ -226,7 +229,7 @@ export class CommandEvaluation {
   /** Evaluates a command that has waited. Its keys may belong to another group by now. */
   private evaluateAgain(command: Command, attempt: number, before: Evaluator, confirmed = false): void {
     const { connection } = this;
-    const error = connection.place(command);
+    const error = readOnlyRefusal(connection, command, connection.args) ?? connection.place(command);
     if (error !== undefined) this.execution.ended(command, error);
     else if (connection.spansGroups) this.execution.runOverGroups(command, attempt);
     else if (connection.site.evaluator === before) this.evaluate(command, attempt, confirmed);

@@ -7,7 +7,6 @@ import type { Evaluator, Steps } from "../../../kv/index";
 import {
   ERR_NOT_PROPOSED,
   ERR_REPLY_TOO_LARGE,
-  ERR_READ_ONLY_SHARD,
   ERR_TOO_LARGE,
   ERR_TRANSACTION_TOO_LARGE,
 } from "../dispatch-errors";
@@ -21,7 +20,7 @@ import { CommandWaits } from "./command-waits";
 import type { ExecutingClient } from "./executing-client";
 import { congestedAmong, ledSitesOf } from "./led-groups";
 import { replyTooLarge, runLocally } from "./long-forms";
-import { writesReadOnly } from "./read-only";
+import { readOnlyRefusal } from "./read-only";
 import { SpanningExecution } from "./spanning/spanning-execution";
 import type { PipelinedCommand } from "./spanning/spanning-pipeline";
 import { SpreadCommands } from "./spread-commands";
@@ -159,9 +158,7 @@ export class CommandExecution extends CommandEndings {
   /** Runs a command that has waited. Its keys may belong to another group by now. */
   runAgain(command: Command): void {
     const { connection } = this;
-    const error = writesReadOnly(connection, command, connection.args)
-      ? ERR_READ_ONLY_SHARD
-      : connection.place(command);
+    const error = readOnlyRefusal(connection, command, connection.args) ?? connection.place(command);
     if (error === undefined) this.run(command);
     else this.ended(command, error);
   }

@@ -25,6 +25,7 @@ import type { CommandTrace } from "./client-state";
 import type { CommandExecution } from "./command-execution";
 import { countArrival, severalGroups, siteOf } from "./command-site";
 import type { ExecutingClient } from "./executing-client";
+import { readOnlyRefusal } from "./read-only";
 
 export interface IntakeClient extends ExecutingClient {
   readonly execution: CommandExecution;
@@ -195,8 +196,8 @@ export class CommandIntake {
   ): void {
     const { execution, server } = this.client;
     execution.suspend(wait, () => {
-      // The keys may belong to another group by now.
-      const error = this.place(command);
+      // By now, the keys may be read-only, or belong to another group.
+      const error = readOnlyRefusal(this.client, command, this.client.args) ?? this.place(command);
       if (error === undefined) this.admit(command, writesNothing?.());
       else this.refuse(command, error, server.rejectedCommands);
     });

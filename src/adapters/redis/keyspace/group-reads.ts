@@ -4,7 +4,7 @@ import { Level } from "../../../base/index";
 import type { Clock, ClusterLevel } from "../../../base/index";
 import { coverAllSlots } from "../../../routing/index";
 import { AllKeysLock } from "../../../transactions/index";
-import { answerOf, answersOf, hasUsableReplica } from "../../../kv/index";
+import { answerOf, answersOf, atOneStep, hasUsableReplica } from "../../../kv/index";
 import type { Coordinator, LockEvent } from "../../../transactions/index";
 import type { LongReadClient, Site, Steps } from "../../../kv/index";
 import type { LeaderWaits } from "../../../dispatch/index";
@@ -121,7 +121,12 @@ export class GroupReads {
     for (;;) {
       const { slotRoutes } = placement;
       const sites = this.sitesOf(scope);
-      const pinned = yield* this.pins.pin(client, sites, "read", freshness);
+      const pinned = yield* atOneStep(
+        placement.standby,
+        () => this.pins.pin(client, sites, "read", freshness),
+        (found) => release(typeof found === "string" || "group" in found ? undefined : found),
+      );
+      if (pinned === undefined) continue;
       if (pinned === "behind") return undefined;
       if ("group" in pinned && !isApplied) {
         const wait = leaderWaits.of(pinned);
@@ -209,7 +214,7 @@ export class GroupReads {
   /** Before a reply that leaves out an expired key, its group must log the time. Returns false if it has another leader by now. */
   private *logTimes(client: ReadingClient, groups: readonly PinnedGroup[]): Steps<boolean> {
     const due = groups.filter(({ reader, isTimeLogged }) => reader.needsFixedTime && !isTimeLogged);
-    if (due.length === 0) return true;
+    if (due.length === 0 || this.options.placement.standby !== undefined) return true;
     const sites = due.map(({ site }) => site);
     const points = yield* this.pins.ask(client, sites, "log");
     for (const each of due) each.isTimeLogged = points.get(each.site.group)?.term === each.term;

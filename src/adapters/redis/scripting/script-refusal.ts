@@ -2,8 +2,8 @@
 import { innerDenial } from "../clients/denials";
 import { foreignKeys } from "../connection/command-site";
 import { hasTooLongKey, isLong } from "../connection/key-limit";
-import { writesReadOnly } from "../connection/read-only";
-import { ERR_DATA_IS_FULL, ERR_DISK_IS_SHORT, ERR_READ_ONLY_SHARD } from "../dispatch-errors";
+import { readOnlyRefusal } from "../connection/read-only";
+import { ERR_DATA_IS_FULL, ERR_DISK_IS_SHORT } from "../dispatch-errors";
 import {
   ERR_KEY_TOO_LONG,
   ERR_SCRIPT_ARITY,
@@ -34,7 +34,8 @@ export function refusalInScript(
   const isForeign = foreignKeys(client, command, args);
   if (isForeign !== undefined) return isForeign;
   if (isReadOnly && command.mayReplicate) return ERR_SCRIPT_READ_ONLY;
-  if (writesReadOnly(client, command, args)) return ERR_READ_ONLY_SHARD;
+  const readOnly = readOnlyRefusal(client, command, args);
+  if (readOnly !== undefined) return readOnly;
   if (isLong(args) && hasTooLongKey(command.spec, args)) return ERR_KEY_TOO_LONG;
   // As in Redis, the limit does not stop a script halfway.
   if (command.growsData && !ignoresSpace && !hasWritten && client.server.database.dataLimit.isFull)

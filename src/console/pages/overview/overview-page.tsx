@@ -18,6 +18,7 @@ import {
   withCode,
 } from "../../parts/index";
 import type { Column } from "../../parts/index";
+import { StandbyLine } from "./standby-line";
 import { TrafficCharts } from "./traffic-charts";
 
 const MOST_COLUMNS = 60;
@@ -58,6 +59,7 @@ function Summary({ health, shards, nodes }: Layout & { nodes: readonly ClusterNo
       <div>
         {statusOf(stateOfHealth(health.status))}
         <h1 aria-live="polite">{withoutBreaksAtNumbers(health.summary)}</h1>
+        <StandbyLine />
         {health.problems?.map(({ text, next_step }) => (
           <p key={text} class="next-step">
             <strong>{text}</strong> {withCode(next_step)}

@@ -20,7 +20,8 @@ function* load(context: LibraryContext): Steps {
   const error = server.scripts.check(script);
   if (error !== "") return reply.error(`ERR Error compiling script (new function): ${error}`);
   const { name, code } = script;
-  if ((yield* storedScript(session, name)) === undefined) {
+  // Where nothing may change, only this node remembers the script, as it does after EVAL.
+  if (server.placement.readOnly?.isAll !== true && (yield* storedScript(session, name)) === undefined) {
     yield* beforeSharedChange(context);
     storeScript(session, name, code);
   }

@@ -7,6 +7,7 @@ import type { SetFailure } from "../../../../database/index";
 import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { versionBytes } from "../../../../storage/index";
+import { ERR_READ_ONLY_REPLICA } from "../../dispatch-errors";
 import { ERR_SYNTAX, refusedParameter, unknownParameter } from "../../errors";
 import type { ContextWith } from "../../table/context";
 import type { Evaluation } from "../../table/command";
@@ -70,6 +71,7 @@ function withoutLeader(context: ConfigContext, pairs: readonly Pair[]): boolean 
 function* store(context: ConfigContext, pairs: readonly Pair[]): Steps {
   if (withoutLeader(context, pairs)) return;
   const { connection, reply, server, session } = context;
+  if (server.placement.readOnly?.isAll === true) return reply.error(ERR_READ_ONLY_REPLICA);
   const failure = levelFailure(context, pairs);
   if (failure !== undefined) return reply.error(errorOf(failure));
   server.level.use(Level.sharedState);

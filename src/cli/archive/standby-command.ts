@@ -1,0 +1,168 @@
+// `basalt standby status`, `promote` and `cancel-switch`. `basalt standby FROM` runs a server, and is in command-line.ts.
+import { setTimeout as sleep } from "node:timers/promises";
+import { BasaltError } from "../../base/index";
+import type { PromoteStandbyRequest, StandbyStatus } from "../../cluster/index";
+import { promoteOptions } from "../../config/index";
+import type { ValuesOf } from "../../config/index";
+import { JSON_SWITCH, LIST_TIMEOUT_MS, withCluster } from "../cluster-client";
+import type { ClusterClient } from "../cluster-client";
+import { reasonOf } from "../raft/raft-group";
+import { epilogueOf, subcommand } from "../subcommand";
+import type { Invocation, Outcome } from "../subcommand";
+import { duration } from "../texts";
+import { exactText } from "./moments";
+import { timeOf } from "./written-times";
+
+type Call = Invocation<ValuesOf<typeof promoteOptions>>;
+
+/** A standby that is far behind catches up first. */
+const PROMOTION_MS = 24 * 3_600_000;
+const STOP_MS = 90_000;
+const RESTART = { timeoutMs: 60_000, pollMs: 50 } as const;
+const NEXT_STEPS =
+  "It is one node without an archive. Let other nodes join it, and run: basalt archive start NEW-PLACE\n";
+const ifOlder = (address: string): string => `${address} runs a release without standbys. Upgrade it.`;
+
+export const STANDBY_ACTIONS = subcommand({
+  description: `These commands talk to a running standby. To start one, see: basalt standby --help`,
+  epilogue: epilogueOf("passwordFile", ", or if the standby is behind or cannot follow"),
+  options: promoteOptions,
+  switches: JSON_SWITCH,
+  actions: {
+    status: {
+      meaning: "show the moment up to which the standby has the data",
+      run: (call) =>
+        withoutOptions(call, async (standby) => {
+          const status = await statusOf(standby);
+          standby.show(status, standbyText(status));
+          return !status.isBehind && status.problem === "";
+        }),
+    },
+    promote: {
+      meaning: "make it a primary; with --primary, stop that cluster's writes first, so that none is lost",
+      run: (call) => withCluster(call, { ifOlder }, (standby) => promote(call, standby)),
+    },
+    "cancel-switch": {
+      meaning: "let the primary at --address take writes again, after promote --primary was interrupted",
+      run: (call) =>
+        withoutOptions(call, async (primary) =>
+          primary.show(await primary.askLeader("resumeWrites", {}), "The cluster takes writes.\n"),
+        ),
+    },
+  },
+});
+
+export function standbyText({ source, momentMs, lagMs, delayMs, isBehind, problem }: StandbyStatus): string {
+  const lag = lagMs < 60_000 ? `${(lagMs / 1000).toFixed(1)} s` : duration(lagMs / 1000);
+  const delay = delayMs === 0 ? "" : ` Its delay is ${duration(delayMs / 1000)}.`;
+  const moment = `It has the data up to ${exactText(momentMs)}, which is ${lag} ago.${delay}`;
+  return `Standby of ${source}. ${moment}${isBehind ? " It is behind." : ""}\n${problem && `${problem}\n`}`;
+}
+
+function withoutOptions(call: Call, use: (cluster: ClusterClient) => Promise<Outcome>): Promise<Outcome> {
+  const given = (["at", "primary"] as const).find((name) => call.options[name] !== undefined);
+  if (given !== undefined) throw call.misuse(`it does not take --${given}`);
+  return withCluster(call, { ifOlder }, use);
+}
+
+async function statusOf(standby: ClusterClient): Promise<StandbyStatus> {
+  const status = await standby.ask("standbyStatus", {});
+  if (status.isStandby) return status;
+  const { address } = await standby.admin.entrance();
+  throw new BasaltError(
+    "NO_STANDBY",
+    `The node at ${address} is a primary. Name the standby with --address.`,
+  );
+}
+
+async function promote(call: Call, standby: ClusterClient): Promise<void> {
+  const { at, primary: address } = call.options;
+  if (at !== undefined && address !== undefined)
+    throw call.misuse("--primary takes all changes, so it needs no --at");
+  const before = await statusOf(standby);
+  const last =
+    address === undefined
+      ? await standby.ask("promoteStandby", requestOf(call, before), PROMOTION_MS)
+      : await switchOver(call, address, standby, before);
+  const moment = `It has the data up to ${exactText(last.momentMs)}.`;
+  const rest =
+    address !== undefined
+      ? `No write was lost. The old primary at ${address} refuses writes: stop it when its clients have moved.\n`
+      : `${last.problem && `The archive may have later changes. ${last.problem}\n`}Later writes of the old primary are missing. If it still runs, stop it.\n`;
+  await untilPrimary(standby, moment);
+  const { source, momentMs, problem } = last;
+  standby.show(
+    { source, momentMs, problem },
+    `The standby is a primary now. ${moment}\n${rest}${NEXT_STEPS}`,
+  );
+}
+
+/** A delayed standby must not run into the mistake that it guards against. */
+function requestOf(call: Call, { delayMs }: StandbyStatus): Partial<PromoteStandbyRequest> {
+  const at = call.options.at?.trim() ?? (delayMs > 0 ? "current" : "latest");
+  if (/^(current|latest)$/i.test(at)) return { staysPut: at.toLowerCase() === "current" };
+  const untilMs = timeOf(at, Date.now());
+  if (typeof untilMs === "string") throw new BasaltError("BAD_OPTION", `The time \`${at}\` ${untilMs}`);
+  if (untilMs > Date.now()) throw call.misuse(`\`${at}\` is in the future`);
+  return { untilMs: Math.max(1, untilMs) };
+}
+
+async function switchOver(
+  call: Call,
+  address: string,
+  standby: ClusterClient,
+  before: StandbyStatus,
+): Promise<StandbyStatus> {
+  if (before.delayMs > 0)
+    throw call.misuse(
+      "writes would wait until the standby has made up for its delay. First start it without --delay",
+    );
+  if (before.isBehind || before.problem !== "")
+    throw new BasaltError(
+      "STANDBY_BEHIND",
+      `${standbyText(before)}Nothing was changed. Try again when it has caught up.`,
+    );
+  let last!: StandbyStatus;
+  await withCluster({ ...call, options: { ...call.options, address } }, { ifOlder }, async (primary) => {
+    await primary.admin.entrance();
+    const stopped = await primary
+      .askLeader("stopWrites", { cluster: before.cluster }, STOP_MS)
+      .catch(reasonOf);
+    if (stopped instanceof BasaltError)
+      throw stopped.code === "FAILED_PRECONDITION" ? stopped : await afterResuming(primary, stopped);
+    standby.say(`The primary takes no writes. Its archive has all of them.\n`);
+    const promoted = await standby
+      .ask("promoteStandby", { atLeastMs: stopped.momentMs }, PROMOTION_MS)
+      .catch(reasonOf);
+    if (!(promoted instanceof BasaltError)) return void (last = promoted);
+    // Without a clear refusal, the standby may be a primary by now. Two clusters must never take writes.
+    if (promoted.code === "FAILED_PRECONDITION") throw await afterResuming(primary, promoted);
+    throw new BasaltError(
+      promoted.code,
+      `${promoted.message}\nThe primary takes no writes. If the standby was not promoted, run this again, or: basalt standby cancel-switch --address ${address}`,
+    );
+  });
+  return last;
+}
+
+async function afterResuming(primary: ClusterClient, { code, message }: BasaltError): Promise<BasaltError> {
+  const resumed = await primary.askLeader("resumeWrites", {}).catch(reasonOf);
+  const state =
+    resumed instanceof BasaltError
+      ? `The primary may refuse writes. To allow them, run: basalt standby cancel-switch --address ${primary.address}`
+      : "The switch is cancelled, and the primary takes writes.";
+  return new BasaltError(code, `${message}\n${state}`);
+}
+
+async function untilPrimary(standby: ClusterClient, moment: string): Promise<void> {
+  for (const endMs = Date.now() + RESTART.timeoutMs; Date.now() < endMs; await sleep(RESTART.pollMs)) {
+    // A closed connection would wait a second before it tries again.
+    standby.admin.close();
+    const status = await standby.ask("standbyStatus", {}, LIST_TIMEOUT_MS).catch(reasonOf);
+    if (!(status instanceof BasaltError) && !status.isStandby) return;
+  }
+  throw new BasaltError(
+    "UNAVAILABLE",
+    `The standby is promoted, but does not answer yet. ${moment} See its log.`,
+  );
+}

@@ -1,0 +1,131 @@
+// Merges the logs of all shards by their timestamps, and cuts the result into steps. Every cut is a state that a crash of the primary could
+// have left (cluster/archive/README.md says why).
+import { ShardTail } from "../archive/index";
+import type { ArchivedBatch, Destination } from "../archive/index";
+import { isLater } from "../kv/index";
+import { PAYLOAD_HEADER_BYTES, readPayloadHeader } from "../storage/index";
+import { CopiedRows } from "./copied-rows";
+import type { Position } from "./standby-rows";
+
+export interface Step {
+  readonly groups: ReadonlyMap<number, GroupStep>;
+  /** With this step, the standby has all changes up to this millisecond. */
+  readonly momentMs: number;
+  /** A batch after the step may have a commit time within it. */
+  readonly cutsTimedRows: boolean;
+}
+
+export interface GroupStep {
+  readonly batches: CopiedRows[];
+  last: Pick<ArchivedBatch, "index" | "moment">;
+}
+
+interface Head extends Pick<ArchivedBatch, "index" | "moment"> {
+  readonly rows: CopiedRows;
+}
+
+interface Log {
+  readonly group: number;
+  readonly tail: ShardTail;
+  head: Head | undefined;
+  /** The span has no further batch. */
+  isOver: boolean;
+}
+
+/**
+ * Reads wait while a step is applied, so steps are small. They must also fit into one write of the log, which has 8 MiB: a crash then keeps
+ * all groups' parts or none. A larger batch is a step by itself.
+ */
+const STEP_BYTES = 1024 * 1024;
+const BYTES_PER_BATCH = 100;
+/** For all shards together. Each has one page at least. */
+const AHEAD_BYTES = 16 * 1024 * 1024;
+
+export class MergedLogs {
+  private readonly logs = new Map<number, Log>();
+
+  /** Follows exactly these groups. One without a position is new. */
+  follow(groups: readonly number[], positions: ReadonlyMap<number, Position>): void {
+    for (const { group, tail } of this.logs.values()) {
+      if (groups.includes(group)) continue;
+      tail.close();
+      this.logs.delete(group);
+    }
+    for (const group of groups.filter((each) => !this.logs.has(each))) {
+      const tail = new ShardTail(group, positions.get(group) ?? { index: 0, ms: 0 });
+      this.logs.set(group, { group, tail, head: undefined, isOver: false });
+    }
+  }
+
+  /** The window has grown. */
+  extend(): void {
+    for (const log of this.logs.values()) log.isOver = false;
+  }
+
+  /**
+   * The next step towards the millisecond `goalMs`. After a rejection, the batches that it has taken are lost: follow no groups, and then all
+   * of them again. `heard` is called when the store has answered.
+   */
+  async step(source: Omit<Destination, "moment">, goalMs: number, heard: () => void): Promise<Step> {
+    const logs = [...this.logs.values()];
+    const groups = new Map<number, GroupStep>();
+    const cutAt = (momentMs: number, isOpen = false): Step => ({
+      groups,
+      momentMs,
+      cutsTimedRows: isOpen || logs.some(({ head }) => head?.rows.hasTimedRows === true),
+    });
+    await this.fill(logs, source, heard);
+    for (let bytes = 0; ;) {
+      const log = earliestOf(logs);
+      if (log?.head === undefined || log.head.moment.ms > goalMs) return cutAt(goalMs);
+      const { rows, ...last } = log.head;
+      const size = rows.bytes + BYTES_PER_BATCH;
+      if (bytes > 0 && bytes + size > STEP_BYTES) return cutAt(last.moment.ms - 1);
+      bytes += size;
+      const part = groups.get(log.group) ?? { batches: [], last };
+      groups.set(log.group, part);
+      part.last = last;
+      if (rows.bytes > 0) part.batches.push(rows);
+      log.head = headOf(log.tail.take());
+      // Later batches may rest on those of a shard that is not followed yet.
+      if (rows.changesCatalog) return cutAt(last.moment.ms - 1, true);
+      if (log.head === undefined) await this.fill([log], source, heard);
+    }
+  }
+
+  /** Afterwards each log has a head, or is over. It rejects only when all requests have ended. */
+  private async fill(
+    logs: readonly Log[],
+    source: Omit<Destination, "moment">,
+    heard: () => void,
+  ): Promise<void> {
+    const fillOne = async (log: Log): Promise<void> => {
+      log.head ??= headOf(log.tail.take());
+      while (log.head === undefined && !log.isOver) {
+        log.isOver = !(await log.tail.load(source, AHEAD_BYTES / this.logs.size));
+        log.head = headOf(log.tail.take());
+        heard();
+      }
+    };
+    const outcomes = await Promise.allSettled(logs.filter(({ head }) => head === undefined).map(fillOne));
+    const failure = outcomes.find((outcome) => outcome.status === "rejected");
+    if (failure !== undefined) throw failure.reason;
+  }
+}
+
+function earliestOf(logs: readonly Log[]): Log | undefined {
+  let earliest: Log | undefined;
+  for (const log of logs) {
+    if (log.head === undefined) continue;
+    if (earliest === undefined || isLater(earliest.head!.moment, log.head.moment)) earliest = log;
+  }
+  return earliest;
+}
+
+function headOf(batch: ArchivedBatch | undefined): Head | undefined {
+  if (batch === undefined) return undefined;
+  const rows = new CopiedRows();
+  for (const payload of batch.payloads)
+    rows.add(payload.subarray(PAYLOAD_HEADER_BYTES), readPayloadHeader(payload).operationCount);
+  return { index: batch.index, moment: batch.moment, rows };
+}

@@ -1,0 +1,26 @@
+// Connects a standby to its node. The server and the simulator use this.
+import { assert } from "../base/index";
+import type { Node } from "../node/index";
+import { Standby } from "./standby";
+import type { StandbyOptions } from "./standby";
+
+export type StandbyOwner = Pick<StandbyOptions, "files" | "delayMs" | "rebuild" | "restart">;
+
+/** Call this after the node's `start`, and start the standby before clients can connect. */
+export function standbyOf(node: Node, owner: StandbyOwner): Standby {
+  const { shards, database, monitor } = node;
+  const { clock, scheduler, logger, disk, standby: state } = node.options;
+  assert(state !== undefined, "the node was assembled as a standby");
+  const standby = new Standby({
+    ...{ ...owner, clock, scheduler, logger, state },
+    storage: disk.storage,
+    level: disk.level,
+    catalog: shards.catalog,
+    replicas: shards.groups.all,
+    refresh: () => database.refresh(),
+    isDiskShort: () => monitor?.isShort === true,
+    failed: (error) => node.fail(error),
+  });
+  node.standby = standby;
+  return standby;
+}

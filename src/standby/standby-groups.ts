@@ -1,0 +1,179 @@
+// The groups of a standby. They go from one moment to the next together, while no read runs.
+//
+//   close the gate ─▶ let reads end ─▶ pause all groups ─▶ log the step ─▶ complete rounds ─▶ transactions, moves ─▶ resume
+import type { Span } from "../archive/index";
+import { BasaltError, prefixEnd } from "../base/index";
+import type { Scheduler } from "../base/index";
+import { ALL_CHANGE_ROWS, eventually, unplacedRows } from "../cluster/index";
+import type { Replica, ShardCatalog } from "../cluster/index";
+import { ALL_READ_ONLY, READ_ONLY_ROW, decodeReadOnly, encodeReadOnly, laterTime } from "../kv/index";
+import type { GroupSession, StandbyState } from "../kv/index";
+import { FIRST_GROUP } from "../routing/index";
+import type { Storage } from "../storage/index";
+import type { Place } from "./goals";
+import type { Step } from "./merged-logs";
+import { POSITION } from "./standby-rows";
+import type { Position } from "./standby-rows";
+import { UnfinishedWork, addWrite } from "./unfinished-work";
+import type { Writes } from "./unfinished-work";
+
+export interface StandbyGroupsOptions {
+  readonly storage: Storage;
+  readonly scheduler: Scheduler;
+  readonly state: StandbyState;
+  readonly catalog: ShardCatalog;
+  /** This node's groups. The catalog adds and removes them. */
+  readonly replicas: readonly (Replica & { readonly leading: Promise<void> })[];
+  /** Users and settings may have changed. */
+  readonly refresh: () => void;
+}
+
+/** A step waits this long for reads that take several turns. Then they have to begin again. */
+const READERS_MS = 2000;
+/** A group without changes stores its position only this often, because that empties its cache. */
+const IDLE_STORE_MS = 10_000;
+/** A batch gets its timestamp within this time after its commands have got their commit times. */
+const OPEN_BATCH_MS = 1000;
+const LAST_COUNTER = 0xffff;
+
+export class StandbyGroups implements Place {
+  readonly positions = new Map<number, Position>();
+  readonly statistics = { stepsTotal: 0, bytesTotal: 0 };
+  private readonly unfinished: UnfinishedWork;
+  /** By group, the moment in its stored position. */
+  private readonly storedMs = new Map<number, number>();
+
+  constructor(private readonly options: StandbyGroupsOptions) {
+    this.unfinished = new UnfinishedWork(options.storage);
+  }
+
+  get momentMs(): number {
+    return this.options.state.momentMs;
+  }
+
+  get groups(): readonly number[] {
+    return this.options.replicas.map(({ group }) => group);
+  }
+
+  /** The node has replayed its own log. A crash may have come between a step and its completion. */
+  async start(): Promise<void> {
+    for (const group of this.groups) {
+      const position = POSITION.read(this.options.storage, group);
+      if (position !== undefined) this.positions.set(group, position);
+      this.storedMs.set(group, position?.momentMs ?? 0);
+    }
+    this.unfinished.follow(this.groups);
+    await this.paused(() => this.complete(Math.max(...this.storedMs.values()), true));
+  }
+
+  /** `span` has the histories of new shards. */
+  async apply(step: Step, span: Span): Promise<void> {
+    const momentMs = Math.max(step.momentMs, this.momentMs);
+    const parts = [...step.groups];
+    for (const [group, { last }] of parts) {
+      const history = this.positions.get(group)?.history ?? span.shards[group]!.history ?? 0;
+      this.positions.set(group, { history, index: last.index, ms: last.moment.ms, momentMs });
+    }
+    const changed = parts.filter(([, { batches }]) => batches.length > 0);
+    const writes: Writes = new Map();
+    for (const [group, { batches, last }] of changed) {
+      this.replicaOf(group).evaluator.hlc.observe(last.moment.ms, last.moment.counter);
+      for (const rows of batches) {
+        this.unfinished.note(group, rows);
+        this.statistics.bytesTotal += rows.bytes;
+      }
+      addWrite(writes, group, (session) => batches.forEach((rows) => rows.writeTo(session)));
+    }
+    for (const [group, position] of this.positions) {
+      if (!writes.has(group) && momentMs - (this.storedMs.get(group) ?? 0) < IDLE_STORE_MS) continue;
+      // A large batch needs several writes of the log. An idle group must not claim its moment before the last one.
+      const claimedMs = writes.has(group) || changed.length === 0 ? momentMs : this.momentMs;
+      const row = POSITION.encode({ ...position, momentMs: claimedMs });
+      addWrite(writes, group, (session) => session.put(POSITION.key, row));
+      this.storedMs.set(group, momentMs);
+    }
+    if (writes.size === 0) return this.show(momentMs, step.cutsTimedRows);
+    this.statistics.stepsTotal++;
+    await this.paused(async () => {
+      await this.log(writes);
+      await this.complete(momentMs, step.cutsTimedRows);
+      if (changed.some(([, { batches }]) => batches.some((rows) => rows.changesCatalog)))
+        await this.followCatalog();
+    });
+  }
+
+  /**
+   * Gives all groups to this node, as the last batches of a restore do. The next start recovers the primary's transactions and moves. Until
+   * then, the rows may show half of one, so no client may be connected.
+   */
+  async takeOver(): Promise<void> {
+    const { storage } = this.options;
+    const writes = this.unfinished.undoneForRecovery();
+    for (const { group, evaluator } of this.options.replicas) {
+      evaluator.hlc.observe(this.momentMs + 1, 0);
+      addWrite(writes, group, (session) => session.delete(POSITION.key));
+    }
+    const closed = storage.get(FIRST_GROUP, READ_ONLY_ROW, "anywhere");
+    addWrite(writes, FIRST_GROUP, (session) => {
+      session.deleteRange(ALL_CHANGE_ROWS, prefixEnd(ALL_CHANGE_ROWS)!);
+      for (const [key, value] of unplacedRows(storage)) session.put(key, value);
+      if (typeof closed !== "string") return;
+      const others = decodeReadOnly(closed).filter((group) => group !== ALL_READ_ONLY);
+      session.put(READ_ONLY_ROW, encodeReadOnly(others));
+    });
+    await this.paused(() => this.log(writes));
+  }
+
+  private async paused(change: () => Promise<void>): Promise<void> {
+    const { state, replicas, scheduler, refresh } = this.options;
+    const isInUse = (): boolean =>
+      state.hasReaders || replicas.some(({ evaluator }) => evaluator.busy || evaluator.locks.count > 0);
+    state.close();
+    if (isInUse()) await eventually(scheduler, READERS_MS, () => !isInUse());
+    state.overtakeReaders();
+    for (const { evaluator } of replicas) evaluator.yielding();
+    await change();
+    for (const { evaluator } of replicas) evaluator.leading(evaluator.leadershipTerm);
+    refresh();
+    state.open();
+  }
+
+  /** All entries are proposed in one turn, so they share one write of the log. */
+  private async log(writes: Writes): Promise<void> {
+    const applied = [...writes].map(([group, all]) => {
+      const { evaluator } = this.replicaOf(group);
+      const index = evaluator.copy((session: GroupSession) => all.forEach((write) => write(session)));
+      if (index === 0) throw new BasaltError("STANDBY_STOPPED", "The standby's disk takes no more writes.");
+      return new Promise<void>((resolve) => void evaluator.views.whenApplied(index, resolve));
+    });
+    await Promise.all(applied);
+  }
+
+  private async complete(momentMs: number, cutsTimedRows: boolean): Promise<void> {
+    await this.log(this.unfinished.ofRounds());
+    await this.log(this.unfinished.ofTransactionsAndMoves());
+    this.show(momentMs, cutsTimedRows);
+  }
+
+  private show(momentMs: number, cutsTimedRows: boolean): void {
+    const { state, replicas } = this.options;
+    const closedMs = cutsTimedRows || this.unfinished.isAnyOpen ? momentMs - OPEN_BATCH_MS : momentMs;
+    state.momentMs = momentMs;
+    state.closedTime = laterTime(state.closedTime, { ms: closedMs, counter: LAST_COUNTER });
+    for (const { evaluator } of replicas) evaluator.hlc.observe(momentMs, 0);
+  }
+
+  private async followCatalog(): Promise<void> {
+    const { catalog, replicas } = this.options;
+    catalog.readUnplaced();
+    await Promise.all(replicas.map(({ leading }) => leading));
+    const { groups } = this;
+    for (const group of this.positions.keys()) if (!groups.includes(group)) this.positions.delete(group);
+    this.unfinished.follow(groups);
+    for (const { evaluator } of replicas) evaluator.hlc.observe(this.momentMs, 0);
+  }
+
+  private replicaOf(group: number): Replica {
+    return this.options.replicas.find((replica) => replica.group === group)!;
+  }
+}

@@ -1,0 +1,30 @@
+#!/usr/bin/env python3
+"""Writes standby.json: golden vectors for the formats of src/standby/README.md, computed without Basalt's own code.
+
+Run as `python3 test/vectors/standby.py > test/vectors/standby.json`. The formats are frozen: new lines may be added, but a changed line
+means that existing directories can no longer be read. Bytes are written in hex.
+"""
+import json
+import struct
+
+
+def u48(number):
+    return number.to_bytes(6, "big")
+
+
+def position(history, index, ms, moment_ms):
+    value = b"\x01" + u48(history) + struct.pack(">Q", index) + u48(ms) + u48(moment_ms)
+    return {"key": "003a", "value": value.hex(), "position": {"history": history, "index": index, "ms": ms, "momentMs": moment_ms}}
+
+
+def role(number, phase, moment_ms, cluster):
+    value = bytes([1, number]) + u48(moment_ms) + struct.pack(">H", len(cluster)) + cluster.encode()
+    return {"value": value.hex(), "role": {"phase": phase, "momentMs": moment_ms, "cluster": cluster}}
+
+
+print(json.dumps({
+    "positions": [position(1798550000000, 4711, 1798550060123, 1798550060500), position(0, 2**53 - 1, 0, 2**48 - 1)],
+    "roles": [role(0, "following", 0, "5f1c0a77d2e3b409"), role(1, "promoting", 1798550060500, ""), role(2, "promoted", 1798550060500, "00")],
+    "earlierDatabases": {"key": "003a01", "value": (b"\x01\x04name" + struct.pack(">H", 3) + b"row").hex(), "transaction": "name", "row": "row"},
+    "stoppedWrites": {"value": (b"\x01" + struct.pack(">II", 3, 0)).hex(), "groups": [3, 0]},
+}, indent=2))
