@@ -36,6 +36,7 @@ const help = {
     seconds: { placeholder: "N", meaning: "duration of a turn", fallback: "8" },
     dir: { placeholder: "DIR", meaning: "directory of the data and the archive, on a disk" },
     day: { meaning: "only restore a day of a lightly loaded shard from a slow S3 on loopback" },
+    standby: { meaning: "only measure the lag of a standby through such an S3, and its promotion" },
     "no-report": { meaning: "write no report" },
   },
 } as const satisfies ProgramHelp<string>;
@@ -161,6 +162,12 @@ async function benchmark(options: GivenOptions<keyof typeof help.options>): Prom
   const environment = readEnvironment(ROOT, process.argv.slice(2), data.fileSystem, help.command);
   const children = new Children();
   children.stopOnSignals();
+  if (options.has("standby")) {
+    const { STANDBY_CASES, STANDBY_TABLE, measureStandby } = await import("./standby-lag.js");
+    say(STANDBY_TABLE);
+    for (const each of STANDBY_CASES) say(await measureStandby(children, data.path, seconds, each));
+    return 0;
+  }
   const rows: (readonly [string, string])[] = [];
   for (const load of LOADS) {
     rows.push(await measure({ children, directory: data.path, rounds, seconds }, load));

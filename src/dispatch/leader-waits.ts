@@ -24,7 +24,7 @@ export interface LeaderWaitsOptions {
   readonly changes: LeaderChanges;
   readonly level: Pick<ClusterLevel, "current">;
   /** A group that has left this placement never gets a leader, so nothing waits for it. */
-  readonly placement?: Pick<Placement, "all">;
+  readonly placement?: Pick<Placement, "all" | "standby">;
 }
 
 export class LeaderWaits {
@@ -59,7 +59,11 @@ class LeaderWait {
 
   mayWait(): boolean {
     const nowMs = this.options.clock.monotonicMs();
-    if (this.waiting.length === 0 && nowMs - this.lastMs > FORGET_MS) this.sinceMs = nowMs;
+    // A standby that catches up pauses again and again, but serves requests in between.
+    const isNew =
+      nowMs - this.lastMs > FORGET_MS ||
+      (this.site !== undefined && this.options.placement?.standby !== undefined);
+    if (this.waiting.length === 0 && isNew) this.sinceMs = nowMs;
     this.lastMs = nowMs;
     return this.remainingMs > 0;
   }

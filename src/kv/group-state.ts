@@ -106,6 +106,11 @@ export abstract class GroupState {
     this.overlay = new Overlay(this.cache, firstBatch());
   }
 
+  /** Like `available`, but also during the short pauses of a standby, for which commands only wait. */
+  get serves(): boolean {
+    return this.available || this.options.standby !== undefined;
+  }
+
   /** Gives the group to a long write, or takes it back. */
   hold(isHeld: boolean): void {
     this.busy = isHeld;

@@ -3,6 +3,7 @@ import type { SeededRandom } from "../../src/base/index";
 import { ReplyError } from "../../src/resp/index";
 import type { Coverage } from "../compat/coverage";
 import type { Alarm } from "./alarm";
+import type { DataPicture } from "./data-picture";
 import type { CommandGenerator, GeneratedCommand, KeySpace } from "./commands/command-generator";
 import type { Argument, DocumentedCommand } from "./commands/documentation";
 import { NEVER_SENT } from "./commands/exceptions";
@@ -21,6 +22,12 @@ export type CommandFilter = (command: DocumentedCommand) => boolean;
 /** The objects that all clients share. */
 export interface Workshop {
   readonly server: ServerUnderTest;
+  readonly standby?:
+    | {
+        play(workshop: Workshop, isOver: () => boolean): Promise<void>;
+        differencesFrom(picture: DataPicture, databases: number): Promise<string[]>;
+      }
+    | undefined;
   readonly facts: ServerFacts;
   readonly generator: CommandGenerator;
   readonly payloads: Payloads;

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { SeededRandom } from "../../src/base/index";
 import { Coverage } from "../compat/coverage";
+import { freePort } from "../cluster/free-ports";
 import { RedisClient } from "../integration/support/redis-client";
 import { Alarm } from "./alarm";
 import { BusyClock } from "./busy-clock";
@@ -10,6 +11,7 @@ import { KeyMover } from "./server/key-mover";
 import { CommandGenerator } from "./commands/command-generator";
 import { HammerClient } from "./hammer-client";
 import type { Workshop } from "./hammer-client";
+import { HammeredStandby } from "./hammered-standby";
 import { Journal } from "./journal";
 import { coverOptions, uncovered } from "./commands/option-coverage";
 import { Payloads } from "./commands/payloads";
@@ -30,6 +32,7 @@ export interface HammerOptions {
   readonly shards: number;
   /** Keys move between the shards of the cluster. */
   readonly moves?: boolean;
+  readonly standby?: boolean;
   /** Only a hang fails the run, and no slow answer. */
   readonly isLenient: boolean;
 }
@@ -55,9 +58,12 @@ export async function hammer(options: HammerOptions, say: (line: string) => void
   const stacks = new StackRequest();
   // All servers inherit these variables.
   Object.assign(process.env, stacks.environment);
+  const standby =
+    options.standby === true ? new HammeredStandby(new SeededRandom(options.seed), alarm) : undefined;
+  const adminPort = standby && (await freePort());
   const server =
     nodes === 1
-      ? new SingleServer(shards, options.cores, alarm)
+      ? new SingleServer(shards, options.cores, alarm, adminPort)
       : new ClusterUnderTest(nodes, shards, alarm, mover);
   const answers = setInterval(() => {
     clock.advance([...server.nodes.map(({ processId }) => processId), process.pid]);
@@ -67,13 +73,14 @@ export async function hammer(options: HammerOptions, say: (line: string) => void
   }, CLOCK_INTERVAL_MS);
   const abort = (): void => {
     stacks.remove();
-    void server.remove().then(() => process.exit(EXIT_INTERRUPTED));
+    void Promise.all([server.remove(), standby?.remove()]).then(() => process.exit(EXIT_INTERRUPTED));
   };
   process.once("SIGINT", abort);
   process.once("SIGTERM", abort);
   try {
     await server.start();
-    await play(options, { server, journal, alarm, pingLimitMs }, say);
+    await standby?.begin(`127.0.0.1:${adminPort}`);
+    await play(options, { server, standby, journal, alarm, pingLimitMs }, say);
     await server.stop();
     if (mover !== undefined) say(`${mover.doneJobs.size} jobs have moved keys.`);
   } catch (error) {
@@ -90,13 +97,14 @@ export async function hammer(options: HammerOptions, say: (line: string) => void
     process.off("SIGINT", abort);
     process.off("SIGTERM", abort);
     await server.remove();
+    await standby?.remove();
     stacks.remove();
   }
 }
 
 async function play(
   { seed, seconds, connections }: HammerOptions,
-  tools: Pick<Workshop, "server" | "journal" | "alarm" | "pingLimitMs">,
+  tools: Pick<Workshop, "server" | "standby" | "journal" | "alarm" | "pingLimitMs">,
   say: (line: string) => void,
 ): Promise<void> {
   const endMs = performance.now() + seconds * 1000;

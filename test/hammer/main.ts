@@ -24,6 +24,7 @@ const help = {
     },
     cores: { placeholder: "N", meaning: "of a single server", fallback: "1" },
     moves: { meaning: "move keys between the shards of the cluster all the time" },
+    standby: { meaning: "a standby follows the single server, gets commands, too, and is killed" },
     lenient: { meaning: "for a slow machine: fail at a hang, but not at a slow answer" },
   },
 } as const satisfies ProgramHelp<string>;
@@ -41,10 +42,12 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
     throw new BasaltError("USAGE", "--moves needs several nodes and shards.");
   const isLenient = options.has("lenient");
   const cores = options.integer("cores", 1, nodes === 1 ? 8 : 1);
-  const again = `npm run hammer -- --seed ${seed} --seconds ${seconds} --connections ${connections} --nodes ${nodes} --cores ${cores} --shards ${shards}${moves ? " --moves" : ""}${isLenient ? " --lenient" : ""}`;
+  const standby = options.has("standby");
+  if (standby && nodes > 1) throw new BasaltError("USAGE", "--standby needs a single server.");
+  const again = `npm run hammer -- --seed ${seed} --seconds ${seconds} --connections ${connections} --nodes ${nodes} --cores ${cores} --shards ${shards}${moves ? " --moves" : ""}${standby ? " --standby" : ""}${isLenient ? " --lenient" : ""}`;
   say(again);
   try {
-    await hammer({ seed, seconds, connections, nodes, cores, shards, moves, isLenient }, say);
+    await hammer({ seed, seconds, connections, nodes, cores, shards, moves, standby, isLenient }, say);
     say("Everything was answered, and nothing was lost.");
     return 0;
   } catch (error) {

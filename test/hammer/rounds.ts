@@ -33,7 +33,7 @@ export async function playRound(
     client.mayWipe = end === "stop";
     while (!isOver) await playEpisode(client).catch((error: unknown) => rethrowUnless(isOver, error));
   });
-  const played = Promise.all(playing);
+  const played = Promise.all([...playing, workshop.standby?.play(workshop, () => isOver)]);
   try {
     await alarm.guard(Promise.race([played, loseNodes(server, watch, seconds * 1000)]));
     isOver = true;
@@ -131,6 +131,8 @@ async function checkAfterStop({ server, facts, ...workshop }: Workshop): Promise
   await stopExpiry(client, databases);
   const before = await takePicture(client, databases);
   await client.close();
+  const onStandby = (await workshop.standby?.differencesFrom(before, databases)) ?? [];
+  if (onStandby.length > 0) raise(workshop, "The data of the standby differs", onStandby);
   await server.stop();
   await server.start();
   const again = await RedisClient.connect(server.port(0));

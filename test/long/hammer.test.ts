@@ -22,3 +22,11 @@ test(
   },
   (SECONDS + 600) * 1000,
 );
+
+test(
+  "and with a standby",
+  async () => {
+    await hammerFor(SECONDS / 4, 1, ["--shards", "3", "--standby"]);
+  },
+  (SECONDS + 600) * 1000,
+);

@@ -79,7 +79,7 @@ export function controlHandlers(options: ControlHandlersOptions, keyCounts: KeyC
     countKeys: (only: number | null) =>
       Promise.all(
         replicas
-          .filter((replica) => replica.evaluator.available && replica.group === (only ?? replica.group))
+          .filter((replica) => replica.evaluator.serves && replica.group === (only ?? replica.group))
           .map(async (replica) => ({ shard: replica.group, ...(await countOf(replica)) })),
       ),
     traffic: (from: number) => options.traffic().traffic.filter(({ second }) => second >= from),

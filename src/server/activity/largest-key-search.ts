@@ -86,14 +86,14 @@ export class LargestKeySearch {
   /** Yields the pauses. */
   private async *searchGroups(): AsyncGenerator<number, void> {
     const led = this.redis.placement.all.flatMap(({ evaluator }) =>
-      evaluator?.available === true ? [evaluator] : [],
+      evaluator?.serves === true ? [evaluator] : [],
     );
     for (const evaluator of led) yield* this.searchGroup(evaluator);
   }
 
   private async *searchGroup(evaluator: Evaluator): AsyncGenerator<number, void> {
     const headers = spaceRange(Space.header);
-    for (let { lower } = headers; evaluator.available; yield PAGE_PAUSE_MS) {
+    for (let { lower } = headers; evaluator.serves; yield PAGE_PAUSE_MS) {
       // A view for each page, because a long-lived one would keep deleted rows on the disk.
       const view = new OwnedView(evaluator.views.pinApplied());
       const page = await new Promise<ScanPage>((resolve) => view.scan(lower, headers.upper, PAGE, resolve));

@@ -120,7 +120,7 @@ export class ClusterRoutes {
   }
 
   private isCurrent({ group, evaluator }: Site, node: number): boolean {
-    if (node === this.config.nodeId && evaluator?.available === true) return true;
+    if (node === this.config.nodeId && evaluator?.serves === true) return true;
     const { reports } = this.node.shards;
     const reported = reports.groupOf(group);
     const replica = reported?.replicas.find((each) => each.node === node);

@@ -52,6 +52,7 @@ export class SingleServer implements ServerUnderTest {
     private readonly shards: number,
     readonly cores: number,
     private readonly alarm: Alarm,
+    private readonly adminPort?: number,
   ) {
     mkdirSync(this.data);
     writeFileSync(this.configFile, "");
@@ -62,6 +63,7 @@ export class SingleServer implements ServerUnderTest {
     const started = await BasaltProcess.start({
       directory: this.data,
       flags: ["--config", this.configFile, "--shards", String(this.shards), "--cores", String(this.cores)],
+      environment: this.adminPort === undefined ? {} : { BASALT_ADMIN_PORT: String(this.adminPort) },
     });
     this.process = started;
     void started.exited.then((exit) => {

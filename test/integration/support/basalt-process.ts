@@ -12,6 +12,8 @@ export const ENTRY = join(REPOSITORY, "build", "src", "cli", "main.js");
 
 export interface BasaltOptions {
   readonly directory: string;
+  /** The archive that the server follows as a standby. */
+  readonly standbyOf?: string | undefined;
   readonly flags?: readonly string[];
   readonly environment?: Readonly<Record<string, string>>;
   /** Any free one by default. */
@@ -54,11 +56,12 @@ export class BasaltProcess {
       "--data-dir",
       options.directory,
     ];
+    const role = options.standbyOf === undefined ? ["serve"] : ["standby", options.standbyOf];
     const environment = { ...process.env, ...options.environment };
     const [program = NODE, ...words] = [...(options.launcher ?? []), NODE];
     this.child = spawn(
       program,
-      [...words, options.entry ?? ENTRY, ...(command ?? ["serve", ...flags]), ...(options.flags ?? [])],
+      [...words, options.entry ?? ENTRY, ...(command ?? [...role, ...flags]), ...(options.flags ?? [])],
       {
         env: environment,
         stdio: ["ignore", "pipe", "pipe"],

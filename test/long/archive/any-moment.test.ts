@@ -8,13 +8,11 @@ import { withCluster } from "../../cluster/process-cluster";
 import { basalt, windowReaches } from "../../integration/support/archive-commands";
 import { BasaltProcess, temporaryDirectory } from "../../integration/support/basalt-process";
 import { RedisClient } from "../../integration/support/redis-client";
-import { PROTOCOLS, Tellers, booksOf } from "./transfers";
+import { CLOCK_MS, PROTOCOLS, Tellers, booksOf, faultsOf } from "./transfers";
 import type { Transfer } from "./transfers";
 
 const flags = ["--dynamodb-port", "0", "--kv-port", "0"];
 const MOMENTS = 20;
-/** All nodes have this machine's clock. But each process reads it coarsely, and a new leader may begin a little ahead. */
-const CLOCK_MS = 50;
 const seed = Number(process.env["SEED"] ?? Date.now() % 1_000_000);
 const random = new SeededRandom(seed);
 const directory = temporaryDirectory("any-moment");
@@ -33,19 +31,7 @@ async function restored(name: string, moment: readonly string[], ...more: string
 
 async function expectMoment(server: BasaltProcess, ms: number): Promise<void> {
   for (const protocol of PROTOCOLS) {
-    const books = await booksOf(server, protocol);
-    const all = transfers.filter((transfer) => transfer.protocol === protocol);
-    const lost = all.filter(
-      ({ receipt, acknowledgedMs }) => !books.has(receipt) && acknowledgedMs < ms - CLOCK_MS,
-    );
-    const present = all.filter(({ receipt }) => books.delete(receipt));
-    const early = present.filter(({ sentMs }) => sentMs > ms + CLOCK_MS);
-    const sum = [...books.values()].reduce((total, balance) => total + balance, 0);
-    // Every balance is exactly what the receipts say.
-    for (const { from, to, amount } of present)
-      books.set(from, (books.get(from) ?? 0) + amount).set(to, (books.get(to) ?? 0) - amount);
-    const wrong = [...books].filter(([, rest]) => rest !== 0);
-    const findings = { lost, early, sum, wrong };
+    const findings = faultsOf(await booksOf(server, protocol), transfers, protocol, ms);
     expect({ protocol, ms, ...findings }).toEqual({ protocol, ms, lost: [], early: [], sum: 0, wrong: [] });
   }
 }

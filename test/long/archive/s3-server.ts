@@ -29,9 +29,13 @@ export async function startS3(directory: string) {
     stdio: "ignore",
   });
   const exited = once(weed, "exit");
-  const state = { mood: "well" as Mood, requests: 0, failed: 0, parts: 0, laterPages: 0 };
+  const state = { mood: "well" as Mood, delayMs: 0, requests: 0, failed: 0, parts: 0, laterPages: 0 };
 
-  const proxy = createServer((incoming, outgoing) => {
+  const proxy = createServer((incoming, outgoing) =>
+    setTimeout(() => forward(incoming, outgoing), state.delayMs),
+  );
+
+  function forward(incoming: IncomingMessage, outgoing: ServerResponse): void {
     const url = new URL(incoming.url!, `http://127.0.0.1:${port}`);
     if (fails(incoming, outgoing)) return void state.failed++;
     if (url.searchParams.has("partNumber")) state.parts++;
@@ -43,7 +47,7 @@ export async function startS3(directory: string) {
       answer.once("data", (bytes: Buffer) => outgoing.write(bytes.subarray(0, -1), () => outgoing.destroy()));
     });
     incoming.pipe(forwarded.on("error", () => outgoing.destroy()));
-  });
+  }
 
   function fails(incoming: IncomingMessage, outgoing: ServerResponse): boolean {
     const refuse = (status: number, code: string): void =>

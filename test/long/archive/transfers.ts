@@ -25,9 +25,11 @@ export interface Transfer {
 }
 
 const TableName = "bank";
-const ACCOUNTS = 40;
+export const ACCOUNTS = 40;
 const TELLERS = 2;
 const CALL_MS = 4000;
+/** All nodes have this machine's clock. But each process reads it coarsely, and a new leader may begin a little ahead. */
+export const CLOCK_MS = 50;
 
 export class Tellers {
   readonly transfers: Transfer[] = [];
@@ -151,4 +153,24 @@ export async function booksOf(server: BasaltProcess, protocol: Protocol): Promis
     client.close();
   }
   return books;
+}
+
+/** Compares the books of a protocol with its transfers. With `ms`, they must be those of that moment. The books are used up. */
+export function faultsOf(
+  books: Map<string, number>,
+  transfers: readonly Transfer[],
+  protocol: Protocol,
+  ms = NaN,
+) {
+  const all = transfers.filter((transfer) => transfer.protocol === protocol);
+  const lost = all.filter(
+    ({ receipt, acknowledgedMs }) => !books.has(receipt) && acknowledgedMs < ms - CLOCK_MS,
+  );
+  const present = all.filter(({ receipt }) => books.delete(receipt));
+  const early = present.filter(({ sentMs }) => sentMs > ms + CLOCK_MS);
+  const sum = [...books.values()].reduce((total, balance) => total + balance, 0);
+  // Every balance is exactly what the receipts say.
+  for (const { from, to, amount } of present)
+    books.set(from, (books.get(from) ?? 0) + amount).set(to, (books.get(to) ?? 0) - amount);
+  return { lost, early, sum, wrong: [...books].filter(([, rest]) => rest !== 0) };
 }

@@ -6,6 +6,7 @@
 // Keys may have moved to a group that this node's catalog does not name yet. So each group says which keys it owns, and together they must
 // own all. A key takes its group's clock along when it moves, so it is enough to have reached one of its owners.
 import type { Scheduler } from "../../../base/index";
+import type { Placement } from "../../../kv/index";
 import { FIRST_GROUP, KeySet } from "../../../routing/index";
 import type { Call } from "./call";
 import { CLOCK, NEW_TIMESTAMP, keysOf, timeOf } from "./operations/clocks";
@@ -18,6 +19,7 @@ import type { Timestamp } from "./timestamps";
 export interface ClockSurroundings {
   readonly routes: () => OrderedRoutes;
   readonly scheduler: Scheduler;
+  readonly placement?: Pick<Placement, "standby">;
 }
 
 /** By group. */
@@ -83,6 +85,8 @@ export function uniqueTimestamp<V>(
   surroundings: ClockSurroundings,
   then: (time: Timestamp) => void,
 ): void {
+  // A standby has no transactions to name. Its clients need a time only for their reads.
+  if (surroundings.placement?.standby !== undefined) return latestClock(call, surroundings, then);
   untilCovered(call, surroundings, (routes, groups, again) => {
     const others = groups.filter((group) => group !== FIRST_GROUP);
     readClocks(call, others, ZERO_TIME, (before) =>

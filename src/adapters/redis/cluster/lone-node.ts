@@ -30,7 +30,7 @@ export class LoneNode implements ClusterView {
   }
 
   get leader(): number {
-    return this.evaluator.available ? this.self : 0;
+    return this.evaluator.serves ? this.self : 0;
   }
 
   get term(): number {

@@ -34,7 +34,7 @@ export function redirectionOf(client: ClientContext, command: Command, args: Arg
   if (slot === SEVERAL_SLOTS) return allowsCrossSlot && !isPubSub ? undefined : ERR_CROSS_SLOT;
   const site = server.placement.siteOf(slot);
   // While the slot changes hands, the command waits here, and is forwarded then.
-  if (site.evaluator?.available === true || isPubSub || site.group === 0) return undefined;
+  if (site.evaluator?.serves === true || isPubSub || site.group === 0) return undefined;
   if (
     client.acceptsStaleReads &&
     command.isRead &&

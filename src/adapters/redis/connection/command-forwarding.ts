@@ -42,7 +42,7 @@ export class CommandForwarding {
   forward(command: Command): void {
     const { connection, execution } = this;
     const { forwarder } = connection.server;
-    if (this.isAloneWithShards) return this.awaitLeader(command, () => execution.notRun(command));
+    if (this.waitsAlone) return this.awaitLeader(command, () => execution.notRun(command));
     if (forwarder === undefined || connection.isStandIn) return execution.notRun(command);
     if (this.wouldOvertake)
       return execution.suspend(
@@ -104,14 +104,15 @@ export class CommandForwarding {
     const { connection, execution } = this;
     const giveUp = (): void => execution.notRun(command);
     const mayForward = connection.server.forwarder !== undefined && !connection.isStandIn;
-    if (mayForward || this.isAloneWithShards) this.awaitLeader(command, giveUp, execution.startedMs);
+    if (mayForward || this.waitsAlone) this.awaitLeader(command, giveUp, execution.startedMs);
     else giveUp();
   }
 
-  /** A node that is alone leads all groups, but keys have no owner for a moment while they move. */
-  private get isAloneWithShards(): boolean {
+  /** A node that is alone leads all groups. But keys have no owner for a moment while they move, and a standby pauses for each step. */
+  private get waitsAlone(): boolean {
     const { server, isStandIn } = this.connection;
     const { forwarder, placement, evaluator } = server;
+    if (placement.standby !== undefined) return true;
     return forwarder === undefined && !isStandIn && placement.only === undefined && evaluator.available;
   }
 

@@ -10,7 +10,7 @@ import type { ServerWith } from "../../table/context";
 /** Whether the node calls itself a master. Every node accepts writes, so it may always do so. */
 export function isMaster({ evaluator, settings, topology }: ServerWith<"evaluator" | "topology">): boolean {
   const { leader, self } = topology.view;
-  return evaluator.available || settings.isAlwaysMaster || sharesMachine(self, [leader]);
+  return evaluator.serves || settings.isAlwaysMaster || sharesMachine(self, [leader]);
 }
 
 /** Only the leader knows how far the other members are. */

@@ -1,0 +1,140 @@
+// How far a standby lags behind a steady load of SETs through a distant S3, and how long its promotion takes.
+// The store is a real S3 server on loopback, behind a proxy that delays each request.
+import { mkdtempSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { DUMMY_AWS, basalt } from "../../test/integration/support/archive-commands";
+import { BasaltProcess } from "../../test/integration/support/basalt-process";
+import { ConnectionLost, RedisClient } from "../../test/integration/support/redis-client";
+import { BUCKET, startS3 } from "../../test/long/archive/s3-server";
+import type { Children } from "../children";
+import { GeneratorProcess } from "../load/index";
+import { residentBytes } from "../measure/index";
+import { thousands } from "../report/index";
+import { median } from "../statistics";
+
+const REQUEST_MS = 30;
+const SETS_PER_SECOND = 10_000;
+const PROBE_MS = 20;
+const VALUE_BYTES = 256;
+const CLOSED = ["kv", "dynamodb", "router", "manager", "manager-metrics"].flatMap((name) => [
+  `--${name}-port`,
+  "off",
+]);
+
+export const STANDBY_CASES = [
+  { shards: 1, keys: 100_000 },
+  { shards: 3, keys: 2_000_000 },
+] as const;
+
+export const STANDBY_TABLE = `| shards | keys | SET/s | lag: median, highest | GET on the standby: median, highest | its peak memory | from \`promote\` to the first write |
+| ---: | ---: | ---: | ---: | ---: | ---: | ---: |`;
+
+/** Returns a row of the table. */
+export async function measureStandby(
+  children: Children,
+  directory: string,
+  seconds: number,
+  { shards, keys }: (typeof STANDBY_CASES)[number],
+): Promise<string> {
+  const folder = mkdtempSync(join(directory, "basalt-bench-standby-"));
+  const s3 = await startS3(join(folder, "s3"));
+  const servers: BasaltProcess[] = [];
+  const start = async (name: string, flags: readonly string[], standbyOf?: string): Promise<BasaltProcess> =>
+    BasaltProcess.start({
+      directory: join(folder, name),
+      flags: [...CLOSED, "--admin-port", "0", ...flags],
+      environment: DUMMY_AWS,
+      standbyOf,
+      spawned: (server) => servers.push(server),
+    });
+  try {
+    s3.state.delayMs = REQUEST_MS;
+    const [target, endpoint] = [`s3://${BUCKET}/standby`, ["--s3-endpoint", s3.endpoint]];
+    const primary = await start("primary", ["--shards", String(shards)]);
+    const spec = {
+      port: primary.redisPort,
+      clients: 50,
+      pipeline: 1,
+      valueBytes: VALUE_BYTES,
+      keys,
+      seed: 1,
+    };
+    const generator = await children.started(
+      GeneratorProcess.start({ ...spec, workload: "set", distribution: "uniform" }, children.environment),
+    );
+    await generator.preload(keys);
+    await succeed("archive", "start", target, ...endpoint, ...addressOf(primary));
+    const standby = await start("standby", endpoint, target);
+    const load = generator.openLoop(seconds, SETS_PER_SECOND);
+    const { lags, reads, peakBytes } = await probe(primary, standby, load);
+    const { operations, elapsedUs } = await load;
+    await primary.kill();
+    const promotionMs = await promotion(standby);
+    const pair = (all: readonly number[], unit: (ms: number) => string): string =>
+      `${unit(median(all))}, ${unit(Math.max(...all))}`;
+    const inSeconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
+    const cells = [
+      ...[shards, thousands(keys), thousands((operations / elapsedUs) * 1e6)],
+      ...[pair(lags, inSeconds), pair(reads, (ms) => `${ms.toPrecision(2 + Number(ms >= 100))} ms`)],
+      ...[`${thousands(peakBytes / 2 ** 20)} MiB`, inSeconds(promotionMs)],
+    ];
+    return `| ${cells.join(" | ")} |`;
+  } finally {
+    await children.endAll();
+    await Promise.all(servers.map((server) => server.kill()));
+    await s3.stop();
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+function addressOf({ ports }: BasaltProcess): readonly string[] {
+  return ["--address", `127.0.0.1:${ports["admin"]}`];
+}
+
+async function succeed(...words: readonly string[]): Promise<void> {
+  const output = await basalt(...words);
+  if (!output.startsWith("0 ")) throw new Error(output);
+}
+
+/** Writes the time to the primary, and reads it from the standby, until the load ends. */
+async function probe(primary: BasaltProcess, standby: BasaltProcess, load: Promise<unknown>) {
+  const [writer, reader] = [
+    await RedisClient.connect(primary.redisPort),
+    await RedisClient.connect(standby.redisPort),
+  ];
+  const found = { lags: [] as number[], reads: [] as number[], peakBytes: 0 };
+  const ended = load.then(() => true);
+  const firstMs = Date.now();
+  while (!(await Promise.race([ended, sleep(PROBE_MS, false)]))) {
+    await writer.send("SET", "time", Date.now());
+    const askedMs = performance.now();
+    const shownMs = Number((await reader.send("GET", "time")) ?? firstMs);
+    found.reads.push(performance.now() - askedMs);
+    found.lags.push(Date.now() - shownMs);
+    found.peakBytes = Math.max(found.peakBytes, residentBytes(standby.pid));
+  }
+  await Promise.all([writer.close(), reader.close()]);
+  return found;
+}
+
+/** The time includes the start of the command line. */
+async function promotion(standby: BasaltProcess): Promise<number> {
+  const begunMs = performance.now();
+  const promoting = succeed("standby", "promote", ...addressOf(standby));
+  const writes = async (): Promise<boolean> => {
+    try {
+      const client = await RedisClient.connect(standby.redisPort);
+      return (await client.send("SET", "time", 0).finally(() => client.close())) === "OK";
+    } catch (error) {
+      // The node is starting again.
+      if (error instanceof ConnectionLost || (error as NodeJS.ErrnoException).syscall === "connect")
+        return false;
+      throw error;
+    }
+  };
+  while (!(await writes())) await Promise.race([sleep(PROBE_MS), promoting.then(() => sleep(PROBE_MS))]);
+  const elapsedMs = performance.now() - begunMs;
+  await promoting;
+  return elapsedMs;
+}

@@ -1,0 +1,39 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { ROLE } from "../../../src/cluster/start/standby-role";
+import type { StandbyRole } from "../../../src/cluster/start/standby-role";
+import { decodeReadOnly, encodeReadOnly } from "../../../src/kv/index";
+import { EARLIER_DATABASES, POSITION } from "../../../src/standby/standby-rows";
+import type { Position } from "../../../src/standby/standby-rows";
+import { textOf, vectorsFolder } from "../vectors";
+
+const { positions, roles, earlierDatabases, stoppedWrites } = JSON.parse(
+  readFileSync(join(vectorsFolder(), "standby.json"), "utf8"),
+) as {
+  positions: { key: string; value: string; position: Position }[];
+  roles: { value: string; role: StandbyRole }[];
+  earlierDatabases: { key: string; value: string; transaction: string; row: string };
+  stoppedWrites: { value: string; groups: number[] };
+};
+
+test.each(positions)("the position $value is written and read as described", ({ key, value, position }) => {
+  expect([POSITION.key, POSITION.encode(position)]).toEqual([textOf(key), textOf(value)]);
+  expect(POSITION.decode(textOf(value))).toEqual(position);
+});
+
+test.each(roles)("so is the record of a standby that is $role.phase", ({ value, role }) => {
+  expect(ROLE.encode(role)).toBe(textOf(value));
+  expect(ROLE.decode(textOf(value))).toEqual(role);
+});
+
+test("so are the earlier databases, and the stop of all writes", () => {
+  const { key, value, ...earlier } = earlierDatabases;
+  expect([EARLIER_DATABASES.key, EARLIER_DATABASES.encode(earlier)]).toEqual([textOf(key), textOf(value)]);
+  expect(EARLIER_DATABASES.decode(textOf(value))).toEqual(earlier);
+  expect(encodeReadOnly(stoppedWrites.groups)).toBe(textOf(stoppedWrites.value));
+  expect(decodeReadOnly(textOf(stoppedWrites.value))).toEqual(stoppedWrites.groups);
+});
+
+test("a record of an unknown phase is refused", () => {
+  expect(() => ROLE.decode(textOf(roles[0]!.value.replace(/^0100/, "0103")))).toThrow(/record of a standby/);
+});
