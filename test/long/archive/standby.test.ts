@@ -72,6 +72,8 @@ test(`a standby shows only true states through kills, moves and an unsteady stor
   let standby: BasaltProcess | undefined;
   await withCluster({ shards: 3, flags }, async (cluster) => {
     const tellers = new Tellers(cluster, random);
+    // With leaders apart, transfers commit in two phases. Kills bring leaders together, and then some run in rounds.
+    await cluster.keepLeadersApart();
     await tellers.createTable();
     await cluster.administer("archive", "start", TARGET, ...endpoint);
     standby = await start();
@@ -100,7 +102,6 @@ test(`a standby shows only true states through kills, moves and an unsteady stor
       s3.state.mood = "unsteady";
       await during(killOne);
       s3.state.mood = "well";
-      await during(() => cluster.keepLeadersApart());
       await during(killOne);
       await during(() => cluster.administer("reshard", "merge", "4", "2"));
       await during(() => pause(0));
