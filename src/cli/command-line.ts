@@ -42,6 +42,7 @@ const SUMMARIES = {
   "reset-password USER": "replace a forgotten password, as the owner of a data directory",
   "backup DIR": "write one moment of a running cluster to a folder",
   "archive COMMAND": "back up continuously, to S3 or a folder",
+  "feed COMMAND": "report every change of some keys in a Redis stream",
   "restore FROM": "load a backup into an empty cluster, or bring back a moment of an archive",
   "standby FROM": "follow an archive as a copy in another region; show or promote that copy",
   "import FILE": "load a dump file, a live Redis or an export of DynamoDB",
@@ -79,6 +80,7 @@ function loadersOf(
     "reset-password": async () => (await import("./reset-password.js")).RESET_PASSWORD,
     backup: async () => (await import("./backup/backup-commands.js")).BACKUP,
     archive: async () => (await import("./archive/archive-command.js")).ARCHIVE,
+    feed: async () => (await import("./feeds/feed-command.js")).FEED,
     restore: async () => (await import("./backup/backup-commands.js")).RESTORE,
     standby: async () =>
       STANDBY_ACTIONS.includes(words[1] ?? "")

@@ -215,6 +215,26 @@ export interface Failover {
   readonly completed_at: string;
 }
 
+export interface Feed {
+  readonly name: string;
+  readonly match: string;
+  /** The Redis key of its stream. */
+  readonly stream: string;
+  /** Entries have values of up to this size. 0 for none. */
+  readonly value_bytes: number;
+  readonly keep_seconds: number;
+  readonly max_bytes: number;
+  /** current, behind, overflowing, blocked or unknown. */
+  readonly state: string;
+  /** The age of the oldest change that is not in the stream. */
+  readonly lag_ms: number;
+  readonly backlog_bytes: number;
+  /** The number of the last entry. */
+  readonly entries: number;
+  readonly bytes: number;
+  readonly gaps: number;
+}
+
 export interface Archive {
   readonly enabled: boolean;
   /** The folder, or s3://BUCKET/PREFIX. Empty while continuous backup is off. */
@@ -455,6 +475,8 @@ export class ManagerCalls extends Calls {
   readonly failoverStatus = this.call<[], FailoverStatus>("GET /failover/status");
   /** The latest failovers, the newest first. */
   readonly failoverHistory = this.call<[], Failover[]>("GET /failover/history");
+  /** The feeds of changes, and how far they are behind. */
+  readonly listFeeds = this.call<[], Feed[]>("GET /feeds");
   /** Continuous backup, and the moments that it can restore. */
   readonly getArchive = this.call<[], Archive>("GET /archive");
   /** Whether this node is a standby, and how far it is behind. */

@@ -73,6 +73,22 @@ export const promoteOptions = {
   ...clusterOptions,
 };
 
+export const feedOptions = {
+  match: optional(textKind("GLOB"), "the keys, such as 'user:*'"),
+  values: optional(
+    bytesKind(1, 64 * 1024),
+    "entries have the new value if it has at most this size",
+    "no values",
+  ),
+  keep: optional(secondsKind(1, 3650 * 86_400), "older entries are trimmed", "24h"),
+  maxSize: optional(
+    bytesKind(1024 * 1024, 2 ** 42),
+    "the oldest entries beyond this size are trimmed",
+    "256MiB",
+  ),
+  ...clusterOptions,
+};
+
 export const restoreOptions = {
   at: optional(textKind("TIME"), 'the moment, such as "2026-12-28 14:03:07", "10 minutes ago" or latest'),
   before: optional(

@@ -10,6 +10,7 @@ export { loadOptions } from "./option-values";
 export type { ConfigSources } from "./option-values";
 export {
   archiveOptions,
+  feedOptions,
   restoreOptions,
   clientOptions,
   clusterOptions,

@@ -29,11 +29,26 @@ export interface FeedReport {
   readonly lastGapMs: number;
 }
 
+/** A gap degrades health for this long. */
+const RECENT_GAP_MS = 600_000;
+
+export function hasRecentGap({ lastGapMs }: FeedReport, nowMs: number): boolean {
+  return lastGapMs !== 0 && nowMs - lastGapMs < RECENT_GAP_MS;
+}
+
+export interface FeedFailure {
+  readonly mayHaveRun: boolean;
+  /** A sentence. */
+  readonly reason: string;
+}
+
 export interface Feeds {
   /** The feeds as the shards see them that this node leads. At most a second old. */
   readonly led: readonly FeedReport[];
   /** The memory of the changes on their way to streams. */
   readonly pagesBytes: number;
+  /** Runs the command FEED with these words, and with all rights. */
+  change(words: readonly string[], done: (failure: FeedFailure | undefined) => void): void;
   /** Asks all shards. undefined if none has answered. */
   list(done: (reports: readonly FeedReport[] | undefined) => void): void;
 }

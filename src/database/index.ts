@@ -19,4 +19,5 @@ export type { GroupState, Protocol } from "./protocol";
 export type { BusMessage, PauseKind, SubscriptionCount, SubscriptionKind } from "./bus/bus-message";
 export { Database } from "./database";
 export type { DatabaseOptions } from "./database";
-export type { FeedCondition, FeedReport, Feeds } from "./feeds";
+export { hasRecentGap } from "./feeds";
+export type { FeedCondition, FeedFailure, FeedReport, Feeds } from "./feeds";

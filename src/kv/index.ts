@@ -74,6 +74,7 @@ export { deferHeader, deferMember } from "./rows/rows-ahead";
 export { FEED_ID, FEED_LIST_ROW, FeedList, MARK_PREFIX, STREAM_PREFIX } from "./feeds/feed-list";
 export type { Feed, FeedDefinition } from "./feeds/feed-list";
 export { NOTES_ROW, divideNotes } from "./feeds/changes";
+export { UNKNOWN_EVENT } from "./feeds/captured-changes";
 export type { ValueTexts } from "./feeds/captured-changes";
 export type { Backlogs } from "./feeds/group-feeds";
 export type { Outbox } from "./feeds/outbox";

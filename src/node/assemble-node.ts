@@ -207,6 +207,7 @@ function newCluster(
     access: () => above.node!.database.access,
     audit: (event) => above.node!.access.audit.record(event),
     activity: () => above.node!.activity?.(),
+    feeds: () => above.node!.database.feeds,
     openPorts: () => above.node!.openPorts,
     standby: () => above.node!.standby,
     traffic: () => above.node!.traffic,

@@ -19,6 +19,7 @@ import type {
   TrafficHistory,
   Trouble,
 } from "../cluster/index";
+import { hasRecentGap } from "../database/index";
 import type { Database } from "../database/index";
 import type { Operations } from "../dispatch/index";
 import type { Cluster } from "./cluster/cluster";
@@ -171,6 +172,7 @@ export class Node {
     const failures = causes
       .filter((cause) => cause !== "behind")
       .map((cause) => ARCHIVE_CAUSES.indexOf(cause));
+    const feeds = this.database.feeds?.led ?? [];
     const each = (kind: TroubleKind, values: readonly number[]): Trouble[] =>
       values.map((value) => ({ kind, value }));
     const unless0 = (kind: TroubleKind, value: number): Trouble[] => each(kind, value === 0 ? [] : [value]);
@@ -192,6 +194,11 @@ export class Node {
       ...each(TroubleKind.writesStopped, readOnly.isAll && !readOnly.isStandby ? [0] : []),
       ...unless0(TroubleKind.indexFails, this.database.countIndexes?.("failed") ?? 0),
       ...unless0(TroubleKind.indexPaused, this.database.countIndexes?.("paused") ?? 0),
+      ...unless0(TroubleKind.feedBehind, feeds.filter(({ state }) => state !== "current").length),
+      ...unless0(
+        TroubleKind.feedGap,
+        feeds.filter((feed) => hasRecentGap(feed, this.options.clock.wallMs())).length,
+      ),
       ...unless0(TroubleKind.crashes, this.crashes.ofLoop),
       ...(damage === undefined ? [] : each(TroubleKind[damage], [0])),
     ];

@@ -32,7 +32,8 @@ export function redisProtocol(given: RedisProcess): ProtocolMaker<RedisServer> {
           ...given,
           table,
           operations,
-          isRemoved: (group) => shards.catalog.routes.catalog.groups.some(({ id, isRemoved }) => id === group && isRemoved),
+          isRemoved: (group) =>
+            shards.catalog.routes.catalog.groups.some(({ id, isRemoved }) => id === group && isRemoved),
           configFile: config.configFile,
           socketLayer: config.socketLayer,
           maxStandIns: tuning?.maxStandIns,

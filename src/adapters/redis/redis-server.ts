@@ -246,7 +246,7 @@ export class RedisServer implements ConnectionServer, Protocol {
       coordinator: this.coordinator,
       isStopped: () => database.isStopped,
     });
-    this.feeds = new NodeFeeds(database, program);
+    this.feeds = new NodeFeeds(database, program, this);
     this.search = searchOf(database, program, forwarder?.nodes.calls);
     for (const { evaluator } of this.placement.all) if (evaluator !== undefined) this.serve(evaluator);
     const clusterId = options.storage.incarnation.toString(16);

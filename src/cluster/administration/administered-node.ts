@@ -1,5 +1,6 @@
 // The parts of a node on which the operations of administration work.
 import type { Audit, UserChange } from "../../access/index";
+import type { Feeds } from "../../database/index";
 import type { Answer } from "../../peers/index";
 import type { ArchiveAdministration } from "../archive/archive-administration";
 import type { PlannedSwitch } from "../archive/planned-switch";
@@ -37,6 +38,7 @@ export interface AdministeredNode {
   /** undefined on a primary. */
   readonly standby: () => StandbyControl | undefined;
   readonly plannedSwitch: PlannedSwitch;
+  readonly feeds: () => Feeds | undefined;
   readonly backups: Backups;
   readonly balancer: BalancerAdministration;
   readonly replicas: ReplicaDigests;

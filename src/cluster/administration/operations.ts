@@ -18,6 +18,8 @@ import type { SubmitJobRequest } from "../jobs/job-administration";
 import type { NewShard } from "../management/shard-changes";
 import type { Move } from "../replicas/replica-administration";
 import type { AdministeredNode } from "./administered-node";
+import { createFeed, deleteFeed, listFeeds } from "./feed-administration";
+import type { CreateFeedRequest } from "./feed-administration";
 import type { NodeActivity } from "./node-activity";
 import { refused } from "./refusals";
 import { add, changeOf, groupOf, transfer } from "./raft-messages";
@@ -226,6 +228,17 @@ export const OPERATIONS = {
   resumeWrites: {
     audit: () => ["cluster.resume_writes"],
     run: ({ plannedSwitch }) => plannedSwitch.resumeWrites(),
+  },
+
+  // Feeds. A feed shows the keys that it matches, so no role may create one. The Redis command FEED checks a user's rights to them.
+  listFeeds: { right: "view", run: ({ feeds }) => listFeeds(feeds()) },
+  createFeed: {
+    audit: ({ name }) => ["feed.create", name],
+    run: ({ feeds }, request: CreateFeedRequest) => createFeed(feeds(), request),
+  },
+  deleteFeed: {
+    audit: ({ name }) => ["feed.delete", name],
+    run: ({ feeds }, { name }: { name: string }) => deleteFeed(feeds(), name),
   },
 
   // Backups.

@@ -161,6 +161,18 @@ const TROUBLES: readonly (Wording & { readonly kind: TroubleKind })[] = [
     verbs: ["has no disk space to build a search index", "have no disk space to build search indexes"],
     nextStep: "Delete data or an index, or enlarge the disk. The build then goes on by itself.",
   },
+  {
+    kind: TroubleKind.feedBehind,
+    state: "degraded",
+    verbs: ["has a feed that cannot deliver its changes", "have feeds that cannot deliver their changes"],
+    nextStep: "See: basalt feed list",
+  },
+  {
+    kind: TroubleKind.feedGap,
+    state: "degraded",
+    verbs: ["has a feed with a recent gap", "have feeds with recent gaps"],
+    nextStep: "Its consumers must read the keys again. See: basalt feed list",
+  },
 ];
 
 /** The health of a shard as clients feel it. `ofCopies` is the health by which the balancer goes. */

@@ -32,6 +32,10 @@ export enum TroubleKind {
   standbyFails = 14,
   /** A planned switch has stopped all writes. */
   writesStopped = 15,
+  /** `value`: how many feeds cannot deliver the changes of the node's shards. */
+  feedBehind = 16,
+  /** `value`: how many feeds, whose streams the node leads, have had a gap lately. */
+  feedGap = 17,
 }
 
 export interface Trouble {

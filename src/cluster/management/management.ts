@@ -6,7 +6,9 @@ import { Level } from "../../base/index";
 import type { LeaderWaits, Reached } from "../../dispatch/index";
 import type { Answer } from "../../peers/index";
 import { FIRST_GROUP, KeySet } from "../../routing/index";
+import type { FeedReport } from "../../database/index";
 import type { Catalog } from "../../routing/index";
+import { listFeeds } from "../administration/feed-administration";
 import type { NodeActivity } from "../administration/node-activity";
 import { BELOW_LEVEL, refused } from "../administration/refusals";
 import type { ArchiveStatus } from "../archive/archive-administration";
@@ -189,6 +191,10 @@ export class Management {
   async archive(): Promise<Managed<ArchiveStatus>> {
     const reached = await this.calls.askLeader(FIRST_GROUP, "archiveStatus", {}, CHANGE_MS);
     return typeof reached === "string" ? "noLeader" : reached.output;
+  }
+
+  feeds(): Promise<Managed<{ feeds: readonly FeedReport[] }>> {
+    return listFeeds(this.options.administered.feeds());
   }
 
   /** Estimates, by shard. */

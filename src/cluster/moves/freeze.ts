@@ -6,7 +6,12 @@ import type { Tenure } from "./tenure";
 const LONGEST_WAIT_MS = 1000;
 
 export class Freeze {
-  private readonly lock = new KeyLock({ attempt: YOUNGEST_ATTEMPT, keys: [], locksAll: "reading", expiresMs: 0 });
+  private readonly lock = new KeyLock({
+    attempt: YOUNGEST_ATTEMPT,
+    keys: [],
+    locksAll: "reading",
+    expiresMs: 0,
+  });
   private readonly cancelTimer: () => void;
 
   /**

@@ -171,7 +171,11 @@ class Driver {
     // The clock is not below that of Release. So the target neither reuses a version nor shows a key that has expired here.
     const clock = tenure.evaluator.hlc.read();
     const feeds = backlogs && { source: group, backlogs };
-    await this.scope.untilAnswered(target, () => ask(target, "own", { move, clock, facts, feeds }), tenure.check);
+    await this.scope.untilAnswered(
+      target,
+      () => ask(target, "own", { move, clock, facts, feeds }),
+      tenure.check,
+    );
     const bytes = this.attempt?.bytes ?? 0;
     const cutoverMs =
       this.attempt && Math.round(tenure.evaluator.clock.monotonicMs() - this.attempt.frozenMs);

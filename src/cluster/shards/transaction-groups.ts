@@ -43,7 +43,8 @@ export class TransactionGroups {
     const owns = (key: TransactionKey): boolean => placement()?.serves(raft.id, rowOfKey(key)) === true;
     // Feeds wait until every group has logged a flush. A new group would not, before it has copied their list.
     const lacksFeeds = (): boolean =>
-      placement()?.hasSharedRows(raft.id) !== true && storage.get(FIRST_GROUP, FEED_LIST_ROW, "anywhere") !== null;
+      placement()?.hasSharedRows(raft.id) !== true &&
+      storage.get(FIRST_GROUP, FEED_LIST_ROW, "anywhere") !== null;
     const participant = new Participant(evaluator, {
       group: raft.id,
       level: this.options.level,
@@ -53,7 +54,8 @@ export class TransactionGroups {
       transport: this.router,
       leaderOf: (group) => this.siteOf(group)?.leader ?? 0,
       owns,
-      namesAllGroups: (groups) => (raft.id === FIRST_GROUP ? placement()?.areAllGroups(groups) === true : !lacksFeeds()),
+      namesAllGroups: (groups) =>
+        raft.id === FIRST_GROUP ? placement()?.areAllGroups(groups) === true : !lacksFeeds(),
       isRemoved: (group) => this.removed.has(group),
     });
     this.participants.set(raft.id, participant);

@@ -1,6 +1,15 @@
 // An operation is a request of any protocol, described so that `dispatch/` can run it wherever its rows are.
 import type { ByteString, Span, Tracer } from "../../base/index";
-import type { Evaluator, Markers, HlcTime, NotReady, Page, ScanLimits, GroupSession, Steps } from "../../kv/index";
+import type {
+  Evaluator,
+  Markers,
+  HlcTime,
+  NotReady,
+  Page,
+  ScanLimits,
+  GroupSession,
+  Steps,
+} from "../../kv/index";
 import type { KeySet } from "../../routing/index";
 import type { RowCount, TallyName } from "../../storage/index";
 import type { Outcome } from "../outcome";

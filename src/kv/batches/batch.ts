@@ -64,7 +64,13 @@ export const effectsTooLarge = -1;
 /** Answered by `finish` instead of a sequence: leadership was lost, and nothing was proposed. */
 export const effectsNotProposed = -2;
 
-const SPACES_OF_KEYS: readonly number[] = [Space.header, Space.element, Space.tombstone, Space.receipt, Space.outbox];
+const SPACES_OF_KEYS: readonly number[] = [
+  Space.header,
+  Space.element,
+  Space.tombstone,
+  Space.receipt,
+  Space.outbox,
+];
 const TAG_BYTES = 1;
 /** Buffers double until they reach this size. Then they grow in steps of it. */
 const GROWTH_MAX_BYTES = 256 * 1024 * 1024;

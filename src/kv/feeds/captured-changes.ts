@@ -10,7 +10,6 @@ import {
   Space,
   VERSION_BYTES,
   ValueEncoding,
-  ValueType,
   changedHeader,
   databaseOfKey,
   decodeValueHeader,
@@ -35,7 +34,7 @@ export const MAX_CAPTURED_BYTES = 128 * 1024 * 1024;
 /** The estimate for the objects of a change. */
 const CHANGE_BYTES = 128;
 /** The event of a change whose command is unknown. */
-const UNKNOWN_EVENT = "change";
+export const UNKNOWN_EVENT = "change";
 /** Hides the value of a header that is not current. */
 const OUTDATED = { encoding: ValueEncoding.elements, rest: "" } as const;
 
@@ -195,8 +194,7 @@ export class CapturedChanges {
     const key = userKeyOfHeader(row);
     if (!this.scope.list.matches(key)) return;
     const header = value === null ? null : decodeValueHeader(value);
-    const derived = header === null ? "del" : header.type === ValueType.string ? "set" : UNKNOWN_EVENT;
-    this.add(databaseOfKey(row), key, header, this.transaction === undefined ? this.event : derived);
+    this.add(databaseOfKey(row), key, header, this.event);
   }
 
   /** Staged rows and garbage belong to incarnations that no header names. They are no change. */
@@ -247,7 +245,9 @@ export class CapturedChanges {
 
   /** The blind writes of several clients share a transaction. So there, each header is a change. */
   private isReplaced(earlier: KeyChange, change: KeyChange): boolean {
-    return this.transaction === undefined ? earlier.event === change.event : this.ofElements?.has(earlier) === true;
+    return this.transaction === undefined
+      ? earlier.event === change.event
+      : this.ofElements?.has(earlier) === true;
   }
 
   /** Where the present command has last changed a key. */

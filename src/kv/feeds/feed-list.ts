@@ -105,7 +105,8 @@ export class FeedList {
 
   matches(key: ByteString): boolean {
     const { feeds } = this;
-    for (let at = 0; at < feeds.length; at++) if (feeds[at]!.matches(key)) return !key.startsWith(STREAM_PREFIX);
+    for (let at = 0; at < feeds.length; at++)
+      if (feeds[at]!.matches(key)) return !key.startsWith(STREAM_PREFIX);
     return false;
   }
 

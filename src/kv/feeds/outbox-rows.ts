@@ -57,7 +57,10 @@ const BARRIER = new StoredFormat(
   Layout.of({ name: Layout.text(Layout.u8), groups: Layout.u32.list(Layout.u16), fields: Layout.bytes() }),
   "A barrier in a feed's outbox",
 );
-const AFTER = new StoredFormat(Layout.of({ group: Layout.u32, position: Layout.u48 }), "A move in a feed's outbox");
+const AFTER = new StoredFormat(
+  Layout.of({ group: Layout.u32, position: Layout.u48 }),
+  "A move in a feed's outbox",
+);
 
 export function encodeRecord(body: RecordBody, timeMs: number): ByteString {
   const head = RECORD_HEAD.encode({ timeMs, kind: body.kind });

@@ -59,7 +59,8 @@ export class Outbox {
     let fields = KEY + packString(key) + shared.fields;
     if (expiryMs !== 0) fields += EXPIRES + packString(String(expiryMs));
     const { valueBytes } = this.feed.definition;
-    if (value !== undefined && valueBytes > 0 && value.length <= valueBytes) fields += VALUE + packString(value);
+    if (value !== undefined && valueBytes > 0 && value.length <= valueBytes)
+      fields += VALUE + packString(value);
     this.open += packString(fields);
     if (this.open.length >= RECORD_BYTES) this.closeEntries();
   }

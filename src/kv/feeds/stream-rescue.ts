@@ -69,7 +69,7 @@ export class StreamRescue {
 
   leading(): void {
     const { feeds } = this.scope;
-    const row = feeds.list.isEmpty ? null : feeds.stored(STRANDED_ROW);
+    const row = feeds.outboxes.length === 0 ? null : feeds.stored(STRANDED_ROW);
     if (row !== null) this.begin(STRANDED.decode(row));
   }
 

@@ -33,4 +33,10 @@ export function attemptOfRecord(key: ByteString): ByteString | undefined {
 
 const END_OF_TIME = { ms: Number.MAX_SAFE_INTEGER, counter: 0 };
 /** Holds the locks of a leader's own work. It is younger than every transaction, so they wait for it and are not refused. */
-export const YOUNGEST_ATTEMPT: Attempt = { started: END_OF_TIME, age: END_OF_TIME, node: 0, process: 0, number: 0 };
+export const YOUNGEST_ATTEMPT: Attempt = {
+  started: END_OF_TIME,
+  age: END_OF_TIME,
+  node: 0,
+  process: 0,
+  number: 0,
+};

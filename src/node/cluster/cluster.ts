@@ -82,7 +82,7 @@ export interface ClusterOptions
     Pick<ManagementOptions, "traffic" | "spread">,
     Pick<StoreUserOptions, "access">,
     Pick<ArchivingOptions, "openArchive" | "archiveLimits">,
-    Pick<AdministeredNode, "activity" | "openPorts" | "standby"> {
+    Pick<AdministeredNode, "activity" | "feeds" | "openPorts" | "standby"> {
   readonly times: GroupTimes;
   readonly diskSpace: DiskSpace & ReportedDisk;
   readonly moves: NodeMoves;
@@ -210,6 +210,7 @@ export class Cluster {
     const administered: AdministeredNode = {
       times: options.times,
       activity: options.activity,
+      feeds: options.feeds,
       openPorts: options.openPorts,
       storeUser: (change) => storeUser(shared, change),
       shardChanges: new ShardChanges({ ...shared, jobs, shards, replicaControl: placed.control }),

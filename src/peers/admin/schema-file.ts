@@ -13,6 +13,7 @@ const ADMIN_SCHEMAS = [
   "backups",
   "balancer",
   "basalt-admin",
+  "feeds",
   "replication",
   "resharding",
   "distribution",

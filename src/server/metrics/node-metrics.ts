@@ -17,6 +17,7 @@ import {
   addElectionMetrics,
   addMoveMetrics,
 } from "./cluster-metrics";
+import { addFeedMetrics } from "./feed-metrics";
 import { addRedisMetrics } from "./redis-metrics";
 
 /** The parts of the process that lie outside of its node. */
@@ -33,6 +34,7 @@ export function nodeMetrics(node: FullNode, { apis, governor, mirror, scrubber }
   metrics.addProcessMetrics();
   addRedisMetrics(metrics, redis);
   addApiMetrics(metrics, node, apis);
+  addFeedMetrics(metrics, redis.feeds);
   addKvMetrics(metrics, node);
   addRaftMetrics(metrics, node);
   if (cluster !== undefined) {

@@ -26,7 +26,14 @@ import {
   metaKey,
   readPayloadHeader,
 } from "../../storage/index";
-import { LOGICAL_DATABASES, NOTES_ROW, authorOf, authorRow, divideNotes, physicalDatabases } from "../../kv/index";
+import {
+  LOGICAL_DATABASES,
+  NOTES_ROW,
+  authorOf,
+  authorRow,
+  divideNotes,
+  physicalDatabases,
+} from "../../kv/index";
 import { databaseOfRow, rowInDatabase } from "../effects";
 import type { Effect } from "../effects";
 import type { HlcTime } from "../protocol";
@@ -92,7 +99,8 @@ export function divideEffects(
     const divided = divideNotes(notes, (slot) => routes.siteOf(slot).group);
     // Two swaps may cancel each other. Feeds still need them in all groups, and in one order.
     if (divided.hasBarrier) toAllGroups([LOCK_ALL_KEYS]);
-    for (const [group, effects] of byGroup) effects.push({ kind: "put", key: NOTES_ROW, value: divided.partOf(group) });
+    for (const [group, effects] of byGroup)
+      effects.push({ kind: "put", key: NOTES_ROW, value: divided.partOf(group) });
   }
   return { clock: { ms: hlcMs, counter: hlcCounter }, byGroup, headers };
 }

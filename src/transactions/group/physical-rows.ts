@@ -13,7 +13,7 @@ import {
   stampedKey,
   withVersion,
 } from "../../storage/index";
-import { NOTES_ROW, PLAIN_DATABASE, PLAIN_PHYSICAL } from "../../kv/index";
+import { NOTES_ROW, PLAIN_DATABASE, PLAIN_PHYSICAL, UNKNOWN_EVENT } from "../../kv/index";
 import type { GroupSession, LockedKey, HlcTime, Session } from "../../kv/index";
 import { databaseOfRow, decodeEffects, rowInDatabase } from "../effects";
 import type { Effect } from "../effects";
@@ -54,9 +54,17 @@ export function applyEffects(
   const { captured } = session;
   if (captured !== undefined) captured.transaction = { name: nameOf(attempt), groups: participants };
   for (const effect of effects) {
+    if (captured !== undefined) captured.event = eventOf(effect);
     if (effect.kind === "put" && effect.key === NOTES_ROW) captured?.noted(effect.value);
     else applyEffect(session, effect, commitTime);
   }
+}
+
+/** For a transaction without notes. The short forms of SET and MSET leave the version to the group. */
+function eventOf(effect: Effect): string {
+  if (effect.kind === "delete") return "del";
+  const isHeader = effect.kind === "put" && effect.key.charCodeAt(0) === Space.header;
+  return isHeader && decodeValueHeader(effect.value).versionMs === 0 ? "set" : UNKNOWN_EVENT;
 }
 
 function applyEffect(session: Session, effect: Effect, commitTime: HlcTime): void {

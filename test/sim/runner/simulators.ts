@@ -5,6 +5,7 @@ import { CANARIES } from "../canaries";
 import { CANARY_SEEDS, CLUSTER_CANARIES } from "../cluster/cluster-canaries";
 import { ClusterWorld, runCluster } from "../cluster/cluster-world";
 import { usesTrunks } from "../cluster/nodes/wired-links";
+import { FEED_CANARIES } from "../feeds/feed-canaries";
 import { MOVE_CANARIES } from "../shards/move-canaries";
 import { SHARD_CANARIES } from "../shards/shard-canaries";
 import { REPLICA_CANARIES } from "../replicas/replica-canaries";
@@ -115,6 +116,17 @@ export const SEARCHES: Simulator = {
   },
 };
 
+/** The same cluster with a feed of changes. Keys move in three runs of four, and replicas in the fourth. */
+export const FEEDS: Simulator = {
+  name: "feeds",
+  canaries: FEED_CANARIES.map((canary) => ({ ...canary, withinSeeds: 30 })),
+  async run(seed, canary) {
+    const moves = seed % 4 === 0 ? { movesReplicas: true } : { movesKeys: true };
+    const options = { seed, hasFeed: true, mainMs: 6000, ...moves, ...sabotageOf(FEED_CANARIES, canary) };
+    return (await new ShardWorld(options).run()).figures;
+  },
+};
+
 /** A prime, so that long runs meet every other choice that depends on the seed. */
 const LONG_RUN_EVERY = 47;
 
@@ -193,5 +205,6 @@ export const SIMULATORS: readonly Simulator[] = [
   REPLICAS,
   DOCUMENTS,
   SEARCHES,
+  FEEDS,
   ARCHIVES,
 ];

@@ -6,6 +6,7 @@ import type { PipelinedCommand } from "../../../src/adapters/redis/connection/sp
 import { SpanningCommand } from "../../../src/adapters/redis/forwarding/spanning-command";
 import type { Operation } from "../checks/history";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
+import { LocalClient } from "./local-client";
 
 interface Waiting {
   /** The client's connection keeps this function while it waits. Nothing else tells whose command it is. */
@@ -28,6 +29,8 @@ export function watchFollowers(
   };
   return (command) => {
     if (!(command instanceof SpanningCommand) || command["together"] === undefined) return [];
+    // Its commands are not in the history.
+    if ((command["client"] as Connection).socket instanceof LocalClient) return [];
     const operations = command["together"].map((each, at) => {
       const waited = waiting.get(each);
       const origin =

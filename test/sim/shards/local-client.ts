@@ -1,8 +1,12 @@
 // A client on the machine of a node, for commands that are not in the history. No fault of the network reaches it, and it takes all output at once.
 import type { ClientSocket, SocketHandler } from "../../../src/adapters/redis/sockets/socket-layer";
+import type { SeededRandom } from "../../../src/base/index";
 import { ReplyParser, encodeCommand } from "../../../src/resp/index";
 import type { OutputBlock, Reply } from "../../../src/resp/index";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
+import type { SimulatedCluster } from "../cluster/simulated-cluster";
+
+const POLL_MS = 5;
 
 export class LocalClient implements ClientSocket {
   readonly remoteAddress = "127.0.0.1:40001";
@@ -67,4 +71,24 @@ export class LocalClient implements ClientSocket {
   destroy(): void {
     this.end();
   }
+}
+
+/** Sends commands on a new connection. `done` gets fewer replies if the node is down, or ends the connection. */
+export function sendToAnyNode(
+  world: SimulatedCluster,
+  random: SeededRandom,
+  commands: readonly (readonly string[])[],
+  done: (replies: readonly Reply[]) => void,
+): void {
+  const { process } = random.pick(world.nodes);
+  if (process === undefined || process.life.isStopped || process.failure !== undefined) return done([]);
+  const client = new LocalClient(process);
+  client.send(...commands);
+  const poll = (): void => {
+    const { replies } = client;
+    if (replies.length < commands.length && client.isOpen) return void world.agenda.after(POLL_MS, poll);
+    client.close();
+    done(replies);
+  };
+  poll();
 }

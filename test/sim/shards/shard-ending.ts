@@ -25,9 +25,13 @@ const FLOORS = [floorRow(FIRST_TIME)[0], floorRow(FIRST_TIME, "forgottenFloor")[
 /** Each leadership leaves the number of its last part. The effects of all parts must be gone. */
 const ROUND_HEADS = String.fromCharCode(Space.round, 1);
 /** Each group has a copy of these rows. */
-const SHARED_ROWS = [MetaField.library, MetaField.script, MetaField.table, MetaField.indexes].map((field) =>
-  metaKey(field),
-);
+const SHARED_ROWS = [
+  MetaField.library,
+  MetaField.script,
+  MetaField.table,
+  MetaField.indexes,
+  MetaField.feeds,
+].map((field) => metaKey(field));
 /** The bank and the clients of the table check these rows by reading them. */
 const PLAIN_SPACES = [
   Space.item,
@@ -79,7 +83,7 @@ export class ShardEnding {
     this.compareSharedRows();
     await this.world.bank.audit();
     await this.world.tables?.audit();
-    await this.world.searches?.audit();
+    await this.world.onlyClients?.audit();
     await this.readEverything();
     await this.runScripts();
     await this.sweepEverything();
@@ -102,7 +106,7 @@ export class ShardEnding {
     world.exporter.calm();
     world.bank.calm();
     world.tables?.calm();
-    world.searches?.calm();
+    world.onlyClients?.calm();
     for (const node of world.nodes) {
       node.disk.failing.clear();
       node.clock.offsetMs = AHEAD_OF_ALL_CLOCKS_MS;
@@ -113,7 +117,7 @@ export class ShardEnding {
       world.exporter.haveEnded &&
       world.bank.hasEnded &&
       world.tables?.hasEnded !== false &&
-      world.searches?.hasEnded !== false &&
+      world.onlyClients?.hasEnded !== false &&
       world.backups?.hasEnded !== false &&
       world.archive?.hasEnded !== false &&
       world.clients.allAnswered &&

@@ -4,12 +4,11 @@ import type { SeededRandom } from "../../../src/base/index";
 import { ReplyError } from "../../../src/resp/index";
 import type { Reply } from "../../../src/resp/index";
 import type { SimulatedCluster } from "../cluster/simulated-cluster";
-import { LocalClient } from "./local-client";
+import { sendToAnyNode } from "./local-client";
 
 const KEYS = Array.from({ length: 16 }, (_, at) => `doc:${at}`);
 const SEARCHERS = 3;
 const MAX_PAUSE_MS = 150;
-const POLL_MS = 5;
 const CREATE = ["FT.CREATE", "docs", "PREFIX", "1", "doc:", "SCHEMA", "n", "NUMERIC"];
 /** The sort key comes from the index, and the field from the hash. */
 const SEARCH = [
@@ -121,19 +120,10 @@ export class ShardSearches {
 
   /** To any node. The reply is undefined if that is down. */
   private send(words: readonly string[], done: (reply: Reply | undefined) => void): void {
-    const { process } = this.random.pick(this.world.nodes);
-    if (process === undefined || process.life.isStopped || process.failure !== undefined)
-      return done(undefined);
-    const client = new LocalClient(process);
-    client.send(words);
     this.waiting++;
-    const poll = (): void => {
-      const [reply] = client.replies;
-      if (reply === undefined && client.isOpen) return void this.world.agenda.after(POLL_MS, poll);
-      client.close();
+    sendToAnyNode(this.world, this.random, [words], ([reply]) => {
       this.waiting--;
       done(reply);
-    };
-    poll();
+    });
   }
 }

@@ -21,6 +21,7 @@ import type { NotedGroup, ShardRecords, Sharding } from "../cluster/nodes/shard-
 import { usesTrunks } from "../cluster/nodes/wired-links";
 import { SimulatedCluster } from "../cluster/simulated-cluster";
 import { limitDocuments } from "../collection-limits";
+import { ShardFeeds } from "../feeds/shard-feeds";
 import { randomLimits } from "../node-limits";
 import type { NodeLimits } from "../node-limits";
 import { Proposals } from "../checks/proposals";
@@ -70,6 +71,8 @@ export interface ShardOptions {
   readonly hasDocuments?: boolean;
   /** The only Redis clients write and search hashes. */
   readonly searches?: boolean;
+  /** The only Redis clients change keys, and consume a feed of these changes. */
+  readonly hasFeed?: boolean;
   /** Keys move between groups all the time. Otherwise new groups only get empty slots, as below the cluster level of moves. */
   readonly movesKeys?: boolean;
   /** Five nodes keep three copies of each group, and these move. */
@@ -136,6 +139,7 @@ export class ShardWorld extends SimulatedCluster {
   readonly bank: ShardBank;
   readonly tables: ShardTables | undefined;
   readonly searches: ShardSearches | undefined;
+  readonly feeds: ShardFeeds | undefined;
   readonly balancer: ShardBalancer | undefined;
   readonly backups: ShardBackups | undefined;
   readonly archive: ShardArchive | undefined;
@@ -249,7 +253,13 @@ export class ShardWorld extends SimulatedCluster {
     this.tables = options.hasTables === true ? new ShardTables(this, random.fork(), isShort) : undefined;
     this.backups = takesBackups ? new ShardBackups(this, random.fork()) : undefined;
     this.searches = options.searches === true ? new ShardSearches(this, random.fork()) : undefined;
-    this.crowds = isScripted || this.searches !== undefined ? undefined : new Crowds(this, random.fork());
+    this.feeds = options.hasFeed === true ? new ShardFeeds(this, random.fork()) : undefined;
+    this.crowds = isScripted || this.onlyClients !== undefined ? undefined : new Crowds(this, random.fork());
+  }
+
+  /** These replace the clients whose commands are in the history. */
+  get onlyClients(): ShardSearches | ShardFeeds | undefined {
+    return this.searches ?? this.feeds;
   }
 
   private surroundings(limits: NodeLimits): ClusterSurroundings {
@@ -409,7 +419,7 @@ export class ShardWorld extends SimulatedCluster {
       for (const node of this.nodes) this.startLater(node, this.random.fraction() * 100);
       if (isShort) await this.runUntil("the cluster is founded", () => this.isFounded);
       else if (this.tables !== undefined) await this.tables.prepare();
-      (this.searches ?? this.clients).start();
+      (this.onlyClients ?? this.clients).start();
       this.faults.start();
       if (this.resharder === undefined) this.operator.start(mainMs);
       else this.resharder.start();
@@ -417,7 +427,7 @@ export class ShardWorld extends SimulatedCluster {
       this.rounds.start(this.random.fork(), seed);
       this.crowds?.start();
       this.subscribers.start();
-      if (this.searches === undefined) this.exporter.start();
+      if (this.onlyClients === undefined) this.exporter.start();
       this.bank.start();
       this.tables?.start();
       this.backups?.start();
@@ -482,7 +492,7 @@ export class ShardWorld extends SimulatedCluster {
       ...this.bank.figures,
       ...this.replicaOperator?.figures,
       ...this.tables?.figures,
-      ...this.searches?.figures,
+      ...this.onlyClients?.figures,
       ...this.resharder?.figures,
       ...this.balancer?.figures,
       ...this.backups?.figures,

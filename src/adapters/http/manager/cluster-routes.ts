@@ -18,6 +18,7 @@ import {
   EVENT,
   FAILOVER,
   FAILOVER_STATUS,
+  FEED,
   NODE,
   STANDBY,
   TIME_RESET,
@@ -143,6 +144,22 @@ export const CLUSTER_ROUTES: readonly ManagerRoute[] = [
       },
     }),
   ),
+  managerRoute("listFeeds", "GET /feeds", {
+    ...accessOf("listFeeds"),
+    summary: "The feeds of changes, and how far they are behind",
+    reply: Type.Array(FEED),
+    async handle(scope) {
+      const { feeds } = valueOf(await managementOf(scope).feeds());
+      return feeds.map(({ name, match, stream, state, entries, bytes, gaps, ...feed }) => ({
+        ...{ name, match, stream, state, entries, bytes, gaps },
+        value_bytes: feed.valueBytes,
+        keep_seconds: Math.round(feed.keepMs / 1000),
+        max_bytes: feed.maxBytes,
+        lag_ms: feed.lagMs,
+        backlog_bytes: feed.backlogBytes,
+      }));
+    },
+  }),
   managerRoute("getArchive", "GET /archive", {
     ...accessOf("archiveStatus"),
     summary: "Continuous backup, and the moments that it can restore",

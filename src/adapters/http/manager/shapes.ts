@@ -202,6 +202,21 @@ export const STANDBY = named("Standby", {
   problem: text({ description: "Why it cannot follow its archive. Empty if it can." }),
 });
 
+export const FEED = named("Feed", {
+  name: text(),
+  match: text(),
+  stream: text({ description: "The Redis key of its stream." }),
+  value_bytes: integer({ description: "Entries have values of up to this size. 0 for none." }),
+  keep_seconds: integer(),
+  max_bytes: integer(),
+  state: text({ description: "current, behind, overflowing, blocked or unknown." }),
+  lag_ms: integer({ description: "The age of the oldest change that is not in the stream." }),
+  backlog_bytes: integer(),
+  entries: integer({ description: "The number of the last entry." }),
+  bytes: integer(),
+  gaps: integer(),
+});
+
 export const BALANCER = named("Balancer", {
   enabled: flag(),
   node: ID,

@@ -15,7 +15,7 @@ const INTERVAL_MS = 10;
 const LONGEST_PAUSE_MS = 500;
 export const DELIVERY_TIMEOUT_MS = 10_000;
 /** Adding a page to the stream takes some milliseconds, in which nothing else runs. A page grows only if the outbox does. */
-const PAGE_BYTES = { least: 128 * 1024, most: 1024 * 1024, ofBacklog: 1 / 4 } as const;
+const PAGE_BYTES = { least: 512 * 1024, most: 2 * 1024 * 1024, ofBacklog: 1 / 4 } as const;
 const PAGE_ROWS = 2000;
 
 export interface CarrierScope {
@@ -77,7 +77,14 @@ export class Carrier {
     const { id: feed, stream } = outbox.feed;
     this.phase = "delivering";
     outbox.oldestMs = decodeRecord(records[0]!).timeMs;
-    const delivery = { feed, stream, clock: evaluator.hlc.read(), group: evaluator.group, start: outbox.start, records };
+    const delivery = {
+      feed,
+      stream,
+      clock: evaluator.hlc.read(),
+      group: evaluator.group,
+      start: outbox.start,
+      records,
+    };
     const options = { consistency: "strong", deadlineMs: this.beganMs + DELIVERY_TIMEOUT_MS } as const;
     scope.runner.run(scope.delivery, delivery, options, (outcome) =>
       evaluator.whenFree(() => {
@@ -108,7 +115,7 @@ export class Carrier {
     this.failures = hasAdvanced ? 0 : this.failures + 1;
     if (!this.mayWork) this.phase = "idle";
     else if (!hasAdvanced) changes.next(again, Math.min(2 ** this.failures, LONGEST_PAUSE_MS));
-    else if (this.outbox.bytes >= PAGE_BYTES.least) again();
+    else if (this.outbox.bytes >= PAGE_BYTES.least / 4) again();
     else scheduler.after(Math.max(0, this.beganMs + INTERVAL_MS - clock.monotonicMs()), again);
   }
 }

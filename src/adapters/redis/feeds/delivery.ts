@@ -36,7 +36,8 @@ export type Receipt = LaidOut<typeof RECEIPT>;
 
 function decoded<T>(layout: Layout<T>, bytes: Buffer): T {
   const message = layout.ofMessage(bytes);
-  if (message === undefined) throw new BasaltError("CORRUPT_MESSAGE", "A message about a feed cannot be decoded.");
+  if (message === undefined)
+    throw new BasaltError("CORRUPT_MESSAGE", "A message about a feed cannot be decoded.");
   return message;
 }
 
@@ -124,10 +125,12 @@ class Sources {
   /** Adds the entries of a record. Returns false if it has to wait for another group. */
   private *passes(group: number, record: OutboxRecord, end: number): Steps<boolean> {
     const { stream } = this;
-    if (record.kind === "after") return this.of(record.group).cursor >= record.position || this.isRemoved(record.group);
+    if (record.kind === "after")
+      return this.of(record.group).cursor >= record.position || this.isRemoved(record.group);
     if (record.kind === "entries") yield* stream.addAll(record.entries, record.timeMs);
     else if (record.kind === "gap") yield* stream.addGap("overflow", record.timeMs);
-    else if (this.arrive(group, record.name, record.groups, end)) yield* stream.add(record.fields, record.timeMs);
+    else if (this.arrive(group, record.name, record.groups, end))
+      yield* stream.add(record.fields, record.timeMs);
     else return false;
     return true;
   }

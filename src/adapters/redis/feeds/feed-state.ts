@@ -71,7 +71,11 @@ export function bytesOfRuns(runs: readonly Run[]): number {
 /** Entries are trimmed up to this long after their time, so that not every delivery has to look for them. */
 const TRIM_SLACK_MS = 1000;
 
-export function exceedsLimits({ definition }: Feed, state: Pick<FeedState, "firstMs" | "runs">, nowMs: number): boolean {
+export function exceedsLimits(
+  { definition }: Feed,
+  state: Pick<FeedState, "firstMs" | "runs">,
+  nowMs: number,
+): boolean {
   const isTooOld = state.firstMs !== 0 && state.firstMs < nowMs - definition.keepMs - TRIM_SLACK_MS;
   return isTooOld || bytesOfRuns(state.runs) > definition.maxBytes;
 }

@@ -40,7 +40,10 @@ export function outboxParts({ feeds, hlc }: Evaluator): GroupPart[] {
   }));
 }
 
-export function streamPart({ entries, runs, gaps, lastGapMs }: FeedState, isBlocked: boolean): Partial<GroupPart> {
+export function streamPart(
+  { entries, runs, gaps, lastGapMs }: FeedState,
+  isBlocked: boolean,
+): Partial<GroupPart> {
   return { entries, bytes: bytesOfRuns(runs), gaps, lastGapMs, isBlocked };
 }
 
@@ -64,12 +67,19 @@ export const GROUP_STATUS: Operation<{ readonly group: number }, GroupStatus> = 
 };
 
 /** The header of a feed's stream, whether or not it is locked or has expired. */
-export function storedStream({ databases, feeds }: Evaluator, { stream }: Feed): ReturnType<typeof feeds.headerOf> {
+export function storedStream(
+  { databases, feeds }: Evaluator,
+  { stream }: Feed,
+): ReturnType<typeof feeds.headerOf> {
   return feeds.headerOf(databases.physical(0, undefined), stream);
 }
 
 /** `isComplete`: all groups have told their parts. */
-export function reportOf({ id, definition, stream }: Feed, all: readonly GroupPart[], isComplete: boolean): FeedReport {
+export function reportOf(
+  { id, definition, stream }: Feed,
+  all: readonly GroupPart[],
+  isComplete: boolean,
+): FeedReport {
   const parts = all.filter((part) => part.id === id);
   const sum = (field: "backlogBytes" | "entries" | "bytes" | "gaps" | "lastGapMs"): number =>
     parts.reduce((total, part) => total + (part[field] ?? 0), 0);
@@ -94,5 +104,7 @@ export function reportsOf(statuses: readonly (GroupStatus | undefined)[]): reado
   const answered = statuses.filter((status) => status !== undefined);
   if (answered.length === 0) return undefined;
   const parts = answered.flatMap((status) => status.parts);
-  return FeedList.decode(answered[0]!.list).feeds.map((feed) => reportOf(feed, parts, answered.length === statuses.length));
+  return FeedList.decode(answered[0]!.list).feeds.map((feed) =>
+    reportOf(feed, parts, answered.length === statuses.length),
+  );
 }

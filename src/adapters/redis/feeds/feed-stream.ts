@@ -22,7 +22,10 @@ const HIGHEST_USABLE_ID = idAt(2 ** 47);
 
 /** Whether the key can take the entries of a feed. A client may have replaced the stream. */
 export function isUsable(header: ValueHeader | null): boolean {
-  return header === null || (header.type === ValueType.stream && decodeFacts(header.rest).lastId < HIGHEST_USABLE_ID);
+  return (
+    header === null ||
+    (header.type === ValueType.stream && decodeFacts(header.rest).lastId < HIGHEST_USABLE_ID)
+  );
 }
 
 /** Why the stream lacks entries that it has had, or changes before the backup from which it comes. */
@@ -72,7 +75,7 @@ export class FeedStream {
   /** `entries` has a packed string for each entry, with its fields. */
   *addAll(entries: ByteString, timeMs: number): Steps {
     const time = packStrings(["time", String(timeMs)]);
-    for (const cursor = new PackedCursor(entries); cursor.next(); ) {
+    for (const cursor = new PackedCursor(entries); cursor.next();) {
       const fields = cursor.text + time;
       while (this.editor.append(this.nextId, fields) === notReady) yield "load";
       this.added(ID_BYTES + fields.length);

@@ -1,11 +1,13 @@
 // The feeds on one node: a carrier for each outbox of the groups that it leads, and the upkeep of the streams that lie in these groups.
-import { assert } from "../../../base/index";
+import type { User } from "../../../access/index";
+import { assert, bytesOf } from "../../../base/index";
 import type { ByteString, Clock, Scheduler } from "../../../base/index";
-import type { Database, FeedReport, Feeds } from "../../../database/index";
+import type { Database, FeedFailure, FeedReport, Feeds } from "../../../database/index";
 import type { LeaderChanges, Operation, OperationRunner, Operations } from "../../../dispatch/index";
 import type { Evaluator, Feed, Outbox } from "../../../kv/index";
 import type { SearchLog } from "../../../search/index";
 import { slotOfRow } from "../../../storage/index";
+import type { RequestOutcome } from "../requests/request-outcome";
 import { Carrier, DELIVERY_TIMEOUT_MS } from "./carrier";
 import type { CarrierScope } from "./carrier";
 import { deliveryOperation } from "./delivery";
@@ -28,6 +30,15 @@ export interface FeedServices {
   readonly log?: SearchLog;
 }
 
+interface RequestRunner {
+  runRequest(
+    commands: readonly (readonly ByteString[])[],
+    user: User,
+    address: string,
+    done: (outcome: RequestOutcome) => void,
+  ): void;
+}
+
 export class NodeFeeds implements CarrierScope, Feeds {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -44,6 +55,7 @@ export class NodeFeeds implements CarrierScope, Feeds {
   constructor(
     private readonly database: Database,
     private readonly services: FeedServices,
+    private readonly server: RequestRunner,
   ) {
     const { clock, scheduler, leaderWaits } = database.options;
     const { operations, isRemoved = () => false } = services;
@@ -132,7 +144,10 @@ export class NodeFeeds implements CarrierScope, Feeds {
     for (const { name: feed, state, lagMs, backlogBytes, entries, gaps } of reports) {
       const before = this.led.find(({ name }) => name === feed);
       if (state !== "current" && state !== before?.state)
-        log?.warn({ feed, state, lagMs, backlogBytes }, "a feed cannot deliver its changes. See: basalt feed list");
+        log?.warn(
+          { feed, state, lagMs, backlogBytes },
+          "a feed cannot deliver its changes. See: basalt feed list",
+        );
       // A node that has just got the stream cannot tell how old its gaps are.
       if (before !== undefined && gaps > before.gaps && (before.entries > 0 || entries === gaps))
         log?.warn({ feed, gaps }, "a feed has a gap, so its consumers have missed changes");
@@ -140,9 +155,31 @@ export class NodeFeeds implements CarrierScope, Feeds {
     this.led = reports;
   }
 
+  change(words: readonly string[], done: (failure: FeedFailure | undefined) => void): void {
+    const command = ["FEED", ...words.map((word) => Buffer.from(word).toString("latin1"))];
+    this.server.runRequest(
+      [command],
+      this.database.access.userOfOtherNode(undefined),
+      "127.0.0.1:0",
+      (outcome) => {
+        if (outcome.kind === "done") return done(undefined);
+        const text = bytesOf(outcome.error)
+          .toString()
+          .replace(/^[A-Z]+ /, "");
+        done({
+          mayHaveRun: outcome.reason === "unknown",
+          reason: `${text.charAt(0).toUpperCase()}${text.slice(1).replace(/\.$/, "")}.`,
+        });
+      },
+    );
+  }
+
   list(done: (reports: readonly FeedReport[] | undefined) => void): void {
     const { all } = this.database.options.placement;
-    const options = { consistency: "strong", deadlineMs: this.clock.monotonicMs() + STATUS_TIMEOUT_MS } as const;
+    const options = {
+      consistency: "strong",
+      deadlineMs: this.clock.monotonicMs() + STATUS_TIMEOUT_MS,
+    } as const;
     const statuses: Parameters<typeof reportsOf>[0][number][] = all.map(() => undefined);
     let open = all.length;
     all.forEach(({ group }, at) =>

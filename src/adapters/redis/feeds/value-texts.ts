@@ -13,7 +13,8 @@ function quoted(text: ByteString): ByteString {
 
 function objectOf(strings: readonly ByteString[]): ByteString {
   let members = "";
-  for (let at = 0; at < strings.length; at += 2) members += `,${quoted(strings[at]!)}:${quoted(strings[at + 1]!)}`;
+  for (let at = 0; at < strings.length; at += 2)
+    members += `,${quoted(strings[at]!)}:${quoted(strings[at + 1]!)}`;
   return `{${members.slice(1)}}`;
 }
 
@@ -33,7 +34,9 @@ function render({ type, rest }: ValueHeader): ByteString | undefined {
     case ValueType.set:
       return `[${unpackStrings(rest).map(quoted).join()}]`;
     case ValueType.sortedSet: {
-      const members = unpackStrings(rest).map((each) => `${quoted(memberOf(each))}:${scoreText(scoreOf(each))}`);
+      const members = unpackStrings(rest).map(
+        (each) => `${quoted(memberOf(each))}:${scoreText(scoreOf(each))}`,
+      );
       return `{${members.join()}}`;
     }
     default:

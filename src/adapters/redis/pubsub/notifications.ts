@@ -26,7 +26,11 @@ export class Notifications implements KeyEvents {
   private readonly settings: LiveSettings;
   private readonly publisher: EventPublisher;
 
-  constructor(settings: LiveSettings, publisher: EventPublisher, readonly texts: ValueTexts) {
+  constructor(
+    settings: LiveSettings,
+    publisher: EventPublisher,
+    readonly texts: ValueTexts,
+  ) {
     this.settings = settings;
     this.publisher = publisher;
   }

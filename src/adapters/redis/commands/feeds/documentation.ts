@@ -13,5 +13,11 @@ export const FEED_DOCUMENTATION: readonly DocumentationRow[] = [
   ["feed|delete", "7.4.0", "O(N), N: shards", "Deletes a feed and its stream.", "<name>"],
   ["feed|help", "7.4.0", "O(1)", "Lists the subcommands.", ""],
   ["feed|list", "7.4.0", "O(N), N: shards", "Shows the feeds, and how far they are behind.", ""],
-  ["feed|mark", "7.4.0", "O(N), N: shards", "Adds an entry that follows all earlier changes.", "<name> <text>"],
+  [
+    "feed|mark",
+    "7.4.0",
+    "O(N), N: shards",
+    "Adds an entry that follows all earlier changes.",
+    "<name> <text>",
+  ],
 ];

@@ -57,7 +57,8 @@ function settingsOf(args: Arguments): Settings | string {
     if (found === undefined) return ERR_SYNTAX;
     const [word, { field, least, most }] = found;
     const value = args.safeInteger(at + 1);
-    if (value === undefined || value < least || value > most) return `ERR ${word} must be between ${least} and ${most}`;
+    if (value === undefined || value < least || value > most)
+      return `ERR ${word} must be between ${least} and ${most}`;
     numbers[field] = value;
   }
   return match === undefined ? "ERR a feed needs MATCH" : { name, match, ...numbers };
@@ -72,10 +73,16 @@ function covers(allowed: ByteString, match: ByteString): boolean {
 }
 
 /** Replies with an error unless the user may use all keys of a pattern. */
-function mayUse({ args, connection, reply }: FeedContext, use: "mayRead" | "mayWrite", match: ByteString): boolean {
+function mayUse(
+  { args, connection, reply }: FeedContext,
+  use: "mayRead" | "mayWrite",
+  match: ByteString,
+): boolean {
   const allowed = keysAllowed(connection.user, `feed|${args.string(1).toLowerCase()}`, use);
   if (allowed?.some((pattern) => covers(pattern, match)) !== false) return true;
-  reply.error(`NOPERM No permissions to ${use === "mayRead" ? "read all keys of the feed" : "write the stream of the feed"}`);
+  reply.error(
+    `NOPERM No permissions to ${use === "mayRead" ? "read all keys of the feed" : "write the stream of the feed"}`,
+  );
   return false;
 }
 
@@ -155,13 +162,20 @@ function* list({ reply, server }: FeedContext): Steps {
   const shown = reports.map((report) => ({ ...report, match: Buffer.from(report.match).toString("latin1") }));
   writeReply(
     reply,
-    shown.map((report) => Object.fromEntries(Object.entries(report).map(([name, value]) => [dashed(name), value]))),
+    shown.map((report) =>
+      Object.fromEntries(Object.entries(report).map(([name, value]) => [dashed(name), value])),
+    ),
   );
 }
 
 const ALONE = ["noscript", "no_multi"] as const;
 
-function change(name: string, arity: number, run: (context: FeedContext) => Steps, adds = false): Row<FeedContext> {
+function change(
+  name: string,
+  arity: number,
+  run: (context: FeedContext) => Steps,
+  adds = false,
+): Row<FeedContext> {
   return evaluated(name, arity, [...(adds ? Flags.add : Flags.write), ...ALONE], NO_KEYS, run);
 }
 

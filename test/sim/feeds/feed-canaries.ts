@@ -1,0 +1,47 @@
+// Canaries of feeds: bugs that are put into every process on purpose. Each breaks one rule of src/kv/feeds/README.md.
+import type { GroupFeeds } from "../../../src/kv/feeds/group-feeds";
+import type { ClusterSabotage } from "../cluster/nodes/cluster-process";
+import type { ShardCanary } from "../shards/shard-canaries";
+
+const SLOW_MS = 400;
+
+function inFeeds(sabotage: (feeds: GroupFeeds) => void): ClusterSabotage {
+  return (process) => process.eachReplica(({ evaluator }) => sabotage(evaluator.feeds));
+}
+
+export const FEED_CANARIES: readonly ShardCanary[] = [
+  {
+    name: "a key's changes in its new group do not wait for those in the old one",
+    sabotage: (process) => {
+      inFeeds((feeds) => (feeds.follow = () => undefined))(process);
+      // Deliveries are usually faster than a cutover.
+      process.eachReplica(({ evaluator }) => {
+        const { feeds, ownership } = evaluator;
+        const applied = feeds.applied.bind(feeds);
+        const later = (): void => process.life.post(SLOW_MS, applied);
+        feeds.applied = () => (ownership.row?.move?.phase === "sending" ? later() : applied());
+      });
+    },
+  },
+  {
+    name: "a flush enters a feed without waiting for the other groups",
+    sabotage: inFeeds((feeds) => {
+      const post = feeds["post"].bind(feeds);
+      feeds["post"] = (outbox, changes, transaction) => {
+        const isFirst = feeds["scope"].group === 1;
+        const own = changes.filter(({ kind }) => isFirst || kind !== "barrier");
+        post(outbox, own, transaction && { ...transaction, groups: [1] });
+      };
+    }),
+  },
+  {
+    name: "a new leader forgets the changes that were not delivered",
+    sabotage: inFeeds((feeds) => {
+      const leading = feeds.leading.bind(feeds);
+      feeds.leading = () => {
+        leading();
+        for (const outbox of feeds.outboxes) outbox.start = outbox.end;
+      };
+    }),
+  },
+];

@@ -1,0 +1,252 @@
+// Clients that change keys in every way while a feed reports them, and a consumer. Each written token is unique, so its entry can be found.
+import { assert } from "../../../src/base/index";
+import type { SeededRandom } from "../../../src/base/index";
+import { ReplyError } from "../../../src/resp/index";
+import type { Reply } from "../../../src/resp/index";
+import type { SimulatedCluster } from "../cluster/simulated-cluster";
+import { sendToAnyNode } from "../shards/local-client";
+import { COUNTERS, LISTS, STRINGS } from "../shards/shard-keys";
+import { FeedReplay, entriesOf } from "./feed-replay";
+import type { Entry } from "./feed-replay";
+
+type Words = readonly string[];
+
+const STREAM = "basalt:feed:all";
+const WRITERS = 8;
+const MAX_PAUSE_MS = 80;
+const DATABASES = ["0", "1"];
+/** Moves prefer the slots of these keys. */
+const TEXTS = [...STRINGS, ...STRINGS.map((key) => `{${key}}2`)];
+const TWO_APPENDS = "redis.call('APPEND', KEYS[1], ARGV[1]); return redis.call('APPEND', KEYS[2], ARGV[2])";
+
+/** A token of a write, or the text of a mark. The times count the beginnings and ends of requests. */
+interface Write {
+  readonly began: number;
+  ended: number;
+  outcome: "done" | "notRun" | "unknown";
+}
+
+export class ShardFeeds {
+  readonly figures = {
+    "entries of feeds": 0,
+    "flushes and swaps in feeds": 0,
+    "expiries in feeds": 0,
+    marks: 0,
+  };
+  private readonly writes = new Map<string, Write>();
+  private readonly consumed: Entry[] = [];
+  private time = 0;
+  private isCalm = false;
+  private waiting = 0;
+
+  constructor(
+    private readonly world: SimulatedCluster,
+    private readonly random: SeededRandom,
+  ) {}
+
+  get hasEnded(): boolean {
+    return this.waiting === 0;
+  }
+
+  /** The feed is created under the same faults as everything else. Writers begin when that is acknowledged. */
+  start(): void {
+    const create = [
+      ["FEED", "CREATE", "all", "MATCH", "*", "VALUES", "65536"],
+      ["XGROUP", "CREATE", STREAM, "copy", "0"],
+    ];
+    this.send(create, ([, group]) => {
+      if (group === undefined || (group instanceof ReplyError && !group.message.startsWith("BUSYGROUP")))
+        return void this.world.agenda.after(MAX_PAUSE_MS, () => this.start());
+      for (let each = 0; each < WRITERS; each++)
+        this.repeat((next) => this.write(this.someWrites(), next), MAX_PAUSE_MS);
+      this.repeat((next) => this.write(this.someBarrier(), next), 12 * MAX_PAUSE_MS);
+      this.repeat((next) => this.consume(next), MAX_PAUSE_MS);
+    });
+  }
+
+  calm(): void {
+    this.isCalm = true;
+  }
+
+  private repeat(act: (next: () => void) => void, maxPauseMs: number): void {
+    this.world.agenda.after(this.random.fraction() * maxPauseMs, () => {
+      if (!this.isCalm) act(() => this.repeat(act, maxPauseMs));
+    });
+  }
+
+  private token(): string {
+    const token = `<${this.writes.size}>`;
+    this.writes.set(token, { began: this.time++, ended: Infinity, outcome: "unknown" });
+    return token;
+  }
+
+  private someWrites(): readonly Words[] {
+    const { random } = this;
+    const text = (): string => random.pick(TEXTS);
+    const append = (): Words => ["APPEND", text(), this.token()];
+    const set = (): Words => ["SET", text(), this.token()];
+    const push = (): Words => ["RPUSH", random.pick(LISTS), "x"];
+    const incr = (): Words => ["INCR", random.pick(COUNTERS)];
+    return random.pick<() => readonly Words[]>([
+      () => [append()],
+      () => [incr()],
+      () => [set()],
+      () => [set(), set(), set(), set()],
+      () => [append(), incr(), append(), incr()],
+      () => [["MSET", ...STRINGS.flatMap((key) => [key, this.token()])]],
+      () => [["MULTI"], append(), push(), incr(), append(), ["EXEC"]],
+      () => [["EVAL", TWO_APPENDS, "2", text(), text(), this.token(), this.token()]],
+      () => [["RENAME", text(), text()]],
+      () => [["DEL", text(), random.pick(LISTS)]],
+      () => [["PEXPIRE", text(), String(random.between(1, 60))]],
+    ])();
+  }
+
+  private someBarrier(): readonly Words[] {
+    const append = (): Words => ["APPEND", this.random.pick(TEXTS), this.token()];
+    return this.random.pick<() => readonly Words[]>([
+      () => [["FEED", "MARK", "all", this.token()]],
+      () => [["FEED", "MARK", "all", this.token()]],
+      () => [["FLUSHDB"]],
+      () => [["FLUSHALL"]],
+      () => [["SWAPDB", "0", "1"]],
+      () => [["MULTI"], append(), ["SWAPDB", "0", "1"], append(), ["FLUSHDB"], append(), ["EXEC"]],
+    ])();
+  }
+
+  private write(commands: readonly Words[], next: () => void): void {
+    const isTransaction = commands[0]![0] === "MULTI";
+    this.send([["SELECT", this.random.pick(DATABASES)], ...commands], ([, ...replies]) => {
+      commands.forEach((words, at) => {
+        const outcome = outcomeOf(replies[isTransaction ? commands.length - 1 : at]);
+        if (outcome === "unknown") return;
+        for (const word of words) Object.assign(this.writes.get(word) ?? {}, { outcome, ended: this.time++ });
+      });
+      next();
+    });
+  }
+
+  private consume(next: () => void): void {
+    this.send(
+      [["XREADGROUP", "GROUP", "copy", "one", "BLOCK", "200", "NOACK", "STREAMS", STREAM, ">"]],
+      ([reply]) => {
+        if (reply instanceof ReplyError)
+          assert(
+            /^(TRYAGAIN|UNKNOWN|OOM|MISCONF)/.test(reply.message),
+            `a consumer goes on: ${reply.message}`,
+          );
+        else if (Array.isArray(reply)) this.consumed.push(...entriesOf((reply[0] as Reply[])[1]));
+        next();
+      },
+    );
+  }
+
+  /** At rest, the feed must tell the whole story. Then it goes with all keys, which the other checks do not know. */
+  async audit(): Promise<void> {
+    const [feeds] = await this.ask(["FEED", "LIST"]);
+    if (this.writes.size === 0 && (feeds as Reply[]).length === 0) return;
+    // Reading deletes the keys that have expired.
+    await this.world.runFor(100);
+    const stored = await this.readKeys();
+    await this.ask(["FEED", "MARK", "all", "end"]);
+    let entries: Entry[] = [];
+    for (let tries = 0; entries.at(-1)?.text !== "end"; tries++) {
+      assert(tries < 50, "a feed delivers everything at rest");
+      await this.world.runFor(100);
+      entries = entriesOf((await this.ask(["XRANGE", STREAM, "-", "+"]))[0]);
+    }
+    const replay = new FeedReplay();
+    for (const entry of entries) replay.apply(entry);
+    const replayed = DATABASES.map((database) => [...replay.databases[Number(database)]!].sort());
+    assert(
+      JSON.stringify(replayed) === JSON.stringify(stored),
+      `replaying the feed gives the keys: ${JSON.stringify(replayed)} and ${JSON.stringify(stored)}`,
+    );
+    this.checkWrites(entries);
+    const byId = new Map(entries.map((entry) => [entry.id, JSON.stringify(entry)]));
+    for (const entry of this.consumed)
+      assert(byId.get(entry.id) === JSON.stringify(entry), `entry ${entry.id} stays as it was consumed`);
+    assert(
+      new Set(this.consumed.map(({ id }) => id)).size === this.consumed.length,
+      "a group gets an entry once",
+    );
+    this.count(entries);
+    await this.ask(["FEED", "DELETE", "all"], ["FLUSHALL"]);
+  }
+
+  private checkWrites(entries: readonly Entry[]): void {
+    const positions = new Map<Write, number>();
+    for (const [at, { event, value = "", text }] of entries.entries()) {
+      const isWrite = ["set", "append", "change", "mark"].includes(event!);
+      const token = isWrite ? (text ?? value).match(/<\d+>/g)?.at(-1) : undefined;
+      if (token === undefined) continue;
+      const write = this.writes.get(token)!;
+      // A node that has not heard of the feed does not name its commands. This one may be a RENAME.
+      if (event === "change" && positions.has(write)) continue;
+      assert(!positions.has(write), `write ${token} appears once`);
+      assert(write.outcome !== "notRun", `write ${token}, which has not run, does not appear`);
+      positions.set(write, at);
+    }
+    for (const [token, write] of this.writes)
+      assert(
+        write.outcome !== "done" || positions.has(write),
+        `write ${token}, which is acknowledged, appears`,
+      );
+    for (const [earlier, first] of positions) {
+      for (const [later, second] of positions) {
+        const [one, other] = [entries[first]!, entries[second]!];
+        const areOrdered =
+          one.key === undefined || other.key === undefined || (one.key === other.key && one.db === other.db);
+        if (areOrdered && earlier.ended < later.began)
+          assert(first < second, `entry ${one.id} comes before ${other.id}`);
+      }
+    }
+  }
+
+  private count(entries: readonly Entry[]): void {
+    const count = (events: RegExp): number => entries.filter(({ event }) => events.test(event!)).length;
+    this.figures["entries of feeds"] = entries.length;
+    this.figures["flushes and swaps in feeds"] = count(/^(flush|swap)/);
+    this.figures["expiries in feeds"] = count(/^expired/);
+    this.figures.marks = count(/^mark/);
+  }
+
+  private async readKeys(): Promise<[string, string][][]> {
+    const databases: [string, string][][] = [];
+    const keys = [...TEXTS, ...COUNTERS, ...LISTS];
+    for (const database of DATABASES) {
+      const reads = keys.map((key) => [LISTS.includes(key) ? "LLEN" : "GET", key]);
+      const [, ...values] = await this.ask(["SELECT", database], ...reads);
+      const texts = values.map((value) => (typeof value === "string" ? value : JSON.stringify(value)));
+      const pairs = keys.map((key, at): [string, string] => [key, texts[at]!]);
+      databases.push(pairs.filter(([, text]) => text !== "null" && text !== "0").sort());
+    }
+    return databases;
+  }
+
+  private async ask(...commands: readonly Words[]): Promise<readonly Reply[]> {
+    let replies: readonly Reply[] = [];
+    this.send(commands, (given) => (replies = given));
+    await this.world.runUntil(`${commands[0]![0]} is answered`, () => this.hasEnded);
+    const error = replies.find((reply) => reply instanceof ReplyError);
+    assert(
+      error === undefined && replies.length === commands.length,
+      `${commands.join()} succeeds at rest: ${error?.message}`,
+    );
+    return replies;
+  }
+
+  private send(commands: readonly Words[], done: (replies: readonly Reply[]) => void): void {
+    this.waiting++;
+    sendToAnyNode(this.world, this.random, commands, (replies) => {
+      this.waiting--;
+      done(replies);
+    });
+  }
+}
+
+function outcomeOf(reply: Reply | undefined): Write["outcome"] {
+  if (reply === undefined) return "unknown";
+  if (!(reply instanceof ReplyError)) return reply === null ? "notRun" : "done";
+  return reply.message.startsWith("UNKNOWN") ? "unknown" : "notRun";
+}
