@@ -4,7 +4,7 @@
  * - `behind`: a change has waited for more than five seconds.
  * - `overflowing`: a shard drops its changes, because too many wait. A gap will follow.
  * - `blocked`: the key of the stream has another value.
- * - `unknown`: a shard has not answered.
+ * - `unknown`: a shard has not answered, or the node is a standby.
  */
 export type FeedCondition = "current" | "behind" | "overflowing" | "blocked" | "unknown";
 

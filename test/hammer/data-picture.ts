@@ -60,7 +60,7 @@ export function differences(before: DataPicture, after: DataPicture): string[] {
   return found;
 }
 
-async function forEachKey(
+export async function forEachKey(
   client: RedisClient,
   databases: number,
   visit: (key: string, database: number) => Promise<unknown>,

@@ -133,7 +133,8 @@ async function play(
   // At least one round with each end. The last one may take a little longer than asked for.
   for (let round = 1; round <= 2 || performance.now() + roundSeconds * 1000 < endMs; round++) {
     const end = round % 2 === 1 ? "kill" : "stop";
-    say(`round ${round}: ${await alarm.guard(playRound(clients, workshop, roundSeconds, end))}`);
+    const hasFeed = round % 3 !== 0;
+    say(`round ${round}: ${await alarm.guard(playRound(clients, workshop, roundSeconds, end, hasFeed))}`);
   }
   await Promise.all(clients.map((client) => client.close()));
   const never = uncovered(facts.commands, workshop);

@@ -7,6 +7,7 @@ import { eventually } from "../cluster/deadlines";
 import { ConnectionLost, RedisClient } from "../integration/support/redis-client";
 import { differences, stopExpiry, takePicture } from "./data-picture";
 import { playEpisode } from "./episodes";
+import { CREATE_FEED, checkFeed, deleteFeeds } from "./feed-check";
 import type { HammerClient, Workshop } from "./hammer-client";
 import { PingWatch } from "./ping-watch";
 import type { ServerUnderTest } from "./server/server-under-test";
@@ -24,8 +25,10 @@ export async function playRound(
   workshop: Workshop,
   seconds: number,
   end: RoundEnd,
+  hasFeed: boolean,
 ): Promise<string> {
   const { server, alarm, journal } = workshop;
+  if (hasFeed) await ask(server.port(0), ...CREATE_FEED);
   const before = journal.count;
   const watch = new PingWatch(server, alarm, workshop.pingLimitMs);
   let isOver = false;
@@ -43,11 +46,15 @@ export async function playRound(
     isOver = true;
     await watch.stop();
   }
-  const checked = end === "kill" ? await checkAfterCrash(clients, workshop) : await checkAfterStop(workshop);
+  const checked = end === "kill" ? [await checkAfterCrash(clients, workshop)] : [];
+  if (hasFeed) checked.push(await replayFeed(workshop));
+  // Their streams change by themselves.
+  await deleteFeeds((...words) => ask(server.port(0), ...words));
+  if (end === "stop") checked.push(await checkAfterStop(workshop));
   await beginAnew(clients, workshop);
   const commands = journal.count - before;
   const slowest = `slowest PING ${Math.round(watch.slowestMs)} ms, slowest request ${journal.takeSlowest()}`;
-  return `${commands} commands, ${slowest}; ${checked}`;
+  return `${commands} commands, ${slowest}; ${checked.join("; ")}`;
 }
 
 /** Loads a server that evicts. Any key may vanish, so only the size is checked. */
@@ -71,6 +78,7 @@ export async function playCacheRound(
     }
   };
   await Promise.all([...playing, changePolicies().finally(() => (isOver = true))]);
+  await deleteFeeds((...words) => ask(adminPort, ...words));
   await limit(CACHE_BYTES, "allkeys-lru");
   const used = await eventually(EVICTION_LIMIT_MS, "the data stays above its limit", async () => {
     const bytes = Number(/used_data:(\d+)/.exec((await ask(adminPort, "INFO", "memory")) as string)?.[1]);
@@ -123,6 +131,14 @@ async function checkAfterCrash(clients: readonly HammerClient[], workshop: Works
   }
   if (wrong.length > 0) raise(workshop, "After SIGKILL, acknowledged writes are missing", wrong);
   return `killed, ${keys} keys as acknowledged`;
+}
+
+async function replayFeed(workshop: Workshop): Promise<string> {
+  const client = await RedisClient.connect(workshop.server.port(0));
+  const { entries, found } = await checkFeed(client, Number(workshop.facts.settings.get("databases")));
+  await client.close();
+  if (found.length > 0) raise(workshop, "Replaying the feed does not give the keys", found);
+  return `${entries} entries of a feed replayed`;
 }
 
 async function checkAfterStop({ server, facts, ...workshop }: Workshop): Promise<string> {

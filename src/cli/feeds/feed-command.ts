@@ -19,7 +19,7 @@ const PROBLEMS: Readonly<Record<Exclude<FeedCondition, "current">, string>> = {
   behind: "is behind. Has every shard a leader? See: basalt status",
   overflowing: "drops changes, because too many wait. Has every shard a leader? See: basalt status",
   blocked: "cannot write its stream, because a client has replaced that key. Delete the key.",
-  unknown: "may be behind, because a shard has not answered. See: basalt status",
+  unknown: "may be behind, because a shard has not answered, or this is a standby. See: basalt status",
 };
 
 export const FEED = subcommand({

@@ -212,6 +212,9 @@ function fromHex(hex: string): string {
 
 /** By the argument's name; `command:argument` goes first. */
 const BY_NAME: Readonly<Record<string, Maker>> = {
+  ...Object.fromEntries(["create", "delete", "mark"].map((name) => [`feed|${name}:name`, oneOf("feed-0")])),
+  "feed|create:milliseconds": oneOf("1000", "60000"),
+  "feed|create:size": oneOf("1048576"),
   ...OF_STREAMS,
   ...OF_SETS,
   ...OF_SCRIPTS,

@@ -17,6 +17,7 @@ const NO_INDEX = ["FT.DROPINDEX", "index:0"];
 const INDEX = ["FT.CREATE", "index:0", "SCHEMA", "field:0", "TAG", "field:1", "TEXT"];
 const VECTORS =
   "FT.CREATE vectors PREFIX 1 v: SCHEMA v VECTOR FLAT 6 TYPE INT8 DIM 4 DISTANCE_METRIC L2".split(" ");
+const FEED = ["FEED", "CREATE", "feed-0", "MATCH", "hash:*", "VALUES", "1000"];
 const ON_INDEX = [
   "aggregate",
   "aliasupdate",
@@ -57,6 +58,10 @@ const SURROUNDINGS: Readonly<Record<string, Surroundings>> = {
   "ft.aliasdel": { before: [FIRST_DATABASE, INDEX, ["FT.ALIASADD", "alias:0", "index:0"]] },
   "ft.alter": { before: [FIRST_DATABASE, NO_INDEX, ["FT.CREATE", "index:0", "SCHEMA", "other", "TAG"]] },
   "ft.create": { before: [FIRST_DATABASE, NO_INDEX] },
+  "feed|create": { before: [["FEED", "DELETE", "feed-0"]] },
+  "feed|delete": { before: [FEED] },
+  "feed|list": {},
+  "feed|mark": { before: [FEED] },
   "ft.hybrid": { before: [FIRST_DATABASE, VECTORS] },
   // An index that another command has left may have no such tag.
   "ft.tagvals": { before: [FIRST_DATABASE, NO_INDEX, INDEX] },

@@ -145,6 +145,14 @@ test("the oldest entries go beyond the size, and all after their time; a deleted
   expect([await cluster.send(`EXISTS ${stream}`), ...[1, 2, 3].map(rowsOfFeeds)]).toEqual([0, 0, 0, 0]);
 });
 
+test("streams take at most a quarter of maxmemory", async () => {
+  await start();
+  await cluster.send("CONFIG SET maxmemory 1000000");
+  for (let round = 0; round < 8; round++) await cluster.send(`SET ${b} ${KILOBYTES}`);
+  await cluster.runFor(100);
+  expect(await cluster.send(`XLEN ${stream}`)).toBe(4);
+});
+
 test("evicted keys are changes, and the stream is not evicted", async () => {
   await start("VALUES 0");
   await cluster.send(...Array.from({ length: 40 }, (_, at) => `SET k${at} ${KILOBYTES}`));

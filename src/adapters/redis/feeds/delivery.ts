@@ -9,9 +9,9 @@ import { BasaltError, Layout } from "../../../base/index";
 import type { ByteString, LaidOut } from "../../../base/index";
 import type { Operation, Rows } from "../../../dispatch/index";
 import { FEED_ID, decodeRecord, loaded } from "../../../kv/index";
-import type { OutboxRecord, Steps } from "../../../kv/index";
+import type { Feed, FeedList, OutboxRecord, Steps } from "../../../kv/index";
 import { FEED_STATE, stateKey, stateOf } from "./feed-state";
-import type { Source } from "./feed-state";
+import type { Source, StreamLimits } from "./feed-state";
 import { FeedStream, breakOf, isUsable } from "./feed-stream";
 
 /** A restore to a moment needs a clock in every message between groups. */
@@ -41,8 +41,13 @@ function decoded<T>(layout: Layout<T>, bytes: Buffer): T {
   return message;
 }
 
-/** `isRemoved`: a group is removed only when it has delivered its changes. */
-export function deliveryOperation(isRemoved: (group: number) => boolean): Operation<Delivery, Receipt> {
+export interface DeliveryScope {
+  /** A group is removed only when it has delivered its changes. */
+  readonly isRemoved: (group: number) => boolean;
+  readonly limitsOf: (feed: Feed, list: FeedList) => StreamLimits;
+}
+
+export function deliveryOperation(scope: DeliveryScope): Operation<Delivery, Receipt> {
   return {
     name: "feed.deliver",
     // It moves bytes that are on disk already, and consumers must hear of the deletions that make room.
@@ -55,13 +60,13 @@ export function deliveryOperation(isRemoved: (group: number) => boolean): Operat
     },
     targets: (delivery) => [{ row: stateKey(delivery) }],
     *run(rows, delivery) {
-      const cursor = isRemoved(delivery.group) ? 0 : yield* deliver(rows, delivery, isRemoved);
+      const cursor = scope.isRemoved(delivery.group) ? 0 : yield* deliver(rows, delivery, scope);
       return { cursor, clock: rows.clock };
     },
   };
 }
 
-function* deliver(rows: Rows, delivery: Delivery, isRemoved: (group: number) => boolean): Steps<number> {
+function* deliver(rows: Rows, delivery: Delivery, { isRemoved, limitsOf }: DeliveryScope): Steps<number> {
   const { feeds, hlc, session } = rows.withKeys();
   const key = stateKey(delivery);
   const stored = yield* loaded(() => rows.get(key));
@@ -70,7 +75,7 @@ function* deliver(rows: Rows, delivery: Delivery, isRemoved: (group: number) => 
   if (feed === undefined || !isUsable(header)) return 0;
   hlc.follow(delivery.clock);
   const state = stateOf(feed, stored);
-  const stream = new FeedStream(session, feed, state, header);
+  const stream = new FeedStream(session, feed, limitsOf(feed, feeds.list), state, header);
   const broken = breakOf(feed, state, header);
   if (broken !== undefined) yield* stream.addGap(broken, session.nowMs);
   // The groups of a restored cluster begin with empty outboxes.

@@ -71,11 +71,16 @@ export function bytesOfRuns(runs: readonly Run[]): number {
 /** Entries are trimmed up to this long after their time, so that not every delivery has to look for them. */
 const TRIM_SLACK_MS = 1000;
 
+export interface StreamLimits {
+  readonly keepMs: number;
+  readonly maxBytes: number;
+}
+
 export function exceedsLimits(
-  { definition }: Feed,
+  { keepMs, maxBytes }: StreamLimits,
   state: Pick<FeedState, "firstMs" | "runs">,
   nowMs: number,
 ): boolean {
-  const isTooOld = state.firstMs !== 0 && state.firstMs < nowMs - definition.keepMs - TRIM_SLACK_MS;
-  return isTooOld || bytesOfRuns(state.runs) > definition.maxBytes;
+  const isTooOld = state.firstMs !== 0 && state.firstMs < nowMs - keepMs - TRIM_SLACK_MS;
+  return isTooOld || bytesOfRuns(state.runs) > maxBytes;
 }

@@ -13,12 +13,12 @@ import { isUsable } from "./feed-stream";
 /** A feed whose oldest undelivered change is older counts as behind. */
 const BEHIND_MS = 5000;
 
-/** One group's part of a feed. Only the group of the stream has the fields from `entries` on. */
+/** One group's part of a feed. That of an outbox has the first three figures, and that of the stream the others. */
 export interface GroupPart {
   readonly id: ByteString;
-  readonly backlogBytes: number;
-  readonly lagMs: number;
-  readonly isOverflowing: boolean;
+  readonly backlogBytes?: number;
+  readonly lagMs?: number;
+  readonly isOverflowing?: boolean;
   readonly entries?: number;
   readonly bytes?: number;
   readonly gaps?: number;
@@ -26,7 +26,7 @@ export interface GroupPart {
   readonly isBlocked?: boolean;
 }
 
-interface GroupStatus {
+export interface GroupStatus {
   readonly list: ByteString | null;
   readonly parts: readonly GroupPart[];
 }
@@ -41,10 +41,10 @@ export function outboxParts({ feeds, hlc }: Evaluator): GroupPart[] {
 }
 
 export function streamPart(
-  { entries, runs, gaps, lastGapMs }: FeedState,
+  { feed: id, entries, runs, gaps, lastGapMs }: FeedState,
   isBlocked: boolean,
-): Partial<GroupPart> {
-  return { entries, bytes: bytesOfRuns(runs), gaps, lastGapMs, isBlocked };
+): GroupPart {
+  return { id, entries, bytes: bytesOfRuns(runs), gaps, lastGapMs, isBlocked };
 }
 
 export const GROUP_STATUS: Operation<{ readonly group: number }, GroupStatus> = {
@@ -54,13 +54,12 @@ export const GROUP_STATUS: Operation<{ readonly group: number }, GroupStatus> = 
   targets: ({ group }) => [{ group }],
   *run(rows, { group }) {
     const evaluator = rows.withKeys();
-    const { session, feeds } = evaluator;
-    const list = yield* loaded(() => session.get(FEED_LIST_ROW));
+    const list = yield* loaded(() => evaluator.session.get(FEED_LIST_ROW));
     const parts = outboxParts(evaluator);
-    for (const [at, { feed }] of feeds.outboxes.entries()) {
+    for (const feed of FeedList.decode(list).feeds) {
       if (rows.groupOf(stateKey(feed)) !== group) continue;
       const state = stateOf(feed, yield* loaded(() => rows.get(stateKey(feed))));
-      parts[at] = { ...parts[at]!, ...streamPart(state, !isUsable(storedStream(evaluator, feed))) };
+      parts.push(streamPart(state, !isUsable(storedStream(evaluator, feed))));
     }
     return { list, parts };
   },
@@ -83,10 +82,10 @@ export function reportOf(
   const parts = all.filter((part) => part.id === id);
   const sum = (field: "backlogBytes" | "entries" | "bytes" | "gaps" | "lastGapMs"): number =>
     parts.reduce((total, part) => total + (part[field] ?? 0), 0);
-  const lagMs = Math.max(0, ...parts.map((part) => part.lagMs));
+  const lagMs = Math.max(0, ...parts.map((part) => part.lagMs ?? 0));
   let state: FeedCondition = isComplete ? "current" : "unknown";
   if (lagMs > BEHIND_MS) state = "behind";
-  if (parts.some(({ isOverflowing }) => isOverflowing)) state = "overflowing";
+  if (parts.some(({ isOverflowing }) => isOverflowing === true)) state = "overflowing";
   if (parts.some(({ isBlocked }) => isBlocked === true)) state = "blocked";
   const { name, match, valueBytes, keepMs, maxBytes } = definition;
   return {
@@ -99,12 +98,15 @@ export function reportOf(
   };
 }
 
-/** `statuses` begins with that of group 1. undefined stands for a group that has not answered. */
-export function reportsOf(statuses: readonly (GroupStatus | undefined)[]): readonly FeedReport[] | undefined {
+/** `statuses` begins with that of group 1. undefined stands for a group that has not answered. A standby does not know the outboxes. */
+export function reportsOf(
+  statuses: readonly (GroupStatus | undefined)[],
+  isStandby: boolean,
+): readonly FeedReport[] | undefined {
   const answered = statuses.filter((status) => status !== undefined);
   if (answered.length === 0) return undefined;
   const parts = answered.flatMap((status) => status.parts);
   return FeedList.decode(answered[0]!.list).feeds.map((feed) =>
-    reportOf(feed, parts, answered.length === statuses.length),
+    reportOf(feed, parts, !isStandby && answered.length === statuses.length),
   );
 }

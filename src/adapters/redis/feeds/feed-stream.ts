@@ -9,7 +9,7 @@ import { StreamEditor } from "../commands/streams/stream-editor";
 import { ID_BYTES, idAfter, idAt, u64String } from "../commands/streams/stream-ids";
 import type { StreamId } from "../commands/streams/stream-ids";
 import { bytesOfRuns, exceedsLimits } from "./feed-state";
-import type { FeedState, Run } from "./feed-state";
+import type { FeedState, Run, StreamLimits } from "./feed-state";
 
 export type GapReason = "overflow" | "deleted" | "restored";
 
@@ -53,6 +53,7 @@ export class FeedStream {
   constructor(
     private readonly session: Session,
     private readonly feed: Feed,
+    private readonly limits: StreamLimits,
     private readonly state: FeedState,
     header: ValueHeader | null,
   ) {
@@ -69,7 +70,7 @@ export class FeedStream {
   }
 
   private get maxRunBytes(): number {
-    return this.feed.definition.maxBytes / RUNS;
+    return this.limits.maxBytes / RUNS;
   }
 
   /** `entries` has a packed string for each entry, with its fields. */
@@ -112,14 +113,14 @@ export class FeedStream {
   *save(): Steps<FeedState> {
     const { counts, feed, runs, session, state } = this;
     this.closeRun();
-    if (exceedsLimits(feed, { firstMs: counts.firstMs, runs }, session.nowMs)) yield* this.trim();
+    if (exceedsLimits(this.limits, { firstMs: counts.firstMs, runs }, session.nowMs)) yield* this.trim();
     if (this.isChanged) this.editor.save();
     return { ...state, ...counts, runs, lastId: this.lastId, restores: feed.definition.restores };
   }
 
   private *trim(): Steps {
     const { counts, editor, runs } = this;
-    const { keepMs, maxBytes } = this.feed.definition;
+    const { keepMs, maxBytes } = this.limits;
     let floor = idAt(Math.max(0, this.session.nowMs - keepMs));
     for (let at = 0, bytes = bytesOfRuns(runs); bytes > maxBytes; bytes -= runs[at++]!.bytes)
       if (runs[at]!.lastId >= floor) floor = idAfter(runs[at]!.lastId);

@@ -4,7 +4,7 @@ import { assert, bytesOf } from "../../../base/index";
 import type { ByteString, Clock, Scheduler } from "../../../base/index";
 import type { Database, FeedFailure, FeedReport, Feeds } from "../../../database/index";
 import type { LeaderChanges, Operation, OperationRunner, Operations } from "../../../dispatch/index";
-import type { Evaluator, Feed, Outbox } from "../../../kv/index";
+import type { Evaluator, Feed, FeedList, Outbox } from "../../../kv/index";
 import type { SearchLog } from "../../../search/index";
 import { slotOfRow } from "../../../storage/index";
 import type { RequestOutcome } from "../requests/request-outcome";
@@ -13,8 +13,9 @@ import type { CarrierScope } from "./carrier";
 import { deliveryOperation } from "./delivery";
 import type { Delivery, Receipt } from "./delivery";
 import { exceedsLimits, stateKey, stateOf } from "./feed-state";
+import type { StreamLimits } from "./feed-state";
 import { GROUP_STATUS, outboxParts, reportOf, reportsOf, storedStream, streamPart } from "./feed-status";
-import type { GroupPart } from "./feed-status";
+import type { GroupPart, GroupStatus } from "./feed-status";
 import { breakOf, isUsable } from "./feed-stream";
 
 /** Every feed is looked at once a second. */
@@ -22,6 +23,9 @@ const TICKS_A_CHECK = 10;
 const STATUS_TIMEOUT_MS = 3000;
 /** The pages that all carriers of a node have under way. */
 const MAX_PAGES_BYTES = 8 * 1024 * 1024;
+/** All streams together take at most this part of `maxmemory`. */
+const PART_OF_DATA_LIMIT = 1 / 4;
+const LEAST_STREAM_BYTES = 64 * 1024;
 
 export interface FeedServices {
   /** Absent on a server that is no part of a node. It has no feeds. */
@@ -62,7 +66,7 @@ export class NodeFeeds implements CarrierScope, Feeds {
     this.clock = clock;
     this.scheduler = scheduler;
     this.changes = leaderWaits.changes;
-    this.delivery = deliveryOperation(isRemoved);
+    this.delivery = deliveryOperation({ isRemoved, limitsOf: (feed, list) => this.limitsOf(feed, list) });
     operations?.register(this.delivery);
     operations?.register(GROUP_STATUS);
     database.feeds = this;
@@ -106,23 +110,34 @@ export class NodeFeeds implements CarrierScope, Feeds {
       if (!this.isHeld) evaluator.streamRescue.resume();
       evaluator.feeds.applied();
       if (!isCheck) continue;
-      outboxParts(evaluator).forEach((part, at) => {
-        const { feed } = evaluator.feeds.outboxes[at]!;
+      parts.push(...outboxParts(evaluator));
+      for (const feed of evaluator.feeds.list.feeds) {
         feeds.set(feed.id, feed);
-        parts.push({ ...part, ...this.checkStream(evaluator, feed) });
-      });
+        const part = this.checkStream(evaluator, feed);
+        if (part !== undefined) parts.push(part);
+      }
     }
     if (isCheck) this.note([...feeds.values()].map((feed) => reportOf(feed, parts, true)));
   }
 
+  /** Streams are not evicted. They must not push all other keys out, whose evictions would fill them further. */
+  private limitsOf({ definition: { keepMs, maxBytes } }: Feed, { feeds }: FeedList): StreamLimits {
+    const { maxDataBytes } = this.database.options.settings;
+    const share = Math.max(LEAST_STREAM_BYTES, (maxDataBytes * PART_OF_DATA_LIMIT) / feeds.length);
+    return { keepMs, maxBytes: maxDataBytes === 0 ? maxBytes : Math.min(maxBytes, share) };
+  }
+
   /** undefined unless the group has the stream. */
-  private checkStream(evaluator: Evaluator, feed: Feed): Partial<GroupPart> | undefined {
+  private checkStream(evaluator: Evaluator, feed: Feed): GroupPart | undefined {
     const key = stateKey(feed);
     if (this.database.options.placement.siteOf(slotOfRow(key)!).evaluator !== evaluator) return undefined;
     const state = stateOf(feed, evaluator.feeds.stored(key));
     const header = storedStream(evaluator, feed);
     if (!isUsable(header)) return streamPart(state, true);
-    if (breakOf(feed, state, header) !== undefined || exceedsLimits(feed, state, evaluator.hlc.nowMs()))
+    if (
+      breakOf(feed, state, header) !== undefined ||
+      exceedsLimits(this.limitsOf(feed, evaluator.feeds.list), state, evaluator.hlc.nowMs())
+    )
       this.keepUp(evaluator, feed);
     return streamPart(state, false);
   }
@@ -175,17 +190,17 @@ export class NodeFeeds implements CarrierScope, Feeds {
   }
 
   list(done: (reports: readonly FeedReport[] | undefined) => void): void {
-    const { all } = this.database.options.placement;
+    const { all, standby } = this.database.options.placement;
     const options = {
       consistency: "strong",
       deadlineMs: this.clock.monotonicMs() + STATUS_TIMEOUT_MS,
     } as const;
-    const statuses: Parameters<typeof reportsOf>[0][number][] = all.map(() => undefined);
+    const statuses: (GroupStatus | undefined)[] = all.map(() => undefined);
     let open = all.length;
     all.forEach(({ group }, at) =>
       this.runner.run(GROUP_STATUS, { group }, options, (outcome) => {
         if (outcome.kind === "done") statuses[at] = outcome.value;
-        if (--open === 0) done(reportsOf(statuses));
+        if (--open === 0) done(reportsOf(statuses, standby !== undefined));
       }),
     );
   }
