@@ -100,7 +100,7 @@ test("the command line, health, metrics and the log tell of a feed that cannot d
   await eventually(LIMIT_MS, "health does not tell of the feed", async () =>
     /^1 [^]*has a feed that cannot deliver/.test(await node.run("status")) ? true : undefined,
   );
-  const metrics = await fetch(`http://127.0.0.1:${node.process.ports["metrics"]}/metrics`);
+  const metrics = await fetch(`http://127.0.0.1:${node.process.ports["routerMetrics"]}/metrics`);
   expect(await metrics.text()).toContain('basalt_feed_problem{feed="users"} 1');
   expect(node.process.output).toContain("a feed cannot deliver its changes");
   expect(await node.run("feed", "delete", "users")).toMatch(/^0 /);
