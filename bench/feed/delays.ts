@@ -1,66 +1,53 @@
-// Measures the time from a write's reply until a consumer has its entry. The consumer takes all entries, but parses none: it shares two
-// cores with the server and the load.
-import { once } from "node:events";
-import { connect } from "node:net";
+// Measures the time from a write's reply until its entry can be read. A client polls the end of the stream meanwhile, and finds the entries
+// afterwards. A consumer of all entries would share two cores with the server and the load, and measure its own backlog.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Redis } from "ioredis";
-import { encodeCommand } from "../../src/resp/index";
 
 const PROBE = "probe:";
-const DIGITS = 8;
-const PAUSE_MS = 4;
-const END = "+PONG\r\n";
-const LONGEST_WAIT_MS = 20_000;
+const WRITE_PAUSE_MS = 4;
+const POLL_MS = 2;
+/** The entries of the last writes get this long. */
+const LAST_MS = 1000;
+const PAGE = 1000;
+
+function numberOf(id: string): number {
+  return Number(id.split("-")[1]);
+}
+
+async function repeatUntil(ended: Promise<unknown>, pauseMs: number, act: () => Promise<void>): Promise<void> {
+  const isOver = ended.then(() => true);
+  while (!(await Promise.race([isOver, sleep(pauseMs, false)]))) await act();
+}
 
 /** The delays in milliseconds, sorted, of the writes that it makes until `load` ends. */
-export async function delaysDuring(
-  client: Redis,
-  port: number,
-  stream: string,
-  load: () => Promise<unknown>,
-): Promise<number[]> {
-  await client.xgroup("CREATE", stream, "bench", "$");
-  const read = [
-    "XREADGROUP",
-    "GROUP",
-    "bench",
-    "one",
-    "COUNT",
-    "1000",
-    "BLOCK",
-    "0",
-    "NOACK",
-    "STREAMS",
-    stream,
-    ">",
-  ];
-  const request = Buffer.concat([encodeCommand(read), encodeCommand(["PING"])]);
-  const readMs = new Map<number, number>();
-  const socket = connect({ host: "127.0.0.1", port, noDelay: true }, () => socket.write(request));
-  let tail = "";
-  socket.on("data", (chunk) => {
-    const text = tail + chunk.toString("latin1");
-    for (let at = text.indexOf(PROBE); at >= 0; at = text.indexOf(PROBE, at + 1)) {
-      const digits = text.slice(at + PROBE.length, at + PROBE.length + DIGITS);
-      if (digits.length === DIGITS && !readMs.has(Number(digits)))
-        readMs.set(Number(digits), performance.now());
-    }
-    tail = text.slice(-PROBE.length - DIGITS);
-    if (text.endsWith(END)) socket.write(request);
-  });
-  await once(socket, "connect");
+export async function delaysDuring(client: Redis, stream: string, load: () => Promise<unknown>): Promise<number[]> {
+  const reader = client.duplicate();
   const acknowledgedMs: number[] = [];
-  const ended = load().then(() => true);
-  while (!(await Promise.race([ended, sleep(PAUSE_MS, false)]))) {
-    await client.set(PROBE + String(acknowledgedMs.length).padStart(DIGITS, "0"), "1");
-    acknowledgedMs.push(performance.now());
+  const polls: { readonly last: number; readonly atMs: number }[] = [];
+  const ended = load();
+  await Promise.all([
+    repeatUntil(ended, WRITE_PAUSE_MS, async () => {
+      await client.set(PROBE + acknowledgedMs.length, "1");
+      acknowledgedMs.push(performance.now());
+    }),
+    repeatUntil(
+      ended.then(() => sleep(LAST_MS)),
+      POLL_MS,
+      async () => {
+        const [entry] = await reader.xrevrange(stream, "+", "-", "COUNT", 1);
+        if (entry !== undefined) polls.push({ last: numberOf(entry[0]), atMs: performance.now() });
+      },
+    ),
+  ]).finally(() => reader.disconnect());
+  const delays: number[] = [];
+  for (let page = await client.xrange(stream, "-", "+", "COUNT", PAGE); page.length > 0; ) {
+    for (const [id, [, key]] of page) {
+      if (!key!.startsWith(PROBE)) continue;
+      const readMs = polls.find(({ last }) => last >= numberOf(id))?.atMs ?? Infinity;
+      delays.push(readMs - acknowledgedMs[Number(key!.slice(PROBE.length))]!);
+    }
+    page = await client.xrange(stream, `(${page.at(-1)![0]}`, "+", "COUNT", PAGE);
   }
-  for (
-    const endMs = performance.now() + LONGEST_WAIT_MS;
-    readMs.size < acknowledgedMs.length;
-    await sleep(10)
-  )
-    if (performance.now() > endMs) throw new Error("The consumer has not got all entries.");
-  socket.destroy();
-  return acknowledgedMs.map((ms, probe) => readMs.get(probe)! - ms).sort((one, other) => one - other);
+  if (delays.length !== acknowledgedMs.length) throw new Error("The stream lacks entries.");
+  return delays.sort((one, other) => one - other);
 }

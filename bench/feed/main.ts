@@ -73,7 +73,7 @@ async function rateOf({ client, generator, seconds }: Run): Promise<number> {
 }
 
 async function measure(run: Run, pipeline: number, rounds: number): Promise<string> {
-  const { client, generator, seconds, server } = run;
+  const { client, generator, seconds } = run;
   const rates = MATCHES.map((): number[] => []);
   await withFeed(run, "*", () => rateOf(run));
   for (let round = 0; round < rounds; round++) {
@@ -89,7 +89,7 @@ async function measure(run: Run, pipeline: number, rounds: number): Promise<stri
   });
   const halfLoad = (): Promise<unknown> => generator.openLoop(3 * seconds, median(plain) / 2);
   const delays = await withFeed(run, "*", () =>
-    delaysDuring(client, server.port, `basalt:feed:${FEED}`, halfLoad),
+    delaysDuring(client, `basalt:feed:${FEED}`, halfLoad),
   );
   const at = (part: number): string => delays[Math.floor(part * (delays.length - 1))]!.toFixed(0);
   return `| ${[pipeline, thousands(median(plain)), ...ratios, at(0.5), at(0.99)].join(" | ")} |`;

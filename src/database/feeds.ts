@@ -46,7 +46,7 @@ export interface Feeds {
   /** The feeds as the shards see them that this node leads. At most a second old. */
   readonly led: readonly FeedReport[];
   /** The memory of the changes on their way to streams. */
-  readonly pagesBytes: number;
+  readonly memoryBytes: number;
   /** Runs the command FEED with these words, and with all rights. */
   change(words: readonly string[], done: (failure: FeedFailure | undefined) => void): void;
   /** Asks all shards. undefined if none has answered. */

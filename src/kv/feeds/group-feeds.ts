@@ -34,6 +34,7 @@ export class GroupFeeds implements CaptureScope, OutboxScope {
   /** Empty while this node does not lead. */
   list = FeedList.EMPTY;
   outboxes: readonly Outbox[] = [];
+  onRecord: OutboxScope["onRecord"];
   /** Called when storage shows further batches, for each outbox that has records. */
   onBacklog: ((outbox: Outbox) => void) | undefined;
   /** Called when a flush or a swap has replaced database 0, which had this physical id. */

@@ -18,6 +18,8 @@ const VALUE = packString("value");
 export interface OutboxScope {
   /** The open batch. */
   readonly rows: { put(key: ByteString, value: ByteString): void };
+  /** Hears of each record that joins it. */
+  readonly onRecord?: ((outbox: Outbox, position: number, record: ByteString) => void) | undefined;
   /** The group's time. */
   readonly nowMs: number;
 }
@@ -113,6 +115,7 @@ export class Outbox {
     const record = encodeRecord(body, nowMs);
     if (this.bytes === 0) this.oldestMs = nowMs;
     rows.put(recordKey(this.feed.id, this.end), record);
+    this.scope.onRecord?.(this, this.end, record);
     this.end += record.length;
     this.isHeadChanged = true;
   }

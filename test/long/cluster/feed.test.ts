@@ -1,8 +1,11 @@
-// Feeds on real nodes: through kills and moves, on a server with several cores, and a hundred at once.
+// Feeds on real nodes: through kills and moves, after a restore from an archive, on a server with several cores, and a hundred at once.
+import { join } from "node:path";
 import { Redis } from "ioredis";
 import { eventually, pause } from "../../cluster/deadlines";
 import { withCluster } from "../../cluster/process-cluster";
+import { basalt, windowReaches } from "../../integration/support/archive-commands";
 import { BasaltProcess, temporaryDirectory } from "../../integration/support/basalt-process";
+import { freePorts } from "../../integration/support/free-ports";
 import { RedisClient } from "../../integration/support/redis-client";
 import { FeedReplay, entriesOf } from "../../sim/feeds/feed-replay";
 
@@ -116,6 +119,35 @@ test("a feed has the changes of all cores", () =>
       await (round === 100 ? client.send("FLUSHDB") : writeSome(client));
     await expectReplayGivesKeys(client);
   }));
+
+test("a feed goes on without a gap from a moment of the archive in the middle of the load", async () => {
+  const [port] = await freePorts(1);
+  const address = `127.0.0.1:${port}`;
+  const folder = temporaryDirectory("feed-archive");
+  const [archive, restored] = [join(folder.path, "archive"), join(folder.path, "restored")];
+  let moment = "";
+  await withServer(["--shards", "3", "--grpc-port", String(port)], async (_, client) => {
+    await client.send("FEED", "CREATE", "all", "MATCH", "*", "VALUES", 100);
+    expect(await basalt("archive", "start", archive, "--address", address)).toMatch(/^0 /);
+    await windowReaches(address, Date.now());
+    for (let round = 0; round < 300; round++) {
+      if (round === 200) moment = new Date().toISOString();
+      await writeSome(client);
+    }
+    await windowReaches(address, Date.now());
+  });
+  expect(await basalt("restore", archive, "--at", moment, "--dir", restored)).toMatch(/^0 /);
+  const server = await BasaltProcess.start({ directory: restored });
+  try {
+    const client = await RedisClient.connect(server.redisPort);
+    await writeSome(client);
+    await expectReplayGivesKeys(client);
+    await client.close();
+  } finally {
+    await server.kill();
+    folder.remove();
+  }
+});
 
 test("a hundred feeds on all keys stay within the node's memory, and each gets every change", () =>
   withServer(["--memory", "256mb"], async (server, client) => {

@@ -18,6 +18,7 @@ export const FEED_CANARIES: readonly ShardCanary[] = [
       process.eachReplica(({ evaluator }) => {
         const { feeds, ownership } = evaluator;
         const applied = feeds.applied.bind(feeds);
+        feeds.onRecord = undefined;
         const later = (): void => process.life.post(SLOW_MS, applied);
         feeds.applied = () => (ownership.row?.move?.phase === "sending" ? later() : applied());
       });
@@ -33,6 +34,19 @@ export const FEED_CANARIES: readonly ShardCanary[] = [
         post(outbox, own, transaction && { ...transaction, groups: [1] });
       };
     }),
+  },
+  {
+    name: "a change leaves for its feed before it is committed",
+    sabotage: ({ server }) => {
+      const carriers = server.feeds["carriers"];
+      const set = carriers.set.bind(carriers);
+      carriers.set = (outbox, carrier) => {
+        const kept = carrier["kept"];
+        const push = kept.push.bind(kept);
+        kept.push = (record) => push({ ...record, sequence: 0 });
+        return set(outbox, carrier);
+      };
+    },
   },
   {
     name: "a new leader forgets the changes that were not delivered",

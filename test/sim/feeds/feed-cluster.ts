@@ -45,9 +45,9 @@ export class FeedCluster {
   /** Stops the deliveries of a group's present leader, until the result is called. */
   stall(group: number): () => void {
     const { feeds } = this.leader(group);
-    const { onBacklog } = feeds;
-    feeds.onBacklog = undefined;
-    return () => (feeds.onBacklog = onBacklog);
+    const { onBacklog, onRecord } = feeds;
+    feeds.onBacklog = feeds.onRecord = undefined;
+    return () => void Object.assign(feeds, { onBacklog, onRecord });
   }
 
   /** The result waits for the replies. */

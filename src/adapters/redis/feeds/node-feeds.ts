@@ -8,7 +8,7 @@ import type { Evaluator, Feed, FeedList, Outbox } from "../../../kv/index";
 import type { SearchLog } from "../../../search/index";
 import { slotOfRow } from "../../../storage/index";
 import type { RequestOutcome } from "../requests/request-outcome";
-import { Carrier, DELIVERY_TIMEOUT_MS } from "./carrier";
+import { Allowance, Carrier, DELIVERY_TIMEOUT_MS } from "./carrier";
 import type { CarrierScope } from "./carrier";
 import { deliveryOperation } from "./delivery";
 import type { Delivery, Receipt } from "./delivery";
@@ -23,6 +23,8 @@ const TICKS_A_CHECK = 10;
 const STATUS_TIMEOUT_MS = 3000;
 /** The pages that all carriers of a node have under way. */
 const MAX_PAGES_BYTES = 8 * 1024 * 1024;
+/** The newest records of all outboxes. */
+const MAX_KEPT_BYTES = 4 * 1024 * 1024;
 /** All streams together take at most this part of `maxmemory`. */
 const PART_OF_DATA_LIMIT = 1 / 4;
 const LEAST_STREAM_BYTES = 64 * 1024;
@@ -50,8 +52,9 @@ export class NodeFeeds implements CarrierScope, Feeds {
   readonly delivery: Operation<Delivery, Receipt>;
   /** As the groups see them that this node leads, at the last check. */
   led: readonly FeedReport[] = [];
-  pagesBytes = 0;
-  private readonly carriers = new WeakMap<Outbox, Carrier>();
+  readonly pages = new Allowance(MAX_PAGES_BYTES);
+  readonly kept = new Allowance(MAX_KEPT_BYTES);
+  private readonly carriers = new Map<Outbox, Carrier>();
   /** The ids of the feeds whose streams are being repaired or trimmed. */
   private readonly inUpkeep = new Set<ByteString>();
   private ticks = 0;
@@ -81,27 +84,30 @@ export class NodeFeeds implements CarrierScope, Feeds {
     return this.database.isStopped || this.database.isHeld;
   }
 
-  reserve(bytes: number): boolean {
-    if (this.pagesBytes + bytes > MAX_PAGES_BYTES) return false;
-    this.pagesBytes += bytes;
-    return true;
-  }
-
-  free(bytes: number): void {
-    this.pagesBytes -= bytes;
+  get memoryBytes(): number {
+    return this.pages.usedBytes + this.kept.usedBytes;
   }
 
   serve(evaluator: Evaluator): void {
-    evaluator.feeds.onBacklog = (outbox) => {
+    const carrierOf = (outbox: Outbox): Carrier => {
       let carrier = this.carriers.get(outbox);
       if (carrier === undefined) this.carriers.set(outbox, (carrier = new Carrier(this, evaluator, outbox)));
+      return carrier;
+    };
+    evaluator.feeds.onRecord = (outbox, position, record) => carrierOf(outbox).logged(position, record);
+    evaluator.feeds.onBacklog = (outbox) => {
       if (!this.isHeld) evaluator.streamRescue.resume();
-      carrier.wake();
+      carrierOf(outbox).wake();
     };
   }
 
   /** Starts the work that no write starts: that of a new leader, and that which was held or found no memory. */
   tick(): void {
+    for (const [outbox, carrier] of this.carriers) {
+      if (!outbox.isOver) continue;
+      carrier.forget();
+      this.carriers.delete(outbox);
+    }
     const parts: GroupPart[] = [];
     const feeds = new Map<ByteString, Feed>();
     const isCheck = this.ticks++ % TICKS_A_CHECK === 0;

@@ -20,6 +20,7 @@ const ROWS = [
       (each) => `${space(each)}${u32String(3)}entry${u16String(slot)}`,
     ),
     `${space(Space.clientTransaction)}${u16String(slot)}start`,
+    `${space(Space.feedState)}${u16String(slot)}stream`,
   ]),
   ...ORDERED.flatMap((key) => [
     ...[Space.ordered, Space.intent].map((each) => space(each) + key),

@@ -100,7 +100,7 @@ export function memoryLines(server: ServerServices): Lines {
     `used_memory_table_readers:${memory.tableReaderBytes}`,
     `used_memory_held_log:${memory.heldLogBytes}`,
     `used_memory_search:${memory.searchBytes}`,
-    `used_memory_feeds:${server.feeds.pagesBytes}`,
+    `used_memory_feeds:${server.feeds.memoryBytes}`,
     `used_memory_sockets:${memory.socketBytes}`,
     `used_memory_hot_rows:${memory.hotRowsBytes}`,
     `used_memory_in_flight:${memory.inFlightBytes}`,
