@@ -14,13 +14,21 @@ function numberOf(id: string): number {
   return Number(id.split("-")[1]);
 }
 
-async function repeatUntil(ended: Promise<unknown>, pauseMs: number, act: () => Promise<void>): Promise<void> {
+async function repeatUntil(
+  ended: Promise<unknown>,
+  pauseMs: number,
+  act: () => Promise<void>,
+): Promise<void> {
   const isOver = ended.then(() => true);
   while (!(await Promise.race([isOver, sleep(pauseMs, false)]))) await act();
 }
 
 /** The delays in milliseconds, sorted, of the writes that it makes until `load` ends. */
-export async function delaysDuring(client: Redis, stream: string, load: () => Promise<unknown>): Promise<number[]> {
+export async function delaysDuring(
+  client: Redis,
+  stream: string,
+  load: () => Promise<unknown>,
+): Promise<number[]> {
   const reader = client.duplicate();
   const acknowledgedMs: number[] = [];
   const polls: { readonly last: number; readonly atMs: number }[] = [];
@@ -40,7 +48,7 @@ export async function delaysDuring(client: Redis, stream: string, load: () => Pr
     ),
   ]).finally(() => reader.disconnect());
   const delays: number[] = [];
-  for (let page = await client.xrange(stream, "-", "+", "COUNT", PAGE); page.length > 0; ) {
+  for (let page = await client.xrange(stream, "-", "+", "COUNT", PAGE); page.length > 0;) {
     for (const [id, [, key]] of page) {
       if (!key!.startsWith(PROBE)) continue;
       const readMs = polls.find(({ last }) => last >= numberOf(id))?.atMs ?? Infinity;

@@ -25,7 +25,7 @@ const help = {
   summary:
     "Measures SET with a feed on no key and on all keys, and the delay of entries under half the load.",
   options: {
-    rounds: { placeholder: "N", meaning: "turns with each feed", fallback: "5" },
+    rounds: { placeholder: "N", meaning: "turns with each feed", fallback: "6" },
     seconds: { placeholder: "N", meaning: "duration of a turn", fallback: "2" },
     pipelines: {
       placeholder: "N,…",
@@ -77,10 +77,10 @@ async function measure(run: Run, pipeline: number, rounds: number): Promise<stri
   const rates = MATCHES.map((): number[] => []);
   await withFeed(run, "*", () => rateOf(run));
   for (let round = 0; round < rounds; round++) {
-    for (let turn = 0; turn < MATCHES.length; turn++) {
-      const at = (round + turn) % MATCHES.length;
+    // The next turn would pay for the deletion of the last stream.
+    await withFeed(run, undefined, () => generator.closedLoop(seconds / 2));
+    for (const at of round % 2 === 0 ? [0, 1, 2] : [1, 0, 2])
       rates[at]!.push(await withFeed(run, MATCHES[at], () => rateOf(run)));
-    }
   }
   const [plain, ...others] = rates as [number[], ...number[][]];
   const ratios = others.map((each) => {
@@ -88,9 +88,7 @@ async function measure(run: Run, pipeline: number, rounds: number): Promise<stri
     return `${ratio.median.toFixed(2)} (${ratio.lowest.toFixed(2)} to ${ratio.highest.toFixed(2)})`;
   });
   const halfLoad = (): Promise<unknown> => generator.openLoop(3 * seconds, median(plain) / 2);
-  const delays = await withFeed(run, "*", () =>
-    delaysDuring(client, `basalt:feed:${FEED}`, halfLoad),
-  );
+  const delays = await withFeed(run, "*", () => delaysDuring(client, `basalt:feed:${FEED}`, halfLoad));
   const at = (part: number): string => delays[Math.floor(part * (delays.length - 1))]!.toFixed(0);
   return `| ${[pipeline, thousands(median(plain)), ...ratios, at(0.5), at(0.99)].join(" | ")} |`;
 }

@@ -130,7 +130,7 @@ export class Carrier {
   private keptPage(maxBytes: number): readonly ByteString[] {
     const { evaluator, kept, outbox } = this;
     const records: ByteString[] = [];
-    for (let end = outbox.start; records.length < kept.length && end < outbox.start + maxBytes; ) {
+    for (let end = outbox.start; records.length < kept.length && end < outbox.start + maxBytes;) {
       const { position, record, sequence } = kept.at(records.length)!;
       if (position !== end || sequence > evaluator.releasedSequence) break;
       records.push(record);
@@ -143,7 +143,11 @@ export class Carrier {
     const { evaluator, outbox } = this;
     this.phase = "reading";
     // A record that has to wait is enough to ask whether it still must.
-    const request = { ...recordRange(outbox.feed.id, outbox.start), maxRows: this.failures > 0 ? 1 : PAGE_ROWS, maxBytes };
+    const request = {
+      ...recordRange(outbox.feed.id, outbox.start),
+      maxRows: this.failures > 0 ? 1 : PAGE_ROWS,
+      maxBytes,
+    };
     evaluator.storage.loadScan(evaluator.group, request, ({ keys, values }) => {
       if (values.length > 0 && this.mayWork) {
         assert(keys[0] === request.lower, "an outbox has no hole");
@@ -165,9 +169,18 @@ export class Carrier {
     this.phase = "delivering";
     if (!this.mayWork) return ended();
     outbox.oldestMs = decodeRecord(records[0]!).timeMs;
-    const delivery = { feed, stream, clock: evaluator.hlc.read(), group: evaluator.group, start: outbox.start, records };
+    const delivery = {
+      feed,
+      stream,
+      clock: evaluator.hlc.read(),
+      group: evaluator.group,
+      start: outbox.start,
+      records,
+    };
     const options = { consistency: "strong", deadlineMs: this.beganMs + DELIVERY_TIMEOUT_MS } as const;
-    scope.runner.run(scope.delivery, delivery, options, (outcome) => evaluator.whenFree(() => ended(outcome)));
+    scope.runner.run(scope.delivery, delivery, options, (outcome) =>
+      evaluator.whenFree(() => ended(outcome)),
+    );
   }
 
   /** Deletes the records that the stream has. Returns false if there are none. */
