@@ -139,6 +139,11 @@ export class Evaluator extends Evaluations implements GroupListener {
     return { term: this.leadershipTerm, sinceMs: Math.floor(this.leadsSinceMs) };
   }
 
+  /** Keys that this group has released may have no owner. A transaction over all keys would miss them. On a standby, their target has them at once. */
+  get isHandingOverKeys(): boolean {
+    return this.ownership.row?.move?.phase === "released" && this.options.standby === undefined;
+  }
+
   get followsLog(): boolean {
     return this.onEntries !== undefined || this.keyChanges.isHeard;
   }

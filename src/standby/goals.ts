@@ -1,7 +1,7 @@
 // Decides from an archive's window how far a standby goes next, or that its log does not go on.
-import { latestOf, spanAt, timesOf } from "../archive/index";
-import type { ArchiveWindow, Span } from "../archive/index";
-import { ERA_MS, eraOf } from "../base/index";
+import { chainOf, goesBack, latestOf, listingOf, spanAt, timesOf } from "../archive/index";
+import type { ArchiveFiles, ArchiveWindow, Span } from "../archive/index";
+import { ERA_MS, eraOf, timeInEra } from "../base/index";
 import type { Position } from "./standby-rows";
 
 /** `ms` belongs to a timestamp, so it includes the era. */
@@ -61,15 +61,41 @@ export function nextGoal(window: ArchiveWindow, place: Place, limitMs: number): 
     const isAhead = last > position.index && first <= (own.shards[shard]?.lastIndex ?? 0);
     return history === position.history && isAhead && toMs < wanted.ms;
   });
-  if (loss !== undefined) return { reason: `The store has lost files of shard ${loss.shard}.` };
+  if (loss !== undefined) return lostFiles(loss.shard);
   if (wanted.span === own) return wanted.ms > momentMs ? wanted : undefined;
   // A later span no longer names the shards that were removed in this one.
-  if (own.toMs > momentMs) return { span: own, ms: own.toMs };
   const next = spans[spans.indexOf(own) + 1]!;
+  // A clock that is behind must not end the delay of the changes before it.
+  const isEarly = goesBack(own, next) && limitMs < timeInEra(own.toMs);
+  const end = isEarly ? goalAt(own, limitMs) : { span: own, ms: own.toMs };
+  if (end.ms > momentMs) return end;
+  if (isEarly) return undefined;
   if (!continuing.includes(next)) return { reason: NEW_HISTORY };
   // A new era begins a span, too, but the logs go on.
   if (eraOf(next.toMs) <= eraOf(own.toMs)) return { reason: GAP };
   return next === wanted.span ? wanted : { span: next, ms: next.toMs };
+}
+
+/**
+ * After a file was missed on the way to a goal. The window names no loss if it needs the file for none of its moments: the file lay in a gap that
+ * ends with a new era, or was deleted before the standby has read it. undefined if no base leads past the missing entries.
+ */
+export async function breakInStore(
+  files: ArchiveFiles,
+  window: ArchiveWindow,
+  { positions }: Place,
+  { span, ms }: Goal,
+): Promise<Break | undefined> {
+  for (const [shard, { history, index }] of positions) {
+    if (!(shard in span.shards)) continue;
+    const { holes } = chainOf(await listingOf(files, shard), window, shard, history);
+    if (holes.some(({ last, toMs = Infinity }) => last > index && toMs < ms)) return lostFiles(shard);
+  }
+  return undefined;
+}
+
+function lostFiles(shard: number): Break {
+  return { reason: `The store has lost files of shard ${shard}.` };
 }
 
 function hasHistories({ shards }: Span, positions: Place["positions"]): boolean {

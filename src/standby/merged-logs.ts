@@ -5,14 +5,15 @@ import type { ArchivedBatch, Destination } from "../archive/index";
 import { isLater } from "../kv/index";
 import { PAYLOAD_HEADER_BYTES, readPayloadHeader } from "../storage/index";
 import { CopiedRows } from "./copied-rows";
+import type { StandbyLimits } from "./standby-limits";
 import type { Position } from "./standby-rows";
 
 export interface Step {
   readonly groups: ReadonlyMap<number, GroupStep>;
   /** With this step, the standby has all changes up to this millisecond. */
   readonly momentMs: number;
-  /** A batch after the step may have a commit time within it. */
-  readonly cutsTimedRows: boolean;
+  /** The groups whose next batch may have commit times within the step. */
+  readonly timedGroups: readonly number[];
 }
 
 export interface GroupStep {
@@ -32,17 +33,14 @@ interface Log {
   isOver: boolean;
 }
 
-/**
- * Reads wait while a step is applied, so steps are small. They must also fit into one write of the log, which has 8 MiB: a crash then keeps
- * all groups' parts or none. A larger batch is a step by itself.
- */
-const STEP_BYTES = 1024 * 1024;
 const BYTES_PER_BATCH = 100;
 /** For all shards together. Each has one page at least. */
 const AHEAD_BYTES = 16 * 1024 * 1024;
 
 export class MergedLogs {
   private readonly logs = new Map<number, Log>();
+
+  constructor(private readonly limits: StandbyLimits) {}
 
   /** Follows exactly these groups. One without a position is new. */
   follow(groups: readonly number[], positions: ReadonlyMap<number, Position>): void {
@@ -69,26 +67,29 @@ export class MergedLogs {
   async step(source: Omit<Destination, "moment">, goalMs: number, heard: () => void): Promise<Step> {
     const logs = [...this.logs.values()];
     const groups = new Map<number, GroupStep>();
-    const cutAt = (momentMs: number, isOpen = false): Step => ({
+    const cutAt = (momentMs: number): Step => ({
       groups,
       momentMs,
-      cutsTimedRows: isOpen || logs.some(({ head }) => head?.rows.hasTimedRows === true),
+      timedGroups: logs
+        .filter(({ head, isOver }) => head?.rows.hasTimedRows ?? !isOver)
+        .map(({ group }) => group),
     });
     await this.fill(logs, source, heard);
-    for (let bytes = 0; ;) {
+    for (let [bytes, lastMs] = [0, 0]; ;) {
       const log = earliestOf(logs);
       if (log?.head === undefined || log.head.moment.ms > goalMs) return cutAt(goalMs);
       const { rows, ...last } = log.head;
       const size = rows.bytes + BYTES_PER_BATCH;
-      if (bytes > 0 && bytes + size > STEP_BYTES) return cutAt(last.moment.ms - 1);
-      bytes += size;
+      const maxBytes = last.moment.ms > lastMs ? this.limits.stepBytes : this.limits.maxStepBytes;
+      if (bytes > 0 && bytes + size > maxBytes) return cutAt(last.moment.ms - 1);
+      [bytes, lastMs] = [bytes + size, last.moment.ms];
       const part = groups.get(log.group) ?? { batches: [], last };
       groups.set(log.group, part);
       part.last = last;
       if (rows.bytes > 0) part.batches.push(rows);
       log.head = headOf(log.tail.take());
       // Later batches may rest on those of a shard that is not followed yet.
-      if (rows.changesCatalog) return cutAt(last.moment.ms - 1, true);
+      if (rows.changesCatalog) return cutAt(last.moment.ms - 1);
       if (log.head === undefined) await this.fill([log], source, heard);
     }
   }

@@ -3,16 +3,17 @@ import { assert } from "../base/index";
 import type { Node } from "../node/index";
 import { Standby } from "./standby";
 import type { StandbyOptions } from "./standby";
+import { STANDBY_LIMITS } from "./standby-limits";
 
 export type StandbyOwner = Pick<StandbyOptions, "files" | "delayMs" | "rebuild" | "restart">;
 
 /** Call this after the node's `start`, and start the standby before clients can connect. */
-export function standbyOf(node: Node, owner: StandbyOwner): Standby {
+export function standbyOf(node: Node, owner: StandbyOwner, limits = STANDBY_LIMITS): Standby {
   const { shards, database, monitor } = node;
   const { clock, scheduler, logger, disk, standby: state } = node.options;
   assert(state !== undefined, "the node was assembled as a standby");
   const standby = new Standby({
-    ...{ ...owner, clock, scheduler, logger, state },
+    ...{ ...owner, clock, scheduler, logger, state, limits },
     storage: disk.storage,
     level: disk.level,
     catalog: shards.catalog,

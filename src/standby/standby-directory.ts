@@ -4,6 +4,7 @@ import { Level } from "../base/index";
 import { NodeLevel, restoreDirectory, writeStandbyRole } from "../cluster/index";
 import type { Storage } from "../storage/index";
 import { firstGoal } from "./goals";
+import { OPEN_BATCH_MS } from "./standby-groups";
 import { POSITION } from "./standby-rows";
 
 export interface StandbyBuild {
@@ -28,7 +29,12 @@ export async function buildStandby({ limitMs, ...build }: StandbyBuild): Promise
     isScratch: false,
     standbyRow: (group, point) => [
       POSITION.key,
-      POSITION.encode({ history: span.shards[group]!.history ?? 0, ...point, momentMs: ms }),
+      POSITION.encode({
+        history: span.shards[group]!.history ?? 0,
+        ...point,
+        momentMs: ms,
+        closedMs: ms - OPEN_BATCH_MS,
+      }),
     ],
   });
   new NodeLevel(storage, { info: () => undefined }).promise(Level.standby);

@@ -6,14 +6,15 @@ import { BasaltError, prefixEnd } from "../base/index";
 import type { Scheduler } from "../base/index";
 import { ALL_CHANGE_ROWS, eventually, unplacedRows } from "../cluster/index";
 import type { Replica, ShardCatalog } from "../cluster/index";
-import { ALL_READ_ONLY, READ_ONLY_ROW, decodeReadOnly, encodeReadOnly, laterTime } from "../kv/index";
+import { ALL_READ_ONLY, READ_ONLY_ROW, decodeReadOnly, encodeReadOnly } from "../kv/index";
 import type { GroupSession, StandbyState } from "../kv/index";
 import { FIRST_GROUP } from "../routing/index";
 import type { Storage } from "../storage/index";
 import type { Place } from "./goals";
 import type { Step } from "./merged-logs";
-import { POSITION } from "./standby-rows";
-import type { Position } from "./standby-rows";
+import type { StandbyLimits } from "./standby-limits";
+import { POSITION, readIdleTimes, writeIdleTimes } from "./standby-rows";
+import type { Position, StepTimes } from "./standby-rows";
 import { UnfinishedWork, addWrite } from "./unfinished-work";
 import type { Writes } from "./unfinished-work";
 
@@ -21,6 +22,7 @@ export interface StandbyGroupsOptions {
   readonly storage: Storage;
   readonly scheduler: Scheduler;
   readonly state: StandbyState;
+  readonly limits: StandbyLimits;
   readonly catalog: ShardCatalog;
   /** This node's groups. The catalog adds and removes them. */
   readonly replicas: readonly (Replica & { readonly leading: Promise<void> })[];
@@ -28,12 +30,10 @@ export interface StandbyGroupsOptions {
   readonly refresh: () => void;
 }
 
-/** A step waits this long for reads that take several turns. Then they have to begin again. */
-const READERS_MS = 2000;
 /** A group without changes stores its position only this often, because that empties its cache. */
 const IDLE_STORE_MS = 10_000;
-/** A batch gets its timestamp within this time after its commands have got their commit times. */
-const OPEN_BATCH_MS = 1000;
+/** A batch's commit times lie after the timestamp of the entry before it, unless it has waited for a round. It waits for less than this. */
+export const OPEN_BATCH_MS = 1000;
 const LAST_COUNTER = 0xffff;
 
 export class StandbyGroups implements Place {
@@ -63,16 +63,23 @@ export class StandbyGroups implements Place {
       this.storedMs.set(group, position?.momentMs ?? 0);
     }
     this.unfinished.follow(this.groups);
-    await this.paused(() => this.complete(Math.max(...this.storedMs.values()), true));
+    const stored = [...this.positions.values(), readIdleTimes(this.options.storage)];
+    const momentMs = Math.max(...stored.map((each) => each.momentMs));
+    // The first build has not looked at the transactions.
+    const closedMs = Math.min(
+      Math.max(...stored.map((each) => each.closedMs)),
+      this.unfinished.firstOpenMs - 1,
+    );
+    await this.paused(() => this.complete({ momentMs, closedMs }));
   }
 
   /** `span` has the histories of new shards. */
   async apply(step: Step, span: Span): Promise<void> {
-    const momentMs = Math.max(step.momentMs, this.momentMs);
+    const before = { momentMs: this.momentMs, closedMs: this.options.state.closedTime.ms };
     const parts = [...step.groups];
     for (const [group, { last }] of parts) {
       const history = this.positions.get(group)?.history ?? span.shards[group]!.history ?? 0;
-      this.positions.set(group, { history, index: last.index, ms: last.moment.ms, momentMs });
+      this.positions.set(group, { history, index: last.index, ms: last.moment.ms, ...before });
     }
     const changed = parts.filter(([, { batches }]) => batches.length > 0);
     const writes: Writes = new Map();
@@ -84,19 +91,25 @@ export class StandbyGroups implements Place {
       }
       addWrite(writes, group, (session) => batches.forEach((rows) => rows.writeTo(session)));
     }
+    const times = this.timesAfter(step, before);
+    const { momentMs } = times;
     for (const [group, position] of this.positions) {
       if (!writes.has(group) && momentMs - (this.storedMs.get(group) ?? 0) < IDLE_STORE_MS) continue;
       // A large batch needs several writes of the log. An idle group must not claim its moment before the last one.
-      const claimedMs = writes.has(group) || changed.length === 0 ? momentMs : this.momentMs;
-      const row = POSITION.encode({ ...position, momentMs: claimedMs });
+      const claimed = writes.has(group) || changed.length === 0 ? times : before;
+      const row = POSITION.encode({ ...position, ...claimed });
       addWrite(writes, group, (session) => session.put(POSITION.key, row));
       this.storedMs.set(group, momentMs);
     }
-    if (writes.size === 0) return this.show(momentMs, step.cutsTimedRows);
+    if (writes.size === 0) {
+      // After a crash, expired keys must not come back.
+      writeIdleTimes(this.options.storage, times);
+      return this.show(times);
+    }
     this.statistics.stepsTotal++;
     await this.paused(async () => {
       await this.log(writes);
-      await this.complete(momentMs, step.cutsTimedRows);
+      await this.complete(times);
       if (changed.some(([, { batches }]) => batches.some((rows) => rows.changesCatalog)))
         await this.followCatalog();
     });
@@ -124,12 +137,23 @@ export class StandbyGroups implements Place {
     await this.paused(() => this.log(writes));
   }
 
+  /** Call this when the step's rows are noted. */
+  private timesAfter(step: Step, before: StepTimes): StepTimes {
+    const { positions, unfinished } = this;
+    const momentMs = Math.max(step.momentMs, before.momentMs);
+    const limits = [...step.timedGroups, ...unfinished.inRounds].map(
+      (group) => (positions.get(group)?.ms ?? 0) - OPEN_BATCH_MS,
+    );
+    const closedMs = Math.min(momentMs, unfinished.firstOpenMs - 1, ...limits);
+    return { momentMs, closedMs: Math.max(closedMs, before.closedMs) };
+  }
+
   private async paused(change: () => Promise<void>): Promise<void> {
-    const { state, replicas, scheduler, refresh } = this.options;
+    const { state, replicas, scheduler, limits, refresh } = this.options;
     const isInUse = (): boolean =>
       state.hasReaders || replicas.some(({ evaluator }) => evaluator.busy || evaluator.locks.count > 0);
     state.close();
-    if (isInUse()) await eventually(scheduler, READERS_MS, () => !isInUse());
+    if (isInUse()) await eventually(scheduler, limits.readersMs, () => !isInUse());
     state.overtakeReaders();
     for (const { evaluator } of replicas) evaluator.yielding();
     await change();
@@ -149,17 +173,16 @@ export class StandbyGroups implements Place {
     await Promise.all(applied);
   }
 
-  private async complete(momentMs: number, cutsTimedRows: boolean): Promise<void> {
+  private async complete(times: StepTimes): Promise<void> {
     await this.log(this.unfinished.ofRounds());
     await this.log(this.unfinished.ofTransactionsAndMoves());
-    this.show(momentMs, cutsTimedRows);
+    this.show(times);
   }
 
-  private show(momentMs: number, cutsTimedRows: boolean): void {
+  private show({ momentMs, closedMs }: StepTimes): void {
     const { state, replicas } = this.options;
-    const closedMs = cutsTimedRows || this.unfinished.isAnyOpen ? momentMs - OPEN_BATCH_MS : momentMs;
     state.momentMs = momentMs;
-    state.closedTime = laterTime(state.closedTime, { ms: closedMs, counter: LAST_COUNTER });
+    state.closedTime = { ms: closedMs, counter: LAST_COUNTER };
     for (const { evaluator } of replicas) evaluator.hlc.observe(momentMs, 0);
   }
 

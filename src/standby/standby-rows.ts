@@ -1,16 +1,25 @@
 // The rows that the groups of a standby have besides those of the primary. README.md has their formats.
-import { Layout } from "../base/index";
+import { Layout, StoredFormat } from "../base/index";
 import type { LaidOut } from "../base/index";
 import { GroupRow } from "../cluster/index";
 import { MetaField, metaKey } from "../storage/index";
+import type { Storage } from "../storage/index";
+
+const TIMES = {
+  momentMs: Layout.u48,
+  /** No later step brings a row with a commit time in this millisecond, or before it. */
+  closedMs: Layout.u48,
+};
+const TIMES_LAYOUT = Layout.of(TIMES);
+export type StepTimes = LaidOut<typeof TIMES_LAYOUT>;
 
 const POSITION_LAYOUT = Layout.of({
   history: Layout.u48,
   /** The last entry of the primary's log that the group has, and its time. */
   index: Layout.u64,
   ms: Layout.u48,
-  /** The moment of the step that wrote this row. The standby's moment is the latest of all groups. */
-  momentMs: Layout.u48,
+  /** Of the step that wrote this row. The standby has the latest of all groups. */
+  ...TIMES,
 });
 export type Position = LaidOut<typeof POSITION_LAYOUT>;
 export const POSITION = new GroupRow(
@@ -18,6 +27,23 @@ export const POSITION = new GroupRow(
   POSITION_LAYOUT.format(1),
   "The position of a standby",
 );
+
+const IDLE_NAME = "standby-idle";
+/** Of the last step that has changed no row. */
+export const IDLE_TIMES = new StoredFormat(
+  TIMES_LAYOUT.format(1),
+  "The moment of a standby",
+  "CORRUPT_METADATA",
+);
+
+export function readIdleTimes(storage: Pick<Storage, "readMetadata">): StepTimes {
+  const stored = storage.readMetadata(IDLE_NAME);
+  return stored === undefined ? { momentMs: 0, closedMs: 0 } : IDLE_TIMES.decode(stored);
+}
+
+export function writeIdleTimes(storage: Pick<Storage, "writeMetadata">, times: StepTimes): void {
+  storage.writeMetadata(IDLE_NAME, IDLE_TIMES.encode(times));
+}
 
 /** The last transaction that has changed the map of databases ahead of its end, and the row of that map before. Empty if there was none. */
 export const EARLIER_DATABASES = new GroupRow(

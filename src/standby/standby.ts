@@ -14,8 +14,8 @@ import type {
 } from "../cluster/index";
 import type { Logger } from "../observability/index";
 import type { Answer } from "../peers/index";
-import { nextGoal } from "./goals";
-import type { Goal } from "./goals";
+import { breakInStore, nextGoal } from "./goals";
+import type { Break, Goal } from "./goals";
 import { MergedLogs } from "./merged-logs";
 import { StandbyGroups } from "./standby-groups";
 import type { StandbyGroupsOptions } from "./standby-groups";
@@ -61,7 +61,7 @@ const TOO_SHORT = "The archive does not keep its moments for as long as --delay.
 
 export class Standby implements StandbyControl {
   private readonly groups: StandbyGroups;
-  private readonly logs = new MergedLogs();
+  private readonly logs: MergedLogs;
   private readonly role: StandbyRole;
   private phase: "following" | "catchingUp" | "over" = "following";
   /** A promotion puts this time in the place of the delay. */
@@ -76,6 +76,7 @@ export class Standby implements StandbyControl {
 
   constructor(private readonly options: StandbyOptions) {
     this.groups = new StandbyGroups(options);
+    this.logs = new MergedLogs(options.limits);
     this.role = readStandbyRole(options.storage)!;
     this.progressMs = options.clock.monotonicMs();
   }
@@ -243,7 +244,7 @@ export class Standby implements StandbyControl {
     const { clock, delayMs, files, level } = this.options;
     const { wishedMs } = this;
     const isWanted = (): boolean => !this.isOver && wishedMs === this.wishedMs;
-    const { window } = await existingWindow(files);
+    const { window, problem: lostWindow } = await existingWindow(files);
     this.heard();
     if (!isWanted()) return undefined;
     if (window.cluster !== this.role.cluster)
@@ -254,14 +255,33 @@ export class Standby implements StandbyControl {
     level.raise(window.level);
     const limitMs = wishedMs ?? (delayMs === 0 ? Infinity : Math.floor(clock.wallMs()) - delayMs);
     for (let goal = nextGoal(window, this.groups, limitMs); goal !== undefined && isWanted();) {
+      // The window's copy may be from before the standby's history.
+      if ("reason" in goal && lostWindow !== undefined) break;
       if ("reason" in goal) return this.startAgain(goal.reason, window, limitMs, isWanted);
       if (this.options.isDiskShort()) return DISK;
-      await this.advance(window, goal, isWanted);
-      goal = nextGoal(window, this.groups, limitMs);
+      goal = (await this.advanceOrBreak(window, goal, isWanted)) ?? nextGoal(window, this.groups, limitMs);
     }
+    if (lostWindow !== undefined) return { cause: "archive", text: lostWindow.message };
     const isOutrun =
       (timesOf(window)[0]?.fromMs ?? 0) > Math.max(limitMs, timeInEra(this.groups.momentMs) + 1);
     return isOutrun ? { cause: "archive", text: TOO_SHORT } : undefined;
+  }
+
+  private async advanceOrBreak(
+    window: ArchiveWindow,
+    goal: Goal,
+    isWanted: () => boolean,
+  ): Promise<Break | undefined> {
+    try {
+      await this.advance(window, goal, isWanted);
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof BasaltError) || error.code !== "ARCHIVE_MISSING") throw error;
+      this.logs.follow([], this.groups.positions);
+      const found = await breakInStore(this.options.files, window, this.groups, goal);
+      if (found === undefined) throw error;
+      return found;
+    }
   }
 
   private async advance(window: ArchiveWindow, { span, ms }: Goal, isWanted: () => boolean): Promise<void> {

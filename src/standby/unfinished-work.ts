@@ -27,16 +27,19 @@ export function addWrite(writes: Writes, group: number, write: (session: GroupSe
 }
 
 export class UnfinishedWork {
-  /** A round or a transaction has neither happened nor ended. */
-  isAnyOpen = false;
+  /** The groups that may have the part of a round. */
+  readonly inRounds = new Set<number>();
   private readonly records = new CopiedRecords();
   /** By group, the rounds and transactions that it shows ahead of their ends. */
   private readonly shown = new Map<number, Set<string>>();
-  /** The groups that may have the part of a round. */
-  private readonly inRounds = new Set<number>();
   private haveOwnersChanged = false;
 
   constructor(private readonly storage: Storage) {}
+
+  /** No transaction that is prepared, but not shown yet, can get an earlier commit time. */
+  get firstOpenMs(): number {
+    return Math.min(...this.records.unended().open.map((time) => time?.ms ?? Infinity));
+  }
 
   follow(groups: readonly number[]): void {
     for (const group of [...this.shown.keys()].filter((each) => !groups.includes(each))) {
@@ -64,7 +67,6 @@ export class UnfinishedWork {
   ofRounds(): Writes {
     const { storage } = this;
     const writes: Writes = new Map();
-    this.isAnyOpen = false;
     for (const group of [...this.inRounds]) {
       const part = readPendingPart(storage, group);
       if (part === undefined) {
@@ -73,7 +75,6 @@ export class UnfinishedWork {
       }
       const name = PART_NAME.encode({ ...part, group });
       const hasHappened = part.partners.every((partner) => hasLogged(storage, partner));
-      this.isAnyOpen ||= !hasHappened;
       if (!hasHappened || this.shown.get(group)!.has(name)) continue;
       const rows = new CopiedRows();
       rows.add(readPendingOperations(storage, group, part), part.operationCount);
@@ -86,9 +87,7 @@ export class UnfinishedWork {
 
   ofTransactionsAndMoves(): Writes {
     const writes: Writes = new Map();
-    const { happened, isAnyOpen } = this.records.unended();
-    this.isAnyOpen ||= isAnyOpen;
-    for (const transaction of happened) this.addEffects(writes, transaction);
+    for (const transaction of this.records.unended().happened) this.addEffects(writes, transaction);
     if (this.haveOwnersChanged) this.addNewOwners(writes);
     this.haveOwnersChanged = false;
     return writes;

@@ -12,9 +12,9 @@ def u48(number):
     return number.to_bytes(6, "big")
 
 
-def position(history, index, ms, moment_ms):
-    value = b"\x01" + u48(history) + struct.pack(">Q", index) + u48(ms) + u48(moment_ms)
-    return {"key": "003a", "value": value.hex(), "position": {"history": history, "index": index, "ms": ms, "momentMs": moment_ms}}
+def position(history, index, ms, moment_ms, closed_ms):
+    value = b"\x01" + u48(history) + struct.pack(">Q", index) + u48(ms) + u48(moment_ms) + u48(closed_ms)
+    return {"key": "003a", "value": value.hex(), "position": {"history": history, "index": index, "ms": ms, "momentMs": moment_ms, "closedMs": closed_ms}}
 
 
 def role(number, phase, moment_ms, cluster):
@@ -23,7 +23,8 @@ def role(number, phase, moment_ms, cluster):
 
 
 print(json.dumps({
-    "positions": [position(1798550000000, 4711, 1798550060123, 1798550060500), position(0, 2**53 - 1, 0, 2**48 - 1)],
+    "positions": [position(1798550000000, 4711, 1798550060123, 1798550060500, 1798550059123), position(0, 2**53 - 1, 0, 2**48 - 1, 0)],
+    "idleTimes": {"value": (b"\x01" + u48(1798550060500) + u48(1798550059123)).hex(), "momentMs": 1798550060500, "closedMs": 1798550059123},
     "roles": [role(0, "following", 0, "5f1c0a77d2e3b409"), role(1, "promoting", 1798550060500, ""), role(2, "promoted", 1798550060500, "00")],
     "earlierDatabases": {"key": "003a01", "value": (b"\x01\x04name" + struct.pack(">H", 3) + b"row").hex(), "transaction": "name", "row": "row"},
     "stoppedWrites": {"value": (b"\x01" + struct.pack(">II", 3, 0)).hex(), "groups": [3, 0]},

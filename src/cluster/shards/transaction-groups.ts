@@ -17,7 +17,8 @@ export interface TransactionGroupsOptions extends Omit<Surroundings, "logger"> {
   readonly calls: PeerCalls;
   /** Undefined while the node starts. */
   readonly placement: () =>
-    Pick<RoutePlacement, "all" | "serves" | "areAllGroups" | "hasSharedRows"> | undefined;
+    | Pick<RoutePlacement, "all" | "serves" | "areAllGroups" | "hasSharedRows" | "readOnly" | "standby">
+    | undefined;
 }
 
 const REFUSAL: TransactionAnswer = { kind: "refused", floor: { ms: 0, counter: 0 } };
@@ -41,10 +42,12 @@ export class TransactionGroups {
   add(raft: RaftGroup, evaluator: Evaluator): void {
     const { storage, clock, scheduler, placement } = this.options;
     const owns = (key: TransactionKey): boolean => placement()?.serves(raft.id, rowOfKey(key)) === true;
+    // A standby changes no row, and its new group may never get the copy.
+    const awaitsSharedRows = (): boolean =>
+      placement()?.standby === undefined && placement()?.hasSharedRows(raft.id) !== true;
     // Feeds wait until every group has logged a flush. A new group would not, before it has copied their list.
     const lacksFeeds = (): boolean =>
-      placement()?.hasSharedRows(raft.id) !== true &&
-      storage.get(FIRST_GROUP, FEED_LIST_ROW, "anywhere") !== null;
+      awaitsSharedRows() && storage.get(FIRST_GROUP, FEED_LIST_ROW, "anywhere") !== null;
     const participant = new Participant(evaluator, {
       group: raft.id,
       level: this.options.level,
@@ -56,6 +59,7 @@ export class TransactionGroups {
       owns,
       namesAllGroups: (groups) =>
         raft.id === FIRST_GROUP ? placement()?.areAllGroups(groups) === true : !lacksFeeds(),
+      areWritesStopped: () => placement()?.readOnly?.isAll === true,
       isRemoved: (group) => this.removed.has(group),
     });
     this.participants.set(raft.id, participant);
@@ -64,7 +68,7 @@ export class TransactionGroups {
       // tries again. The participant itself refuses keys that its group does not own.
       serve(request, done) {
         const locksAll = evaluator.available && request.kind === "read" && request.locksAll;
-        if (locksAll && placement()?.hasSharedRows(raft.id) !== true) done(REFUSAL);
+        if (locksAll && awaitsSharedRows()) done(REFUSAL);
         else participant.serve(request, done);
       },
     });

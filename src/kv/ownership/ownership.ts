@@ -45,11 +45,6 @@ export class Ownership {
     this.onChange?.();
   }
 
-  /** Released keys may have no owner at the moment. A transaction over all keys would miss them. */
-  get isHandingOver(): boolean {
-    return this.row?.move?.phase === "released";
-  }
-
   /** Whether the row belongs to a key of another group. */
   hides(row: ByteString): boolean {
     return this.row?.owned.hasRow(row) === false;

@@ -39,8 +39,11 @@ export class CopiedRecords {
     else this.rows.get(group)!.set(key, value);
   }
 
-  /** `isAnyOpen`: another transaction is prepared in some of its groups. */
-  unended(): { readonly happened: readonly UnendedTransaction[]; readonly isAnyOpen: boolean } {
+  /** `open` has one element for each other prepared transaction: the least commit time that it can get, if a group has named one. */
+  unended(): {
+    readonly happened: readonly UnendedTransaction[];
+    readonly open: readonly (HlcTime | undefined)[];
+  } {
     const prepared = new Map<ByteString, Map<number, Prepared>>();
     const outcomes = new Map<ByteString, OutcomeRecord>();
     for (const [group, rows] of this.rows) {
@@ -52,7 +55,8 @@ export class CopiedRecords {
       }
     }
     const ends = [...prepared].map(([name, records]) => this.endsOf(name, records, outcomes.get(name)));
-    return { happened: ends.flat(), isAnyOpen: ends.some(({ length }) => length === 0) };
+    const open = [...prepared.values()].filter((_, at) => ends[at]!.length === 0);
+    return { happened: ends.flat(), open: open.map((records) => latestTimeOf([...records.values()])) };
   }
 
   private endsOf(
@@ -65,9 +69,7 @@ export class CopiedRecords {
     const parts = [...records].map(([group, record]) => ({ group, record, ...changesOf(record.effects) }));
     // Nothing else happens while all keys are locked. So such a transaction may stay hidden until its first end.
     if (outcome === undefined && parts.some(({ locksAll }) => locksAll)) return [];
-    const time =
-      outcome?.time ??
-      all.reduce<HlcTime | undefined>((last, each) => laterIfAny(last, each.time), undefined);
+    const time = outcome?.time ?? latestTimeOf(all);
     return parts.map(({ group, record, effects, changesDatabases }) => ({
       group,
       name,
@@ -75,4 +77,8 @@ export class CopiedRecords {
       write: (session) => applyEffects(session, effects, record, time ?? FIRST_TIME),
     }));
   }
+}
+
+function latestTimeOf(records: readonly Prepared[]): HlcTime | undefined {
+  return records.reduce<HlcTime | undefined>((last, each) => laterIfAny(last, each.time), undefined);
 }

@@ -44,6 +44,8 @@ export interface ParticipantOptions extends RecoveryOptions {
   readonly owns?: (key: TransactionKey) => boolean;
   /** Whether a transaction that locks all keys names all groups. Group 1 knows that. Default: yes. */
   readonly namesAllGroups?: (participants: readonly number[]) => boolean;
+  /** Whether a planned switch has stopped all writes. Default: no. */
+  readonly areWritesStopped?: () => boolean;
 }
 
 export class Participant implements TransactionParticipant, GroupTransactions {
@@ -55,6 +57,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
   private readonly clock: Clock;
   private readonly owns: (key: TransactionKey) => boolean;
   private readonly namesAllGroups: (participants: readonly number[]) => boolean;
+  private readonly areWritesStopped: () => boolean;
 
   /** Create it before the group can lead, because it locks the keys of prepared transactions when a term begins. */
   constructor(
@@ -65,6 +68,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     this.clock = clock;
     this.owns = options.owns ?? (() => true);
     this.namesAllGroups = options.namesAllGroups ?? (() => true);
+    this.areWritesStopped = options.areWritesStopped ?? (() => false);
     // A request may wait for seconds before it leaves a lock or a record. So recovery watches from its evaluation on, not from its arrival.
     this.writes = new GroupWrites(evaluator, scheduler, () => this.recovery.watch());
     this.records = new GroupRecords(evaluator, this.writes, storage, clock, group);
@@ -185,8 +189,10 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     // The group may have released slots while the request waited.
     if (!changes.keys.every(this.owns)) return refuse();
     // A new group would miss the change for good. The coordinator tries again until it has heard of the group.
-    if (changes.locksAll && (!this.namesAllGroups(participants) || evaluator.ownership.isHandingOver))
+    if (changes.locksAll && (!this.namesAllGroups(participants) || evaluator.isHandingOverKeys))
       return refuse();
+    // The switch's lock of all keys has ended the attempts that had read. A blind one may arrive at any time after it.
+    if (request.isBlind && this.areWritesStopped()) return refuse();
     const seen = this.keysSeen(request);
     if (seen === undefined || !isLater(attempt.started, records.floor)) return refuse();
     const changed = new Set(seen.keys.length === 0 ? [] : changes.keys.map(keyName));

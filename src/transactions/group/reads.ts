@@ -92,8 +92,7 @@ export class TransactionReads {
       done(scope.refusal());
     };
     // The coordinator's routes may be old. Keys that leave later count as changed.
-    if (!request.keys.every(scope.owns) || (request.locksAll && evaluator.ownership.isHandingOver))
-      return refuse();
+    if (!request.keys.every(scope.owns) || (request.locksAll && evaluator.isHandingOverKeys)) return refuse();
     if (hasRead && this.watcherOf(attempt, evaluator.hlc.nowMs()) === undefined) return refuse();
     if (hasRead && !request.isWatch && !this.beginCommand(attempt, () => this.read(request, done, tries)))
       return;

@@ -3,14 +3,15 @@ import { join } from "node:path";
 import { ROLE } from "../../../src/cluster/start/standby-role";
 import type { StandbyRole } from "../../../src/cluster/start/standby-role";
 import { decodeReadOnly, encodeReadOnly } from "../../../src/kv/index";
-import { EARLIER_DATABASES, POSITION } from "../../../src/standby/standby-rows";
+import { EARLIER_DATABASES, IDLE_TIMES, POSITION } from "../../../src/standby/standby-rows";
 import type { Position } from "../../../src/standby/standby-rows";
 import { textOf, vectorsFolder } from "../vectors";
 
-const { positions, roles, earlierDatabases, stoppedWrites } = JSON.parse(
+const { positions, idleTimes, roles, earlierDatabases, stoppedWrites } = JSON.parse(
   readFileSync(join(vectorsFolder(), "standby.json"), "utf8"),
 ) as {
   positions: { key: string; value: string; position: Position }[];
+  idleTimes: { value: string; momentMs: number; closedMs: number };
   roles: { value: string; role: StandbyRole }[];
   earlierDatabases: { key: string; value: string; transaction: string; row: string };
   stoppedWrites: { value: string; groups: number[] };
@@ -19,6 +20,12 @@ const { positions, roles, earlierDatabases, stoppedWrites } = JSON.parse(
 test.each(positions)("the position $value is written and read as described", ({ key, value, position }) => {
   expect([POSITION.key, POSITION.encode(position)]).toEqual([textOf(key), textOf(value)]);
   expect(POSITION.decode(textOf(value))).toEqual(position);
+});
+
+test("so are the times of a step without changes", () => {
+  const { value, ...times } = idleTimes;
+  expect(IDLE_TIMES.encode(times)).toBe(textOf(value));
+  expect(IDLE_TIMES.decode(textOf(value))).toEqual(times);
 });
 
 test.each(roles)("so is the record of a standby that is $role.phase", ({ value, role }) => {
