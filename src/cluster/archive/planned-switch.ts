@@ -1,7 +1,7 @@
 // The primary's part of a planned switch to a standby. It runs on the leader of group 1:
 //
-//   1. Make everything read-only, and wait until all connected nodes know that.
-//   2. Lock all keys for a moment. That waits for the writes under way, and proves that every shard's leader is among those nodes.
+//   1. Make everything read-only, and ask every node whether it knows that. One that does not could lead a shard later, and take writes.
+//   2. Lock all keys for a moment. That waits for the writes under way, and ends the transactions that have only read so far.
 //   3. Wait until the archive has passed this moment.
 import { Level, timeInEra } from "../../base/index";
 import { ALL_READ_ONLY, READ_ONLY_ROW, decodeReadOnly, encodeReadOnly, notReady } from "../../kv/index";
@@ -19,8 +19,12 @@ export interface PlannedSwitchOptions extends Needs<
   readonly newLock: () => AllKeysLock;
   /** Resolves when all connected nodes have applied this entry of group 1. */
   readonly spread: (index: number) => Promise<void>;
+  readonly nodes: () => readonly number[];
+  /** Resolves with false, too, if the node does not answer. */
+  readonly refusesWrites: (node: number, timeoutMs: number) => Promise<boolean>;
 }
 
+const NODE_MS = 2000;
 const ARCHIVE_MS = 20_000;
 /** A write that the first lock has turned away runs before the second. */
 const LOCKS = 2;
@@ -42,19 +46,37 @@ export class PlannedSwitch {
     if (archiving.setting.cluster !== cluster)
       return refused("FAILED_PRECONDITION", "The standby follows another cluster than this one.");
     if (!level.use(Level.standby)) return BELOW_LEVEL;
-    if (!(await this.setClosed(true))) return LEADER_CHANGED;
-    for (let round = 0; round < LOCKS; round++)
-      if (!(await this.lockAllKeys())) return refused("ABORTED", "A shard of the primary has no leader.");
+    const refusal = await this.endWrites();
+    if (refusal !== undefined) return refusal;
     // The lock has brought the clock of group 1 past those of all groups.
-    const momentMs = timeInEra(evaluator.hlc.read().ms);
-    if ((await archiving.keeper?.passesNow(ARCHIVE_MS)) === true) return { value: { momentMs } };
-    return refused("ABORTED", "The last writes have not reached the archive. See: basalt archive status");
+    return this.awaitArchive(timeInEra(evaluator.hlc.read().ms));
   }
 
   async resumeWrites(): Promise<Answer<object>> {
     const { evaluator, notLeading } = this.options;
     if (!evaluator.available) return notLeading();
     return (await this.setClosed(false)) ? { value: {} } : LEADER_CHANGED;
+  }
+
+  private async endWrites(): Promise<Answer<never> | undefined> {
+    const { nodes, refusesWrites } = this.options;
+    if (!(await this.setClosed(true))) return LEADER_CHANGED;
+    const all = nodes();
+    const answers = await Promise.all(all.map((node) => refusesWrites(node, NODE_MS)));
+    const missing = all.find((_, at) => !answers[at]);
+    if (missing !== undefined)
+      return refused(
+        "ABORTED",
+        `Node ${missing} of the primary does not confirm that writes are stopped. Start it, or remove it.`,
+      );
+    for (let round = 0; round < LOCKS; round++)
+      if (!(await this.lockAllKeys())) return refused("ABORTED", "A shard of the primary has no leader.");
+    return undefined;
+  }
+
+  private async awaitArchive(momentMs: number): Promise<Answer<{ momentMs: number }>> {
+    if ((await this.options.archiving.keeper?.passesNow(ARCHIVE_MS)) === true) return { value: { momentMs } };
+    return refused("ABORTED", "The last writes have not reached the archive. See: basalt archive status");
   }
 
   private async setClosed(isClosed: boolean): Promise<boolean> {

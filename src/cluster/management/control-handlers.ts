@@ -75,6 +75,7 @@ export function controlHandlers(options: ControlHandlersOptions, keyCounts: KeyC
       administration.transfer(shard, { target: { id: node, address: "" }, candidates: [], maxLag: MAX_LAG }),
 
     // On any node.
+    refusesWrites: (_: null) => options.readOnly.isAll,
     /** Of the groups that it leads, or of the given one. */
     countKeys: (only: number | null) =>
       Promise.all(

@@ -79,7 +79,7 @@ export class SpanningRun<In, Out> implements Run, TransactionCommand {
   private outcomeOf(end: TransactionEnd): Outcome<Out> {
     if (end === "unknown") return { kind: "unknown" };
     if (end === "leaderless") return { kind: "notRun", reason: "noLeader" };
-    if (end === "tooLarge") return { kind: "notRun", reason: "tooLarge" };
+    if (end === "tooLarge" || end === "readOnly") return { kind: "notRun", reason: end };
     const { outcome, transaction } = this;
     assert(
       outcome !== undefined && outcome.kind !== "spansGroups",

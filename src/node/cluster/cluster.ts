@@ -217,7 +217,15 @@ export class Cluster {
       audit: options.audit,
       archive,
       standby: options.standby,
-      plannedSwitch: new PlannedSwitch({ ...shared, archiving }),
+      plannedSwitch: new PlannedSwitch({
+        ...shared,
+        archiving,
+        nodes: () => membership.nodes,
+        refusesWrites: async (node, timeoutMs) => {
+          const reached = await this.management.calls.ask(node, "refusesWrites", null, timeoutMs);
+          return typeof reached !== "string" && reached.output;
+        },
+      }),
       backups: this.backups,
       balancer: balancing.administration,
       upgrades: new Upgrade({ ...shared, peers: peerLevels, membership }),

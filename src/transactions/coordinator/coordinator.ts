@@ -46,7 +46,15 @@ const MAX_LEADERLESS_MS = 30_000;
 const MAX_DELAY_MS = 10;
 
 export class Coordinator {
-  readonly statistics = { committed: 0, unknown: 0, leaderless: 0, tooLarge: 0, waiting: 0, refused: 0 };
+  readonly statistics = {
+    committed: 0,
+    unknown: 0,
+    leaderless: 0,
+    tooLarge: 0,
+    readOnly: 0,
+    waiting: 0,
+    refused: 0,
+  };
   readonly optimisticReads: OptimisticReads;
   readonly blindWrites: BlindWrites;
   private readonly habits = new Habits();
@@ -73,6 +81,7 @@ export class Coordinator {
       remembersOutcomes: () => level.current >= Level.rememberedOutcomes,
       queuesLocks: () => level.current >= Level.revokedLocks,
       endsEarly: () => level.current >= Level.earlyEnds,
+      areWritesStopped: () => placement.readOnly?.isAll === true,
       changes,
       siteOf,
       send: (group, request, done) => transport.request(siteOf(group)?.leader ?? 0, group, request, done),

@@ -33,6 +33,8 @@ export type AttemptEnd =
   | { readonly kind: "leaderless"; readonly group?: number }
   /** The same, because the command reads too much. */
   | { readonly kind: "tooLarge" }
+  /** The same, because a planned switch has stopped all writes since the command was admitted. */
+  | { readonly kind: "readOnly" }
   | { readonly kind: "unknown" }
   /** The command has found nothing. The attempt still watches its keys, until `close`. */
   | { readonly kind: "waiting" };
@@ -42,6 +44,7 @@ export interface AttemptScope extends EvaluationSurroundings, DecisionScope {
   readonly memory: { readBytes: number };
   /** Reads that lock their keys wait by age (group/lock-queue.ts), so all groups can be asked at once. */
   queuesLocks(): boolean;
+  areWritesStopped(): boolean;
 }
 
 const MIB = 1024 * 1024;
@@ -236,6 +239,8 @@ export class TransactionAttempt {
     const effects = short.effectsOf(headers);
     if (effects === undefined) return false;
     if (effects.length === 0) this.replied();
+    // A command that runs is admitted again in each attempt. Its short form is not.
+    else if (this.scope.areWritesStopped()) this.fail({ kind: "readOnly" });
     else this.prepare(this.rows.clock, effectsByGroup(effects, this.scope.routes));
     return true;
   }

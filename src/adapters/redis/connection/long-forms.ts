@@ -8,6 +8,7 @@ import { keyPositions } from "../table/command-keys";
 import type { Command } from "../table/context";
 import { siteOf } from "./command-site";
 import type { ExecutingClient } from "./executing-client";
+import { readOnlyRefusal } from "./read-only";
 
 type Done = (sequence: number) => void;
 
@@ -100,8 +101,10 @@ export function writeLong(
   let refusal: number | undefined;
   evaluator.longWrites.run(
     (session) => {
-      // It may have waited behind the long write with which the group gave slots away.
-      if (!ownsKeys(evaluator, client, command) || client.replyLog?.mayRun(command, evaluator) === false) {
+      // While it has waited, the group may have given slots away, or have become read-only.
+      const isAllowed =
+        ownsKeys(evaluator, client, command) && readOnlyRefusal(client, command, client.args) === undefined;
+      if (!isAllowed || client.replyLog?.mayRun(command, evaluator) === false) {
         refusal = effectsNotProposed;
         return noSteps();
       }

@@ -10,6 +10,7 @@ import { answersAlone } from "../../commands/transactions/transactions";
 import {
   ERR_FORWARD_CHANGES_CLIENT,
   ERR_NOT_PROPOSED,
+  ERR_READ_ONLY_REPLICA,
   ERR_TRANSACTION_OUTCOME,
   ERR_TRANSACTION_TOO_LARGE,
 } from "../../dispatch-errors";
@@ -44,6 +45,7 @@ const ERRORS: Record<Failure, string> = {
   unknown: ERR_TRANSACTION_OUTCOME,
   leaderless: ERR_NOT_PROPOSED,
   tooLarge: ERR_TRANSACTION_TOO_LARGE,
+  readOnly: ERR_READ_ONLY_REPLICA,
 };
 
 export class SpanningExecution {
