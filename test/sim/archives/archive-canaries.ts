@@ -7,12 +7,15 @@ function neverCompare(this: ShardArchiver, keeperId: string): Promise<void> {
   return Promise.resolve();
 }
 
-export const ARCHIVE_CANARIES: readonly {
+export interface MethodCanary {
   readonly name: string;
+  readonly isRare?: boolean;
   readonly owner: object;
   readonly method: string;
   readonly replacement: unknown;
-}[] = [
+}
+
+export const ARCHIVE_CANARIES: readonly MethodCanary[] = [
   {
     name: "a leader does not compare its log with the store's",
     owner: ShardArchiver.prototype,
@@ -27,8 +30,12 @@ export const ARCHIVE_CANARIES: readonly {
   },
 ];
 
-export async function withCanary<T>(name: string | undefined, run: () => Promise<T>): Promise<T> {
-  const canary = ARCHIVE_CANARIES.find((each) => each.name === name);
+export async function withCanary<T>(
+  canaries: readonly MethodCanary[],
+  name: string | undefined,
+  run: () => Promise<T>,
+): Promise<T> {
+  const canary = canaries.find((each) => each.name === name);
   if (canary === undefined) return run();
   const { owner, method, replacement } = canary;
   const original: unknown = Reflect.get(owner, method);

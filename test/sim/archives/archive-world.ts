@@ -8,8 +8,10 @@ import type { OpenArchive } from "../../../src/archive/index";
 import { ERA_MS, SeededRandom, assert, eraOf, errorText } from "../../../src/base/index";
 import type { Scheduler } from "../../../src/base/index";
 import type { ArchiveStatus } from "../../../src/cluster/index";
+import type { Reply } from "../../../src/resp/index";
 import { Agenda } from "../cluster/agenda";
 import { SimulationFailure } from "../simulation-failure";
+import { LoneStandby } from "../standby/lone-standby";
 import type { MemoryDisk } from "../storage/memory-disk";
 import { MemoryObjects } from "../storage/memory-objects";
 import { LoneMachine, inRestored } from "./lone-machine";
@@ -20,6 +22,7 @@ interface Write {
   readonly parent: number;
   readonly keys: readonly string[];
   readonly sentMs: number;
+  readonly hadRightClock?: boolean;
   /** The latest time at which this may have been the newest write. */
   replacedMs: number;
 }
@@ -43,25 +46,31 @@ const FAULTS = [
 ] as const;
 
 export class ArchiveWorld {
-  private readonly agenda = new Agenda();
+  readonly agenda = new Agenda();
   private readonly random: SeededRandom;
-  private readonly objects = new Map<string, Buffer>();
+  readonly objects = new Map<string, Buffer>();
   private readonly machine: LoneMachine;
   private readonly settings: LoneSettings;
-  private readonly keepMs: number;
-  private readonly writes: Write[] = [{ parent: -1, keys: [], sentMs: 0, replacedMs: 0 }];
+  readonly keepMs: number;
+  readonly writes: Write[] = [{ parent: -1, keys: [], sentMs: 0, replacedMs: 0 }];
   private readonly copies: MemoryDisk[] = [];
   private readonly wrongTimes: { readonly fromMs: number; readonly toMs: number }[] = [];
   private readonly notes: string[] = [];
   private readonly figures: Record<string, number> = {};
-  private mood: "well" | "away" | "hang" | "put" | "delete" = "well";
+  mood: "well" | "away" | "hang" | "put" | "delete" = "well";
   private writesEveryMs = 0;
   /** The node's newest write at the end. */
   private last = 0;
   /** No fault has taken moments away. */
-  private isWhole = true;
+  isWhole = true;
+  hasForked = false;
+  hasHadOutage = false;
+  private readonly standby: LoneStandby | undefined;
 
-  constructor(private readonly seed: number) {
+  constructor(
+    private readonly seed: number,
+    hasStandby = false,
+  ) {
     const random = (this.random = new SeededRandom(seed));
     this.machine = new LoneMachine(this.agenda, random.fork());
     this.keepMs = random.pick([40_000, DAY_MS, DAY_MS]);
@@ -76,6 +85,7 @@ export class ArchiveWorld {
       keepEntries: random.pick([5, 10_000]),
       archive: { limits, openFor: this.openFor },
     };
+    this.standby = hasStandby ? new LoneStandby(this, random.fork()) : undefined;
   }
 
   async run(): Promise<Readonly<Record<string, number>>> {
@@ -88,7 +98,7 @@ export class ArchiveWorld {
         () => assert(this.agenda.advance() && this.agenda.nowMs < 3_600_000, "the run ends"),
         () => isDone,
       );
-      await this.checkWindow();
+      if (this.standby === undefined) await this.checkWindow();
     } catch (error) {
       throw new SimulationFailure(
         this.seed,
@@ -110,6 +120,7 @@ export class ArchiveWorld {
       node.control!["network"]["options"].administered.archive.start(request),
     );
     assert("value" in started, "the archive starts");
+    this.standby?.start(request.maxWaitingBytes < 1 << 30);
     this.writesEveryMs = 400;
     await this.pause(6000);
     const firstMs = this.rightMs - 3500;
@@ -123,6 +134,7 @@ export class ArchiveWorld {
       await this.pause(random.pick([0, 3000, 12_000]));
     }
     this.note("calm");
+    this.standby?.calm();
     this.writesEveryMs = 700;
     await this.pause(NOTICE_MS);
     this.writesEveryMs = 0;
@@ -137,6 +149,7 @@ export class ArchiveWorld {
     const { joinedTotal, prunedTotal } = machine.node!.control!.archiving.statistics;
     Object.assign(this.figures, { "joined files": joinedTotal, "pruned files": prunedTotal });
     this.last = await this.stateOf(machine);
+    await this.standby?.checkEnd(this.last);
   }
 
   private async restart(machine = this.machine, meanwhile = (): void => undefined): Promise<void> {
@@ -147,12 +160,12 @@ export class ArchiveWorld {
   }
 
   private putBack(): Promise<void> {
-    this.isWhole = false;
+    [this.isWhole, this.hasForked] = [false, true];
     return this.restart(this.machine, () => void (this.machine.disk = this.random.pick(this.copies).copy()));
   }
 
   private async rival(): Promise<void> {
-    this.isWhole = false;
+    [this.isWhole, this.hasForked] = [false, true];
     const rival = new LoneMachine(this.agenda, this.random.fork(), this.random.pick(this.copies).copy());
     await this.start(rival);
     await this.pause(this.random.between(1000, 15_000));
@@ -226,37 +239,52 @@ export class ArchiveWorld {
     // Before the first listing, deletions wait for moments to be there.
     await this.pause(15_000);
     this.mood = mood;
+    this.hasHadOutage = true;
     await this.pause(NOTICE_MS);
     const { isFailing, problems } = await this.status();
     assert(
       isFailing && problems.some((text) => text.includes(TARGET)),
       `the status names a store that fails: ${mood}`,
     );
+    this.standby?.checkOutage();
     this.mood = "well";
   }
 
   private readonly openFor =
     (life: Scheduler): OpenArchive =>
-    () => {
-      const wait = (ms: number) => new Promise<void>((resolve) => life.after(ms, resolve));
-      const arrives = async (request: string): Promise<void> => {
-        await wait(this.random.pick([1, 1, 10, 80]));
-        while (this.mood === "hang") await wait(500);
-        if (this.mood === "away" || this.mood === request) throw new Error("Access Denied");
-      };
-      return Promise.resolve(new ArchiveFiles(new MemoryObjects(this.objects, arrives), TARGET));
+    () =>
+      Promise.resolve(this.filesFor(life));
+
+  filesFor(life: Scheduler): ArchiveFiles {
+    const wait = (ms: number) => new Promise<void>((resolve) => life.after(ms, resolve));
+    const arrives = async (request: string): Promise<void> => {
+      await wait(this.random.pick([1, 1, 10, 80]));
+      while (this.mood === "hang") await wait(500);
+      if (this.mood === "away" || this.mood === request) throw new Error("Access Denied");
     };
+    return new ArchiveFiles(new MemoryObjects(this.objects, arrives), TARGET);
+  }
 
   private async start(machine: LoneMachine): Promise<void> {
     const node = await machine.start(this.settings);
     const state = await this.stateOf(machine);
     this.note(`starts with write ${state}`);
     this.agenda.begin(async () => {
-      for (let parent = state; machine.node === node; await this.pause(this.writesEveryMs || 100)) {
+      for (
+        let parent = state;
+        machine.node === node;
+        await this.pause(this.standby?.wantsBurst() === true ? 0 : this.writesEveryMs || 100)
+      ) {
         if (this.writesEveryMs === 0) continue;
         const number = this.writes.length;
         const keys = Array.from({ length: this.random.pick([1, 1, 3]) }, (_, at) => `${number}:${at}`);
-        this.writes.push({ parent, keys, sentMs: this.rightMs, replacedMs: 0 });
+        this.writes.push({
+          parent,
+          keys,
+          sentMs: this.rightMs,
+          hadRightClock: machine.clock.leapMs === 0,
+          replacedMs: 0,
+        });
         const reply = await machine.send("MSET", ...keys.flatMap((key) => [key, "x"]));
         if (reply === undefined) return;
         if (reply !== "OK") continue;
@@ -268,7 +296,10 @@ export class ArchiveWorld {
 
   /** The number of the newest write. */
   private async stateOf(machine: LoneMachine): Promise<number> {
-    const keys = await machine.send("KEYS", "*");
+    return this.newestAmong(await machine.send("KEYS", "*"));
+  }
+
+  newestAmong(keys: Reply | undefined): number {
     assert(Array.isArray(keys), `the node lists its keys: ${JSON.stringify(keys)}`);
     const newest = Math.max(0, ...keys.map((key) => parseInt(String(key))));
     const path = [];
@@ -328,20 +359,20 @@ export class ArchiveWorld {
     return new ArchiveFiles(new MemoryObjects(this.objects), TARGET);
   }
 
-  private get rightMs(): number {
+  get rightMs(): number {
     return this.machine.clock.wallMs() - this.machine.clock.leapMs;
   }
 
-  private note(text: string): void {
+  note(text: string): void {
     this.notes.push(`${this.rightMs}: ${text}`);
     if ((FAULTS as readonly string[]).includes(text)) this.count(text);
   }
 
-  private count(name: string): void {
+  count(name: string): void {
     this.figures[name] = (this.figures[name] ?? 0) + 1;
   }
 
-  private pause(ms: number): Promise<void> {
+  pause(ms: number): Promise<void> {
     return new Promise((resolve) => this.agenda.after(ms, resolve));
   }
 }

@@ -1,9 +1,10 @@
-// A machine with a node that runs alone, and one Redis client. The sharded simulator restores moments into it, too.
+// A machine with a node that runs alone, and its Redis clients. Restored moments and standbys run on it, too.
 import { restoreDirectory, clusterStart } from "../../../src/cluster/index";
 import type { ArchiveLimits } from "../../../src/cluster/index";
 import type { Destination, OpenArchive } from "../../../src/archive/index";
 import { SeededRandom, assert } from "../../../src/base/index";
 import type { Scheduler } from "../../../src/base/index";
+import type { StandbyState } from "../../../src/kv/index";
 import { assembleNode } from "../../../src/node/index";
 import { createLogger } from "../../../src/observability/index";
 import { allProtocols } from "../../../src/protocols/index";
@@ -25,18 +26,28 @@ export interface LoneSettings {
   readonly shards?: number;
   readonly keepEntries?: number;
   readonly archive?: { readonly limits: ArchiveLimits; openFor(life: Scheduler): OpenArchive };
+  readonly standby?: StandbyState | undefined;
+  readonly hotRowsBytes?: number;
+}
+
+export interface LoneClient {
+  /** Resolves with undefined if the connection or the process ends first. */
+  readonly send: (...words: string[]) => Promise<Reply | undefined>;
+  readonly close: () => void;
 }
 
 export class LoneMachine {
   readonly nodeId = 1;
-  readonly pace = FAST_DISK;
+  readonly pace = { ...FAST_DISK };
+  /** The chance that storage finds a row in memory. */
+  inMemory = 1;
   readonly timersLateMs = 1;
   readonly clock: NodeClock;
   node: FullNode | undefined;
-  /** Resolves with undefined if the process ends first. */
-  send: (...words: string[]) => Promise<Reply | undefined> = () => Promise.resolve(undefined);
+  send: LoneClient["send"] = () => Promise.resolve(undefined);
   private basis: ProcessBasis | undefined;
-  private waiting: ((reply: Reply | undefined) => void)[] = [];
+  private readonly pool = new OutputBlockPool();
+  private readonly clients = new Set<LoneClient>();
   private processes = 0;
 
   constructor(
@@ -50,20 +61,20 @@ export class LoneMachine {
   open(): ProcessBasis {
     this.basis = new ProcessBasis(this, this.random, {
       agenda: this.agenda,
-      limits: { inMemory: 1 },
+      limits: { inMemory: this.inMemory },
       replication: { snapshotFileBytes: 10_000 },
       turnMs: 0.1,
     });
     return this.basis;
   }
 
-  async start({ shards, keepEntries, archive }: LoneSettings = {}): Promise<FullNode> {
-    const { storage, level, life: scheduler } = this.open();
+  async start(settings: LoneSettings = {}, basis = this.open()): Promise<FullNode> {
+    const { shards, keepEntries, archive, standby, hotRowsBytes = 1 << 20 } = settings;
+    const { storage, level, life: scheduler } = basis;
     const config = serverConfigWith(shards === undefined ? {} : { shards });
     const parts = { config, logger: SILENT, clock: this.clock, scheduler };
     const loadAskToJoin = () => Promise.reject(new Error("a lone node joins no cluster"));
     const start = await clusterStart(config, { ...parts, storage, level, loadAskToJoin });
-    const pool = new OutputBlockPool();
     const compaction = keepEntries && {
       keepEntries,
       minEntries: 1,
@@ -78,40 +89,55 @@ export class LoneMachine {
         processNumber: ++this.processes,
         disk: { storage, level, start },
         network: undefined,
-        hotRowsBytes: 1 << 20,
+        standby,
+        hotRowsBytes,
         maxInFlightBytes: 32 << 20,
         ...(archive && { openArchive: archive.openFor(scheduler) }),
         tuning: { ...(archive && { archive: archive.limits }), ...(compaction && { host: { compaction } }) },
       },
-      allProtocols({ ...SIMULATED_PROCESS, pool }),
+      allProtocols({ ...SIMULATED_PROCESS, pool: this.pool }),
     );
     await node.start();
     await node.listen({ plain: undefined, tls: undefined });
+    this.node = node;
+    this.send = this.connect().send;
+    return node;
+  }
+
+  connect(): LoneClient {
+    const { life } = this.basis!;
+    const waiting: ((reply: Reply | undefined) => void)[] = [];
     const parser = new ReplyParser();
     const nothing = (): void => undefined;
-    const handler = node.redis.accept({
+    const handler = this.node!.redis.accept({
       remoteAddress: "127.0.0.1:40001",
       localAddress: "127.0.0.1:6379",
       fileDescriptor: 9,
       bufferedBytes: 0,
       write: (block) => {
         parser.push(Buffer.from(block.filled()));
-        pool.release(block);
-        for (let reply = parser.next(); reply !== undefined; reply = parser.next())
-          this.waiting.shift()!(reply);
+        this.pool.release(block);
+        for (let reply = parser.next(); reply !== undefined; reply = parser.next()) waiting.shift()?.(reply);
       },
       pause: nothing,
       resume: nothing,
-      end: nothing,
-      destroy: nothing,
+      end: () => client.close(),
+      destroy: () => client.close(),
     });
-    this.send = (...words) =>
-      new Promise((resolve) => {
-        this.waiting.push(resolve);
-        scheduler.post(0, () => handler.chunk(encodeCommand(words)), "clients");
-      });
-    this.node = node;
-    return node;
+    const client: LoneClient = {
+      send: (...words) =>
+        new Promise((resolve) => {
+          if (!this.clients.has(client)) return resolve(undefined);
+          waiting.push(resolve);
+          life.post(0, () => handler.chunk(encodeCommand(words)), "clients");
+        }),
+      close: () => {
+        if (this.clients.delete(client)) life.post(0, () => handler.closed(), "clients");
+        for (const resolve of waiting.splice(0)) resolve(undefined);
+      },
+    };
+    this.clients.add(client);
+    return client;
   }
 
   /** Runs `work` in the process, which must not end before it. */
@@ -126,11 +152,15 @@ export class LoneMachine {
   }
 
   losePower(): void {
+    this.end("powerLoss");
+  }
+
+  /** The storage may be closed already. */
+  end(kind: "kill" | "powerLoss"): void {
     this.basis?.life.die();
-    this.basis?.storage.crash(this.random, { kind: "powerLoss" });
+    if (this.basis?.storage["phase"] !== "closed") this.basis?.storage.crash(this.random, { kind });
     [this.basis, this.node] = [undefined, undefined];
-    this.send = () => Promise.resolve(undefined);
-    for (const resolve of this.waiting.splice(0)) resolve(undefined);
+    for (const client of this.clients) client.close();
   }
 }
 

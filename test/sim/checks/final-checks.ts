@@ -74,7 +74,7 @@ function hexOrNone(text: ByteString | undefined): string {
 }
 
 /** Reads the stored map of databases. Returns logical numbers by physical id. */
-function logicalDatabases(row: ByteString | undefined): Map<number, number> {
+export function logicalDatabases(row: ByteString | undefined): Map<number, number> {
   if (row === undefined) return new Map(Array.from({ length: 16 }, (_, logical) => [logical, logical]));
   const count = row.charCodeAt(5);
   return new Map(

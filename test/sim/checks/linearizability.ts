@@ -30,10 +30,18 @@ export interface Verdict {
   readonly searched: number;
   /** The state after the last operation, if `ok`. */
   readonly state: State;
+  /** The order that was found, if `ok`. */
+  readonly order: readonly Placed[];
   /** The operations that could not be placed where the search came furthest. */
   readonly stuckAt: readonly Operation[];
   /** The reason for a failure, in words. */
   readonly reason: string;
+}
+
+/** An operation, and the state after it. */
+export interface Placed {
+  readonly operation: Operation;
+  readonly state: State;
 }
 
 const DEFAULT_MAX_CONFIGURATIONS = 20_000;
@@ -45,6 +53,8 @@ interface Process {
 }
 
 interface Frame {
+  /** It has led to this frame. */
+  readonly operation: Operation | undefined;
   readonly state: State;
   /**
    * The possible next moves, most likely first. A number n >= 0 runs the next operation of process n. A negative number
@@ -117,17 +127,18 @@ class Search {
       if (before === undefined || this.visited > this.maxConfigurations) {
         const gaveUp = before !== undefined;
         const reason = gaveUp ? `gave up after ${this.visited} configurations; ${this.reason}` : this.reason;
-        return { ok: false, searched: this.visited, state: start, stuckAt: this.stuckAt, reason };
+        return { ok: false, searched: this.visited, state: start, order: [], stuckAt: this.stuckAt, reason };
       }
       this.places[before.moved]!--;
       placed--;
     }
     const { state } = stack[stack.length - 1]!;
-    return { ok: true, searched: this.visited, state, stuckAt: [], reason: "" };
+    const order = stack.slice(1).map((frame) => ({ operation: frame.operation!, state: frame.state }));
+    return { ok: true, searched: this.visited, state, order, stuckAt: [], reason: "" };
   }
 
-  private frame(state: State): Frame {
-    return { state, choices: this.choices(), next: 0, moved: -1 };
+  private frame(state: State, operation?: Operation): Frame {
+    return { operation, state, choices: this.choices(), next: 0, moved: -1 };
   }
 
   /** Returns false if the search has been at these positions with an equal state. */
@@ -217,7 +228,7 @@ class Search {
         continue;
       }
       frame.moved = at;
-      return this.frame(state);
+      return this.frame(state, operation);
     }
     return undefined;
   }

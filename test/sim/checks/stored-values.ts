@@ -27,11 +27,15 @@ const SCORE_BYTES = 8;
 const MEMBERS = "\x01";
 const TREE = "\x02";
 
-/** Decodes the value with this header. `used` gets the keys of all rows that belong to it, without the header. */
+/**
+ * Decodes the value with this header. `used` gets the keys of all rows that belong to it, without the header. Fields that have expired by
+ * `unsweptMs` may still be there.
+ */
 export function decodeValue(
   rows: ReadonlyMap<ByteString, ByteString>,
   { database, userKey, header }: { database: number; userKey: ByteString; header: ValueHeader },
   used: (key: ByteString) => void,
+  unsweptMs = 0,
 ): Value {
   const { type, encoding, expiryMs, length, rest } = header;
   if (type === ValueType.string) {
@@ -54,7 +58,7 @@ export function decodeValue(
       userKey,
       versionBytes(header.versionMs + 2 ** 47, header.versionCounter),
     );
-    return hashWithTimes(header, own, rowsBehind(companion));
+    return hashWithTimes(header, own, rowsBehind(companion), unsweptMs);
   }
   if (type === ValueType.json) return documentValue(storedDocument(joined(own), header), expiryMs);
   const sketch = storedSketch(own, header);
@@ -131,6 +135,7 @@ function hashWithTimes(
   { encoding, expiryMs, length, rest }: ValueHeader,
   rows: Rows,
   companion: Rows,
+  unsweptMs: number,
 ): Value {
   const u64At = (text: ByteString, at: number): number =>
     Number(Buffer.from(text, "latin1").readBigUInt64BE(at));
@@ -158,7 +163,8 @@ function hashWithTimes(
     "no field comes before the first time",
   );
   assert(
-    places.includes(rest.slice(13, 25)) && u64At(rest, 13) === Math.max(...times.values()),
+    Math.max(...times.values()) <= unsweptMs ||
+      (places.includes(rest.slice(13, 25)) && u64At(rest, 13) === Math.max(...times.values())),
     "the header names a last field",
   );
   const value = { type: "hash", fields, times, expiryMs: u64At(rest, 25) } as const;

@@ -10,7 +10,7 @@ import type { SeedRange } from "./seed-range";
 import { CLUSTER, SIMULATORS } from "./simulators";
 import type { Simulator, SimulatorCanary } from "./simulators";
 
-const USAGE = `npm run sim -- [node|cluster|shards|tables|moves|replicas|documents|searches|feeds|archives] [--seeds N] [--seed FIRST] [--minutes M] [--canary TEXT] [--workers W]
+const USAGE = `npm run sim -- [node|cluster|shards|tables|moves|replicas|documents|searches|feeds|archives|standby|lone-standby] [--seeds N] [--seed FIRST] [--minutes M] [--canary TEXT] [--workers W]
 npm run sim -- [node|cluster|shards] --pin [--rare] [--canary TEXT] [--workers W]`;
 const STRING = { type: "string" } as const;
 const FLAG = { type: "boolean" } as const;

@@ -10,6 +10,7 @@ import { MOVE_CANARIES } from "../shards/move-canaries";
 import { SHARD_CANARIES } from "../shards/shard-canaries";
 import { REPLICA_CANARIES } from "../replicas/replica-canaries";
 import { ShardWorld } from "../shards/shard-world";
+import { LONE_STANDBY_CANARIES, STANDBY_CANARIES } from "../standby/standby-canaries";
 import { runSimulation } from "../world";
 
 /** Counts of what happened in one run, or in several together. */
@@ -193,7 +194,27 @@ export const DOCUMENTS: Simulator = {
 export const ARCHIVES: Simulator = {
   name: "archives",
   canaries: ARCHIVE_CANARIES.map(({ name }) => ({ name, withinSeeds: 100 })),
-  run: (seed, canary) => withCanary(canary, () => new ArchiveWorld(seed).run()),
+  run: (seed, canary) => withCanary(ARCHIVE_CANARIES, canary, () => new ArchiveWorld(seed).run()),
+};
+
+/** The sharded cluster with moves and an archive, which a standby follows. */
+export const STANDBY: Simulator = {
+  name: "standby",
+  canaries: STANDBY_CANARIES.map(({ name, isRare = false }) => ({ name, isRare, withinSeeds: 100 })),
+  async run(seed, canary) {
+    const options = {
+      ...{ seed, movesKeys: true, archives: true, hasStandby: true },
+      ...{ isShort: seed % 5 !== 0, mainMs: 5000, movesReplicas: seed % 7 === 0 },
+    };
+    return (await withCanary(STANDBY_CANARIES, canary, () => new ShardWorld(options).run())).figures;
+  },
+};
+
+/** A standby follows the archive of a lone node, whose store, directory and clock go wrong. */
+export const LONE_STANDBY: Simulator = {
+  name: "lone-standby",
+  canaries: LONE_STANDBY_CANARIES.map(({ name, isRare = false }) => ({ name, isRare, withinSeeds: 100 })),
+  run: (seed, canary) => withCanary(LONE_STANDBY_CANARIES, canary, () => new ArchiveWorld(seed, true).run()),
 };
 
 export const SIMULATORS: readonly Simulator[] = [
@@ -207,4 +228,6 @@ export const SIMULATORS: readonly Simulator[] = [
   SEARCHES,
   FEEDS,
   ARCHIVES,
+  STANDBY,
+  LONE_STANDBY,
 ];

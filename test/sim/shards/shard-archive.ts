@@ -25,10 +25,10 @@ const NOTICE_MS = 8000;
 export class ShardArchive {
   readonly limits;
   hasEnded = true;
-  private readonly objects = new Map<string, Buffer>();
+  readonly objects = new Map<string, Buffer>();
   private readonly statistics: ClusterProcess["cluster"]["archiving"]["statistics"][] = [];
-  /** The transfers that had been acknowledged when no group's clock was beyond `ms`. */
-  private readonly samples: { readonly ms: number; readonly acknowledged: number }[] = [];
+  /** A step in which no group's clock was beyond `ms`, and the transfers that had been acknowledged by then. */
+  readonly samples: { readonly ms: number; readonly step: number; readonly acknowledged: number }[] = [];
   /** By attempt and group, the time of the group when it prepared. */
   private readonly prepares = new Map<string, Map<number, number>>();
   private readonly losesFiles: boolean;
@@ -40,6 +40,7 @@ export class ShardArchive {
   constructor(
     private readonly world: ShardWorld,
     private readonly random: SeededRandom,
+    private readonly mayHaveGaps: boolean,
   ) {
     this.limits = {
       segmentBytes: random.pick([2000, 50_000]),
@@ -47,7 +48,7 @@ export class ShardArchive {
       joinedFiles: random.pick([3, 400]),
       auditEveryMs: 2000,
     };
-    this.losesFiles = random.chance(0.25);
+    this.losesFiles = random.chance(0.25) && mayHaveGaps;
   }
 
   get figures(): Readonly<Record<string, number>> {
@@ -99,9 +100,10 @@ export class ShardArchive {
 
   start(): void {
     const { world, random } = this;
+    if (!this.hasEnded) return;
     const limits = {
       keepMs: random.pick([30_000, 3_600_000, 3_600_000]),
-      maxWaitingBytes: random.pick([3000, 1 << 30, 1 << 30]),
+      maxWaitingBytes: random.pick([this.mayHaveGaps ? 3000 : 1 << 30, 1 << 30, 1 << 30]),
     };
     this.hasEnded = false;
     world.agenda.begin(async () => {
@@ -113,6 +115,7 @@ export class ShardArchive {
       if (this.hasLost) await this.pause(NOTICE_MS);
       const isCurrent = ({ windows, lagMs }: ArchiveStatus) => windows.length > 0 && lagMs < 5000;
       while (!isCurrent(await this.ask((archive) => archive.status()))) await this.pause(10 * SAMPLE_MS);
+      await world.standby?.catchUp();
       await this.ask((archive) => archive.stop());
       this.hasEnded = true;
     });
@@ -127,7 +130,7 @@ export class ShardArchive {
     const groups = processes.flatMap(({ placement }) => placement.all);
     if (!groups.every(({ group }) => leaders.some((leader) => leader.group.id === group))) return;
     const ms = Math.max(this.samples.at(-1)?.ms ?? 0, ...leaders.map(({ evaluator }) => evaluator.hlc.ms));
-    this.samples.push({ ms, acknowledged: bank.ledger.committed.length });
+    this.samples.push({ ms, step: this.world.agenda.step, acknowledged: bank.ledger.committed.length });
   }
 
   calm(): void {

@@ -101,6 +101,7 @@ export class ShardEnding {
     world.balancer?.calm();
     world.backups?.calm();
     world.archive?.calm();
+    world.standby?.calm();
     world.crowds?.calm();
     world.subscribers.calm();
     world.exporter.calm();
@@ -253,6 +254,7 @@ export class ShardEnding {
     const { state, nowMs } = this.stored;
     const differs = stateDifference(state, keysOnly(verdict.state), nowMs);
     if (differs !== undefined) throw new Error(differs);
+    world.standby?.explainBy(verdict.order);
     return verdict.state;
   }
 

@@ -27,6 +27,7 @@ import type { NodeLimits } from "../node-limits";
 import { Proposals } from "../checks/proposals";
 import { FIRST_FACTOR, PLACED_NODES, ReplicaOperator } from "../replicas/replica-operator";
 import { SimulationFailure } from "../simulation-failure";
+import { ShardStandby } from "../standby/shard-standby";
 import { withDocuments } from "../workload/document-workload";
 import { AccessChecks } from "./access-checks";
 import { Crowds } from "./crowds";
@@ -83,6 +84,8 @@ export interface ShardOptions {
   readonly takesBackups?: boolean;
   /** The cluster has a continuous backup, of which some moments are restored after the run. Needs `movesKeys`. */
   readonly archives?: boolean;
+  /** A standby follows that backup. Needs `archives`. */
+  readonly hasStandby?: boolean;
   /** A test drives the run. Its network loses nothing, its clocks are right, and its limits are wide. */
   readonly isScripted?: boolean;
   /** By default, the seed decides. A scripted run uses the model of the network. */
@@ -143,6 +146,7 @@ export class ShardWorld extends SimulatedCluster {
   readonly balancer: ShardBalancer | undefined;
   readonly backups: ShardBackups | undefined;
   readonly archive: ShardArchive | undefined;
+  readonly standby: ShardStandby | undefined;
   readonly crowds: Crowds | undefined;
   private readonly rounds = new ShardRounds(this);
   private readonly shortcuts = new ShortcutCounts();
@@ -184,7 +188,9 @@ export class ShardWorld extends SimulatedCluster {
     this.balancer = hasBalancer ? new ShardBalancer() : undefined;
     this.resharder =
       options.movesKeys === true ? new Resharder(this, random.fork(), isShort, hasBalancer) : undefined;
-    this.archive = archives ? new ShardArchive(this, random.fork()) : undefined;
+    // A gap spares a standby most of its steps.
+    const mayHaveGaps = options.hasStandby !== true || options.seed % 8 === 4;
+    this.archive = archives ? new ShardArchive(this, random.fork(), mayHaveGaps) : undefined;
     const surroundings = this.surroundings(limits);
     const ids = options.movesReplicas === true ? PLACED_NODES : NODES;
     const placing = options.movesReplicas === true && { replicas: FIRST_FACTOR };
@@ -255,6 +261,7 @@ export class ShardWorld extends SimulatedCluster {
     this.searches = options.searches === true ? new ShardSearches(this, random.fork()) : undefined;
     this.feeds = options.hasFeed === true ? new ShardFeeds(this, random.fork()) : undefined;
     this.crowds = isScripted || this.onlyClients !== undefined ? undefined : new Crowds(this, random.fork());
+    this.standby = options.hasStandby === true ? new ShardStandby(this, options.seed) : undefined;
   }
 
   /** These replace the clients whose commands are in the history. */
@@ -419,6 +426,7 @@ export class ShardWorld extends SimulatedCluster {
       for (const node of this.nodes) this.startLater(node, this.random.fraction() * 100);
       if (isShort) await this.runUntil("the cluster is founded", () => this.isFounded);
       else if (this.tables !== undefined) await this.tables.prepare();
+      await this.standby?.prepare();
       (this.onlyClients ?? this.clients).start();
       this.faults.start();
       if (this.resharder === undefined) this.operator.start(mainMs);
@@ -432,12 +440,13 @@ export class ShardWorld extends SimulatedCluster {
       this.tables?.start();
       this.backups?.start();
       this.archive?.start();
+      this.standby?.start();
       this.compareEvery(COMPARE_MS);
       await this.runFor(mainMs);
       if (isShort) await this.awaitMoves(LONGEST_SHORT_MS - mainMs);
       await new ShardEnding(this).run();
       await this.backups?.restoreOne(() => this.emptyCluster());
-      await this.archive?.restoreSome();
+      await (this.standby?.judge() ?? this.archive?.restoreSome());
     } catch (error) {
       throw error instanceof SimulationFailure ? error : failureOf(seed, this, error);
     }
@@ -497,6 +506,7 @@ export class ShardWorld extends SimulatedCluster {
       ...this.balancer?.figures,
       ...this.backups?.figures,
       ...this.archive?.figures,
+      ...this.standby?.figures,
       "added groups": this.processes[0]!.shards.routes.catalog.groups.length - FIRST_GROUPS.length,
       "keys in added groups": SHARD_KEYS.filter((key) => ADDED_GROUPS.includes(this.groupOf(key))).length,
       terms: sum(checks.map(({ raft }) => raft.leaders.size)),

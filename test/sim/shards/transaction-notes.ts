@@ -180,6 +180,10 @@ export class TransactionNotes {
       const ended: typeof done = (end) => {
         running.delete(command);
         if (end === "waiting" || end === "leaderless") this.keepFirstWait(operation, end === "waiting");
+        if (end === "readOnly" || wasNotAdmitted(command)) {
+          for (const each of [operation, ...followers]) forgetNotes(each);
+          for (const each of followers) this.followers.delete(each);
+        }
         done(end);
       };
       const transaction = run(command, ended, earlier);
@@ -341,6 +345,19 @@ function operationOf(process: ClusterProcess, command: TransactionCommand): Oper
   return process.operationOf(command["client"] as Connection);
 }
 
+/** Writes were stopped after an earlier attempt. Commands that have shared the transaction are then sent again, each by itself. */
+function wasNotAdmitted(command: TransactionCommand): boolean {
+  const outcome = command instanceof SpanningCommand ? command["outcome"] : undefined;
+  return (
+    outcome?.kind === "answered" && /^-(READONLY|EXECABORT)/.test(outcome.reply.toString("latin1", 0, 10))
+  );
+}
+
+function forgetNotes(operation: Operation): void {
+  const empty = { value: undefined, writable: true, enumerable: true, configurable: true };
+  Object.defineProperties(operation, { nowMs: empty, order: empty });
+}
+
 /** A command that shares a transaction has the time and the fate of the first one, and comes `position` places behind it. */
 function shareNotes(first: Operation, follower: Operation, position: number): void {
   const orders = new WeakMap<Order, Order>();
@@ -350,8 +367,8 @@ function shareNotes(first: Operation, follower: Operation, position: number): vo
   };
   const set = (): void => assert(false, "a command that shares a transaction does not run by itself, too");
   Object.defineProperties(follower, {
-    nowMs: { get: () => first.nowMs, set },
-    order: { get: () => first.order && behind(first.order), set },
+    nowMs: { get: () => first.nowMs, set, configurable: true },
+    order: { get: () => first.order && behind(first.order), set, configurable: true },
   });
 }
 

@@ -1,0 +1,322 @@
+// A standby follows the archive of the sharded cluster in tiny steps, while it crashes and its store fails. ../README.md lists what is checked.
+//
+// A run can promote its standby only once. So some crashes leave a copy of the directory, and each copy is promoted after the run, without a store.
+import { ArchiveFiles } from "../../../src/archive/index";
+import { SeededRandom, assert } from "../../../src/base/index";
+import type { ByteString, Scheduler } from "../../../src/base/index";
+import { ALL_CHANGE_ROWS, FIELDS_OF_OLD_CLUSTER } from "../../../src/cluster/index";
+import type { PromoteStandbyRequest } from "../../../src/cluster/index";
+import type { Standby } from "../../../src/standby/index";
+import { MetaField, metaKey } from "../../../src/storage/index";
+import { allRows, rowsDifference } from "../checks/final-checks";
+import type { Placed } from "../checks/linearizability";
+import { Agenda } from "../cluster/agenda";
+import { MAX_CLOCK_ERROR_MS } from "../shards/shard-ending";
+import type { ShardWorld } from "../shards/shard-world";
+import { MemoryObjects } from "../storage/memory-objects";
+import type { MemoryStorage } from "../storage/memory-storage";
+import { PrimaryCuts } from "./primary-cuts";
+import { StoppedWrites } from "./stopped-writes";
+import { WatchedStandby } from "./watched-standby";
+import type { Origin, WatchSurroundings } from "./watched-standby";
+
+const TARGET = "/archive";
+const MAX_COPIES = 4;
+const VISITS_OF_COPY = 8;
+const CATCH_UP_MS = 40_000;
+const STOPPED_MS = 2000;
+const OWN_ROWS = [
+  ...[...FIELDS_OF_OLD_CLUSTER, MetaField.applied, MetaField.standby].map(metaKey),
+  ALL_CHANGE_ROWS,
+];
+const AS_IT_IS = { staysPut: true, untilMs: 0, atLeastMs: 0 };
+
+export class ShardStandby {
+  readonly figures: Record<string, number> = {};
+  private readonly random: SeededRandom;
+  private readonly surroundings: WatchSurroundings;
+  private readonly watched: WatchedStandby;
+  private readonly stopped: StoppedWrites | undefined;
+  private readonly copies: Origin[] = [];
+  private order: readonly Placed[] = [];
+  private phase: "faults" | "calm" | "over" = "faults";
+  /** Ends when the standby is promoted and checked, if the run promotes it. */
+  private promotion: Promise<void> | undefined;
+  private awayUntilMs = 0;
+  private isCrashDue = false;
+
+  constructor(
+    private readonly world: ShardWorld,
+    private readonly seed: number,
+  ) {
+    const random = (this.random = new SeededRandom(seed).fork());
+    const stepBytes = random.pick([1, 1, 400, 400, 2000]);
+    this.surroundings = {
+      world,
+      agenda: world.agenda,
+      limits: { stepBytes, maxStepBytes: stepBytes * random.pick([1, 4]), readersMs: random.pick([0, 2000]) },
+      filesFor: this.filesFor,
+      count: this.count,
+      note: (event) => {
+        world.note(`standby: ${event}`);
+        if (event === "rebuild") this.count("builds beside a standby");
+        if (random.chance(0.3)) this.crashWithin(event === "promotion" ? 5 : 100);
+      },
+    };
+    this.watched = new WatchedStandby(this.surroundings, random.fork());
+    this.watched.machine.delayMs = seed % 3 === 2 ? random.pick([0, 2500]) : 0;
+    this.watched.onAssembled = this.countEarlyEffects;
+    this.watched.onShown = () => {
+      this.count("states of the standby");
+      if (random.chance(0.4)) this.visitWithin(3);
+      if (random.chance(0.005)) this.crashWithin(3);
+    };
+    this.stopped = seed % 3 === 0 ? new StoppedWrites(world) : undefined;
+  }
+
+  /** Under faults, an archive may need most of a run for its first moment. So most standbys follow before the clients begin. */
+  async prepare(): Promise<void> {
+    const { world, watched } = this;
+    world.archive!.start();
+    watched.machine.start();
+    if (this.random.chance(0.9)) await world.runUntil("the standby follows", () => watched.isFollowing);
+  }
+
+  start(): void {
+    const { world, random, stopped, seed } = this;
+    const visit = (): void => {
+      this.visitWithin(0);
+      if (this.phase === "faults") world.agenda.after(random.fraction() * 200, visit);
+    };
+    visit();
+    if (stopped !== undefined) this.promotion = this.switchOver(stopped);
+    else if (seed % 6 === 1) this.promotion = this.failOver();
+    world.agenda.begin(async () => this.promotion);
+  }
+
+  calm(): void {
+    this.phase = "calm";
+  }
+
+  /** The primary is at rest, and its archive is still on. */
+  async catchUp(): Promise<void> {
+    const { watched } = this;
+    if (this.promotion === undefined && watched.machine.delayMs > 0) {
+      await watched.until(() => !watched.machine.isDown);
+      watched.machine.crash();
+      watched.machine.delayMs = 0;
+      watched.machine.start();
+    }
+    await (this.promotion ?? this.awaitEqualRows());
+    this.phase = "over";
+    watched.machine.crash();
+  }
+
+  explainBy(order: readonly Placed[]): void {
+    this.order = order;
+  }
+
+  async judge(): Promise<void> {
+    const cuts = new PrimaryCuts(this.order);
+    const check = ({ shown }: WatchedStandby): void => {
+      for (const each of shown) {
+        this.world.trace.step = each.step;
+        cuts.check(each);
+      }
+    };
+    this.stopped?.check(cuts.writers);
+    check(this.watched);
+    for (const copy of this.copies) check(await this.promoteCopy(copy));
+  }
+
+  private async awaitEqualRows(): Promise<void> {
+    const endMs = this.world.agenda.nowMs + CATCH_UP_MS;
+    for (let difference = this.difference; difference !== undefined; difference = this.difference) {
+      const problem = this.watched.machine.running?.standby?.status.problem;
+      assert(
+        this.world.agenda.nowMs < endMs,
+        `at rest, the standby has the primary's rows: ${difference}. ${problem}`,
+      );
+      await this.pause(200);
+    }
+    this.count("standbys with equal rows");
+  }
+
+  private get difference(): string | undefined {
+    const node = this.watched.machine.running?.node;
+    if (node === undefined) return "it is down";
+    const groups = this.world.processes[0]?.placement.all.map(({ group }) => group) ?? [];
+    if (groups.join() !== node.shards.groups.all.map(({ group }) => group).join())
+      return "it has other groups";
+    const copied = (storage: MemoryStorage, group: number): Map<ByteString, ByteString> =>
+      new Map([...allRows(storage, group)].filter(([key]) => !OWN_ROWS.some((own) => key.startsWith(own))));
+    for (const group of groups) {
+      const leader = this.world.processes
+        .flatMap(({ replicas }) => replicas)
+        .find((each) => each.group.id === group && each.evaluator.available);
+      if (leader === undefined) return `group ${group} has no leader`;
+      const difference = rowsDifference(
+        copied(leader.storage, group),
+        copied(node.options.disk.storage as MemoryStorage, group),
+      );
+      if (difference !== undefined) return `group ${group}, ${difference}`;
+    }
+    return undefined;
+  }
+
+  private async failOver(): Promise<void> {
+    const { watched, random } = this;
+    const states = random.between(1, 300);
+    await watched.until(
+      () => watched.shown.length > states || (this.phase === "calm" && this.difference === undefined),
+    );
+    await watched.checkPromoted(await this.promote(watched, { ...AS_IT_IS, staysPut: random.chance(0.3) }));
+  }
+
+  /** The promoted node must have every write that the primary acknowledges until the switch is cancelled. */
+  private async switchOver(stopped: StoppedWrites): Promise<void> {
+    const { watched, world, random } = this;
+    await watched.until(() => watched.isFollowing);
+    const { cluster } = watched.machine.running!.standby!.status;
+    await this.pause(random.between(500, 3500));
+    world.note("writes are being stopped");
+    const atLeastMs = await stopped.stop(cluster);
+    world.note(`writes are stopped at ${atLeastMs}`);
+    const momentMs = await this.promote(watched, { staysPut: false, untilMs: 0, atLeastMs });
+    await this.pause(STOPPED_MS);
+    await watched.checkPromoted(momentMs, {
+      step: world.agenda.step,
+      acknowledged: world.bank.ledger.committed.length,
+    });
+    world.note("the switch is cancelled");
+    await stopped.resume();
+    this.count("planned switches");
+    this.figures["writes refused by a switch"] = stopped.refused;
+  }
+
+  /** Asks until the node runs as a primary. Resolves with its moment. */
+  private async promote(watched: WatchedStandby, request: PromoteStandbyRequest): Promise<number> {
+    const { machine } = watched;
+    for (;;) {
+      await watched.until(() => machine.running !== undefined);
+      if (!watched.isFollowing) return watched.last!.momentMs;
+      await machine.ask(({ standby }) => standby!.promote(request));
+      const askedMs = machine.lone.clock.monotonicMs();
+      await watched.until(() => machine.lone.clock.monotonicMs() > askedMs);
+    }
+  }
+
+  /** The primary and the store are gone. The copy serves reads, and is promoted, perhaps with a crash in between. */
+  private async promoteCopy(origin: Origin): Promise<WatchedStandby> {
+    const { random, world } = this;
+    const agenda = new Agenda();
+    const note = (): void => {
+      if (!random.chance(0.3)) return;
+      agenda.after(random.fraction() * 4, () => {
+        watched.machine.crash();
+        watched.machine.start();
+      });
+    };
+    const filesFor = () =>
+      new ArchiveFiles(new MemoryObjects(new Map(), () => new Promise(() => undefined)), TARGET);
+    const watched = new WatchedStandby(
+      { ...this.surroundings, agenda, note, filesFor },
+      random.fork(),
+      origin,
+    );
+    watched.machine.lone.clock.offsetMs = random.pick([0, world.agenda.nowMs + 3 * MAX_CLOCK_ERROR_MS]);
+    let isDone = false;
+    world.trace.step = origin.last?.step ?? 0;
+    agenda.begin(async () => {
+      watched.machine.start();
+      await watched.until(() => watched.machine.running !== undefined);
+      for (let left = VISITS_OF_COPY; left > 0; left--) await watched.visit();
+      await watched.checkPromoted(await this.promote(watched, { ...AS_IT_IS, staysPut: random.chance(0.8) }));
+      isDone = true;
+    });
+    await agenda.repeat(
+      () => assert(agenda.advance() && agenda.nowMs < CATCH_UP_MS, "a standby without a store is promoted"),
+      () => isDone,
+    );
+    return watched;
+  }
+
+  private visitWithin(ms: number): void {
+    const { agenda } = this.world;
+    agenda.after(this.random.fraction() * ms, () => agenda.begin(() => this.watched.visit()));
+  }
+
+  private crashWithin(ms: number): void {
+    const { world, random, watched, copies } = this;
+    const { machine } = watched;
+    if (this.isCrashDue) return;
+    this.isCrashDue = true;
+    world.agenda.after(random.fraction() * ms, () => {
+      this.isCrashDue = false;
+      const isPromoted = machine.running !== undefined && !watched.isFollowing;
+      if (machine.isDown || isPromoted || this.phase === "over") return;
+      world.note("standby: crashes");
+      this.count("crashes of the standby");
+      machine.crash();
+      // A promoted node may have let keys expire by its own clock.
+      if (machine.disk !== undefined && machine.isFollower) {
+        const place = copies.length < MAX_COPIES ? copies.length : random.below(MAX_COPIES);
+        copies[place] = { disk: machine.disk.copy(), last: watched.last, journal: watched.journal };
+      }
+      world.agenda.after(random.pick([5, 5, 300]), () => machine.start());
+    });
+  }
+
+  /** Crashes follow the rare branches closely. */
+  private readonly countEarlyEffects = (standby: Standby): void => {
+    const { state } = standby["options"];
+    const unfinished = standby["groups"]["unfinished"];
+    const reached = (figure: string, crashChance: number): void => {
+      this.count(figure);
+      if (this.random.chance(crashChance)) this.crashWithin(2);
+      this.visitWithin(2);
+    };
+    const ofRounds = unfinished.ofRounds.bind(unfinished);
+    unfinished.ofRounds = () => {
+      const writes = ofRounds();
+      if (writes.size > 0) reached("early rounds", 0.05);
+      return writes;
+    };
+    const addEffects = unfinished["addEffects"].bind(unfinished);
+    unfinished["addEffects"] = (writes, transaction) => {
+      if (transaction.changesDatabases) reached("early changes of databases", 0.2);
+      else reached("early transactions", 0.02);
+      addEffects(writes, transaction);
+    };
+    const addNewOwners = unfinished["addNewOwners"].bind(unfinished);
+    unfinished["addNewOwners"] = (writes) => {
+      const before = [...writes.values()].flat().length;
+      addNewOwners(writes);
+      if ([...writes.values()].flat().length > before) reached("early owners", 0.3);
+    };
+    const overtake = state.overtakeReaders.bind(state);
+    state.overtakeReaders = () => {
+      if (state.hasReaders) this.count("overtaken readers");
+      overtake();
+    };
+  };
+
+  private readonly filesFor = (life: Scheduler): ArchiveFiles => {
+    const { random, world } = this;
+    const arrives = async (): Promise<void> => {
+      await new Promise<void>((resolve) => life.after(random.pick([1, 1, 1, 10, 30]), resolve));
+      if (this.phase !== "faults") return;
+      if (random.chance(0.003)) this.awayUntilMs = world.agenda.nowMs + random.between(100, 1500);
+      if (world.agenda.nowMs < this.awayUntilMs || random.chance(0.005)) throw new Error("the store is away");
+    };
+    return new ArchiveFiles(new MemoryObjects(world.archive!.objects, arrives), TARGET);
+  };
+
+  private readonly count = (figure: string): void => {
+    this.figures[figure] = (this.figures[figure] ?? 0) + 1;
+  };
+
+  private pause(ms: number): Promise<void> {
+    return new Promise((resolve) => this.world.agenda.after(ms, resolve));
+  }
+}
