@@ -197,7 +197,7 @@ export const ARCHIVES: Simulator = {
   run: (seed, canary) => withCanary(ARCHIVE_CANARIES, canary, () => new ArchiveWorld(seed).run()),
 };
 
-/** The sharded cluster with moves and an archive, which a standby follows. */
+/** The sharded cluster with moves and an archive, which a standby follows. Some runs have a feed, a search index or a table. */
 export const STANDBY: Simulator = {
   name: "standby",
   canaries: STANDBY_CANARIES.map(({ name, isRare = false }) => ({ name, isRare, withinSeeds: 100 })),
@@ -205,6 +205,7 @@ export const STANDBY: Simulator = {
     const options = {
       ...{ seed, movesKeys: true, archives: true, hasStandby: true },
       ...{ isShort: seed % 5 !== 0, mainMs: 5000, movesReplicas: seed % 7 === 0 },
+      ...{ hasFeed: seed % 12 === 5, searches: seed % 12 === 10, hasTables: seed % 12 === 11 },
     };
     return (await withCanary(STANDBY_CANARIES, canary, () => new ShardWorld(options).run())).figures;
   },

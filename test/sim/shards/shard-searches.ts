@@ -11,7 +11,7 @@ const SEARCHERS = 3;
 const MAX_PAUSE_MS = 150;
 const CREATE = ["FT.CREATE", "docs", "PREFIX", "1", "doc:", "SCHEMA", "n", "NUMERIC"];
 /** The sort key comes from the index, and the field from the hash. */
-const SEARCH = [
+export const SEARCH = [
   "FT.SEARCH",
   "docs",
   "@n:[0 inf]",

@@ -15,8 +15,8 @@ import { EPOCH_MS } from "../cluster/nodes/node-clock";
 import type { SimulatedCluster } from "../cluster/simulated-cluster";
 import { NOT_RUN, TableClients, UNKNOWN } from "./table-clients";
 
-const TableName = "simulated";
-const ACCOUNTS = 8;
+export const TableName = "simulated";
+export const ACCOUNTS = 8;
 const COUNTERS = 4;
 const THINGS = 20;
 const PAUSE_MS = 120;

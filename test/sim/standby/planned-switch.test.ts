@@ -1,5 +1,4 @@
 // Writes that were admitted before a planned switch, and would take effect after it.
-import type { TransactionRequest } from "../../../src/transactions/protocol";
 import { ScriptedCluster } from "../shards/scripted-cluster";
 import { STRINGS } from "../shards/shard-keys";
 import { participantOf } from "../shards/transaction-notes";
@@ -35,26 +34,23 @@ test.each([
   ["prepare", ["MSET", SECOND, "new", THIRD, "new"]],
   ["read", ["DEL", SECOND, THIRD]],
   ["read", ["RENAME", SECOND, THIRD]],
-])(
-  "a transaction whose %s arrives late is refused: %j",
-  async (kind: TransactionRequest["kind"] | string, words) => {
-    const cluster = await ScriptedCluster.start();
-    await cluster.send(1, `MSET ${SECOND} old ${THIRD} old`);
-    await cluster.world.runFor(100);
-    const held: (() => void)[] = [];
-    for (const group of [2, 3]) {
-      const { participant } = participantOf(cluster.process(group), group);
-      const serve = participant.serve.bind(participant);
-      participant.serve = (request, done) => {
-        if (request.kind === kind)
-          held.push(() => cluster.process(group).life.post(0, () => serve(request, done)));
-        else serve(request, done);
-      };
-    }
-    expect(await replyAfterStop(cluster, held, words)).toBe("READONLY");
-    expect(await cluster.send(1, `MGET ${SECOND} ${THIRD}`)).toBe("[old old]");
-  },
-);
+])("a transaction whose %s arrives late is refused: %j", async (kind, words) => {
+  const cluster = await ScriptedCluster.start();
+  await cluster.send(1, `MSET ${SECOND} old ${THIRD} old`);
+  await cluster.world.runFor(100);
+  const held: (() => void)[] = [];
+  for (const group of [2, 3]) {
+    const { participant } = participantOf(cluster.process(group), group);
+    const serve = participant.serve.bind(participant);
+    participant.serve = (request, done) => {
+      if (request.kind === kind)
+        held.push(() => cluster.process(group).life.post(0, () => serve(request, done)));
+      else serve(request, done);
+    };
+  }
+  expect(await replyAfterStop(cluster, held, words)).toBe("READONLY");
+  expect(await cluster.send(1, `MGET ${SECOND} ${THIRD}`)).toBe("[old old]");
+});
 
 test("so is a long write that has waited for its group", async () => {
   const cluster = await ScriptedCluster.start();

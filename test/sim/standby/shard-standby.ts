@@ -119,7 +119,8 @@ export class ShardStandby {
   async judge(): Promise<void> {
     const cuts = new PrimaryCuts(this.order);
     const check = ({ shown }: WatchedStandby): void => {
-      for (const each of shown) {
+      // The writers of feeds and of documents are not in the history.
+      for (const each of this.world.onlyClients === undefined ? shown : []) {
         this.world.trace.step = each.step;
         cuts.check(each);
       }

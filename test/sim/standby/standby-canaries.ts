@@ -13,7 +13,7 @@ const methodOf = <Owner, Name extends keyof Owner>(owner: Owner, name: Name): Ow
 const [step, add, log] = [
   methodOf(MergedLogs.prototype, "step"),
   methodOf(CopiedRows.prototype, "add"),
-  StandbyGroups.prototype["log"],
+  Reflect.get(StandbyGroups.prototype, "log") as StandbyGroups["log"],
 ];
 
 export const STANDBY_CANARIES: readonly MethodCanary[] = [

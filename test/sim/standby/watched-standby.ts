@@ -15,6 +15,7 @@ import type { MemoryDisk } from "../storage/memory-disk";
 import type { Request } from "../workload/transaction-workload";
 import { DATABASES, replyText } from "../workload/workload";
 import type { Shown } from "./primary-cuts";
+import { StandbyFeatures } from "./standby-features";
 import { StandbyMachine } from "./standby-machine";
 import type { StandbySurroundings } from "./standby-machine";
 import { someRead, someWrite } from "./standby-workload";
@@ -40,6 +41,7 @@ const ALL_ORDERED = { start: "", end: "", limit: 1000 };
 export class WatchedStandby {
   readonly machine: StandbyMachine;
   readonly shown: Shown[] = [];
+  private readonly features: StandbyFeatures;
   /** The transfers that a finished scan has shown. */
   journal: readonly string[];
   /** Hears of each state. */
@@ -56,6 +58,7 @@ export class WatchedStandby {
       random.fork(),
       origin?.disk,
     );
+    this.features = new StandbyFeatures(this, surroundings, random);
     this.journal = origin?.journal ?? [];
   }
 
@@ -74,6 +77,9 @@ export class WatchedStandby {
     if (random.chance(0.05)) return this.inTime("a write to the standby", this.write());
     if (random.chance(0.3))
       return this.inTime("a scan of the standby", random.pick([this.scan, this.scanAtTime])());
+    const { searches, tables } = this.surroundings.world;
+    if ((searches ?? tables) !== undefined && random.chance(0.5))
+      return this.inTime("a search or a read of the table", this.features.read());
     const request = someRead(random);
     await this.inTime(
       `${commandText({ ...unrecordedOperation(), ...request })} on the standby`,
@@ -99,6 +105,7 @@ export class WatchedStandby {
     const scanned = await this.scanned(ALL_ORDERED);
     assert(scanned?.kind === "done", `a promoted node scans its ordered keys: ${JSON.stringify(scanned)}`);
     this.checkBank(scanned.value, this.journal, least.acknowledged);
+    await this.inTime("a read of a promoted node", this.features.checkPromoted(), 4 * TIMEOUT_MS);
     const written = await this.inTime(
       "the first write",
       this.exchange([
@@ -156,7 +163,7 @@ export class WatchedStandby {
     );
   }
 
-  private async exchange(commands: readonly (readonly string[])[]): Promise<readonly (Reply | undefined)[]> {
+  async exchange(commands: readonly (readonly string[])[]): Promise<readonly (Reply | undefined)[]> {
     const client = this.machine.lone.connect();
     return Promise.all(commands.map((words) => client.send(...words))).finally(client.close);
   }
