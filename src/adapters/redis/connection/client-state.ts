@@ -31,6 +31,8 @@ export class ClientState {
   standInRequests = 0;
   /** True if this connection runs requests from HTTP (requests/). They see one database, also in cluster mode. */
   isRequest = false;
+  /** REPLCONF all-shards: `basalt export` sees one database, also in cluster mode. */
+  seesAllShards = false;
   /** No command waits for data beyond this time; monotonic. */
   waitsUntilMs = Infinity;
   /** For a stand-in: the node to which its client is connected. */

@@ -31,6 +31,7 @@ export interface IntakeClient extends ExecutingClient {
   readonly execution: CommandExecution;
   trace: CommandTrace | undefined;
   readonly isRequest: boolean;
+  readonly seesAllShards: boolean;
   readonly mustAuthenticate: boolean;
   /** CLIENT PAUSE holds the present command back. */
   isHeld: boolean;
@@ -74,7 +75,7 @@ export class CommandIntake {
       if (!client.user.allowsAll) noteRefusal(client, command, args, refusal);
       return this.refuse(command, refusal, server.rejectedCommands);
     }
-    if (server.settings.clusterMode && !client.isStandIn && !client.isRequest) {
+    if (server.settings.clusterMode && !client.isStandIn && !client.isRequest && !client.seesAllShards) {
       const redirection = redirectionOf(client, command, args);
       if (redirection !== undefined) return this.redirect(command, redirection);
     }

@@ -84,7 +84,7 @@ export function readOverGroups(client: ExecutingClient, command: Command, done: 
     isComplete = yield* groupReads.run(
       client,
       (views) => runOverGroups(client, views),
-      settings.clusterMode && !client.isRequest ? "led" : "all",
+      settings.clusterMode && !client.isRequest && !client.seesAllShards ? "led" : "all",
     );
   };
   runLocally(client, steps(), () => done(isComplete || client.hasLeft ? 0 : effectsNotProposed));

@@ -215,6 +215,7 @@ type Choices = Pick<
   | "name"
   | "noEvict"
   | "noTouch"
+  | "seesAllShards"
   | "tracking"
   | "wantsDumpFile"
 >;

@@ -134,6 +134,7 @@ type ResetContext = ContextWith<
     | "name"
     | "noEvict"
     | "noTouch"
+    | "seesAllShards"
     | "tracking"
     | "user"
     | "wantsDumpFile",
@@ -148,7 +149,7 @@ export function reset({ reply, connection, server }: ResetContext): void {
   server.monitors.remove(connection);
   server.tracking.disable(connection);
   connection.isMonitor = connection.noEvict = connection.noTouch = false;
-  connection.acceptsStaleReads = connection.wantsDumpFile = false;
+  connection.acceptsStaleReads = connection.seesAllShards = connection.wantsDumpFile = false;
   connection.dumpFileParts = undefined;
   connection.replies.mode.set("on");
   connection.database = 0;

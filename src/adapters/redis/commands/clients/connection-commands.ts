@@ -29,10 +29,11 @@ export function echo({ args, reply }: DataContext): void {
   reply.bulkFrom(args.buffer, args.start(1), args.end(1));
 }
 
-export function select({ args, reply, connection, server }: DataContext): void {
+export function select({ args, reply, connection, server }: ContextWith<"seesAllShards">): void {
   const database = int32Of(args, 1);
   if (typeof database === "string") return reply.error(database);
-  if (server.settings.clusterMode && database !== 0) return reply.error(ERR_SELECT_IN_CLUSTER);
+  if (server.settings.clusterMode && database !== 0 && !connection.seesAllShards)
+    return reply.error(ERR_SELECT_IN_CLUSTER);
   if (!isDatabase(database)) return reply.error(ERR_DATABASE);
   connection.database = database;
   reply.ok();

@@ -16,7 +16,10 @@ import { writeDumpFile } from "./dump-file";
 import type { ReadContext } from "../read-steps";
 
 type SyncContext = ReadContext &
-  ContextWith<"closeAfterReply" | "dumpFileParts" | "wantsDumpFile", "program" | "random" | "scripts">;
+  ContextWith<
+    "closeAfterReply" | "dumpFileParts" | "seesAllShards" | "wantsDumpFile",
+    "program" | "random" | "scripts"
+  >;
 
 const MARK_WORDS = 5;
 /** The version of Redis that can load the file. */
@@ -26,7 +29,8 @@ const FOR_REDIS = "7.0.0";
 const FUNCTIONS = "functions";
 
 /** The facts that replicas send about themselves. Only rdb-only and rdb-filter-only have a meaning here. With one-moment, `basalt export` asks
- * whether the file will be of one moment. With ordered-keys and tables, it asks whether there are any, because the file lacks them. */
+ * whether the file will be of one moment. With ordered-keys and tables, it asks whether there are any, because the file lacks them.
+ * With all-shards, it asks a node in cluster mode to forward commands, and to show all shards and databases. */
 const OPTIONS = new Set([
   "listening-port",
   "ip-address",
@@ -38,6 +42,7 @@ const OPTIONS = new Set([
   "one-moment",
   "ordered-keys",
   "tables",
+  "all-shards",
 ]);
 
 /** REPLCONF option value … */
@@ -65,6 +70,7 @@ export function* replconf(context: SyncContext): Steps {
     }
     if (args.isWord(at, "ORDERED-KEYS")) return yield* tellOfRows(context, spaceRange(Space.ordered));
     if (args.isWord(at, "TABLES")) return yield* tellOfRows(context, TABLE_DEFINITIONS);
+    if (args.isWord(at, "ALL-SHARDS")) connection.seesAllShards = args.safeInteger(at + 1) === 1;
     if (args.isWord(at, "RDB-ONLY")) connection.wantsDumpFile = args.safeInteger(at + 1) === 1;
   }
   reply.ok();
