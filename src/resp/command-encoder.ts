@@ -4,14 +4,30 @@ import type { ByteString } from "../base/index";
 import type { Arguments } from "./arguments";
 import { ASTERISK, CARRIAGE_RETURN, DIGIT_0, DOLLAR, LINE_FEED } from "./ascii";
 
+const JOINED_BYTES = 64 * 1024;
+
 /** Returns the bytes of one command. Texts are ByteStrings. */
 export function encodeCommand(parts: readonly (ByteString | Buffer | number)[]): Buffer {
-  const pieces: Buffer[] = [Buffer.from(`*${parts.length}\r\n`, "latin1")];
+  const pieces: Buffer[] = [];
+  // Each Buffer is costly, so neighbouring texts share one.
+  let text = `*${parts.length}\r\n`;
   for (const part of parts) {
-    const bytes = typeof part === "object" ? part : Buffer.from(String(part), "latin1");
-    pieces.push(Buffer.from(`$${bytes.length}\r\n`, "latin1"), bytes, Buffer.from("\r\n", "latin1"));
+    if (typeof part === "object") {
+      pieces.push(Buffer.from(`${text}$${part.length}\r\n`, "latin1"), part);
+      text = "\r\n";
+      continue;
+    }
+    const word = String(part);
+    text += `$${word.length}\r\n`;
+    // Together, long words could exceed the longest text.
+    if (text.length + word.length < JOINED_BYTES) text += `${word}\r\n`;
+    else {
+      pieces.push(Buffer.from(text, "latin1"), Buffer.from(word, "latin1"));
+      text = "\r\n";
+    }
   }
-  return Buffer.concat(pieces);
+  const end = Buffer.from(text, "latin1");
+  return pieces.length === 0 ? end : Buffer.concat([...pieces, end]);
 }
 
 /** The number of bytes that `writeArguments` writes. */
