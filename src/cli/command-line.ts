@@ -46,7 +46,7 @@ const SUMMARIES = {
   "restore FROM": "load a backup into an empty cluster, or bring back a moment of an archive",
   "standby FROM": "follow an archive as a copy in another region; show or promote that copy",
   "import FILE": "load a dump file, a live Redis or an export of DynamoDB",
-  "export FILE": "write the Redis keys to a dump file that Redis can load",
+  "export FILE": "copy the Redis keys to a dump file, or to a live Redis or Valkey",
   "config from-redis FILE": "turn a redis.conf into a configuration file",
   "completion bash|zsh": "print a script that completes these commands in a shell",
 };

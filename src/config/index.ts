@@ -27,6 +27,7 @@ export {
   exportOptions,
   importOptions,
 } from "./transfer-options";
+export type { LeftOut } from "./transfer-options";
 export { withoutLogins, withoutSecrets } from "./secrets";
 export { RESET_FORMAT, resetFilesIn } from "./password-reset";
 export type { ResetAnswer, ResetRequest } from "./password-reset";

@@ -1,6 +1,14 @@
 // The options of `basalt import`, `export`, `access-keys`, `tokens`, `reset-password` and `config`.
 import { clusterOptions } from "./client-options";
-import { fileKind, integerKind, passwordKind, textKind, wordKind, yesNoKind } from "./option-kinds";
+import {
+  bytesKind,
+  fileKind,
+  integerKind,
+  passwordKind,
+  textKind,
+  wordKind,
+  yesNoKind,
+} from "./option-kinds";
 import type { OptionKind } from "./option-kinds";
 import { option, optional, secretFileOption } from "./option-table";
 import { serverOptions } from "./server-options";
@@ -19,6 +27,20 @@ const databaseMapKind: OptionKind<ReadonlyMap<number, number>> = {
     };
   },
   show: (value) => [...value].map((pair) => pair.join(":")).join(","),
+};
+
+/** The kinds of data that a live export does not copy. */
+const LEFT_OUT = ["tables", "ordered-keys", "indexes", "users", "feeds"] as const;
+export type LeftOut = (typeof LEFT_OUT)[number];
+
+const leftOutKind: OptionKind<readonly LeftOut[]> = {
+  placeholder: "KIND,…",
+  parse(text) {
+    const names = new Set(text.split(","));
+    const value = LEFT_OUT.filter((kind) => names.has(kind));
+    return value.length === names.size ? { value } : { expected: `some of ${LEFT_OUT.join(",")}` };
+  },
+  show: (kinds) => kinds.join(","),
 };
 
 const server = option(
@@ -55,7 +77,26 @@ const login = {
 
 export const accessKeyOptions = { endpoint, ...login, ...certificates };
 
-export const exportOptions = { server, ...login, ...certificates };
+export const exportOptions = {
+  server,
+  replaceAll: option(yesNoKind, "no", "yes deletes the keys and functions that the target already has"),
+  leaveOut: optional(
+    leftOutKind,
+    `data that the target may lack without a failure: some of ${LEFT_OUT.join(",")}`,
+  ),
+  databaseMap: optional(
+    databaseMapKind,
+    "gives databases of Basalt other numbers in the target, such as 3:0",
+  ),
+  feedSize: optional(
+    bytesKind(2 ** 20, 2 ** 40),
+    "with --follow: the --max-size of its feed, which has to outlast an interruption",
+  ),
+  targetPassword: option(passwordKind, "", "password at the target, if its address has none"),
+  targetPasswordFile: secretFileOption("targetPassword"),
+  ...login,
+  ...certificates,
+};
 
 export const importOptions = {
   server,

@@ -8,7 +8,7 @@ export const FIRST_VALKEY_VERSION = 80;
 /** Redis and Valkey give different meanings to the bytes of types from here on. */
 const FIRST_DIVERGING_TYPE = 22;
 /** Added to the bytes of Valkey's own types, so that each type has one number. */
-const VALKEY_TYPES = 256;
+export const VALKEY_TYPES = 256;
 /** The longest string that Redis accepts. */
 export const MAX_STRING_BYTES = 512 * 1024 * 1024;
 /** The longest string that is read as text: an element, a name, the code of a library. Basalt stores no longer one. */

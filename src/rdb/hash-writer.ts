@@ -1,9 +1,9 @@
 // Writes a hash whose fields expire, as Redis 7.4 and later read it. element-pages.ts shows the form.
 import type { ByteString } from "../base/index";
-import { Crc64 } from "./crc64";
 import { elementPages } from "./element-pages";
 import { RdbType } from "./format";
-import { PAYLOAD_END_BYTES, payloadEnd, payloadType } from "./payload";
+import { PAYLOAD_END_BYTES, payloadOf, payloadType } from "./payload";
+import type { Payload } from "./payload";
 import { RdbInput } from "./rdb-input";
 import { RdbOutput } from "./rdb-output";
 
@@ -29,10 +29,7 @@ export function writeExpiringHash(
 }
 
 /** Changes the times in a payload with `hasFieldExpiries`. `change` gets and returns 0 for a field that never expires. */
-export function withFieldExpiries(
-  payload: Buffer,
-  change: (expiryMs: number) => number,
-): { readonly type: number; readonly payload: Buffer } {
+export function withFieldExpiries(payload: Buffer, change: (expiryMs: number) => number): Payload {
   const type = payloadType(payload, 0, payload.length);
   const pages = () => elementPages(new RdbInput(payload, 1, payload.length - PAYLOAD_END_BYTES), type);
   let fields = 0;
@@ -43,7 +40,5 @@ export function withFieldExpiries(
   for (const { strings, expiries } of pages()) {
     expiries.forEach((expiryMs, at) => write(strings[2 * at]!, strings[2 * at + 1]!, change(expiryMs)));
   }
-  const value = output.take();
-  const end = payloadEnd(new Crc64().add(value), FIELD_EXPIRY_VERSION);
-  return { type: RdbType.hashWithExpiries, payload: Buffer.concat([value, end]) };
+  return payloadOf([output.take()], FIELD_EXPIRY_VERSION);
 }

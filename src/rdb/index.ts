@@ -11,6 +11,7 @@ export type { ElementPage } from "./element-pages";
 export { NO_CONSUMER, StreamReader } from "./stream-reader";
 export {
   STREAM_PART_ENTRIES,
+  partsOfStreamId,
   writeConsumerHead,
   writeDelivery,
   writeGroupHead,
@@ -30,8 +31,10 @@ export {
 export type { ByteRange } from "./rdb-input";
 export { damaged } from "./errors";
 export { skipValue } from "./value-end";
-export { PAYLOAD_END_BYTES, hasChecksum, payloadEnd, payloadType } from "./payload";
+export { PAYLOAD_END_BYTES, hasChecksum, payloadEnd, payloadOf, payloadType } from "./payload";
+export type { Payload } from "./payload";
 export { HEAD_BYTES, RdbFileReader, dumpVersion } from "./file-reader";
 export type { KeyRecord, RdbRecord } from "./file-reader";
 export { fileEnd, fileHead, keyHead, readLibraries, sectionHead, writeLibrary } from "./file-parts";
+export { forRedis6, forValkey, withoutFieldExpiries } from "./other-forms";
 export { FIELD_EXPIRY_VERSION, withFieldExpiries, writeExpiringHash } from "./hash-writer";

@@ -3,12 +3,25 @@
 //   type u8 ‖ value ‖ RDB version u16 ‖ CRC-64 of everything before it u64                  little-endian
 //
 // Example: the string "foo" is `00 03666f6f 0a00 …`.
-import { CRC64_BYTES } from "./crc64";
-import type { Crc64 } from "./crc64";
+import { CRC64_BYTES, Crc64 } from "./crc64";
 import { WRITTEN_VERSION, typeIn } from "./format";
 
 const VERSION_BYTES = 2;
 export const PAYLOAD_END_BYTES = VERSION_BYTES + CRC64_BYTES;
+
+export interface Payload {
+  /** As in `RdbType`. */
+  readonly type: number;
+  readonly payload: Buffer;
+}
+
+/** `parts` are the byte of the type and the value. */
+export function payloadOf(parts: readonly Buffer[], version: number): Payload {
+  const sum = new Crc64();
+  for (const part of parts) sum.add(part);
+  const payload = Buffer.concat([...parts, payloadEnd(sum, version)]);
+  return { type: payloadType(payload, 0, payload.length), payload };
+}
 
 /** The end of a payload. `sum` has seen all bytes before it. */
 export function payloadEnd(sum: Crc64, version = WRITTEN_VERSION): Buffer {

@@ -15,14 +15,14 @@ const UNKNOWN = 2n ** 64n - 1n;
 export function writeStreamPart(output: RdbOutput, entries: readonly StreamEntry[]): void {
   const first = entries[0]!;
   const names = first.fields.filter((_, at) => at % 2 === 0);
-  const [firstMs, firstNumber] = partsOf(first.id);
+  const [firstMs, firstNumber] = partsOfStreamId(first.id);
   const listpack = new ListpackWriter();
   for (const value of [entries.length, 0, names.length]) listpack.integer(BigInt(value));
   for (const name of names) listpack.text(name);
   listpack.integer(0n);
   for (const { id, fields } of entries) {
     const isSame = fields.length === 2 * names.length && names.every((name, at) => fields[2 * at] === name);
-    const [ms, number] = partsOf(id);
+    const [ms, number] = partsOfStreamId(id);
     listpack.integer(isSame ? BigInt(SAME_FIELDS) : 0n);
     listpack.integer(BigInt.asIntN(64, ms - firstMs));
     listpack.integer(BigInt.asIntN(64, number - firstNumber));
@@ -81,10 +81,10 @@ export function writeConsumerHead(
 }
 
 function writeId(output: RdbOutput, id: ByteString): void {
-  for (const part of partsOf(id)) output.length(part);
+  for (const part of partsOfStreamId(id)) output.length(part);
 }
 
-function partsOf(id: ByteString): [ms: bigint, number: bigint] {
+export function partsOfStreamId(id: ByteString): [ms: bigint, number: bigint] {
   const bytes = Buffer.from(id, "latin1");
   return [bytes.readBigUInt64BE(0), bytes.readBigUInt64BE(8)];
 }

@@ -68,7 +68,7 @@ export function skipValue(input: RdbInput, type: number): void {
   }
 }
 
-function skipStrings(input: RdbInput, count: number): void {
+export function skipStrings(input: RdbInput, count: number): void {
   for (let left = count; left > 0; left--) input.skipString();
 }
 
@@ -79,18 +79,23 @@ function skipStream(input: RdbInput, type: number): void {
   for (let groups = input.length(); groups > 0; groups--) {
     input.skipString();
     skipLengths(input, type === RdbType.stream ? 2 : 3);
-    for (let pending = input.length(); pending > 0; pending--) {
-      input.skip(STREAM_ID_BYTES + TIME_BYTES);
-      input.length64();
-    }
-    for (let consumers = input.length(); consumers > 0; consumers--) {
-      input.skipString();
-      input.skip(type >= RdbType.stream3 ? 2 * TIME_BYTES : TIME_BYTES);
-      input.skip(STREAM_ID_BYTES * input.length());
-    }
-    if (type >= RdbType.stream5) input.skip(STREAM_ID_BYTES * input.length());
+    skipDeliveries(input, type);
   }
   if (type >= RdbType.stream4) skipProducers(input);
+}
+
+/** The pending entries and the consumers of a group. */
+export function skipDeliveries(input: RdbInput, type: number): void {
+  for (let pending = input.length(); pending > 0; pending--) {
+    input.skip(STREAM_ID_BYTES + TIME_BYTES);
+    input.length64();
+  }
+  for (let consumers = input.length(); consumers > 0; consumers--) {
+    input.skipString();
+    input.skip(type >= RdbType.stream3 ? 2 * TIME_BYTES : TIME_BYTES);
+    input.skip(STREAM_ID_BYTES * input.length());
+  }
+  if (type >= RdbType.stream5) input.skip(STREAM_ID_BYTES * input.length());
 }
 
 /** What XADD IDMP remembers: two limits ‖ producers ‖ (name ‖ count ‖ (producer's id ‖ entry's id) …) … ‖ two counters. */
@@ -119,6 +124,6 @@ function skipArray(input: RdbInput): void {
   }
 }
 
-function skipLengths(input: RdbInput, count: number): void {
+export function skipLengths(input: RdbInput, count: number): void {
   for (let left = count; left > 0; left--) input.length();
 }

@@ -10,7 +10,7 @@ import { ReferenceServer } from "../compat/reference-server";
 import { TypedClient } from "../compat/typed-client";
 import { BasaltProcess, temporaryDirectory } from "./support/basalt-process";
 import { CuttingProxy } from "./support/cutting-proxy";
-import { ImportRun } from "./support/import-run";
+import { ImportRun } from "./support/transfer-run";
 import { runnerOf } from "../unit/cli/runner";
 
 const runExport = runnerOf("export", EXPORT);

@@ -9,7 +9,7 @@ import { ReferenceServer } from "../compat/reference-server";
 import { TypedClient } from "../compat/typed-client";
 import { currentValues } from "../unit/rdb/redis-values";
 import { BasaltProcess, ENTRY, temporaryDirectory } from "./support/basalt-process";
-import { ImportRun } from "./support/import-run";
+import { ImportRun } from "./support/transfer-run";
 
 const directory = temporaryDirectory("import-sources");
 const cleanUps: (() => unknown)[] = [];

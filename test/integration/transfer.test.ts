@@ -10,6 +10,7 @@ import { EXPORT, importCommand } from "../../src/cli/transfer/transfer";
 import { ReferenceServer } from "../compat/reference-server";
 import { TypedClient, isError, render } from "../compat/typed-client";
 import { BasaltProcess, temporaryDirectory } from "./support/basalt-process";
+import { DATA } from "./support/transfer-data";
 import { runnerOf } from "../unit/cli/runner";
 
 const runExport = runnerOf("export", EXPORT);
@@ -40,31 +41,6 @@ async function call(client: TypedClient, ...words: string[]): Promise<string> {
 }
 
 const DEBUG = ["--enable-debug-command", "yes"];
-const NAMES = Array.from({ length: 1500 }, (_, i) => `member ${i}`);
-const LONG_NAME = "long name ".repeat(10_000);
-const LIBRARY = "#!lua name=library\nredis.register_function('answer', function() return 42 end)";
-const DATA: readonly (readonly string[])[] = [
-  ["SET", "text", "abc".repeat(50_000)],
-  ["SET", "\x00\xff\r\n", "12345"],
-  ["SET", "expiring", "soon", "EX", "5000"],
-  ["RPUSH", "list", "1", "-70000", "", ...NAMES],
-  ["SADD", "numbers", "1", "2", "3"],
-  ["SADD", "set", LONG_NAME],
-  ["HSET", "large hash", LONG_NAME, "value"],
-  ["ZADD", "large zset", "7", LONG_NAME],
-  ["SADD", "set", ...NAMES],
-  ["HSET", "hash", "name", "ada", "age", "36"],
-  ["HSET", "large hash", ...NAMES.flatMap((name) => [name, name.repeat(2)])],
-  ["ZADD", "zset", "-inf", "a", "1.5", "b"],
-  ["ZADD", "large zset", ...NAMES.flatMap((name, i) => [String(i % 77), name])],
-  ["XADD", "stream", "5-1", "name", "ada", "age", "36"],
-  ["XADD", "stream", "9-1", "other", "x".repeat(5000)],
-  ["XGROUP", "CREATE", "stream", "group", "0"],
-  ["XREADGROUP", "GROUP", "group", "consumer", "COUNT", "1", "STREAMS", "stream", ">"],
-  ["FUNCTION", "LOAD", LIBRARY],
-  ["SELECT", "3"],
-  ["MSET", ...NAMES.flatMap((name) => [name, name])],
-];
 
 test("a dump file of Redis is imported into a running server, and an exported one is loaded by Redis", async () => {
   const redis = await ReferenceServer.start(DEBUG);
@@ -107,7 +83,7 @@ test("a dump file of Redis is imported into a running server, and an exported on
     await second.close();
     await loaded!.stop();
 
-    // Large collections are stored page by page.
+    // Large values are stored page by page.
     const target = {
       address: redisAddress(`127.0.0.1:${server.redisPort}`),
       connections: 2,
@@ -116,13 +92,14 @@ test("a dump file of Redis is imported into a running server, and an exported on
       maxPayloadBytes: 500,
     };
     const progress = new ProgressLine({ print: () => undefined });
-    // One string and the stream are larger, too, and cannot be divided.
-    expect(await importFile(dump, target, progress)).toBe(false);
+    expect(await importFile(dump, target, progress)).toBe(true);
     const own = await TypedClient.connect(server.redisPort);
     const reads = [
       ["LRANGE", "list", "0", "-1"],
       ["ZRANGE", "large zset", "0", "-1", "WITHSCORES"],
       ["SCARD", "set"],
+      ["XRANGE", "stream", "-", "+"],
+      pending,
     ];
     await call(client, "SELECT", "0");
     for (const words of reads)

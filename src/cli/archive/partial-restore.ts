@@ -20,7 +20,7 @@ import { DumpLoad } from "../transfer/dump-reading";
 import { allKeys } from "../transfer/key-scan";
 import { readCertificates, redisAddress, withLogin } from "../transfer/redis-address";
 import type { RedisAddress } from "../transfer/redis-address";
-import { RedisConnection } from "../transfer/redis-connection";
+import { RedisConnection, timeOf } from "../transfer/redis-connection";
 
 export type RestoreCall = Invocation<ValuesOf<typeof restoreOptions>>;
 
@@ -72,10 +72,7 @@ export function partOf(call: RestoreCall): Part | undefined {
 function keysPart(address: RedisAddress, pattern: string, keepsExpired: boolean): Part {
   return {
     isLive: true,
-    check: async () => {
-      const time = await (await RedisConnection.open(address)).use((live) => live.call("TIME"));
-      return Array.isArray(time) ? Number(time[0]) * 1000 + Math.floor(Number(time[1]) / 1000) : undefined;
-    },
+    check: async () => (await RedisConnection.open(address)).use(timeOf),
     copy: (directory, momentMs, progress) =>
       withServer(directory, momentMs, "redisPort", async (port, password) => {
         const source = { host: "127.0.0.1", port, isEncrypted: false, user: "", password };

@@ -1,6 +1,6 @@
-// Which database of Basalt gets the keys of a database of the source (--database-map).
+// Which database of the target gets the keys of a database of the source (--database-map).
 
-/** Basalt refuses this number wherever a command names a database. */
+/** Servers refuse this number wherever a command names a database. */
 const NO_DATABASE = -1;
 
 export class DatabaseMap {
@@ -27,7 +27,7 @@ export class DatabaseMap {
   }
 }
 
-/** Explains the error with which Basalt has refused to select a database. */
+/** Explains the error with which the target has refused to select a database. */
 export function noDatabase(error: string): string {
-  return `${error}. Choose a free database of Basalt with --database-map`;
+  return `${error}. Choose a free database with --database-map`;
 }

@@ -1,5 +1,5 @@
-// Stores the keys of a dump file in Basalt, over several connections. Every key is one RESTORE … REPLACE, which may be sent
-// again. So a lost connection or a change of leaders only delays the work.
+// Stores keys in Basalt or Redis, over several connections. Every key is one RESTORE … REPLACE, which may be sent again. So in
+// Basalt, a lost connection or a change of leaders only delays the work.
 import { BasaltError } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { JSON_MODULE, RdbType, SKETCH_MODULE_PREFIX, kindOf, moduleNameAt } from "../../rdb/index";
@@ -8,7 +8,7 @@ import { ReplyError } from "../../resp/index";
 import type { Reply } from "../../resp/index";
 import { noDatabase } from "./database-map";
 import type { DatabaseMap } from "./database-map";
-import { canBeDivided, storeByPages } from "./large-value";
+import { storeByPages } from "./large-value";
 import { NOT_READY, RedisConnection } from "./redis-connection";
 import type { Words } from "./redis-connection";
 import { redirected } from "./redis-address";
@@ -20,10 +20,10 @@ const WINDOW_BYTES = 8 * 1024 * 1024;
 const RETRY_MS = 250;
 /** How long Basalt may be away. */
 const RECONNECT_TIMEOUT_MS = 60_000;
-/** Basalt accepts no longer argument. */
-const MAX_PAYLOAD_BYTES = 512 * 1024 * 1024;
-/** These concern all keys: the disk is full, or the user may not write. */
-const FINAL = new Set(["OOM", "NOAUTH", "NOPERM", "READONLY"]);
+/** Basalt accepts no longer argument, and neither does Redis by default. */
+export const MAX_PAYLOAD_BYTES = 512 * 1024 * 1024;
+/** These concern all keys: the server is full or cannot write, or the user may not write. */
+const FINAL = /^(OOM|NOAUTH|NOPERM|READONLY|MISCONF|NOREPLICAS|ERR Protocol error)\b/;
 
 export interface Refusal {
   readonly database: number;
@@ -33,7 +33,7 @@ export interface Refusal {
 
 interface Task {
   readonly isKey: boolean;
-  /** Of Basalt. */
+  /** Of the recipient. */
   readonly database: number;
   readonly name: ByteString;
   readonly words: Words;
@@ -44,11 +44,32 @@ export interface TargetOptions {
   readonly address: RedisAddress;
   readonly connections: number;
   readonly databases: DatabaseMap;
-  /** Larger collections are stored page by page. */
+  /** Larger values are stored page by page. Default: the longest argument. */
   readonly maxPayloadBytes?: number;
 }
 
+/** The server that gets the keys. */
+export interface Recipient {
+  /** Begins a sentence. */
+  readonly name: string;
+  /** An acknowledged write survives a restart. Otherwise a lost connection is a failure, because earlier keys may be gone. */
+  readonly isDurable: boolean;
+  /** The longest argument of a command. */
+  readonly maxArgumentBytes: number;
+  /** Returns the key in a form that the server reads, or the reason why there is none. */
+  adapt(key: KeyRecord): KeyRecord | string;
+}
+
+const BASALT: Recipient = {
+  name: "Basalt",
+  isDurable: true,
+  maxArgumentBytes: MAX_PAYLOAD_BYTES,
+  adapt: (key) => whyNoType(key) ?? key,
+};
+
 interface LoaderOptions extends TargetOptions {
+  /** Default: Basalt. */
+  readonly recipient?: Recipient;
   /** A key was not stored. */
   readonly refused: (refusal: Refusal) => void;
 }
@@ -56,38 +77,49 @@ interface LoaderOptions extends TargetOptions {
 export class KeyLoader {
   private readonly lanes: Lane[];
   private readonly waiting: (() => void)[] = [];
-  /** For each database: undefined, or why Basalt does not have it. */
+  /** For each database: undefined, or why the recipient does not have it. */
   private readonly databases = new Map<number, string | undefined>([[0, undefined]]);
   private failure: Error | undefined;
-  /** The keys that Basalt has stored. */
+  readonly recipient: Recipient;
+  /** The keys that the recipient has stored. */
   stored = 0;
 
   constructor(private readonly options: LoaderOptions) {
+    this.recipient = options.recipient ?? BASALT;
     this.lanes = Array.from({ length: options.connections }, () => new Lane(this, options));
   }
 
-  /** Throws if Basalt cannot be reached. */
+  /** Throws if the recipient cannot be reached. */
   connect(): Promise<unknown> {
     return Promise.all(this.lanes.map((lane) => lane.connect()));
   }
 
   /** Resolves when there is room for another key. */
-  async load(key: KeyRecord): Promise<void> {
-    const { name, expiryMs, payload } = key;
-    const database = this.options.databases.targetOf(key.database);
+  async load(given: KeyRecord): Promise<void> {
+    const { name, expiryMs } = given;
+    const database = this.options.databases.targetOf(given.database);
     const missing = await this.missingDatabase(database);
-    const error = missing === undefined ? whyNoType(key) : noDatabase(missing);
-    if (error !== undefined) return this.options.refused({ database: key.database, name, error });
-    if (payload.length > (this.options.maxPayloadBytes ?? MAX_PAYLOAD_BYTES))
-      return this.loadLarge({ ...key, database });
+    const key = missing === undefined ? this.recipient.adapt(given) : noDatabase(missing);
+    if (typeof key === "string") return this.options.refused({ database: given.database, name, error: key });
+    const { payload } = key;
+    const { maxPayloadBytes = this.recipient.maxArgumentBytes } = this.options;
+    if (payload.length > maxPayloadBytes) return this.loadLarge({ ...key, database });
     const words = ["RESTORE", name, expiryMs, payload, "REPLACE", ...(expiryMs === 0 ? [] : ["ABSTTL"])];
     await this.add({ isKey: true, database, name, words, bytes: payload.length + name.length });
   }
 
+  /** Deletes a key. `source` is the number of its database in the source. */
+  async remove(source: number, name: ByteString): Promise<void> {
+    const database = this.options.databases.targetOf(source);
+    if ((await this.missingDatabase(database)) !== undefined) return;
+    await this.add({ isKey: false, database, name, words: ["UNLINK", name], bytes: name.length });
+  }
+
   private async loadLarge(key: KeyRecord): Promise<void> {
-    const error = canBeDivided(key)
-      ? await storeByPages(key, this.options.address)
-      : `the value has ${key.payload.length} bytes, and a command may have ${MAX_PAYLOAD_BYTES}`;
+    const { isDurable, maxArgumentBytes } = this.recipient;
+    // An earlier write of this key must not arrive between the pages.
+    await this.settle();
+    const error = await storeByPages(key, { address: this.options.address, maxArgumentBytes, isDurable });
     this.answered({ ...key, isKey: true }, error);
   }
 
@@ -97,7 +129,7 @@ export class KeyLoader {
     await this.add({ isKey: false, database: 0, name: libraryName(code), words, bytes });
   }
 
-  /** Resolves when Basalt has answered everything. */
+  /** Resolves when the recipient has answered everything. */
   async settle(): Promise<void> {
     while (this.failure === undefined && this.lanes.some((lane) => lane.requests > 0)) await this.change();
     if (this.failure !== undefined) throw this.failure;
@@ -118,6 +150,11 @@ export class KeyLoader {
   fail(error: Error): void {
     this.failure ??= error;
     this.changed();
+  }
+
+  failWith({ message }: ReplyError): void {
+    const sentence = `${this.recipient.name} refuses the data: ${message.replace(/\.$/, "")}.`;
+    this.fail(new BasaltError("REFUSED", sentence));
   }
 
   /** A key must never get into the wrong database, so SELECT is tried before it is used in a pipeline. */
@@ -176,7 +213,10 @@ class Lane {
     if (this.isClosed) return connection.close();
     this.connection = connection;
     this.database = 0;
-    connection.onLost = () => void this.reconnect();
+    connection.onLost = (reason) => {
+      if (this.loader.recipient.isDurable) void this.reconnect();
+      else this.loader.fail(connection.lossOf(reason));
+    };
     for (const task of this.tasks) this.send(connection, task);
   }
 
@@ -211,7 +251,7 @@ class Lane {
     if (database !== this.database) {
       this.database = database;
       connection.request(["SELECT", database], (reply) => {
-        if (reply instanceof ReplyError) this.loader.fail(refusedData(reply));
+        if (reply instanceof ReplyError) this.loader.failWith(reply);
       });
     }
     connection.request(task.words, (reply) => this.received(connection, task, reply));
@@ -227,9 +267,7 @@ class Lane {
       }, RETRY_MS);
       return;
     }
-    if (error !== undefined && FINAL.has(error.code)) {
-      return this.loader.fail(refusedData(error));
-    }
+    if (error !== undefined && FINAL.test(error.message)) return this.loader.failWith(error);
     this.tasks.delete(task);
     this.bytes -= task.bytes;
     this.loader.answered(task, error?.message);
@@ -256,8 +294,4 @@ function whyNoType({ type, payload }: KeyRecord): string | undefined {
   const name = moduleNameAt(payload);
   const isKnown = name === JSON_MODULE.name || name.startsWith(SKETCH_MODULE_PREFIX);
   return isKnown ? undefined : `it belongs to a module whose type ${name} Basalt cannot read`;
-}
-
-function refusedData({ message }: ReplyError): BasaltError {
-  return new BasaltError("REFUSED", `Basalt refuses the data: ${message}.`);
 }

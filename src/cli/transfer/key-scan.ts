@@ -8,7 +8,8 @@ import type { Reply } from "../../resp/index";
 import type { Refusal } from "./key-loader";
 import { shownAddress } from "./redis-address";
 import type { RedisAddress } from "./redis-address";
-import { RedisConnection } from "./redis-connection";
+import { RedisConnection, isPassing } from "./redis-connection";
+import { clusterView, masterOfKey } from "./servers/cluster-nodes";
 
 const KEYS_A_PAGE = 1000;
 /** About this many bytes of values are asked for at once, and no more wait here. */
@@ -16,6 +17,8 @@ const BATCH_BYTES = 8 * 1024 * 1024;
 const MAX_BATCH_KEYS = 250;
 /** Without INFO, SELECT finds the databases. Some proxies accept every number. */
 const MAX_TRIED_DATABASES = 256;
+/** A node of Basalt forwards no reply of more than 128 MiB. */
+const TOO_LONG_TO_FORWARD = /the limit for forwarded commands/;
 
 export interface UsedDatabase {
   readonly database: number;
@@ -38,31 +41,53 @@ export async function databasesOf(connection: RedisConnection): Promise<UsedData
   return Array.from({ length: count }, (_, database) => ({ database, hasExpiries: true }));
 }
 
+interface ScanOptions {
+  readonly type?: string;
+  readonly match?: ByteString | undefined;
+  readonly count?: number;
+}
+
+/** A scan begins and ends with this cursor. */
+export const FIRST_CURSOR = "0";
+
 /** The names of the keys in the selected database. A name may come twice. */
 export async function* keyPages(
   connection: RedisConnection,
-  {
-    type,
-    match,
-    count = KEYS_A_PAGE,
-  }: { readonly type?: string; readonly match?: ByteString | undefined; readonly count?: number } = {},
+  options: ScanOptions = {},
 ): AsyncGenerator<ByteString[], void, void> {
-  let cursor = "0";
+  let cursor = FIRST_CURSOR;
   do {
-    const page = await connection.demand(
-      "SCAN",
-      cursor,
-      "COUNT",
-      count,
-      ...(type === undefined ? [] : ["TYPE", type]),
-      ...(match === undefined ? [] : ["MATCH", match]),
-    );
-    if (!Array.isArray(page))
-      throw new BasaltError("REFUSED", `${shownAddress(connection.address)} has no SCAN.`);
-    const [next, names] = page as [string, string[]];
+    const { next, names } = await keyPage(connection, cursor, options);
     cursor = next;
     if (names.length > 0) yield names;
-  } while (cursor !== "0");
+  } while (cursor !== FIRST_CURSOR);
+}
+
+export async function keyPage(
+  connection: RedisConnection,
+  cursor: string,
+  { type, match, count = KEYS_A_PAGE }: ScanOptions = {},
+): Promise<{ readonly next: string; readonly names: ByteString[] }> {
+  const page = await connection.demand(
+    "SCAN",
+    cursor,
+    "COUNT",
+    count,
+    ...(type === undefined ? [] : ["TYPE", type]),
+    ...(match === undefined ? [] : ["MATCH", match]),
+  );
+  if (!Array.isArray(page))
+    throw new BasaltError("REFUSED", `${shownAddress(connection.address)} has no SCAN.`);
+  const [next, names] = page as [string, string[]];
+  return { next, names };
+}
+
+/** The number of keys in all databases. */
+export async function keyCount(connection: RedisConnection): Promise<number> {
+  const info = await connection.demandText("INFO", "keyspace");
+  let keys = 0;
+  for (const match of info.matchAll(/^db\d+:keys=(\d+)/gm)) keys += Number(match[1]);
+  return keys;
 }
 
 /** All keys of all databases, or those that match. `load` hears of those that the server does not hand out. */
@@ -158,9 +183,30 @@ export class KeyFetcher {
       const [value, time] = await answers.shift()!;
       takenBytes += bytesIn(value);
       if (receivedBytes - takenBytes <= BATCH_BYTES) connection.resume();
-      yield this.keyOf(name, value, time);
+      const isTooLong = value instanceof ReplyError && TOO_LONG_TO_FORWARD.test(value.message);
+      yield this.keyOf(name, isTooLong ? await this.dumpAtLeader(name, value) : value, time);
     }
     return receivedBytes;
+  }
+
+  /** Returns `error` if the leader of the key cannot be asked. */
+  private async dumpAtLeader(name: ByteString, error: ReplyError): Promise<Reply> {
+    const { address } = this.connection;
+    const nodes = await (await RedisConnection.open(address)).use((node) => node.call("CLUSTER", "NODES"));
+    const owners = typeof nodes === "string" ? clusterView(nodes, address).owners : [];
+    const leader = owners[masterOfKey(owners, name)];
+    if (leader === undefined) return error;
+    const connection = await RedisConnection.open(leader.address, { buffers: true }).catch(
+      (failure: unknown) => {
+        if (!isPassing(failure)) throw failure;
+        return new ReplyError(`${error.message}. But ${failure.message}`);
+      },
+    );
+    if (connection instanceof ReplyError) return connection;
+    return connection.use(async () => {
+      await connection.demand("SELECT", this.database);
+      return connection.call("DUMP", name);
+    });
   }
 
   /** As the reply to PEXPIRETIME. */

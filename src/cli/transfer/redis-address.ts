@@ -13,6 +13,8 @@ export interface RedisAddress {
   /** Empty if none is needed. */
   readonly password: string;
   readonly certificates?: Certificates | undefined;
+  /** For Basalt in cluster mode: the node is asked to serve the keys of all shards. */
+  readonly seesAllShards?: boolean;
 }
 
 /** The contents of the files that TLS needs, in PEM. */

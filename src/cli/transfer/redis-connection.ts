@@ -14,6 +14,7 @@ export type Words = readonly (ByteString | Buffer | number)[];
 const CONNECT_TIMEOUT_MS = 10_000;
 /** A dead peer that sends nothing is noticed after this time. */
 const KEEP_ALIVE_MS = 15_000;
+const WATCH_MS = 5000;
 
 /** With these errors, a server says that it cannot serve yet: no node leads, or the leader has changed. */
 export const NOT_READY = new Set(["TRYAGAIN", "CLUSTERDOWN", "LOADING", "MASTERDOWN", "UNKNOWN"]);
@@ -41,6 +42,7 @@ export class RedisConnection {
   /** For each database that was tried: undefined, or why the server does not have it. */
   private readonly databases = new Map<number, string | undefined>([[0, undefined]]);
   private isCorked = false;
+  private watch: NodeJS.Timeout | undefined;
   isLost = false;
   /** Called once when the connection has ended, unless `close` was called. */
   onLost: (reason: string) => void = () => undefined;
@@ -68,6 +70,7 @@ export class RedisConnection {
       const words = [user, password].filter((word) => word !== "").map((word) => Buffer.from(word));
       if (password !== "") await connection.demand("AUTH", ...words);
       await connection.demand("PING");
+      if (address.seesAllShards === true) await connection.demand("REPLCONF", "all-shards", 1);
     } catch (error) {
       connection.close();
       throw error;
@@ -123,13 +126,18 @@ export class RedisConnection {
   /** Like `call`, but an error reply is thrown. */
   async demand(...words: Words): Promise<Reply> {
     const reply = await this.call(...words);
-    if (!(reply instanceof ReplyError)) return reply;
+    if (reply instanceof ReplyError) throw this.refusalOf(words, reply);
+    return reply;
+  }
+
+  /** The error to throw for an error reply. */
+  refusalOf(words: Words, reply: ReplyError): BasaltError {
     const place = shownAddress(this.address);
     const hint =
       reply.code === "NOAUTH"
         ? " Give the address as redis://default:PASSWORD@HOST:PORT. For Basalt, --password-file works, too."
         : "";
-    throw new BasaltError(
+    return new BasaltError(
       "REFUSED",
       `${place} refuses ${String(words[0])}: ${reply.message.replace(/\.$/, "")}.${hint}`,
       { retryable: NOT_READY.has(reply.code) },
@@ -153,6 +161,18 @@ export class RedisConnection {
       });
     }
     this.socket.write(bytes);
+  }
+
+  /**
+   * Pings the server until the connection ends, and then calls `lost`. With `timeoutMs`, this notices a server that hangs. Other
+   * connections to it, whose replies may take any time, can rely on that.
+   */
+  keepWatch(lost: (error: BasaltError) => void): void {
+    this.watch = setInterval(
+      () => this.requests.length === 0 && this.request(["PING"], () => undefined),
+      WATCH_MS,
+    );
+    this.onLost = (reason) => lost(this.lossOf(reason));
   }
 
   /** From now on, everything that arrives goes to `receive` and is not parsed. */
@@ -199,6 +219,7 @@ export class RedisConnection {
 
   private end(reason: string): void {
     this.isLost = true;
+    clearInterval(this.watch);
     this.socket.destroy();
     const error = this.lossOf(reason);
     for (let request = this.requests.shift(); request !== undefined; request = this.requests.shift()) {
@@ -206,7 +227,8 @@ export class RedisConnection {
     }
   }
 
-  private lossOf(reason: string): BasaltError {
+  /** The error for the end of this connection. */
+  lossOf(reason: string): BasaltError {
     const sentence = `The connection to ${shownAddress(this.address)} ended: ${oneLine(reason)}.`;
     return new BasaltError("UNREACHABLE", sentence, { retryable: true });
   }
@@ -227,6 +249,17 @@ export async function connectToLeader(address: RedisAddress, probe: Words): Prom
 /** Whether a later attempt may succeed. */
 export function isPassing(error: unknown): error is BasaltError {
   return error instanceof BasaltError && error.retryable;
+}
+
+/** The server's clock, in milliseconds since the epoch. Undefined if it does not tell. */
+export async function timeOf(connection: RedisConnection): Promise<number | undefined> {
+  const time = await connection.call("TIME");
+  return Array.isArray(time) ? Number(time[0]) * 1000 + Math.floor(Number(time[1]) / 1000) : undefined;
+}
+
+/** The value of a field in the reply to INFO. */
+export function infoField(info: string, name: string): string | undefined {
+  return new RegExp(`^${name}:(.*)$`, "m").exec(info)?.[1];
 }
 
 /** Errors of TLS contain line breaks. */

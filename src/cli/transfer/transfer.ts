@@ -12,14 +12,19 @@ import { MARKER } from "./changes/marker";
 import { checkFile } from "./check/check-file";
 import { checkLive } from "./check/check-live";
 import { DatabaseMap } from "./database-map";
-import { exportFile } from "./export-file";
+import { exportFile } from "./export/export-file";
+import { exportLive } from "./export/live-export";
+import { MARKER as EXPORT_MARKER } from "./export/marker";
 import { importFile } from "./files/import-file";
 import { isRedisAddress, readCertificates, redisAddress, withLogin } from "./redis-address";
 import type { RedisAddress } from "./redis-address";
 import { importLive } from "./servers/live-copy";
 
 type ImportCall = Invocation<ValuesOf<typeof importOptions>>;
+type SharedOptions = Pick<ImportCall["options"], keyof typeof importOptions & keyof typeof exportOptions>;
 type Mode = "copy" | "follow" | "check";
+
+const SWITCHES = { "--follow": "also copy every later change", "--check": "only compare" };
 
 const IMPORT_DESCRIPTION = `Loads the data of Redis or Valkey into a running Basalt. Keys that exist are replaced, and all others stay. The command can be
 repeated. It names each key that could not be stored, and then its exit code is 1.
@@ -55,7 +60,7 @@ export function importCommand(loadTables = () => import("../tables/import-table.
        basalt import PATH --table NAME [--key KEY] [OPTIONS]`,
     description: IMPORT_DESCRIPTION,
     options: importOptions,
-    switches: { "--follow": "also copy every later change", "--check": "only compare" },
+    switches: SWITCHES,
     argument: "FILE",
     misused: misuseOf("import"),
     async run(call, source) {
@@ -71,21 +76,54 @@ export function importCommand(loadTables = () => import("../tables/import-table.
   });
 }
 
-export const EXPORT = subcommand({
-  usage: "FILE [OPTIONS]",
-  description: `Writes the Redis keys and functions of a running Basalt, as they are at one moment, to a dump file. With several shards, writes
-wait for a few round trips at the beginning. redis-server 7.0 and later can load the file: stop that server, put the file in place
-of its dump.rdb, and start it again with \`--appendonly no\`. If FILE exists, it is replaced when the new file is complete.
+const EXPORT_DESCRIPTION = `Copies the Redis keys and functions of a running Basalt to a dump file, or to a live Redis or Valkey.
 
-The file has no users, settings or scripts. It also lacks DynamoDB tables, ordered keys and search indexes, and the command warns
-if there are any. \`basalt backup\` has everything.`,
+FILE gets them as they are at one moment. With several shards, writes wait for a few round trips at the beginning. redis-server 7.0
+and later can load the file: stop that server, put the file in place of its dump.rdb, and start it again with \`--appendonly no\`.
+If FILE exists, it is replaced when the new file is complete. The file has no users, settings or scripts. It also lacks DynamoDB
+tables, ordered keys and search indexes, and the command warns if there are any. \`basalt backup\` has everything.
+
+The address is that of one empty server: Redis 6.2 or later, or Valkey. The keys are copied one by one, and both sides are compared
+at the end. The command names everything that the target lacks, and then its exit code is 1. --check only compares.
+
+With --follow, it copies all keys and then every change, until you switch over:
+
+  1. Start the command, and wait until it says that the target is up to date.
+  2. Stop the applications that write to Basalt.
+  3. Press Ctrl-C. The command copies the last changes, and compares both sides.
+  4. Start the applications with the address of the target.
+
+If the command is interrupted in another way, start it again: it goes on where it has stopped. Until it ends, only it may write
+to the target. The key ${EXPORT_MARKER} there notes how far it is.`;
+
+export const EXPORT = subcommand({
+  usage: `FILE [OPTIONS]
+       basalt export redis://HOST:PORT [--follow | --check] [OPTIONS]`,
+  description: EXPORT_DESCRIPTION,
   options: exportOptions,
+  switches: SWITCHES,
   argument: "FILE",
   misused: misuseOf("export"),
-  run: async (call, path) => exportFile(path, await serverOf(call), new ProgressLine(call)),
+  async run(call, given) {
+    const { options, onInterrupt = () => undefined } = call;
+    const [mode, progress] = [modeOf(call.switches), new ProgressLine(call)];
+    if (!isRedisAddress(given)) {
+      if (mode !== "copy") throw notLive(`--${mode}`, given);
+      if (options.databaseMap !== undefined) throw notLive("--database-map", given);
+      return exportFile(given, await serverOf(call), progress);
+    }
+    const address = redisAddress(given, readCertificates(options));
+    const target = {
+      address: { ...address, password: address.password || options.targetPassword },
+      databases: new DatabaseMap(options.databaseMap),
+    };
+    const { replaceAll, leaveOut: leftOut = [], feedSize: feedBytes } = options;
+    const [server, mayDelete] = [await serverOf(call), replaceAll === "yes"];
+    return exportLive({ server, target, mode, mayDelete, leftOut, feedBytes, onInterrupt }, progress);
+  },
 });
 
-async function serverOf(call: Invocation<ValuesOf<typeof exportOptions>>): Promise<RedisAddress> {
+async function serverOf(call: Invocation<SharedOptions>): Promise<RedisAddress> {
   const options = await withPortOf(call, "redis");
   return withLogin(redisAddress(options.server, readCertificates(options)), options);
 }

@@ -24,8 +24,8 @@ export class ShardedNodes {
     return started;
   }
 
-  async start(id: number): Promise<void> {
-    const flags = ["--node-id", String(id), "--cluster", this.members, "--shards", "3"];
+  async start(id: number, ...more: string[]): Promise<void> {
+    const flags = ["--node-id", String(id), "--cluster", this.members, "--shards", "3", ...more];
     const directory = join(this.directory.path, String(id));
     this.nodes.set(id, await BasaltProcess.start({ directory, flags }));
   }

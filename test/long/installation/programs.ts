@@ -26,6 +26,10 @@ const SOURCES = {
     path: "seaweedfs/bin/weed",
     fetch: "micromamba create --yes --prefix ./seaweedfs --channel conda-forge seaweedfs=4.18",
   },
+  "redis-6": {
+    path: "redis-6/bin/redis-server",
+    fetch: "micromamba create --yes --prefix ./redis-6 --channel conda-forge redis-server=6.2",
+  },
   "redis-7.4": {
     path: "redis-7.4/bin/redis-server",
     fetch: "micromamba create --yes --prefix ./redis-7.4 --channel conda-forge redis-server=7.4",

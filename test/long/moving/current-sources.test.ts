@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { SeededRandom } from "../../../src/base/index";
 import { TypedClient, itemsOf, render } from "../../compat/typed-client";
 import { BasaltProcess, temporaryDirectory } from "../../integration/support/basalt-process";
-import { ImportRun } from "../../integration/support/import-run";
+import { ImportRun } from "../../integration/support/transfer-run";
 import { SourceLoad, roundOf } from "./source-load";
 import { Sources } from "./sources";
 import type { Maker } from "./sources";

@@ -12,7 +12,7 @@ const SHORT_MS = 200;
 const EXPECTED = /BUSYGROUP|no such key/;
 
 /** All keys have the hash tag. */
-export function roundOf(maker: Maker, random: SeededRandom, tag: string): string[][] {
+export function roundOf(maker: Maker | "basalt", random: SeededRandom, tag: string): string[][] {
   const n = (below: number): number => random.below(below);
   const ms = (): number => (random.chance(0.5) ? 1 + n(SHORT_MS) : 3_600_000 + n(1000));
   const id = (): string => `1-${1 + n(40)}`;
@@ -64,7 +64,8 @@ export function roundOf(maker: Maker, random: SeededRandom, tag: string): string
       `XADD @stream ${mode()} MAXLEN ${5 + n(20)} 1-* n 2`,
     ]),
   ];
-  const lines = [...shared, ...(maker === "redis-8" ? ofRedis : [`DELIFEQ @session${n(5)} ${n(3)}`])];
+  const own = maker === "redis-8" ? ofRedis : maker === "valkey-9" ? [`DELIFEQ @session${n(5)} ${n(3)}`] : [];
+  const lines = [...shared, ...own];
   const script = [
     "EVAL",
     "redis.call('INCR', KEYS[1]) return redis.call('RPUSH', KEYS[2], 'x')",

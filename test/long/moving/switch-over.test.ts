@@ -1,22 +1,12 @@
 // The steps of docs/moving-from-redis.md, with the real command line: a Redis 8 cluster and a Valkey 9 server, each under load,
 // are followed into three shards on three nodes.
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { TypedClient, itemsOf, render } from "../../compat/typed-client";
-import { ENTRY } from "../../integration/support/basalt-process";
 import { ShardedNodes } from "../../integration/support/sharded-nodes";
 import { SourceLoad } from "./source-load";
 import { Sources } from "./sources";
 import type { SourceServer } from "./sources";
-
-function startImport(port: number, ...words: string[]) {
-  const child = spawn(process.execPath, [ENTRY, "import", ...words, "--server", `127.0.0.1:${port}`]);
-  let output = "";
-  for (const stream of [child.stdout, child.stderr]) stream.on("data", (bytes) => (output += String(bytes)));
-  const outcome = once(child, "close").then(() => ({ code: child.exitCode, output }));
-  return { child, outcome, output: () => output };
-}
+import { TransferProcess } from "./transfer-process";
 
 /** Fields, values and times by ordinary commands. This does not rely on the code of --check. */
 async function fieldsOf(client: TypedClient, key: string): Promise<string[]> {
@@ -42,7 +32,7 @@ test.each([
   async (_, maker, start) => {
     const sources = new Sources(maker);
     const nodes = await ShardedNodes.start("switch-over");
-    let follow: ReturnType<typeof startImport> | undefined;
+    let follow: TransferProcess | undefined;
     try {
       const masters = await start(sources);
       const { url } = masters.at(-1)!;
@@ -51,8 +41,8 @@ test.each([
       load.start();
 
       // 1. Start the copy, and wait until it is up to date.
-      follow = startImport(nodes.portOf(2), url, "--follow");
-      while (!follow.output().includes("is up to date") && follow.child.exitCode === null) await sleep(50);
+      follow = new TransferProcess("import", nodes.portOf(2), url, "--follow");
+      await follow.says("is up to date");
       const copied = load.commands;
       await sleep(8000);
       // 2. Stop the applications.
@@ -64,7 +54,7 @@ test.each([
       expect(ended).toEqual({ code: 0, output: expect.stringContaining("Basalt has everything") });
       expect(ended.output).not.toContain("copied again");
       // 4. Compare.
-      const check = await startImport(nodes.portOf(3), url, "--check").outcome;
+      const check = await new TransferProcess("import", nodes.portOf(3), url, "--check").outcome;
       expect(check).toEqual({
         code: 0,
         output: expect.stringMatching(/\d{3} keys are compared.* no difference/),
@@ -79,7 +69,7 @@ test.each([
       const [field = ""] = await fieldsOf(basalt, keys[0]!);
       await basalt.call("HPERSIST", keys[0]!, "FIELDS", "1", field);
       await basalt.close();
-      expect(await startImport(nodes.portOf(3), url, "--check").outcome).toEqual({
+      expect(await new TransferProcess("import", nodes.portOf(3), url, "--check").outcome).toEqual({
         code: 1,
         output: expect.stringContaining(`"${keys[0]}" in database 0: its fields expire at other times`),
       });

@@ -2,11 +2,12 @@
 // are deleted.
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError } from "../../../base/index";
-import type { Reply } from "../../../resp/index";
 import type { TargetOptions } from "../key-loader";
+import { keyCount } from "../key-scan";
+import { otherWriter } from "../other-writer";
 import { count } from "../../texts";
 import type { ProgressLine } from "../../progress-line";
-import { CLIENT_NAME, connectToLeader, isPassing } from "../redis-connection";
+import { connectToLeader, isPassing } from "../redis-connection";
 import type { RedisConnection } from "../redis-connection";
 import { endDeferral } from "./deferred-expiry";
 import { COPYING, MARKER, markerText, placeIn } from "./marker";
@@ -14,8 +15,6 @@ import type { Place } from "./marker";
 import type { StreamApplier } from "./stream-applier";
 
 const RETRY_MS = 250;
-/** Commands that may write, beside those of the category `write`. */
-const MAY_WRITE = ["exec", "eval", "evalsha", "fcall"];
 
 export interface ReplacingOptions extends TargetOptions {
   /** The user has agreed that data from elsewhere are deleted. */
@@ -83,7 +82,7 @@ export class ImportTarget {
   check(): Promise<void> {
     return this.with(async (connection) => {
       if (this.mayDelete || (await connection.demand("GET", MARKER)) !== null) return;
-      const keys = keysIn(await connection.demandText("INFO", "keyspace"));
+      const keys = await keyCount(connection);
       if (keys === 0) return;
       throw new BasaltError(
         "NOT_EMPTY",
@@ -121,22 +120,4 @@ export class ImportTarget {
   private async with<T>(use: (connection: RedisConnection) => Promise<T>): Promise<T> {
     return (await this.connect()).use(use);
   }
-}
-
-/** The number of keys in the section Keyspace of INFO. */
-function keysIn(info: string): number {
-  let keys = 0;
-  for (const match of info.matchAll(/^db\d+:keys=(\d+)/gm)) keys += Number(match[1]);
-  return keys;
-}
-
-/** A client that is not part of an import and whose last command may have written something. */
-async function otherWriter(connection: RedisConnection): Promise<string | undefined> {
-  const listed: Reply = await connection.demand("COMMAND", "LIST", "FILTERBY", "ACLCAT", "write");
-  const writing = new Set([...(Array.isArray(listed) ? listed.map(String) : []), ...MAY_WRITE]);
-  const clients = (await connection.demandText("CLIENT", "LIST")).split("\n");
-  return clients.find((client) => {
-    const command = / cmd=(\S+)/.exec(client)?.[1] ?? "";
-    return writing.has(command) && !client.includes(` name=${CLIENT_NAME} `);
-  });
 }

@@ -8,8 +8,9 @@ import { withBackupFiles } from "../files/backup-files";
 import { checkBackup, readBackup } from "../files/backup-reading";
 import type { TargetOptions } from "../key-loader";
 import type { ProgressLine } from "../../progress-line";
-import { BasaltSide } from "./basalt-side";
+import { IMPORTING } from "./direction";
 import { differenceOf } from "./key-difference";
+import { TargetSide } from "./target-side";
 
 const PAGE_KEYS = 1000;
 const PAGE_BYTES = 8 * 1024 * 1024;
@@ -19,7 +20,7 @@ const NO_FINAL_VALUES =
 /** Returns whether there is no difference. */
 export function checkFile(path: string, target: TargetOptions, progress: ProgressLine): Promise<boolean> {
   return withBackupFiles(path, async (files) => {
-    const basalt = await BasaltSide.open(target, progress);
+    const basalt = await TargetSide.open(target, IMPORTING, progress);
     const page: KeyRecord[] = [];
     let bytes = 0;
     const flush = (): Promise<void> => {
@@ -50,7 +51,7 @@ export function checkFile(path: string, target: TargetOptions, progress: Progres
 }
 
 /** The keys belong to one database. */
-async function compare(keys: readonly KeyRecord[], basalt: BasaltSide): Promise<void> {
+async function compare(keys: readonly KeyRecord[], basalt: TargetSide): Promise<void> {
   const database = keys[0]?.database ?? 0;
   let at = 0;
   for await (const found of basalt.fetch(
@@ -58,7 +59,7 @@ async function compare(keys: readonly KeyRecord[], basalt: BasaltSide): Promise<
     keys.map(({ name }) => name),
   )) {
     const key = keys[at++]!;
-    const difference = differenceOf(key, found, { nowMs: Date.now(), toleranceMs: 0 });
+    const difference = differenceOf(key, found, { direction: IMPORTING, nowMs: Date.now(), toleranceMs: 0 });
     if (difference !== undefined) basalt.list(database, key.name, difference);
   }
   basalt.counted(keys.length);

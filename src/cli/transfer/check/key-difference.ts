@@ -1,16 +1,19 @@
-// Says how a key of the source differs from the same key in Basalt.
+// Says how a key of the source differs from the same key in the target.
 import { BasaltError } from "../../../base/index";
+import { PAYLOAD_END_BYTES } from "../../../rdb/index";
 import type { KeyRecord } from "../../../rdb/index";
 import { ReplyError } from "../../../resp/index";
 import { deferred, real } from "../changes/deferred-expiry";
 import type { FetchedKey } from "../key-scan";
 import { count } from "../../texts";
+import type { Direction } from "./direction";
 import { summaryOf } from "./value-summary";
 import type { ValueSummary } from "./value-summary";
 
 export interface Circumstances {
+  readonly direction: Direction;
   readonly nowMs: number;
-  /** Times may differ by this much, because the source only tells how long its keys have left. */
+  /** Times may differ by this much, because one side only tells how long its keys have left. */
   readonly toleranceMs: number;
 }
 
@@ -22,17 +25,26 @@ interface LiveKey {
 /** Undefined if they are equal. A key that has expired counts as missing, even if a server still has it. */
 export function differenceOf(
   inSource: FetchedKey,
-  inBasalt: FetchedKey,
-  { nowMs, toleranceMs }: Circumstances,
+  inTarget: FetchedKey,
+  circumstances: Circumstances,
 ): string | undefined {
-  if (inSource instanceof ReplyError) return `the source answers: ${inSource.message}`;
-  if (inBasalt instanceof ReplyError) return `Basalt answers: ${inBasalt.message}`;
+  const { direction, nowMs } = circumstances;
+  if (inSource instanceof ReplyError) return `${direction.source} answers: ${inSource.message}`;
+  if (inTarget instanceof ReplyError) return `${direction.target} answers: ${inTarget.message}`;
+  if (inSource !== undefined && inTarget !== undefined && isSameBytes(inSource, inTarget)) return undefined;
   try {
-    return differenceOfLive(liveKey(inSource, nowMs, false), liveKey(inBasalt, nowMs, true), toleranceMs);
+    const found = liveKey(inTarget, nowMs, direction.defersTimes);
+    return differenceOfLive(liveKey(inSource, nowMs, false), found, circumstances);
   } catch (error) {
     if (!(error instanceof BasaltError)) throw error;
     return `it cannot be compared. ${error.message}`;
   }
+}
+
+/** Most strings are, which spares their summaries. The ends of the payloads have the servers' versions. */
+function isSameBytes(a: KeyRecord, b: KeyRecord): boolean {
+  const valueOf = ({ payload }: KeyRecord): Buffer => payload.subarray(0, -PAYLOAD_END_BYTES);
+  return a.expiryMs === b.expiryMs && a.type === b.type && valueOf(a).equals(valueOf(b));
 }
 
 function liveKey(key: KeyRecord | undefined, nowMs: number, mayBeDeferred: boolean): LiveKey | undefined {
@@ -45,24 +57,24 @@ function liveKey(key: KeyRecord | undefined, nowMs: number, mayBeDeferred: boole
 
 function differenceOfLive(
   source: LiveKey | undefined,
-  basalt: LiveKey | undefined,
-  toleranceMs: number,
+  target: LiveKey | undefined,
+  { direction: names, toleranceMs }: Circumstances,
 ): string | undefined {
-  if (source === undefined) return basalt === undefined ? undefined : "only Basalt has it";
-  const [wanted, found] = [source.value, basalt?.value];
-  if (wanted === undefined) return "Basalt does not have its type";
-  if (basalt === undefined || found === undefined) return "it is missing in Basalt";
+  if (source === undefined) return target === undefined ? undefined : `only ${names.target} has it`;
+  const [wanted, found] = [source.value, target?.value];
+  if (wanted === undefined) return `${names.target} does not have its type`;
+  if (target === undefined || found === undefined) return `it is missing in ${names.target}`;
   if (wanted.kind !== found.kind)
-    return `it is a ${wanted.kind} in the source, and a ${found.kind} in Basalt`;
+    return `it is a ${wanted.kind} in ${names.source}, and a ${found.kind} in ${names.target}`;
   if (wanted.size !== found.size) {
     const measure = wanted.kind === "string" ? "length" : "number of elements";
-    return `its ${measure} is ${count(wanted.size)} in the source, and ${count(found.size)} in Basalt`;
+    return `its ${measure} is ${count(wanted.size)} in ${names.source}, and ${count(found.size)} in ${names.target}`;
   }
   if (wanted.content !== found.content) return "its value differs";
   if (wanted.details !== found.details)
     return wanted.kind === "hash" ? "its fields expire at other times" : "its consumer groups differ";
-  if (Math.abs(source.expiryMs - basalt.expiryMs) <= toleranceMs) return undefined;
-  return `it expires ${when(source.expiryMs)} in the source, and ${when(basalt.expiryMs)} in Basalt`;
+  if (Math.abs(source.expiryMs - target.expiryMs) <= toleranceMs) return undefined;
+  return `it expires ${when(source.expiryMs)} in ${names.source}, and ${when(target.expiryMs)} in ${names.target}`;
 }
 
 function when(expiryMs: number): string {

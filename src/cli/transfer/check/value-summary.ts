@@ -15,7 +15,6 @@ import {
 import type { Json } from "../../../json/index";
 import {
   JSON_MODULE,
-  LzfDecoder,
   PAYLOAD_END_BYTES,
   RdbInput,
   RdbType,
@@ -28,8 +27,9 @@ import {
   nextModuleString,
   readModuleType,
 } from "../../../rdb/index";
-import type { ByteRange, KeyRecord } from "../../../rdb/index";
+import type { KeyRecord } from "../../../rdb/index";
 import { deferredField, realField } from "../changes/deferred-expiry";
+import { bytesOfString } from "../large-value";
 
 const DIGEST_BYTES = 32;
 /** A HyperLogLog caches its last count in these bytes, so reading it changes them. */
@@ -74,7 +74,7 @@ export function summaryOf(
 }
 
 function stringSummary(input: RdbInput): ValueSummary {
-  const bytes = bytesIn(input.blob());
+  const bytes = bytesOfString(input.blob());
   const { magic, cacheStart, cacheEnd } = HYPERLOGLOG;
   const hash = createHash("sha256");
   if (bytes.toString("latin1", 0, magic.length) !== magic) hash.update(bytes);
@@ -82,16 +82,11 @@ function stringSummary(input: RdbInput): ValueSummary {
   return { kind: "string", size: bytes.length, content: hash.digest("hex"), details: "" };
 }
 
-function bytesIn(blob: ByteRange | LzfDecoder): Buffer {
-  if (blob instanceof LzfDecoder) blob.decode(Infinity);
-  return blob instanceof LzfDecoder ? blob.target : blob.bytes.subarray(blob.start, blob.end);
-}
-
 /** Servers write the numbers and escapes of a document in different ways, so its canonical text is compared. */
 function moduleSummary(input: RdbInput, kind: string): ValueSummary | undefined {
   const hash = createHash("sha256");
   if (kind === JSON_MODULE.name) {
-    const text = bytesIn(withoutPauses(jsonModuleText(input, MAX_DOCUMENT_BYTES)));
+    const text = bytesOfString(withoutPauses(jsonModuleText(input, MAX_DOCUMENT_BYTES)));
     try {
       hash.update(withSortedMembers(withoutPauses(parseJson(text)).text), "latin1");
     } catch (error) {

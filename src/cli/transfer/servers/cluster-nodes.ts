@@ -3,6 +3,8 @@
 //   id  ip:port@bus[,hostname]  flags  id of its master  ping  pong  epoch  link  slots …
 //
 // Slots are "7", "0-5460", or, in the line of the node that answers, "[7->-id]" for one that is moving.
+import { bytesOf, slotOf } from "../../../base/index";
+import type { ByteString } from "../../../base/index";
 import type { RedisAddress } from "../redis-address";
 
 const WORDS_BEFORE_SLOTS = 8;
@@ -16,6 +18,8 @@ export interface Master {
 export interface ClusterView {
   /** The masters that have slots, in the order of their first ones. */
   readonly masters: readonly Master[];
+  /** The same, except that the replica of a single master never takes its place. */
+  readonly owners: readonly Master[];
   /** All nodes. */
   readonly nodes: readonly RedisAddress[];
   /** The node that has answered is giving away or receiving a slot. */
@@ -50,9 +54,16 @@ export function clusterView(reply: string, asked: RedisAddress): ClusterView {
     masters.length <= 1 && nodes.some(({ isAsked, master }) => isAsked && master === (masters[0]?.id ?? "-"));
   return {
     masters: hasAllKeys ? [{ address: asked, slots: masters[0]?.slots ?? [] }] : masters,
+    owners: masters,
     nodes: nodes.map(({ address }) => address),
     isMoving: lines.some((words) => words.slice(WORDS_BEFORE_SLOTS).some((word) => word.startsWith("["))),
   };
+}
+
+/** The index of the master that has the key, or -1 if none has its slot. */
+export function masterOfKey(masters: readonly Master[], name: ByteString): number {
+  const slot = slotOf(bytesOf(name), 0, name.length);
+  return masters.findIndex(({ slots }) => slots.some(([first, last]) => first <= slot && slot <= last));
 }
 
 function rangeOf(word: string): readonly [number, number] {

@@ -1,12 +1,12 @@
 // The servers behind the address of a source: one server, the masters of a Redis Cluster, or the master that a Sentinel names.
-import { BasaltError, bytesOf, slotOf } from "../../../base/index";
+import { BasaltError } from "../../../base/index";
 import type { ByteString } from "../../../base/index";
 import { badOption } from "../../../config/index";
 import type { Reply } from "../../../resp/index";
 import { shownAddress } from "../redis-address";
 import type { RedisAddress } from "../redis-address";
 import { RedisConnection, isPassing } from "../redis-connection";
-import { clusterView } from "./cluster-nodes";
+import { clusterView, masterOfKey } from "./cluster-nodes";
 import type { ClusterView, Master } from "./cluster-nodes";
 
 const ANSWER_TIMEOUT_MS = 10_000;
@@ -38,7 +38,7 @@ export class SourceServers {
   }
 
   static async find(options: SourceOptions): Promise<SourceServers> {
-    const kind = await ask(options.address, kindOf);
+    const kind = await ask(options.address, kindOfServer);
     if (kind !== "sentinel" && (options.masterName ?? options.masterLogin) !== undefined) {
       const place = shownAddress(options.address);
       throw badOption(`The options --master-… are for a Sentinel, and ${place} is none.`);
@@ -63,12 +63,7 @@ export class SourceServers {
 
   /** The index of the master that has the key, or 0 if none has its slot. */
   masterOf(name: ByteString): number {
-    if (this.masters.length === 1) return 0;
-    const slot = slotOf(bytesOf(name), 0, name.length);
-    return Math.max(
-      0,
-      this.masters.findIndex(({ slots }) => slots.some(([first, last]) => first <= slot && slot <= last)),
-    );
+    return this.masters.length === 1 ? 0 : Math.max(0, masterOfKey(this.masters, name));
   }
 
   /** Asks who the masters are now. Throws if nobody answers. */
@@ -144,7 +139,7 @@ async function ask<T>(
 }
 
 /** Every user may send HELLO. Servers before Redis 6 lack it, but they have no users either. */
-async function kindOf(connection: RedisConnection): Promise<Kind> {
+export async function kindOfServer(connection: RedisConnection): Promise<Kind> {
   const [hello] = recordsIn([await connection.call("HELLO", 2)]);
   const mode = hello?.get("mode");
   if (mode !== undefined) return mode === "cluster" || mode === "sentinel" ? mode : "server";

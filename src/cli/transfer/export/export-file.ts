@@ -4,15 +4,15 @@ import { createWriteStream } from "node:fs";
 import { rm, stat } from "node:fs/promises";
 import { once } from "node:events";
 import { join } from "node:path";
-import { BasaltError, bytesOf, errorText } from "../../base/index";
-import { badOption, publishFile } from "../../config/index";
-import { ReplyError } from "../../resp/index";
-import { duration, size } from "../texts";
-import type { ProgressLine } from "../progress-line";
-import { RedisConnection } from "./redis-connection";
-import { shownAddress } from "./redis-address";
-import type { RedisAddress } from "./redis-address";
-import { MarkedFile } from "./servers/replication-link";
+import { BasaltError, bytesOf, errorText } from "../../../base/index";
+import { badOption, publishFile } from "../../../config/index";
+import { duration, size } from "../../texts";
+import type { ProgressLine } from "../../progress-line";
+import { RedisConnection } from "../redis-connection";
+import { shownAddress } from "../redis-address";
+import type { RedisAddress } from "../redis-address";
+import { MarkedFile } from "../servers/replication-link";
+import { FOREIGN_DATA, doubtOf, omissionsOf } from "./omissions";
 
 /** The reply to SYNC begins with a line that names the mark at its end. */
 const HEAD = /^\$EOF:([0-9a-f]{40})\r\n/;
@@ -20,13 +20,6 @@ const HEAD = /^\$EOF:([0-9a-f]{40})\r\n/;
 const NOT_OF_ONE_MOMENT =
   "Warning: this cluster exports each shard at a moment of its own, so the file may have one half of a transaction. " +
   "Stop all writers, or upgrade all nodes and run `basalt upgrade finish`.";
-
-/** Data that a dump file lacks, and the command that tells whether there are any: by the reply 1, or by a list. */
-const OMISSIONS = [
-  ["the ordered keys of the gRPC port", ["REPLCONF", "ordered-keys", 1]],
-  ["the DynamoDB tables", ["REPLCONF", "tables", 1]],
-  ["the search indexes", ["FT._LIST"]],
-] as const;
 
 export async function exportFile(path: string, address: RedisAddress, progress: ProgressLine): Promise<void> {
   const replaces = await isExistingFile(path);
@@ -50,13 +43,9 @@ export async function exportFile(path: string, address: RedisAddress, progress: 
 }
 
 async function warnOfOmissions(connection: RedisConnection, progress: ProgressLine): Promise<void> {
-  for (const [what, question] of OMISSIONS) {
-    const reply = await connection.call(...question);
-    const isKnown = !(reply instanceof ReplyError);
-    if (isKnown && reply !== 1 && !(Array.isArray(reply) && reply.length > 0)) continue;
-    const doubt = isKnown ? "" : " The server has not said whether there are any.";
+  for (const omission of await omissionsOf(connection, FOREIGN_DATA)) {
     progress.say(
-      `Warning: the file leaves out ${what}, because Redis's format has no place for them.${doubt} \`basalt backup\` has them.`,
+      `Warning: the file leaves out ${omission.subject}, because Redis's format has no place for them.${doubtOf(omission)} \`basalt backup\` has them.`,
     );
   }
 }

@@ -1,7 +1,6 @@
-// Basalt's side of a comparison, and the list of differences. It only reads.
+// The target's side of a comparison, and the list of differences. It only reads.
 import type { ByteString } from "../../../base/index";
 import { ReplyError } from "../../../resp/index";
-import { MARKER } from "../changes/marker";
 import { noDatabase } from "../database-map";
 import { libraryName } from "../key-loader";
 import type { TargetOptions } from "../key-loader";
@@ -12,39 +11,49 @@ import type { ProgressLine } from "../../progress-line";
 import type { RedisAddress } from "../redis-address";
 import { connectToLeader } from "../redis-connection";
 import type { RedisConnection } from "../redis-connection";
+import type { Direction } from "./direction";
 
-export class BasaltSide {
+export class TargetSide {
   private readonly comparedLibraries = new Set<ByteString>();
   private keys = 0;
   private differences = 0;
 
   private constructor(
     readonly options: TargetOptions,
+    readonly direction: Direction,
     private readonly progress: ProgressLine,
     private readonly connection: RedisConnection,
     private readonly fetcher: KeyFetcher,
-    /** An import is following the source, so Basalt may lag. */
+    /** A transfer is following the source, so the target may lag. */
     readonly isFollowing: boolean,
   ) {}
 
-  static async open(options: TargetOptions, progress: ProgressLine): Promise<BasaltSide> {
-    const connection = await connectToLeader(options.address, ["EXISTS", MARKER]);
+  static async open(
+    options: TargetOptions,
+    direction: Direction,
+    progress: ProgressLine,
+  ): Promise<TargetSide> {
+    const connection = await connectToLeader(options.address, ["EXISTS", direction.marker]);
     try {
-      const isFollowing = (await connection.demand("EXISTS", MARKER)) === 1;
+      const isFollowing = (await connection.demand("EXISTS", direction.marker)) === 1;
       const fetcher = await KeyFetcher.open(connection.address);
       progress.postpone();
-      return new BasaltSide(options, progress, connection, fetcher, isFollowing);
+      return new TargetSide(options, direction, progress, connection, fetcher, isFollowing);
     } catch (error) {
       connection.close();
       throw error;
     }
   }
 
+  get hasExactTimes(): boolean {
+    return this.fetcher.hasExactTimes;
+  }
+
   get address(): RedisAddress {
     return this.connection.address;
   }
 
-  /** What Basalt has of these keys of the source. */
+  /** The target's values of these keys of the source. */
   async *fetch(database: number, names: readonly ByteString[]): AsyncGenerator<FetchedKey, void, void> {
     const target = this.options.databases.targetOf(database);
     const missing = await this.connection.whyNoDatabase(target);
@@ -57,9 +66,8 @@ export class BasaltSide {
     for (const code of codes) {
       if (this.comparedLibraries.has(code) || (Array.isArray(own) && own.includes(code))) continue;
       this.comparedLibraries.add(code);
-      const reason =
-        own instanceof ReplyError ? `Basalt answers: ${own.message}` : "Basalt lacks it, or has other code";
-      this.list(0, libraryName(code), reason);
+      const reason = own instanceof ReplyError ? `answers: ${own.message}` : "lacks it, or has other code";
+      this.list(0, libraryName(code), `${this.direction.target} ${reason}`);
     }
   }
 
