@@ -117,7 +117,9 @@ test.each(["redis-8", "valkey-9"] as const)(
       expect(await stopLoad()).toBeGreaterThan(50);
       run.child.kill("SIGINT");
       expect(await run.outcome).toEqual(SUCCESS);
-      expect(await contentOf(target.port)).toEqual(await contentOf(nodes.portOf(1)));
+      const content = await contentOf(nodes.portOf(1));
+      expect(content.filter((line) => line.endsWith(":large")).length).toBeGreaterThan(10);
+      expect(await contentOf(target.port)).toEqual(content);
       expect(await send(target.port, "SELECT 5", "DBSIZE")).toBe("30000");
     } finally {
       await run?.kill();
