@@ -154,8 +154,11 @@ export class StandbyGroups implements Place {
       state.hasReaders || replicas.some(({ evaluator }) => evaluator.busy || evaluator.locks.count > 0);
     state.close();
     if (isInUse()) await eventually(scheduler, limits.readersMs, () => !isInUse());
+    const isOvertaking = isInUse();
     state.overtakeReaders();
     for (const { evaluator } of replicas) evaluator.yielding();
+    // A transaction loses its locks in the groups that change. Nothing would end those in the others.
+    if (isOvertaking) for (const { evaluator } of replicas) evaluator.following();
     await change();
     for (const { evaluator } of replicas) evaluator.leading(evaluator.leadershipTerm);
     refresh();

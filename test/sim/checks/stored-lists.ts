@@ -37,13 +37,10 @@ export function treeElements(rows: Rows, root: ByteString): ByteString[] {
   const below = (node: number, level: number): ByteString[] => {
     const row = take(u32String(node));
     if (level === 0) return unpackStrings(row);
-    const counts = Buffer.from(node === 0 ? root.slice(6) : take(`${u32String(node)}\0`), "latin1");
+    const counts = varintsOf(node === 0 ? root.slice(6) : take(`${u32String(node)}\0`));
     const children = (row.charCodeAt(0) << 8) | row.charCodeAt(1);
-    assert(
-      counts.length === children,
-      "each child has a count, and all counts in a simulation are below 128",
-    );
-    return [...counts].flatMap((count, at) => {
+    assert(counts.length === children, "each child has a count");
+    return counts.flatMap((count, at) => {
       const elements = below(getU32String(row, 2 + 8 * at), level - 1);
       assert(elements.length === count, "a node knows how many elements are below its children");
       return elements;
@@ -52,4 +49,11 @@ export function treeElements(rows: Rows, root: ByteString): ByteString[] {
   const elements = below(0, root.charCodeAt(1));
   assert(left.size === 0, "every row of a tree belongs to a node");
   return elements;
+}
+
+function varintsOf(bytes: ByteString): number[] {
+  const numbers = bytes.match(/[\x80-\xff]*[^\x80-\xff]/g) ?? [];
+  return numbers.map((each) =>
+    Buffer.from(each, "latin1").reduceRight((sum, byte) => sum * 128 + (byte & 127), 0),
+  );
 }

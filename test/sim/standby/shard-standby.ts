@@ -7,6 +7,7 @@ import type { ByteString, Scheduler } from "../../../src/base/index";
 import { ALL_CHANGE_ROWS, FIELDS_OF_OLD_CLUSTER } from "../../../src/cluster/index";
 import type { PromoteStandbyRequest } from "../../../src/cluster/index";
 import type { Standby } from "../../../src/standby/index";
+import { STANDBY_LIMITS } from "../../../src/standby/standby-limits";
 import { MetaField, metaKey } from "../../../src/storage/index";
 import { allRows, rowsDifference } from "../checks/final-checks";
 import type { Placed } from "../checks/linearizability";
@@ -50,11 +51,17 @@ export class ShardStandby {
     private readonly seed: number,
   ) {
     const random = (this.random = new SeededRandom(seed).fork());
-    const stepBytes = random.pick([1, 1, 400, 400, 2000]);
+    const stepBytes = seed % 7 === 6 ? STANDBY_LIMITS.stepBytes : random.pick([1, 1, 400, 400, 2000]);
     this.surroundings = {
       world,
       agenda: world.agenda,
-      limits: { stepBytes, maxStepBytes: stepBytes * random.pick([1, 4]), readersMs: random.pick([0, 2000]) },
+      limits: {
+        stepBytes,
+        maxStepBytes: stepBytes * random.pick([1, 4]), // If every step overtook its readers, none would ever end.
+        get readersMs() {
+          return random.chance(0.2) ? 0 : STANDBY_LIMITS.readersMs;
+        },
+      },
       filesFor: this.filesFor,
       count: this.count,
       note: (event) => {
@@ -65,10 +72,10 @@ export class ShardStandby {
     };
     this.watched = new WatchedStandby(this.surroundings, random.fork());
     this.watched.machine.delayMs = seed % 3 === 2 ? random.pick([0, 2500]) : 0;
-    this.watched.onAssembled = this.countEarlyEffects;
+    this.watched.onAssembled = this.watchSteps;
     this.watched.onShown = () => {
       this.count("states of the standby");
-      if (random.chance(0.4)) this.visitWithin(3);
+      if (random.chance(0.25)) this.visitWithin(3);
       if (random.chance(0.005)) this.crashWithin(3);
     };
     this.stopped = seed % 3 === 0 ? new StoppedWrites(world) : undefined;
@@ -268,14 +275,19 @@ export class ShardStandby {
     });
   }
 
-  /** Crashes follow the rare branches closely. */
-  private readonly countEarlyEffects = (standby: Standby): void => {
+  /** Counts the rare branches. Crashes and reads follow them closely. */
+  private readonly watchSteps = (standby: Standby): void => {
     const { state } = standby["options"];
     const unfinished = standby["groups"]["unfinished"];
     const reached = (figure: string, crashChance: number): void => {
       this.count(figure);
       if (this.random.chance(crashChance)) this.crashWithin(2);
-      this.visitWithin(2);
+      if (this.random.chance(10 * crashChance)) this.visitWithin(2);
+    };
+    const log = standby["groups"]["log"].bind(standby["groups"]);
+    standby["groups"]["log"] = (writes) => {
+      if (writes.size > 1 && this.random.chance(0.02)) this.crashWithin(1.5);
+      return log(writes);
     };
     const ofRounds = unfinished.ofRounds.bind(unfinished);
     unfinished.ofRounds = () => {
@@ -285,8 +297,8 @@ export class ShardStandby {
     };
     const addEffects = unfinished["addEffects"].bind(unfinished);
     unfinished["addEffects"] = (writes, transaction) => {
-      if (transaction.changesDatabases) reached("early changes of databases", 0.2);
-      else reached("early transactions", 0.02);
+      if (transaction.changesDatabases) reached("early changes of databases", 0.4);
+      else reached("early transactions", 0.005);
       addEffects(writes, transaction);
     };
     const addNewOwners = unfinished["addNewOwners"].bind(unfinished);

@@ -44,6 +44,7 @@ export const STANDBY_CANARIES: readonly MethodCanary[] = [
   },
   {
     name: "a step goes on after a change of the catalog",
+    isRare: true,
     owner: CopiedRows.prototype,
     method: "add",
     replacement: function (this: CopiedRows, operations: Buffer, count: number): void {

@@ -41,6 +41,8 @@ const ALL_ORDERED = { start: "", end: "", limit: 1000 };
 export class WatchedStandby {
   readonly machine: StandbyMachine;
   readonly shown: Shown[] = [];
+  /** The last times at which the bank was scanned. */
+  private scannedAt: readonly bigint[] = [];
   private readonly features: StandbyFeatures;
   /** The transfers that a finished scan has shown. */
   journal: readonly string[];
@@ -136,6 +138,8 @@ export class WatchedStandby {
     groups["show"] = (...step) => {
       show(...step);
       const { momentMs } = groups;
+      for (const { evaluator } of node.shards.groups.all)
+        assert(evaluator.available || evaluator.locks.count === 0, "no lock outlasts a step");
       assert(
         momentMs >= (this.last?.momentMs ?? 0),
         `the moment does not go back, from ${this.last?.momentMs} to ${momentMs}`,
@@ -249,7 +253,8 @@ export class WatchedStandby {
     const { random, surroundings } = this;
     const { closedTime } = this.machine.running!.node.options.standby!;
     const aheadMs = random.pick([0, 0, -random.between(1, 300), random.between(1, 1000)]);
-    const at = (BigInt(closedTime.ms + aheadMs) << COUNTER_BITS) + BigInt(closedTime.counter);
+    const near = (BigInt(closedTime.ms + aheadMs) << COUNTER_BITS) + BigInt(closedTime.counter);
+    const at = random.chance(0.5) ? (this.scannedAt.at(-random.between(1, 3)) ?? near) : near;
     const [limit, entries] = [random.pick([7, 1000]), new Array<Entry>()];
     for (let start = ""; ; start = `${entries.at(-1)!.key}\0`) {
       const page = await this.scanned({ start, end: "", limit, at }, aheadMs > 0 ? POLL_MS : undefined);
@@ -260,6 +265,7 @@ export class WatchedStandby {
       if (page.value.length < limit) break;
     }
     surroundings.world.bank.ledger.checkSnapshot(at, entries);
+    if (at === near) this.scannedAt = [...this.scannedAt.slice(-2), at];
     surroundings.count("scans of the standby at a time");
   };
 }
