@@ -45,13 +45,15 @@ export class ShardStandby {
   private promotion: Promise<void> | undefined;
   private awayUntilMs = 0;
   private isCrashDue = false;
+  /** The last step has changed the databases early. A promotion must take that back, so such a copy is worth more. */
+  private hasEarlyDatabases = false;
 
   constructor(
     private readonly world: ShardWorld,
     private readonly seed: number,
   ) {
     const random = (this.random = new SeededRandom(seed).fork());
-    const stepBytes = seed % 7 === 6 ? STANDBY_LIMITS.stepBytes : random.pick([1, 1, 400, 400, 2000]);
+    const stepBytes = seed % 12 === 2 ? STANDBY_LIMITS.stepBytes : random.pick([1, 1, 400, 400, 2000]);
     this.surroundings = {
       world,
       agenda: world.agenda,
@@ -73,7 +75,10 @@ export class ShardStandby {
     this.watched = new WatchedStandby(this.surroundings, random.fork());
     this.watched.machine.delayMs = seed % 3 === 2 ? random.pick([0, 2500]) : 0;
     this.watched.onAssembled = this.watchSteps;
-    this.watched.onShown = () => {
+    this.watched.onShown = (standby) => {
+      const groups = standby["groups"];
+      if (groups["unfinished"].firstOpenMs <= groups.momentMs && this.random.chance(0.3))
+        world.agenda.after(0, () => world.agenda.begin(() => this.watched.scanTwice()));
       this.count("states of the standby");
       if (random.chance(0.25)) this.visitWithin(3);
       if (random.chance(0.005)) this.crashWithin(3);
@@ -268,7 +273,8 @@ export class ShardStandby {
       machine.crash();
       // A promoted node may have let keys expire by its own clock.
       if (machine.disk !== undefined && machine.isFollower) {
-        const place = copies.length < MAX_COPIES ? copies.length : random.below(MAX_COPIES);
+        const room = this.hasEarlyDatabases ? 2 * MAX_COPIES : MAX_COPIES;
+        const place = copies.length < room ? copies.length : random.below(MAX_COPIES);
         copies[place] = { disk: machine.disk.copy(), last: watched.last, journal: watched.journal };
       }
       world.agenda.after(random.pick([5, 5, 300]), () => machine.start());
@@ -286,7 +292,8 @@ export class ShardStandby {
     };
     const log = standby["groups"]["log"].bind(standby["groups"]);
     standby["groups"]["log"] = (writes) => {
-      if (writes.size > 1 && this.random.chance(0.02)) this.crashWithin(1.5);
+      if (writes.size > 1 && this.random.chance(this.surroundings.limits.stepBytes < 2000 ? 0.01 : 0.15))
+        this.crashWithin(1.5);
       return log(writes);
     };
     const ofRounds = unfinished.ofRounds.bind(unfinished);
@@ -297,6 +304,7 @@ export class ShardStandby {
     };
     const addEffects = unfinished["addEffects"].bind(unfinished);
     unfinished["addEffects"] = (writes, transaction) => {
+      this.hasEarlyDatabases = transaction.changesDatabases;
       if (transaction.changesDatabases) reached("early changes of databases", 0.4);
       else reached("early transactions", 0.005);
       addEffects(writes, transaction);

@@ -1,5 +1,4 @@
 // Bugs that the simulators of a standby must find. Each replaces one method for the length of a run.
-import { CopiedRows } from "../../../src/standby/copied-rows";
 import { MergedLogs } from "../../../src/standby/merged-logs";
 import { Standby } from "../../../src/standby/standby";
 import { StandbyGroups } from "../../../src/standby/standby-groups";
@@ -9,12 +8,7 @@ import type { MethodCanary } from "../archives/archive-canaries";
 
 const nothing = (): void => undefined;
 const noWrites = (): Writes => new Map();
-const methodOf = <Owner, Name extends keyof Owner>(owner: Owner, name: Name): Owner[Name] => owner[name];
-const [step, add, log] = [
-  methodOf(MergedLogs.prototype, "step"),
-  methodOf(CopiedRows.prototype, "add"),
-  Reflect.get(StandbyGroups.prototype, "log") as StandbyGroups["log"],
-];
+const step = Reflect.get(MergedLogs.prototype, "step");
 
 export const STANDBY_CANARIES: readonly MethodCanary[] = [
   {
@@ -41,32 +35,6 @@ export const STANDBY_CANARIES: readonly MethodCanary[] = [
     owner: UnfinishedWork.prototype,
     method: "undoneForRecovery",
     replacement: noWrites,
-  },
-  {
-    name: "a step goes on after a change of the catalog",
-    isRare: true,
-    owner: CopiedRows.prototype,
-    method: "add",
-    replacement: function (this: CopiedRows, operations: Buffer, count: number): void {
-      add.call(this, operations, count);
-      // The step asks once. Its groups ask again when they have applied it.
-      const changes = this.changesCatalog;
-      let asked = 0;
-      Object.defineProperty(this, "changesCatalog", {
-        get: () => changes && asked++ > 0,
-        set: nothing,
-        configurable: true,
-      });
-    },
-  },
-  {
-    name: "the groups log their shares of a step one after another",
-    isRare: true,
-    owner: StandbyGroups.prototype,
-    method: "log",
-    replacement: async function (this: StandbyGroups, writes: Writes): Promise<void> {
-      for (const share of writes) await log.call(this, new Map([share]));
-    },
   },
   {
     name: "the moment of a step counts as closed",

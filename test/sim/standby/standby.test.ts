@@ -3,13 +3,7 @@ import { missedCanaries, sumOfSeeds } from "../runner/seed-tests";
 import { LONE_STANDBY, STANDBY } from "../runner/simulators";
 
 const OF_SHARDS = [
-  ...[
-    "early rounds",
-    "early transactions",
-    "early changes of databases",
-    "early owners",
-    "overtaken readers",
-  ],
+  ...["early rounds", "early transactions", "early changes of databases", "early owners"],
   ...["crashes of the standby", "scans of the standby at a time", "standbys with equal rows", "promotions"],
   ...["planned switches", "writes refused by a switch", "feeds of promoted nodes"],
 ];

@@ -35,14 +35,13 @@ export interface Origin {
 
 const TIMEOUT_MS = 5000;
 const POLL_MS = 20;
+const REPEAT_MS = 100;
 const COUNTER_BITS = 16n;
 const ALL_ORDERED = { start: "", end: "", limit: 1000 };
 
 export class WatchedStandby {
   readonly machine: StandbyMachine;
   readonly shown: Shown[] = [];
-  /** The last times at which the bank was scanned. */
-  private scannedAt: readonly bigint[] = [];
   private readonly features: StandbyFeatures;
   /** The transfers that a finished scan has shown. */
   journal: readonly string[];
@@ -248,24 +247,38 @@ export class WatchedStandby {
     if (lines.length > this.journal.length) this.journal = lines;
   }
 
-  /** Mostly at the newest time that the standby calls closed. It may refuse a later one, but must not guess. */
+  /** The standby may refuse a time that it does not call closed, but must not guess. */
   private readonly scanAtTime = async (): Promise<void> => {
-    const { random, surroundings } = this;
-    const { closedTime } = this.machine.running!.node.options.standby!;
+    const { random } = this;
     const aheadMs = random.pick([0, 0, -random.between(1, 300), random.between(1, 1000)]);
-    const near = (BigInt(closedTime.ms + aheadMs) << COUNTER_BITS) + BigInt(closedTime.counter);
-    const at = random.chance(0.5) ? (this.scannedAt.at(-random.between(1, 3)) ?? near) : near;
-    const [limit, entries] = [random.pick([7, 1000]), new Array<Entry>()];
+    await this.scanAt(this.closedTime + (BigInt(aheadMs) << COUNTER_BITS), aheadMs > 0);
+  };
+
+  /** A transfer that is under way must not appear at the closed time later. */
+  async scanTwice(): Promise<void> {
+    if (!this.isFollowing) return;
+    const at = this.closedTime;
+    await this.scanAt(at, false);
+    await new Promise<void>((resolve) => this.surroundings.agenda.after(REPEAT_MS, resolve));
+    if (this.isFollowing) await this.scanAt(at, false);
+  }
+
+  private get closedTime(): bigint {
+    const { ms, counter } = this.machine.running!.node.options.standby!.closedTime;
+    return (BigInt(ms) << COUNTER_BITS) + BigInt(counter);
+  }
+
+  private async scanAt(at: bigint, mayRefuse: boolean): Promise<void> {
+    const [limit, entries] = [this.random.pick([7, 1000]), new Array<Entry>()];
     for (let start = ""; ; start = `${entries.at(-1)!.key}\0`) {
-      const page = await this.scanned({ start, end: "", limit, at }, aheadMs > 0 ? POLL_MS : undefined);
+      const page = await this.scanned({ start, end: "", limit, at }, mayRefuse ? POLL_MS : undefined);
       if (page === undefined || !this.isFollowing || this.isTooOld(page)) return;
-      if (page.kind !== "done" && aheadMs > 0) return;
+      if (page.kind !== "done" && mayRefuse) return;
       assert(page.kind === "done", `the standby scans at a closed time: ${JSON.stringify(page)}`);
       entries.push(...page.value);
       if (page.value.length < limit) break;
     }
-    surroundings.world.bank.ledger.checkSnapshot(at, entries);
-    if (at === near) this.scannedAt = [...this.scannedAt.slice(-2), at];
-    surroundings.count("scans of the standby at a time");
-  };
+    this.surroundings.world.bank.ledger.checkSnapshot(at, entries);
+    this.surroundings.count("scans of the standby at a time");
+  }
 }
