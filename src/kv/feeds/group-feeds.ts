@@ -11,6 +11,7 @@ import type { Overlay } from "../rows/overlay";
 import type { CaptureScope, CapturedChanges, EndingTransaction, ValueTexts } from "./captured-changes";
 import { NOTES, NOTES_ROW } from "./changes";
 import type { Change } from "./changes";
+import { EntryEncoder } from "./entry-encoder";
 import { FEED_LIST_ROW, FeedList } from "./feed-list";
 import { Outbox } from "./outbox";
 import type { OutboxScope } from "./outbox";
@@ -39,6 +40,7 @@ export class GroupFeeds implements CaptureScope, OutboxScope {
   onBacklog: ((outbox: Outbox) => void) | undefined;
   /** Called when a flush or a swap has replaced database 0, which had this physical id. */
   onStranded: ((database: number) => void) | undefined;
+  private readonly encoder = new EntryEncoder();
   private notes: Change[] = [];
 
   constructor(private readonly scope: FeedsScope) {}
@@ -100,26 +102,29 @@ export class GroupFeeds implements CaptureScope, OutboxScope {
     if (this.scope.options.knownFeeds !== undefined) {
       for (const change of changes) this.notes.push(change);
     } else {
-      for (const outbox of this.outboxes) this.post(outbox, changes, transaction);
+      this.post(changes, transaction);
       if (newList !== undefined) this.define(FeedList.decode(newList));
       if (firstDatabase !== undefined && this.logical(firstDatabase) !== 0) this.onStranded?.(firstDatabase);
     }
     captured.rollback(0);
   }
 
-  private post(outbox: Outbox, changes: readonly Change[], transaction: EndingTransaction | undefined): void {
-    const { feed } = outbox;
+  private post(changes: readonly Change[], transaction: EndingTransaction | undefined): void {
+    const { encoder, outboxes } = this;
     // Changes are captured only if some feed wants them.
-    const wantsAll = this.outboxes.length === 1;
+    const wantsAll = outboxes.length === 1;
     let barriers = 0;
     for (const change of changes) {
       if (change.kind === "key") {
-        if (wantsAll || feed.matches(change.key)) outbox.add(change);
-      } else if (change.kind === "gap") outbox.addRecord(change);
-      else if (change.feed === "" || change.feed === feed.id) {
+        for (const outbox of outboxes) if (wantsAll || outbox.feed.matches(change.key)) outbox.add(change, encoder);
+      } else if (change.kind === "gap") {
+        for (const outbox of outboxes) outbox.addRecord(change);
+      } else {
+        const { feed, fields } = change;
         const name = `${transaction?.name ?? ""}${barriers++}`;
         const groups = transaction?.groups ?? [this.scope.group];
-        outbox.addRecord({ kind: "barrier", name, groups, fields: change.fields });
+        for (const outbox of outboxes)
+          if (feed === "" || feed === outbox.feed.id) outbox.addRecord({ kind: "barrier", name, groups, fields });
       }
     }
   }

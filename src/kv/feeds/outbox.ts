@@ -3,17 +3,14 @@
 //
 //   0 ········ delivered and deleted ········ start ──── records ──── end ── open: not in a row yet
 import type { ByteString } from "../../base/index";
-import { packString, packStrings } from "../../storage/index";
 import type { KeyChange } from "./changes";
+import type { EntryEncoder } from "./entry-encoder";
 import type { Feed } from "./feed-list";
 import { HEAD, encodeRecord, headKey, recordKey } from "./outbox-rows";
 import type { RecordBody } from "./outbox-rows";
 
 /** Open entries become a record when they have this size. */
 const RECORD_BYTES = 64 * 1024;
-const KEY = packString("key");
-const EXPIRES = packString("expires");
-const VALUE = packString("value");
 
 export interface OutboxScope {
   /** The open batch. */
@@ -35,8 +32,6 @@ export class Outbox {
   oldestMs: number;
   private open = "";
   private isHeadChanged = false;
-  /** The fields of the last change that the next one probably shares. */
-  private shared = { database: -1, event: "", type: "", fields: "" };
 
   constructor(
     public feed: Feed,
@@ -51,19 +46,10 @@ export class Outbox {
     return this.end - this.start;
   }
 
-  add({ database, key, event, type, expiryMs, value }: KeyChange): void {
+  add(change: KeyChange, encoder: EntryEncoder): void {
     if (this.isOverflowing) return;
-    let { shared } = this;
-    if (shared.database !== database || shared.event !== event || shared.type !== type) {
-      const fields = packStrings(["db", String(database), "event", event, "type", type]);
-      shared = this.shared = { database, event, type, fields };
-    }
-    let fields = KEY + packString(key) + shared.fields;
-    if (expiryMs !== 0) fields += EXPIRES + packString(String(expiryMs));
     const { valueBytes } = this.feed.definition;
-    if (value !== undefined && valueBytes > 0 && value.length <= valueBytes)
-      fields += VALUE + packString(value);
-    this.open += packString(fields);
+    this.open += encoder.encode(change, valueBytes > 0 && (change.value?.length ?? Infinity) <= valueBytes);
     if (this.open.length >= RECORD_BYTES) this.closeEntries();
   }
 

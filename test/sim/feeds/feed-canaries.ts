@@ -28,25 +28,12 @@ export const FEED_CANARIES: readonly ShardCanary[] = [
     name: "a flush enters a feed without waiting for the other groups",
     sabotage: inFeeds((feeds) => {
       const post = feeds["post"].bind(feeds);
-      feeds["post"] = (outbox, changes, transaction) => {
+      feeds["post"] = (changes, transaction) => {
         const isFirst = feeds["scope"].group === 1;
         const own = changes.filter(({ kind }) => isFirst || kind !== "barrier");
-        post(outbox, own, transaction && { ...transaction, groups: [1] });
+        post(own, transaction && { ...transaction, groups: [1] });
       };
     }),
-  },
-  {
-    name: "a change leaves for its feed before it is committed",
-    sabotage: ({ server }) => {
-      const carriers = server.feeds["carriers"];
-      const set = carriers.set.bind(carriers);
-      carriers.set = (outbox, carrier) => {
-        const kept = carrier["kept"];
-        const push = kept.push.bind(kept);
-        kept.push = (record) => push({ ...record, sequence: 0 });
-        return set(outbox, carrier);
-      };
-    },
   },
   {
     name: "a new leader forgets the changes that were not delivered",

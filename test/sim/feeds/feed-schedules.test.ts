@@ -60,6 +60,18 @@ test("a flush waits for the earlier changes of every group, and the later ones w
   expect(await cluster.lines(feed)).toEqual([`set 0 ${b} string 1`, "flushall", `set 0 ${c} string 2`]);
 });
 
+test("a change that its leader has sealed, but never commits, does not appear", async () => {
+  await start();
+  const leader = cluster.leader(2);
+  leader.batches.proposals.advance = () => undefined;
+  cluster.begin(2, `SET ${b} lost`);
+  await cluster.runFor(200);
+  expect(leader.feeds.outboxes[0]!.bytes).toBeGreaterThan(0);
+  cluster.scripted.world.nodes[1]!.crash("kill");
+  await cluster.send(`SET ${b} kept`);
+  expect(await cluster.lines(feed)).toEqual([`set 0 ${b} string kept`]);
+});
+
 test("records that are delivered again, because their deletion was lost, appear once", async () => {
   await start();
   const [outbox] = cluster.leader(2).feeds.outboxes;

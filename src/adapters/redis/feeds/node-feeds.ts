@@ -22,7 +22,7 @@ import { breakOf, isUsable } from "./feed-stream";
 const TICKS_A_CHECK = 10;
 const STATUS_TIMEOUT_MS = 3000;
 /** The pages that all carriers of a node have under way. */
-const MAX_PAGES_BYTES = 8 * 1024 * 1024;
+const MAX_PAGES_BYTES = 4 * 1024 * 1024;
 /** The newest records of all outboxes. */
 const MAX_KEPT_BYTES = 4 * 1024 * 1024;
 /** All streams together take at most this part of `maxmemory`. */

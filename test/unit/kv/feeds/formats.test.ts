@@ -7,6 +7,7 @@ import { u64String } from "../../../../src/adapters/redis/commands/streams/strea
 import { bytesOf } from "../../../../src/base/index";
 import { NOTES, NOTES_ROW } from "../../../../src/kv/feeds/changes";
 import type { KeyChange } from "../../../../src/kv/feeds/changes";
+import { EntryEncoder } from "../../../../src/kv/feeds/entry-encoder";
 import { FEED_LIST_ROW, FeedList } from "../../../../src/kv/feeds/feed-list";
 import { Outbox } from "../../../../src/kv/feeds/outbox";
 import {
@@ -55,7 +56,7 @@ test("an outbox writes a change as a record, and then its head", () => {
   const rows: string[][] = [];
   const scope = { nowMs: TIME, rows: { put: (...row: string[]) => void rows.push(row) } };
   const outbox = new Outbox(feed, scope, HEAD.encode({ start: 300, end: 300, isOverflowing: false }));
-  outbox.add(change);
+  outbox.add(change, new EntryEncoder());
   outbox.seal();
   expect(rows).toEqual([["recordKey", "entries"].map(vector), ["headKey", "head"].map(vector)]);
 });
