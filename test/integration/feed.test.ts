@@ -2,10 +2,13 @@
 import { join } from "node:path";
 import { Redis } from "ioredis";
 import { createClient } from "redis";
+import { BACKUP, RESTORE } from "../../src/cli/backup/backup-commands";
+import { FEED } from "../../src/cli/feeds/feed-command";
+import { STATUS } from "../../src/cli/scaling/status";
 import { eventually } from "../cluster/deadlines";
 import { entriesOf } from "../sim/feeds/feed-replay";
 import { lineOf } from "../sim/feeds/feed-cluster";
-import { basalt } from "./support/archive-commands";
+import { runnerOf } from "../unit/cli/runner";
 import { BasaltProcess, temporaryDirectory } from "./support/basalt-process";
 import { freePorts } from "./support/free-ports";
 
@@ -18,7 +21,17 @@ interface Node {
   readonly process: BasaltProcess;
   readonly redis: Redis;
   /** Runs the command line. */
-  run(...words: readonly string[]): Promise<string>;
+  readonly run: typeof basalt;
+}
+
+const COMMANDS = { backup: BACKUP, feed: FEED, restore: RESTORE, status: STATUS };
+
+/** Resolves with the exit code, a space, and all output. */
+async function basalt(name: keyof typeof COMMANDS, ...words: readonly string[]): Promise<string> {
+  let text = "";
+  const print = (more: string): void => void (text += more);
+  const code = await runnerOf(name, COMMANDS[name])(words, { environment: {}, print, complain: print });
+  return `${code} ${text}`;
 }
 
 async function start(name: string, shards: number): Promise<Node> {
@@ -30,10 +43,10 @@ async function start(name: string, shards: number): Promise<Node> {
     metricsPort: "0",
   });
   const redis = new Redis(process.redisPort, "127.0.0.1");
-  const node = {
+  const node: Node = {
     process,
     redis,
-    run: (...words: readonly string[]) => basalt(...words, "--address", `127.0.0.1:${port}`),
+    run: (command, ...words) => basalt(command, ...words, "--address", `127.0.0.1:${port}`),
   };
   running.push(node);
   return node;

@@ -116,7 +116,8 @@ export class GroupFeeds implements CaptureScope, OutboxScope {
     let barriers = 0;
     for (const change of changes) {
       if (change.kind === "key") {
-        for (const outbox of outboxes) if (wantsAll || outbox.feed.matches(change.key)) outbox.add(change, encoder);
+        for (const outbox of outboxes)
+          if (wantsAll || outbox.feed.matches(change.key)) outbox.add(change, encoder);
       } else if (change.kind === "gap") {
         for (const outbox of outboxes) outbox.addRecord(change);
       } else {
@@ -124,7 +125,8 @@ export class GroupFeeds implements CaptureScope, OutboxScope {
         const name = `${transaction?.name ?? ""}${barriers++}`;
         const groups = transaction?.groups ?? [this.scope.group];
         for (const outbox of outboxes)
-          if (feed === "" || feed === outbox.feed.id) outbox.addRecord({ kind: "barrier", name, groups, fields });
+          if (feed === "" || feed === outbox.feed.id)
+            outbox.addRecord({ kind: "barrier", name, groups, fields });
       }
     }
   }

@@ -134,6 +134,7 @@ describe("the manager", () => {
         "largestKeys",
         "searchLargestKeys",
         "getArchive",
+        "listFeeds",
       ] as const),
       ...([
         "whoAmI",

@@ -157,6 +157,27 @@ test("the oldest entries go beyond the size, and all after their time; a deleted
   expect([await cluster.send(`EXISTS ${stream}`), ...[1, 2, 3].map(rowsOfFeeds)]).toEqual([0, 0, 0, 0]);
 });
 
+test("deletions are reported while the disks are short of space", async () => {
+  await start();
+  await cluster.send(`SET ${b} 1`);
+  await cluster.news(feed);
+  for (const { cluster: node } of cluster.scripted.world.processes)
+    for (const name of ["refusesData", "isRefusedSomewhere"])
+      Object.defineProperty(node.space, name, { get: () => true, set: () => undefined });
+  await expect(cluster.send(`SET ${cluster.keyIn(1)} 2`)).rejects.toThrow(/^OOM/);
+  await cluster.send(`DEL ${b}`);
+  expect(await cluster.lines(feed)).toEqual([`del 0 ${b} none`]);
+});
+
+test("the documents that FT.DROPINDEX deletes are changes", async () => {
+  await start();
+  await cluster.send("FT.CREATE docs SCHEMA n NUMERIC", `HSET ${b} n 1`, `HSET ${c} n 2`);
+  await cluster.news(feed);
+  await cluster.send("FT.DROPINDEX docs DD");
+  const deleted = (await cluster.news(feed)).map(({ key, type }) => `${key} ${type}`);
+  expect(deleted.sort()).toEqual([`${b} none`, `${c} none`].sort());
+});
+
 test("streams take at most a quarter of maxmemory", async () => {
   await start();
   await cluster.send("CONFIG SET maxmemory 1000000");

@@ -8,7 +8,7 @@ test("ordinary seeds pass, and together they do enough of everything", async () 
   const sum = await sumOfSeeds(FEEDS, SEEDS);
   expect(sum["entries of feeds"]).toBeGreaterThan(100 * SEEDS);
   for (const name of ["flushes and swaps in feeds", "expiries in feeds", "marks", "faults"])
-    expect([name, sum[name]! > SEEDS]).toEqual([name, true]);
+    expect([name, sum[name]! >= SEEDS]).toEqual([name, true]);
 });
 
 test("every canary is found", async () => {

@@ -59,7 +59,7 @@ export class ShardFeeds {
         return void this.world.agenda.after(MAX_PAUSE_MS, () => this.start());
       for (let each = 0; each < WRITERS; each++)
         this.repeat((next) => this.write(this.someWrites(), next), MAX_PAUSE_MS);
-      this.repeat((next) => this.write(this.someBarrier(), next), 12 * MAX_PAUSE_MS);
+      this.repeat((next) => this.write(this.someBarrier(), next), 4 * MAX_PAUSE_MS);
       this.repeat((next) => this.consume(next), MAX_PAUSE_MS);
     });
   }
