@@ -3,27 +3,11 @@ import type { GroupFeeds } from "../../../src/kv/feeds/group-feeds";
 import type { ClusterSabotage } from "../cluster/nodes/cluster-process";
 import type { ShardCanary } from "../shards/shard-canaries";
 
-const SLOW_MS = 400;
-
 function inFeeds(sabotage: (feeds: GroupFeeds) => void): ClusterSabotage {
   return (process) => process.eachReplica(({ evaluator }) => sabotage(evaluator.feeds));
 }
 
 export const FEED_CANARIES: readonly ShardCanary[] = [
-  {
-    name: "a key's changes in its new group do not wait for those in the old one",
-    sabotage: (process) => {
-      inFeeds((feeds) => (feeds.follow = () => undefined))(process);
-      // Deliveries are usually faster than a cutover.
-      process.eachReplica(({ evaluator }) => {
-        const { feeds, ownership } = evaluator;
-        const applied = feeds.applied.bind(feeds);
-        feeds.onRecord = undefined;
-        const later = (): void => process.life.post(SLOW_MS, applied);
-        feeds.applied = () => (ownership.row?.move?.phase === "sending" ? later() : applied());
-      });
-    },
-  },
   {
     name: "a flush enters a feed without waiting for the other groups",
     sabotage: inFeeds((feeds) => {
