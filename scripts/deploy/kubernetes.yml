@@ -1,6 +1,19 @@
-# Three nodes of Basalt on three machines, for Kubernetes 1.31 or later. docs/deploying.md says how to make the image
-# and the secret `basalt`.
+# Three nodes of Basalt on three machines. write-manifest generates this file from the chart in helm/.
+# docs/deploying.md says how to make the image and the secret `basalt`.
+---
+# Source: basalt/templates/disruption-budget.yaml
+# Two of a shard's three copies are a majority, so maintenance may take only one node away.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: basalt
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app.kubernetes.io/name: basalt }
 
+---
+# Source: basalt/templates/services.yaml
 # Clients connect here. Any node that is ready serves all keys.
 apiVersion: v1
 kind: Service
@@ -15,6 +28,7 @@ spec:
     - { name: router, port: 8080, targetPort: router }
     - { name: manager, port: 8081, targetPort: manager }
 ---
+# Source: basalt/templates/services.yaml
 # Gives each node a name that stays. Nodes must find each other before they are ready, because they need a leader to become so.
 apiVersion: v1
 kind: Service
@@ -27,17 +41,9 @@ spec:
   ports:
     - { name: grpc, port: 7379, targetPort: grpc }
     - { name: metrics, port: 9090, targetPort: metrics }
+
 ---
-# Two of the three nodes are a majority, so maintenance may take only one away.
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: basalt
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: { app.kubernetes.io/name: basalt }
----
+# Source: basalt/templates/nodes.yaml
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -49,7 +55,6 @@ spec:
   ordinals: { start: 1 }
   # No node of a new cluster is ready until all have met, so they must start together. Updates still go one by one.
   podManagementPolicy: Parallel
-  # Lets an updated node catch up before the next one stops.
   minReadySeconds: 30
   selector:
     matchLabels: { app.kubernetes.io/name: basalt }
@@ -63,35 +68,57 @@ spec:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels: { app.kubernetes.io/name: basalt }
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: topology.kubernetes.io/zone
-                labelSelector:
-                  matchLabels: { app.kubernetes.io/name: basalt }
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app.kubernetes.io/name: basalt }
+      # The wait for health, and a minute to hand the shards over.
+      terminationGracePeriodSeconds: 660
       automountServiceAccountToken: false
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 60
       securityContext:
         runAsNonRoot: true
         fsGroup: 1000
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
+      volumes:
+        - name: secrets
+          projected:
+            sources:
+              - secret: { name: basalt }
       containers:
         - name: basalt
-          # Replace this with the name under which you have pushed the image.
           image: registry.example/basalt-server:0.1.0
-          args: [serve, --node-id, $(POD_NUMBER)]
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          # --cluster and --join matter only while the volume is empty.
+          command:
+            - sh
+            - -c
+            - |
+              set -- serve --node-id "$POD_NUMBER" ${ZONE:+--zone "$ZONE"}
+              [ "$POD_NUMBER" -gt 3 ] || exec basalt "$@" --cluster "$FIRST_MEMBERS" --shards "$FIRST_SHARDS"
+              exec basalt "$@" --join "$FIRST_NODE" --advertise-host "$POD_HOST"
           env:
             - name: POD_NUMBER
               valueFrom:
                 fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" }
-            - name: BASALT_CLUSTER
-              value: 1=basalt-1.basalt-nodes:7379,2=basalt-2.basalt-nodes:7379,3=basalt-3.basalt-nodes:7379
-            - { name: BASALT_CLUSTER_SECRET_FILE, value: /run/secrets/basalt/cluster-secret }
-            - { name: BASALT_REQUIREPASS_FILE, value: /run/secrets/basalt/password }
+            # Kubernetes 1.35 and later copy this label from the machine.
+            - name: ZONE
+              valueFrom:
+                fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
+            - { name: POD_HOST, value: "basalt-$(POD_NUMBER).basalt-nodes" }
+            - { name: FIRST_NODE, value: "basalt-1.basalt-nodes:7379" }
+            - { name: FIRST_MEMBERS, value: "1=basalt-1.basalt-nodes:7379,2=basalt-2.basalt-nodes:7379,3=basalt-3.basalt-nodes:7379" }
+            - { name: FIRST_SHARDS, value: "3" }
             # The root of a volume may have other entries, such as lost+found.
             - { name: BASALT_DATA_DIR, value: /data/basalt }
+            - { name: BASALT_REQUIREPASS_FILE, value: /run/secrets/basalt/password }
+            - { name: BASALT_CLUSTER_SECRET_FILE, value: /run/secrets/basalt/cluster-secret }
           ports:
             - { name: redis, containerPort: 6379 }
             - { name: grpc, containerPort: 7379 }
@@ -116,20 +143,15 @@ spec:
             httpGet: { path: /ready, port: metrics }
             periodSeconds: 2
             timeoutSeconds: 2
-          # The caches take half of the limit on memory. A limit on CPU would pause the node, and cause elections.
-          resources:
-            requests: { cpu: "1", memory: 4Gi }
-            limits: { memory: 4Gi }
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
+          # A ready node may still lag. So a node stops only when all others are up and have caught up.
+          lifecycle:
+            preStop:
+              exec:
+                command: [timeout, "600", sh, -c, "until basalt status; do sleep 2; done"]
+          resources: {"limits":{"memory":"4Gi"},"requests":{"cpu":"1","memory":"4Gi"}}
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: secrets, mountPath: /run/secrets/basalt, readOnly: true }
-      volumes:
-        - name: secrets
-          secret: { secretName: basalt }
   volumeClaimTemplates:
     - metadata:
         name: data

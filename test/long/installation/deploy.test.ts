@@ -1,4 +1,5 @@
 // Checks the files of scripts/deploy/ and the alert rules with the tools of their platforms, and runs their command lines.
+// helm-chart.test.ts does so for Kubernetes.
 //
 // No container engine or systemd runs here. Instead, each node gets a folder as its root, and a loopback address as its host.
 // All other words and the ports stay as they are.
@@ -9,7 +10,7 @@ import { eventually } from "../../cluster/deadlines";
 import { REPOSITORY, temporaryDirectory } from "../../integration/support/basalt-process";
 import { RedisClient } from "../../integration/support/redis-client";
 import { DEPLOY, composeFile, composeNodes, deployFile } from "./deployed-nodes";
-import { imageNode, kubernetesNodes, systemdNode } from "./deployed-nodes";
+import { imageNode, systemdNode } from "./deployed-nodes";
 import type { DeployedNode } from "./deployed-nodes";
 import { StartedCommand, checker, run } from "./programs";
 
@@ -57,11 +58,6 @@ describe("the tools of the platforms accept", () => {
     expect(run(directory.path, [checker("promtool"), "check", "config", "prometheus.yml"])).toContain(
       "rules found",
     );
-  });
-
-  test("the objects for Kubernetes", () => {
-    const said = run(DEPLOY, [checker("kubernetes-validate"), "--strict", "-k", "1.31", "kubernetes.yml"]);
-    expect(said.match(/ passed /g)).toHaveLength(4);
   });
 
   test("the alert rules, and their tests", () => {
@@ -118,7 +114,6 @@ test.each([
   ["the systemd unit, on three machines", systemdNodes(3), clusterFile],
   ["the image", [imageNode()], noFiles],
   ["the Compose file", composeNodes(), noFiles],
-  ["the StatefulSet", kubernetesNodes(), noFiles],
 ])("the command lines of %s serve one database, and stop cleanly", async (_name, nodes, files) => {
   const addresses = start(nodes, files);
   await Promise.all(started.map(({ ready }) => ready));

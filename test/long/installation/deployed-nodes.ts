@@ -1,7 +1,7 @@
 // Reads the files of scripts/deploy/, and returns the command line and the variables that each of them gives a node.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { parse, parseAllDocuments } from "yaml";
+import { parse } from "yaml";
 import { REPOSITORY } from "../../integration/support/basalt-process";
 
 export const DEPLOY = join(REPOSITORY, "scripts", "deploy");
@@ -24,25 +24,6 @@ interface ComposeFile {
     { command: string[]; environment: Record<string, string>; secrets: string[] }
   >;
   readonly configs: { readonly prometheus: { readonly content: string } };
-}
-
-type Probe = { httpGet: { path: string; port: string } };
-interface Container extends Record<`${"startup" | "liveness" | "readiness"}Probe`, Probe> {
-  args: string[];
-  env: { name: string; value?: string; valueFrom?: { fieldRef: { fieldPath: string } } }[];
-  ports: { name: string; containerPort: number }[];
-  volumeMounts: { name: string; mountPath: string }[];
-}
-
-interface StatefulSet {
-  kind: string;
-  metadata: { name: string };
-  spec: {
-    serviceName: string;
-    replicas: number;
-    ordinals: { start: number };
-    template: { spec: { containers: [Container] } };
-  };
 }
 
 export function deployFile(name: string): string {
@@ -98,39 +79,6 @@ export function composeNodes(): DeployedNode[] {
       secrets: secrets.map((name) => `/run/secrets/${name}`),
       host,
       probes: [...image.probes, { port: Number(port), path: "/metrics" }],
-    };
-  });
-}
-
-export function kubernetesNodes(): DeployedNode[] {
-  const documents = parseAllDocuments(deployFile("kubernetes.yml")).map((each) => each.toJS() as StatefulSet);
-  const { metadata, spec } = documents.find(({ kind }) => kind === "StatefulSet")!;
-  const [container] = spec.template.spec.containers;
-  const secrets = container.volumeMounts.find(({ name }) => name === "secrets")!.mountPath;
-  const probes = [container.startupProbe, container.livenessProbe, container.readinessProbe].map(
-    ({ httpGet }) => ({
-      port: container.ports.find(({ name }) => name === httpGet.port)!.containerPort,
-      path: httpGet.path,
-    }),
-  );
-  return Array.from({ length: spec.replicas }, (_, at) => {
-    const index = String(spec.ordinals.start + at);
-    const fields: Record<string, string> = { "metadata.labels['apps.kubernetes.io/pod-index']": index };
-    const environment = Object.fromEntries(
-      container.env.map(({ name, value, valueFrom }) => [
-        name,
-        value ?? fields[valueFrom!.fieldRef.fieldPath]!,
-      ]),
-    );
-    const image = imageNode(
-      container.args.map((word) => word.replace(/\$\((\w+)\)/, (_all, name: string) => environment[name]!)),
-    );
-    return {
-      words: image.words,
-      environment: { ...image.environment, ...environment },
-      secrets: [`${secrets}/password`, `${secrets}/cluster-secret`],
-      host: `${metadata.name}-${index}.${spec.serviceName}`,
-      probes,
     };
   });
 }

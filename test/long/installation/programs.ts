@@ -22,6 +22,10 @@ const SOURCES = {
     path: "grpcurl/bin/grpcurl",
     fetch: "micromamba create --yes --prefix ./grpcurl --channel conda-forge grpcurl",
   },
+  helm: {
+    path: "helm/bin/helm",
+    fetch: "micromamba create --yes --prefix ./helm --channel conda-forge kubernetes-helm=4.2",
+  },
   weed: {
     path: "seaweedfs/bin/weed",
     fetch: "micromamba create --yes --prefix ./seaweedfs --channel conda-forge seaweedfs=4.18",

@@ -1,0 +1,9 @@
+# Two of a shard's three copies are a majority, so maintenance may take only one node away.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ .Release.Name }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{ include "basalt.labels" . }}

@@ -1,0 +1,56 @@
+# docs/deploying.md says how to make the image, and what was tested.
+image:
+  repository: registry.example/basalt-server
+  # By default, the chart's appVersion.
+  tag: ""
+  pullSecrets: []
+
+# The first three found the cluster, and further ones join it. Drain and remove a node before you lower this number.
+nodes: 3
+# Only a new cluster reads this number. Afterwards, use `basalt shards`.
+shards: 3
+# Pods wait until they can be spread evenly over this many zones. With 1, different zones are only preferred.
+zones: 3
+
+storage:
+  size: 20Gi
+  # By default, the cluster's default class. Every write waits for a sync of this storage.
+  className: ""
+
+# The caches take half of the limit on memory. A limit on CPU would pause the node, and cause elections.
+resources:
+  requests: { cpu: "1", memory: 4Gi }
+  limits: { memory: 4Gi }
+
+# A secret with the keys `password` and `cluster-secret`. Without it, the chart makes one, and keeps it through upgrades.
+# Tools that only render the chart, such as Argo CD, would get new values each time, so they need this.
+existingSecret: ""
+
+tls:
+  # A secret with tls.crt, tls.key and ca.crt, for the port between nodes. Every certificate of that authority may act as a node.
+  nodesSecret: ""
+  # A secret with tls.crt and tls.key. All ports for clients then need TLS.
+  clientsSecret: ""
+
+archive:
+  # s3://BUCKET/PREFIX. Emptying this again does not end the archive: run `basalt archive stop`.
+  target: ""
+  keep: 7d
+  # For a server other than AWS's.
+  s3Endpoint: ""
+  # A secret whose keys become variables, such as AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION.
+  credentialsSecret: ""
+  # A secret whose key `archive.key` encrypts the archive.
+  keySecret: ""
+
+# A pod that is asked to stop first waits up to this long for a healthy cluster.
+healthWaitSeconds: 600
+
+# Further options of `basalt serve`, such as `max-clients: "20000"`.
+options: {}
+
+# An existing account, for example one with a role for S3.
+serviceAccountName: ""
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
