@@ -3,6 +3,7 @@ export * from "./audit-texts";
 export * from "./format";
 export * from "./indexes";
 export * from "./items";
+export * from "./pieces";
 export * from "./redis-types";
 export * from "./restoring";
 export * from "./states";

@@ -1,5 +1,7 @@
 // The types of Redis values: their names, and the commands that read and change them. In a command, $1 is the key.
 import type { Binary } from "../../client/index";
+import { byIndex, byScan, newestFirst } from "./pieces";
+import type { Pieces } from "./pieces";
 
 export interface ChosenKey {
   readonly key: string | Binary;
@@ -10,61 +12,75 @@ export interface RedisType {
   readonly title: string;
   /** The number of bytes or elements. */
   readonly size?: string;
-  /** Reads only the beginning, so a huge key costs no more than a small one. */
+  /** Reads the beginning of a text, or all rows of a small table. */
   readonly read?: string;
-  /** Each row of its table takes this many elements of the reply. Without columns, the value is one text. */
+  /** Reads a collection piece by piece. */
+  readonly pieces?: Pieces;
+  /** The titles of its table. Without columns, the value is one text. */
   readonly columns?: readonly string[];
   /** $2 is the row's first element, or its index in a list. A list has no `remove`. `write` takes the row's new last element as $3. */
   readonly element?: { readonly remove?: string; readonly read?: string; readonly write?: string };
+  /** Adds an element, and creates the key if needed. The fields are $2 and so on. The reply is 0 or null if that exists already. */
+  readonly add?: { readonly command: string; readonly fields: readonly string[] };
 }
 
 export const MOST_BYTES = 65_536;
-const MOST_ELEMENTS = 200;
 const PROPERTIES = ["Property", "Value"];
 
 export const JSON_TYPE = "ReJSON-RL";
 /** By the reply of TYPE. */
-const TYPES: Readonly<Record<string, RedisType>> = {
-  string: { title: "String", size: "STRLEN", read: `GETRANGE $1 0 ${MOST_BYTES - 1}` },
+export const REDIS_TYPES: Readonly<Record<string, RedisType>> = {
+  string: {
+    title: "String",
+    size: "STRLEN",
+    read: `GETRANGE $1 0 ${MOST_BYTES - 1}`,
+    add: { command: "SET $1 $2 NX", fields: ["Value"] },
+  },
   hash: {
     title: "Hash",
     size: "HLEN",
-    read: `HSCAN $1 0 COUNT ${MOST_ELEMENTS}`,
+    pieces: byScan("HSCAN", 2),
     columns: ["Field", "Value"],
     element: { remove: "HDEL $1 $2", read: "HGET $1 $2", write: "HSETEX $1 FXX KEEPTTL FIELDS 1 $2 $3" },
+    add: { command: "HSETNX $1 $2 $3", fields: ["Field", "Value"] },
   },
   list: {
     title: "List",
     size: "LLEN",
-    read: `LRANGE $1 0 ${MOST_ELEMENTS - 1}`,
+    pieces: byIndex("LRANGE $1 $2 $3", 1),
     columns: ["Element"],
     element: { read: "LINDEX $1 $2", write: "LSET $1 $2 $3" },
+    add: { command: "RPUSH $1 $2", fields: ["Element"] },
   },
   set: {
     title: "Set",
     size: "SCARD",
-    read: `SSCAN $1 0 COUNT ${MOST_ELEMENTS}`,
+    pieces: byScan("SSCAN", 1),
     columns: ["Member"],
     element: { remove: "SREM $1 $2" },
+    add: { command: "SADD $1 $2", fields: ["Member"] },
   },
   zset: {
     title: "Sorted set",
     size: "ZCARD",
-    read: `ZRANGE $1 0 ${MOST_ELEMENTS - 1} WITHSCORES`,
+    pieces: (run, wish) =>
+      (wish.text === "" ? byIndex("ZRANGE $1 $2 $3 WITHSCORES", 2) : byScan("ZSCAN", 2))(run, wish),
     columns: ["Member", "Score"],
     element: { remove: "ZREM $1 $2", read: "ZSCORE $1 $2", write: "ZADD $1 XX $3 $2" },
+    add: { command: "ZADD $1 NX $3 $2", fields: ["Member", "Score"] },
   },
   stream: {
     title: "Stream",
     size: "XLEN",
-    read: `XRANGE $1 - + COUNT ${MOST_ELEMENTS}`,
+    pieces: newestFirst,
     columns: ["Id", "Fields"],
     element: { remove: "XDEL $1 $2" },
+    add: { command: "XADD $1 * $2 $3", fields: ["Field", "Value"] },
   },
   [JSON_TYPE]: {
     title: "JSON",
     size: "JSON.DEBUG MEMORY",
-    read: 'JSON.GET $1 INDENT "  " NEWLINE "\\n" SPACE " "',
+    add: { command: 'JSON.SET $1 "$" $2 NX', fields: ["Document"] },
   },
   "MBbloom--": { title: "Bloom filter", read: "BF.INFO $1", columns: PROPERTIES },
   MBbloomCF: { title: "Cuckoo filter", read: "CF.INFO $1", columns: PROPERTIES },
@@ -75,7 +91,7 @@ const TYPES: Readonly<Record<string, RedisType>> = {
 
 /** Of a type that this console does not know, it shows only the name. */
 export function redisType(name: string): RedisType {
-  return TYPES[name] ?? { title: name };
+  return REDIS_TYPES[name] ?? { title: name };
 }
 
 /** The address at which the console shows a key. */

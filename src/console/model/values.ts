@@ -3,6 +3,8 @@ import type { Binary } from "../../client/index";
 
 const MOST_CHARACTERS = 20_000;
 const HIDDEN = /(?![\n\t])[\p{Cc}\p{Bidi_Control}]/gu;
+/** These commands end their lines with a carriage return. In a value, that character stays visible. */
+const REPORTS = /^\s*(cluster\s+)?info\b/i;
 
 export function isBinary(value: unknown): value is Binary {
   return (
@@ -39,8 +41,9 @@ export function withoutCutCharacter(value: unknown): unknown {
 }
 
 /** The rows of a reply, numbered as redis-cli does. */
-export function replyText(rows: readonly unknown[], mostRows: number): string {
+export function replyText(rows: readonly unknown[], mostRows: number, query = ""): string {
   if (rows.length === 0) return "(nothing)";
+  if (REPORTS.test(query) && typeof rows[0] === "string") return shown(rows[0].replaceAll("\r\n", "\n"));
   if (rows.length === 1 && !Array.isArray(rows[0])) return shown(rows[0]);
   const lines = linesOf(rows.slice(0, mostRows));
   const isCut = rows.length > mostRows || lines.length > mostRows;

@@ -10,7 +10,7 @@ export interface Series {
   readonly tone: Tone;
   /** null leaves a gap. */
   readonly values: readonly (number | null)[];
-  /** The legend names it only where it has a value. */
+  /** The legend names it only if the chart has a value of it. */
   readonly isRare?: boolean;
 }
 
@@ -65,7 +65,7 @@ export function Chart(props: ChartProps): JSX.Element {
         {series.map(({ name, tone, values, isRare }) => {
           const value = values.at(pointed ?? -1) ?? undefined;
           return (
-            <span key={name} hidden={isRare === true && value === undefined}>
+            <span key={name} hidden={isRare === true && values.every((each) => each === null)}>
               <strong>{value === undefined ? "–" : format(value)}</strong>
               <span class={`status ${tone}`}>{name}</span>
             </span>

@@ -27,6 +27,7 @@ const MOST_CHANGES = 200;
 export function BackupPage(): JSX.Element {
   const loaded = usePolled((manager, options) => manager.getArchive(options));
   const archive = loaded.value;
+  const standby = usePolled((manager, options) => manager.getStandby(options)).value;
   const windows = archive ? windowsOf(archive) : [];
   return (
     <>
@@ -41,7 +42,13 @@ export function BackupPage(): JSX.Element {
             <Command text="basalt restore ARCHIVE --at latest --dir restored" />
           </div>
         )}
-        {archive?.enabled === false && (
+        {typeof standby?.moment === "string" && (
+          <Empty
+            title="A standby keeps no archive"
+            text={`It follows ${standby.source}. Restore from there.`}
+          />
+        )}
+        {archive?.enabled === false && typeof standby?.moment !== "string" && (
           <Empty
             title="No archive is kept"
             text="Copies protect you from machines, not from mistakes. With an archive in S3 or in a folder, you can restore any moment of the last days."

@@ -6,6 +6,8 @@ interface ChoicesProps<Item> {
   readonly items: readonly Item[];
   readonly chosen: Item | undefined;
   readonly choose: (item: Item) => void;
+  /** The kind of each item. */
+  readonly tags?: readonly (string | undefined)[] | undefined;
 }
 
 const DATABASES = 16;
@@ -21,18 +23,24 @@ export function DatabaseChoice({ change }: { change: (select: HTMLSelectElement)
 }
 
 /** The list is one stop for the Tab key, and the arrow keys move inside it. */
-export function Choices<Item>({ items, chosen, choose }: ChoicesProps<Item>): JSX.Element {
+export function Choices<Item>({ items, chosen, choose, tags }: ChoicesProps<Item>): JSX.Element {
   const current = items.indexOf(chosen as Item);
   return (
     <div class="choices" onKeyDown={moveFocus}>
       {items.map((item, at) => (
         <button
           class="mono"
+          aria-description={tags?.[at]}
           aria-current={at === current}
           tabindex={at === Math.max(0, current) ? 0 : -1}
           onClick={() => choose(item)}
         >
-          {shown(item, 200) || <span class="soft">(empty name)</span>}
+          <span>{shown(item, 200) || <span class="soft">(empty name)</span>}</span>
+          {tags?.[at] !== undefined && (
+            <span class="tag" aria-hidden="true">
+              {tags[at]}
+            </span>
+          )}
         </button>
       ))}
     </div>

@@ -36,7 +36,7 @@ export function CommandLine(): JSX.Element {
     try {
       const { rows, shard_id, latency_ms, next_token } = await client.query(query, [], { database });
       const notes = [next_token && "first page only", shard_id && `shard ${shard_id}`, duration(latency_ms)];
-      end({ reply: replyText(rows, MOST_ROWS), note: joined(...notes) });
+      end({ reply: replyText(rows, MOST_ROWS, query), note: joined(...notes) });
     } catch (error) {
       end({ reply: messageOf(error), hasFailed: true });
     }

@@ -2,19 +2,31 @@
 //
 // An edit must not overwrite what a client has written while the dialog was open. For a string, SET IFEQ makes sure of that, and for a
 // document a script. Other values are read again just before the write.
+import type { JSX } from "preact";
 import type { Client, Param } from "../../../client/index";
-import type { Question } from "../../app/session";
-import { CHANGED, JSON_TYPE, duration, redisType, shown } from "../../model/index";
-import type { ChosenKey, RedisType } from "../../model/index";
+import type { Answers, Question } from "../../app/session";
+import { CHANGED, duration, redisType, shown } from "../../model/index";
+import type { ChosenKey, ElementRow, RedisType } from "../../model/index";
 import { Field, TextField } from "../../parts/index";
 
 const SET_DOCUMENT_IF_EQUAL = `
-  if redis.call("JSON.GET", KEYS[1], "INDENT", "  ", "NEWLINE", "\\n", "SPACE", " ") ~= ARGV[2] then return false end
-  return redis.pcall("JSON.SET", KEYS[1], "$", ARGV[1])`;
+  if redis.call("JSON.GET", KEYS[1], "INDENT", "  ", "NEWLINE", "\\n", "SPACE", " ", ARGV[3]) ~= ARGV[2] then return false end
+  return redis.pcall("JSON.SET", KEYS[1], ARGV[3], ARGV[1])`;
 
-export interface ElementRow {
-  readonly at: number;
-  readonly cells: readonly unknown[];
+export function AddedFields({ type }: { type: RedisType }): JSX.Element {
+  const { fields } = type.add!;
+  const isLong = (label: string): boolean => label === fields.at(-1) && label !== "Score";
+  return (
+    <>
+      {fields.map((label) =>
+        isLong(label) ? (
+          <TextField key={label} label={label} value="" />
+        ) : (
+          <Field key={label} label={label} name={label} />
+        ),
+      )}
+    </>
+  );
 }
 
 export class KeyChanges {
@@ -69,11 +81,33 @@ export class KeyChanges {
   }
 
   editText(before: string): Question {
-    return this.edit("Value", before, async (after) => {
-      if (this.typeName !== JSON_TYPE)
-        return (await this.run("SET $1 $2 IFEQ $3 KEEPTTL", after, before)) !== undefined;
-      return (await this.run("EVAL $2 1 $1 $3 $4", SET_DOCUMENT_IF_EQUAL, after, before)) !== undefined;
-    });
+    const save = (after: string) => this.run("SET $1 $2 IFEQ $3 KEEPTTL", after, before);
+    return this.edit("Value", before, async (after) => (await save(after)) !== undefined);
+  }
+
+  editJson(path: string, before: string): Question {
+    const save = (after: string) =>
+      this.run("EVAL $2 1 $1 $3 $4 $5", SET_DOCUMENT_IF_EQUAL, after, before, path);
+    return this.edit("Value", before, async (after) => (await save(after)) !== undefined);
+  }
+
+  addElement(): Question {
+    return {
+      title: `Add to ${this.title}`,
+      text: "Clients see the change at once. The expiry stays as it is.",
+      verb: "Add",
+      fields: <AddedFields type={this.type} />,
+      act: async (_, answers) => {
+        if (!(await this.add(answers)))
+          throw new Error(`That ${this.type.columns![0]!.toLowerCase()} exists already.`);
+        return "It is added.";
+      },
+    };
+  }
+
+  /** Resolves with false if the key exists. */
+  async create(answers: Answers): Promise<boolean> {
+    return (await this.run("TYPE $1")) === "none" && this.add(answers);
   }
 
   editElement(row: ElementRow): Question {
@@ -98,6 +132,11 @@ export class KeyChanges {
         return "It is removed.";
       },
     };
+  }
+
+  private async add(answers: Answers): Promise<boolean> {
+    const { command, fields } = this.type.add!;
+    return Boolean(await this.run(command, ...fields.map((label) => answers.text(label))));
   }
 
   /** No command removes by index. So the element becomes a marker, which is then removed by its value. */

@@ -1,40 +1,45 @@
-// Finds Redis keys with SCAN.
+// Finds Redis keys: by their exact name at once, and by a part of it with SCAN.
 import type { JSX } from "preact";
-import type { Binary } from "../../../client/index";
+import { BasaltError } from "../../../client/index";
+import type { Binary, Client } from "../../../client/index";
 import type { PageProps } from "../../app/cluster";
+import { useLoaded } from "../../app/loading";
 import { useSession } from "../../app/session";
-import { addressOfKey, keyAt, shown } from "../../model/index";
-import { Empty, Paged, useSearch } from "../../parts/index";
+import { addressOfKey, fullPage, keyAt, patternOf, redisType, shown } from "../../model/index";
+import type { ChosenKey } from "../../model/index";
+import { AskButton, Empty, Paged, Trouble, useSearch } from "../../parts/index";
 import type { Page } from "../../parts/index";
 import { Choices, DatabaseChoice } from "./choices";
+import { commandsOn } from "./key-commands";
+import { newKey } from "./new-key";
 import { RedisValue } from "./redis-value";
 
 type Key = string | Binary;
 
-const PAGE = 100;
-/** A rare pattern must not walk through a large database in one go. */
-const MOST_SCANS = 20;
-const WIDE_SCAN = 1000;
+const PAGE = 50;
 const BY_NAME = new Intl.Collator("en", { numeric: true });
 
 export function RedisKeys({ rest }: PageProps): JSX.Element {
-  const { client } = useSession();
+  const { client, may, changes } = useSession();
   const search = useSearch();
   const chosen = keyAt(rest);
   const [database, text] = [Number(search.text("database")), search.text("pattern")];
-  const pattern = /[*?[\\]/.test(text) ? text : `*${text}*`;
-  const addressOf = (key: Key): string => addressOfKey({ key, database });
+  const exact = useLoaded(
+    async ({ signal }) =>
+      text !== "" && (await titleOfType(client, { key: text, database }, signal)) !== undefined,
+    { subject: search.round, version: changes },
+  );
 
-  const load = async (cursor = "0", { signal }: { signal: AbortSignal }): Promise<Page<Key>> => {
-    const keys: Key[] = [];
-    for (let scans = 0; scans < MOST_SCANS && keys.length < PAGE / 2; scans++) {
-      const words = [cursor, "MATCH", pattern, "COUNT", scans < 2 ? PAGE : WIDE_SCAN];
-      const [next, found] = (await client.query("SCAN", words, { database, signal })).rows as [string, Key[]];
-      keys.push(...found);
-      if ((cursor = next) === "0") break;
-    }
-    keys.sort((a, b) => BY_NAME.compare(shown(a, 200), shown(b, 200)));
-    return { rows: keys, next: cursor === "0" ? null : cursor };
+  const load = async (start: string | undefined, { signal }: { signal: AbortSignal }): Promise<Page<Key>> => {
+    const { rows, next } = await fullPage<Key>(PAGE, start, async ({ cursor = "0", count }) => {
+      const words = [cursor, "MATCH", patternOf(text), "COUNT", count];
+      const [after, found] = (await client.query("SCAN", words, { database, signal })).rows as [
+        string,
+        Key[],
+      ];
+      return { rows: found.filter((key) => text === "" || key !== text), next: after === "0" ? null : after };
+    });
+    return { rows: rows.toSorted((a, b) => BY_NAME.compare(shown(a, 200), shown(b, 200))), next };
   };
   const empty =
     text === "" ? (
@@ -44,8 +49,11 @@ export function RedisKeys({ rest }: PageProps): JSX.Element {
         </a>
       </Empty>
     ) : (
-      <Empty title="No key matches" />
+      exact.value !== true && <Empty title="No key matches" />
     );
+  const show = (keys: readonly Key[]): JSX.Element => (
+    <KeyList keys={keys} database={database} chosen={chosen} />
+  );
   return (
     <div class="browser">
       <section class="card" aria-label="Keys">
@@ -54,27 +62,23 @@ export function RedisKeys({ rest }: PageProps): JSX.Element {
             type="search"
             name="pattern"
             aria-label="Text or pattern of keys"
-            placeholder="Text, or user:*"
+            placeholder="Name, text, or user:*"
             spellcheck={false}
           />
           <DatabaseChoice change={({ form }) => form!.requestSubmit()} />
           <button class="button">Find</button>
         </form>
-        <Paged
-          key={search.round}
-          load={load}
-          empty={empty}
-          show={(keys) => (
-            <Choices
-              items={keys}
-              chosen={keys.find((key) => chosen && addressOf(key) === addressOfKey(chosen))}
-              choose={(key) => location.replace(addressOf(key))}
-            />
-          )}
-        />
+        {may.changeData && (
+          <div class="key-tools">
+            <AskButton verb="Add a key" ask={() => newKey(client, database)} />
+          </div>
+        )}
+        <Trouble errors={[exact.error]} />
+        {exact.value === true && show([text])}
+        <Paged key={search.round} load={load} empty={empty} show={show} />
       </section>
       {chosen ? (
-        <RedisValue chosen={chosen} />
+        <RedisValue key={addressOfKey(chosen)} chosen={chosen} />
       ) : (
         <div class="card centred">
           <Empty title="Choose a key" text="Its value, its expiry and its shard appear here." />
@@ -82,4 +86,45 @@ export function RedisKeys({ rest }: PageProps): JSX.Element {
       )}
     </div>
   );
+}
+
+interface KeyListProps {
+  readonly keys: readonly Key[];
+  readonly database: number;
+  readonly chosen: ChosenKey | undefined;
+}
+
+function KeyList({ keys, database, chosen }: KeyListProps): JSX.Element {
+  const { client, changes } = useSession();
+  const addressOf = (key: Key): string => addressOfKey({ key, database });
+  const types = useLoaded(
+    ({ signal }) => Promise.all(keys.map((key) => titleOfType(client, { key, database }, signal))),
+    { subject: keys.map(addressOf).join(), version: changes },
+  );
+  return (
+    <>
+      <Trouble errors={[types.error]} />
+      <Choices
+        items={keys}
+        tags={types.value}
+        chosen={keys.find((key) => chosen && addressOf(key) === addressOfKey(chosen))}
+        choose={(key) => location.replace(addressOf(key))}
+      />
+    </>
+  );
+}
+
+/** undefined if the key is missing. SCAN also names keys that the user may not read, and those count as missing. */
+async function titleOfType(
+  client: Client,
+  chosen: ChosenKey,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  try {
+    const [name] = await commandsOn(client, chosen, signal)("TYPE");
+    return name === "none" ? undefined : redisType(name as string).title;
+  } catch (error) {
+    if (error instanceof BasaltError && error.status === 403) return undefined;
+    throw error;
+  }
 }

@@ -1,4 +1,4 @@
-// One Redis key: its expiry, and the beginning of its value.
+// One Redis key: its expiry, and its value in the form of its type.
 import type { JSX } from "preact";
 import type { Client } from "../../../client/index";
 import { useLoaded } from "../../app/loading";
@@ -12,14 +12,16 @@ import {
   isBinary,
   isEditable,
   redisType,
+  rowsOf,
   shown,
   whole,
   withoutCutCharacter,
 } from "../../model/index";
 import type { ChosenKey } from "../../model/index";
-import { AskButton, Card, Empty, Facts, Table, values } from "../../parts/index";
+import { AskButton, Card, Empty, Facts, Table } from "../../parts/index";
+import { Collection, StreamGroups, columnsOf } from "./collection";
+import { JsonDocument } from "./json-document";
 import { KeyChanges } from "./key-changes";
-import type { ElementRow } from "./key-changes";
 
 type Value = NonNullable<Awaited<ReturnType<typeof readValue>>>;
 
@@ -33,12 +35,8 @@ async function readValue(client: Client, { key, database }: ChosenKey, signal: A
     run<number>("PTTL"),
     type.size === undefined ? undefined : run<number>(type.size),
   ]);
-  const size = sizes?.rows[0];
-  // No command reads the beginning of a document.
-  const read = name === JSON_TYPE && size! > MOST_BYTES ? undefined : type.read;
-  const { rows = [] } = read === undefined ? {} : await run(read);
-  const elements = read?.includes("SCAN") === true ? (rows[1] as unknown[]) : rows.flat();
-  return { name, type, shard, ttlMs: ttl.rows[0]!, size, elements };
+  const { rows = [] } = type.read === undefined ? {} : await run(type.read);
+  return { name, type, shard, ttlMs: ttl.rows[0]!, size: sizes?.rows[0], elements: rows.flat() };
 }
 
 export function RedisValue({ chosen }: { chosen: ChosenKey }): JSX.Element {
@@ -63,67 +61,42 @@ export function RedisValue({ chosen }: { chosen: ChosenKey }): JSX.Element {
 function Content({ chosen, value }: { chosen: ChosenKey; value: Value }): JSX.Element {
   const { client, may } = useSession();
   const { name, type, shard, ttlMs, size, elements } = value;
-  const { columns = [] } = type;
+  const { columns, pieces } = type;
   const changes = new KeyChanges(client, chosen, name);
-  const isText = columns.length === 0;
-  const rows = Array.from({ length: isText ? 0 : elements.length / columns.length }, (_, at) => ({
-    at,
-    cells: elements.slice(at * columns.length, (at + 1) * columns.length),
-  }));
-  const isCut = (size ?? 0) > (isText ? MOST_BYTES : rows.length);
-  const text = isCut ? withoutCutCharacter(elements[0]) : elements[0];
-  const part = isText
-    ? text === undefined
-      ? "Nothing: it is too large"
-      : `Only ${bytes(MOST_BYTES)}`
-    : `Only ${whole(rows.length)}`;
-  const actions = (row: ElementRow): JSX.Element => {
-    const of = shown(row.cells[0], 60);
-    return (
-      <>
-        {type.element?.write !== undefined && isEditable(row.cells.at(-1)) && (
-          <AskButton verb="Edit" of={of} ask={() => changes.editElement(row)} />
-        )}
-        <AskButton verb="Remove" of={of} ask={() => changes.removeElement(row)} />
-      </>
-    );
-  };
+  const isCut = name === "string" && size! > MOST_BYTES;
+  const text = columns ? undefined : isCut ? withoutCutCharacter(elements[0]) : elements[0];
   return (
     <>
       <div class="card-body key-facts">
         <Facts
           facts={{
-            [isText ? "Size" : "Elements"]:
-              size === undefined ? undefined : isText ? bytes(size) : whole(size),
+            [pieces ? "Elements" : "Size"]: size === undefined ? undefined : (pieces ? whole : bytes)(size),
             Expires: ttlMs < 0 ? "Never" : `In ${duration(ttlMs)}`,
             Shard: shard,
-            Encoding: isText && isBinary(text) ? "Binary" : undefined,
-            Shown: isCut ? part : undefined,
+            Encoding: isBinary(text) ? "Binary" : undefined,
+            Shown: isCut ? `Only ${bytes(MOST_BYTES)}` : undefined,
           }}
         />
         {may.changeData && (
           <div class="row">
-            {isText && !isCut && isEditable(text) && (
+            {!isCut && isEditable(text) && (
               <AskButton verb="Edit" of="the value" ask={() => changes.editText(text)} />
             )}
+            {pieces && <AskButton verb="Add" of="an element" ask={() => changes.addElement()} />}
             <AskButton verb="Set expiry" ask={() => changes.expire(ttlMs)} />
             <AskButton verb="Delete" of="the key" ask={() => changes.remove()} />
           </div>
         )}
-        {isText && text !== undefined && (
+        {text !== undefined && (
           <pre class="value" tabindex={0}>
             {shown(text, 4 * MOST_BYTES)}
           </pre>
         )}
       </div>
-      {!isText && (
-        <Table
-          rows={rows}
-          pageSize={10}
-          columns={columns.map((title, at) => values<ElementRow>(title, ({ cells }) => cells[at], 1000))}
-          {...(may.changeData && type.element && { actions })}
-        />
-      )}
+      {name === "stream" && <StreamGroups chosen={chosen} />}
+      {name === JSON_TYPE && <JsonDocument chosen={chosen} changes={changes} />}
+      {pieces && <Collection key={name} chosen={chosen} type={type} changes={changes} />}
+      {columns && !pieces && <Table rows={rowsOf(elements, columns.length)} columns={columnsOf(type)} />}
     </>
   );
 }

@@ -1,0 +1,92 @@
+// Reads keys and the elements of a collection piece by piece, and fills a page from the pieces.
+import type { Param } from "../../client/index";
+import { shown } from "./values";
+
+export interface Piece<Row> {
+  readonly rows: readonly Row[];
+  /** null at the end. */
+  readonly next: string | null;
+}
+
+export interface ElementRow {
+  /** Its index in a list. */
+  readonly at: number;
+  readonly cells: readonly unknown[];
+}
+
+interface Wish {
+  readonly cursor: string | undefined;
+  /** How many to look at, and how many the page still needs. */
+  readonly count: number;
+  readonly needed: number;
+  /** The search; empty for everything. */
+  readonly text: string;
+}
+
+/** Runs a command whose $1 is the key, and resolves with the rows of its reply. */
+export type KeyCommand = (command: string, ...params: readonly Param[]) => Promise<readonly unknown[]>;
+export type Pieces = (run: KeyCommand, wish: Wish) => Promise<Piece<ElementRow>>;
+
+const WIDEST = 5000;
+
+/** A text without the signs of a pattern may stand anywhere in a name. */
+export function patternOf(text: string): string {
+  return /[*?[\\]/.test(text) ? text : `*${text}*`;
+}
+
+/** Looks at more and more at once, so that a rare match needs few requests. A page can be longer than `size`. */
+export async function fullPage<Row>(
+  size: number,
+  start: string | undefined,
+  read: (wish: Omit<Wish, "text">) => Promise<Piece<Row>>,
+): Promise<Piece<Row>> {
+  const rows: Row[] = [];
+  for (let [cursor, count] = [start, size]; ;) {
+    const { rows: found, next } = await read({ cursor, count, needed: size - rows.length });
+    rows.push(...found);
+    if (next === null || rows.length >= size) return { rows, next };
+    cursor = next;
+    if (found.length * 4 < size) count = Math.min(WIDEST, count * 4);
+  }
+}
+
+export function rowsOf(elements: readonly unknown[], width: number, first = 0): ElementRow[] {
+  return Array.from({ length: elements.length / width }, (_, at) => ({
+    at: first + at,
+    cells: elements.slice(at * width, (at + 1) * width),
+  }));
+}
+
+export function byScan(command: string, width: number): Pieces {
+  return async (run, { cursor = "0", count, text }) => {
+    const [next, found] = await run(`${command} $1 $2 MATCH $3 COUNT $4`, cursor, patternOf(text), count);
+    return { rows: rowsOf(found as unknown[], width), next: next === "0" ? null : (next as string) };
+  };
+}
+
+/** $2 and $3 are the first and the last index. */
+export function byIndex(command: string, width: number): Pieces {
+  return async (run, wish) => {
+    const first = Number(wish.cursor ?? 0);
+    const rows = rowsOf((await run(command, first, first + wish.count)).flat(), width, first);
+    return matching(rows, wish, ({ at }) => String(at));
+  };
+}
+
+export const newestFirst: Pieces = async (run, wish) => {
+  const entries = await run("XREVRANGE $1 $2 - COUNT $3", wish.cursor ?? "+", wish.count + 1);
+  return matching(rowsOf(entries.flat(), 2), wish, ({ cells }) => cells[0] as string);
+};
+
+/** No command searches a list or a stream. `rows` has one more than `count`, unless it reaches the end. */
+function matching(
+  rows: readonly ElementRow[],
+  { count, needed, text }: Wish,
+  cursorOf: (row: ElementRow) => string,
+): Piece<ElementRow> {
+  const matches = ({ cells }: ElementRow): boolean =>
+    text === "" || cells.flat().some((cell) => shown(cell, Infinity).includes(text));
+  const found = rows.slice(0, count).filter(matches);
+  const next = found[needed] ?? rows[count];
+  return { rows: found.slice(0, needed), next: next === undefined ? null : cursorOf(next) };
+}

@@ -1,0 +1,159 @@
+// The page Data in Chromium, with 200,000 keys and large values.
+import type { Browser } from "playwright-core";
+import { Client } from "../../../src/client/index";
+import { ProcessCluster } from "../../cluster/process-cluster";
+import { Tab, launchBrowser } from "./browser";
+
+let cluster: ProcessCluster;
+let client: Client;
+let browser: Browser;
+let tab: Tab;
+
+const rowsOf = async (query: string): Promise<readonly unknown[]> => (await client.query(query)).rows;
+const repeat = (from: number, to: number, words: string) =>
+  client.query("EVAL", [`for i = ${from}, ${to} do redis.call(${words}) end`, 0]);
+
+async function open(key: string): Promise<void> {
+  await tab.page.evaluate(`location.hash = "#/data/redis/0/${key}"`);
+  await tab.sees("Expires", tab.card(key));
+}
+
+async function submit(label: string, text: string): Promise<void> {
+  await tab.page.getByLabel(label).fill(text);
+  await tab.page.keyboard.press("Enter");
+}
+
+const closed = () => tab.page.getByRole("dialog").waitFor({ state: "detached" });
+const cell = (name: string) => tab.page.getByRole("cell", { name, exact: true }).first().waitFor();
+const next = (key: string) => tab.card(key).getByRole("button", { name: "Next" }).click();
+
+beforeAll(async () => {
+  cluster = await ProcessCluster.found({ shards: 3, flags: ["--manager-port", "0"] });
+  const port = cluster.processOf(1).ports["manager"]!;
+  client = new Client({ routers: `127.0.0.1:${port}`, managers: `127.0.0.1:${port}` });
+  const redis = await cluster.connect(1);
+  for (let first = 0; first < 200_000; first += 2000)
+    await redis.send("MSET", ...Array.from({ length: 2000 }, (_, at) => [`user:${first + at}`, "x"]).flat());
+  await redis.close();
+  browser = await launchBrowser();
+  tab = await Tab.open(browser, port);
+  await tab.follow("Data");
+});
+
+afterAll(async () => {
+  await browser.close();
+  await cluster.close();
+});
+
+test("the exact name comes first, with its type, and a rare text fills its page", async () => {
+  const keys = tab.card("Keys").locator(".choices button");
+  await submit("Text or pattern of keys", "user:1999");
+  // 110 other names contain it.
+  await tab.button("user:1999").waitFor();
+  await tab
+    .card("Keys")
+    .getByRole("button", { name: /^user:1999\d/ })
+    .nth(49)
+    .waitFor();
+  await keys.last().getByText("String").waitFor();
+  expect(await keys.first().textContent()).toBe("user:1999String");
+  await tab.inspect("found-keys");
+  await submit("Text or pattern of keys", "r:199999");
+  await tab.button("user:199999").waitFor();
+  await submit("Text or pattern of keys", "nobody");
+  await tab.sees("No key matches");
+});
+
+test.each([
+  ["String", { Value: "tea" }, "GET", ["tea"]],
+  ["Hash", { Field: "f", Value: "v" }, "HGETALL", ["f", "v"]],
+  ["List", { Element: "e" }, "LPOP", ["e"]],
+  ["Set", { Member: "m" }, "SMEMBERS", ["m"]],
+  ["Sorted set", { Member: "m", Score: "2" }, "ZPOPMIN", ["m", "2"]],
+  ["Stream", { Field: "f", Value: "v" }, "XLEN", [1]],
+  ["JSON", { Document: '{"a": 1}' }, "JSON.GET", ['{"a":1}']],
+])("a key of the type %s is added, but replaces no other", async (type, fields, command, reply) => {
+  const form = tab.page.locator("dialog form");
+  await tab.button("Add a key").click();
+  await form.getByLabel("Type").selectOption({ label: type });
+  for (const [label, text] of Object.entries(fields))
+    await form.getByLabel(label, { exact: true }).fill(text);
+  await form.getByLabel("Name").fill("user:7");
+  await tab.button("Add the key").click();
+  await tab.sees("A key with this name exists already");
+  if (type === "Hash") await tab.inspect("new-key");
+  await form.getByLabel("Name").fill(`new ${type}`);
+  await tab.button("Add the key").click();
+  await tab.sees("Expires", tab.card(`new ${type}`));
+  expect([await rowsOf(`${command} "new ${type}"`), await rowsOf("GET user:7")]).toEqual([reply, ["x"]]);
+});
+
+test("collections are paged through and searched, and get a new element", async () => {
+  await repeat(1, 9000, "'hset', 'h', 'field-' .. i, i");
+  await repeat(1, 9000, "'rpush', 'l', 'job-' .. i");
+  await repeat(1, 9000, "'zadd', 'z', i, 'player-' .. i");
+  for (const [key, word] of Object.entries({ l: "job", z: "player" })) {
+    await open(key);
+    await cell(`${word}-20`);
+    await next(key);
+    await cell(`${word}-21`);
+    await submit("Text of elements", "-8999");
+    await cell(`${word}-8999`);
+  }
+  await open("l");
+  await submit("Text of elements", "-8999");
+  await tab.change("Edit job-8999", { Element: "changed" });
+  await closed();
+  expect(await rowsOf("LINDEX l 8998")).toEqual(["changed"]);
+  await open("h");
+  await submit("Text of elements", "-8999");
+  await cell("field-8999");
+  await tab.change("Add an element", { Field: "field-1", Value: "mine" });
+  await tab.sees("That field exists already");
+  await tab.button("Go back").click();
+  await tab.change("Add an element", { Field: "also-8999", Value: "mine" });
+  await cell("also-8999");
+  expect(await rowsOf("HMGET h field-1 also-8999")).toEqual(["1", "mine"]);
+  await tab.inspect("searched-hash");
+});
+
+test("a stream shows its newest entries, and its groups", async () => {
+  await repeat(1, 500, "'xadd', 'x', i .. '-1', 'order', i");
+  await client.query("XGROUP CREATE x billing 0");
+  await client.query("XREADGROUP GROUP billing worker COUNT 7 STREAMS x >");
+  await open("x");
+  for (const text of ["500-1", "481-1", "billing", "7-1", "493"]) await cell(text);
+  await tab.inspect("stream");
+  await next("x");
+  await cell("480-1");
+});
+
+test("a large document opens part by part, and a part is edited", async () => {
+  const items = Array.from({ length: 5000 }, (_, id) => ({ id, note: `note ${id} `.repeat(5) }));
+  await client.query("JSON.SET", [
+    "doc",
+    "$",
+    JSON.stringify({ 'odd "name".': items, long: "x".repeat(99_000) }),
+  ]);
+  await open("doc");
+  await tab.button("long").click();
+  await tab.sees("too much to show");
+  await tab.button("Up").click();
+  await tab.button('odd "name".').click();
+  await tab.button("19").waitFor();
+  await tab.inspect("large-json");
+  await next("doc");
+  await tab.button("33").click();
+  await tab.sees('"id": 33');
+  await tab.change("Edit the value", { Value: '{"id": -1}' });
+  await closed();
+  expect(await rowsOf("JSON.GET doc $.*[32:35].id")).toEqual(["[32,-1,34]"]);
+});
+
+test("INFO has plain lines", async () => {
+  await tab.follow("Command");
+  await tab.page.getByRole("textbox", { name: "Command" }).fill("INFO server");
+  await tab.page.keyboard.press("Enter");
+  await tab.sees("redis_version");
+  expect(await tab.page.getByRole("log").textContent()).not.toContain("\\x0d");
+});
