@@ -32,7 +32,7 @@ const SUMMARIES = {
   "nodes COMMAND": "show the nodes and their health; drain a node",
   "balancer COMMAND": "show what the balancer does; turn it on or off",
   "raft COMMAND": "show and change the members of a running cluster",
-  "shards COMMAND": "show and change which group owns which keys",
+  "shards COMMAND": "show and change which shard owns which keys",
   "replicas COMMAND": "show and change which nodes have which shards",
   "reshard COMMAND": "split and merge shards, and move keys between them",
   "upgrade COMMAND": "turn on the features of a new release when all nodes run it",

@@ -33,8 +33,8 @@ export const clientOptions = {
   ...clusterOptions,
   group: optional(
     integerKind(1, Number.MAX_SAFE_INTEGER),
-    "show, compare or transfer only this Raft group",
-    "all groups",
+    "show, compare or transfer only this shard",
+    "all shards",
   ),
 };
 

@@ -14,7 +14,7 @@ import { leaderIn, statusText } from "./raft-status";
 
 export const RAFT = clusterCommand({
   description:
-    "Shows and changes the members of a running cluster. Any node will do: it knows the leaders.\nA change concerns all groups. If it was interrupted, repeat it.",
+    "Shows and changes the members of a running cluster. Any node will do: it knows the leaders.\nA change concerns all shards. If it was interrupted, repeat it.",
   failures: ", if `status` found no leader,\nor if `check` could not show that all replicas are the same",
   options: clientOptions,
   switches: { "--json": `with status and check: ${JSON_SWITCH["--json"]}` },
@@ -24,7 +24,7 @@ export const RAFT = clusterCommand({
   },
   actions: {
     status: {
-      meaning: "show the nodes; with --group, how far each has applied the group's log",
+      meaning: "show the nodes; with --group, how far each has applied that shard's log",
       run: showStatus,
     },
     "add ID HOST:PORT [learner]": {

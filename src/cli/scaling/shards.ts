@@ -17,8 +17,8 @@ interface SlotRange {
 }
 
 export const SHARDS = clusterCommand({
-  description: `Shows and changes which group owns which keys. Each key lies in one of ${SLOT_COUNT} hash slots (CLUSTER KEYSLOT), and
-each slot belongs to one Raft group. Any node will do.`,
+  description: `Shows and changes which shard owns which keys. Each key lies in one of ${SLOT_COUNT} hash slots (CLUSTER KEYSLOT), and
+each slot belongs to one shard. Any node will do.`,
   options: jobOptions,
   switches: { "--move": "with add: also move the slots that have keys", ...JOB_SWITCHES, ...JSON_SWITCH },
   check(cluster) {
@@ -26,8 +26,8 @@ each slot belongs to one Raft group. Any node will do.`,
     else if (cluster.call.action !== "add") throw badOption("--move belongs to `shards add`.");
   },
   actions: {
-    "list [GROUP]": {
-      meaning: "show how many slots each group owns, or the routes of one group",
+    "list [SHARD]": {
+      meaning: "show how many slots each shard owns, or the routes of one shard",
       async run(cluster, group?: string) {
         if (group === undefined) return showGroups(cluster);
         const { routes } = await cluster.ask("listRoutes", {}, LIST_TIMEOUT_MS);
@@ -37,7 +37,7 @@ each slot belongs to one Raft group. Any node will do.`,
       },
     },
     add: {
-      meaning: "add a group; it takes over its share of the slots with --move, or else the empty ones",
+      meaning: "add a shard; it takes over its share of the slots with --move, or else the empty ones",
       async run(cluster) {
         if (cluster.call.switches.has("--move")) return runJob(cluster, { kind: "add" });
         const added = await cluster.askLeader("addShard", {});
@@ -47,8 +47,8 @@ each slot belongs to one Raft group. Any node will do.`,
         );
       },
     },
-    "remove GROUP": {
-      meaning: "remove a group that owns no slots",
+    "remove SHARD": {
+      meaning: "remove a shard that owns no slots",
       async run(cluster, text) {
         const groupId = cluster.numberOf(text, "not the number of a group");
         await cluster.askLeader("removeShard", { groupId });
