@@ -54,7 +54,10 @@ export function subcommandsTable(): string {
 export function differencesTable(): string {
   const text = readFileSync(join(REPOSITORY, "test", "compat", "differences.json"), "utf8");
   const differences = JSON.parse(text) as Record<"where" | "redis" | "basalt" | "reason", string>[];
-  const rows = differences.map(({ where, redis, basalt, reason }) => [where, redis, basalt, reason]);
+  // Such an entry excuses a reply of another version of Redis, or one that no two servers share.
+  const rows = differences
+    .filter((each) => !("onlyForTests" in each))
+    .map(({ where, redis, basalt, reason }) => [where, redis, basalt, reason]);
   return table(["where", "Redis", "Basalt", "reason"], rows);
 }
 
