@@ -9,11 +9,12 @@ test.each(GENERATED_PAGES)("the tables of %s are current; `npm run docs` rewrite
   expect(readFileSync(pathOf(page), "utf8")).toBe(await currentText(page));
 });
 
-test("the README has at most 900 words, and links to every page of the manual", () => {
+test("the README has at most 900 words, and the index links to every page of the manual", () => {
   const readme = readFileSync(join(REPOSITORY, "README.md"), "utf8");
   expect(readme.trim().split(/\s+/).length).toBeLessThanOrEqual(900);
-  const pages = readdirSync(join(REPOSITORY, "docs"));
-  expect(pages.filter((page) => !readme.includes(`(docs/${page})`))).toEqual([]);
+  const index = readFileSync(pathOf("README.md"), "utf8");
+  const pages = readdirSync(join(REPOSITORY, "docs")).filter((name) => name.endsWith(".md"));
+  expect(pages.filter((page) => !index.includes(`(${page})`))).toEqual(["README.md"]);
 });
 
 test("a page fails if one of its commands fails, or prints something else than the page says", async () => {

@@ -37,7 +37,7 @@ const WRAPPERS: Readonly<Record<string, string>> = {
   "redis-cli": 'PATH=${PATH#*:} exec redis-cli -e -p 6379 "$@"',
 };
 
-function scriptOf(page: string): string {
+export function scriptOf(page: string): string {
   const blocks = [...page.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, commands]) => commands);
   if (blocks.length === 0) throw new Error("The page has no commands.");
   return PRELUDE + blocks.join("").replace(/^(.*?) +# prints: (.*)$/gm, `prints '$2' "$($1)"`);
@@ -68,9 +68,15 @@ export async function runCommands(page: string, oldEntry = ENTRY): Promise<strin
 }
 
 /** Returns the exit code, or null after the timeout. Bash has a process group of its own, so its servers end with it. */
-async function runBash(script: string, cwd: string, env: NodeJS.ProcessEnv): Promise<number | null> {
+export async function runBash(
+  script: string,
+  cwd: string,
+  env: NodeJS.ProcessEnv,
+  launcher: readonly string[] = [],
+): Promise<number | null> {
   const options = { cwd, env, timeout: TIMEOUT_MS, killSignal: "SIGKILL", detached: true } as const;
-  const bash = spawn("bash", ["-c", script], { ...options, stdio: "ignore" });
+  const [program, ...words] = [...launcher, "bash", "-c", script];
+  const bash = spawn(program, words, { ...options, stdio: "ignore" });
   const [code] = (await once(bash, "exit")) as [number | null];
   try {
     if (bash.pid !== undefined) process.kill(-bash.pid, "SIGKILL");
