@@ -2,9 +2,12 @@
 // address as its host. Commands, variables, probes and ports stay as they are.
 import { execFile } from "node:child_process";
 import { randomInt } from "node:crypto";
+import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
+import { connect } from "node:net";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
+import { DEFAULT_API_PORTS, optionName } from "../../../src/config/index";
 import { eventually } from "../../cluster/deadlines";
 import { ENTRY, REPOSITORY } from "../../integration/support/basalt-process";
 import { imageNode } from "./deployed-nodes";
@@ -101,7 +104,12 @@ export class Pod {
           writeFileSync(join(folder, path), data[key]!);
       }
     }
-    const variables = { ...imageNode().environment };
+    // The tests' environment closes these ports.
+    const ports = Object.entries(DEFAULT_API_PORTS).map(([key, port]) => [
+      `BASALT_${optionName(key).toUpperCase().replaceAll("-", "_")}`,
+      String(port),
+    ]);
+    const variables = { ...(Object.fromEntries(ports) as Texts), ...imageNode().environment };
     for (const { secretRef } of container.envFrom ?? [])
       Object.assign(variables, pods.secrets[secretRef.name]);
     for (const { name, value, valueFrom } of container.env)
@@ -130,6 +138,11 @@ export class Pod {
       const { containerPort } = ports.find(({ name }) => name === httpGet.port)!;
       const url = `http://${this.address}:${containerPort}${httpGet.path}`;
       await eventually(60_000, `${url} still fails`, async () => (await fetch(url)).ok || undefined);
+    }
+    for (const { containerPort } of ports) {
+      const socket = connect(containerPort, this.address);
+      await once(socket, "connect");
+      socket.destroy();
     }
   }
 

@@ -134,7 +134,7 @@ export class StartedCommand {
       for (const stream of [child.stdout, child.stderr]) {
         stream.setEncoding("utf8").on("data", (text: string) => {
           this.output += text;
-          const port = /"redis":(\d+).*"msg":"ready"/.exec(this.output)?.[1];
+          const port = /"redis(?:Tls)?":(\d+).*"msg":"ready"/.exec(this.output)?.[1];
           if (port !== undefined) resolve(Number(port));
         });
       }
