@@ -27,7 +27,12 @@ test.each([
   const audit = async (event: AuditEvent): Promise<void> => void events.push(event);
   const administration = new FakeAdministration();
   administration.change = () => refused("FAILED_PRECONDITION", "Send the request to it.", code);
-  const node = { audit, administration, distribution: distributionOf(new KvNode()) };
+  const node = {
+    audit,
+    administration,
+    distribution: distributionOf(new KvNode()),
+    standby: () => undefined,
+  };
   const services = adminServices(node as unknown as AdministeredNode, "secret");
   const { links } = await startNode(1, {}, { services });
   const client = new AdminClient({ secret, tls: undefined });

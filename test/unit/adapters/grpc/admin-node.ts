@@ -136,6 +136,9 @@ export async function startAdminNode(
   // Its list needs only the catalog.
   const shards = new ShardAdministration({ catalog: distribution.catalog } as ShardAdministrationOptions);
   const node = { administration, replication: NO_PLACEMENT, replicas, listReplicas, distribution, shards };
-  const services = adminServices(node as unknown as AdministeredNode, secret);
+  const services = adminServices(
+    { ...node, standby: () => undefined } as unknown as AdministeredNode,
+    secret,
+  );
   return startNode(1, {}, { secret, services, ...options });
 }
