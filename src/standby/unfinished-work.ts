@@ -5,11 +5,11 @@ import {
   decodeOwnership,
   encodeOwnership,
   PART_NAME,
-  hasLogged,
+  lastLogged,
   readPendingOperations,
   readPendingPart,
 } from "../kv/index";
-import type { GroupSession, OwnershipRow } from "../kv/index";
+import type { GroupSession, OwnershipRow, PartName } from "../kv/index";
 import { MetaField, metaKey } from "../storage/index";
 import type { Storage } from "../storage/index";
 import { CopiedRecords } from "../transactions/index";
@@ -67,6 +67,13 @@ export class UnfinishedWork {
   ofRounds(): Writes {
     const { storage } = this;
     const writes: Writes = new Map();
+    // Every part names all others, so each reign is read only once.
+    const lastParts = new Map<string, number>();
+    const hasLogged = (part: PartName): boolean => {
+      const reign = `${part.group} ${part.reign.term} ${part.reign.sinceMs}`;
+      if (!lastParts.has(reign)) lastParts.set(reign, lastLogged(storage, part));
+      return lastParts.get(reign)! >= part.sequence;
+    };
     for (const group of [...this.inRounds]) {
       const part = readPendingPart(storage, group);
       if (part === undefined) {
@@ -74,7 +81,7 @@ export class UnfinishedWork {
         continue;
       }
       const name = PART_NAME.encode({ ...part, group });
-      const hasHappened = part.partners.every((partner) => hasLogged(storage, partner));
+      const hasHappened = part.partners.every(hasLogged);
       if (!hasHappened || this.shown.get(group)!.has(name)) continue;
       const rows = new CopiedRows();
       rows.add(readPendingOperations(storage, group, part), part.operationCount);

@@ -82,8 +82,13 @@ export function readPendingOperations(storage: RowStorage, group: number, { piec
 }
 
 /** A reign logs its parts in their order, so its last one tells of all others. */
-export function hasLogged(storage: RowStorage, { group, reign, sequence }: PartName): boolean {
+export function hasLogged(storage: RowStorage, part: PartName): boolean {
+  return lastLogged(storage, part) >= part.sequence;
+}
+
+/** -1 if the reign has logged no part. */
+export function lastLogged(storage: RowStorage, { group, reign }: Omit<PartName, "sequence">): number {
   const row = storage.get(group, HEADS + REIGN.encode(reign), "anywhere");
   assert(row !== notInMemory, "a read that may block is answered");
-  return row !== null && HEAD.decode(row).sequence >= sequence;
+  return row === null ? -1 : HEAD.decode(row).sequence;
 }
