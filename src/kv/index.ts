@@ -5,7 +5,6 @@ export { EvaluatorStatistics } from "./evaluator-statistics";
 export { ELEMENT_MAX_BYTES, GroupSession } from "./session";
 export { PART_NAME, lastLogged, readPendingOperations, readPendingPart } from "./rounds/round-rows";
 export type { PartName } from "./rounds/round-rows";
-export type { PartName } from "./rounds/round-rows";
 export type { PartAnswer, RoundServices } from "./rounds/round-services";
 export type { KeyEvents, Session } from "./session";
 export type { Savepoint } from "./session-effects";
