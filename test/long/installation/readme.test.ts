@@ -22,7 +22,9 @@ test("the commands of the README work in their order", async () => {
     mkdirSync(clone);
     for (const name of ["package.json", "scripts"]) symlinkSync(join(REPOSITORY, name), join(clone, name));
     const namespace = ["unshare", "--map-root-user", "--net"];
-    const code = await runBash(PRELUDE + script, clone, USER_ENVIRONMENT, namespace);
+    // The tests' variables would close most ports.
+    const variables = Object.entries(USER_ENVIRONMENT).filter(([name]) => !name.startsWith("BASALT_"));
+    const code = await runBash(PRELUDE + script, clone, Object.fromEntries(variables), namespace);
     const output = readFileSync(join(directory.path, "output.log"), "utf8");
     expect({ code, output }).toEqual({
       code: 0,
