@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { freePort } from "../cluster/free-ports";
 import { ENTRY, REPOSITORY, temporaryDirectory } from "../integration/support/basalt-process";
 
-const PORTS = /\b(?:6379|6380|7379|7380|8000|8081|9090|50051)\b/g;
+const PORTS = /\b(?:6379|6380|7378|7379|7380|8000|8081|9090|50051)\b/g;
 const TIMEOUT_MS = 60_000;
 
 const PRELUDE = `exec > ../output.log 2>&1
@@ -20,7 +20,7 @@ prints() { [[ $2 == "$1" ]] || { echo "expected: $1, printed: $2"; exit 1; }; }
 
 function basaltWrapper(entry: string): string {
   return `case $1 in
-  standby) export BASALT_ADMIN_PORT=7380 ;&
+  standby) export BASALT_ADMIN_PORT=7378 ;&
   serve) export BASALT_REDIS_PORT=6379 BASALT_ROUTER_METRICS_PORT=9090 BASALT_KV_PORT=off BASALT_DYNAMODB_PORT=off BASALT_ROUTER_PORT=off BASALT_MANAGER_PORT=off BASALT_MANAGER_METRICS_PORT=off ;;
   import | export) export BASALT_SERVER=127.0.0.1:6379 BASALT_ENDPOINT=http://127.0.0.1:8000 ;;
   access-keys) export BASALT_ENDPOINT=http://127.0.0.1:8000 ;;

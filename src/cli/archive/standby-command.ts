@@ -21,6 +21,8 @@ const STOP_MS = 90_000;
 const RESTART = { timeoutMs: 60_000, pollMs: 50 } as const;
 const NEXT_STEPS =
   "It is one node without an archive. Let other nodes join it, and run: basalt archive start NEW-PLACE\n";
+const RESUMED =
+  "The cluster takes writes. If its standby has been promoted, there are two primaries now: stop one of them.\n";
 const ifOlder = (address: string): string => `${address} runs a release without standbys. Upgrade it.`;
 
 export const STANDBY_ACTIONS = subcommand({
@@ -46,7 +48,7 @@ export const STANDBY_ACTIONS = subcommand({
       meaning: "let the primary at --address take writes again, after promote --primary was interrupted",
       run: (call) =>
         withoutOptions(call, async (primary) =>
-          primary.show(await primary.askLeader("resumeWrites", {}), "The cluster takes writes.\n"),
+          primary.show(await primary.askLeader("resumeWrites", {}), RESUMED),
         ),
     },
   },
@@ -71,7 +73,7 @@ async function statusOf(standby: ClusterClient): Promise<StandbyStatus> {
   const { address } = await standby.admin.entrance();
   throw new BasaltError(
     "NO_STANDBY",
-    `The node at ${address} is a primary. Name the standby with --address.`,
+    `The node at ${address} is a primary. If it was the standby, its promotion is complete. Otherwise name the standby with --address.`,
   );
 }
 
@@ -87,7 +89,7 @@ async function promote(call: Call, standby: ClusterClient): Promise<void> {
   const moment = `It has the data up to ${exactText(last.momentMs)}.`;
   const rest =
     address !== undefined
-      ? `No write was lost. The old primary at ${address} refuses writes: stop it when its clients have moved.\n`
+      ? `No write was lost. The old primary at ${address} refuses writes. Stop it, so that its waiting clients move, too.\n`
       : `${last.problem && `The archive may have later changes. ${last.problem}\n`}Later writes of the old primary are missing. If it still runs, stop it.\n`;
   await untilPrimary(standby, moment);
   const { source, momentMs, problem } = last;
@@ -114,8 +116,9 @@ async function switchOver(
   before: StandbyStatus,
 ): Promise<StandbyStatus> {
   if (before.delayMs > 0)
-    throw call.misuse(
-      "writes would wait until the standby has made up for its delay. First start it without --delay",
+    throw new BasaltError(
+      "STANDBY_BEHIND",
+      "Writes would wait until the standby has made up for its delay. First start it without --delay.",
     );
   if (before.isBehind || before.problem !== "")
     throw new BasaltError(

@@ -20,6 +20,7 @@ export interface FolderBuild {
   readonly isWanted: () => boolean;
 }
 
+const MIB = 1024 * 1024;
 const INCOMPLETE = "incomplete";
 const COMPLETE = "complete";
 /** The files of the old data that the new ones do not replace. */
@@ -108,8 +109,13 @@ export class StandbyFolder {
   private checkRoom(): void {
     const { dataDir, minFreeDisk } = this.config;
     const { bavail, blocks, bsize } = statfsSync(dataDir);
-    if (bavail * bsize < (minFreeDisk ?? defaultMinFreeBytes(blocks * bsize)))
-      throw new BasaltError("STANDBY_NO_ROOM", `The disk of ${dataDir} has no room for the data.`);
+    const [free, kept] = [bavail * bsize, minFreeDisk ?? defaultMinFreeBytes(blocks * bsize)];
+    const figures = `${Math.floor(free / MIB)} MiB are free, and --min-free-disk keeps ${Math.ceil(kept / MIB)} MiB`;
+    if (free < kept)
+      throw new BasaltError(
+        "STANDBY_NO_ROOM",
+        `The disk of ${dataDir} has no room for the data: ${figures}.`,
+      );
   }
 
   private pathOf(name: string): string {

@@ -33,6 +33,8 @@ export async function startStandby(
     throw badOption(
       "A standby is one node on one core. Start it without --cluster, --join and --cores. It can grow after its promotion.",
     );
+  if (config.adminPort === "off")
+    logger.warn("without --admin-port, this standby cannot be promoted. Its gRPC port opens only afterwards");
   const files = await archiveOpener(resolve(config.dataDir))(source.place);
   const server = new StandbyServer(
     { ...config, adminPort: config.adminPort ?? DEFAULT_ADMIN_PORT },

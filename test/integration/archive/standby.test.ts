@@ -120,6 +120,9 @@ test("it follows all protocols, search, users and a new shard", async () => {
   expect((await fetchFrom("router", "/v1/execute", query("SET b 3"))).status).toBe(409);
   expect(await administer(standby, "shards", "add")).toMatch(/^1 This node is a standby/);
   expect(await administer(standby, "backup", pathOf("backup"))).toMatch(/^0 [^]*4 shards/);
+  const exported = ["export", pathOf("dump.rdb"), "--server", `127.0.0.1:${standby.redisPort}`];
+  expect(await basalt(...exported)).toContain("dump.rdb has");
+  expect(await send(standby, "REPLICAOF NO ONE")).toContain("basalt standby promote");
   for (const { kv, dynamoDb } of [ours!, theirs!]) {
     kv.close();
     dynamoDb.destroy();
@@ -307,6 +310,6 @@ test("a planned switch under load loses no write, and the old primary takes none
   primary = await startPrimary();
   expect(await send(primary, "ACL SETUSER eve")).toBe(READONLY);
   expect(await administer(primary, "status")).toMatch(/^1 [^]*writes are stopped for a switch/);
-  expect(await administer(primary, "standby", "cancel-switch")).toMatch(/^0 /);
+  expect(await administer(primary, "standby", "cancel-switch")).toMatch(/^0 .*two primaries/s);
   expect(await send(primary, "SET a 0")).toBe("OK");
 }, 120_000);

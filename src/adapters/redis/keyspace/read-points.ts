@@ -133,9 +133,12 @@ function lockedPointOf(
     term,
     operationsTotal: statistics.operationsTotal,
   };
+  const released = (): void =>
+    scheduler.atTurnEnd("evaluate", () => done({ ...point, index: evaluator.committedIndex }));
+  // A standby logs nothing.
+  if (sequence <= evaluator.releasedSequence) return released();
   evaluator.waitFor(sequence, {
-    released: () =>
-      scheduler.atTurnEnd("evaluate", () => done({ ...point, index: evaluator.committedIndex })),
+    released,
     lost: () => scheduler.atTurnEnd("evaluate", () => done(undefined)),
   });
 }

@@ -198,7 +198,7 @@ export class Mirror {
 }
 
 const RESTORED =
-  "Basalt was restored from a backup, so the target may have newer data. They are kept. To replace them, start the export again with --replace-all yes.";
+  "Basalt was restored from a backup, or is a promoted standby, so the target may have newer data. They are kept. To replace them, start the export again with --replace-all yes.";
 
 /** Basalt may have lost its data, so the target's are not replaced unasked. */
 export function feedGone(name: string): BasaltError {

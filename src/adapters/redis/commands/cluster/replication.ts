@@ -43,6 +43,8 @@ export function replicaof({ args, reply, server }: ClusterContext): void {
   const isNoOne = args.isWord(1, "NO") && args.isWord(2, "ONE");
   if (!isNoOne) {
     reply.error(unsupportedCommand(command, "start a node with --join to add a replica to this cluster"));
+  } else if (server.placement.readOnly?.isAll === true) {
+    reply.error(unsupportedCommand(command, "a standby becomes a primary with `basalt standby promote`"));
   } else if (isMaster(server)) reply.ok();
   else reply.error(ERR_FOLLOWS_LEADER);
 }
