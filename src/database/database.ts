@@ -97,7 +97,7 @@ export class Database {
   constructor(readonly options: DatabaseOptions) {
     const { nodeId, clock, scheduler, level, settings, evaluator, transactions } = options;
     const { protocols } = this;
-    this.knownFeeds = new KnownFeeds(options);
+    this.knownFeeds = new KnownFeeds(options, this);
     const shared = redisParameters(settings, {
       limitsChanged: () => protocols.forEach((each) => each.limitsChanged?.()),
       dataLimitChanged: () => this.dataLimit.changed(),

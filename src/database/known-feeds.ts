@@ -10,12 +10,16 @@ export class KnownFeeds {
   private readIndex = 0;
 
   /** `evaluator` is that of group 1. */
-  constructor(private readonly scope: { readonly evaluator: Evaluator; readonly storage: Storage }) {}
+  constructor(
+    private readonly scope: { readonly evaluator: Evaluator; readonly storage: Storage },
+    private readonly database: { readonly isStopped: boolean },
+  ) {}
 
   get list(): FeedList {
     const { evaluator } = this.scope;
     if (evaluator.leads) return evaluator.feeds.list;
-    if (evaluator.appliedIndex !== this.readIndex) this.read();
+    // The storage of a node that stops may have failed.
+    if (evaluator.appliedIndex !== this.readIndex && !this.database.isStopped) this.read();
     return this.stored;
   }
 
