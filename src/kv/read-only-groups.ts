@@ -44,6 +44,11 @@ export class ReadOnlyGroups {
     return this.isStandby || this.groups.has(ALL_READ_ONLY);
   }
 
+  /** Whether a planned switch has stopped the writes of this primary. */
+  get isSwitched(): boolean {
+    return !this.isStandby && this.groups.has(ALL_READ_ONLY);
+  }
+
   /** Takes the state that this node has applied. */
   refresh(): void {
     const row = this.storage.get(FIRST_GROUP, READ_ONLY_ROW, "anywhere");

@@ -265,6 +265,7 @@ export const ERR_FAILOVER_TARGET_UNKNOWN = "ERR FAILOVER target HOST and PORT is
 export const ERR_FAILOVER_TARGET_OFFLINE = "ERR FAILOVER target replica is not online.";
 export const ERR_TIMEOUT_NOT_FLOAT = "ERR timeout is not a float or out of range";
 export const ERR_TIMEOUT_TOO_LONG = "ERR timeout is out of range";
+export const ERR_SWITCHED = "UNBLOCKED this cluster has stopped its writes for a switch to its standby";
 export const ERR_UNBLOCKED = "UNBLOCKED client unblocked via CLIENT UNBLOCK";
 export const ERR_NO_SUCH_MASTER = "ERR No such master with that name";
 

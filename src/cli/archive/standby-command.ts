@@ -89,7 +89,7 @@ async function promote(call: Call, standby: ClusterClient): Promise<void> {
   const moment = `It has the data up to ${exactText(last.momentMs)}.`;
   const rest =
     address !== undefined
-      ? `No write was lost. The old primary at ${address} refuses writes. Stop it, so that its waiting clients move, too.\n`
+      ? `No write was lost. The old primary at ${address} refuses writes: stop it when its clients have moved.\n`
       : `${last.problem && `The archive may have later changes. ${last.problem}\n`}Later writes of the old primary are missing. If it still runs, stop it.\n`;
   await untilPrimary(standby, moment);
   const { source, momentMs, problem } = last;

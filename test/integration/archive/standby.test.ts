@@ -295,12 +295,14 @@ test("when the primary's data is put back, the standby follows the new history",
 
 test("a planned switch under load loses no write, and the old primary takes none", async () => {
   const client = await RedisClient.connect(primary.redisPort);
+  const blocked = send(primary, "BLPOP nothing 0");
   let acknowledged = 0;
   const writing = (async () => {
     while ((await client.send("MSET", "a", acknowledged + 1, "b", acknowledged + 1)) === "OK") acknowledged++;
   })();
   const switched = await administer(standby, "standby", "promote", "--primary", adminAddressOf(primary));
   expect(switched).toMatch(/^0 [^]*No write was lost/);
+  expect(await blocked).toMatch(/^UNBLOCKED .*switch/);
   await writing.finally(() => client.close());
   expect(await send(standby, "MGET a b")).toEqual([String(acknowledged), String(acknowledged)]);
   expect(await send(standby, "MSET a 0 b 0")).toBe("OK");

@@ -134,6 +134,7 @@ describe("the manager", () => {
         "largestKeys",
         "searchLargestKeys",
         "getArchive",
+        "getStandby",
         "listFeeds",
       ] as const),
       ...([

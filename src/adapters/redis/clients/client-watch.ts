@@ -1,5 +1,5 @@
 // Checks all clients once a second. It disconnects clients that were silent for too long, and clients that do not read
-// their output.
+// their output. After a planned switch, it ends the waits of blocked clients, whose data will come only to the new primary.
 import { Periodic } from "../../../base/index";
 import type { ConnectionServer } from "../connection/executing-client";
 import type { ClientContext } from "../connection/client-context";
@@ -7,6 +7,8 @@ import type { ClientContext } from "../connection/client-context";
 const PERIOD_MS = 1000;
 
 export class ClientWatch extends Periodic {
+  private wasSwitched = false;
+
   constructor(private readonly server: ConnectionServer) {
     super(server.scheduler, PERIOD_MS);
   }
@@ -15,6 +17,10 @@ export class ClientWatch extends Periodic {
     const { clients, settings, clock } = this.server;
     const nowMs = clock.monotonicMs();
     const longestSilenceMs = settings.timeoutSeconds * 1000;
+    const isSwitched = this.server.placement.readOnly?.isSwitched === true;
+    if (isSwitched && !this.wasSwitched)
+      for (const connection of clients.values()) connection.unblock?.(true);
+    this.wasSwitched = isSwitched;
     for (const connection of clients.values()) {
       connection.checkOutput();
       if (longestSilenceMs === 0 || !isMeasured(connection)) continue;

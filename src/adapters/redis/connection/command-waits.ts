@@ -5,7 +5,7 @@ import type { Ask } from "../blocking/blocked-command";
 import { foundNothing } from "../blocking/key-wait";
 import { Invitation } from "../../../kv/index";
 import type { KeyWait, RemoteWait } from "../blocking/key-wait";
-import { ERR_UNBLOCKED } from "../errors";
+import { ERR_SWITCHED, ERR_UNBLOCKED } from "../errors";
 import type { Command } from "../table/context";
 import type { ExecutingClient } from "./executing-client";
 
@@ -137,7 +137,8 @@ export class CommandWaits {
       // The time of the wait is not that of the command.
       execution.startedMs = connection.commandStartedMs = clock.monotonicMs();
       if (blocked?.over === undefined) return execution.runAgain(command);
-      if (blocked.over === "error") connection.reply.error(ERR_UNBLOCKED);
+      const isSwitched = connection.server.placement.readOnly?.isSwitched === true;
+      if (blocked.over === "error") connection.reply.error(isSwitched ? ERR_SWITCHED : ERR_UNBLOCKED);
       else connection.reply.nullArray();
       execution.answered(command, 0);
     };
