@@ -100,6 +100,11 @@ export class Balancing extends Periodic {
     this.poll();
   }
 
+  /** Instead of `start`, on a standby: it gives pictures, but changes nothing. */
+  startWatching(): void {
+    this.isRunning = true;
+  }
+
   override stop(): void {
     super.stop();
     this.isRunning = false;

@@ -270,7 +270,7 @@ export class Cluster {
     const { reporter } = this;
     // A standby only shows its state.
     this.periodic = options.readOnly.isStandby
-      ? [directory, reporter]
+      ? [directory, reporter, { start: () => balancing.startWatching(), stop: () => balancing.stop() }]
       : [
           directory,
           upkeep,

@@ -219,6 +219,10 @@ test("without its store it keeps its moment, says so everywhere, and goes on aft
     standby: true,
     moment: new Date(momentMs).toISOString(),
   });
+  // The console needs these.
+  for (const path of ["shards", "nodes", "events", "balancer", "archive", "users"])
+    expect([path, (await fetchFrom("manager", `/api/v1/${path}`)).status]).toEqual([path, 200]);
+  expect((await fetchFrom("manager", "/api/v1/health")).text).toContain("standby cannot use its archive");
   const left = await send(standby, "PTTL short");
   await pause(100);
   expect(await send(standby, "PTTL short")).toBe(left);

@@ -3,6 +3,6 @@ import type { ContextWith } from "../../table/context";
 
 export type ClusterContext = ContextWith<
   "acceptsStaleReads" | "libraryName" | "name" | "socket",
-  "clock" | "evaluator" | "failover" | "leaderChanged" | "masterNames" | "slotMap" | "topology"
+  "clock" | "evaluator" | "failover" | "leaderChanged" | "masterNames" | "placement" | "slotMap" | "topology"
 >;
 export type ClusterServer = ClusterContext["server"];
