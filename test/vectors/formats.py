@@ -127,7 +127,7 @@ for db, key, ms, counter in [
 for member in [b"", b"f", b"field", b"\x00\xff" * 40]:
     vectors["subKeys"].append({"member": member.hex(), "subKey": (u32(murmur3(member, SEED)) + member).hex()})
 
-for number in [*range(1, 17), 0x20, 0x21, 0x28, 0x29, 0x30, 0x31, 0x32, 0x33, 0x34, 0x38, 0x39, 0x40, 0x41]:
+for number in [*range(1, 18), 0x20, 0x21, 0x28, 0x29, 0x30, 0x31, 0x32, 0x33, 0x34, 0x38, 0x39, 0x3A, 0x40, 0x41]:
     vectors["metaKeys"].append({"field": number, "key": bytes([0, number]).hex()})
 
 for value in [0, 1, 127, 128, 300, 16383, 16384, 2**21 - 1, 2**21, 2**28 - 1, 2**28, 2**31, 2**32, 2**35, 2**42, 2**49, 2**53 - 1]:
