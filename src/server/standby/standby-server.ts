@@ -33,8 +33,6 @@ export async function startStandby(
     throw badOption(
       "A standby is one node on one core. Start it without --cluster, --join and --cores. It can grow after its promotion.",
     );
-  if (config.adminPort === "off")
-    logger.warn("without --admin-port, this standby cannot be promoted. Its gRPC port opens only afterwards");
   const files = await archiveOpener(resolve(config.dataDir))(source.place);
   const server = new StandbyServer(
     { ...config, adminPort: config.adminPort ?? DEFAULT_ADMIN_PORT },
@@ -135,6 +133,10 @@ class StandbyServer implements RunningServer {
     });
     void this.running.failed.then(this.fail);
     void this.running.stopRequested.then(this.requestStop);
+    if (this.standby !== undefined && config.adminPort === "off")
+      logger.warn(
+        "without --admin-port, this standby cannot be promoted. Its gRPC port opens only afterwards",
+      );
     if (this.standby !== undefined) return;
     files.close();
     logger.info("this node was a standby, and runs as a primary. You can also start it with: basalt serve");
