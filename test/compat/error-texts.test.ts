@@ -209,6 +209,8 @@ test("every error text of the sources is asserted", () => {
     manager,
     cores,
     libraries,
+    join(REPOSITORY, "test", "integration", "archive", "standby.test.ts"),
+    join(REPOSITORY, "test", "sim", "feeds", "feed-entries.test.ts"),
     ...rareTests.map((name) => join(units, `${name}.test.ts`)),
   ]);
   // Errors of scripts end with the place in the script.

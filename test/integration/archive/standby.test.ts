@@ -306,7 +306,7 @@ test("a planned switch under load loses no write, and the old primary takes none
   })();
   const switched = await administer(standby, "standby", "promote", "--primary", adminAddressOf(primary));
   expect(switched).toMatch(/^0 [^]*No write was lost/);
-  expect(await blocked).toMatch(/^UNBLOCKED .*switch/);
+  expect(await blocked).toBe("UNBLOCKED this cluster has stopped its writes for a switch to its standby");
   await writing.finally(() => client.close());
   expect(await send(standby, "MGET a b")).toEqual([String(acknowledged), String(acknowledged)]);
   expect(await send(standby, "MSET a 0 b 0")).toBe("OK");

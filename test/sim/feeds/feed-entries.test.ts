@@ -193,16 +193,36 @@ test("flushes and swaps have their places among the changes of a transaction, al
 });
 
 test.each([
-  ["FEED CREATE all MATCH *", /exists already/],
-  ["FEED CREATE a/b MATCH *", /name of a feed/],
-  ["FEED CREATE f VALUES 1", /needs MATCH/],
+  ["FEED CREATE all MATCH *", "ERR the feed exists already"],
+  ["FEED CREATE a/b MATCH *", "ERR the name of a feed has up to 64 letters, digits and the characters _.-"],
+  ["FEED CREATE f VALUES 1", "ERR a feed needs MATCH"],
   ["FEED CREATE f MATCH * VALUES 65537", /VALUES must be between 0 and 65536/],
   ["FEED CREATE f MATCH * MAXSIZE x", /MAXSIZE must be between/],
   ["FEED CREATE f MATCH * KEEP", /syntax/],
-  ["FEED DELETE none", /no such feed/],
+  ["FEED DELETE none", "ERR no such feed"],
   ["FEED MARK none x", /no such feed/],
   ["EVAL redis.call('FEED','MARK','all','x') 0", /not allowed/],
 ])("%s is refused", (command, error) => expect(cluster.send(command)).rejects.toThrow(error));
+
+test("long texts, a taken stream and a 129th feed are refused", async () => {
+  const long = "x".repeat(1025);
+  await expect(cluster.send(`FEED CREATE f MATCH ${long}`)).rejects.toThrow(
+    "ERR MATCH has at most 1024 bytes",
+  );
+  await expect(cluster.send(`FEED MARK all ${long}`)).rejects.toThrow("ERR a mark has at most 1024 bytes");
+  await expect(cluster.send("SET basalt:feed:taken 1", "FEED CREATE taken MATCH *")).rejects.toThrow(
+    "ERR the key basalt:feed:taken exists already",
+  );
+  const names = Array.from(
+    { length: 128 - ((await cluster.send("FEED LIST")) as unknown[]).length },
+    (_, at) => `f${at}`,
+  );
+  for (const name of names) await cluster.send(`FEED CREATE ${name} MATCH none`);
+  await expect(cluster.send("FEED CREATE more MATCH *")).rejects.toThrow(
+    "ERR a database has at most 128 feeds",
+  );
+  for (const name of names) await cluster.send(`FEED DELETE ${name}`);
+});
 
 test("a feed needs the right to read all its keys, and to write its stream", async () => {
   await cluster.send("ACL SETUSER ada on nopass +@all %R~user:* %W~order:* ~basalt:feed:ada*");
