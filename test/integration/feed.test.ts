@@ -16,6 +16,7 @@ const STREAM = "basalt:feed:users";
 const LIMIT_MS = 30_000;
 const directory = temporaryDirectory("feed");
 const running: Node[] = [];
+const ports = new Map<string, number>();
 
 interface Node {
   readonly process: BasaltProcess;
@@ -35,7 +36,9 @@ async function basalt(name: keyof typeof COMMANDS, ...words: readonly string[]):
 }
 
 async function start(name: string, shards: number): Promise<Node> {
-  const [port] = await freePorts(1);
+  // A node needs a moment to note a new address, and a backup would ask at the old one.
+  const port = ports.get(name) ?? (await freePorts(1))[0]!;
+  ports.set(name, port);
   const flags = ["--grpc-port", String(port), "--shards", String(shards)];
   const process = await BasaltProcess.start({
     directory: join(directory.path, name),
