@@ -33,7 +33,8 @@ export async function exportFile(path: string, address: RedisAddress, progress: 
     const bytes = await receive(connection, partial, progress);
     publishFile(partial, path);
     const replaced = replaces ? " It has replaced the earlier file of that name." : "";
-    progress.say(`The file ${path} has ${size(bytes)}, after ${duration(progress.seconds)}.${replaced}`);
+    progress.say(`${path} has ${size(bytes)}, after ${duration(progress.seconds)}.${replaced}`);
+    if (/^[\w.-]+:\d+$/.test(path)) progress.say(`That is a file. For a server, write: redis://${path}`);
   } catch (error) {
     await rm(partial, { force: true });
     throw isSystemError(error) ? unwritable(path, error) : error;
