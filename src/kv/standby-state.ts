@@ -1,4 +1,4 @@
-// What the groups of a standby share (standby/README.md): the moment that they show, and a gate between reads and steps.
+// The groups of a standby share the moment that they show, and a gate between reads and steps (standby/README.md).
 //
 // Most reads run within one turn, so they see one step by themselves. A read that asks its groups in several turns enters the gate:
 //
