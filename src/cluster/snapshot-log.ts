@@ -6,7 +6,7 @@ const MESSAGES: Readonly<Record<SnapshotEvent["kind"], string>> = {
   sending: "sending a snapshot to a node that lacks old log entries",
   sent: "snapshot sent; the node gets log entries again",
   receiving: "receiving a snapshot from the leader",
-  restored: "snapshot restored; it replaces this node's copy of the group",
+  restored: "snapshot restored; it replaces this node's copy of the shard",
   stopped: "transfer of a snapshot ended early",
 };
 

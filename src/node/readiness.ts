@@ -13,7 +13,7 @@ export function whyNotReady(
   cluster: Cluster | undefined,
 ): string | undefined {
   if (available) return undefined;
-  if (cluster === undefined) return "this node does not lead its group";
+  if (cluster === undefined) return "this node does not lead its shard";
   const { clusterId, self, leader, members } = cluster;
   if (clusterId === "") return "the first members of the cluster have not met yet";
   if (leader === 0) return "this node knows no leader";
@@ -25,13 +25,13 @@ export function whyNotReady(
 /** While every node has every group, a group without a leader is most likely a problem of this node. */
 export function whyOneIsLeaderless(sites: readonly Site[]): string | undefined {
   const site = sites.find(({ leader }) => leader === 0);
-  return site === undefined ? undefined : `this node knows no leader of group ${site.group}`;
+  return site === undefined ? undefined : `this node knows no leader of shard ${site.group}`;
 }
 
 /** Otherwise a group can lose its majority while all others work. If that made every node unready, no client could reach them. */
 export function whyMostAreLeaderless(sites: readonly Site[]): string | undefined {
   const count = sites.filter(({ leader }) => leader === 0).length;
   return 2 * count > sites.length
-    ? `this node knows no leader of ${count} of ${sites.length} groups`
+    ? `this node knows no leader of ${count} of ${sites.length} shards`
     : undefined;
 }

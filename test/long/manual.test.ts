@@ -11,7 +11,7 @@ function textOf(page: string): string {
 }
 
 test.each([
-  ["cluster.md", "All 3 groups have a leader."],
+  ["cluster.md", "All 3 shards have a leader."],
   ["resharding.md", "Job 7 is done"],
   ["backup.md", "backup.rdb has"],
   ["undo.md", "Restored 3 shards"],

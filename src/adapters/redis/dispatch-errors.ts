@@ -15,13 +15,13 @@ export const ERR_REPLY_LOST =
 export const ERR_FORWARD_CHANGES_CLIENT =
   "ERR A transaction that subscribes or changes the state of its connection cannot be forwarded. Nothing was changed. Connect to the leader and send it again";
 export const ERR_SEVERAL_GROUPS =
-  "ERR The keys of this command belong to several groups of the cluster. Send a command for each key";
+  "ERR The keys of this command belong to several shards of the cluster. Send a command for each key";
 export const ERR_TRANSACTION_OUTCOME =
-  "UNKNOWN outcome unknown: the keys belong to several groups of the cluster, and one of them has lost its leader. The command may or may not take effect, so check the data before you send it again";
+  "UNKNOWN outcome unknown: the keys belong to several shards of the cluster, and one of them has lost its leader. The command may or may not take effect, so check the data before you send it again";
 export const ERR_TRANSACTION_TOO_LARGE =
-  "ERR The keys of this command belong to several groups of the cluster, and their values exceed a limit for such commands (64 MiB for one, 256 MiB for all clients of a node). Nothing was changed";
+  "ERR The keys of this command belong to several shards of the cluster, and their values exceed a limit for such commands (64 MiB for one, 256 MiB for all clients of a node). Nothing was changed";
 export const ERR_ALL_GROUPS =
-  "ERR This command reads all keys. In a cluster of several groups, it cannot be part of a transaction";
+  "ERR This command reads all keys. In a cluster of several shards, it cannot be part of a transaction";
 /** Redis's words. */
 export const ERR_FOREIGN_KEY = "ERR Script attempted to access a non local key in a cluster node";
 export const ERR_TOO_LARGE =

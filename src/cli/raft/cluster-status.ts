@@ -25,7 +25,7 @@ export function clusterStatus(
   const missing = [...groups].filter((group) => !leaders.has(group)).sort((one, other) => one - other);
   const rows = nodes.map((node) => rowOf(node, leaders, placement));
   const lacks = nodes.map((node) => lackLine(node, leaders, placement)).join("");
-  const details = "Details of one group: basalt raft status --group ID\n";
+  const details = "Details of one shard: basalt raft status --group ID\n";
   return {
     text: `${headline(groups.size, missing)}\n${lacks}\n${tableText(HEAD, rows)}\n${details}`,
     isWell: missing.length === 0,
@@ -48,8 +48,8 @@ function leadersOf(nodes: readonly NodeStatus[]): Leaders {
 }
 
 function headline(groups: number, missing: readonly number[]): string {
-  if (missing.length === 0) return `All ${groups} groups have a leader.`;
-  return `${missing.length} of ${groups} groups have no leader: ${listText(missing, SHOWN_GROUPS)}. Are most of the nodes running?`;
+  if (missing.length === 0) return `All ${groups} shards have a leader.`;
+  return `${missing.length} of ${groups} shards have no leader: ${listText(missing, SHOWN_GROUPS)}. Are most of the nodes running?`;
 }
 
 /** The replicas that the catalog wants on a node, and that do not work there. Empty if there are none. */
@@ -65,7 +65,7 @@ function lackLine(node: NodeStatus, leaders: Leaders, { shards }: PlacementMessa
   if (lacking.length === 0) return "";
   const state =
     node.replicas instanceof BasaltError ? "does not answer, and should have" : "is still copying";
-  return `Node ${id} ${state} ${listText(lacking, SHOWN_GROUPS, "group")}.\n`;
+  return `Node ${id} ${state} ${listText(lacking, SHOWN_GROUPS, "shard")}.\n`;
 }
 
 function rowOf(

@@ -70,7 +70,7 @@ export class RaftGroupClient {
       const leader = await this.findLeader();
       if (leader !== undefined) return leader;
       if (attempt === LEADER_ATTEMPTS) {
-        const sentence = `Group ${this.id} has no leader. Are most of its voters running? See: raft status.`;
+        const sentence = `Shard ${this.id} has no leader. Are most of its voters running? See: raft status.`;
         throw new BasaltError("NO_LEADER", sentence);
       }
       await sleep(ATTEMPT_EVERY_MS);

@@ -27,14 +27,14 @@ export function statusText(group: number, members: readonly MemberStatus[]): str
 
 function headline(group: number, members: readonly MemberStatus[], leader: MemberStatus | undefined): string {
   if (leader !== undefined) {
-    return `Node ${leader.member.id} leads group ${group} in term ${termOf(leader)}.`;
+    return `Node ${leader.member.id} leads shard ${group} in term ${termOf(leader)}.`;
   }
   const voters = members.filter(({ member }) => member.suffrage === "voter");
   const answering = voters.filter(({ status }) => answerOf(status) !== undefined).length;
   const needed = Math.floor(voters.length / 2) + 1;
   const advice =
     answering < needed ? "Start the others." : "An election may be under way: look again in a moment.";
-  return `Group ${group} has no leader. It needs ${needed} of its ${voters.length} voters; ${answering} answer. ${advice}`;
+  return `Shard ${group} has no leader. It needs ${needed} of its ${voters.length} voters; ${answering} answer. ${advice}`;
 }
 
 function rowOf({ member, status }: MemberStatus, commitIndex: number | undefined): readonly string[] {

@@ -107,7 +107,7 @@ async function checkAll(cluster: ClusterClient): Promise<boolean> {
   const groups = groupsOf(cluster, placement);
   const results: (Comparison & { readonly group: number })[] = [];
   for (const group of groups) {
-    if (groups.length > 1) cluster.say(`Group ${group.id}\n`);
+    if (groups.length > 1) cluster.say(`Shard ${group.id}\n`);
     const wanted = placement.shards.find(({ shard }) => shard === group.id)?.voters ?? [];
     results.push({ group: group.id, ...(await checkReplicas(group, wanted, cluster.say)) });
   }
@@ -138,16 +138,16 @@ async function transferAll(cluster: ClusterClient, targetId = ""): Promise<boole
   if (possible.length === 0)
     throw new BasaltError(
       "FAILED_PRECONDITION",
-      `Node ${targetId} has no voting copy of any group. Nothing was changed.`,
+      `Node ${targetId} has no voting copy of any shard. Nothing was changed.`,
     );
   const ledBefore = placement.shards.filter(({ leader }) => String(leader) === targetId).length;
   for (const group of possible) {
     const answer = await group.change("transferLeadership", { targetId }).catch(reasonOf);
-    if (answer instanceof BasaltError) cluster.say(`Group ${group.id}: ${answer.message}\n`);
+    if (answer instanceof BasaltError) cluster.say(`Shard ${group.id}: ${answer.message}\n`);
     else moved++;
   }
   const leader = targetId === "" ? "Another node" : `Node ${targetId}`;
-  const state = `${leader} leads ${moved} of ${groups.length} groups`;
+  const state = `${leader} leads ${moved} of ${groups.length} shards`;
   if (moved === 0) cluster.say("No leader has changed.\n");
   else
     cluster.say(

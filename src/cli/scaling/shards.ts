@@ -32,7 +32,7 @@ each slot belongs to one shard. Any node will do.`,
         if (group === undefined) return showGroups(cluster);
         const { routes } = await cluster.ask("listRoutes", {}, LIST_TIMEOUT_MS);
         const own = routes.filter(({ raftGroupId }) => String(raftGroupId) === group);
-        if (own.length === 0) throw new BasaltError("NOT_FOUND", `No group \`${group}\` owns any slots.`);
+        if (own.length === 0) throw new BasaltError("NOT_FOUND", `No shard \`${group}\` owns any slots.`);
         showRoutes(cluster, own);
       },
     },
@@ -43,16 +43,16 @@ each slot belongs to one shard. Any node will do.`,
         const added = await cluster.askLeader("addShard", {});
         return cluster.show(
           added,
-          `Group ${added.groupId} was added. ${shareText(added.slots, added.fairSlots)}\n`,
+          `Shard ${added.groupId} was added. ${shareText(added.slots, added.fairSlots)}\n`,
         );
       },
     },
     "remove SHARD": {
       meaning: "remove a shard that owns no slots",
       async run(cluster, text) {
-        const groupId = cluster.numberOf(text, "not the number of a group");
+        const groupId = cluster.numberOf(text, "not the number of a shard");
         await cluster.askLeader("removeShard", { groupId });
-        cluster.show({ groupId }, `Group ${groupId} was removed.\n`);
+        cluster.show({ groupId }, `Shard ${groupId} was removed.\n`);
       },
     },
     "split SLOT": { meaning: "split the route of a slot in two, before that slot; no keys move", run: split },
@@ -88,7 +88,7 @@ async function showGroups(cluster: ClusterClient): Promise<void> {
     const placed = placement.get(each.groupId);
     return placed?.isEverywhere === false ? { ...each, nodes: placed.voters } : each;
   });
-  const table = tableText(["group", "slots", "share", "routes", ...(showsNodes ? ["nodes"] : [])], rows);
+  const table = tableText(["shard", "slots", "share", "routes", ...(showsNodes ? ["nodes"] : [])], rows);
   cluster.show({ catalogVersion, shards }, `Version ${catalogVersion} of the catalog\n\n${table}`);
 }
 
@@ -100,5 +100,5 @@ function shareText(slots: number, fairSlots: number): string {
 function showRoutes(cluster: ClusterClient, messages: readonly RouteMessage[]): void {
   const routes = messages.map(rangeOf);
   const rows = routes.map(({ route, group, start, end }) => [route, group, start, end - 1]);
-  cluster.show({ routes }, tableText(["route", "group", "first slot", "last slot"], rows));
+  cluster.show({ routes }, tableText(["route", "shard", "first slot", "last slot"], rows));
 }

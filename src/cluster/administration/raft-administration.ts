@@ -116,7 +116,7 @@ export class GroupAdministration {
       if (this.isFurtherCore(node)) return followsItsServer(node);
       if (voters.includes(node)) return refused("FAILED_PRECONDITION", `Node ${node} is already a voter.`);
       if (!learners.includes(node)) {
-        return refused("NOT_FOUND", `Node ${node} is not a member of the group. Add it first.`);
+        return refused("NOT_FOUND", `Node ${node} is not a member of the shard. Add it first.`);
       }
       const promoted = isUnchecked
         ? await this.make(group, "promote", node)
@@ -161,7 +161,7 @@ export class GroupAdministration {
     if (removed !== undefined && "refusal" in removed) return removed;
     const unwritten = await this.removed(node);
     if (unwritten !== undefined) return unwritten;
-    if (!wasIn) return refused("NOT_FOUND", `Node ${node} is not a member of the group.`);
+    if (!wasIn) return refused("NOT_FOUND", `Node ${node} is not a member of the shard.`);
     return removed ?? { value: group.report().configurationIndex };
   }
 
@@ -169,7 +169,7 @@ export class GroupAdministration {
     if (await this.options.directory.removed(node)) return undefined;
     return refused(
       "ABORTED",
-      `Node ${node} is no longer a member of the group, but the cluster could not write down that its id is free. Remove it again.`,
+      `Node ${node} is no longer a member of the shard, but the cluster could not write down that its id is free. Remove it again.`,
     );
   }
 
@@ -211,7 +211,7 @@ export class GroupAdministration {
   /** The same for changes of the members, which all groups take over from group 1. */
   private asFirstLeader(id: number, previousIndex: number, act: (group: RaftGroup) => Change): Change {
     if (id === FIRST_GROUP) return this.asLeader(id, previousIndex, act);
-    const reason = `The members of group ${id} are those of group 1. Change them there: all groups follow. \`basalt replicas move\` moves a single copy.`;
+    const reason = `The members of shard ${id} are those of shard 1. Change them there: all shards follow. \`basalt replicas move\` moves a single copy.`;
     return Promise.resolve(refused("FAILED_PRECONDITION", reason));
   }
 

@@ -30,7 +30,7 @@ export function notLeading({ leader, id }: GroupReport, addressOf: (node: number
   if (leader === 0 || leader === id) {
     return refused(
       "FAILED_PRECONDITION",
-      "The group has no leader at the moment. Try again in a few seconds.",
+      "The shard has no leader at the moment. Try again in a few seconds.",
       "NO_LEADER",
     );
   }
@@ -38,11 +38,11 @@ export function notLeading({ leader, id }: GroupReport, addressOf: (node: number
   const where = address === "" ? "" : ` at ${address}`;
   return refused(
     "FAILED_PRECONDITION",
-    `Node ${leader}${where} leads the group. Send the request to it.`,
+    `Node ${leader}${where} leads the shard. Send the request to it.`,
     "NOT_LEADER",
   );
 }
 
 export function noGroup(id: number): Refused {
-  return refused("NOT_FOUND", `This node has no group ${id}.`);
+  return refused("NOT_FOUND", `This node has no shard ${id}.`);
 }

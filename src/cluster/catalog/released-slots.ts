@@ -17,7 +17,7 @@ const SLOT_BYTES = SLOT_COUNT / 8;
 
 export const OWNERSHIP_KEY = metaKey(MetaField.ownership);
 const FIELDS = Layout.of({ firstRoute: Layout.u64, offeredTo: Layout.u32, bits: Layout.bytes(SLOT_BYTES) });
-const ROW = new StoredFormat(FIELDS.format(1), "The stored slots of a group");
+const ROW = new StoredFormat(FIELDS.format(1), "The stored slots of a shard");
 
 export class ReleasedSlots {
   constructor(

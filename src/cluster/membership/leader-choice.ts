@@ -43,7 +43,7 @@ export function nextLeader(report: GroupReport, transfer: Transfer, addressOf: A
   );
   if (best !== undefined) return { value: best };
   const obstacles = allowed.map((id) => obstacleTo(id, report, maxLag ?? Infinity));
-  const reason = obstacles.length === 0 ? "The group has no other voter." : obstacles.join(" ");
+  const reason = obstacles.length === 0 ? "The shard has no other voter." : obstacles.join(" ");
   return refused("FAILED_PRECONDITION", `No other node can lead now. ${reason}`);
 }
 
@@ -57,7 +57,7 @@ function voterNamed(target: TransferTarget, report: GroupReport, addressOf: Addr
   const { voters } = report.configuration;
   const id = target.id !== 0 ? target.id : voters.find((voter) => addressOf(voter) === target.address);
   if (id === undefined) return `No voter has the address ${target.address}.`;
-  if (!voters.includes(id)) return `Node ${id} is not a voter of the group, so it cannot lead.`;
+  if (!voters.includes(id)) return `Node ${id} is not a voter of the shard, so it cannot lead.`;
   const address = addressOf(id);
   if (target.address !== "" && target.address !== address) {
     return `Node ${id} has the address ${address}, not ${target.address}.`;

@@ -97,7 +97,7 @@ export function refusalOf(
     case "removesLeader":
       return refused(
         "FAILED_PRECONDITION",
-        `Node ${node} leads the group. Transfer leadership to another node first, then remove node ${node} there.`,
+        `Node ${node} leads the shard. Transfer leadership to another node first, then remove node ${node} there.`,
       );
   }
 }

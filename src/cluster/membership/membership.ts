@@ -149,7 +149,7 @@ export class Membership {
     const part = isVoter ? "voter" : "learner";
     return refused(
       "FAILED_PRECONDITION",
-      `Node ${node} is a ${part} of group 1, but not yet of ${groupsText(lacking())}. It becomes one by itself when it has caught up.`,
+      `Node ${node} is a ${part} of shard 1, but not yet of ${groupsText(lacking())}. It becomes one by itself when it has caught up.`,
     );
   }
 
@@ -187,7 +187,7 @@ export class Membership {
     const holding = [...new Set([...own.map(({ group }) => group), ...(placed.groupsHolding(node) ?? [])])];
     return refused(
       "FAILED_PRECONDITION",
-      `Node ${node} is leaving, but is still a member of ${groupsText(holding)}. These groups remove it as soon as most of their voters answer${placed.isPlacing ? ", and other nodes have copied its replicas" : ""}.`,
+      `Node ${node} is leaving, but is still a member of ${groupsText(holding)}. These shards remove it as soon as most of their voters answer${placed.isPlacing ? ", and other nodes have copied its replicas" : ""}.`,
     );
   }
 
@@ -215,7 +215,7 @@ export class Membership {
 function groupsText(ids: readonly number[]): string {
   const more = ids.length - SHOWN_GROUPS;
   const list = ids.slice(0, SHOWN_GROUPS).join(", ");
-  return `group${ids.length === 1 ? "" : "s"} ${list}${more > 0 ? ` and ${more} more` : ""}`;
+  return `shard${ids.length === 1 ? "" : "s"} ${list}${more > 0 ? ` and ${more} more` : ""}`;
 }
 
 function refusal(message: string): BasaltError {

@@ -48,12 +48,12 @@ const FINISH_TIMEOUT_MS = 5000;
 const ASK_AGAIN_MS = 100;
 const NEED_TEXTS: Readonly<Record<Exclude<Need, "none">, string>> = {
   transaction:
-    "takes part in a transaction that has not ended in all groups. Has every group a leader? Try again later.",
+    "takes part in a transaction that has not ended in all shards. Has every shard a leader? Try again later.",
   feed: "has changes that a feed has not delivered. See: basalt feed list",
   receipts:
     "still keeps the replies to its last writes, in case a node asks for them. Try again in a minute.",
   noAnswer:
-    "may take part in a transaction: not all groups have answered. Has every group a leader? Try again later.",
+    "may take part in a transaction: not all shards have answered. Has every shard a leader? Try again later.",
 };
 
 export class ShardAdministration {
@@ -84,7 +84,7 @@ export class ShardAdministration {
     if ("refusal" in outcome) return outcome;
     const added = this.list().shards.find(({ groupId }) => groupId === outcome.value);
     return added === undefined
-      ? refused("ABORTED", `Group ${outcome.value} was removed again.`)
+      ? refused("ABORTED", `Shard ${outcome.value} was removed again.`)
       : { value: added };
   }
 
@@ -97,16 +97,16 @@ export class ShardAdministration {
     if (this.first.failed) {
       return refused(
         "UNKNOWN",
-        `This node has stopped. Ask another one whether job ${submitted.value.id} has added the group: \`basalt reshard status\`.`,
+        `This node has stopped. Ask another one whether job ${submitted.value.id} has added the shard: \`basalt reshard status\`.`,
       );
     }
     const { id, state, adds } = job();
     if (state === "done" && adds !== undefined) return { value: adds };
     if (isFinished(job()))
-      return refused("ABORTED", `Job ${id} has not added a group: \`basalt reshard status\` says why.`);
+      return refused("ABORTED", `Job ${id} has not added a shard: \`basalt reshard status\` says why.`);
     return refused(
       "UNKNOWN",
-      `Job ${id} is still adding the group. Do not add it again: \`basalt reshard status\` shows when it has ended.`,
+      `Job ${id} is still adding the shard. Do not add it again: \`basalt reshard status\` shows when it has ended.`,
     );
   }
 
@@ -120,7 +120,7 @@ export class ShardAdministration {
     if (isLed && (await eventually(scheduler, SETTLE_TIMEOUT_MS, () => offers.areSettled))) return founded;
     return refused(
       "UNKNOWN",
-      `Group ${id} was added, but has not got all its slots yet. Do not add it again: \`basalt shards list\` shows when it has.`,
+      `Shard ${id} was added, but has not got all its slots yet. Do not add it again: \`basalt shards list\` shows when it has.`,
     );
   }
 
@@ -147,7 +147,7 @@ export class ShardAdministration {
       );
     });
     if (outcome !== "changed") return this.refusalOf(outcome);
-    logger.info({ group: id }, "a group was added");
+    logger.info({ group: id }, "a shard was added");
     return { value: id };
   }
 
@@ -160,21 +160,21 @@ export class ShardAdministration {
     const { catalog, logger } = this.options;
     const isPossible = typeof removeGroup(catalog.routes.catalog, id) !== "string";
     const need = isPossible ? await this.lastingNeedOf(id) : "none";
-    if (need !== "none") return refused("FAILED_PRECONDITION", `Group ${id} ${NEED_TEXTS[need]}`);
+    if (need !== "none") return refused("FAILED_PRECONDITION", `Shard ${id} ${NEED_TEXTS[need]}`);
     if (isPossible && (await this.options.isArchived?.()) === false)
       return refused(
         "FAILED_PRECONDITION",
-        `The archive lacks the end of group ${id}'s log. See: basalt archive status`,
+        `The archive lacks the end of shard ${id}'s log. See: basalt archive status`,
       );
     const { version } = catalog.routes.catalog;
     const outcome = await catalog.writer.change(version, (present) =>
       isNeeded() ? "needed" : removeGroup(present, id),
     );
-    if (outcome === "unknownGroup") return refused("NOT_FOUND", `There is no group ${id}.`);
+    if (outcome === "unknownGroup") return refused("NOT_FOUND", `There is no shard ${id}.`);
     if (outcome === "stale" || outcome === "notLeading" || outcome === "unknown")
       return this.refusalOf(outcome);
     if (outcome !== "changed") return refused("FAILED_PRECONDITION", obstaclesToRemoval(id)[outcome]);
-    logger.info({ group: id }, "a group was removed");
+    logger.info({ group: id }, "a shard was removed");
     return { value: undefined };
   }
 
@@ -212,17 +212,17 @@ export class ShardAdministration {
     const addressOf = (node: number): string => this.options.directory.nodes.get(node)?.address ?? "";
     if (outcome === "notLeading") return notLeading(this.first.report(), addressOf);
     if (outcome === "stale") return STALE_CATALOG;
-    return refused("UNKNOWN", "The leader has changed. The change may still take effect: list the groups.");
+    return refused("UNKNOWN", "The leader has changed. The change may still take effect: list the shards.");
   }
 }
 
 function obstaclesToRemoval(id: number) {
-  const advice = "`basalt reshard merge` moves them to another group, and removes this one.";
+  const advice = "`basalt reshard merge` moves them to another shard, and removes this one.";
   return {
-    needed: `A job moves keys from or to group ${id}. \`basalt reshard status\` shows it.`,
-    firstGroup: "Group 1 stores the catalog, so it cannot be removed.",
-    ownsSlots: `Group ${id} owns slots. ${advice}`,
-    ownsOrderedKeys: `Group ${id} owns ordered keys. ${advice}`,
+    needed: `A job moves keys from or to shard ${id}. \`basalt reshard status\` shows it.`,
+    firstGroup: "Shard 1 stores the catalog, so it cannot be removed.",
+    ownsSlots: `Shard ${id} owns slots. ${advice}`,
+    ownsOrderedKeys: `Shard ${id} owns ordered keys. ${advice}`,
   };
 }
 

@@ -321,7 +321,7 @@ export class ClusterNetwork {
       logs.set(group.id, { group: group.id, lastIndex, generation: 0 }),
     );
     if (forgotten !== undefined) {
-      const place = forgotten.group === group.id ? "The log" : `In group ${forgotten.group}, the log`;
+      const place = forgotten.group === group.id ? "The log" : `In shard ${forgotten.group}, the log`;
       return (
         `${place} of node ${from} ends at entry ${forgotten.lastIndex}, but the node has acknowledged entry ${forgotten.acknowledgedIndex}. Its data directory is an old copy, so it may not take part. ` +
         `Remove it (basalt raft remove ${from}), and let it join again with an empty directory.`

@@ -18,7 +18,7 @@ const RECORD = new StoredFormat(
   Layout.of({ format: Layout.u8.choice([FIRST_FORMAT, FORMAT], FIRST_FORMAT), autoLeave: Layout.flag })
     .andIf(({ format }) => format !== FIRST_FORMAT, { index: Layout.u64 })
     .and({ voters: IDS, votersOutgoing: IDS, learners: IDS, learnersNext: IDS }),
-  "The stored configuration of a raft group",
+  "The stored configuration of a shard",
   "CORRUPT_LOG",
 );
 

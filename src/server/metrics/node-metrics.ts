@@ -167,7 +167,7 @@ function addRaftMetrics(metrics: Metrics, { shards }: FullNode): void {
   metrics.add(
     "basalt_raft_",
     {
-      leading: ["1 while this node leads the group and serves commands", () => group.status.leading],
+      leading: ["1 while this node leads the shard and serves commands", () => group.status.leading],
       term: ["Current term", () => group.report().term],
       commit_index: ["Commit index", () => group.status.commitIndex],
       applied_index: ["Applied index", () => group.status.appliedIndex],
@@ -192,7 +192,7 @@ function addRaftMetrics(metrics: Metrics, { shards }: FullNode): void {
     exports_total: ["Snapshots written for members that lack old log entries", () => snapshots.exportsTotal],
     sent_total: ["Snapshots that a member has received and restored", () => snapshots.sentTotal],
     restored_total: [
-      "Snapshots that have replaced this node's copy of a group",
+      "Snapshots that have replaced this node's copy of a shard",
       () => snapshots.restoredTotal,
     ],
     stopped_total: ["Transfers of snapshots that ended early", () => snapshots.stoppedTotal],

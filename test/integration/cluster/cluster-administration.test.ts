@@ -59,7 +59,7 @@ test("a cluster with TLS gets a fourth node, compares its replicas, and loses it
     expect(check.code).toBe(0);
 
     const before = await raft("status", ...address);
-    const leader = /^Node (\d) leads group 1/.exec(before.output)?.[1] ?? "";
+    const leader = /^Node (\d) leads shard 1/.exec(before.output)?.[1] ?? "";
     const other = leader === "1" ? 2 : 1;
     const removed = await raft("remove", leader, "--address", addressOf(other));
     expect(removed.output).toMatch(

@@ -44,7 +44,7 @@ test("one core grows into two, although the server is killed at each step", asyn
   for (const step of [
     "asking the cluster to add",
     "the cluster has added",
-    "a group was added",
+    "a shard was added",
     "keys have moved",
   ]) {
     let server!: BasaltProcess;

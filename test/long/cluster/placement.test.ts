@@ -91,7 +91,7 @@ test(
 
       await cluster.kill(6);
       expect(await cluster.raft("status").catch((error: { stdout: string }) => error.stdout)).toMatch(
-        /^Node 6 does not answer, and should have groups /m,
+        /^Node 6 does not answer, and should have shards /m,
       );
       await eventually(PATIENCE_MS, "node 6 is not removed", () =>
         cluster.raft("remove", "6").catch(() => undefined),

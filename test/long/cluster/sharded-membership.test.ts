@@ -39,12 +39,12 @@ test(
       await cluster.raft("remove", "3").catch(() => undefined);
       await cluster.join(3);
       await cluster.votes(3);
-      expect(await cluster.raft("status")).toMatch(/^All 3 groups have a leader\.$/m);
+      expect(await cluster.raft("status")).toMatch(/^All 3 shards have a leader\.$/m);
       expect((await cluster.raft("check")).match(/All replicas are the same/g)).toHaveLength(3);
       await expectAll("one");
 
       expect(await cluster.administer("shards", "add")).toMatch(
-        /^Group 4 was added\. It owns \d+ slots\. Its fair share is \d+, but/,
+        /^Shard 4 was added\. It owns \d+ slots\. Its fair share is \d+, but/,
       );
       await writeAll("two");
       await expectAll("two");

@@ -303,7 +303,7 @@ export class ClusterWorld extends SimulatedCluster {
   /** The node's hello took so long that its log has grown meanwhile. The node will try again. */
   private wasLate(nodeId: number, reason: string): boolean {
     const acknowledged = /has acknowledged entry (\d+)/.exec(reason)?.[1];
-    const group = Number(/^In group (\d+)/.exec(reason)?.[1] ?? GROUP);
+    const group = Number(/^In shard (\d+)/.exec(reason)?.[1] ?? GROUP);
     const lastIndex = this.nodeOf(nodeId).disk.syncedLogs.get(group)?.lastIndex ?? 0;
     return acknowledged !== undefined && lastIndex >= Number(acknowledged);
   }

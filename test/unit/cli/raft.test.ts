@@ -106,7 +106,7 @@ test("status shows every member, from any node", async () => {
   const { code, printed, complaints } = await cluster.run(2, "status");
   expect({ code, complaints }).toEqual({ code: 0, complaints: "" });
   const [headline, , head, ...rows] = printed.trimEnd().split("\n");
-  expect(headline).toBe("Node 1 leads group 1 in term 7.");
+  expect(headline).toBe("Node 1 leads shard 1 in term 7.");
   expect([head, ...rows].map((row) => row?.split(/\s{2,}/))).toEqual([
     ["node", "address", "role", "applied", "behind"],
     ["1", cluster.addressOf(1), "leader", "1200", "0"],
@@ -128,7 +128,7 @@ test("status fails if nobody leads, and says what is missing", async () => {
   expect(await cluster.run(1, "status")).toMatchObject({
     code: 1,
     printed: expect.stringMatching(
-      /^Group 1 has no leader\. It needs 2 of its 3 voters; 1 answer\. Start the others\.\n/,
+      /^Shard 1 has no leader\. It needs 2 of its 3 voters; 1 answer\. Start the others\.\n/,
     ) as unknown,
   });
 });

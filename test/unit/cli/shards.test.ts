@@ -48,10 +48,10 @@ async function shards(...words: string[]): Promise<{ code: number; text: string 
 test("the groups and routes are listed, and a route is split", async () => {
   expect(await shards("list")).toEqual({
     code: 0,
-    text: "Version 1 of the catalog\n\ngroup  slots  share    routes\n1      16384  100.0 %  1\n",
+    text: "Version 1 of the catalog\n\nshard  slots  share    routes\n1      16384  100.0 %  1\n",
   });
   const halves =
-    "route  group  first slot  last slot\n" +
+    "route  shard  first slot  last slot\n" +
     "2      1      0           4999\n" +
     "3      1      5000        16383\n";
   expect(await shards("split", "5000")).toEqual({ code: 0, text: halves });
@@ -61,7 +61,7 @@ test("the groups and routes are listed, and a route is split", async () => {
 test.each([
   [["split", "5000"], "Slot 5000 is already the first one of route 3."],
   [["split", "16384"], "The command is `shards split SLOT`, but `16384` is not a slot from 0 to 16383."],
-  [["list", "7"], "No group `7` owns any slots."],
+  [["list", "7"], "No shard `7` owns any slots."],
   [["lits"], "Unknown command `shards lits`: use one of list, add, remove, split."],
   [["list", "--group", "2"], "Unknown option --group. See shards --help."],
 ])("%j is refused with one sentence", async (words, sentence) => {

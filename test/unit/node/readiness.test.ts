@@ -24,7 +24,7 @@ test("a follower is ready if it can forward commands to the leader", () => {
 });
 
 test("a node that can neither run nor forward commands says why", () => {
-  expect(whyNotReady(following, undefined)).toBe("this node does not lead its group");
+  expect(whyNotReady(following, undefined)).toBe("this node does not lead its shard");
   expect(whyNotReady(following, { ...cluster, clusterId: "" })).toMatch("have not met");
   expect(whyNotReady(following, { ...cluster, leader: 0 })).toBe("this node knows no leader");
   expect(whyNotReady(following, { ...cluster, leader: 1 })).toMatch("does not serve commands yet");

@@ -59,7 +59,7 @@ export function badScan({ start, end }: KeyRange, limit: number): Refusal | unde
 export function badGroup(group: number, groups: () => readonly number[]): Refusal | undefined {
   return group === 0 || groups().includes(group)
     ? undefined
-    : refusal("invalid", "There is no group with this group_id.");
+    : refusal("invalid", "There is no shard with this group_id.");
 }
 
 function tooLong(what: string, given: ByteString, limit: number): Refusal {

@@ -56,7 +56,7 @@ export class LogStore implements RaftStorage {
     if (state.lastIndex < applied.index) {
       throw new BasaltError(
         "LOG_BEHIND_DATA",
-        `The raft log of group ${group} ends at ${state.lastIndex} but the data were applied up to ${applied.index}; ` +
+        `The raft log of shard ${group} ends at ${state.lastIndex} but the data were applied up to ${applied.index}; ` +
           "the node did not start. Writes were lost (was it run with --fsync never?): restore the data directory from " +
           "a backup or begin with an empty one.",
       );
@@ -64,7 +64,7 @@ export class LogStore implements RaftStorage {
     if (state.truncatedIndex > applied.index) {
       throw new BasaltError(
         "DATA_BEHIND_LOG",
-        `The data of group ${group} were applied up to ${applied.index}, but its raft log begins behind ` +
+        `The data of shard ${group} were applied up to ${applied.index}, but its raft log begins behind ` +
           `${state.truncatedIndex}; the node did not start. Files of the data directory are missing or old: restore it ` +
           "as a whole from a backup or begin with an empty one.",
       );
@@ -73,7 +73,7 @@ export class LogStore implements RaftStorage {
       initialConfiguration ??
       (state.configuration === undefined ? undefined : decodeConfiguration(state.configuration));
     if (configuration === undefined) {
-      throw new BasaltError("GROUP_UNKNOWN", `Group ${group} was never initialised on this node.`);
+      throw new BasaltError("GROUP_UNKNOWN", `Shard ${group} was never initialised on this node.`);
     }
     this.configuration = configuration;
     const { term, vote, commit } = state.hardState;

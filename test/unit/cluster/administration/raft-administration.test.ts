@@ -165,7 +165,7 @@ test("a node stays in group 1 until the other groups have removed it", async () 
   const cluster = new AdministeredCluster();
   cluster.lead(1);
   const remove = () => cluster.administration(1).remove(GROUP, { id: 3, previousIndex: 0 });
-  cluster.holding = refused("FAILED_PRECONDITION", "Node 3 is leaving, but is still a member of group 2.");
+  cluster.holding = refused("FAILED_PRECONDITION", "Node 3 is leaving, but is still a member of shard 2.");
   expect(await cluster.outcomeOf(remove())).toEqual(cluster.holding);
   expect(cluster.node(1).group.configuration.voters).toEqual([1, 2, 3]);
   cluster.holding = undefined;
@@ -178,7 +178,7 @@ test("the members of other groups cannot be changed by hand", async () => {
   cluster.lead(1);
   const outcome = cluster.administration(1).remove(2, { id: 3, previousIndex: 0 });
   expect(await cluster.outcomeOf(outcome)).toEqual(
-    refusal("FAILED_PRECONDITION", /^The members of group 2 are those of group 1/),
+    refusal("FAILED_PRECONDITION", /^The members of shard 2 are those of shard 1/),
   );
 });
 
@@ -234,10 +234,10 @@ test("the leader is not removed, and other nodes name the leader", async () => {
   cluster.lead(2);
   const removal = { id: 2, previousIndex: 0 };
   expect(await cluster.outcomeOf(cluster.administration(2).remove(GROUP, removal))).toEqual(
-    refusal("FAILED_PRECONDITION", /^Node 2 leads the group\. Transfer leadership/),
+    refusal("FAILED_PRECONDITION", /^Node 2 leads the shard\. Transfer leadership/),
   );
   expect(await cluster.outcomeOf(cluster.administration(1).remove(GROUP, removal))).toEqual(
-    refusal("FAILED_PRECONDITION", /^Node 2 at host2:7379 leads the group/),
+    refusal("FAILED_PRECONDITION", /^Node 2 at host2:7379 leads the shard/),
   );
   expect(cluster.administration(1).status(GROUP)).toMatchObject({
     value: {

@@ -20,7 +20,7 @@ test("the row has a fixed format, and damage is found", () => {
   );
   expect(ReleasedSlots.decode(row)).toEqual(released);
   for (const damaged of ["", `\x02${row.slice(1)}`, row.slice(0, -1)]) {
-    expect(() => ReleasedSlots.decode(damaged)).toThrow(/slots of a group cannot be decoded/);
+    expect(() => ReleasedSlots.decode(damaged)).toThrow(/slots of a shard cannot be decoded/);
   }
 });
 

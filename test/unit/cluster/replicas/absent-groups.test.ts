@@ -46,7 +46,7 @@ test("a site outlives the replica, but not the group", () => {
 test("one group without a leader leaves a node ready, but most of them do not", () => {
   expect(whyMostAreLeaderless([siteOf(1, 0), siteOf(2, 3)])).toBeUndefined();
   expect(whyMostAreLeaderless([siteOf(1, 2), siteOf(2, 0), siteOf(3, 0)])).toBe(
-    "this node knows no leader of 2 of 3 groups",
+    "this node knows no leader of 2 of 3 shards",
   );
 });
 

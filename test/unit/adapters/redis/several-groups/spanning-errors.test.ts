@@ -20,7 +20,7 @@ test("DEBUG DIGEST cannot be part of a transaction", () => {
   expect(client.call("EXEC")).toEqual([
     1,
     new ReplyError(
-      "ERR This command reads all keys. In a cluster of several groups, it cannot be part of a transaction",
+      "ERR This command reads all keys. In a cluster of several shards, it cannot be part of a transaction",
     ),
   ]);
 });
@@ -34,7 +34,7 @@ test("an invalid command gets its own error, although it names no keys", () => {
 test("only DEBUG cannot look at keys of several groups", () => {
   const client = newShardedCluster().connect(1);
   expect(client.call("DEBUG", "DIGEST-VALUE", A, B)).toBe(
-    "ERR The keys of this command belong to several groups of the cluster. Send a command for each key",
+    "ERR The keys of this command belong to several shards of the cluster. Send a command for each key",
   );
 });
 
@@ -53,7 +53,7 @@ test("a transaction over several groups cannot read more than 64 MiB", () => {
   client.call("BITCOUNT", A);
   client.call("DEL", B);
   expect(client.call("EXEC")).toBe(
-    "ERR The keys of this command belong to several groups of the cluster, and their values exceed a limit for such commands (64 MiB for one, 256 MiB for all clients of a node). Nothing was changed",
+    "ERR The keys of this command belong to several shards of the cluster, and their values exceed a limit for such commands (64 MiB for one, 256 MiB for all clients of a node). Nothing was changed",
   );
   expect(client.call("STRLEN", A)).toBe(value);
 });
@@ -78,6 +78,6 @@ test("the outcome is unknown if a group has prepared, and its answer is lost for
       );
   }
   expect(cluster.connect(3).call("MSET", A, 1, B, 2)).toBe(
-    "UNKNOWN outcome unknown: the keys belong to several groups of the cluster, and one of them has lost its leader. The command may or may not take effect, so check the data before you send it again",
+    "UNKNOWN outcome unknown: the keys belong to several shards of the cluster, and one of them has lost its leader. The command may or may not take effect, so check the data before you send it again",
   );
 });
