@@ -16,6 +16,18 @@ export default tseslint.config(
       "no-var": "error",
       "prefer-const": "error",
       eqeqeq: ["error", "always"],
+      "no-restricted-syntax": [
+        "error",
+        {
+          selector:
+            "AssignmentExpression:not(ExpressionStatement > *, ForStatement > .init, ForStatement > .update, ForStatement > SequenceExpression > *)",
+          message: "Give this assignment a statement of its own.",
+        },
+        {
+          selector: "SpreadElement > :matches(ArrayExpression, ObjectExpression).argument",
+          message: "Write the members in place, instead of spreading a literal.",
+        },
+      ],
       "no-warning-comments": ["error", { terms: ["todo", "fixme", "xxx", "hack"] }],
       "@typescript-eslint/no-floating-promises": "error",
       "@typescript-eslint/no-misused-promises": "error",

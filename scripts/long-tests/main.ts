@@ -102,4 +102,6 @@ async function main(words: readonly string[]): Promise<number> {
   return sum("failed") > 0 ? 1 : 0;
 }
 
-void main(process.argv.slice(2)).then((code) => (process.exitCode = code));
+void main(process.argv.slice(2)).then((code) => {
+  process.exitCode = code;
+});

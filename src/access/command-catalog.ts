@@ -3,9 +3,27 @@ import { ABSENT_COMMANDS, LATER_COMMANDS, MODULE_CATEGORIES } from "./absent-com
 
 /** In the order in which Redis lists them. */
 export const CATEGORIES: readonly string[] = [
-  ...["keyspace", "read", "write", "set", "sortedset", "list", "hash", "string", "bitmap", "hyperloglog"],
-  ...["geo", "stream", "pubsub", "admin", "fast", "slow", "blocking", "dangerous", "connection"],
-  ...["transaction", "scripting"],
+  "keyspace",
+  "read",
+  "write",
+  "set",
+  "sortedset",
+  "list",
+  "hash",
+  "string",
+  "bitmap",
+  "hyperloglog",
+  "geo",
+  "stream",
+  "pubsub",
+  "admin",
+  "fast",
+  "slow",
+  "blocking",
+  "dangerous",
+  "connection",
+  "transaction",
+  "scripting",
   ...MODULE_CATEGORIES,
 ];
 

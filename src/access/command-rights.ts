@@ -45,7 +45,8 @@ export class CommandRights {
   setAll(isAllowed: boolean): void {
     this.allowed.fill(isAllowed ? 1 : 0);
     this.firstArguments.clear();
-    this.includesLater = this.allowsAll = isAllowed;
+    this.includesLater = isAllowed;
+    this.allowsAll = isAllowed;
   }
 
   /** Allows or forbids a command and its subcommands. */

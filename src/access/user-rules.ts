@@ -91,15 +91,18 @@ export class UserRules {
         return undefined;
       case "on":
       case "off":
-        return void (this.isEnabled = rule.length === 2);
+        this.isEnabled = rule.length === 2;
+        return;
       case "sanitize-payload":
       case "skip-sanitize-payload":
-        return void (this.sanitizes = rule.length === 16);
+        this.sanitizes = rule.length === 16;
+        return;
       case "nopass":
       case "resetpass":
         return this.setPasswords([], rule.length === 6);
       case "clearselectors":
-        return void (this.selectors = this.selectors.slice(0, 1));
+        this.selectors = this.selectors.slice(0, 1);
+        return;
       case "reset":
         return this.reset();
     }

@@ -145,9 +145,6 @@ const loaded: { addon?: SearchAddon } = {};
 
 /** Throws BasaltError ADDON_MISSING. */
 export function searchAddon(): SearchAddon {
-  return (loaded.addon ??= loadAddonFile(
-    addonPath("basalt_search"),
-    "search",
-    "libsqlite3-dev",
-  ) as SearchAddon);
+  loaded.addon ??= loadAddonFile(addonPath("basalt_search"), "search", "libsqlite3-dev") as SearchAddon;
+  return loaded.addon;
 }

@@ -50,7 +50,8 @@ export async function receiveBase(
   let [file, offset] = [0, 0];
   for await (const frame of files.read(name)) {
     if (description === undefined) {
-      const first = (description = decodeSnapshotDescription(frame));
+      const first = decodeSnapshotDescription(frame);
+      description = first;
       await outcomeOf((done) => snapshots.receive(first, done));
       continue;
     }

@@ -119,7 +119,8 @@ export class Replay implements StorageListener {
       const { id, applied } = await this.unlessFailed(
         receiveBase(files, base.name, storage.groupSnapshots, read),
       );
-      const { index, term } = (this.last = applied);
+      this.last = applied;
+      const { index, term } = this.last;
       const state = { configuration: configurationAt(index), hardState: { term, vote: 0, commit: index } };
       await this.unlessFailed(outcomeOf((done) => storage.groupSnapshots.restore(id, state, done)));
     }
@@ -169,7 +170,10 @@ export class Replay implements StorageListener {
   }
 
   private async until(isSo: () => boolean): Promise<void> {
-    while (this.failure === undefined && !isSo()) await new Promise<void>((resume) => (this.wake = resume));
+    while (this.failure === undefined && !isSo())
+      await new Promise<void>((resume) => {
+        this.wake = resume;
+      });
     if (this.failure !== undefined) throw this.failure;
   }
 

@@ -59,7 +59,9 @@ export class GlobTokens {
     const first = classes.length;
     this.tokens.push(FIRST_CLASS + first);
     for (let word = 0; word < CLASS_WORDS; word++) classes.push(0);
-    const add = (char: number): void => void (classes[first + (char >> 5)]! |= 1 << (char & 31));
+    const add = (char: number): void => {
+      classes[first + (char >> 5)]! |= 1 << (char & 31);
+    };
     const addRange = (from: number, to: number): void => {
       const last = this.folded(Math.max(signed(from), signed(to)));
       for (let char = this.folded(Math.min(signed(from), signed(to))); char <= last; char++) {

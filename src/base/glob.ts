@@ -117,7 +117,8 @@ export class Glob {
     };
     for (let place = start; place < text.length; place++) {
       const char = text.charCodeAt(place);
-      const mask = (masks[char] ??= maskOf(char));
+      masks[char] ??= maskOf(char);
+      const mask = masks[char];
       for (let word = 0, carry = 1; word < words; word++) {
         const before = state[word]!;
         state[word] = ((before << 1) | carry) & mask[word]!;

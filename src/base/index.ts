@@ -17,6 +17,7 @@ export {
   varintLength,
 } from "./bytes";
 export type { ByteString } from "./bytes";
+export { countWithin } from "./count-within";
 export { SLOT_COUNT, crc32c, keyHash, keyHashOfString, murmur3, slotOf, slotOfString } from "./hashes";
 export { Layout, StoredFormat } from "./layout";
 export type { LaidOut } from "./layout";

@@ -51,7 +51,9 @@ export class LatencyHistogram {
   add(other: LatencyHistogram): void {
     if (other.count === 0) return;
     if (this.counts === NO_COUNTS) this.counts = NO_COUNTS.slice();
-    other.counts.forEach((count, bucket) => (this.counts[bucket]! += count));
+    other.counts.forEach((count, bucket) => {
+      this.counts[bucket]! += count;
+    });
     this.count += other.count;
     this.sum += other.sum;
     this.max = Math.max(this.max, other.max);
@@ -62,7 +64,9 @@ export class LatencyHistogram {
     const later = new LatencyHistogram();
     later.add(this);
     if (earlier.counts.some((count, bucket) => count > this.counts[bucket]!)) return later;
-    earlier.counts.forEach((count, bucket) => (later.counts[bucket]! -= count));
+    earlier.counts.forEach((count, bucket) => {
+      later.counts[bucket]! -= count;
+    });
     later.count -= earlier.count;
     later.sum -= earlier.sum;
     return later;

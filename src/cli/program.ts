@@ -103,7 +103,9 @@ export class Program {
   define(command: Command, definition: Subcommand): void {
     const parser = new SubcommandParser(command, definition, this.words, this.terminal);
     const attach = (target: Command, runnable: Runnable<Call>): void =>
-      void target.action(() => void (this.outcome = runnable.run(parser.callOf(target), ...target.args)));
+      void target.action(() => {
+        this.outcome = runnable.run(parser.callOf(target), ...target.args);
+      });
     if ("run" in definition) {
       if (definition.argument !== undefined) command.argument(definition.argument);
       return attach(command, definition);

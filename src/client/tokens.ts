@@ -48,7 +48,10 @@ export class Tokens {
   }
 
   private renew(): Promise<string> {
-    return (this.pending ??= this.fetchToken().finally(() => (this.pending = undefined)));
+    this.pending ??= this.fetchToken().finally(() => {
+      this.pending = undefined;
+    });
+    return this.pending;
   }
 
   private async fetchToken(): Promise<string> {

@@ -4,7 +4,9 @@
 export async function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return work;
   let stop = (): void => {};
-  const aborted = new Promise<void>((resolve) => (stop = resolve));
+  const aborted = new Promise<void>((resolve) => {
+    stop = resolve;
+  });
   if (signal.aborted) stop();
   signal.addEventListener("abort", stop);
   try {
@@ -19,7 +21,12 @@ export async function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | u
 export async function pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
   let timer: ReturnType<typeof setTimeout> | undefined;
   try {
-    await unlessAborted(new Promise((resolve) => (timer = setTimeout(resolve, ms))), signal);
+    await unlessAborted(
+      new Promise((resolve) => {
+        timer = setTimeout(resolve, ms);
+      }),
+      signal,
+    );
   } finally {
     clearTimeout(timer);
   }

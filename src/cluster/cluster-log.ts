@@ -114,12 +114,13 @@ export class ClusterLog {
       return;
     }
     const { reason, advice } = this.causeOf(stuck[0]!);
-    const outage = (this.outage ??= {
+    this.outage ??= {
       sinceMs: nowMs,
       reason,
       dueMs: nowMs + OUTAGE_AFTER_MS,
       isLogged: false,
-    });
+    };
+    const outage = this.outage;
     // A further reason must last, too. When a majority returns, it needs a moment to elect leaders.
     if (outage.isLogged && reason !== outage.reason) outage.dueMs = nowMs + OUTAGE_AFTER_MS;
     outage.reason = reason;

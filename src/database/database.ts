@@ -108,7 +108,8 @@ export class Database {
       [...shared, ...(options.parameters ?? [])],
       options.rewriteConfig,
     );
-    const broadcasts = (this.broadcasts = new Broadcasts(options.network?.forwarder.calls, level, scheduler));
+    const broadcasts = new Broadcasts(options.network?.forwarder.calls, level, scheduler);
+    this.broadcasts = broadcasts;
     this.confirmations = new Confirmations(nodeId, broadcasts, scheduler, level, new CatchUp(options, this));
     const missedChanges = new MissedChanges(clock, this);
     this.sharedSettings = new SharedSettings({

@@ -162,7 +162,10 @@ export class Forwarder {
   private expect(site: Site, client: ClientName, done: Pending["done"], oldest?: Ticket): Pending {
     const { group } = site;
     let queue = this.pending.get(group);
-    if (queue === undefined) this.pending.set(group, (queue = new PendingList()));
+    if (queue === undefined) {
+      queue = new PendingList();
+      this.pending.set(group, queue);
+    }
     const id = ++this.lastId;
     const resolved = (queue.first?.ticket.id ?? id) - 1;
     const ticket = { group, term: oldest?.term ?? site.term, id, since: oldest?.id ?? id, resolved };
@@ -190,7 +193,8 @@ export class Forwarder {
     const { client, site, ticket } = pending;
     const { leaderWaits } = this.options;
     const { clock } = leaderWaits.options;
-    const sinceMs = (pending.inquiredMs ??= clock.monotonicMs());
+    pending.inquiredMs ??= clock.monotonicMs();
+    const sinceMs = pending.inquiredMs;
     const inquiry = ++pending.inquiries;
     const failed = (): void => {
       if (pending.isResolved || inquiry !== pending.inquiries) return;

@@ -41,7 +41,10 @@ export class LeaderWaits {
   /** Undefined if a request should not wait for this group, because others have waited in vain. Without a site, or with group 0: no group owns the keys. */
   of(site: Site | undefined): Wait | undefined {
     let wait = site === undefined || site.group === 0 ? this.forOwner : this.waits.get(site);
-    if (wait === undefined) this.waits.set(site!, (wait = new LeaderWait(site, this.options)));
+    if (wait === undefined) {
+      wait = new LeaderWait(site, this.options);
+      this.waits.set(site!, wait);
+    }
     return wait.mayWait() ? wait.wait : undefined;
   }
 }

@@ -44,7 +44,8 @@ export class PendingList {
     else previous.next = next;
     if (next === undefined) this.last = previous;
     else next.previous = previous;
-    pending.previous = pending.next = undefined;
+    pending.previous = undefined;
+    pending.next = undefined;
     this.size--;
   }
 

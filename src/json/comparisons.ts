@@ -50,7 +50,8 @@ export function* areEqual(source: JsonSource, left: Json, right: Json, isStrict:
       if (source.work.isSpent(other.length)) yield "pause";
       twin = yield* other.find(name);
     }
-    return (isEqual = twin !== undefined && (yield* areEqual(source, value, twin.value, isStrict)));
+    isEqual = twin !== undefined && (yield* areEqual(source, value, twin.value, isStrict));
+    return isEqual;
   });
   return isEqual;
 }

@@ -47,7 +47,9 @@ export function* editMatches<Result>(
   const top = newPlace();
   const placeOf = ({ parent, index }: Match): Place<Result> => {
     if (parent === undefined) return top;
-    const inner = (placeOf(parent).inner ??= new Map<number, Place<Result>>());
+    const place = placeOf(parent);
+    place.inner ??= new Map<number, Place<Result>>();
+    const { inner } = place;
     if (!inner.has(index)) inner.set(index, newPlace());
     return inner.get(index)!;
   };
@@ -87,8 +89,10 @@ class Rewriter<Result> {
     if (edited?.value === undefined) return changed;
     this.changes++;
     // One value may be copied to a million places.
-    if (edited.value !== deleted)
-      checkDocumentBytes((this.bytes += source.bytesOf(edited.value) - source.bytesOf(changed ?? old)));
+    if (edited.value !== deleted) {
+      this.bytes += source.bytesOf(edited.value) - source.bytesOf(changed ?? old);
+      checkDocumentBytes(this.bytes);
+    }
     return edited.value;
   }
 

@@ -149,7 +149,8 @@ class Selection {
         if (condition.kind !== "=~") return yield* compare(source, left, condition.kind, right);
         if (left[0] !== '"' || right[0] !== '"') return false;
         const [text, pattern] = [unquoted(yield* source.text(left)), unquoted(yield* source.text(right))];
-        return yield* (this.patterns ??= new Patterns(source.work)).isFound(pattern, text);
+        this.patterns ??= new Patterns(source.work);
+        return yield* this.patterns.isFound(pattern, text);
       }
     }
   }
@@ -161,7 +162,10 @@ class Selection {
     const matches = yield* this.follow(query.isAbsolute ? this.root : tested, query.segments);
     this.heldBytes = heldBytes;
     // Two matches tell all that a condition asks.
-    if (query.isAbsolute) (this.absolute ??= new Map()).set(query, matches.slice(0, 2));
+    if (query.isAbsolute) {
+      this.absolute ??= new Map();
+      this.absolute.set(query, matches.slice(0, 2));
+    }
     return matches;
   }
 

@@ -101,7 +101,8 @@ class TextParser {
     private readonly end: number,
     private output: Buffer,
   ) {
-    this.at = this.copied = start;
+    this.at = start;
+    this.copied = start;
   }
 
   *steps(): Steps<ParsedJson> {
@@ -192,7 +193,8 @@ class TextParser {
       for (let at = frame.firstHash; at < hashCount; at++) if (hashes[at] === hash) frame.mayRepeat = true;
       hashes[this.hashCount++] = hash;
     } else if (!frame.mayRepeat) {
-      const many = (frame.manyHashes ??= new Set(hashes.slice(frame.firstHash, hashCount)));
+      frame.manyHashes ??= new Set(hashes.slice(frame.firstHash, hashCount));
+      const many = frame.manyHashes;
       frame.mayRepeat = many.size === many.add(hash).size;
     }
   }
@@ -243,8 +245,10 @@ class TextParser {
     const letter = this.byteAt(at + 1);
     let text = SHORT_ESCAPES.get(letter);
     let end = at + 2;
-    if (letter === SLASH) this.replace(at, end, (text = "/"));
-    else if (text === undefined) {
+    if (letter === SLASH) {
+      text = "/";
+      this.replace(at, end, text);
+    } else if (text === undefined) {
       let code = this.escapedCode(at);
       end = at + LONG_ESCAPE_BYTES;
       // Beyond 16 bits, a character is a pair of surrogates.
@@ -254,7 +258,8 @@ class TextParser {
         code = 0x10000 + ((code & 0x3ff) << 10) + (low & 0x3ff);
         end += LONG_ESCAPE_BYTES;
       }
-      this.replace(at, end, (text = ASCII_TEXTS[code] ?? utf8Of(code)));
+      text = ASCII_TEXTS[code] ?? utf8Of(code);
+      this.replace(at, end, text);
     }
     for (let i = 0; i < text.length; i++) this.hash = hashWith(this.hash, text.charCodeAt(i));
     return end;

@@ -250,7 +250,8 @@ export abstract class Evaluations extends GroupState {
   invite(guest: this, owners: SlotOwners<this>): boolean {
     if (guest === this || this.span?.groups.includes(guest) === true) return true;
     if (!beginAsGuest(this, guest, this.attempt)) return false;
-    (this.span ??= new SpanningSession<this>(this, owners)).add(guest);
+    this.span ??= new SpanningSession<this>(this, owners);
+    this.span.add(guest);
     return true;
   }
 }

@@ -256,7 +256,8 @@ export class Evaluator extends Evaluations implements GroupListener {
     // Waiters may turn to another group at once. So first all groups stop whose batches rest on those of this one.
     const broken = new Set<RoundMember>();
     this.batches.roundBroken(broken);
-    this.available = this.leads = false;
+    this.available = false;
+    this.leads = false;
     this.changeInFlight(-this.inFlightBytes);
     this.batches.lost();
     this.ownership.load(null);
@@ -278,7 +279,8 @@ export class Evaluator extends Evaluations implements GroupListener {
   restored(index: number): void {
     this.following();
     this.doubt?.giveUp();
-    this.committedIndex = this.appliedIndex = index;
+    this.committedIndex = index;
+    this.appliedIndex = index;
     this.batches.clear();
     this.keyChanges.restored();
     this.views.appliedUpTo(index);

@@ -53,7 +53,8 @@ export class ReadOnlyGroups {
   refresh(): void {
     const row = this.storage.get(FIRST_GROUP, READ_ONLY_ROW, "anywhere");
     if (typeof row !== "string" || row === this.row) return;
-    this.groups = new Set(decodeReadOnly((this.row = row)));
+    this.row = row;
+    this.groups = new Set(decodeReadOnly(this.row));
     this.isAny = this.isStandby || this.groups.size > 0;
   }
 }

@@ -102,7 +102,8 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
       return held === undefined ? feeds.headerOf(database, key) : held;
     });
     this.lastCaptured.clear();
-    return (this.captured = this.lastCaptured);
+    this.captured = this.lastCaptured;
+    return this.captured;
   }
 
   /** A command begins. Feeds report its changes as this event. */
@@ -138,7 +139,8 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
   }
 
   protected mark(): void {
-    const batch = (this.batch = this.overlay.open);
+    const batch = this.overlay.open;
+    this.batch = batch;
     this.markLength = batch.length;
     this.markCount = batch.operationCount;
     this.markDatabases = this.scope.databases.mark;

@@ -81,16 +81,20 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
   }
 
   protected beginReading(committed: boolean, tier: ReadTier, nowMs: number): void {
-    this.committed = this.passesReadLocks = committed;
+    this.committed = committed;
+    this.passesReadLocks = committed;
     this.tier = tier;
     this.observedSequence = 0;
-    this.latestNeeded = this.defersHeaders = this.defersElements = false;
+    this.latestNeeded = false;
+    this.defersHeaders = false;
+    this.defersElements = false;
     this.awaitedLock = undefined;
     if (this.deferred.count > 0) this.deferred.clear();
     if (this.missing.length > 0) this.missing.length = 0;
     if (this.missingScans.length > 0) this.missingScans.length = 0;
     this.nowMs = nowMs;
-    this.bytesRead = this.lastUsed = 0;
+    this.bytesRead = 0;
+    this.lastUsed = 0;
     this.countsUse = true;
   }
 

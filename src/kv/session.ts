@@ -292,7 +292,8 @@ export class GroupSession extends SessionHeaders<EffectScope & { readonly events
    * names. Their copies may stay in memory, which saves a search among the hot rows.
    */
   deleteGarbage(lower: ByteString, upper: ByteString): void {
-    (this.batch.garbage ??= new Set()).add(lower);
+    this.batch.garbage ??= new Set();
+    this.batch.garbage.add(lower);
     this.deleteRange(lower, upper);
   }
 

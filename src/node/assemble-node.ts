@@ -66,9 +66,12 @@ export function assembleNode<M extends Makers>(machine: NodeOptions, makers: M):
     const diskSpace = monitor ?? UNMEASURED_DISK;
     const dispatch = newDispatch(shards, options);
     dispatch.receiver.offer(ROUND_SERVICE, shards.rounds.serve);
-    const newControl = (given: NodeOptions): Cluster | undefined =>
-      (above.control = newCluster(shards, { diskSpace, ...dispatch }, given, above));
-    const cluster = (above.cluster = newControl(options));
+    const newControl = (given: NodeOptions): Cluster | undefined => {
+      above.control = newCluster(shards, { diskSpace, ...dispatch }, given, above);
+      return above.control;
+    };
+    const cluster = newControl(options);
+    above.cluster = cluster;
     if (cluster !== undefined) shards.calls.links = cluster.peerLinks;
     // Nobody has asked a node that is alone to split its shards.
     const tuning = { balancer: { isOnAtFirst: false }, ...options.tuning };
@@ -188,10 +191,21 @@ function newCluster(
   if (network === undefined) return undefined;
   const { host, groups, placement, catalog, offers, moves, calls, reports, times } = shards;
   return new Cluster({
-    ...{ config, logger, clock, scheduler, processNumber, tracer },
+    config,
+    logger,
+    clock,
+    scheduler,
+    processNumber,
+    tracer,
     ...disk,
     ...network,
-    ...{ host, catalog, offers, moves, calls, reports, times },
+    host,
+    catalog,
+    offers,
+    moves,
+    calls,
+    reports,
+    times,
     replicas: groups.all,
     sites: placement.all,
     otherLogs: () => groups.otherLogs,
@@ -233,7 +247,12 @@ function newDatabase(
 ): Database {
   const { storage, level } = disk;
   return new Database({
-    ...{ clock, scheduler, tracer, storage, level, placement },
+    clock,
+    scheduler,
+    tracer,
+    storage,
+    level,
+    placement,
     ...shared,
     ...users,
     nodeId: config.nodeId,
@@ -250,12 +269,14 @@ function newDatabase(
 function newOperations({ coordinator, options }: Database, receiver: Receiver): Operations {
   assert(coordinator !== undefined, "a node coordinates transactions");
   const forwarding = { receipts: receiver.receipts, forwarder: options.network?.forwarder };
-  return (receiver.operations = new Operations({
+  const operations = new Operations({
     ...options,
     ...forwarding,
     coordinator,
     disks: options.diskSpace,
-  }));
+  });
+  receiver.operations = operations;
+  return operations;
 }
 
 /** The messages of a move have room for the facts of one protocol. */

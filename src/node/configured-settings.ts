@@ -81,7 +81,9 @@ export function parametersOf(config: ServerConfig, logger: Logger): readonly Par
       "log-level",
       LOG_LEVELS,
       () => logger.level,
-      (word) => void (logger.level = word),
+      (word) => {
+        logger.level = word;
+      },
       {
         option: "log-level",
       },

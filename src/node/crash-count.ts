@@ -35,7 +35,8 @@ export class CrashCount {
   clear(): void {
     if (this.cancel === undefined) return;
     this.halt();
-    this.store((this.before = 0));
+    this.before = 0;
+    this.store(this.before);
   }
 
   /** The storage has failed. */

@@ -87,12 +87,13 @@ export class NodeShards {
             troubles.some(({ kind }) => kind === TroubleKind.timeAhead),
         ),
     });
-    const transactions = (this.transactions = new TransactionGroups({
+    const transactions = new TransactionGroups({
       ...shared,
       node: config.nodeId,
       placement: () => this.placement,
       calls: this.calls,
-    }));
+    });
+    this.transactions = transactions;
     this.rounds = new RoundQuestions({
       ...shared,
       calls: this.calls,
@@ -100,7 +101,7 @@ export class NodeShards {
       isRemoved: (group) => transactions.removed.has(group),
     });
     this.memory = new NodeMemory({ hotRowsBytes, maxInFlightBytes: options.maxInFlightBytes });
-    const groups = (this.groups = new ShardGroups({
+    const groups = new ShardGroups({
       ...shared,
       host,
       transactions,
@@ -124,7 +125,8 @@ export class NodeShards {
         this.calls.changes.changed();
         elected();
       },
-    }));
+    });
+    this.groups = groups;
 
     // The first groups of a cluster are open before the first election. Those that were added later are in the directory.
     this.foundedCount = start.kind === "founding" ? (config.shards ?? 1) : start.record.shards;
@@ -136,28 +138,24 @@ export class NodeShards {
     const awaitsCatalog = hasJoined && options.disk.level.current >= Level.placement;
     const isRestoring = start.kind === "member" && start.isRestoring === true;
     groups.start([...(awaitsCatalog ? [FIRST_GROUP] : founded), ...keyless], founders, isRestoring);
-    const { evaluator } = (this.first = groups.all[0]!);
+    this.first = groups.all[0]!;
+    const { evaluator } = this.first;
     this.keylessGroup = tuning.keylessGroup;
     this.sites = new GroupSites(this.first, config.nodeId, this.reports);
     const sites = this.sites.all;
 
     const keepsFacts = (): boolean => options.disk.level.current >= Level.management;
-    const catalog = (this.catalog = new ShardCatalog({
+    const catalog = new ShardCatalog({
       ...shared,
       group: FIRST_GROUP,
       evaluator,
       keepsFacts,
-    }));
+    });
+    this.catalog = catalog;
     const { routes, writer } = catalog;
     this.updateSites();
-    const placement = (this.placement = new RoutePlacement(
-      routes,
-      sites,
-      storage,
-      catalog,
-      scheduler,
-      standby,
-    ));
+    const placement = new RoutePlacement(routes, sites, storage, catalog, scheduler, standby);
+    this.placement = placement;
     const { changed } = this.calls.changes;
     host.onLeaderChange = changed;
     placement.onChange = changed;

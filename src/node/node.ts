@@ -66,7 +66,9 @@ export class Node {
     readonly options: NodeOptions,
   ) {
     this.crashes = new CrashCount(options.disk.storage, options.scheduler);
-    this.failed = new Promise((resolve) => (this.fail = resolve));
+    this.failed = new Promise((resolve) => {
+      this.fail = resolve;
+    });
     this.isAlone = options.disk.start.kind === "member" && shards.first.raft.isAlone;
   }
 

@@ -20,7 +20,8 @@ export class AddonWires {
   takeOver(socket: TrunkWire): TrunkWire | undefined {
     const descriptor = socket instanceof Socket ? idleDescriptorOf(socket) : undefined;
     if (descriptor === undefined) return undefined;
-    const native = (this.native ??= this.open());
+    this.native ??= this.open();
+    const native = this.native;
     const id = native.adopt(descriptor);
     if (id < 0) return void this.forget(id);
     socket.destroy();

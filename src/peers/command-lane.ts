@@ -118,6 +118,7 @@ export class CommandLane extends RequestLane<CommandEvent, ForwardAnswer> {
 
   protected override lost(): void {
     super.lost();
-    this.waitingReplyBytes = this.waitingBroadcastBytes = 0;
+    this.waitingReplyBytes = 0;
+    this.waitingBroadcastBytes = 0;
   }
 }

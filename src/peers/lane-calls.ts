@@ -77,7 +77,9 @@ function pingRegularly(session: ClientHttp2Session, unanswered: () => void): Nod
   const ping = (): void => {
     if (!isAnswered || session.destroyed) return unanswered();
     isAnswered = false;
-    session.ping((error) => (isAnswered = error === null));
+    session.ping((error) => {
+      isAnswered = error === null;
+    });
   };
   return setInterval(ping, PING_EVERY_MS).unref();
 }

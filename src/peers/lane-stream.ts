@@ -74,7 +74,8 @@ export class LaneStream {
     if (!this.hasWritten && this.unwrittenBytes === 0) this.call.write(SIGN_OF_LIFE);
     this.hasWritten = false;
     const before = this.checkedChunks;
-    return (this.checkedChunks = this.call.chunksTotal()) !== before;
+    this.checkedChunks = this.call.chunksTotal();
+    return this.checkedChunks !== before;
   }
 
   /** The frames that were sent do not wait for the end of the turn. */

@@ -41,16 +41,20 @@ export class NodeLinks implements PeerTransport, PeerLinks {
     openPort: OpenPort = openGrpcPort,
   ) {
     const { secret = "", logger, clock } = options;
-    const identity = (this.identity = { ...options, secret });
+    const identity = { ...options, secret };
+    this.identity = identity;
     const strangerLog = new LinkLog(undefined, logger, clock, () => false);
-    const admission = (this.admission = new Admission({
-      ...{ identity, wires, strangerLog },
+    const admission = new Admission({
+      identity,
+      wires,
+      strangerLog,
       laneTo: (node, name) => {
         const peer = this.peer(node);
         return { lane: peer.lane(name), log: peer.log };
       },
       addressOf: (node) => this.directAddressOf(this.peers.get(node)),
-    }));
+    });
+    this.admission = admission;
     const busy = (node: number): void => {
       const peer = this.peers.get(node);
       // Waiting helps only a node that can be heard afterwards.

@@ -29,7 +29,8 @@ export class PeerDialling {
     private address: string,
   ) {
     const { urgent, others, identity, log, wires } = options;
-    const route = (this.route = new Route(options));
+    const route = new Route(options);
+    this.route = route;
     const common = {
       identity,
       log,

@@ -108,7 +108,8 @@ export class Peer {
 
   /** The node's silence has another cause than the network. */
   excuse(): void {
-    this.urgent.silentChecks = this.commands.silentChecks = 0;
+    this.urgent.silentChecks = 0;
+    this.commands.silentChecks = 0;
   }
 
   /** Ends the connections. `reason` is for the other node. */

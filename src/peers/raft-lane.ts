@@ -101,7 +101,8 @@ export class RaftLane extends Lane {
     this.statistics.dropped += this.queue.length + this.snapshots.length;
     while (this.queue.shift() !== undefined);
     while (this.snapshots.shift() !== undefined);
-    this.queuedBytes = this.snapshotBytes = 0;
+    this.queuedBytes = 0;
+    this.snapshotBytes = 0;
     this.options.lost();
   }
 }

@@ -46,7 +46,8 @@ export class Relays {
     let received: Buffer | undefined = NO_BYTES;
     caller.on("data", (chunk) => {
       if (received === undefined) return;
-      const bytes = (received = Buffer.concat([received, chunk]));
+      const bytes = Buffer.concat([received, chunk]);
+      received = bytes;
       if (bytes.length < HEAD_BYTES) return;
       const end = HEAD_BYTES + getU32(bytes, RELAY_PREFACE.length);
       const isRequest =

@@ -60,6 +60,8 @@ function lengthOf(event: SentTransactionEvent): number {
   let bytes = 0;
   for (const row of [...headers, ...rows]) bytes += row?.length ?? 0;
   for (const { keys, values } of ranges)
-    keys.forEach((key, at) => (bytes += key.length + values[at]!.length));
+    keys.forEach((key, at) => {
+      bytes += key.length + values[at]!.length;
+    });
   return bytes;
 }

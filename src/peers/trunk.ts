@@ -63,7 +63,9 @@ export class Trunk {
   ) {
     this.cancelSign = this.signLater();
     socket.setNoDelay(true);
-    socket.on("connect", () => (this.wasConnected = true));
+    socket.on("connect", () => {
+      this.wasConnected = true;
+    });
     this.socket = this.listenTo(socket);
     socket.write(TRUNK_PREFACE);
   }
@@ -86,7 +88,9 @@ export class Trunk {
     const call: LaneCall = {
       listener,
       write: (message, written) => this.write(channel, message, written),
-      greeted: () => void (this.mayChangeSocket = true),
+      greeted: () => {
+        this.mayChangeSocket = true;
+      },
       hurry: this.send,
       chunksTotal: () => this.chunksTotal,
       end: (reason) => this.end(reason),
@@ -180,7 +184,10 @@ export class Trunk {
     const bytes = this.held.length === 0 ? chunk : Buffer.concat([this.held, chunk]);
     let at = 0;
     if (!this.isUnderstood) {
-      if (bytes.length < TRUNK_PREFACE.length) return void (this.held = bytes);
+      if (bytes.length < TRUNK_PREFACE.length) {
+        this.held = bytes;
+        return;
+      }
       at = TRUNK_PREFACE.length;
       if (!TRUNK_PREFACE.equals(bytes.subarray(0, at))) return this.end("The other side speaks only gRPC.");
       this.isUnderstood = true;

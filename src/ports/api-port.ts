@@ -115,7 +115,8 @@ export class ApiPort<Login extends PortLogin> {
 
   private async serve(socket: Socket, login: Login): Promise<void> {
     const { isPublic = false } = this.options;
-    const protocol = await (this.protocol ??= this.options.load());
+    this.protocol ??= this.options.load();
+    const protocol = await this.protocol;
     const ready = (stream: Socket): void => {
       if (!this.server.listening) stream.destroy();
       if (stream.destroyed) return;

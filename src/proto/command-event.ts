@@ -300,7 +300,8 @@ function readRequest(reader: Reader): ForwardedRequest {
         request.ticket = readNested(reader, readTicket);
         break;
       case REQUEST.furtherTickets:
-        (request.furtherTickets ??= []).push(readNested(reader, readTicket));
+        request.furtherTickets ??= [];
+        request.furtherTickets.push(readNested(reader, readTicket));
         break;
       case REQUEST.isInquiry:
         request.isInquiry = readInteger(reader) !== 0 || undefined;

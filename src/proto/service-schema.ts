@@ -77,7 +77,8 @@ export class ServiceSchema {
 
   /** The schema as an encoded FileDescriptorProto. */
   describe(): Uint8Array {
-    return (this.description ??= this.newDescription());
+    this.description ??= this.newDescription();
+    return this.description;
   }
 
   private newDescription(): Uint8Array {

@@ -37,7 +37,9 @@ export function redisProtocol(given: RedisProcess): ProtocolMaker<RedisServer> {
           configFile: config.configFile,
           socketLayer: config.socketLayer,
           maxStandIns: tuning?.maxStandIns,
-          setActiveExpiry: (active) => void (shards.groups.expires = active),
+          setActiveExpiry: (active) => {
+            shards.groups.expires = active;
+          },
           log: logger,
           memory: shards.memory,
           scriptLog: (level, text) => logger[SCRIPT_LOG_LEVELS[level]!]({ source: "script" }, text),

@@ -217,7 +217,8 @@ export class StreamReader {
     const { step } = this;
     step.bytes += bytes;
     if (++step.items < ITEMS_A_STEP && step.bytes < BYTES_A_STEP) return false;
-    step.items = step.bytes = 0;
+    step.items = 0;
+    step.bytes = 0;
     return true;
   }
 

@@ -127,7 +127,10 @@ export class Arguments {
     copy.rebase(-from);
     copy.buffer = Buffer.concat([this.buffer.subarray(from, to), Buffer.from(words.join(""), "latin1")]);
     let end = to - from;
-    for (const word of words) copy.add(end, (end += word.length));
+    for (const word of words) {
+      copy.add(end, end + word.length);
+      end += word.length;
+    }
     return copy;
   }
 

@@ -29,8 +29,12 @@ export const readArchivedItems: ReadArchivedItems = async function* (place, tabl
   const kill = (): void => void (child.kill("SIGKILL"), child.stdout.destroy());
   signal.addEventListener("abort", kill);
   let said = "";
-  child.stderr.setEncoding("utf8").on("data", (text: string) => (said = (said + text).slice(-2000)));
-  const closed = once(child, "close").catch((error: unknown) => (said = String(error)));
+  child.stderr.setEncoding("utf8").on("data", (text: string) => {
+    said = (said + text).slice(-2000);
+  });
+  const closed = once(child, "close").catch((error: unknown) => {
+    said = String(error);
+  });
   try {
     signal.throwIfAborted();
     let rest = "";

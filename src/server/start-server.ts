@@ -118,7 +118,9 @@ export async function startServer(
   };
   const certificates = redisCertificates(config, surroundings.clock, logger);
   let requestStop = (): void => undefined;
-  const stopRequested = new Promise<void>((resolve) => (requestStop = resolve));
+  const stopRequested = new Promise<void>((resolve) => {
+    requestStop = resolve;
+  });
   const repair = new Repair({
     ...surroundings,
     loadIntroduce: () => loadIntroduce(config, surroundings.clock),
@@ -147,10 +149,10 @@ export async function startServer(
   const traffic = new TrafficSampler(node, apis.statistics, surroundings.clock);
   const stopping = new AbortController();
   let activity: Promise<NodeActivity> | undefined;
-  node.activity = () =>
-    (activity ??= import("./activity/activity.js").then(({ activityOf }) =>
-      activityOf(node, stopping.signal),
-    ));
+  node.activity = () => {
+    activity ??= import("./activity/activity.js").then(({ activityOf }) => activityOf(node, stopping.signal));
+    return activity;
+  };
   const listeners = new Map<string, OwnPort>();
   let metrics: Metrics | undefined;
   let metricsServer: MetricsServer | undefined;

@@ -8,8 +8,11 @@ import { MetaField, OperationReader, OperationTag, Space } from "../storage/inde
 
 /** Rows of these spaces carry commit times, or hold effects that will. */
 const TIMED_SPACES: ReadonlySet<number> = new Set([
-  ...[Space.streamRecord, Space.ordered, Space.orderedVersion],
-  ...[Space.transaction, Space.round],
+  Space.streamRecord,
+  Space.ordered,
+  Space.orderedVersion,
+  Space.transaction,
+  Space.round,
 ]);
 
 /** The operations of one batch, or of the part of a round. */

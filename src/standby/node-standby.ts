@@ -13,7 +13,12 @@ export function standbyOf(node: Node, owner: StandbyOwner, limits = STANDBY_LIMI
   const { clock, scheduler, logger, disk, standby: state } = node.options;
   assert(state !== undefined, "the node was assembled as a standby");
   const standby = new Standby({
-    ...{ ...owner, clock, scheduler, logger, state, limits },
+    ...owner,
+    clock,
+    scheduler,
+    logger,
+    state,
+    limits,
     storage: disk.storage,
     level: disk.level,
     catalog: shards.catalog,

@@ -49,7 +49,8 @@ export class PackedCursor {
   /** Moves to the next string. Returns false behind the last one. Throws BasaltError CORRUPT_ROW. */
   next(): boolean {
     const { packed } = this;
-    let at = (this.at = this.end);
+    let at = this.end;
+    this.at = at;
     if (at === packed.length) return false;
     let length = 0;
     let byte: number;

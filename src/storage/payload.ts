@@ -120,7 +120,8 @@ export class OperationReader {
     const keyLength = reader.varint();
     this.keyStart = reader.skip(keyLength);
     this.keyEnd = this.keyStart + keyLength;
-    this.valueStart = this.valueEnd = this.keyEnd;
+    this.valueEnd = this.keyEnd;
+    this.valueStart = this.valueEnd;
     if (this.tag !== OperationTag.delete) {
       const valueLength = reader.varint();
       this.valueStart = reader.skip(valueLength);

@@ -81,7 +81,9 @@ whenInstalled("redis-cli measures and watches", async () => {
   await cliUntil(/^\d+ +[\d.]+M/m, ["--stat", "-i", "0.1"]);
   await cliUntil(/^\d+ \d+ [\d.]+ \d+$/m, ["--latency-history", "-i", "0.1"]);
   let isSeen = false;
-  const watched = cliUntil(/"GET" "watched"/, ["MONITOR"]).finally(() => (isSeen = true));
+  const watched = cliUntil(/"GET" "watched"/, ["MONITOR"]).finally(() => {
+    isSeen = true;
+  });
   while (!isSeen) await cli("GET", "watched");
   await watched;
 });

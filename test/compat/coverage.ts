@@ -22,7 +22,10 @@ export class Coverage {
 
   of(tag: string): Count {
     let count = this.counts.get(tag);
-    if (count === undefined) this.counts.set(tag, (count = { total: 0, present: 0, succeeded: 0 }));
+    if (count === undefined) {
+      count = { total: 0, present: 0, succeeded: 0 };
+      this.counts.set(tag, count);
+    }
     return count;
   }
 

@@ -184,23 +184,24 @@ test("every error text of the sources is asserted", () => {
   // These tests assert the texts that no single request provokes.
   const units = join(REPOSITORY, "test", "unit", "adapters", "redis");
   const rareTests = [
-    ...[
-      "access/users",
-      "cluster/cluster-mode",
-      "cluster/failover",
-      "cluster/sentinel",
-      "cluster/shared-state",
-      "connection/rare-errors",
-      "connection/large-replies",
-    ],
-    ...["commands/collections/stream-groups", "commands/keys/serialization", "commands/server/scripts"],
-    ...[
-      "commands/collections/long-names",
-      "commands/server/checkpoints-in-a-cluster",
-      "forwarding/exactly-once",
-    ],
-    ...["forwarding/forwarding", "several-groups/several-groups", "several-groups/spanning-errors"],
-    ...["scripting/libraries", "several-groups/one-moment"],
+    "access/users",
+    "cluster/cluster-mode",
+    "cluster/failover",
+    "cluster/sentinel",
+    "cluster/shared-state",
+    "connection/rare-errors",
+    "connection/large-replies",
+    "commands/collections/stream-groups",
+    "commands/keys/serialization",
+    "commands/server/scripts",
+    "commands/collections/long-names",
+    "commands/server/checkpoints-in-a-cluster",
+    "forwarding/exactly-once",
+    "forwarding/forwarding",
+    "several-groups/several-groups",
+    "several-groups/spanning-errors",
+    "scripting/libraries",
+    "several-groups/one-moment",
   ];
   const manager = join(REPOSITORY, "test", "integration", "manager", "manager.test.ts");
   const cores = join(REPOSITORY, "test", "integration", "cores", "one-server.test.ts");

@@ -6,11 +6,24 @@ import { fieldsOf, itemsOf, render } from "./typed-client";
 
 /** Commands of Redis 7.0 that Basalt does not have. */
 const ABSENT: ReadonlySet<string> = new Set([
-  ...["migrate", "psync", "restore-asking"],
+  "migrate",
+  "psync",
+  "restore-asking",
   ...["load", "loadex", "unload"].map((name) => `module|${name}`),
   ...[
-    ...["addslots", "addslotsrange", "bumpepoch", "delslots", "delslotsrange", "failover"],
-    ...["flushslots", "forget", "meet", "replicate", "reset", "set-config-epoch", "setslot"],
+    "addslots",
+    "addslotsrange",
+    "bumpepoch",
+    "delslots",
+    "delslotsrange",
+    "failover",
+    "flushslots",
+    "forget",
+    "meet",
+    "replicate",
+    "reset",
+    "set-config-epoch",
+    "setslot",
   ].map((name) => `cluster|${name}`),
 ]);
 

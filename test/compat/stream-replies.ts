@@ -6,8 +6,12 @@ const PRESENT_ID = /\b\d{13}-\d+\b/g;
 const DAY_MS = 86_400_000;
 /** Fields of XINFO. Redis 7.2 has added the last two, and Basalt has no radix tree. */
 const LEFT_OUT = new Set([
-  ...["idle", "seen-time", "radix-tree-keys", "radix-tree-nodes"],
-  ...["inactive", "active-time"],
+  "idle",
+  "seen-time",
+  "radix-tree-keys",
+  "radix-tree-nodes",
+  "inactive",
+  "active-time",
 ]);
 
 function isPresent(ms: number): boolean {

@@ -13,48 +13,42 @@ export const FUZZ_LIMITS: ParserLimits = {
 };
 
 const TOKENS = [
-  ...[
-    "*1\r\n",
-    "*3\r\n",
-    "*12\r\n",
-    "*41\r\n",
-    "*0\r\n",
-    "*-1\r\n",
-    "*",
-    "$",
-    "$3\r\n",
-    "$0\r\n",
-    "$-1\r\n",
-    "$300\r\n",
-  ],
-  ...[
-    "$301\r\n",
-    "\r\n",
-    "\r",
-    "\n",
-    "\0",
-    '"',
-    "'",
-    "\\",
-    "\\x4",
-    " ",
-    "\t",
-    "SET",
-    "GET key",
-    "PING\r\n",
-    "0",
-    "9",
-  ],
-  ...[
-    "-",
-    "+",
-    "99999999999999999999",
-    "\xff",
-    "'a\\'b'",
-    '"a\\x41"',
-    "a\vb",
-    "*2\r\n$3\r\nGET\r\n$1\r\nk\r\n",
-  ],
+  "*1\r\n",
+  "*3\r\n",
+  "*12\r\n",
+  "*41\r\n",
+  "*0\r\n",
+  "*-1\r\n",
+  "*",
+  "$",
+  "$3\r\n",
+  "$0\r\n",
+  "$-1\r\n",
+  "$300\r\n",
+  "$301\r\n",
+  "\r\n",
+  "\r",
+  "\n",
+  "\0",
+  '"',
+  "'",
+  "\\",
+  "\\x4",
+  " ",
+  "\t",
+  "SET",
+  "GET key",
+  "PING\r\n",
+  "0",
+  "9",
+  "-",
+  "+",
+  "99999999999999999999",
+  "\xff",
+  "'a\\'b'",
+  '"a\\x41"',
+  "a\vb",
+  "*2\r\n$3\r\nGET\r\n$1\r\nk\r\n",
 ];
 
 /** A stream of well-formed commands, protocol fragments and noise, often mutated afterwards. */
@@ -138,7 +132,9 @@ export function parseInChunks(stream: Buffer, limits: ParserLimits, random: Seed
       parser.push(Buffer.from(stream.subarray(at, at + length)));
       at += length;
     }
-    for (let steps = 0; (status = parser.next()) === ParseStatus.command; steps++) {
+    for (let steps = 0; ; steps++) {
+      status = parser.next();
+      if (status !== ParseStatus.command) break;
       assert(steps <= stream.length, "each command takes a byte at least");
       const { args } = parser;
       assert(args.count > 0, "a command has a name");

@@ -97,7 +97,11 @@ function modelledDocument(client: HammerClient): Promise<void> {
   return compareWithModel(
     client,
     (key, isLast) => (isLast ? ["JSON.GET", key, "$"] : jsonCommand(random, key, value)),
-    (words) => ({ text } = runOnDocument(text, words)).reply,
+    (words) => {
+      const after = runOnDocument(text, words);
+      text = after.text;
+      return after.reply;
+    },
   );
 }
 
@@ -107,7 +111,11 @@ function modelledSketch(client: HammerClient): Promise<void> {
   return compareWithModel(
     client,
     (key) => sketchCommand(client.random, family, key),
-    (words) => ({ counts } = runOnSketch(counts, words)).reply,
+    (words) => {
+      const after = runOnSketch(counts, words);
+      counts = after.counts;
+      return after.reply;
+    },
   );
 }
 

@@ -77,7 +77,12 @@ export async function playCacheRound(
       await sleep((seconds * 1000) / EVICTION_POLICIES.length);
     }
   };
-  await Promise.all([...playing, changePolicies().finally(() => (isOver = true))]);
+  await Promise.all([
+    ...playing,
+    changePolicies().finally(() => {
+      isOver = true;
+    }),
+  ]);
   await deleteFeeds((...words) => ask(adminPort, ...words));
   await limit(CACHE_BYTES, "allkeys-lru");
   const used = await eventually(EVICTION_LIMIT_MS, "the data stays above its limit", async () => {

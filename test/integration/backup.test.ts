@@ -59,7 +59,9 @@ function folderWith(changes: Files): string {
 
 async function run(command: typeof runBackup, ...words: string[]): Promise<string> {
   let text = "";
-  const print = (more: string): void => void (text += more);
+  const print = (more: string): void => {
+    text += more;
+  };
   return `${await command([...words, "--address", address], { environment: {}, print, complain: print })} ${text}`;
 }
 

@@ -30,7 +30,9 @@ const COMMANDS = { backup: BACKUP, feed: FEED, restore: RESTORE, status: STATUS 
 /** Resolves with the exit code, a space, and all output. */
 async function basalt(name: keyof typeof COMMANDS, ...words: readonly string[]): Promise<string> {
   let text = "";
-  const print = (more: string): void => void (text += more);
+  const print = (more: string): void => {
+    text += more;
+  };
   const code = await runnerOf(name, COMMANDS[name])(words, { environment: {}, print, complain: print });
   return `${code} ${text}`;
 }

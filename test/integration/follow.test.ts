@@ -75,7 +75,9 @@ async function contentOf(port: number): Promise<Record<string, string>> {
       ];
     });
     const replies = (await client.pipeline(reads)).map(render);
-    keys.forEach((key, at) => (content[`${database} ${key}`] = replies.slice(2 * at, 2 * at + 2).join(" ")));
+    keys.forEach((key, at) => {
+      content[`${database} ${key}`] = replies.slice(2 * at, 2 * at + 2).join(" ");
+    });
     const pending = await client.call("XPENDING", "stream", "group", "-", "+", "1000");
     // Without the time since the last delivery.
     content[`${database} pending`] = render(pending).replace(/:\d+ :/g, ":");
@@ -108,9 +110,15 @@ test("a live Redis is followed exactly, although connections are cut and Basalt 
     await write(20);
     const ended = runImport([source, "--follow", "--server", server], {
       environment: {},
-      print: (text) => (printed += text),
-      complain: (sentence) => (printed += `${sentence}\n`),
-      onInterrupt: (handler) => (interrupt = handler),
+      print: (text) => {
+        printed += text;
+      },
+      complain: (sentence) => {
+        printed += `${sentence}\n`;
+      },
+      onInterrupt: (handler) => {
+        interrupt = handler;
+      },
     });
     while (!printed.includes("Following the changes")) {
       await write(1);

@@ -9,7 +9,9 @@ import { RedisClient } from "./support/redis-client";
 
 let scratch: ReturnType<typeof temporaryDirectory>;
 const nodes: BasaltProcess[] = [];
-beforeEach(() => void (scratch = temporaryDirectory("operator")));
+beforeEach(() => {
+  scratch = temporaryDirectory("operator");
+});
 afterEach(async () => {
   await Promise.all(nodes.splice(0).map((node) => node.kill()));
   scratch.remove();

@@ -18,7 +18,9 @@ test("data of every kind survive jobs of every kind, and a job survives its node
   let node = await BasaltProcess.start({ directory: directory.path, flags });
   const basalt = async (command: string): Promise<string> => {
     let text = "";
-    const print = (more: string): void => void (text += more);
+    const print = (more: string): void => {
+      text += more;
+    };
     const [name, ...words] = [...command.split(" "), "--address", `127.0.0.1:${port}`];
     const code = await (name === "shards" ? runShards : runReshard)(words, {
       environment: {},

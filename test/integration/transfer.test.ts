@@ -28,7 +28,9 @@ async function basalt(command: "import" | "export", ...words: string[]): Promise
   const run = command === "import" ? runImport : runExport;
   const code = await run(words, {
     environment: {},
-    print: (text) => (printed += text),
+    print: (text) => {
+      printed += text;
+    },
     complain: (sentence) => complaints.push(sentence),
   });
   return { code, printed, complaints };

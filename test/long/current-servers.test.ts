@@ -80,7 +80,12 @@ test(
       "addslots addslotsrange bumpepoch delslots delslotsrange failover flushslots forget meet replicate reset set-config-epoch setslot syncslots";
     expect(missing.sort()).toEqual([
       ...changeCluster.split(" ").map((name) => `cluster|${name}`),
-      ...["migrate", "module|load", "module|loadex", "module|unload", "psync", "restore-asking"],
+      "migrate",
+      "module|load",
+      "module|loadex",
+      "module|unload",
+      "psync",
+      "restore-asking",
     ]);
     for (const name of ADDED_COMMANDS.filter((each) => /^(h|msetex|cluster\|slot)/.test(each))) {
       const described = async (ask: typeof mine): Promise<string[]> => {

@@ -16,7 +16,12 @@ const limits = { clients: 20, valueBytes: 64, throughputRatioMin: 0.5, cpuRatioM
 const budgets = {
   forms: {
     base: {
-      ...{ pairs: 7, secondPairs: 7, mostPairs: 15, seconds: 0.3, warmUpSeconds: 0.7, keys: 2000 },
+      pairs: 7,
+      secondPairs: 7,
+      mostPairs: 15,
+      seconds: 0.3,
+      warmUpSeconds: 0.7,
+      keys: 2000,
       loads: {
         get16: { workload: "get", pipeline: 16, ...limits },
         set16: { workload: "set", pipeline: 16, ...limits },
@@ -79,8 +84,10 @@ test("the same tree without the slow-down passes the gate", () => {
   expect(stdout).toContain("The gate holds: 4 figures within their limits.");
   expect(status).toBe(0);
   expect(verdicts.map(({ limit }) => limit.figure).sort()).toEqual([
-    ...["cpuRatio", "cpuRatio"],
-    ...["throughputRatio", "throughputRatio"],
+    "cpuRatio",
+    "cpuRatio",
+    "throughputRatio",
+    "throughputRatio",
   ]);
 });
 

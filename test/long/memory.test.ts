@@ -40,9 +40,14 @@ async function load(port: number, random: SeededRandom): Promise<void> {
     socket.write(commands.join(""));
     // Stays a few batches ahead of the replies.
     while (received < (sent - 8 * BATCH) * REPLY_BYTES)
-      await new Promise<void>((resolve) => (arrived = resolve));
+      await new Promise<void>((resolve) => {
+        arrived = resolve;
+      });
   }
-  while (received < SETS * REPLY_BYTES) await new Promise<void>((resolve) => (arrived = resolve));
+  while (received < SETS * REPLY_BYTES)
+    await new Promise<void>((resolve) => {
+      arrived = resolve;
+    });
   socket.destroy();
 }
 

@@ -21,8 +21,17 @@ const RENAMED: Readonly<Record<string, string>> = {
 
 /** src/client/manager.ts offers these with simpler arguments. */
 const HANDWRITTEN = [
-  ...["getTraffic", "promoteReplica", "setShardStatus", "splitShard", "createAccessKey", "rotateKeys"],
-  ...["enableFailover", "disableFailover", "enableBalancer", "disableBalancer", "listAuditEntries"],
+  "getTraffic",
+  "promoteReplica",
+  "setShardStatus",
+  "splitShard",
+  "createAccessKey",
+  "rotateKeys",
+  "enableFailover",
+  "disableFailover",
+  "enableBalancer",
+  "disableBalancer",
+  "listAuditEntries",
 ];
 
 interface Schema {

@@ -198,7 +198,9 @@ export const CANARIES: readonly Canary[] = [
         let { busy } = evaluator;
         Object.defineProperty(evaluator, "busy", {
           get: () => !isBlind && busy,
-          set: (isBusy: boolean) => void (busy = isBusy),
+          set: (isBusy: boolean) => {
+            busy = isBusy;
+          },
         });
         evaluator.whenFree = (task): void => task();
         // The sweeper may write into the batch of an evaluation that then writes nothing itself. Seal that batch, or

@@ -135,8 +135,12 @@ export class SimProcess {
     );
     this.server = this.assembled.redis;
     this.assembled.start().then(
-      () => (this.isStarting = false),
-      (error: unknown) => (this.startFailure = { error }),
+      () => {
+        this.isStarting = false;
+      },
+      (error: unknown) => {
+        this.startFailure = { error };
+      },
     );
   }
 

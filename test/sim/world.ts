@@ -177,7 +177,15 @@ export class World {
 
   private actions(): Action[] {
     const { pace, clients } = this;
-    const actions: Action[] = [[pace.time, "time", () => (this.time.nowMs += this.random.between(1, 30))]];
+    const actions: Action[] = [
+      [
+        pace.time,
+        "time",
+        () => {
+          this.time.nowMs += this.random.between(1, 30);
+        },
+      ],
+    ];
     const { process } = this.node;
     if (process === undefined) actions.push([6, "start", () => this.start()]);
     else if (process.failure !== undefined) actions.push([10, "exit", () => this.exit()]);
@@ -251,7 +259,8 @@ export class World {
 
   private following(): void {
     this.trace.note("leadership lost");
-    this.clients.lastLossStep = this.clients.lastUnavailableStep = this.trace.step;
+    this.clients.lastUnavailableStep = this.trace.step;
+    this.clients.lastLossStep = this.clients.lastUnavailableStep;
   }
 
   // ── The end ───────────────────────────────────────────────────────────────────────────────────────────────────────

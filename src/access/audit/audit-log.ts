@@ -82,9 +82,8 @@ export class AuditLog {
   private isStopped = false;
 
   constructor(private readonly options: AuditLogOptions) {
-    options.runner.register(
-      (this.append = appendOperation(options.limits ?? LANE_LIMITS, options.eras ?? ONE_ERA)),
-    );
+    this.append = appendOperation(options.limits ?? LANE_LIMITS, options.eras ?? ONE_ERA);
+    options.runner.register(this.append);
     options.runner.register(readAuditPage);
     this.kept = new KeptEntries(options.storage);
     this.waiting = this.kept.read().map(([lane, entry]) => ({ lane, entry, isDurable: true }));
@@ -210,7 +209,10 @@ export class AuditLog {
     const nameOf = (entry: AuditEntry): string => lane + JSON.stringify({ ...entry, timeMs: 0 });
     const entry = this.open.has(nameOf(given)) || this.spend(lane) ? given : summaryOf(given);
     const equal = this.open.get(nameOf(entry));
-    if (equal !== undefined) return void (equal.entry = { ...equal.entry, count: equal.entry.count + 1 });
+    if (equal !== undefined) {
+      equal.entry = { ...equal.entry, count: equal.entry.count + 1 };
+      return;
+    }
     const waiting = { lane, entry };
     if (this.enqueue(waiting)) this.open.set(nameOf(entry), waiting);
   }

@@ -191,6 +191,9 @@ export class KeptEntries {
   /** Blocks until they are on the disk. */
   replace(entries: Entries): void {
     const value = entries.length === 0 ? "" : encodeJsonRow(entries);
-    if (value !== this.stored) this.storage.writeMetadata(NAME, (this.stored = value));
+    if (value !== this.stored) {
+      this.stored = value;
+      this.storage.writeMetadata(NAME, this.stored);
+    }
   }
 }

@@ -122,7 +122,10 @@ export class Tokens {
     if (first.appliedIndex !== this.readAtIndex) {
       this.readAtIndex = first.appliedIndex;
       const row = storage.get(FIRST_GROUP, SIGNING_KEYS_ROW, "anywhere");
-      if (typeof row === "string" && row !== this.row) this.take(decodeSigningKeys((this.row = row)));
+      if (typeof row === "string" && row !== this.row) {
+        this.row = row;
+        this.take(decodeSigningKeys(this.row));
+      }
     }
     return this.known;
   }
@@ -136,11 +139,12 @@ export class Tokens {
   /** Strangers can cause this, so only one question is under way. Whoever finds one under way needs the next: that one may be too old. */
   private async askLeader(): Promise<boolean> {
     if ((await this.asking) === false) return false;
-    return (this.asking ??= outcomeOf(this.options, readSigningKeys, null).then((outcome) => {
+    this.asking ??= outcomeOf(this.options, readSigningKeys, null).then((outcome) => {
       this.asking = undefined;
       if (outcome.kind === "done") this.take(outcome.value);
       return outcome.kind === "done";
-    }));
+    });
+    return this.asking;
   }
 }
 

@@ -59,7 +59,8 @@ export class ClientList {
   /** Creates a connection for requests/. It is a client only from `add` to `remove`. */
   newRequestConnection(socket: ClientSocket): Connection {
     const connection = this.newConnection(socket);
-    connection.isRequest = connection.authenticated = true;
+    connection.isRequest = true;
+    connection.authenticated = true;
     return connection;
   }
 

@@ -188,7 +188,8 @@ export class RedisServer implements ConnectionServer, Protocol {
     this.accounting = new CommandAccounting(settings, clock, options.cores && this.statistics);
     this.scripts = new ScriptEngine(clock, settings, options.scriptLog ?? (() => undefined));
     this.rates = new TrafficRates(clock.monotonicMs());
-    const broadcasts = (this.broadcasts = database.broadcasts);
+    const broadcasts = database.broadcasts;
+    this.broadcasts = broadcasts;
     const { nodeId, scheduler } = options;
     this.confirmations = database.confirmations;
     this.subscriptionFeed = new SubscriptionFeed(
@@ -202,7 +203,8 @@ export class RedisServer implements ConnectionServer, Protocol {
     if (broadcasts.areWanted && !settings.clusterMode)
       this.subscriptions.onChange = (kind, name) => this.subscriptionFeed.changed(kind, name);
     this.publisher = new Publisher(this.subscriptions, this.broadcasts);
-    this.notifications = database.keyEvents = new Notifications(settings, this.publisher, VALUE_TEXTS);
+    this.notifications = new Notifications(settings, this.publisher, VALUE_TEXTS);
+    database.keyEvents = this.notifications;
     this.monitors = new Monitors(clock, this.broadcasts);
     this.pause = new ClientPause(clock, options.scheduler);
     this.clientWatch = new ClientWatch(this);
@@ -300,7 +302,8 @@ export class RedisServer implements ConnectionServer, Protocol {
   }
 
   get documentation(): ReadonlyMap<string, DocumentedCommand> {
-    return (this.documented ??= documentation());
+    this.documented ??= documentation();
+    return this.documented;
   }
 
   get parserLimits(): Partial<ParserLimits> {

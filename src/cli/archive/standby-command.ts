@@ -137,7 +137,10 @@ async function switchOver(
     const promoted = await standby
       .ask("promoteStandby", { atLeastMs: stopped.momentMs }, PROMOTION_MS)
       .catch(reasonOf);
-    if (!(promoted instanceof BasaltError)) return void (last = promoted);
+    if (!(promoted instanceof BasaltError)) {
+      last = promoted;
+      return;
+    }
     // Without a clear refusal, the standby may be a primary by now. Two clusters must never take writes.
     if (promoted.code === "FAILED_PRECONDITION") throw await afterResuming(primary, promoted);
     throw new BasaltError(

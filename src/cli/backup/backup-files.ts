@@ -60,7 +60,8 @@ export async function checkedManifest(
     const hash = createHash("sha256");
     for await (const piece of createReadStream(join(folder, name)) as AsyncIterable<Buffer>) {
       hash.update(piece);
-      checked((done += piece.length), bytesOf(manifest));
+      done += piece.length;
+      checked(done, bytesOf(manifest));
     }
     if (hash.digest("hex") !== sha256) throw damaged(folder, `${name} has changed since it was written`);
   }

@@ -117,7 +117,8 @@ class Loader {
       for await (const chunk of chunksOf(file)) {
         for (const full of this.sort(chunk)) await this.send(full);
         if (this.waitingBytes > MAX_WAITING_BYTES) await this.sendAll();
-        sent((bytes += chunk.operations.length));
+        bytes += chunk.operations.length;
+        sent(bytes);
       }
     }
     await this.sendAll();
@@ -135,7 +136,8 @@ class Loader {
       if (owner === undefined)
         throw new BasaltError("BAD_BACKUP", "The backup has a row that belongs to no key.");
       owner.puts.push(text.slice(start, end));
-      if ((owner.bytes += end - start) >= CHUNK_BYTES) full.add(owner);
+      owner.bytes += end - start;
+      if (owner.bytes >= CHUNK_BYTES) full.add(owner);
     }
     this.waitingBytes += text.length;
     return full;
@@ -154,7 +156,9 @@ class Loader {
       { move, attempt, shard: owner.shard, number: owner.chunks++ },
       chunk,
     );
-    owner.sending = sending.catch((error: unknown) => void (this.failure ??= error as Error));
+    owner.sending = sending.catch((error: unknown) => {
+      this.failure ??= error as Error;
+    });
     if (chunk.operations.length > PIECE_BYTES) await this.settled([owner]);
   }
 

@@ -105,7 +105,8 @@ class Download {
         await file.appendFile(piece);
         hash.update(piece);
         offset += piece.length;
-        written((this.bytes += piece.length));
+        this.bytes += piece.length;
+        written(this.bytes);
       }
       await file.sync();
     } finally {

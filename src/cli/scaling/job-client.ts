@@ -65,7 +65,9 @@ async function follow(
   const { isTerminal = false, onInterrupt } = cluster.call;
   const progress = new ProgressLine({ isTerminal, print: cluster.say });
   const user = { hasInterrupted: false };
-  onInterrupt?.(() => (user.hasInterrupted = true));
+  onInterrupt?.(() => {
+    user.hasInterrupted = true;
+  });
   progress.postpone();
   let job = submitted;
   for (let heardMs = Date.now(); job.endedMs === 0 && !user.hasInterrupted;) {

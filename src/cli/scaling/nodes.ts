@@ -73,7 +73,10 @@ async function untilDrained(cluster: ClusterClient, node: number): Promise<NodeL
     if (own?.drain !== "draining") return list;
     const { obstacles } = await cluster.askLeader("getBalancer", {});
     const text = `Node ${node} is draining. Replicas that have not begun to move: ${own.replicas - 1}.\n${obstacleLines(obstacles)}`;
-    if (text !== said) cluster.say((said = text));
+    if (text !== said) {
+      said = text;
+      cluster.say(said);
+    }
   }
 }
 

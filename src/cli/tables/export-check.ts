@@ -17,7 +17,9 @@ export async function checkExport(found: Export, key: TableKey, progress: Progre
   let firstConflict: string | undefined;
   let firstKeyless: string | undefined;
   const listener = {
-    read: (more: number) => (bytes += more),
+    read: (more: number) => {
+      bytes += more;
+    },
     warn: (sentence: string) => progress.say(sentence),
   };
   for await (const { item, place } of itemsOf(found, key, listener)) {

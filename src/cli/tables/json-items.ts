@@ -83,7 +83,8 @@ class JsonReader {
 
   read(piece: string): FileItem[] {
     for (const part of piece.split(/(?<=\n)/)) {
-      if ((this.charactersSinceItem += part.length) > MAX_ITEM_CHARACTERS)
+      this.charactersSinceItem += part.length;
+      if (this.charactersSinceItem > MAX_ITEM_CHARACTERS)
         throw new BadLine(this.line, "it is longer than any item");
       if (!this.readLineOfExport(part)) this.parsing(() => this.tokenizer.write(part));
       if (part !== "") this.isAtLineStart = part.endsWith("\n");

@@ -140,9 +140,13 @@ export class KeyFetcher {
 
   /** Yields one result for each name, in their order. It must be read to its end, unless the fetcher is closed then. */
   async *fetch(database: number, names: readonly ByteString[]): AsyncGenerator<FetchedKey, void, void> {
-    if (database !== this.database) await this.connection.demand("SELECT", (this.database = database));
+    if (database !== this.database) {
+      this.database = database;
+      await this.connection.demand("SELECT", this.database);
+    }
     for (let at = 0; at < names.length;) {
-      const batch = names.slice(at, (at += this.batchKeys));
+      const batch = names.slice(at, at + this.batchKeys);
+      at += batch.length;
       const bytes = yield* this.fetchBatch(batch);
       const fitting = Math.floor((BATCH_BYTES * batch.length) / (bytes + 1));
       this.batchKeys = Math.max(1, Math.min(MAX_BATCH_KEYS, 4 * this.batchKeys, fitting));

@@ -64,7 +64,9 @@ export class SpillQueue {
   /** Resolves when there are bytes, or after `wakeUp`. */
   async wait(): Promise<void> {
     if (this.bytes > 0) return;
-    await new Promise<void>((resolve) => void (this.wake = resolve));
+    await new Promise<void>((resolve) => {
+      this.wake = resolve;
+    });
   }
 
   wakeUp(): void {
@@ -76,7 +78,9 @@ export class SpillQueue {
   clear(): void {
     this.head = [];
     this.tail = [];
-    this.headBytes = this.tailBytes = this.bytes = 0;
+    this.headBytes = 0;
+    this.tailBytes = 0;
+    this.bytes = 0;
     this.files.length = 0;
     if (this.directory !== undefined) rmSync(this.directory, { recursive: true, force: true });
     this.directory = undefined;

@@ -62,7 +62,9 @@ export class ReplicaDigests {
       );
     }
     earlier?.end();
-    const cancelPause = group.pauseAt(index, () => (mark.snapshot = storage.pinSnapshot()));
+    const cancelPause = group.pauseAt(index, () => {
+      mark.snapshot = storage.pinSnapshot();
+    });
     if (cancelPause === undefined) {
       return refused("OUT_OF_RANGE", `This node has already passed index ${index}. Choose a later one.`);
     }

@@ -145,7 +145,9 @@ export class ArchiveAdministration {
     if (!this.options.evaluator.available) return this.options.notLeading();
     if (this.isChanging) return refused("ABORTED", "Another change of the archive is under way.");
     this.isChanging = true;
-    return make().finally(() => (this.isChanging = false));
+    return make().finally(() => {
+      this.isChanging = false;
+    });
   }
 
   /** Makes the place this cluster's. Returns a sentence if that fails, and otherwise the warnings about the store. */

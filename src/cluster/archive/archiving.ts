@@ -71,7 +71,8 @@ export class Archiving extends Periodic {
     const { options, setting } = this;
     if (setting?.startedMs !== this.run?.setting.startedMs) this.endRun();
     if (setting === undefined) return this.dropForeignSetting();
-    const run = (this.run ??= new ArchiveRun(options, setting, this.statistics));
+    this.run ??= new ArchiveRun(options, setting, this.statistics);
+    const run = this.run;
     run.setting = setting;
     run.watchStore();
     for (const [group, { tenure }] of this.archivers) if (tenure.isOver) this.archivers.delete(group);

@@ -182,7 +182,8 @@ export class RestoreSteps {
     const { evaluator, scheduler, storage, notLeading } = this.options;
     if (!evaluator.available) return notLeading();
     if (this.tenure?.isOver === false) return refused("ABORTED", "Another step of a restore is under way.");
-    const tenure = (this.tenure = new Tenure(evaluator, scheduler));
+    const tenure = new Tenure(evaluator, scheduler);
+    this.tenure = tenure;
     const work = tenure
       .viewing(() => Promise.resolve())
       .then(() => run(tenure, storedRestore(storage)))

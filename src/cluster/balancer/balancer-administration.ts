@@ -155,7 +155,14 @@ function messageOf(surveyed: SurveyedNode, picture: Surveyed) {
   const { node, address, zone, state, silentMs, diskBytes, freeBytes, isShort } = surveyed;
   const held = picture.shards.filter(({ shard, replicas }) => shard === 1 || replicas.includes(node));
   return {
-    ...{ node, address, zone, state, silentMs, diskBytes, freeBytes, isShort },
+    node,
+    address,
+    zone,
+    state,
+    silentMs,
+    diskBytes,
+    freeBytes,
+    isShort,
     busyPercent: surveyed.latestBusyPercent,
     drain: !surveyed.isDraining ? "" : isEmptied(node, picture) ? "drained" : "draining",
     replicas: held.length,

@@ -65,14 +65,15 @@ export class BalancerSettings {
   /** On the leader of group 1. Changes follow one another. Resolves with true once `read` shows the change. */
   change(make: (settings: Settings) => Settings): Promise<boolean> {
     const { evaluator, scheduler } = this.options;
-    return (this.latestChange = this.latestChange.then(async () => {
+    this.latestChange = this.latestChange.then(async () => {
       if (this.isStopped || !evaluator.available) return false;
       const wanted = make(this.read());
       if (!(await BALANCER_ROW.write(evaluator, wanted))) return false;
       const isOver = (): boolean =>
         this.isStopped || BALANCER_ROW.encode(this.read()) === BALANCER_ROW.encode(wanted);
       return (await eventually(scheduler, APPLY_TIMEOUT_MS, isOver)) && !this.isStopped;
-    }));
+    });
+    return this.latestChange;
   }
 
   /** From now on, changes leave the storage alone. */

@@ -51,7 +51,11 @@ export class Balancer extends Periodic {
     const { shards } = survey.sample();
     this.intervalMs = Math.min(MAX_ROUND_MS, Math.max(MIN_ROUND_MS, shards.length));
     this.demand.sample(() => survey.picture(), isInCharge());
-    if (!isInCharge()) return (this.inChargeSinceMs = this.obstacles = undefined);
+    if (!isInCharge()) {
+      this.inChargeSinceMs = undefined;
+      this.obstacles = undefined;
+      return this.inChargeSinceMs;
+    }
     this.inChargeSinceMs ??= clock.monotonicMs();
     const picture = survey.picture();
     // This node may have been cut off until now. A silence that it sees means nothing before the others have had time to report.

@@ -45,13 +45,17 @@ export class Balancing extends Periodic {
   constructor(private readonly options: BalancingOptions) {
     super(options.scheduler, UPKEEP_MS);
     const { self, evaluator, config, level, clock, balancerTuning } = options;
-    const settings = (this.settings = new BalancerSettings(options));
+    const settings = new BalancerSettings(options);
+    this.settings = settings;
     const recent = new RecentSteps(clock, balancerTuning?.restMs);
     const limits = { replaceAfterMs: config.replaceAfter * 1000, splitBytes: config.splitSize };
-    const survey = (this.survey = new Survey({ ...options, ...limits, settings, recent }));
-    const handovers = (this.handovers = new Handovers(options));
-    const history = (this.history = new FailoverHistory(options));
-    const balancer = (this.balancer = new Balancer({
+    const survey = new Survey({ ...options, ...limits, settings, recent });
+    this.survey = survey;
+    const handovers = new Handovers(options);
+    this.handovers = handovers;
+    const history = new FailoverHistory(options);
+    this.history = history;
+    const balancer = new Balancer({
       ...options,
       survey,
       recent,
@@ -59,7 +63,8 @@ export class Balancing extends Periodic {
       isInCharge: () => evaluator.available && level.current >= Level.reports,
       tell: (node, message) =>
         void (node === self ? handovers.receive(message) : options.calls.tell(node, message)),
-    }));
+    });
+    this.balancer = balancer;
     this.administration = new BalancerAdministration({ ...options, survey, balancer, settings, history });
     const isWanted = (): boolean => {
       const { mode, leaderZone } = settings.read();

@@ -83,7 +83,10 @@ export class RoutePlacement implements Placement {
       const released = this.released.get(route.group);
       if (released === undefined) continue;
       for (let slot = route.start; slot < route.end; slot++) {
-        if (released.holds(slot, route)) (this.held ??= new Uint8Array(SLOT_COUNT))[slot] = 1;
+        if (released.holds(slot, route)) {
+          this.held ??= new Uint8Array(SLOT_COUNT);
+          this.held[slot] = 1;
+        }
       }
     }
   }

@@ -58,13 +58,17 @@ export class JobTable {
   reserveMove(): Promise<number> {
     return this.tenure.evaluate((session) => {
       const move = this.head.nextMove;
-      session.put(HEAD_KEY, encodeJobRow((this.head = { ...this.head, nextMove: move + 1 })));
+      this.head = { ...this.head, nextMove: move + 1 };
+      session.put(HEAD_KEY, encodeJobRow(this.head));
       return move;
     });
   }
 
   private put(session: Session, job: Job, head: Partial<JobsHead> | undefined): Job {
-    if (head !== undefined) session.put(HEAD_KEY, encodeJobRow((this.head = { ...this.head, ...head })));
+    if (head !== undefined) {
+      this.head = { ...this.head, ...head };
+      session.put(HEAD_KEY, encodeJobRow(this.head));
+    }
     session.put(jobKey(job.id), encodeJobRow(job));
     this.jobs.set(job.id, job);
     return job;

@@ -55,7 +55,8 @@ export class Jobs {
     const term = evaluator.leadershipTerm;
     const earlier = this.leading?.term === term ? this.leading.table : undefined;
     const table = new JobTable(new Tenure(evaluator, scheduler), storage, earlier);
-    const leading = (this.leading = { table, term, runs: new Map(), isStarting: false });
+    const leading = { table, term, runs: new Map(), isStarting: false };
+    this.leading = leading;
     scheduler.atTurnEnd("evaluate", () => this.startJobs(leading));
   }
 

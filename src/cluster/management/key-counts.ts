@@ -51,7 +51,8 @@ export class KeyCounts {
     });
     const entry = { count, appliedIndex, untilMs: Infinity };
     this.counted.set(replica, entry);
-    return (this.latest = count);
+    this.latest = count;
+    return count;
   }
 
   private async count(group: number, replica: Evaluator, owned: KeySet): Promise<KeyCount> {

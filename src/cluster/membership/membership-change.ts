@@ -109,7 +109,9 @@ export async function eventually(
   isSo: () => boolean,
 ): Promise<boolean> {
   let isLate = timeoutMs === 0;
-  const cancel = scheduler.after(timeoutMs, () => void (isLate = true));
+  const cancel = scheduler.after(timeoutMs, () => {
+    isLate = true;
+  });
   while (!isSo() && !isLate) await new Promise<void>((resolve) => void scheduler.after(POLL_MS, resolve));
   cancel();
   return isSo();

@@ -95,7 +95,10 @@ export class ChangeFeed {
       const range = nextRange(this.keys, from);
       if (range === undefined || range.lower >= upper) return;
       // The deletion would also hit the target's own rows.
-      if (isScattered(from.charCodeAt(0))) return void (this.isBroken = true);
+      if (isScattered(from.charCodeAt(0))) {
+        this.isBroken = true;
+        return;
+      }
       yield [from > range.lower ? from : range.lower, upper < range.upper ? upper : range.upper];
       from = range.upper;
     }

@@ -68,7 +68,8 @@ export class ChunkSender {
     const chunk = sealed(this.open.length === 1 ? this.open[0]! : Buffer.concat(this.open), this.openCount);
     this.bytes += this.openBytes;
     this.open = [];
-    this.openCount = this.openBytes = 0;
+    this.openCount = 0;
+    this.openBytes = 0;
     const number = this.chunks++;
     this.unconfirmed.push({ number, chunk, answer: this.options.transmit(number, chunk) });
   }

@@ -56,7 +56,8 @@ export class CopyAttempt {
     private readonly steering: Steering,
   ) {
     const { evaluator } = scope.tenure;
-    const name = (this.name = { move, attempt: outgoing.attempt });
+    const name = { move, attempt: outgoing.attempt };
+    this.name = name;
     this.feed = new ChangeFeed(outgoing.keys, evaluator.databases.all());
     evaluator.onEntries = this.feed.add;
     this.brake = new Brake(scope.tenure);
@@ -258,7 +259,9 @@ export class CopyAttempt {
       if (!ours.isWanted) throw new Interrupted();
     };
     const hashing = scope.tenure.settle(digestOf(scope, view, outgoing.keys, { bytesPerSecond, check }));
-    void hashing.then((digest) => (ours.digest = digest));
+    void hashing.then((digest) => {
+      ours.digest = digest;
+    });
     try {
       while (theirs === PENDING || ours.digest === undefined) {
         await this.idle(POLL_MS);

@@ -72,7 +72,8 @@ export class MoveSource {
   }
 
   private driverOf(move: number): Driver {
-    const driver = (this.driver = new Driver(this.scope, move));
+    const driver = new Driver(this.scope, move);
+    this.driver = driver;
     // The caller may be within an evaluation.
     this.scope.tenure.scheduler.atTurnEnd("evaluate", () => void this.scope.tenure.settle(driver.run()));
     return driver;
@@ -154,7 +155,8 @@ class Driver {
     try {
       const attempt = await scope.tenure.evaluate((session) => {
         const outgoing = this.whileSending(session, { attempt: (this.outgoing?.attempt ?? 0) + 1 });
-        return (this.attempt = outgoing && new CopyAttempt(scope, this.move, outgoing, this.steering));
+        this.attempt = outgoing && new CopyAttempt(scope, this.move, outgoing, this.steering);
+        return this.attempt;
       });
       scope.statistics.attemptsTotal++;
       return await attempt?.run();

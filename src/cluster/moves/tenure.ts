@@ -23,7 +23,8 @@ export class Tenure {
   }
 
   get isOver(): boolean {
-    return (this.hasEnded ||= !this.evaluator.available || this.evaluator.leadershipTerm !== this.term);
+    this.hasEnded ||= !this.evaluator.available || this.evaluator.leadershipTerm !== this.term;
+    return this.hasEnded;
   }
 
   end(): void {

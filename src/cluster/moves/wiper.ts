@@ -35,7 +35,9 @@ export class Wiper {
   start(): void {
     if (this.isWiping || this.garbage === undefined) return;
     this.isWiping = true;
-    void this.scope.tenure.settle(this.wipeAll()).then(() => (this.isWiping = false));
+    void this.scope.tenure.settle(this.wipeAll()).then(() => {
+      this.isWiping = false;
+    });
   }
 
   /** Whether rows may arrive. If not, this works towards it. */
@@ -53,7 +55,13 @@ export class Wiper {
       const { tenure } = this.scope;
       const forget = (): Promise<unknown> => tenure.settle(tenure.holding(() => this.forgetRows()));
       // The caller may be within an evaluation.
-      tenure.scheduler.atTurnEnd("evaluate", () => void forget().then(() => (this.isForgetting = false)));
+      tenure.scheduler.atTurnEnd(
+        "evaluate",
+        () =>
+          void forget().then(() => {
+            this.isForgetting = false;
+          }),
+      );
     }
     return false;
   }

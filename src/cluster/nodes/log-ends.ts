@@ -74,7 +74,9 @@ export class LogEnds {
     if (ends.length < 2) return;
     evaluator.beginLatest().put(LOG_ENDS.key, LOG_ENDS.encode(ends.map((end) => this.furthest(end))));
     const sequence = evaluator.finish();
-    const noteIndex = (): void => void (this.writtenIndex = evaluator.committedIndex);
+    const noteIndex = (): void => {
+      this.writtenIndex = evaluator.committedIndex;
+    };
     if (sequence > 0) evaluator.waitFor(sequence, { released: noteIndex, lost: () => undefined });
   }
 }

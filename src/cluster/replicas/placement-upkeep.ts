@@ -119,7 +119,10 @@ export class PlacementUpkeep extends Periodic {
       this.options.replicas.length,
     ].join(";");
     if (facts === this.restingFacts) return;
-    if (this.plan(before).size === 0) return void (this.restingFacts = facts);
+    if (this.plan(before).size === 0) {
+      this.restingFacts = facts;
+      return;
+    }
     let sets = new Map<number, ReplicaSet>();
     // The change may wait for a lock, and nodes may leave meanwhile.
     const outcome = await catalog.writer.change(before.version, (current) => {

@@ -32,7 +32,8 @@ export class Replication {
 
   constructor(private readonly options: ReplicationOptions) {
     const { config, replicas, reports, isConnected, storage } = options;
-    const control = (this.control = new ReplicaControl({ ...options, first: replicas[0]! }));
+    const control = new ReplicaControl({ ...options, first: replicas[0]! });
+    this.control = control;
     this.upkeep = new PlacementUpkeep({
       ...options,
       control,

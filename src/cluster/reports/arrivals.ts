@@ -45,7 +45,8 @@ export class Arrivals implements ArrivalCounter {
       groups,
     };
     this.byGroup.clear();
-    this.spanning = this.routed = 0;
+    this.spanning = 0;
+    this.routed = 0;
     return all.length === 0 ? undefined : arrivals;
   }
 }

@@ -65,7 +65,9 @@ export class GroupMeter {
     if (nowMs - this.sizedMs < (nowMs - this.written.atMs > IDLE_AFTER_MS ? IDLE_SIZE_MS : BUSY_SIZE_MS))
       return;
     this.sizedMs = nowMs;
-    estimateSize(this.options.storage, raft.id, (bytes) => (this.bytes = bytes));
+    estimateSize(this.options.storage, raft.id, (bytes) => {
+      this.bytes = bytes;
+    });
   }
 
   report(): LedGroup {

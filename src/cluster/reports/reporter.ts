@@ -112,7 +112,8 @@ export class Reporter extends Periodic {
 
   private measure(): Reporter["totals"] {
     const { clock, processor, commandCounts } = this.options;
-    return (this.totals = { atMs: clock.monotonicMs(), busyMs: processor.busyMs(), ...commandCounts() });
+    this.totals = { atMs: clock.monotonicMs(), busyMs: processor.busyMs(), ...commandCounts() };
+    return this.totals;
   }
 
   private followLeadership(): void {

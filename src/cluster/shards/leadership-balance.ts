@@ -43,7 +43,10 @@ export class LeadershipBalance extends Periodic {
     const { candidate } = this;
     const led = this.countLed(groups);
     // During an election, the numbers are not final.
-    if (led === undefined) return void (this.candidate = 0);
+    if (led === undefined) {
+      this.candidate = 0;
+      return;
+    }
     const [least] = [...led].sort(([, one], [, other]) => one - other);
     this.candidate = least?.[0] ?? 0;
     if (least === undefined || this.candidate !== candidate) return;

@@ -41,7 +41,8 @@ export function Chart(props: ChartProps): JSX.Element {
   const [pointed, setPointed] = useState<number>();
   useEffect(() => {
     const holder = figure.current!.querySelector<HTMLElement>(".plot")!;
-    const chart = (plot.current = new UPlot(optionsOf(props, figure.current!, setPointed), [[]], holder));
+    const chart = new UPlot(optionsOf(props, figure.current!, setPointed), [[]], holder);
+    plot.current = chart;
     const sizes = new ResizeObserver(() => chart.setSize({ width: holder.clientWidth, height: HEIGHT }));
     const redraw = (): void => chart.redraw();
     sizes.observe(holder);

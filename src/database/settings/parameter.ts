@@ -94,7 +94,12 @@ function numericKind(read: (text: string) => bigint | undefined, problem: string
         if (value === undefined) return { problem };
         if (value < low || value > high)
           return { problem: `argument must be between ${low} and ${high} inclusive` };
-        return { value: () => void (settings[key] = Number((exact = value))) };
+        return {
+          value: () => {
+            exact = value;
+            settings[key] = Number(exact);
+          },
+        };
       },
       traits,
     );
@@ -112,7 +117,11 @@ export function booleanParameter(settings: LiveSettings, name: string, key: Sett
     (text) => {
       const word = text.toLowerCase();
       if (word !== "yes" && word !== "no") return { problem: "argument must be 'yes' or 'no'" };
-      return { value: () => void (settings[key] = word === "yes") };
+      return {
+        value: () => {
+          settings[key] = word === "yes";
+        },
+      };
     },
   );
 }

@@ -58,7 +58,11 @@ function allParameters(settings: LiveSettings, listener: ParameterListener): rea
     valueParameter(
       "sentinel-master",
       () => settings.sentinelMaster,
-      (text) => ({ value: () => void (settings.sentinelMaster = text) }),
+      (text) => ({
+        value: () => {
+          settings.sentinelMaster = text;
+        },
+      }),
     ),
     immutableParameter("tcp-backlog", () => "511"),
     immutableParameter("daemonize", () => "no"),
@@ -71,7 +75,9 @@ function allParameters(settings: LiveSettings, listener: ParameterListener): rea
         "enable-debug-command",
         ["no", "yes", "local"],
         () => settings.debugCommand,
-        (word) => void (settings.debugCommand = word === "yes" || word === "local" ? word : "no"),
+        (word) => {
+          settings.debugCommand = word === "yes" || word === "local" ? word : "no";
+        },
       ),
       access: "immutable",
     },
@@ -111,7 +117,11 @@ function connectionParameters(settings: LiveSettings, listener: ParameterListene
       ...valueParameter(
         "requirepass",
         () => settings.password,
-        (text) => ({ value: () => void (settings.password = text) }),
+        (text) => ({
+          value: () => {
+            settings.password = text;
+          },
+        }),
       ),
       whyFixedNow: () =>
         listener.hasOwnPassword()
@@ -123,7 +133,9 @@ function connectionParameters(settings: LiveSettings, listener: ParameterListene
       "acl-pubsub-default",
       ["resetchannels", "allchannels"],
       () => (settings.newUsersHaveChannels ? "allchannels" : "resetchannels"),
-      (word) => void (settings.newUsersHaveChannels = word === "allchannels"),
+      (word) => {
+        settings.newUsersHaveChannels = word === "allchannels";
+      },
     ),
     integerParameter(settings, "tracking-table-max-keys", "trackingTableMaxKeys", 0),
     integerParameter(settings, "acllog-max-len", "aclLogMaxEntries", 0, MAX_SLOW_COMMANDS),
@@ -182,7 +194,11 @@ function observationParameters(settings: LiveSettings, listener: ParameterListen
       (text) => {
         const judged = percentiles(text);
         if ("problem" in judged) return judged;
-        return { value: () => void (settings.latencyPercentiles = judged.value) };
+        return {
+          value: () => {
+            settings.latencyPercentiles = judged.value;
+          },
+        };
       },
     ),
     valueParameter(
@@ -193,7 +209,11 @@ function observationParameters(settings: LiveSettings, listener: ParameterListen
         if (bits === undefined) {
           return { problem: "Invalid event class character. Use 'Ag$lshzxeKEtmdn'." };
         }
-        return { value: () => void (settings.keyspaceEvents = bits) };
+        return {
+          value: () => {
+            settings.keyspaceEvents = bits;
+          },
+        };
       },
     ),
   ];
@@ -222,7 +242,9 @@ function dataLimitParameters(
     "maxmemory-policy",
     EVICTION_POLICIES,
     () => settings.evictionPolicy,
-    (word) => void (settings.evictionPolicy = EVICTION_POLICIES.find((each) => each === word)!),
+    (word) => {
+      settings.evictionPolicy = EVICTION_POLICIES.find((each) => each === word)!;
+    },
     { option: "maxmemory-policy", changed },
   );
   return [

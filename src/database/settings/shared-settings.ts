@@ -106,7 +106,10 @@ export class SharedSettings {
   /** Call this ten times a second. */
   refresh(): void {
     const row = this.options.storage.get(GROUP, SETTINGS_KEY, "anywhere");
-    if (typeof row === "string" && row !== this.lastRow) this.take(decodeSettings((this.lastRow = row)));
+    if (typeof row === "string" && row !== this.lastRow) {
+      this.lastRow = row;
+      this.take(decodeSettings(this.lastRow));
+    }
   }
 
   /** A node has connected. If it is new, it would otherwise be without the password until it has all data of group 1. */

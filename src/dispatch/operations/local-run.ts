@@ -204,7 +204,8 @@ export class LocalRun<In, Out> implements Run {
       evaluator.abandon();
       throw error;
     } finally {
-      evaluator.locks.readTime = evaluator.locks.readMark = undefined;
+      evaluator.locks.readTime = undefined;
+      evaluator.locks.readMark = undefined;
     }
   }
 

@@ -95,7 +95,10 @@ export class Operations implements OperationRunner, RequestServer {
   ): { cancel(): void } {
     this.requestsTotal++;
     let counts = this.counts.get(operation.name);
-    if (counts === undefined) this.counts.set(operation.name, (counts = new Map<Ending, number>()));
+    if (counts === undefined) {
+      counts = new Map<Ending, number>();
+      this.counts.set(operation.name, counts);
+    }
     const routed = new RoutedRun(
       this.options,
       { operation, input, consistency, span: span?.child(operation.name) },

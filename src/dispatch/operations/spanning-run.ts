@@ -73,7 +73,8 @@ export class SpanningRun<In, Out> implements Run, TransactionCommand {
 
   drop(): void {
     this.evaluation?.cancel();
-    this.evaluation = this.outcome = undefined;
+    this.evaluation = undefined;
+    this.outcome = undefined;
   }
 
   private outcomeOf(end: TransactionEnd): Outcome<Out> {

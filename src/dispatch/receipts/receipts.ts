@@ -151,7 +151,10 @@ export class Receipts {
 
   private senderOf({ node, process: processNumber }: Pick<ClientName, "node" | "process">): Sender {
     let senders = this.senders.get(node);
-    if (senders === undefined) this.senders.set(node, (senders = []));
+    if (senders === undefined) {
+      senders = [];
+      this.senders.set(node, senders);
+    }
     for (const sender of senders) if (sender.processNumber === processNumber) return sender;
     const sender = new Sender(node, processNumber, this.evaluator.clock.monotonicMs());
     senders.unshift(sender);

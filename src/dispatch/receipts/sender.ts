@@ -60,7 +60,10 @@ export class Sender {
 
   add(receipt: Receipt): void {
     let row = this.open.at(-1);
-    if (row === undefined || row.bytes >= ROW_BYTES) this.open.push((row = new Row()));
+    if (row === undefined || row.bytes >= ROW_BYTES) {
+      row = new Row();
+      this.open.push(row);
+    }
     row.add(receipt);
   }
 

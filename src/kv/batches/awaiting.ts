@@ -30,7 +30,8 @@ export class Awaiting {
     const mostWait = this.goingOn * WAITING_PER_GOING_ON <= this.waiting;
     // Hundreds of commands on a held value make few operations.
     const isSmall = Math.max(operationCount, this.waiting) <= MAX_OPERATIONS;
-    this.waiting = this.goingOn = 0;
+    this.waiting = 0;
+    this.goingOn = 0;
     return mostWait && isSmall && waiters.length > 0;
   }
 }

@@ -347,7 +347,8 @@ export class Batch implements ViewedBytes {
 
   /** The elements and plain rows that the batch changes. */
   get changed(): ChangedElements {
-    return (this.changedElements ??= new ChangedElements(this));
+    this.changedElements ??= new ChangedElements(this);
+    return this.changedElements;
   }
 
   /** Drops the operations after the mark, which is a length and a count taken earlier. */

@@ -78,7 +78,8 @@ export class DataLimit {
     this.cancel?.();
     for (const evictor of this.evictors.values()) evictor.stop();
     for (const map of [this.evictors, this.reported, this.ranked, this.receivesUntil]) map.clear();
-    this.ticks = this.ticksWithoutRanks = 0;
+    this.ticks = 0;
+    this.ticksWithoutRanks = 0;
     this.overTick = -Infinity;
     this.leastExcessBytes = Infinity;
     usage.counting = settings.evictionPolicy.endsWith("lfu") ? { settings, random } : undefined;

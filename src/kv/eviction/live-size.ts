@@ -129,7 +129,8 @@ export class LiveSize {
     if (this.holdsWrites) this.liveBytes = this.stored().bytes;
     else if (!isSpoilt) this.liveBytes = Math.max(0, bytes - (this.evictedBytes - evictedBytes));
     this.spoiltPasses = isSpoilt && !this.holdsWrites ? this.spoiltPasses + 1 : 0;
-    this.isInPass = this.holdsWrites = false;
+    this.isInPass = false;
+    this.holdsWrites = false;
   }
 
   /** The expirer would do this, too, but later. */

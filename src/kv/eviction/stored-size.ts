@@ -44,7 +44,9 @@ export function storedSize(
     hasLeftovers ? 0 : tallies.reduce((sum, { bytes }) => sum + bytes, 0);
   const [headers, elements] = [talliesOf(Space.header), talliesOf(Space.element)];
   return {
-    ...{ appliedIndex, databases, headers },
+    appliedIndex,
+    databases,
+    headers,
     bytes: bytesOf(headers) + bytesOf(elements),
     headerBytes: bytesOf(headers),
     hasElements: elements.some(({ rows }) => rows > 0),

@@ -90,7 +90,11 @@ export class CapturedChanges {
 
   clear(): void {
     if (this.changes.length > 0) this.changes = [];
-    this.newList = this.transaction = this.firstDatabase = this.cause = this.ofElements = undefined;
+    this.newList = undefined;
+    this.transaction = undefined;
+    this.firstDatabase = undefined;
+    this.cause = undefined;
+    this.ofElements = undefined;
     this.bytes = 0;
     this.beginCommand(UNKNOWN_EVENT);
   }
@@ -98,7 +102,8 @@ export class CapturedChanges {
   beginCommand(event: string): void {
     this.event = event;
     this.commandAt = this.changes.length;
-    this.positions = this.lastPrefix = undefined;
+    this.positions = undefined;
+    this.lastPrefix = undefined;
   }
 
   /** `cause` replaces the event while the command deletes expired data that it has met. */
@@ -211,7 +216,8 @@ export class CapturedChanges {
     if (this.transaction === undefined) return this.add(db, userKey, header, this.cause ?? this.event);
     if (this.positionOf(userKey, this.scope.logical(db)) !== undefined) return;
     this.add(db, userKey, header, UNKNOWN_EVENT);
-    (this.ofElements ??= new Set()).add(this.changes.at(-1)!);
+    this.ofElements ??= new Set();
+    this.ofElements.add(this.changes.at(-1)!);
   }
 
   private add(physical: number, key: ByteString, header: ValueHeader | null, event: string): void {

@@ -19,13 +19,15 @@ export class EntryEncoder {
     let { shared } = this;
     if (shared.database !== database || shared.event !== event || shared.type !== type) {
       const fields = packStrings(["db", String(database), "event", event, "type", type]);
-      shared = this.shared = { database, event, type, fields };
+      this.shared = { database, event, type, fields };
+      shared = this.shared;
     }
     let fields = KEY + packString(key) + shared.fields;
     if (expiryMs !== 0) fields += EXPIRES + packString(String(expiryMs));
     if (hasValue) fields += VALUE + packString(value);
     this.change = change;
     this.hasValue = hasValue;
-    return (this.entry = packString(fields));
+    this.entry = packString(fields);
+    return this.entry;
   }
 }

@@ -75,7 +75,10 @@ export class GroupFeeds implements CaptureScope, OutboxScope {
 
   leading(): void {
     const { knownFeeds } = this.scope.options;
-    if (knownFeeds !== undefined) return void (this.list = knownFeeds());
+    if (knownFeeds !== undefined) {
+      this.list = knownFeeds();
+      return;
+    }
     this.list = FeedList.decode(this.stored(FEED_LIST_ROW));
     this.outboxes = this.list.feeds.map((feed) => new Outbox(feed, this, this.stored(headKey(feed.id))));
   }

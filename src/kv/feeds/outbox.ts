@@ -79,7 +79,8 @@ export class Outbox {
     }
     this.isHeadChanged = true;
     if (isBehind && this.bytes === 0) {
-      this.start = this.end = cursor;
+      this.start = cursor;
+      this.end = cursor;
       this.addRecord({ kind: "gap" });
     }
     if (this.isOverflowing && this.bytes <= this.feed.definition.maxBytes / 2) {
@@ -93,7 +94,8 @@ export class Outbox {
     if (entries.length === 0) return;
     this.open = "";
     if (this.bytes < this.feed.definition.maxBytes) return this.put({ kind: "entries", entries });
-    this.isOverflowing = this.isHeadChanged = true;
+    this.isOverflowing = true;
+    this.isHeadChanged = true;
   }
 
   private put(body: RecordBody): void {

@@ -107,7 +107,10 @@ export class StreamRescue {
     const { scope } = this;
     scope.whenFree(() => {
       if (this.rescue !== rescue) return;
-      if (!scope.available) return void (rescue.phase = "idle");
+      if (!scope.available) {
+        rescue.phase = "idle";
+        return;
+      }
       const session = scope.beginLatest(attempt);
       const isLast = rescue.copied === rescue.streams.length;
       // The lock lets this evaluation pass.

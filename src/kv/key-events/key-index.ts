@@ -12,7 +12,10 @@ export class KeyIndex<T extends object> {
   /** Returns false if the key has this item already. */
   add(physical: number, userKey: ByteString, item: T): boolean {
     let keys = this.databases.get(physical);
-    if (keys === undefined) this.databases.set(physical, (keys = new Map<ByteString, T | Set<T>>()));
+    if (keys === undefined) {
+      keys = new Map<ByteString, T | Set<T>>();
+      this.databases.set(physical, keys);
+    }
     const found = keys.get(userKey);
     if (found instanceof Set ? found.has(item) : found === item) return false;
     if (found instanceof Set) found.add(item);

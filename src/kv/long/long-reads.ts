@@ -105,9 +105,8 @@ export class LongRead {
     const { client, evaluator } = this;
     evaluator.views.pin((view) => {
       if (view === undefined) return this.done(effectsNotProposed);
-      const reader = (this.reader = new PinnedReader(new OwnedView(view), (announcement) =>
-        client.announce(announcement),
-      ));
+      const reader = new PinnedReader(new OwnedView(view), (announcement) => client.announce(announcement));
+      this.reader = reader;
       if (client.hasLeft) return this.end(reader);
       this.runner = new StepRunner(this.scopeOf(reader), steps(reader));
       this.runner.advance();

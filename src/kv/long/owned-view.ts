@@ -44,15 +44,18 @@ export class OwnedView implements ReadView {
   }
 
   get owned(): KeySet | undefined {
-    return (this.known ??= { row: this.view.readOwnership() }).row?.owned;
+    this.known ??= { row: this.view.readOwnership() };
+    return this.known.row?.owned;
   }
 
   /** All slots but those with hidden rows. These are far fewer ranges than the owned ones. */
   private get shown(): KeySet {
-    const known = (this.known ??= { row: this.view.readOwnership() });
+    this.known ??= { row: this.view.readOwnership() };
+    const known = this.known;
     if (known.shown !== undefined) return known.shown;
     const hidden = hiddenKeysOf(known.row);
-    return (known.shown = hidden.isEmpty ? KeySet.ALL : KeySet.ALL.without(hidden));
+    known.shown = hidden.isEmpty ? KeySet.ALL : KeySet.ALL.without(hidden);
+    return known.shown;
   }
 
   scan(lower: ByteString, upper: ByteString, limits: ScanLimits, done: (page: ScanPage) => void): void {

@@ -83,7 +83,10 @@ export class ChangedElements {
       const prefixBytes = elementPrefixLength(key);
       const prefix = key.slice(0, prefixBytes);
       let siblings = this.collections.get(prefix);
-      if (siblings === undefined) this.collections.set(prefix, (siblings = new Map<number, ByteString[]>()));
+      if (siblings === undefined) {
+        siblings = new Map<number, ByteString[]>();
+        this.collections.set(prefix, siblings);
+      }
       const byte = key.length > prefixBytes ? key.charCodeAt(prefixBytes) : 0;
       const keys = siblings.get(byte);
       if (keys === undefined) siblings.set(byte, [key]);

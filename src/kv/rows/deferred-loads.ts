@@ -40,7 +40,8 @@ export class DeferredLoads {
     const keys = this.spare.pop() ?? new RowKeys();
     const job: Job = { begun: overlay.appliedSequence, term, keys, arrived: [] };
     scheduler.atTurnEnd("evaluate", () => this.submit(job));
-    return (this.open = job);
+    this.open = job;
+    return this.open;
   }
 
   private submit(job: Job): void {

@@ -205,7 +205,8 @@ export function noteRecord(
   words[word + RecordWord.keyBytes] = keyBytes;
   words[word + RecordWord.end] = end;
   if (valueAt < 0) {
-    words[word + RecordWord.valueAt] = words[word + RecordWord.restAt] = end;
+    words[word + RecordWord.valueAt] = end;
+    words[word + RecordWord.restAt] = end;
     words[word + RecordWord.kind] = 0;
     doubles[(at >>> 3) + RecordDouble.expiry] = 0;
     return;

@@ -49,7 +49,8 @@ export class Loads {
   private add(keys: readonly ByteString[], arrived: () => void): void {
     const { overlay, scheduler, leadershipTerm: term } = this.scope;
     const isNew = this.open === undefined;
-    const job = (this.open ??= { begun: overlay.appliedSequence, term, keys: [], arrived: [] });
+    this.open ??= { begun: overlay.appliedSequence, term, keys: [], arrived: [] };
+    const job = this.open;
     job.keys.push(...keys);
     job.arrived.push(arrived);
     if (job.keys.length >= MAX_SHARED && this.scope.available) this.submit(job);

@@ -113,7 +113,8 @@ export class Overlay {
 
   /** Batches up to `sequence` are applied: storage shows them. */
   applied(sequence: number): void {
-    this.appliedSequence = this.cache.appliedSequence = sequence;
+    this.appliedSequence = sequence;
+    this.cache.appliedSequence = sequence;
     for (let batch = this.unapplied.peek(); batch !== undefined; batch = this.unapplied.peek()) {
       if (batch.sequence > sequence) break;
       this.unapplied.shift();
@@ -139,10 +140,13 @@ export class Overlay {
   clear(open: Batch): void {
     this.unapplied.clear();
     this.unindexed.clear();
-    this.backlogOperations = this.backlogBytes = 0;
+    this.backlogOperations = 0;
+    this.backlogBytes = 0;
     this.ranges = [];
     this.open = open;
-    this.committedSequence = this.appliedSequence = this.cache.appliedSequence = open.sequence - 1;
+    this.cache.appliedSequence = open.sequence - 1;
+    this.committedSequence = this.cache.appliedSequence;
+    this.appliedSequence = this.cache.appliedSequence;
     this.cache.clear(this.appliedSequence);
   }
 
@@ -269,8 +273,10 @@ export class Overlay {
     for (let i = 0; i < this.unapplied.length; i++) this.unapplied.at(i)!.changed.countByByte(prefix, counts);
     this.open.changed.countByByte(prefix, counts);
     if (counts.includes(0)) return undefined;
-    for (let byte = first, rows = 0; byte + 1 < last; byte++)
-      if ((rows += counts[byte]!) >= MAX_ROWS_A_PAGE) return prefix + u32String((byte + 1) * 2 ** 24);
+    for (let byte = first, rows = 0; byte + 1 < last; byte++) {
+      rows += counts[byte]!;
+      if (rows >= MAX_ROWS_A_PAGE) return prefix + u32String((byte + 1) * 2 ** 24);
+    }
     return undefined;
   }
 
@@ -337,7 +343,8 @@ export class Overlay {
     for (let batch = this.unindexed.shift(); batch !== undefined; batch = this.unindexed.shift()) {
       this.indexBatch(batch);
     }
-    this.backlogOperations = this.backlogBytes = 0;
+    this.backlogOperations = 0;
+    this.backlogBytes = 0;
   }
 
   private indexBatch(batch: Batch): void {
@@ -424,7 +431,8 @@ export class Overlay {
       last = batch.sequence;
       this.unindexed.shift();
     }
-    this.backlogOperations = this.backlogBytes = 0;
+    this.backlogOperations = 0;
+    this.backlogBytes = 0;
     // Batches are indexed in order. An applied batch was not indexed yet, so no later batch is either. The cache
     // therefore holds only applied rows and may be dropped. The same holds for the range deletions.
     this.ranges = [];

@@ -155,10 +155,11 @@ export class Cluster {
       isSettled: (): boolean => shards.isSettled,
       groups: (): readonly RaftGroup[] => replicas.map(({ raft }) => raft),
     };
-    const placed = (this.replication = new Replication({
+    const placed = new Replication({
       ...shared,
       drainingNodes: () => this.balancing.drainingNodes,
-    }));
+    });
+    this.replication = placed;
     this.replicaControl = placed.control;
     const upkeep = new MembershipUpkeep({ ...shared, placed });
     const membership: Membership = new Membership({ ...shared, upkeep, placed });
@@ -166,11 +167,12 @@ export class Cluster {
       replicas.find((replica) => replica.group === id)?.raft;
     const { level } = options;
     const tell = options.calls.broadcast;
-    const peerLevels = (this.peerLevels = new PeerLevels({ self, level, storage, tell }));
+    const peerLevels = new PeerLevels({ self, level, storage, tell });
+    this.peerLevels = peerLevels;
     level.isAlone = (): boolean => group.isAlone && membership.isSettled && membership.nodes.length === 1;
     level.isFounded = (): boolean => this.network.clusterId !== "";
     const bytesOf = (id: number): number => options.reports.groupOf(id)?.bytes ?? 0;
-    const jobs = (this.jobs = new Jobs({
+    const jobs = new Jobs({
       ...shared,
       bytesOf,
       keysIn: (legs) => this.management.keysIn(legs),
@@ -181,9 +183,11 @@ export class Cluster {
         return nodes.some((node) => options.reports.nodes.get(node)?.isShort === true);
       },
       shards: { add: (id, nodes) => shards.found(id, nodes), remove: (id) => shards.removeEmptied(id) },
-    }));
+    });
+    this.jobs = jobs;
     const archiveScope = { ...shared, clusterId: (): string => this.network.clusterId };
-    const archiving = (this.archiving = new Archiving(archiveScope));
+    const archiving = new Archiving(archiveScope);
+    this.archiving = archiving;
     const archive = new ArchiveAdministration(archiveScope, archiving);
     options.receiver.offer(ARCHIVE_SERVICE, archiving.serve);
     const removal = new RemovalChecks(shared, (id) => this.forwarder.awaits(id));
@@ -196,17 +200,19 @@ export class Cluster {
       placement: placed.upkeep,
     });
     options.receiver.offer(MOVE_SERVICE, options.moves.serve);
-    const balancing = (this.balancing = new Balancing({
+    const balancing = new Balancing({
       ...shared,
       cluster: new CatalogCluster({ ...shared, first: group, jobs, replicaControl: placed.control }),
       mayLead: (node) => isConnected(node) && this.space.takesSnapshot(node) && !membership.isLeaving(node),
-    }));
-    options.moves.backups = this.backups = new Backups({
+    });
+    this.balancing = balancing;
+    this.backups = new Backups({
       ...shared,
       jobs,
       renewRow,
       isShortOfSpace: () => this.space.isRefusedSomewhere,
     });
+    options.moves.backups = this.backups;
     const administered: AdministeredNode = {
       times: options.times,
       activity: options.activity,
@@ -245,12 +251,13 @@ export class Cluster {
     this.management = new Management({ ...shared, administered, jobs, balancing });
     options.receiver.offer(CONTROL_SERVICE, this.management.calls.serve);
     const memberLogs = new MemberLogs(shared);
-    const space = (this.space = new ClusterSpace({
+    const space = new ClusterSpace({
       ...shared,
       disk: options.diskSpace,
       firstOwnsKeys: () => ownsKeys(catalog.routes.catalog, group.id),
       tell,
-    }));
+    });
+    this.space = space;
     const { zone } = config;
     this.reporter = new Reporter({ ...shared, zone, disk: options.diskSpace, tell });
     const founders =

@@ -36,7 +36,8 @@ export class Watchdog {
     if (isDeepStrictEqual(routes, this.routes)) return;
     this.routes = routes;
     try {
-      (this.thread ??= this.start()).postMessage(routes);
+      this.thread ??= this.start();
+      this.thread.postMessage(routes);
     } catch (error) {
       this.failed(error);
     }

@@ -157,7 +157,9 @@ export class NodeHost implements StorageListener {
         return log.isBusy;
       },
       collects: (group) => this.ready.collects(group),
-      reconfigured: () => (this.isAlone = undefined),
+      reconfigured: () => {
+        this.isAlone = undefined;
+      },
       leaderChanged: () => this.onLeaderChange?.(),
       proposed: (isAwaited) => log.proposed(isAwaited),
     };

@@ -81,7 +81,10 @@ export class NodeSearch {
     } = this;
     const { claimedBytes, figures: indexes, threadBytes, rebuildsTotal } = this.indexes;
     return {
-      ...{ ...counts, indexes, threadBytes, rebuildsTotal },
+      ...counts,
+      indexes,
+      threadBytes,
+      rebuildsTotal,
       budgetBytes: claimedBytes,
       cacheBytes: indexes.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0),
       resultBytes: counts.resultBytes + cursors.bytes,

@@ -23,7 +23,8 @@ export class SearchLoader {
   get loaded(): NodeSearch {
     if (this.search !== undefined) return this.search;
     const isStopped = (): boolean => this.isStopped || this.options.isStopped();
-    return (this.search = new NodeSearch({ ...this.options, isStopped }));
+    this.search = new NodeSearch({ ...this.options, isStopped });
+    return this.search;
   }
 
   /** undefined while search is not loaded. */

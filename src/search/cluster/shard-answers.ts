@@ -206,8 +206,14 @@ export class ShardRun {
     const sum = (size: "diskBytes" | "memoryBytes" | "vectorBytes"): number =>
       [...new Set([index, latest])].reduce((all, { feed }) => all + feed.status[size], 0);
     const info: ShardInfo = {
-      ...{ builtShare, isPaused, lastId, indexedTotal, failuresTotal },
-      ...{ bytes: sum("diskBytes"), memoryBytes: sum("memoryBytes"), vectorBytes: sum("vectorBytes") },
+      builtShare,
+      isPaused,
+      lastId,
+      indexedTotal,
+      failuresTotal,
+      bytes: sum("diskBytes"),
+      memoryBytes: sum("memoryBytes"),
+      vectorBytes: sum("vectorBytes"),
       // It names a key.
       lastFailure: query.readable === undefined ? lastFailure : undefined,
       ...(yield* job(index.place.thread, "count", query)),

@@ -79,25 +79,51 @@ export interface Definition {
 export function parseDefinition(list: readonly ByteString[]): Definition {
   const words = new Words(list);
   const definition: Definition = {
-    ...{ on: "HASH", prefixes: [], language: "english", score: 1 },
-    ...{ options: [], stopwords: DEFAULT_STOPWORDS, fields: [], sources: [] },
+    on: "HASH",
+    prefixes: [],
+    language: "english",
+    score: 1,
+    options: [],
+    stopwords: DEFAULT_STOPWORDS,
+    fields: [],
+    sources: [],
   };
   const note = (option: string): number => definition.options.push(option);
   words.options(
     {
-      ON: (option) => (definition.on = words.choice(option, ["HASH", "JSON"])),
-      PREFIX: (option) => (definition.prefixes = words.counted(option)),
-      FILTER: (option) => (definition.filter = words.next(option)),
-      LANGUAGE: (option) => (definition.language = languageOf(words.next(option))),
-      LANGUAGE_FIELD: (option) => (definition.languageField = words.next(option)),
-      SCORE: (option) => (definition.score = words.number(option, 0, 1)),
-      SCORE_FIELD: (option) => (definition.scoreField = words.next(option)),
-      PAYLOAD_FIELD: (option) => (definition.payloadField = words.next(option)),
+      ON: (option) => {
+        definition.on = words.choice(option, ["HASH", "JSON"]);
+      },
+      PREFIX: (option) => {
+        definition.prefixes = words.counted(option);
+      },
+      FILTER: (option) => {
+        definition.filter = words.next(option);
+      },
+      LANGUAGE: (option) => {
+        definition.language = languageOf(words.next(option));
+      },
+      LANGUAGE_FIELD: (option) => {
+        definition.languageField = words.next(option);
+      },
+      SCORE: (option) => {
+        definition.score = words.number(option, 0, 1);
+      },
+      SCORE_FIELD: (option) => {
+        definition.scoreField = words.next(option);
+      },
+      PAYLOAD_FIELD: (option) => {
+        definition.payloadField = words.next(option);
+      },
       STOPWORDS: (option) => {
         definition.givenStopwords = words.counted(option).map(lowerCase);
         definition.stopwords = definition.givenStopwords.map(normalText);
       },
-      ...{ MAXTEXTFIELDS: note, NOOFFSETS: note, NOHL: note, NOFREQS: note, SKIPINITIALSCAN: note },
+      MAXTEXTFIELDS: note,
+      NOOFFSETS: note,
+      NOHL: note,
+      NOFREQS: note,
+      SKIPINITIALSCAN: note,
     },
     "SCHEMA",
   );
@@ -166,16 +192,28 @@ function parseVector(outer: Words): VectorSpec {
   const words = new Words(outer.counted("the attributes of a vector"));
   const given: Partial<VectorSpec> = {};
   words.options({
-    TYPE: (option) => (given.type = words.choice(option, VECTOR_TYPES)),
-    DIM: (option) => (given.dimensions = words.integer(option, 1, 32_768)),
-    DISTANCE_METRIC: (option) => (given.metric = words.choice(option, ["L2", "IP", "COSINE"])),
+    TYPE: (option) => {
+      given.type = words.choice(option, VECTOR_TYPES);
+    },
+    DIM: (option) => {
+      given.dimensions = words.integer(option, 1, 32_768);
+    },
+    DISTANCE_METRIC: (option) => {
+      given.metric = words.choice(option, ["L2", "IP", "COSINE"]);
+    },
     // Hints about the growth of memory, which change no result.
     INITIAL_CAP: (option) => words.integer(option),
     BLOCK_SIZE: (option) => words.integer(option),
     ...(algorithm === "HNSW" && {
-      M: (option) => (given.links = words.integer(option, 2, 512)),
-      EF_CONSTRUCTION: (option) => (given.buildBreadth = words.integer(option, 1, 4096)),
-      EF_RUNTIME: (option) => (given.searchBreadth = words.integer(option, 1, MAX_BREADTH)),
+      M: (option) => {
+        given.links = words.integer(option, 2, 512);
+      },
+      EF_CONSTRUCTION: (option) => {
+        given.buildBreadth = words.integer(option, 1, 4096);
+      },
+      EF_RUNTIME: (option) => {
+        given.searchBreadth = words.integer(option, 1, MAX_BREADTH);
+      },
       // A range is searched exactly, which satisfies every tolerance.
       EPSILON: (option) => words.number(option, 0),
     }),

@@ -127,7 +127,9 @@ export function nearCondition(field: Field, words: Words, attributes: Words): Co
   const [radius, vector] = [words.number("VECTOR_RANGE"), queryVector(field, words)];
   let name: ByteString | undefined;
   attributes.options({
-    YIELD_DISTANCE_AS: (option) => (name = attributes.next(option)),
+    YIELD_DISTANCE_AS: (option) => {
+      name = attributes.next(option);
+    },
     // A range is searched exactly, which satisfies every tolerance.
     EPSILON: (option) => attributes.number(option, 0),
   });
@@ -148,14 +150,21 @@ export function nearestOf(definition: Definition, given: Words, attributes: Word
     name: `__${field.name}_score`,
     breadth: field.vector!.searchBreadth,
   };
-  const rename = (option: string): ByteString => (nearest.name = words.next(option));
+  const rename = (option: string): void => {
+    nearest.name = words.next(option);
+  };
   const hasGraph = field.vector!.algorithm === "HNSW";
   words.options({
     AS: rename,
     YIELD_DISTANCE_AS: rename,
-    ...(hasGraph && { EF_RUNTIME: (option) => (nearest.breadth = words.integer(option, 1, MAX_BREADTH)) }),
-    HYBRID_POLICY: (option) =>
-      (nearest.policy = words.choice(option, hasGraph ? ["ADHOC_BF", "BATCHES"] : ["ADHOC_BF"])),
+    ...(hasGraph && {
+      EF_RUNTIME: (option) => {
+        nearest.breadth = words.integer(option, 1, MAX_BREADTH);
+      },
+    }),
+    HYBRID_POLICY: (option) => {
+      nearest.policy = words.choice(option, hasGraph ? ["ADHOC_BF", "BATCHES"] : ["ADHOC_BF"]);
+    },
   });
   return nearest;
 }

@@ -39,7 +39,9 @@ export interface HybridRequest {
 export function parseHybrid(list: readonly ByteString[], timeoutMs: number): HybridRequest {
   const words = new Words(list);
   const scoreNames: ByteString[] = [];
-  const yields = (side: number) => (option: string) => (scoreNames[side] = words.next(option));
+  const yields = (side: number) => (option: string) => {
+    scoreNames[side] = words.next(option);
+  };
   words.choice("FT.HYBRID", ["SEARCH"]);
   const text = [words.next("SEARCH")];
   words.options(
@@ -67,16 +69,14 @@ export function parseHybrid(list: readonly ByteString[], timeoutMs: number): Hyb
   const parameters = [...later.parameters, [VECTOR_PARAMETER, blob]].flat();
   const loaded = later.loaded.flatMap(({ source, name }) => [source, "AS", name]);
   const shared = [
-    ...[
-      "DIALECT",
-      "2",
-      "LIMIT",
-      "0",
-      String(fusion.window),
-      "PARAMS",
-      String(parameters.length),
-      ...parameters,
-    ],
+    "DIALECT",
+    "2",
+    "LIMIT",
+    "0",
+    String(fusion.window),
+    "PARAMS",
+    String(parameters.length),
+    ...parameters,
     ...(later.loadsAll === true ? [] : ["RETURN", String(loaded.length), ...loaded]),
   ];
   const nearest = `KNN ${Math.min(count, fusion.window)} ${field} $${VECTOR_PARAMETER} ${hints} AS ${HYBRID_DISTANCE}`;
@@ -99,7 +99,9 @@ function parseNeighbours(outer: Words, field: ByteString): { count: number; rang
     const words = new Words(outer.counted("RANGE"));
     let radius: number | undefined;
     words.options({
-      RADIUS: (option) => (radius = words.number(option, 0)),
+      RADIUS: (option) => {
+        radius = words.number(option, 0);
+      },
       // A range is searched exactly, which satisfies every tolerance.
       EPSILON: (option) => words.number(option, 0),
     });
@@ -110,8 +112,12 @@ function parseNeighbours(outer: Words, field: ByteString): { count: number; rang
   const words = new Words(outer.take("KNN") ? outer.counted("KNN") : []);
   const neighbours = { count: 10, hints: "" };
   words.options({
-    K: (option) => (neighbours.count = words.integer(option, 1)),
-    EF_RUNTIME: (option) => (neighbours.hints = `${option} ${words.integer(option, 1, MAX_BREADTH)}`),
+    K: (option) => {
+      neighbours.count = words.integer(option, 1);
+    },
+    EF_RUNTIME: (option) => {
+      neighbours.hints = `${option} ${words.integer(option, 1, MAX_BREADTH)}`;
+    },
   });
   return neighbours;
 }
@@ -121,13 +127,22 @@ function parseFusion(outer: Words): Fusion {
   const method = isGiven ? outer.choice("COMBINE", ["RRF", "LINEAR"]) : "RRF";
   const words = new Words(isGiven ? outer.counted(method) : []);
   const fusion: Fusion = { method, window: 20, constant: 60, weights: [0.3, 0.7], scoreName: "__score" };
-  const weight = (side: number) => (option: string) =>
-    (fusion.weights[side] = words.number(option, -1e9, 1e9));
+  const weight = (side: number) => (option: string) => {
+    fusion.weights[side] = words.number(option, -1e9, 1e9);
+  };
   words.options({
-    WINDOW: (option) => (fusion.window = words.integer(option, 1, MAX_WINDOW)),
-    YIELD_SCORE_AS: (option) => (fusion.scoreName = words.next(option)),
+    WINDOW: (option) => {
+      fusion.window = words.integer(option, 1, MAX_WINDOW);
+    },
+    YIELD_SCORE_AS: (option) => {
+      fusion.scoreName = words.next(option);
+    },
     ...(method === "RRF"
-      ? { CONSTANT: (option) => (fusion.constant = words.number(option, 0, 1e9)) }
+      ? {
+          CONSTANT: (option) => {
+            fusion.constant = words.number(option, 0, 1e9);
+          },
+        }
       : { ALPHA: weight(0), BETA: weight(1) }),
   });
   return fusion;

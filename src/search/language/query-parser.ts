@@ -147,9 +147,15 @@ class QueryParser {
     let weight = 1;
     const order: { slop?: number; isInOrder?: boolean } = {};
     words.options({
-      WEIGHT: (option) => (weight = words.number(option, 0, 1e9)),
-      SLOP: (option) => (order.slop = words.integer(option)),
-      INORDER: (option) => (order.isInOrder = words.choice(option, ["TRUE", "FALSE"]) === "TRUE"),
+      WEIGHT: (option) => {
+        weight = words.number(option, 0, 1e9);
+      },
+      SLOP: (option) => {
+        order.slop = words.integer(option);
+      },
+      INORDER: (option) => {
+        order.isInOrder = words.choice(option, ["TRUE", "FALSE"]) === "TRUE";
+      },
       PHONETIC: (option) => {
         if (words.choice(option, ["TRUE", "FALSE"]) === "FALSE")
           for (const term of this.terms.sounding.splice(firstSounding)) term.sound = undefined;

@@ -19,7 +19,8 @@ export class QueryScanner {
   private readonly text: ByteString;
 
   constructor(private readonly options: QueryText) {
-    const text = (this.text = options.text);
+    const text = options.text;
+    this.text = text;
     if (text.length > MAX_QUERY_BYTES) throw refusal(`A query has at most ${MAX_QUERY_BYTES} bytes`);
   }
 

@@ -121,20 +121,36 @@ function queryOptions(words: Words): QueryOptions {
 /** The options for which the node has defaults. */
 function settingOptions(words: Words, request: QueryOptions): OptionTable {
   return {
-    DIALECT: (option) => (request.dialect = words.integer(option, 1, 4)),
-    TIMEOUT: (option) => (request.timeoutMs = limitOf(words.integer(option))),
+    DIALECT: (option) => {
+      request.dialect = words.integer(option, 1, 4);
+    },
+    TIMEOUT: (option) => {
+      request.timeoutMs = limitOf(words.integer(option));
+    },
   };
 }
 
 /** Reads the options of one command, and those that both have. */
 function readOptions(words: Words, request: QueryOptions, own: OptionTable, only?: readonly string[]): void {
   const shared: OptionTable = {
-    VERBATIM: () => (request.isVerbatim = true),
-    NOSTOPWORDS: () => (request.keepsStopwords = true),
-    SCORER: (option) => (request.scorer = words.choice(option, SCORERS)),
-    LANGUAGE: (option) => (request.language = languageOf(words.next(option))),
-    SLOP: (option) => (request.slop = words.integer(option)),
-    INORDER: () => (request.isInOrder = true),
+    VERBATIM: () => {
+      request.isVerbatim = true;
+    },
+    NOSTOPWORDS: () => {
+      request.keepsStopwords = true;
+    },
+    SCORER: (option) => {
+      request.scorer = words.choice(option, SCORERS);
+    },
+    LANGUAGE: (option) => {
+      request.language = languageOf(words.next(option));
+    },
+    SLOP: (option) => {
+      request.slop = words.integer(option);
+    },
+    INORDER: () => {
+      request.isInOrder = true;
+    },
     PARAMS(option) {
       const pairs = new Words(words.counted(option));
       while (!pairs.isOver) request.parameters.set(pairs.next(option), pairs.next(option));
@@ -171,25 +187,47 @@ export function parseSearch(list: readonly ByteString[]): SearchRequest {
     Array.from({ length }, () => words.next(option));
   let hasContent = true as boolean;
   readOptions(words, request, {
-    NOCONTENT: () => (hasContent = false),
-    WITHSCORES: () => (request.withScores = true),
-    WITHPAYLOADS: () => (request.withPayloads = true),
-    WITHSORTKEYS: () => (request.withSortKeys = true),
-    WITHCOUNT: () => (request.skipsCount = false),
-    WITHOUTCOUNT: () => (request.skipsCount = true),
+    NOCONTENT: () => {
+      hasContent = false;
+    },
+    WITHSCORES: () => {
+      request.withScores = true;
+    },
+    WITHPAYLOADS: () => {
+      request.withPayloads = true;
+    },
+    WITHSORTKEYS: () => {
+      request.withSortKeys = true;
+    },
+    WITHCOUNT: () => {
+      request.skipsCount = false;
+    },
+    WITHOUTCOUNT: () => {
+      request.skipsCount = true;
+    },
     FILTER: (option) => request.ranges.push(several(option, 3)),
     GEOFILTER: (option) => request.circles.push(several(option, 5)),
-    INKEYS: (option) => (request.inKeys = words.counted(option)),
-    INFIELDS: (option) => (request.inFields = words.counted(option)),
-    RETURN: (option) => (request.returned = wantedOf(words.counted(option))),
-    SORTBY: () => (request.sort = sortKeyOf(words)),
+    INKEYS: (option) => {
+      request.inKeys = words.counted(option);
+    },
+    INFIELDS: (option) => {
+      request.inFields = words.counted(option);
+    },
+    RETURN: (option) => {
+      request.returned = wantedOf(words.counted(option));
+    },
+    SORTBY: () => {
+      request.sort = sortKeyOf(words);
+    },
     HIGHLIGHT() {
-      const highlight: Highlight = (request.highlight = { fields: [], open: "<b>", close: "</b>" });
+      const highlight: Highlight = { fields: [], open: "<b>", close: "</b>" };
+      request.highlight = highlight;
       if (words.take("FIELDS")) highlight.fields = words.counted("FIELDS");
       if (words.take("TAGS")) [highlight.open, highlight.close] = [words.next("TAGS"), words.next("TAGS")];
     },
     SUMMARIZE() {
-      const summary: Summary = (request.summary = { fields: [], count: 3, length: 20, separator: "... " });
+      const summary: Summary = { fields: [], count: 3, length: 20, separator: "... " };
+      request.summary = summary;
       for (;;) {
         if (words.take("FIELDS")) summary.fields = words.counted("FIELDS");
         else if (words.take("FRAGS")) summary.count = words.integer("FRAGS", 1, 1000);
@@ -213,7 +251,9 @@ export function parseSpellCheck(list: readonly ByteString[]): SpellRequest {
   const request: SpellRequest = { ...queryOptions(words), distance: 1, included: [], excluded: [] };
   words.options({
     ...settingOptions(words, request),
-    DISTANCE: (option) => (request.distance = words.integer(option, 1, 4)),
+    DISTANCE: (option) => {
+      request.distance = words.integer(option, 1, 4);
+    },
     TERMS: (option) =>
       request[words.choice(option, ["INCLUDE", "EXCLUDE"]) === "INCLUDE" ? "included" : "excluded"].push(
         words.next(option),
@@ -230,7 +270,9 @@ export function parseAggregate(list: readonly ByteString[], only?: readonly stri
   const steps: (() => Step)[] = [];
   const add = (step: Step): number => steps.push(() => step);
   const own: OptionTable = {
-    ADDSCORES: () => (request.addsScores = true),
+    ADDSCORES: () => {
+      request.addsScores = true;
+    },
     // An aggregation never counts more than the rows of its reply.
     WITHOUTCOUNT: () => undefined,
     LOAD(option) {
@@ -259,7 +301,8 @@ export function parseAggregate(list: readonly ByteString[], only?: readonly stri
       add({ kind: "group", by, reducers });
     },
     WITHCURSOR() {
-      const cursor = (request.cursor = { count: 1000, idleMs: MAX_IDLE_MS });
+      const cursor = { count: 1000, idleMs: MAX_IDLE_MS };
+      request.cursor = cursor;
       for (;;) {
         if (words.take("COUNT")) cursor.count = words.integer("COUNT", 1);
         else if (words.take("MAXIDLE")) cursor.idleMs = Math.min(words.integer("MAXIDLE", 1), MAX_IDLE_MS);

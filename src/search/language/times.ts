@@ -13,8 +13,17 @@ const MONTHS = "January February March April May June July August September Octo
 
 /** Conversions that stand for others. */
 const SHORTHANDS: Readonly<Record<string, string>> = {
-  ...{ c: "%a %b %e %T %Y", D: "%m/%d/%y", F: "%Y-%m-%d", h: "%b", n: "\n", r: "%I:%M:%S %p", R: "%H:%M" },
-  ...{ t: "\t", T: "%H:%M:%S", x: "%D", X: "%T" },
+  c: "%a %b %e %T %Y",
+  D: "%m/%d/%y",
+  F: "%Y-%m-%d",
+  h: "%b",
+  n: "\n",
+  r: "%I:%M:%S %p",
+  R: "%H:%M",
+  t: "\t",
+  T: "%H:%M:%S",
+  x: "%D",
+  X: "%T",
 };
 
 export function dayOfYear(date: Date): number {

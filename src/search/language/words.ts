@@ -101,11 +101,14 @@ export class Words {
   /** A count, and that many words. */
   counted(option: string): readonly ByteString[] {
     const count = this.integer(option, 0, Math.max(0, this.list.length - this.at - 1));
-    return this.list.slice(this.at, (this.at += count));
+    this.at += count;
+    return this.list.slice(this.at - count, this.at);
   }
 
   rest(): readonly ByteString[] {
-    return this.list.slice(this.at, (this.at = this.list.length));
+    const rest = this.list.slice(this.at);
+    this.at = this.list.length;
+    return rest;
   }
 
   /** Calls the function of each option, until the words end or `last` comes. Refuses any other word by its name. */

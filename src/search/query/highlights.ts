@@ -61,8 +61,8 @@ export function decorator(
       if (isFound) bytes += (highlight?.open.length ?? 0) + (highlight?.close.length ?? 0);
       return { start, end, isFound };
     });
-    if ((bytes += (summary?.separator.length ?? 0) * (summary?.count ?? 0)) > MAX_ANSWER_BYTES)
-      throw tooLarge();
+    bytes += (summary?.separator.length ?? 0) * (summary?.count ?? 0);
+    if (bytes > MAX_ANSWER_BYTES) throw tooLarge();
     return decorated(text, words, highlight, summary);
   };
 }
@@ -77,8 +77,10 @@ function decorated(
     let [result, at] = ["", from];
     if (highlight !== undefined)
       for (const { start, end, isFound } of own)
-        if (isFound)
-          result += text.slice(at, start) + highlight.open + text.slice(start, (at = end)) + highlight.close;
+        if (isFound) {
+          result += text.slice(at, start) + highlight.open + text.slice(start, end) + highlight.close;
+          at = end;
+        }
     return result + text.slice(at, to);
   };
   if (summary === undefined || words.length === 0) return marked(words, 0, text.length);
@@ -107,7 +109,9 @@ function passagesOf(words: readonly Word[], { length, count }: Summary): readonl
   return best.map((cluster, at) => {
     const [first, end] = [cluster[0]!, cluster.at(-1)! + 1];
     const margin = (length - (end - first)) >> 1;
-    return [Math.max(to, first - margin), (to = Math.min(end + margin, best[at + 1]?.[0] ?? words.length))];
+    const from = Math.max(to, first - margin);
+    to = Math.min(end + margin, best[at + 1]?.[0] ?? words.length);
+    return [from, to];
   });
 }
 

@@ -55,7 +55,8 @@ export function spellingOf(
         ...listed.keys(),
         ...fields.flatMap((field) => [...search.words(field, pattern).keys()]),
       ]);
-      if ((total += similar.size) > MAX_SIMILAR_WORDS)
+      total += similar.size;
+      if (total > MAX_SIMILAR_WORDS)
         throw refusal(`More than ${MAX_SIMILAR_WORDS} words are similar. Lower the DISTANCE`);
       const exactly = (word: ByteString): Condition => ({
         kind: "term",

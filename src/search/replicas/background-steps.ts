@@ -71,7 +71,10 @@ interface Pending<Output> {
 }
 
 function* outputOf<Output>(pending: Pending<Output>): Steps<Output> {
-  if (pending.outcome === undefined) yield (resume) => void (pending.resume = resume);
+  if (pending.outcome === undefined)
+    yield (resume) => {
+      pending.resume = resume;
+    };
   const outcome = pending.outcome!;
   if ("output" in outcome) return outcome.output;
   throw new BasaltError(outcome.code, outcome.message);

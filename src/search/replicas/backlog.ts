@@ -48,7 +48,10 @@ export class Backlog {
 
   /** The group has these entries. If some have not come, a snapshot has replaced its rows. */
   expect(index: number): void {
-    if (index > this.seenIndex) this.lose((this.seenIndex = index));
+    if (index > this.seenIndex) {
+      this.seenIndex = index;
+      this.lose(this.seenIndex);
+    }
   }
 
   /** Adds the entries that a stored index lacks. Returns false if the log does not continue from its entry. */

@@ -36,8 +36,17 @@ export interface FeedOwner {
 }
 
 const NO_STATUS: StoreStatus = {
-  ...{ documents: 0, words: 0, lastId: 0, indexedTotal: 0, failuresTotal: 0 },
-  ...{ memoryBytes: 0, vectorMemoryBytes: 0, diskBytes: 0, vectorBytes: 0, dueMs: 0, isDiskShort: false },
+  documents: 0,
+  words: 0,
+  lastId: 0,
+  indexedTotal: 0,
+  failuresTotal: 0,
+  memoryBytes: 0,
+  vectorMemoryBytes: 0,
+  diskBytes: 0,
+  vectorBytes: 0,
+  dueMs: 0,
+  isDiskShort: false,
 };
 
 export class IndexFeed {

@@ -104,8 +104,15 @@ export class NodeIndexes {
         const { documents, failuresTotal, memoryBytes, diskBytes } = index.feed.status;
         const progress = isBroken ? "failed" : isPaused ? "paused" : builtShare < 1 ? "building" : "ready";
         return {
-          ...{ name: identity.name, shard: group, problem: failure?.message, builtShare, waitingKeys },
-          ...{ documents, failuresTotal, memoryBytes, diskBytes },
+          name: identity.name,
+          shard: group,
+          problem: failure?.message,
+          builtShare,
+          waitingKeys,
+          documents,
+          failuresTotal,
+          memoryBytes,
+          diskBytes,
           state: list.some((listed) => listed.id === id) ? progress : "replaced",
         };
       }),

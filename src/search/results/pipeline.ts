@@ -179,7 +179,9 @@ export class Pipeline {
       const name = typeof only === "string" ? `"${only}` : encodeJson(group[0]);
       const states = merged.get(name)?.[1];
       if (states !== undefined)
-        reducers.forEach((reducer, at) => (states[at] = reducer.merge(states[at], group[1][at])));
+        reducers.forEach((reducer, at) => {
+          states[at] = reducer.merge(states[at], group[1][at]);
+        });
       else if (merged.set(name, group).size > MAX_ROWS) throw tooLarge();
     }
     return merged.values();

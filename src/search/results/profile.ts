@@ -18,15 +18,18 @@ export interface ProfileNode {
 }
 
 const TYPES: Readonly<Record<Exclude<Condition["kind"], "term">, string>> = {
-  ...{ all: "WILDCARD", and: "INTERSECT", or: "UNION", not: "NOT", optional: "OPTIONAL", weighted: "WEIGHT" },
-  ...{
-    missing: "MISSING",
-    keys: "ID-LIST",
-    range: "NUMERIC",
-    circle: "GEO",
-    shape: "GEO-SHAPE",
-    near: "VECTOR-RANGE",
-  },
+  all: "WILDCARD",
+  and: "INTERSECT",
+  or: "UNION",
+  not: "NOT",
+  optional: "OPTIONAL",
+  weighted: "WEIGHT",
+  missing: "MISSING",
+  keys: "ID-LIST",
+  range: "NUMERIC",
+  circle: "GEO",
+  shape: "GEO-SHAPE",
+  near: "VECTOR-RANGE",
 };
 
 /** Notes the figures of one shard. */

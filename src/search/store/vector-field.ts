@@ -50,7 +50,9 @@ export class VectorField {
     this.vectorsPerRead = Math.ceil(CHORE.bytes / (4 * dimensions + 32));
     this.saved = { generation, linked: 0, bytes: 0 };
     this.vectors = new (searchAddon().Vectors)({
-      ...{ dimensions, generation, count },
+      dimensions,
+      generation,
+      count,
       type: isWide ? 0 : NUMBER_TYPES.indexOf(type),
       isEuclidean: metric === "L2",
       isScaled: metric === "COSINE" && !isWide,
@@ -72,7 +74,10 @@ export class VectorField {
     const [generation = 0, count = 0, living = 0, linked = 0, isDue, memoryBytes = 0, diskBytes = 0] =
       this.vectors.figures();
     return {
-      ...{ generation, count, living, memoryBytes },
+      generation,
+      count,
+      living,
+      memoryBytes,
       unlinked: count - linked,
       isRenewalDue: isDue === 1,
       diskBytes: diskBytes + this.saved.bytes,

@@ -37,7 +37,9 @@ export function searchBudget(given: number, cores = availableParallelism()): Sea
   const threads = between(2, Math.min(cores - 1, bytes / (64 * MIB)), 8);
   const cacheBytes = Math.floor(bytes / 2 / threads);
   return {
-    ...{ bytes, threads, cacheBytes },
+    bytes,
+    threads,
+    cacheBytes,
     spareThreads: between(2, bytes / (128 * MIB), 8),
     unflushedBytes: between(2 * MIB, cacheBytes / 4, 8 * MIB),
     youngHeapBytes: between(12 * MIB, cacheBytes / 2, 96 * MIB),

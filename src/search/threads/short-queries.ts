@@ -81,7 +81,10 @@ export class ShortQueries {
     };
     const outcome = runJob(this.engine, "searchHere", short);
     this.spentMs += performance.now() - startMs;
-    if (this.spentMs >= this.limitMs) setImmediate(() => (this.spentMs = 0));
+    if (this.spentMs >= this.limitMs)
+      setImmediate(() => {
+        this.spentMs = 0;
+      });
     loan.phase = "used";
     this.haveCachesCounted();
     if ("output" in outcome) {

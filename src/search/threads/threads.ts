@@ -138,7 +138,9 @@ class EngineWorker {
       this.idleTimer?.refresh();
       this.waiting.shift()!(outcome);
     });
-    worker.on("error", (error) => (message = errorText(error)));
+    worker.on("error", (error) => {
+      message = errorText(error);
+    });
     worker.on("exit", () => {
       place.heaps[place.own] = 0;
       if (this.worker !== worker) return;

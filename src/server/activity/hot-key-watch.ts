@@ -63,13 +63,17 @@ export class HotKeyWatch {
 
   /** Callers at the same time share one measurement. */
   measure(): Measured {
-    return (this.running ??= this.watch().finally(() => (this.running = undefined)));
+    this.running ??= this.watch().finally(() => {
+      this.running = undefined;
+    });
+    return this.running;
   }
 
   private async watch(): Measured {
     const { accounting, clock } = this.redis;
     const startMs = clock.monotonicMs();
-    const counter = (accounting.watcher = new KeyCounter(Math.random));
+    const counter = new KeyCounter(Math.random);
+    accounting.watcher = counter;
     await sleep(WATCH_MS, undefined, { ref: false });
     accounting.watcher = undefined;
     const seconds = (clock.monotonicMs() - startMs) / 1000;

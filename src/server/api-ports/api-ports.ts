@@ -202,7 +202,8 @@ export class ApiPorts {
   }
 
   async close(): Promise<void> {
-    await (this.closed ??= Promise.all([...this.open.values()].map((port) => port.close())));
+    this.closed ??= Promise.all([...this.open.values()].map((port) => port.close()));
+    await this.closed;
   }
 }
 

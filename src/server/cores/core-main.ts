@@ -77,7 +77,8 @@ class Core {
     );
     const { start: how } = node.options.disk;
     return {
-      ...{ ports, consoleUrl },
+      ports,
+      consoleUrl,
       isPrivate: node.options.config.peerHost !== undefined,
       isFounding: how.kind === "founding",
       isAlone: how.kind === "member" && how.isAlone,

@@ -30,11 +30,14 @@ export class CoreProcess {
     calls: Omit<SupervisorCalls, "failing">,
     private readonly logger: Logger,
   ) {
-    const child = (this.child = fork(join(__dirname, "core-main.js"), [String(core)], {
+    const child = fork(join(__dirname, "core-main.js"), [String(core)], {
       stdio: ["ignore", "pipe", "inherit", "ipc"],
       serialization: "advanced",
-    }));
-    const failing = (reason: string): void => void (this.failure ??= reason);
+    });
+    this.child = child;
+    const failing = (reason: string): void => {
+      this.failure ??= reason;
+    };
     this.channel = new Channel(child, { ...calls, failing });
     child.on("error", (error) => failing(error.message));
     // The core has applied the log level, which CONFIG SET may change, and has serialized its errors.

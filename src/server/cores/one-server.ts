@@ -36,7 +36,10 @@ export async function metricsOfCores(ask: AskCores): Promise<string> {
   for (const [at, page] of pages.entries()) {
     const label = `core="${at + 1}"`;
     for (const line of (page ?? "").split("\n").filter((each) => each !== "")) {
-      if (line.startsWith("# HELP ")) families.set(line, (family = families.get(line) ?? new Set()));
+      if (line.startsWith("# HELP ")) {
+        family = families.get(line) ?? new Set();
+        families.set(line, family);
+      }
       family.add(
         line.startsWith("#")
           ? line

@@ -39,8 +39,12 @@ export async function startCores(config: ServerConfig, logger: Logger): Promise<
 class Supervisor {
   private reportFailure!: (error: Error) => void;
   private requestStop!: () => void;
-  readonly failed = new Promise<Error>((resolve) => (this.reportFailure = resolve));
-  private readonly stopRequested = new Promise<void>((resolve) => (this.requestStop = resolve));
+  readonly failed = new Promise<Error>((resolve) => {
+    this.reportFailure = resolve;
+  });
+  private readonly stopRequested = new Promise<void>((resolve) => {
+    this.requestStop = resolve;
+  });
   private readonly secret = randomBytes(32).toString("hex");
   private readonly ports: SharedPorts;
   /** The latest process of each core. */
@@ -65,9 +69,12 @@ class Supervisor {
     this.config = { ...(await this.ports.listen(this.config)), cores };
     // The processes load their code side by side.
     for (let core = 1; core <= cores; core++) this.spawn(core);
-    const first = (this.first = await this.startCore(1));
+    const first = await this.startCore(1);
+    this.first = first;
     const others = this.startOthers(isNew).catch((error: Error) => this.fail(error));
-    const opened = within(START_MS, others).then(() => (this.isOpen = true));
+    const opened = within(START_MS, others).then(() => {
+      this.isOpen = true;
+    });
     if (!first.isFounding) await opened;
     if (this.failure !== undefined) throw this.failure;
     const { grpc, ...withoutGrpc } = first.ports;
@@ -155,7 +162,8 @@ class Supervisor {
   }
 
   stop(): Promise<void> {
-    return (this.stopping ??= this.stopCores());
+    this.stopping ??= this.stopCores();
+    return this.stopping;
   }
 
   /** No core stops while another one has clients, whose commands may need its shards. */

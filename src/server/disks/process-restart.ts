@@ -31,5 +31,7 @@ export class ProcessRestart {
     });
   }
 
-  readonly stop = (): void => void (this.isStopping = true);
+  readonly stop = (): void => {
+    this.isStopping = true;
+  };
 }

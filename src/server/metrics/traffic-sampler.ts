@@ -41,10 +41,11 @@ export class TrafficSampler {
     private readonly clock: Clock,
   ) {
     const newSeries = (): Series => ({ samples: [], before: this.totals(), waitMs: 0 });
-    const { traffic, trafficByMinute } = (this.series = {
+    this.series = {
       traffic: newSeries(),
       trafficByMinute: newSeries(),
-    });
+    };
+    const { traffic, trafficByMinute } = this.series;
     node.traffic = { traffic: traffic.samples, trafficByMinute: trafficByMinute.samples };
     this.disk = fileSystemOf(node.options.config.dataDir);
     this.second = Math.floor(clock.wallMs() / 1000);

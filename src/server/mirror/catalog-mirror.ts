@@ -58,7 +58,9 @@ export class CatalogMirror {
     this.isBusy = true;
     void this.publish()
       .catch((error: unknown) => this.failed(error))
-      .finally(() => (this.isBusy = false));
+      .finally(() => {
+        this.isBusy = false;
+      });
   }
 
   private async publish(): Promise<void> {
@@ -68,7 +70,8 @@ export class CatalogMirror {
     const { cluster_id: cluster, version, shards } = routes;
     // The cluster is not founded yet, or this node is cut off.
     if (cluster === "" || (shards[0]?.leader ?? null) === null) return;
-    const store = (this.store ??= await open());
+    this.store ??= await open();
+    const store = this.store;
     const isDue = performance.now() - this.published.atMs > REPEAT_MS;
     if (isDue && unpublished.length === 0) unpublished.push(engine.catalog);
     for (let catalog = unpublished[0]; catalog !== undefined && !this.isStopped; catalog = unpublished[0]) {

@@ -24,7 +24,8 @@ export class NodeRouter {
   }
 
   routes(access: ApiAccess): Promise<readonly Route[]> {
-    return (this.loaded ??= this.load(access));
+    this.loaded ??= this.load(access);
+    return this.loaded;
   }
 
   /** The node stops. Requests that wait for data get their 503 while their connections are still open. */

@@ -52,8 +52,12 @@ export async function startStandby(
 class StandbyServer implements RunningServer {
   private fail!: (error: Error) => void;
   private requestStop!: () => void;
-  readonly failed = new Promise<Error>((done) => (this.fail = done));
-  readonly stopRequested = new Promise<void>((done) => (this.requestStop = done));
+  readonly failed = new Promise<Error>((done) => {
+    this.fail = done;
+  });
+  readonly stopRequested = new Promise<void>((done) => {
+    this.requestStop = done;
+  });
   private readonly folder: StandbyFolder;
   private running!: RunningNode;
   private standby: Standby | undefined;
@@ -126,8 +130,9 @@ class StandbyServer implements RunningServer {
           this.building = built.catch(() => undefined);
           return built;
         },
-        restart: (finish) =>
-          void (this.starting = this.starting.then(() => this.restart(finish)).catch(this.fail)),
+        restart: (finish) => {
+          this.starting = this.starting.then(() => this.restart(finish)).catch(this.fail);
+        },
       });
       return this.standby;
     });

@@ -59,7 +59,8 @@ export function unpackValues(packed: Buffer): (ByteString | null)[] {
   const values = new Array<ByteString | null>(rows);
   for (let row = 0, at = 8 + rows * 8; row < rows; row++) {
     const length = packed.readUInt32LE(12 + row * 8);
-    values[row] = length === ABSENT ? null : packed.toString("latin1", at, (at += length));
+    values[row] = length === ABSENT ? null : packed.toString("latin1", at, at + length);
+    if (length !== ABSENT) at += length;
   }
   return values;
 }
@@ -70,7 +71,10 @@ export function passValues(packed: Buffer, each: ValueReceiver): void {
   for (let row = 0, at = 8 + rows * 8; row < rows; row++) {
     const length = packed.readUInt32LE(12 + row * 8);
     if (length === ABSENT) each(row, packed, -1, -1);
-    else if (length !== TOO_LONG) each(row, packed, at, (at += length));
+    else if (length !== TOO_LONG) {
+      each(row, packed, at, at + length);
+      at += length;
+    }
   }
 }
 

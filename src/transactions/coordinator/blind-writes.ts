@@ -5,7 +5,7 @@
 //   MSET 2      ├──── transaction ────┤
 //   MSET 3        waits ············├──── one transaction ────┤
 //   MSET 4           waits ·········├─────── for both ────────┤
-import { BusyMap, assert } from "../../base/index";
+import { BusyMap, assert, countWithin } from "../../base/index";
 import type { Scheduler } from "../../base/index";
 import type { RowRoutes } from "../../routing/index";
 import type { Effect } from "../effects";
@@ -52,7 +52,10 @@ export class BlindWrites {
     for (const effect of effects) groups.add(groupOfEffect(effect, this.routes));
     const name = [...groups].sort((one, other) => one - other).join();
     let line = this.lines.get(name);
-    if (line === undefined) this.lines.set(name, (line = { running: 0, waiting: [] }));
+    if (line === undefined) {
+      line = { running: 0, waiting: [] };
+      this.lines.set(name, line);
+    }
     const { waiting } = line;
     const write: Write = { command, effects, done, hasLeft: false, left: undefined };
     if (waiting.push(write) === 1) this.scheduler.atTurnEnd("evaluate", () => this.advance(name, line));
@@ -66,9 +69,8 @@ export class BlindWrites {
     const { waiting } = line;
     if (waiting.length === 0 && line.running === 0 && this.lines.get(name) === line) this.lines.delete(name);
     if (waiting.length === 0 || line.running === MAX_RUNNING) return;
-    let room = MAX_SHARED_EFFECTS;
-    const beyond = waiting.findIndex(({ effects }, at) => (room -= effects.length) < 0 && at > 0);
-    const writes = waiting.splice(0, beyond < 0 ? waiting.length : beyond);
+    const fitting = countWithin(waiting, MAX_SHARED_EFFECTS, ({ effects }) => effects.length);
+    const writes = waiting.splice(0, Math.max(fitting, 1));
     line.running++;
     const transaction = this.begin(new SharedWrites(writes), (end) => {
       line.running--;

@@ -249,7 +249,8 @@ export class Transaction {
       return this.beginWithoutHabit();
     if (end.kind !== "leaderless" || this.isCancelled) return this.end(end.kind);
     const nowMs = clock.monotonicMs();
-    if (nowMs - (this.leaderlessSinceMs ??= nowMs) >= MAX_LEADERLESS_MS) return this.end("leaderless");
+    this.leaderlessSinceMs ??= nowMs;
+    if (nowMs - this.leaderlessSinceMs >= MAX_LEADERLESS_MS) return this.end("leaderless");
     const wait = leaderWaits.of(placement.all.find(({ group }) => group === end.group));
     if (wait === undefined) this.end("leaderless");
     else wait((hasLeader) => (hasLeader ? this.begin() : this.end("leaderless")));

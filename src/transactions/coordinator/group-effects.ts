@@ -65,7 +65,10 @@ export function divideEffects(
   const headers = new Set<ByteString>();
   const effectsOf = (group: number): Effect[] => {
     let effects = byGroup.get(group);
-    if (effects === undefined) byGroup.set(group, (effects = []));
+    if (effects === undefined) {
+      effects = [];
+      byGroup.set(group, effects);
+    }
     return effects;
   };
   const toAllGroups = (effects: readonly Effect[]): void => {

@@ -33,7 +33,8 @@ export class Habits {
     const now = new Map<ByteString, number>();
     let bytes = kind.length;
     for (const row of used) {
-      if ((bytes += row.length) > MAX_BYTES) break;
+      bytes += row.length;
+      if (bytes > MAX_BYTES) break;
       now.set(row, Math.min((before?.get(row) ?? 0) + POINTS.gain, POINTS.most));
     }
     for (const [row, points] of before ?? []) if (points > 1 && !now.has(row)) now.set(row, points - 1);

@@ -55,9 +55,9 @@ export class OptimisticReads {
           this.marks.set(group, outcome.mark);
           latestMs = Math.max(latestMs, timeInEra(outcome.clock.ms));
           hasChanged ||= outcome.headers.length === 0;
-          outcome.headers.forEach(
-            (row, at) => (headers[its[at]!] = row === null ? null : decodeValueHeader(row)),
-          );
+          outcome.headers.forEach((row, at) => {
+            headers[its[at]!] = row === null ? null : decodeValueHeader(row);
+          });
         } else {
           hasFailed = true;
         }

@@ -341,7 +341,10 @@ export class ReadSet implements RowStorage {
     const byGroup = new Map<number, Wanted>();
     const wantedOf = (group: number): Wanted => {
       let wanted = byGroup.get(group);
-      if (wanted === undefined) byGroup.set(group, (wanted = { headers: [], rows: [], ranges: [] }));
+      if (wanted === undefined) {
+        wanted = { headers: [], rows: [], ranges: [] };
+        byGroup.set(group, wanted);
+      }
       return wanted;
     };
     for (const key of this.wantedRows) {
@@ -365,7 +368,10 @@ export class ReadSet implements RowStorage {
   private sourceOf(row: ByteString): number {
     const key = row.charCodeAt(0) === Space.element ? headerKeyOfElement(row) : row;
     let group = this.sources.get(key);
-    if (group === undefined) this.sources.set(key, (group = ownerOfRow(row, this.scope.routes)));
+    if (group === undefined) {
+      group = ownerOfRow(row, this.scope.routes);
+      this.sources.set(key, group);
+    }
     return group;
   }
 

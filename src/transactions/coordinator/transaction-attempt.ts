@@ -123,7 +123,8 @@ export class TransactionAttempt {
   run(command: TransactionCommand, known: readonly ByteString[] = []): void {
     this.command = command;
     if (command.short?.isBlind === true && this.evaluateShort(command.short, [])) return;
-    const headers = (this.headers = [...new Set([...command.keys.map(rowOfKey), ...known])]);
+    const headers = [...new Set([...command.keys.map(rowOfKey), ...known])];
+    this.headers = headers;
     // Time has passed since WATCH.
     this.isWatched = this.watching.size > 0;
     if (this.isWatched) return this.check(() => this.rows.fetch(headers, () => this.evaluate()));

@@ -198,6 +198,7 @@ export class GroupRecords {
   raiseFloor(moment: HlcTime): number {
     if (!isLater(moment, this.floor)) return this.floorSequence;
     this.floor = moment;
-    return (this.floorSequence = this.writes.write((session) => session.put(...floorRow(moment))));
+    this.floorSequence = this.writes.write((session) => session.put(...floorRow(moment)));
+    return this.floorSequence;
   }
 }

@@ -53,7 +53,9 @@ export class ErrorClient {
   /** Returns undefined if the connection ends without a reply. */
   async reply(): Promise<TypedReply | undefined> {
     while (this.replies.length === 0 && !this.isClosed) {
-      await new Promise<void>((resolve) => (this.wake = resolve));
+      await new Promise<void>((resolve) => {
+        this.wake = resolve;
+      });
     }
     return this.replies.shift();
   }

@@ -89,11 +89,21 @@ export const ADMINISTRATION_GENERATORS: readonly (readonly [weight: number, gene
 
 /** Tags that must succeed at least once. */
 export const ADMINISTRATION_TAGS: readonly string[] = [
-  ...["CONFIG SET", "CONFIG RESETSTAT", "COMMAND GETKEYSANDFLAGS", "COMMAND DOCS names"],
-  ...["SLOWLOG GET", "SLOWLOG LEN", "SLOWLOG RESET"],
+  "CONFIG SET",
+  "CONFIG RESETSTAT",
+  "COMMAND GETKEYSANDFLAGS",
+  "COMMAND DOCS names",
+  "SLOWLOG GET",
+  "SLOWLOG LEN",
+  "SLOWLOG RESET",
   ...["LATEST", "HISTORY", "RESET", "HISTOGRAM", "DOCTOR"].map((name) => `LATENCY ${name}`),
   ...["STATS", "DOCTOR", "MALLOC-STATS", "PURGE"].map((name) => `MEMORY ${name}`),
-  ...["TIME", "LASTSAVE", "SAVE", "WAIT", "ROLE", "LOLWUT"],
+  "TIME",
+  "LASTSAVE",
+  "SAVE",
+  "WAIT",
+  "ROLE",
+  "LOLWUT",
 ];
 
 /** Tags of commands that both servers refuse, as they should. */

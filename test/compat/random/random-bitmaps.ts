@@ -7,9 +7,25 @@ type Generate = (make: CommandMaker) => RandomCommand;
 
 /** Tags that usually succeed on an existing key. */
 export const BITMAP_TAGS: readonly string[] = [
-  ...["SETBIT", "GETBIT", "BITCOUNT", "BITCOUNT BYTE", "BITCOUNT BIT", "BITPOS", "BITPOS BYTE", "BITPOS BIT"],
-  ...["BITOP", "BITOP AND", "BITOP OR", "BITOP XOR", "BITOP NOT"],
-  ...["BITFIELD", "BITFIELD GET", "BITFIELD SET", "BITFIELD INCRBY", "BITFIELD_RO", "BITFIELD_RO GET"],
+  "SETBIT",
+  "GETBIT",
+  "BITCOUNT",
+  "BITCOUNT BYTE",
+  "BITCOUNT BIT",
+  "BITPOS",
+  "BITPOS BYTE",
+  "BITPOS BIT",
+  "BITOP",
+  "BITOP AND",
+  "BITOP OR",
+  "BITOP XOR",
+  "BITOP NOT",
+  "BITFIELD",
+  "BITFIELD GET",
+  "BITFIELD SET",
+  "BITFIELD INCRBY",
+  "BITFIELD_RO",
+  "BITFIELD_RO GET",
   ...["WRAP", "SAT", "FAIL"].map((overflow) => `BITFIELD OVERFLOW ${overflow}`),
 ];
 

@@ -75,16 +75,14 @@ export const CURRENT_GENERATORS: readonly Generate[] = [
 
 export const CURRENT_TAGS: readonly string[] = [
   ...Object.keys(UNITS),
-  ...[
-    "HTTL",
-    "HPTTL",
-    "HEXPIRETIME",
-    "HPEXPIRETIME",
-    "HPERSIST",
-    "HGETDEL",
-    "HGETEX",
-    "HSETEX",
-    "MSETEX",
-    "SET IFEQ",
-  ],
+  "HTTL",
+  "HPTTL",
+  "HEXPIRETIME",
+  "HPEXPIRETIME",
+  "HPERSIST",
+  "HGETDEL",
+  "HGETEX",
+  "HSETEX",
+  "MSETEX",
+  "SET IFEQ",
 ];

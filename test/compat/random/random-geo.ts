@@ -7,15 +7,19 @@ type Generate = (make: CommandMaker) => RandomCommand;
 
 /** Tags that usually succeed on an existing key. */
 export const GEO_TAGS: readonly string[] = [
-  ...["GEOADD", "GEOADD NX", "GEOADD XX", "GEOADD CH", "GEODIST", "GEOHASH", "GEOPOS"],
-  ...[
-    "GEOSEARCH",
-    "GEOSEARCHSTORE",
-    "GEORADIUS",
-    "GEORADIUSBYMEMBER",
-    "GEORADIUS_RO",
-    "GEORADIUSBYMEMBER_RO",
-  ],
+  "GEOADD",
+  "GEOADD NX",
+  "GEOADD XX",
+  "GEOADD CH",
+  "GEODIST",
+  "GEOHASH",
+  "GEOPOS",
+  "GEOSEARCH",
+  "GEOSEARCHSTORE",
+  "GEORADIUS",
+  "GEORADIUSBYMEMBER",
+  "GEORADIUS_RO",
+  "GEORADIUSBYMEMBER_RO",
   ...["BYRADIUS", "BYBOX", "FROMMEMBER", "FROMLONLAT", "ASC", "DESC", "COUNT", "ANY"].flatMap((option) => [
     `GEOSEARCH ${option}`,
     `GEOSEARCHSTORE ${option}`,
@@ -24,7 +28,9 @@ export const GEO_TAGS: readonly string[] = [
     `GEOSEARCH ${option}`,
     `GEORADIUS ${option}`,
   ]),
-  ...["GEOSEARCHSTORE STOREDIST", "GEORADIUS STORE", "GEORADIUS STOREDIST"],
+  "GEOSEARCHSTORE STOREDIST",
+  "GEORADIUS STORE",
+  "GEORADIUS STOREDIST",
 ];
 
 /** Searches store distances only here, because their last digits may differ from those of Redis. */

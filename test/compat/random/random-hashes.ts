@@ -63,8 +63,23 @@ export const HASH_GENERATORS: readonly (readonly [weight: number, generate: Gene
 
 /** Tags that usually succeed on an existing key. */
 export const HASH_TAGS: readonly string[] = [
-  ...["HSET", "HMSET", "HSETNX", "HGET", "HMGET", "HEXISTS", "HSTRLEN", "HDEL", "HGETALL", "HKEYS", "HVALS"],
-  ...["HLEN", "HINCRBY", "HINCRBYFLOAT", "HRANDFIELD", "HRANDFIELD COUNT", "HRANDFIELD WITHVALUES"],
+  "HSET",
+  "HMSET",
+  "HSETNX",
+  "HGET",
+  "HMGET",
+  "HEXISTS",
+  "HSTRLEN",
+  "HDEL",
+  "HGETALL",
+  "HKEYS",
+  "HVALS",
+  "HLEN",
+  "HINCRBY",
+  "HINCRBYFLOAT",
+  "HRANDFIELD",
+  "HRANDFIELD COUNT",
+  "HRANDFIELD WITHVALUES",
 ];
 
 export const MALFORMED_HASH_COMMANDS: readonly (readonly ByteString[])[] = [

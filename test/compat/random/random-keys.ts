@@ -83,12 +83,28 @@ export const KEY_GENERATORS: readonly (readonly [weight: number, generate: Gener
 
 /** Tags of commands that usually find their key, and then usually succeed. */
 export const KEY_TAGS: readonly string[] = [
-  ...["RENAME", "RENAMENX", "COPY", "COPY REPLACE", "COPY DB", "MOVE", "TOUCH", "EXPIRETIME", "PEXPIRETIME"],
-  ...["OBJECT ENCODING", "OBJECT REFCOUNT", "MEMORY USAGE", "MEMORY SAMPLES"],
+  "RENAME",
+  "RENAMENX",
+  "COPY",
+  "COPY REPLACE",
+  "COPY DB",
+  "MOVE",
+  "TOUCH",
+  "EXPIRETIME",
+  "PEXPIRETIME",
+  "OBJECT ENCODING",
+  "OBJECT REFCOUNT",
+  "MEMORY USAGE",
+  "MEMORY SAMPLES",
 ];
 
 export const KEYLESS_TAGS: readonly string[] = [
   "RANDOMKEY",
   "SWAPDB",
-  ...["HSCAN", "HSCAN MATCH", "HSCAN COUNT", "SSCAN", "SSCAN MATCH", "SSCAN COUNT"],
+  "HSCAN",
+  "HSCAN MATCH",
+  "HSCAN COUNT",
+  "SSCAN",
+  "SSCAN MATCH",
+  "SSCAN COUNT",
 ];

@@ -56,7 +56,11 @@ export const SERIALIZATION_GENERATORS: readonly (readonly [weight: number, gener
 
 export const SERIALIZATION_TAGS: readonly string[] = [
   "DUMP",
-  ...["RESTORE", "RESTORE REPLACE", "RESTORE ABSTTL", "RESTORE IDLETIME", "RESTORE FREQ"],
+  "RESTORE",
+  "RESTORE REPLACE",
+  "RESTORE ABSTTL",
+  "RESTORE IDLETIME",
+  "RESTORE FREQ",
 ];
 
 const FOO = "\x00\x03foo\x0a\x00sI9\xdbM\xc1\xba\x97";

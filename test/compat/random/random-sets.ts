@@ -107,9 +107,25 @@ export const SET_GENERATORS: readonly (readonly [weight: number, generate: Gener
 
 /** Tags that usually succeed on an existing key. */
 export const SET_TAGS: readonly string[] = [
-  ...["SADD", "SREM", "SMOVE", "SISMEMBER", "SMISMEMBER", "SCARD", "SMEMBERS", "SINTER", "SUNION", "SDIFF"],
-  ...["SINTERSTORE", "SUNIONSTORE", "SDIFFSTORE", "SINTERCARD", "SINTERCARD LIMIT", "SRANDMEMBER"],
-  ...["SRANDMEMBER COUNT", "SPOP", "SPOP COUNT"],
+  "SADD",
+  "SREM",
+  "SMOVE",
+  "SISMEMBER",
+  "SMISMEMBER",
+  "SCARD",
+  "SMEMBERS",
+  "SINTER",
+  "SUNION",
+  "SDIFF",
+  "SINTERSTORE",
+  "SUNIONSTORE",
+  "SDIFFSTORE",
+  "SINTERCARD",
+  "SINTERCARD LIMIT",
+  "SRANDMEMBER",
+  "SRANDMEMBER COUNT",
+  "SPOP",
+  "SPOP COUNT",
 ];
 
 export const MALFORMED_SET_COMMANDS: readonly (readonly ByteString[])[] = [

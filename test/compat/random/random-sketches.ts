@@ -8,8 +8,15 @@ type Generate = (make: CommandMaker) => RandomCommand;
 
 /** Tags that usually succeed on an existing key. */
 export const SKETCH_TAGS: readonly string[] = [
-  ...["PFADD", "PFCOUNT", "PFMERGE", "PFDEBUG", "PFDEBUG ENCODING", "PFDEBUG GETREG", "PFDEBUG TODENSE"],
-  ...["PFDEBUG DECODE", "PFSELFTEST"],
+  "PFADD",
+  "PFCOUNT",
+  "PFMERGE",
+  "PFDEBUG",
+  "PFDEBUG ENCODING",
+  "PFDEBUG GETREG",
+  "PFDEBUG TODENSE",
+  "PFDEBUG DECODE",
+  "PFSELFTEST",
 ];
 
 const SKETCHES = ["p:0", "p:1", "p:2", "p:3"];

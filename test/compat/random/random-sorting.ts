@@ -86,7 +86,9 @@ const OPTIONS = ["BY", "ALPHA", "ASC", "DESC", "LIMIT", "GET"];
 
 /** Tags that usually succeed on an existing key. */
 export const SORT_TAGS: readonly string[] = [
-  ...["SORT", "SORT_RO", "SORT STORE"],
+  "SORT",
+  "SORT_RO",
+  "SORT STORE",
   ...OPTIONS.flatMap((option) => [`SORT ${option}`, `SORT_RO ${option}`]),
 ];
 

@@ -8,9 +8,27 @@ type Generate = (make: CommandMaker) => RandomCommand;
 
 /** Tags that usually succeed on an existing key. */
 export const STREAM_TAGS: readonly string[] = [
-  ...["XADD", "XADD NOMKSTREAM", "XADD MAXLEN", "XADD MINID", "XADD LIMIT", "XLEN", "XRANGE", "XREVRANGE"],
-  ...["XRANGE COUNT", "XREVRANGE COUNT", "XDEL", "XTRIM", "XTRIM MAXLEN", "XTRIM MINID", "XTRIM LIMIT"],
-  ...["XSETID", "XSETID ENTRIESADDED", "XSETID MAXDELETEDID", "XREAD", "XREAD COUNT", "XREAD BLOCK"],
+  "XADD",
+  "XADD NOMKSTREAM",
+  "XADD MAXLEN",
+  "XADD MINID",
+  "XADD LIMIT",
+  "XLEN",
+  "XRANGE",
+  "XREVRANGE",
+  "XRANGE COUNT",
+  "XREVRANGE COUNT",
+  "XDEL",
+  "XTRIM",
+  "XTRIM MAXLEN",
+  "XTRIM MINID",
+  "XTRIM LIMIT",
+  "XSETID",
+  "XSETID ENTRIESADDED",
+  "XSETID MAXDELETEDID",
+  "XREAD",
+  "XREAD COUNT",
+  "XREAD BLOCK",
 ];
 
 const WRONG_IDS = [

@@ -8,7 +8,16 @@ type Generate = (make: CommandMaker) => RandomCommand;
 
 /** Tags that usually succeed on an existing key. */
 export const STRING_TAGS: readonly string[] = [
-  ...["SETNX", "SETEX", "PSETEX", "MSETNX", "GETSET", "GETDEL", "GETEX", "INCRBYFLOAT", "SUBSTR", "LCS"],
+  "SETNX",
+  "SETEX",
+  "PSETEX",
+  "MSETNX",
+  "GETSET",
+  "GETDEL",
+  "GETEX",
+  "INCRBYFLOAT",
+  "SUBSTR",
+  "LCS",
   ...["EX", "PX", "EXAT", "PXAT", "PERSIST"].map((option) => `GETEX ${option}`),
   ...["LEN", "IDX", "MINMATCHLEN", "WITHMATCHLEN"].map((option) => `LCS ${option}`),
 ];

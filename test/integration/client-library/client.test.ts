@@ -185,7 +185,9 @@ test("the console is served compressed, within its budget, and under a strict po
 describe("sagas", () => {
   type Act = (context: SagaContext<string>) => unknown;
   let log: string[];
-  beforeEach(() => void (log = []));
+  beforeEach(() => {
+    log = [];
+  });
 
   /** Steps a, b and c. `acts` has further work for "b", "undo b" and so on. */
   function trip(
@@ -212,7 +214,9 @@ describe("sagas", () => {
     const cutOff: Fetch = (url, init) => (isCut ? Promise.reject(new Error("cut off")) : fetch(url, init));
     const b: Act = (given) => {
       [isCut, context] = [true, given];
-      return new Promise<void>((resolve) => (wake = resolve));
+      return new Promise<void>((resolve) => {
+        wake = resolve;
+      });
     };
     const run = trip({ b }, { leaseMs: 500 }, connect({ fetch: cutOff })).run(id, "Ada");
     await eventually(5000, "the runner has not given up", () => context?.signal.aborted || undefined);

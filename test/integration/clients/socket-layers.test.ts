@@ -14,7 +14,9 @@ const MIB = 1024 * 1024;
 async function sendAndEnd(port: number, bytes: string): Promise<string> {
   const socket = connect({ port, host: "127.0.0.1", allowHalfOpen: true });
   let received = "";
-  socket.setEncoding("latin1").on("data", (text: string) => (received += text));
+  socket.setEncoding("latin1").on("data", (text: string) => {
+    received += text;
+  });
   socket.end(bytes);
   await once(socket, "close");
   return received;

@@ -5,7 +5,9 @@ import { CoreServers, send } from "../support/core-servers";
 import { RedisClient } from "../support/redis-client";
 
 let servers: CoreServers;
-beforeEach(() => void (servers = new CoreServers()));
+beforeEach(() => {
+  servers = new CoreServers();
+});
 afterEach(() => servers.remove());
 
 test.each([1, 2])(

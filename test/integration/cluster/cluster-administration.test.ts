@@ -7,9 +7,12 @@ import { RedisClient } from "../support/redis-client";
 
 const CERTIFICATES = join(REPOSITORY, "test", "unit", "peers", "certificates");
 const TLS = [
-  ...["--tls-cert", join(CERTIFICATES, "node.pem")],
-  ...["--tls-key", join(CERTIFICATES, "node-key.pem")],
-  ...["--tls-ca", join(CERTIFICATES, "authority.pem")],
+  "--tls-cert",
+  join(CERTIFICATES, "node.pem"),
+  "--tls-key",
+  join(CERTIFICATES, "node-key.pem"),
+  "--tls-ca",
+  join(CERTIFICATES, "authority.pem"),
 ];
 
 interface Outcome {
@@ -22,7 +25,9 @@ function raft(...words: string[]): Promise<Outcome> {
   const child = spawn(process.execPath, [main, "raft", ...words, ...TLS]);
   let output = "";
   for (const stream of [child.stdout, child.stderr]) {
-    stream.setEncoding("utf8").on("data", (text: string) => (output += text));
+    stream.setEncoding("utf8").on("data", (text: string) => {
+      output += text;
+    });
   }
   return new Promise((resolve) => child.once("close", (code) => resolve({ code, output })));
 }

@@ -32,7 +32,12 @@ async function drawLeaders(cluster: ProcessCluster, node: number, commands: stri
       for (const reply of await Promise.all(commands.map((words) => client.send(...words))))
         replies.add(reply);
   };
-  await Promise.all([send(), untilLedBy(cluster, node).finally(() => (isLed = true))]);
+  await Promise.all([
+    send(),
+    untilLedBy(cluster, node).finally(() => {
+      isLed = true;
+    }),
+  ]);
   await client.close();
   expect([...replies]).toEqual(["OK"]);
 }

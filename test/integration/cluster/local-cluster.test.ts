@@ -56,7 +56,9 @@ test("a node gets the options of V8, and its restart is shown with the command t
   });
   const closed = once(cluster, "close");
   let printed = "";
-  cluster.stdout.setEncoding("utf8").on("data", (text: string) => (printed += text));
+  cluster.stdout.setEncoding("utf8").on("data", (text: string) => {
+    printed += text;
+  });
   try {
     const children = `/proc/${cluster.pid}/task/${cluster.pid}/children`;
     const commandOf = (pid: string): string => readFileSync(`/proc/${pid}/cmdline`, "utf8");
@@ -79,14 +81,20 @@ test("a node gets the options of V8, and its restart is shown with the command t
 test("a local cluster names the leader of each shard, and says how to connect", async () => {
   const directory = temporaryDirectory("local-cluster");
   const ports = [
-    ...["--redis-port", await freePort(), "--grpc-port", await freePort()],
-    ...["--router-metrics-port", await freePort()],
+    "--redis-port",
+    await freePort(),
+    "--grpc-port",
+    await freePort(),
+    "--router-metrics-port",
+    await freePort(),
   ];
   const words = [ENTRY, "cluster", "--nodes", 1, "--shards", 2, "--data-dir", directory.path, ...ports];
   const cluster = spawn(process.execPath, words.map(String), { stdio: ["ignore", "pipe", "inherit"] });
   const closed = once(cluster, "close");
   let printed = "";
-  cluster.stdout.setEncoding("utf8").on("data", (text: string) => (printed += text));
+  cluster.stdout.setEncoding("utf8").on("data", (text: string) => {
+    printed += text;
+  });
   try {
     await eventually(8000, "no leader is named", () => (printed.includes(" leads") ? true : undefined));
     expect(printed).toContain("Connect to any node");

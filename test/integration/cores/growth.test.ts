@@ -50,13 +50,17 @@ test("one core grows into two, although the server is killed at each step", asyn
     let server!: BasaltProcess;
     const started = BasaltProcess.start({
       ...servers.options("data", 2),
-      spawned: (each) => (server = each),
+      spawned: (each) => {
+        server = each;
+      },
     });
     // A kill can swallow the line of a later step.
     const isOver = started
       .then(() => untilSpread(server, 2))
       .then(
-        () => (log += step),
+        () => {
+          log += step;
+        },
         () => undefined,
       );
     await until(`the log lacks "${step}"`, () => (log + server.output).includes(step)).finally(() =>

@@ -110,7 +110,11 @@ test("invalidations reach a connection on another core", async () => {
   const receiver = new Redis(server.redisPort, "127.0.0.1", { protocol: 2 });
   const id = await receiver.client("ID");
   let told = "";
-  await receiver.on("message", (_, keys) => (told += keys)).subscribe("__redis__:invalidate");
+  await receiver
+    .on("message", (_, keys) => {
+      told += keys;
+    })
+    .subscribe("__redis__:invalidate");
   for (const at of [0, 1, 2]) {
     expect(await text(at, "CLIENT", "TRACKING", "ON", "REDIRECT", id)).toBe("OK");
     await text(at, "GET", `cached${at}`);

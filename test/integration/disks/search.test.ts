@@ -120,9 +120,9 @@ describe("one node", () => {
     const other = await RedisClient.connect(server.redisPort);
     const query = Array<string>(50_000).fill("@n:[0 inf]").join("|");
     let isOver = false as boolean;
-    const slow = client
-      .send("FT.SEARCH", "i", query, "DIALECT", 2, "TIMEOUT", 3000)
-      .finally(() => (isOver = true));
+    const slow = client.send("FT.SEARCH", "i", query, "DIALECT", 2, "TIMEOUT", 3000).finally(() => {
+      isOver = true;
+    });
     const ends: number[] = [];
     for (let n = -1; !isOver; n--) {
       await other.send("HSET", "d:0", "n", n);

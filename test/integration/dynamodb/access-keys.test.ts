@@ -31,7 +31,9 @@ const endpoint = (): string => `http://127.0.0.1:${server.ports["dynamodb"]}`;
 
 async function accessKeys(...words: string[]): Promise<{ code: number; text: string }> {
   let text = "";
-  const print = (more: string): void => void (text += more);
+  const print = (more: string): void => {
+    text += more;
+  };
   const environment = { BASALT_PASSWORD: "sesame", BASALT_ENDPOINT: endpoint() };
   const code = await runAccessKeys(words, { environment, print, complain: print });
   return { code, text };
@@ -111,20 +113,32 @@ interface SentRequest {
 test.each<[string, (request: SentRequest) => unknown, string]>([
   [
     "body",
-    (request) => (request.body = JSON.stringify({ TableName: "prices", Key })),
+    (request) => {
+      request.body = JSON.stringify({ TableName: "prices", Key });
+    },
     "InvalidSignatureException",
   ],
   [
     "action",
-    ({ headers }) => (headers["x-amz-target"] = "DynamoDB_20120810.DeleteItem"),
+    ({ headers }) => {
+      headers["x-amz-target"] = "DynamoDB_20120810.DeleteItem";
+    },
     "InvalidSignatureException",
   ],
   [
     "list of headers",
-    ({ headers }) => (headers["authorization"] = headers["authorization"]!.replace(";x-amz-target", "")),
+    ({ headers }) => {
+      headers["authorization"] = headers["authorization"]!.replace(";x-amz-target", "");
+    },
     "IncompleteSignatureException",
   ],
-  ["scheme", ({ headers }) => (headers["authorization"] = "Bearer x"), "IncompleteSignatureException"],
+  [
+    "scheme",
+    ({ headers }) => {
+      headers["authorization"] = "Bearer x";
+    },
+    "IncompleteSignatureException",
+  ],
   [
     "whole signature",
     ({ headers }) => delete headers["authorization"],
@@ -219,18 +233,22 @@ test("a connection is closed after too many signatures that fail", async () => {
   const time = new Date().toISOString().replace(/[-:]|\.\d+/g, "");
   const credential = `NONE/${time.slice(0, 8)}/local/dynamodb/aws4_request`;
   const request = [
-    ...[
-      "POST / HTTP/1.1",
-      "Host: localhost",
-      "X-Amz-Target: DynamoDB_20120810.ListTables",
-      `X-Amz-Date: ${time}`,
-    ],
+    "POST / HTTP/1.1",
+    "Host: localhost",
+    "X-Amz-Target: DynamoDB_20120810.ListTables",
+    `X-Amz-Date: ${time}`,
     `Authorization: AWS4-HMAC-SHA256 Credential=${credential}, SignedHeaders=host;x-amz-target, Signature=${"0".repeat(64)}`,
-    ...["Content-Length: 2", "", "{}"],
+    "Content-Length: 2",
+    "",
+    "{}",
   ].join("\r\n");
   const socket = connect(server.ports["dynamodb"]!, "127.0.0.1");
   let replies = "";
-  socket.on("data", (bytes) => (replies += bytes.toString())).on("error", () => socket.destroy());
+  socket
+    .on("data", (bytes) => {
+      replies += bytes.toString();
+    })
+    .on("error", () => socket.destroy());
   socket.write(request.repeat(400));
   await new Promise((resolve) => socket.on("close", resolve));
   expect(replies.split("HTTP/1.1").length).toBeLessThanOrEqual(256);

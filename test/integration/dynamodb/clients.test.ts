@@ -70,7 +70,10 @@ test("the document client gets back values of all types", async () => {
   };
   await documents.put({ TableName: "things", Item });
   const changed = await documents.update({
-    ...{ TableName: "things", Key, ReturnValues: "UPDATED_NEW", UpdateExpression: "ADD #n :one" },
+    TableName: "things",
+    Key,
+    ReturnValues: "UPDATED_NEW",
+    UpdateExpression: "ADD #n :one",
     ExpressionAttributeNames: { "#n": "number" },
     ExpressionAttributeValues: { ":one": NumberValue.from("1") },
   });
@@ -82,7 +85,9 @@ test("the document client gets back values of all types", async () => {
 test("the SDK knows the errors by their classes, with their fields", async () => {
   const Item = { pk: { S: "taken" }, sk: { S: "1" } };
   const put = {
-    ...{ TableName: "things", Item, ConditionExpression: "attribute_not_exists(pk)" },
+    TableName: "things",
+    Item,
+    ConditionExpression: "attribute_not_exists(pk)",
     ReturnValuesOnConditionCheckFailure: "ALL_OLD",
   } as const;
   await client.putItem(put);
@@ -107,8 +112,11 @@ test("paginators walk through tables, an index over all shards, and the list of 
   const config = { client: documents, pageSize: 4 };
   const [queried, scanned, names]: unknown[][] = [[], [], []];
   const query = {
-    ...{ TableName: "pages", IndexName: "global", ScanIndexForward: false },
-    ...{ KeyConditionExpression: "gpk = :all", ExpressionAttributeValues: { ":all": "all" } },
+    TableName: "pages",
+    IndexName: "global",
+    ScanIndexForward: false,
+    KeyConditionExpression: "gpk = :all",
+    ExpressionAttributeValues: { ":all": "all" },
   };
   for await (const { Items = [] } of paginateQuery(config, query))
     queried!.push(...Items.map(({ gsk }) => gsk as string));
@@ -189,7 +197,9 @@ test("acknowledged items survive a kill", async () => {
   await server.kill();
   await start();
   const { Items } = await documents.query({
-    ...{ TableName: "things", IndexName: "global", KeyConditionExpression: "gpk = :key" },
+    TableName: "things",
+    IndexName: "global",
+    KeyConditionExpression: "gpk = :key",
     ExpressionAttributeValues: { ":key": "kept" },
   });
   expect(Items).toEqual([Item]);

@@ -56,7 +56,9 @@ test("only headers make a slot used: a new shard gets the tables, and takes no s
   };
   for (let batch = 0; batch < 8; batch++) await putBatch();
   let isAdded = false;
-  const adding = basalt("shards", "add").finally(() => (isAdded = true));
+  const adding = basalt("shards", "add").finally(() => {
+    isAdded = true;
+  });
   while (!isAdded && items < 3000) await Promise.all([putBatch(), sleep(20)]);
   await adding;
   for (let batch = 0; batch < 8; batch++) await putBatch();

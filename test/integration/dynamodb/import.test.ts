@@ -41,7 +41,9 @@ async function load(
   ...flags: string[]
 ): Promise<{ code: number; text: string }> {
   let text = "";
-  const print = (more: string): void => void (text += more);
+  const print = (more: string): void => {
+    text += more;
+  };
   const words = [
     path,
     "--table",

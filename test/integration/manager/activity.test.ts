@@ -76,7 +76,9 @@ test("a use of a key counts once, through whichever node and in whatever way it 
     }
   };
   const load = Promise.all(connections.map(use));
-  const { keys, uses_per_second } = await admin.manager.hotKeys().finally(() => (isWatching = false));
+  const { keys, uses_per_second } = await admin.manager.hotKeys().finally(() => {
+    isWatching = false;
+  });
   await load;
   const rounds = uses_per_second / 8;
   const perRound = keys.map((each) => [

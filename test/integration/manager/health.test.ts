@@ -19,7 +19,9 @@ const PORTS = ["manager", "kv", "dynamodb"].flatMap((name) => [`--${name}-port`,
 let directory: ReturnType<typeof temporaryDirectory>;
 let server: BasaltProcess;
 
-beforeEach(() => (directory = temporaryDirectory("health")));
+beforeEach(() => {
+  directory = temporaryDirectory("health");
+});
 afterEach(async () => {
   await server.kill();
   directory.remove();

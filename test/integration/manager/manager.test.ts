@@ -160,7 +160,9 @@ test("a split into named shards fails no write, and its rollback and a merge los
   let job: ShownJob | undefined;
   void admin
     .run("/reshard/split", { source_shard_id: "1", target_shards: targets, split_point: 4384 })
-    .then((ended) => (job = ended));
+    .then((ended) => {
+      job = ended;
+    });
   for (let at = 0; job === undefined; at = (at + 1) % KEYS.length)
     expect(await redis.send("SET", KEYS[at]!, KEYS[at]!)).toBe("OK");
   expect(job).toMatchObject({

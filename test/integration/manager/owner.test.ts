@@ -22,7 +22,9 @@ afterAll(() => directory.remove());
 
 async function reset(dataDir: string, ...words: string[]): Promise<string> {
   let text = "";
-  const print = (more: string): void => void (text += more);
+  const print = (more: string): void => {
+    text += more;
+  };
   const code = await runResetPassword([...words, "--data-dir", dataDir], {
     environment: {},
     print,
@@ -75,7 +77,8 @@ test("a password is reset on a running node, or at its next start", async () => 
 test("a request in the frozen format counts, but not while other users can write to it", async () => {
   const data = join(directory.path, "shared");
   const request = join(data, "password-reset.json");
-  const node = (server = await BasaltProcess.start({ directory: data, flags }));
+  const node = await BasaltProcess.start({ directory: data, flags });
+  server = node;
   const sha256 = createHash("sha256").update("new").digest("hex");
   writeFileSync(request, "");
   chmodSync(request, 0o666);

@@ -64,15 +64,22 @@ test("damaged requests get a status, and change nothing unless it is OK", async 
     const time = String(await client.timestamp());
     const key = bytes(`k${round % 3}`);
     const fields = {
-      ...{ key, value: bytes("v"), ts: time, startTs: time, lockTtl: 1, limit: 5, groupId: 1, reverse: true },
-      ...{
-        startKey: bytes("a"),
-        endKey: bytes("z"),
-        splitKey: key,
-        keys: [key],
-        mutations: [{ key, value: key }],
-      },
-      ...{ routeId: 1, protocolVersion: 1, fileContainingSymbol: "RawKV" },
+      key,
+      value: bytes("v"),
+      ts: time,
+      startTs: time,
+      lockTtl: 1,
+      limit: 5,
+      groupId: 1,
+      reverse: true,
+      startKey: bytes("a"),
+      endKey: bytes("z"),
+      splitKey: key,
+      keys: [key],
+      mutations: [{ key, value: key }],
+      routeId: 1,
+      protocolVersion: 1,
+      fileContainingSymbol: "RawKV",
     };
     let before = await allKeys();
     for (const { path, request } of METHODS) {

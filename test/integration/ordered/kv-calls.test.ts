@@ -40,7 +40,9 @@ async function scan(request: object): Promise<string[] | string> {
 test("an export warns that it leaves out ordered keys, but only if there are any", async () => {
   const printedByExport = async (): Promise<string> => {
     let printed = "";
-    const say = (text: string): void => void (printed += text);
+    const say = (text: string): void => {
+      printed += text;
+    };
     const words = [join(directory.path, "dump.rdb"), "--server", `127.0.0.1:${server.redisPort}`];
     expect(await runExport(words, { environment: {}, print: say, complain: say })).toBe(0);
     return printed;

@@ -9,7 +9,9 @@ import type { Ran } from "../support/command-line";
 import { CoreServers, expectKeys, send, writeKeys } from "../support/core-servers";
 
 let servers: CoreServers;
-beforeEach(() => void (servers = new CoreServers()));
+beforeEach(() => {
+  servers = new CoreServers();
+});
 afterEach(() => servers.remove());
 
 const start = (name: string, cores: number, ...flags: string[]): Promise<BasaltProcess> =>

@@ -88,10 +88,10 @@ export async function writeKeys(server: BasaltProcess): Promise<void> {
 
 export async function expectKeys(server: BasaltProcess): Promise<void> {
   let values = "";
-  await until(
-    "a shard has no leader",
-    async () => !(values = await send(server, "MGET", ...KEYS)).includes("TRYAGAIN"),
-  );
+  await until("a shard has no leader", async () => {
+    values = await send(server, "MGET", ...KEYS);
+    return !values.includes("TRYAGAIN");
+  });
   expect(values).toBe(KEYS.join());
 }
 

@@ -157,7 +157,8 @@ export class CrashLoad {
       if (found < cell.acknowledged)
         broken.push(`${what}: ${found} found, ${cell.acknowledged} acknowledged: lost`);
       else if (found > cell.sent) broken.push(`${what}: ${found} found, ${cell.sent} sent: counted twice`);
-      cell.acknowledged = cell.sent = found;
+      cell.acknowledged = found;
+      cell.sent = found;
     };
     for (const [key, cell] of this.registers) {
       judge(`register ${key}`, cell, Number(String((await client.send("GET", key)) ?? "0").split(":")[0]));
@@ -195,7 +196,8 @@ export class CrashLoad {
           `names of ${worker}: ${found.join(", ") || "none"} between ${cell.acknowledged} and ${cell.sent}`,
         );
       }
-      cell.acknowledged = cell.sent = found[0] ?? 0;
+      cell.sent = found[0] ?? 0;
+      cell.acknowledged = cell.sent;
     }
     await client.close();
     return broken;
@@ -210,7 +212,10 @@ function longString(value: number): string {
 
 function cellOf(cells: Map<string, Cell>, key: string): Cell {
   let cell = cells.get(key);
-  if (cell === undefined) cells.set(key, (cell = { acknowledged: 0, sent: 0 }));
+  if (cell === undefined) {
+    cell = { acknowledged: 0, sent: 0 };
+    cells.set(key, cell);
+  }
   return cell;
 }
 

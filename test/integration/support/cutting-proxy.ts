@@ -19,7 +19,9 @@ export class CuttingProxy {
       const passage = { client, target, isReplica: false };
       this.passages.add(passage);
       client.pipe(target).pipe(client);
-      client.on("data", (bytes) => (passage.isReplica ||= bytes.includes("PSYNC")));
+      client.on("data", (bytes) => {
+        passage.isReplica ||= bytes.includes("PSYNC");
+      });
       for (const socket of [client, target]) {
         socket.on("error", () => undefined);
         socket.on("close", () => this.end(passage));

@@ -24,7 +24,9 @@ export async function hammerFor(seconds: number, nodes = 1, flags: readonly stri
   process.once("exit", end);
   let output = "";
   for (const stream of [child.stdout, child.stderr]) {
-    stream.setEncoding("utf8").on("data", (text: string) => (output += text));
+    stream.setEncoding("utf8").on("data", (text: string) => {
+      output += text;
+    });
   }
   const code = await new Promise((resolve) => child.once("close", resolve));
   process.off("exit", end);

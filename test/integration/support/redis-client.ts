@@ -32,10 +32,13 @@ export class RedisClient {
       }
     });
     socket.on("error", () => undefined);
-    socket.on("end", () => void (this.hasEnded = true));
+    socket.on("end", () => {
+      this.hasEnded = true;
+    });
     this.closed = new Promise((resolve) => {
       socket.on("close", () => {
-        this.isClosed = this.hasEnded = true;
+        this.isClosed = true;
+        this.hasEnded = true;
         for (const { reject } of this.waiting.splice(0)) reject(new ConnectionLost("the connection ended"));
         resolve();
       });

@@ -50,7 +50,8 @@ export class TargetServer {
     const cwd = join(this.directory.path, "data");
     mkdirSync(cwd, { recursive: true });
     const words = ["--port", String(this.port), "--bind", "127.0.0.1", "--save", "", ...this.flags];
-    const child = (this.child = spawn(this.program, words, { cwd, stdio: "ignore" }));
+    const child = spawn(this.program, words, { cwd, stdio: "ignore" });
+    this.child = child;
     for (; child.exitCode === null; await sleep(20)) {
       const reply = await send(this.port, "PING").catch(String);
       if (/PONG|NOAUTH/.test(reply)) return;

@@ -13,10 +13,18 @@ class TransferRun {
   constructor(run: Runner, basaltPort: number, words: readonly string[]) {
     this.code = run([...words, "--server", `127.0.0.1:${basaltPort}`], {
       environment: {},
-      print: (text) => (this.printed += text),
-      complain: (sentence) => (this.printed += `${sentence}\n`),
-      onInterrupt: (handler) => (this.interrupt = handler),
-    }).finally(() => (this.hasEnded = true));
+      print: (text) => {
+        this.printed += text;
+      },
+      complain: (sentence) => {
+        this.printed += `${sentence}\n`;
+      },
+      onInterrupt: (handler) => {
+        this.interrupt = handler;
+      },
+    }).finally(() => {
+      this.hasEnded = true;
+    });
   }
 
   /** Resolves when the text has been printed that many times. */

@@ -36,8 +36,12 @@ function tinyReport(servers: string): Report {
     "tiny.md",
   ]);
   expect(readdirSync(join(out, names[0] ?? "")).sort()).toEqual([
-    ...["latency-get.svg", "latency-mget.svg", "latency-mixed.svg", "latency-set.svg"],
-    ...["rate-1-get.svg", "throughput.svg"],
+    "latency-get.svg",
+    "latency-mget.svg",
+    "latency-mixed.svg",
+    "latency-set.svg",
+    "rate-1-get.svg",
+    "throughput.svg",
   ]);
   expect(stdout).toContain(readFileSync(join(out, names[2] ?? ""), "utf8"));
   return JSON.parse(readFileSync(join(out, names[1] ?? ""), "utf8")) as Report;

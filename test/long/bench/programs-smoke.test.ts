@@ -71,8 +71,22 @@ test("the restart bench finds all keys after kill -9 under load", () => {
 
 test("the shards bench judges each ratio, and counts the work of a request", () => {
   const stdout = runWell(
-    ...["shards", "--repeat", "1", "--seconds", "0.2", "--warm-up-seconds", "0.1", "--keys", "1000"],
-    ...["--jobs", "1", "--loads", "set,script,queue,setP16Apart", "--no-report", "--dir", dataDir],
+    "shards",
+    "--repeat",
+    "1",
+    "--seconds",
+    "0.2",
+    "--warm-up-seconds",
+    "0.1",
+    "--keys",
+    "1000",
+    "--jobs",
+    "1",
+    "--loads",
+    "set,script,queue,setP16Apart",
+    "--no-report",
+    "--dir",
+    dataDir,
   );
   expect(stdout.match(/ (aim|floor|\*\*no\*\*) \|$/gm)).toHaveLength(4);
   const [, counts = ""] = /^\| SET, pipeline 16, leaders apart.* \| 3 → 3 \|(.*)$/m.exec(stdout) ?? [];
@@ -82,8 +96,22 @@ test("the shards bench judges each ratio, and counts the work of a request", () 
 
 test("the cluster bench compares loads, and measures how long clients wait for a new leader", () => {
   const stdout = runWell(
-    ...["cluster", "--repeat", "1", "--seconds", "0.1", "--keys", "1000", "--kills", "1", "--stops", "1"],
-    ...["--loads", "set,getFollower,get", "--no-report", "--dir", dataDir],
+    "cluster",
+    "--repeat",
+    "1",
+    "--seconds",
+    "0.1",
+    "--keys",
+    "1000",
+    "--kills",
+    "1",
+    "--stops",
+    "1",
+    "--loads",
+    "set,getFollower,get",
+    "--no-report",
+    "--dir",
+    dataDir,
   );
   const rows = stdout.split("\n").filter((line) => / (aim|floor|\*\*no\*\*) \|$/.test(line));
   expect(rows.map((row) => row.split(" | ")[0])).toEqual([
@@ -99,9 +127,23 @@ test("the cluster bench compares loads, and measures how long clients wait for a
 test("the soak drives all protocols, moves keys, and writes a report with six charts", () => {
   const out = join(directory, "reports");
   const { status, stderr, stdout } = run(
-    ...["soak", "--minutes", "0.1", "--keys", "500", "--rate", "1000", "--clients", "8"],
-    ...["--api-rate", "50", "--move-seconds", "1"],
-    ...["--out", out, "--dir", dataDir],
+    "soak",
+    "--minutes",
+    "0.1",
+    "--keys",
+    "500",
+    "--rate",
+    "1000",
+    "--clients",
+    "8",
+    "--api-rate",
+    "50",
+    "--move-seconds",
+    "1",
+    "--out",
+    out,
+    "--dir",
+    dataDir,
   );
   // A figure may well grow within six seconds, so both verdicts are fine. An error is not.
   expect([0, 1]).toContain(status);
@@ -123,8 +165,17 @@ test("the soak drives all protocols, moves keys, and writes a report with six ch
 
 test("the flame program writes an HTML page with 0x", () => {
   const stdout = runWell(
-    ...["flame", "--seconds", "0.5", "--warm-up-seconds", "0", "--keys", "500"],
-    ...["--out", directory, "--dir", dataDir],
+    "flame",
+    "--seconds",
+    "0.5",
+    "--warm-up-seconds",
+    "0",
+    "--keys",
+    "500",
+    "--out",
+    directory,
+    "--dir",
+    dataDir,
   );
   const page = /flame graph: (.*\.html)/.exec(stdout)?.[1] ?? "";
   expect(readFileSync(page, "utf8")).toContain("<html");

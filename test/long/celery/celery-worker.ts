@@ -47,7 +47,9 @@ export class CeleryWorker {
     this.child = spawn(this.program, words, { cwd: APPLICATION, env: this.environment, detached: true });
     this.closed = once(this.child, "close");
     for (const stream of [this.child.stdout!, this.child.stderr!]) {
-      stream.setEncoding("utf8").on("data", (text: string) => (this.output += text));
+      stream.setEncoding("utf8").on("data", (text: string) => {
+        this.output += text;
+      });
     }
   }
 

@@ -89,7 +89,9 @@ test("every node shows each key and item once, and outdates its clients' copies"
   const moves = (async () => {
     await basalt("shards", "add", "--move");
     await basalt("reshard", "split", "2");
-  })().finally(() => (isMoving = false));
+  })().finally(() => {
+    isMoving = false;
+  });
   const read = async (client: RedisClient, at: number): Promise<void> => {
     const query = {
       KeyConditionExpression: "kind = :kind",

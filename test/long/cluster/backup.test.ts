@@ -41,7 +41,9 @@ function portOf(cluster: ProcessCluster, name: string): number {
 
 async function accessKeys(cluster: ProcessCluster, ...words: string[]): Promise<string> {
   let text = "";
-  const print = (more: string): void => void (text += more);
+  const print = (more: string): void => {
+    text += more;
+  };
   await runAccessKeys(words, {
     environment: { BASALT_ENDPOINT: `http://127.0.0.1:${portOf(cluster, "dynamodb")}` },
     print,
@@ -237,7 +239,9 @@ test("an interrupted restore keeps the cluster closed, and the next one survives
 
     const leader = await cluster.leader();
     let killed: Promise<void> | undefined;
-    await restore(folders[2]!, (bytes) => void (bytes > 2 ** 21 && (killed ??= cluster.kill(leader))));
+    await restore(folders[2]!, (bytes) => {
+      if (bytes > 2 ** 21) killed ??= cluster.kill(leader);
+    });
     await killed;
     client.close();
     await cluster.serves();

@@ -42,7 +42,9 @@ test("clients that know each reply in advance get it, and SCAN finds every key",
           ),
         );
     const state = { isMoving: true };
-    const moved = reshard(cluster).finally(() => (state.isMoving = false));
+    const moved = reshard(cluster).finally(() => {
+      state.isMoving = false;
+    });
     let scans = 0;
     for (; state.isMoving; scans++) {
       const found = new Set<string>();
@@ -91,7 +93,12 @@ test("in cluster mode, ioredis, node-redis and redis-cli follow by themselves", 
       expect(round).toBeGreaterThan(3);
     });
     try {
-      await Promise.all([reshard(cluster).finally(() => (state.isMoving = false)), ...counted]);
+      await Promise.all([
+        reshard(cluster).finally(() => {
+          state.isMoving = false;
+        }),
+        ...counted,
+      ]);
     } finally {
       ioredis.disconnect();
       nodeRedis.destroy();
@@ -113,7 +120,9 @@ test("a key of 1 GB moves while it is written, and its old shard frees the space
     const state = { isMoving: true };
     const moved = cluster
       .administer("reshard", "move", slot, plan === undefined ? "2" : "1", "--rate", "0")
-      .finally(() => (state.isMoving = false));
+      .finally(() => {
+        state.isMoving = false;
+      });
     let count = 0;
     while (state.isMoving) expect(await client.send("HINCRBY", "giant", "count", 1)).toBe(++count);
     expect(await moved).toMatch(/1 slot moved \(9\d\d.\d MiB\)/);

@@ -18,7 +18,8 @@ import { RouterClient } from "../../integration/router/router-client";
 
 const MINUTES = Number(process.env["BASALT_STORM_MINUTES"] ?? 30);
 const KINDS = process.env["BASALT_STORM_FAULTS"]?.split(",") ?? Object.keys(FAULTS);
-const SEED = Number((process.env["BASALT_TEST_SEED"] ??= String(Date.now() % 1_000_000)));
+process.env["BASALT_TEST_SEED"] ??= String(Date.now() % 1_000_000);
+const SEED = Number(process.env["BASALT_TEST_SEED"]);
 
 const NODES = [1, 2, 3];
 const SHARDS = 3;
@@ -27,7 +28,12 @@ const FLAGS = [
   ...SECRET,
   ...["kv", "dynamodb", "router", "manager"].flatMap((name) => [`--${name}-port`, "0"]),
   // Small memtables make tables and compactions common.
-  ...["--write-buffer-bytes", "4MiB", "--scrub-rate", "1GiB", "--version-retention", "24h"],
+  "--write-buffer-bytes",
+  "4MiB",
+  "--scrub-rate",
+  "1GiB",
+  "--version-retention",
+  "24h",
 ];
 const ACCOUNTS = { accounts: 100, clients: 2, shards: SHARDS, transfersAcrossShards: 100 };
 const BANK = {

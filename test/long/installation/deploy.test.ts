@@ -21,7 +21,9 @@ const REDIS_PORT = 6379;
 let directory: ReturnType<typeof temporaryDirectory>;
 const started: StartedCommand[] = [];
 
-beforeEach(() => void (directory = temporaryDirectory("deploy")));
+beforeEach(() => {
+  directory = temporaryDirectory("deploy");
+});
 
 afterEach(async () => {
   for (const server of started) server.signal("SIGKILL");

@@ -21,7 +21,9 @@ let directory: ReturnType<typeof temporaryDirectory>;
 let pods: LocalPods | undefined;
 const endings: (() => unknown)[] = [];
 
-beforeEach(() => void (directory = temporaryDirectory("chart")));
+beforeEach(() => {
+  directory = temporaryDirectory("chart");
+});
 
 afterEach(async () => {
   for (const { process } of pods?.nodes ?? []) {
@@ -123,7 +125,12 @@ test("four pods with TLS and an archive go through a rolling restart, and lose n
       node.start();
       await node.whenReady();
     };
-    await Promise.all([writing(), replacing().finally(() => (state.isReplaced = true))]);
+    await Promise.all([
+      writing(),
+      replacing().finally(() => {
+        state.isReplaced = true;
+      }),
+    ]);
   }
   const said = async (...words: string[]) => (await nodes[3]!.exec(["basalt", ...words])).output;
   expect((await said("nodes", "list")).match(/zone-\d/g)).toEqual(["zone-1", "zone-2", "zone-0", "zone-1"]);

@@ -9,7 +9,11 @@ import { StartedCommand, run } from "./programs";
 
 /** Permissions do not stop root, but a read-only mount does. The command replaces the shell, so it gets the signals. */
 const READ_ONLY = [
-  ...["unshare", "--map-root-user", "--mount", "sh", "-c"],
+  "unshare",
+  "--map-root-user",
+  "--mount",
+  "sh",
+  "-c",
   'mount --bind -o ro node_modules node_modules && exec node_modules/.bin/basalt "$@"',
   "basalt",
 ];

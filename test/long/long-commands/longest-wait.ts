@@ -5,7 +5,11 @@ import type { RedisClient } from "../../integration/support/redis-client";
 /** The longest wait for a PING until `reply` has come. */
 export async function longestWaitMs(pinger: RedisClient, reply: Promise<unknown>): Promise<number> {
   const command = { hasEnded: false };
-  void reply.finally(() => (command.hasEnded = true)).catch(() => undefined);
+  void reply
+    .finally(() => {
+      command.hasEnded = true;
+    })
+    .catch(() => undefined);
   let longestMs = 0;
   while (!command.hasEnded) {
     const sentMs = performance.now();

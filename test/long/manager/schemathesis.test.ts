@@ -35,11 +35,21 @@ test.each([
       // Generated logins try wrong passwords for `default`, which would slow the caller down.
       await admin.ok("POST", "/users", { username: "caller", password: "pw", roles: ["admin"] });
       const words = [
-        ...["run", `http://127.0.0.1:${server.ports[name]}/openapi.json`],
+        "run",
+        `http://127.0.0.1:${server.ports[name]}/openapi.json`,
         // A token would end with the first revocation that is generated.
         ...(hasPassword ? ["--auth", "caller:pw"] : []),
-        ...["--checks", CHECKS, "--include-path-regex", paths, "--max-examples", EXAMPLES],
-        ...["--phases", "coverage,fuzzing", "--request-timeout", "60", "--no-color"],
+        "--checks",
+        CHECKS,
+        "--include-path-regex",
+        paths,
+        "--max-examples",
+        EXAMPLES,
+        "--phases",
+        "coverage,fuzzing",
+        "--request-timeout",
+        "60",
+        "--no-color",
       ];
       const options = {
         cwd: directory.path,

@@ -29,7 +29,10 @@ async function measured(
     `127.0.0.1:${port}`,
   ]);
   let [output, peakBytes] = ["", 0];
-  for (const stream of [child.stdout, child.stderr]) stream.on("data", (bytes) => (output += String(bytes)));
+  for (const stream of [child.stdout, child.stderr])
+    stream.on("data", (bytes) => {
+      output += String(bytes);
+    });
   const timer = setInterval(() => {
     try {
       peakBytes = memoryOf(child.pid!).peakBytes;

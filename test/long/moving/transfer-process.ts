@@ -15,7 +15,9 @@ export class TransferProcess {
   constructor(command: "import" | "export", basaltPort: number, ...words: string[]) {
     this.child = spawn(process.execPath, [ENTRY, command, ...words, "--server", `127.0.0.1:${basaltPort}`]);
     for (const stream of [this.child.stdout, this.child.stderr])
-      stream.on("data", (bytes) => (this.output += String(bytes)));
+      stream.on("data", (bytes) => {
+        this.output += String(bytes);
+      });
     this.outcome = once(this.child, "close").then(() => ({ code: this.child.exitCode, output: this.output }));
   }
 

@@ -76,26 +76,21 @@ export class EtcdServer extends MirrorServer {
   }
 
   protected async spawn(): Promise<ChildProcess> {
-    const [clients, peers] = [this.port, (this.peerPort ||= await freePort())].map(
-      (port) => `http://127.0.0.1:${port}`,
-    );
+    this.peerPort ||= await freePort();
+    const [clients, peers] = [this.port, this.peerPort].map((port) => `http://127.0.0.1:${port}`);
     const flags = [
-      ...[
-        "--data-dir",
-        this.directory.path,
-        "--listen-client-urls",
-        clients!,
-        "--advertise-client-urls",
-        clients!,
-      ],
-      ...[
-        "--listen-peer-urls",
-        peers!,
-        "--initial-advertise-peer-urls",
-        peers!,
-        "--initial-cluster",
-        `default=${peers}`,
-      ],
+      "--data-dir",
+      this.directory.path,
+      "--listen-client-urls",
+      clients!,
+      "--advertise-client-urls",
+      clients!,
+      "--listen-peer-urls",
+      peers!,
+      "--initial-advertise-peer-urls",
+      peers!,
+      "--initial-cluster",
+      `default=${peers}`,
     ];
     return spawn("etcd", flags, { stdio: "ignore" });
   }

@@ -70,7 +70,8 @@ class Counter {
     expect(new Set(values).size).toBe(1);
     expect(values[0]).toBeGreaterThan(this.least);
     expect(values[0]).toBeLessThanOrEqual(this.most + 1);
-    this.least = this.most = values[0]!;
+    this.most = values[0]!;
+    this.least = this.most;
     this.done++;
   }
 }
@@ -107,7 +108,12 @@ test("each write takes effect once while a shard splits and nodes are killed", a
         await cluster.caughtUp(node);
       }
     };
-    await Promise.all([load, faults().finally(() => (state.isRunning = false))]);
+    await Promise.all([
+      load,
+      faults().finally(() => {
+        state.isRunning = false;
+      }),
+    ]);
     // A node that lives finds out what became of its requests. The router cannot.
     expect(atNode.map(({ unknown }) => unknown)).toEqual(atNode.map(() => 0));
     for (const { unknown } of throughRouter) expect(unknown).toBeLessThanOrEqual(2);

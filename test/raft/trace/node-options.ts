@@ -24,8 +24,10 @@ export function parseNodeOptions(words: readonly Argument[]): NodeOptions {
   for (const [key, value] of keyedValues(words.slice(1))) {
     if (key === "voters") voters.push(toNumber(value));
     else if (key === "learners") learners.push(toNumber(value));
-    else if (key === "index") options.applied = index = toNumber(value);
-    else if (key === "content") data = Buffer.from(value);
+    else if (key === "index") {
+      index = toNumber(value);
+      options.applied = index;
+    } else if (key === "content") data = Buffer.from(value);
     else setOption(options, key, value);
   }
   const bootstrap = voters.length > 0 || learners.length > 0 || index > 0 || data !== null;

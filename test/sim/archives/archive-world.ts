@@ -71,7 +71,8 @@ export class ArchiveWorld {
     private readonly seed: number,
     hasStandby = false,
   ) {
-    const random = (this.random = new SeededRandom(seed));
+    const random = new SeededRandom(seed);
+    this.random = random;
     this.machine = new LoneMachine(this.agenda, random.fork());
     this.keepMs = random.pick([40_000, DAY_MS, DAY_MS]);
     const limits = {
@@ -92,7 +93,11 @@ export class ArchiveWorld {
     let isDone = false;
     const tick = (): void => this.agenda.after(1000, tick);
     tick();
-    this.agenda.begin(() => this.script().then(() => void (isDone = true)));
+    this.agenda.begin(() =>
+      this.script().then(() => {
+        isDone = true;
+      }),
+    );
     try {
       await this.agenda.repeat(
         () => assert(this.agenda.advance() && this.agenda.nowMs < 3_600_000, "the run ends"),
@@ -161,7 +166,9 @@ export class ArchiveWorld {
 
   private putBack(): Promise<void> {
     [this.isWhole, this.hasForked] = [false, true];
-    return this.restart(this.machine, () => void (this.machine.disk = this.random.pick(this.copies).copy()));
+    return this.restart(this.machine, () => {
+      this.machine.disk = this.random.pick(this.copies).copy();
+    });
   }
 
   private async rival(): Promise<void> {
@@ -177,11 +184,15 @@ export class ArchiveWorld {
   private async wrongClock(): Promise<void> {
     const { machine, random } = this;
     const fromMs = this.rightMs;
-    await this.restart(machine, () => void (machine.clock.leapMs = random.pick([-30, 30, 365]) * DAY_MS));
+    await this.restart(machine, () => {
+      machine.clock.leapMs = random.pick([-30, 30, 365]) * DAY_MS;
+    });
     await this.pause(random.pick([500, 6000, 25_000]));
     await (random.chance(0.2)
       ? this.putBackWithRightClock()
-      : this.restart(machine, () => void (machine.clock.leapMs = 0)));
+      : this.restart(machine, () => {
+          machine.clock.leapMs = 0;
+        }));
     this.wrongTimes.push({ fromMs, toMs: this.rightMs + 3000 });
   }
 

@@ -79,7 +79,9 @@ function flowsOf(clients: ModelClients, leaders: ReadonlyMap<number, number>): F
   return shards.flatMap((shard) =>
     Object.entries(entrances === "leaders" ? { [leaders.get(shard)!]: 1 } : entrances).map(
       ([node, share]) => ({
-        ...{ clients, shard, node: Number(node) },
+        clients,
+        shard,
+        node: Number(node),
         perSecond: (wanted * share) / shards.length,
       }),
     ),

@@ -143,18 +143,21 @@ export class ModelCluster implements BalancedCluster {
 
   addShard(voters: number[], given: Partial<ModelShard> = {}): ModelShard {
     const shard = {
-      ...{ shard: this.nextShard++, voters, wanted: voters, copying: 0, leader: voters[0]!, term: 1 },
-      ...{
-        bytes: 0,
-        load: 0,
-        slots: 1024,
-        hasHotKey: false,
-        isBalancerMade: false,
-        sibling: 0,
-        jobEndedMs: 0,
-        staleBytes: 0,
-        ...given,
-      },
+      shard: this.nextShard++,
+      voters,
+      wanted: voters,
+      copying: 0,
+      leader: voters[0]!,
+      term: 1,
+      bytes: 0,
+      load: 0,
+      slots: 1024,
+      hasHotKey: false,
+      isBalancerMade: false,
+      sibling: 0,
+      jobEndedMs: 0,
+      staleBytes: 0,
+      ...given,
     };
     this.shards.set(shard.shard, shard);
     return shard;
@@ -206,17 +209,15 @@ export class ModelCluster implements BalancedCluster {
     }));
     const shards = [...this.shards.values()].map(
       ({ shard, wanted, voters, slots, isBalancerMade, sibling, jobEndedMs }) => ({
-        ...{
-          shard,
-          replicas: wanted,
-          isChanging: wanted !== voters,
-          slots,
-          isDivisible: slots > 1,
-          jobEndedMs,
-          hasKeys: slots > 0,
-          isBalancerMade,
-          sibling,
-        },
+        shard,
+        replicas: wanted,
+        isChanging: wanted !== voters,
+        slots,
+        isDivisible: slots > 1,
+        jobEndedMs,
+        hasKeys: slots > 0,
+        isBalancerMade,
+        sibling,
         isInJob:
           shard === this.job?.target.shard ||
           (action !== undefined && (!("shard" in action) || action.shard === shard)),
@@ -251,7 +252,10 @@ export class ModelCluster implements BalancedCluster {
 
   private advance(shard: ModelShard): void {
     if (shard.staleBytes > 0 && this.time.wallMs() > shard.jobEndedMs + 60_000) shard.staleBytes = 0;
-    if (!this.hasMajority(shard.voters)) return void (shard.leader = 0);
+    if (!this.hasMajority(shard.voters)) {
+      shard.leader = 0;
+      return;
+    }
     const { wanted, voters } = shard;
     if (
       wanted !== voters &&
@@ -298,7 +302,8 @@ export class ModelCluster implements BalancedCluster {
 
   private transfer(source: ModelShard, target: ModelShard, share: number): void {
     source.staleBytes += Math.round(source.bytes * share);
-    source.jobEndedMs = target.jobEndedMs = this.time.wallMs();
+    target.jobEndedMs = this.time.wallMs();
+    source.jobEndedMs = target.jobEndedMs;
     for (const field of source.hasHotKey
       ? (["bytes", "slots"] as const)
       : (["bytes", "slots", "load"] as const)) {

@@ -44,7 +44,10 @@ export class Proposals {
   /** Without a proposal, the batch was refused, together with all its fragments. */
   note(epoch: number, sequence: number, proposal: Proposal | undefined): void {
     let batches = this.places.get(epoch);
-    if (batches === undefined) this.places.set(epoch, (batches = new Map<number, Proposal>()));
+    if (batches === undefined) {
+      batches = new Map<number, Proposal>();
+      this.places.set(epoch, batches);
+    }
     if (proposal === undefined) batches.delete(sequence);
     else batches.set(sequence, proposal);
   }

@@ -19,7 +19,9 @@ function isBefore(one: Item, other: Item): boolean {
 
 /** Production code may use promises anywhere. Their continuations must run before the next event, as they would in a real process. */
 let hasUsedPromise = false;
-const notePromise = (): void => void (hasUsedPromise = true);
+const notePromise = (): void => {
+  hasUsedPromise = true;
+};
 promiseHooks.createHook({ init: notePromise, settled: notePromise });
 
 export class Agenda {
@@ -48,7 +50,9 @@ export class Agenda {
 
   /** Starts work that uses promises. If it fails, so does the run. */
   begin(work: () => Promise<void>): void {
-    work().catch((error: unknown) => (this.failure ??= { error }));
+    work().catch((error: unknown) => {
+      this.failure ??= { error };
+    });
   }
 
   /** Calls `step` until `isDone`. Only the few steps that have used promises wait for their continuations. */

@@ -46,7 +46,8 @@ export class FeedCluster {
   stall(group: number): () => void {
     const { feeds } = this.leader(group);
     const { onBacklog, onRecord } = feeds;
-    feeds.onBacklog = feeds.onRecord = undefined;
+    feeds.onBacklog = undefined;
+    feeds.onRecord = undefined;
     return () => void Object.assign(feeds, { onBacklog, onRecord });
   }
 

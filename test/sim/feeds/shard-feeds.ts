@@ -226,7 +226,9 @@ export class ShardFeeds {
 
   private async ask(...commands: readonly Words[]): Promise<readonly Reply[]> {
     let replies: readonly Reply[] = [];
-    this.send(commands, (given) => (replies = given));
+    this.send(commands, (given) => {
+      replies = given;
+    });
     await this.world.runUntil(`${commands[0]![0]} is answered`, () => this.hasEnded);
     const error = replies.find((reply) => reply instanceof ReplyError);
     assert(

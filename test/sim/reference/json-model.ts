@@ -143,10 +143,13 @@ function change(name: string, { holder, key }: Place, rest: readonly string[]): 
   const old = holder[key]!;
   const given = rest.map((word) => JSON.parse(word) as Value);
   const [first, second] = given as [number, number];
-  if (name === "JSON.NUMINCRBY") return typeof old === "number" ? (holder[key] = old + first) : null;
-  if (name === "JSON.STRAPPEND")
-    return typeof old === "string" ? (holder[key] = old + String(first)).length : null;
-  if (name === "JSON.TOGGLE") return typeof old === "boolean" ? Number((holder[key] = !old)) : null;
+  const store = <T extends string | number | boolean>(value: T): T => {
+    holder[key] = value;
+    return value;
+  };
+  if (name === "JSON.NUMINCRBY") return typeof old === "number" ? store(old + first) : null;
+  if (name === "JSON.STRAPPEND") return typeof old === "string" ? store(old + String(first)).length : null;
+  if (name === "JSON.TOGGLE") return typeof old === "boolean" ? Number(store(!old)) : null;
   if (name === "JSON.OBJKEYS") return isObject(old) ? Object.keys(old) : null;
   if (!Array.isArray(old)) return null;
   switch (name) {

@@ -80,7 +80,10 @@ const texts = new WeakMap<object, string>();
 
 function textOf<Part extends object>(part: Part, write: (part: Part) => string): string {
   let text = texts.get(part);
-  if (text === undefined) texts.set(part, (text = write(part)));
+  if (text === undefined) {
+    text = write(part);
+    texts.set(part, text);
+  }
   return text;
 }
 
@@ -178,11 +181,13 @@ export class Draft {
   /** Begins a change of one value, and remembers it for the watches. */
   private change(name: string): Map<string, Value> {
     this.written.add(name);
-    return (this.changed ??= new Map(this.start.values));
+    this.changed ??= new Map(this.start.values);
+    return this.changed;
   }
 
   private changeWatches(): Map<string, WatchSet> {
-    return (this.changedWatches ??= new Map(this.start.watches));
+    this.changedWatches ??= new Map(this.start.watches);
+    return this.changedWatches;
   }
 
   /** The live value. A value that has expired is removed. */
@@ -213,7 +218,8 @@ export class Draft {
 
   /** Changes a part of a value that WATCH ignores. */
   amend(key: string, value: Value): void {
-    (this.changed ??= new Map(this.start.values)).set(this.name(key), value);
+    this.changed ??= new Map(this.start.values);
+    this.changed.set(this.name(key), value);
   }
 
   /** Two databases change places, with everything in them. */
@@ -248,7 +254,8 @@ export class Draft {
 
   private drop(name: string): void {
     this.dropped.add(name);
-    (this.changed ??= new Map(this.start.values)).delete(name);
+    this.changed ??= new Map(this.start.values);
+    this.changed.delete(name);
   }
 
   watch(watchSet: string, keys: readonly string[]): void {

@@ -59,7 +59,8 @@ export class NodeReplacement {
       ({ cluster }) => cluster.replicaControl.votingNodes.length === world.nodes.length,
     );
     if (!isFounded) return void world.agenda.after(AGAIN_MS, () => this.lose());
-    const node = (this.node = random.pick(world.nodes));
+    const node = random.pick(world.nodes);
+    this.node = node;
     world.note(`n${node.nodeId}: is lost for good`);
     this.phase = "removing";
     if (node.isUp) node.crash("powerLoss");

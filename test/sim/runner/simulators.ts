@@ -203,9 +203,16 @@ export const STANDBY: Simulator = {
   canaries: STANDBY_CANARIES.map(({ name, isRare = false }) => ({ name, isRare, withinSeeds: 100 })),
   async run(seed, canary) {
     const options = {
-      ...{ seed, movesKeys: true, archives: true, hasStandby: true },
-      ...{ isShort: seed % 5 !== 0, mainMs: seed % 12 === 5 ? 2500 : 4000, movesReplicas: seed % 7 === 0 },
-      ...{ hasFeed: seed % 12 === 5, searches: seed % 12 === 10, hasTables: seed % 12 === 11 },
+      seed,
+      movesKeys: true,
+      archives: true,
+      hasStandby: true,
+      isShort: seed % 5 !== 0,
+      mainMs: seed % 12 === 5 ? 2500 : 4000,
+      movesReplicas: seed % 7 === 0,
+      hasFeed: seed % 12 === 5,
+      searches: seed % 12 === 10,
+      hasTables: seed % 12 === 11,
     };
     return (await withCanary(STANDBY_CANARIES, canary, () => new ShardWorld(options).run())).figures;
   },

@@ -33,7 +33,8 @@ class Worker {
 
   /** A seed that ends the process, or never ends itself, is a failure like any other. */
   readonly run: RunSeed = (job) => {
-    const child = (this.child ??= fork(path.join(__dirname, "seed-worker.js"), { execArgv: NODE_FLAGS }));
+    this.child ??= fork(path.join(__dirname, "seed-worker.js"), { execArgv: NODE_FLAGS });
+    const child = this.child;
     return new Promise((resolve) => {
       const timer = setTimeout(() => child.kill("SIGKILL"), TIMEOUT_MS);
       const end = (outcome: SeedOutcome): void => {

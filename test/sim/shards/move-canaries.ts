@@ -136,6 +136,8 @@ export const MOVE_CANARIES: readonly ShardCanary[] = [
   },
   {
     name: "the clocks of groups do not follow one another, so a moment of the archive cuts through a transaction",
-    sabotage: inEvaluators(({ hlc }) => (hlc.follow = () => undefined)),
+    sabotage: inEvaluators(({ hlc }) => {
+      hlc.follow = () => undefined;
+    }),
   },
 ];

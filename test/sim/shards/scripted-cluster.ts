@@ -96,7 +96,9 @@ export class ScriptedCluster {
   /** Runs the cluster until a promise of its nodes has settled. */
   async until<T>(promise: Promise<T>): Promise<T> {
     let isSettled = false;
-    void promise.then(() => (isSettled = true));
+    void promise.then(() => {
+      isSettled = true;
+    });
     await this.world.runUntil("a call is answered", () => isSettled);
     return promise;
   }

@@ -14,7 +14,8 @@ test("ordinary seeds pass, and together they do enough of everything", async () 
 test("a run fails if an index misses entries of the log", async () => {
   const worldOf = (seed: number): ShardWorld =>
     new ShardWorld({
-      ...{ seed, searches: true },
+      seed,
+      searches: true,
       sabotage: ({ server }) => {
         const { indexes } = server.search.loaded;
         const of = indexes.of.bind(indexes);

@@ -46,8 +46,9 @@ function answerAhead({ transactions, life }: ClusterProcess): void {
 
 /** A new leader hears this answer about each part of its pending round, and asks nobody. */
 function answerForPartners(isLogged: boolean): ClusterSabotage {
-  return ({ assembled }) =>
-    void (assembled.shards.rounds["askLeader"] = (_, done) => done({ isLogged, clock: FIRST_TIME }));
+  return ({ assembled }) => {
+    assembled.shards.rounds["askLeader"] = (_, done) => done({ isLogged, clock: FIRST_TIME });
+  };
 }
 
 export const SHARD_CANARIES: readonly ShardCanary[] = [
@@ -55,7 +56,9 @@ export const SHARD_CANARIES: readonly ShardCanary[] = [
   { name: "a new leader commits its pending round unasked", sabotage: answerForPartners(true), isRare: true },
   {
     name: "a node's time follows its wall clock at once",
-    sabotage: ({ host, node }) => void (host.time.wallMs = () => node.clock.wallMs()),
+    sabotage: ({ host, node }) => {
+      host.time.wallMs = () => node.clock.wallMs();
+    },
   },
   {
     name: "a broken trunk reports the requests that have left as not sent",

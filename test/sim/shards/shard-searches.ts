@@ -58,7 +58,9 @@ export class ShardSearches {
   async audit(): Promise<void> {
     for (const words of [CREATE, SEARCH, ["FT.DROPINDEX", "docs", "DD"]]) {
       let reply: Reply | undefined;
-      this.send(words, (given) => (reply = given));
+      this.send(words, (given) => {
+        reply = given;
+      });
       await this.world.runUntil(`${words[0]} is answered`, () => this.hasEnded);
       assert(
         words === CREATE || !(reply instanceof ReplyError),

@@ -70,7 +70,8 @@ export class ShardTables {
       if (this.iterators.length === 0) await this.create();
       const steps = [
         ...(this.isShort ? [1] : [1, 2]).flatMap(() => [() => this.transfer(), () => this.changeThing()]),
-        ...[() => this.count(), () => this.checkSum()],
+        () => this.count(),
+        () => this.checkSum(),
         ...this.iterators.map((_, shard) => () => this.consume(shard)),
       ];
       await Promise.all([this.addIndex(), ...steps.map((step) => this.repeat(step))]);

@@ -30,7 +30,8 @@ test.each([
 ] as const)("a run fails if %s", async (_, method, space, message) => {
   let calls = 0;
   const world = new ShardWorld({
-    ...{ seed: 1, hasTables: true },
+    seed: 1,
+    hasTables: true,
     sabotage: ({ assembled }) => {
       const operation = assembled.tables.scope.operations.writeItems;
       const run = operation.run.bind(operation);

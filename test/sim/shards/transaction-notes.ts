@@ -128,7 +128,8 @@ export class TransactionNotes {
     };
     const read = optimisticReads.read.bind(optimisticReads);
     optimisticReads.read = (keys, done, round): void => {
-      const current = (beginning = { place: this.order.next(), nowMs: 0 });
+      const current = { place: this.order.next(), nowMs: 0 };
+      beginning = current;
       const ended: typeof done = (headers) => {
         if (headers !== undefined) this.answering ??= current;
         done(headers);
@@ -256,7 +257,8 @@ export class TransactionNotes {
         const link = process.links.find(({ connection }) => connection.transaction.spanningWatch === watched);
         if (link?.running.words[0] === "WATCH" && !watched.hasChanged) {
           const rows = attempt["rows"];
-          const nowMs = (link.running.nowMs = timeInEra(rows.clock.ms));
+          const nowMs = timeInEra(rows.clock.ms);
+          link.running.nowMs = nowMs;
           // WATCH deletes only keys that have expired by the clock of their own group.
           link.running.nowMsOf = (key) =>
             rows["rows"].get(headerKey(link.database, key))?.value === null ? nowMs : 0;
@@ -270,8 +272,10 @@ export class TransactionNotes {
       this.operations.set(nameOf(attempt["attempt"]), operation);
       run(command, (end) => {
         // The EXEC was evaluated in vain.
-        if (end.kind === "refused" || end.kind === "leaderless")
-          operation.nowMs = operation.order = undefined;
+        if (end.kind === "refused" || end.kind === "leaderless") {
+          operation.nowMs = undefined;
+          operation.order = undefined;
+        }
         ended(end);
       });
     };

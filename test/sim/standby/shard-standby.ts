@@ -52,7 +52,8 @@ export class ShardStandby {
     private readonly world: ShardWorld,
     private readonly seed: number,
   ) {
-    const random = (this.random = new SeededRandom(seed).fork());
+    const random = new SeededRandom(seed).fork();
+    this.random = random;
     const stepBytes = seed % 12 === 2 ? STANDBY_LIMITS.stepBytes : random.pick([1, 1, 400, 400, 2000]);
     this.surroundings = {
       world,

@@ -68,7 +68,8 @@ export class StandbyMachine {
   crash(): void {
     this.isDown = true;
     this.builder?.losePower();
-    this.running = this.builder = undefined;
+    this.running = undefined;
+    this.builder = undefined;
     this.lone.end(this.random.pick(["kill", "powerLoss"]));
   }
 
@@ -109,7 +110,8 @@ export class StandbyMachine {
     limitMs: number,
     isWanted: () => boolean,
   ): Promise<void> {
-    const builder = (this.builder = new LoneMachine(this.surroundings.agenda, this.random.fork()));
+    const builder = new LoneMachine(this.surroundings.agenda, this.random.fork());
+    this.builder = builder;
     const { storage } = builder.open();
     const read = (): void => {
       if (!isWanted()) throw new BasaltError("STANDBY_STOPPED", "The build is not wanted any more.");
@@ -132,7 +134,10 @@ export class StandbyMachine {
     const state = readStandbyRole(basis.storage)!.phase === "promoted" ? undefined : new StandbyState();
     const node = await lone.start({ standby: state, hotRowsBytes }, basis);
     surroundings.agenda.begin(async () => Promise.reject(await node.failed));
-    if (state === undefined) return void (this.running = { node, life });
+    if (state === undefined) {
+      this.running = { node, life };
+      return;
+    }
     const files = surroundings.filesFor(life);
     const restart = async (finish?: () => Promise<void>): Promise<void> => {
       this.isFollower &&= finish === undefined;
@@ -150,7 +155,8 @@ export class StandbyMachine {
     const standby: Standby = standbyOf(
       node,
       {
-        ...{ files, delayMs },
+        files,
+        delayMs,
         rebuild: (...build) => {
           surroundings.note("rebuild");
           return this.build(files, ...build);

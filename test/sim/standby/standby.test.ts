@@ -3,9 +3,17 @@ import { missedCanaries, sumOfSeeds } from "../runner/seed-tests";
 import { LONE_STANDBY, STANDBY } from "../runner/simulators";
 
 const OF_SHARDS = [
-  ...["early rounds", "early transactions", "early changes of databases", "early owners"],
-  ...["crashes of the standby", "scans of the standby at a time", "standbys with equal rows", "promotions"],
-  ...["planned switches", "writes refused by a switch", "feeds of promoted nodes"],
+  "early rounds",
+  "early transactions",
+  "early changes of databases",
+  "early owners",
+  "crashes of the standby",
+  "scans of the standby at a time",
+  "standbys with equal rows",
+  "promotions",
+  "planned switches",
+  "writes refused by a switch",
+  "feeds of promoted nodes",
 ];
 
 describe.each([

@@ -128,7 +128,9 @@ export class WatchedStandby {
   async inTime<T>(work: string, promise: Promise<T>, timeoutMs = TIMEOUT_MS): Promise<T> {
     let hasEnded = false;
     this.surroundings.agenda.after(timeoutMs, () => assert(hasEnded, `${work} ends`));
-    return promise.finally(() => (hasEnded = true));
+    return promise.finally(() => {
+      hasEnded = true;
+    });
   }
 
   private readonly assembled = (standby: Standby, node: FullNode): void => {

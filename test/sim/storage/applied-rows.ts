@@ -38,7 +38,9 @@ class GroupRows {
     group: number,
     public applied: AppliedRecord,
   ) {
-    this.target = this.flushedIndex = this.persistedIndex = applied.index;
+    this.persistedIndex = applied.index;
+    this.target = this.persistedIndex;
+    this.flushedIndex = this.persistedIndex;
     this.applier = new EntryApplier(u32String(group), applied.index);
   }
 

@@ -207,7 +207,10 @@ export class MemoryDisk {
   private sink(write: LogWrite): void {
     for (const change of write.changes) {
       let log = this.syncedLogs.get(change.group);
-      if (!log) this.syncedLogs.set(change.group, (log = new GroupLog(change.group)));
+      if (!log) {
+        log = new GroupLog(change.group);
+        this.syncedLogs.set(change.group, log);
+      }
       log.apply(change);
     }
   }

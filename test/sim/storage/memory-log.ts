@@ -142,13 +142,19 @@ export class MemoryLog {
 
   private tailOf(group: number): LogTail {
     let tail = this.tails.get(group);
-    if (!tail) this.tails.set(group, (tail = new LogTail(new GroupLog(group))));
+    if (!tail) {
+      tail = new LogTail(new GroupLog(group));
+      this.tails.set(group, tail);
+    }
     return tail;
   }
 
   private writtenLog(group: number): GroupLog {
     let log = this.logs.get(group);
-    if (!log) this.logs.set(group, (log = new GroupLog(group)));
+    if (!log) {
+      log = new GroupLog(group);
+      this.logs.set(group, log);
+    }
     return log;
   }
 }

@@ -232,7 +232,8 @@ export class MemoryStorage extends MemoryReads implements Storage {
     this.stepFlush();
     this.disk.crash(this.driver.random, { unsynced: this.phase === "open" ? "kept" : "prefix" });
     this.end("closed");
-    return (this.closing = this.untold === undefined ? Promise.resolve() : Promise.reject(this.untold));
+    this.closing = this.untold === undefined ? Promise.resolve() : Promise.reject(this.untold);
+    return this.closing;
   }
 
   // Steps. Each returns whether there was something to do.
@@ -411,7 +412,8 @@ export class MemoryStorage extends MemoryReads implements Storage {
   }
 
   private reportSynced(): void {
-    const ticket = (this.syncedTicket = this.log.writtenTicket);
+    const ticket = this.log.writtenTicket;
+    this.syncedTicket = ticket;
     this.report(() => {
       this.log.reported(ticket);
       this.listener?.logSynced(ticket);

@@ -46,7 +46,8 @@ export class ReceivedSnapshot {
         `${damaged.length} of ${files.length} received files have a wrong checksum and were deleted. Send them again.`,
       );
     }
-    this.isVerified = this.isSynced = true;
+    this.isVerified = true;
+    this.isSynced = true;
     return undefined;
   }
 

@@ -184,7 +184,8 @@ export class Clients {
   }
 
   serverDied(process: SimProcess): void {
-    this.lastLossStep = this.lastUnavailableStep = this.trace.step;
+    this.lastUnavailableStep = this.trace.step;
+    this.lastLossStep = this.lastUnavailableStep;
     for (const { link } of this.all) {
       if (link !== undefined && process.links.includes(link)) this.dead.push({ link, process });
     }

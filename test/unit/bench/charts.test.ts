@@ -132,6 +132,12 @@ describe("a bar chart", () => {
 
 test("numbers are shortened to about three digits and a unit", () => {
   expect([0, 0.05, 12.34, 999, 1234, 45_678, 1_234_567].map(figureText)).toEqual([
-    ...["0", "0.05", "12.3", "999", "1.23k", "45.7k", "1.23M"],
+    "0",
+    "0.05",
+    "12.3",
+    "999",
+    "1.23k",
+    "45.7k",
+    "1.23M",
   ]);
 });

@@ -47,9 +47,21 @@ test("the DynamoDB API is measured with a whole plan, and not with a selection",
 
 test("options take lists, and both spellings of a value are accepted", () => {
   const options = parsed(
-    ...["--pipeline", "1,4,16", "--clients=10,500", "--workload", "get,incr-spread"],
-    ...["--distribution", "zipfian,hot", "--data=memory,disk", "--rate", "0,5000", "--only", "p16,hot"],
-    ...["--keys", "77", "--server=redis-memory,basalt"],
+    "--pipeline",
+    "1,4,16",
+    "--clients=10,500",
+    "--workload",
+    "get,incr-spread",
+    "--distribution",
+    "zipfian,hot",
+    "--data=memory,disk",
+    "--rate",
+    "0,5000",
+    "--only",
+    "p16,hot",
+    "--keys",
+    "77",
+    "--server=redis-memory,basalt",
   );
   expect(options.plan).toEqual([
     {

@@ -88,13 +88,23 @@ test("a list that does not apply to a workload adds no cases to it", () => {
 
 test("a data set names the data that its cases need beforehand", () => {
   expect(planOf("--workload", "get,mset,hset,incr,incr-spread")[0]?.preloads).toEqual([
-    ...["strings", "hashes", "counter", "counters"],
+    "strings",
+    "hashes",
+    "counter",
+    "counters",
   ]);
 });
 
 test("data beyond the cache are ten times as large as the cache and form a data set of their own", () => {
   const [memory, disk] = planOf(
-    ...["--workload", "get", "--data", "memory,disk", "--value-bytes", "1024", "--cache-bytes", "10400000"],
+    "--workload",
+    "get",
+    "--data",
+    "memory,disk",
+    "--value-bytes",
+    "1024",
+    "--cache-bytes",
+    "10400000",
   );
   expect(memory?.cases.map(({ id }) => id)).toContain("get-p1-c50-v1024-k100000-uniform");
   expect(disk?.data).toBe("disk");

@@ -184,8 +184,15 @@ function reportOfOtherLoads(): Report {
     { ...run(beyond, "basalt", 1, 6000), serverReadBytes: 12_000 * 12_000 },
   ];
   const disk = [20_000, 10_000].map((readsPerSecond, repetition) => ({
-    ...{ caseId: beyond, repetition, blockBytes: 16_384, depth: 50, fileBytes: 480 * 2 ** 20 },
-    ...{ readsPerSecond, p50Us: 100, p99Us: 200, direct: true },
+    caseId: beyond,
+    repetition,
+    blockBytes: 16_384,
+    depth: 50,
+    fileBytes: 480 * 2 ** 20,
+    readsPerSecond,
+    p50Us: 100,
+    p99Us: 200,
+    direct: true,
   }));
   return reportOf({ options, cases: summarise(cases, ["basalt", "redis"], runs), runs, disk });
 }

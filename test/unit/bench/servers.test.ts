@@ -82,8 +82,12 @@ test("a small cache size is split among Basalt's caches, and redis-server has no
       ?.args(7000, "/data")
       .slice(-6),
   ).toEqual([
-    ...["--cache-bytes", String(32 * 2 ** 20), "--hot-rows-bytes", String(16 * 2 ** 20)],
-    ...["--write-buffer-bytes", String(8 * 2 ** 20)],
+    "--cache-bytes",
+    String(32 * 2 ** 20),
+    "--hot-rows-bytes",
+    String(16 * 2 ** 20),
+    "--write-buffer-bytes",
+    String(8 * 2 ** 20),
   ]);
   expect(withSmallCaches(kinds["basalt-net"], 48 * 2 ** 20)?.args(7000, "/data")).toContain("--socket-layer");
   expect(withSmallCaches(kinds.redis, 48 * 2 ** 20)).toBeUndefined();

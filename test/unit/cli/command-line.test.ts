@@ -16,7 +16,9 @@ async function run(...words: string[]): Promise<Outcome> {
   outcome.code = await runCommandLine(words, {
     version: "1.2.3",
     environment: {},
-    print: (text) => (outcome.printed += text),
+    print: (text) => {
+      outcome.printed += text;
+    },
     complain: (sentence) => outcome.complaints.push(sentence),
     route: () => Promise.reject(new Error("no test starts a router")),
     serve: (config) => Promise.resolve(outcome.served.push(config) - 1),

@@ -17,7 +17,9 @@ beforeEach(() => rmSync(output, { force: true }));
 async function convert(text: string | Buffer): Promise<string> {
   writeFileSync(input, text);
   let said = "";
-  const print = (more: string): void => void (said += more);
+  const print = (more: string): void => {
+    said += more;
+  };
   const code = await runConfig(["from-redis", input, "--output", output], {
     environment: {},
     print,

@@ -30,14 +30,17 @@ async function run(script: Script, key?: string) {
   let text = "";
   const call = (target: string, request: Request): Promise<object> => {
     const action = target.split(".")[1]!;
-    const scripted = script(action, (calls[action] = (calls[action] ?? 0) + 1));
+    calls[action] = (calls[action] ?? 0) + 1;
+    const scripted = script(action, calls[action]);
     if (scripted instanceof Error) return Promise.reject(scripted);
     const puts = request.RequestItems?.things.map(({ PutRequest }) => PutRequest) ?? [request];
     if (scripted === undefined) for (const { Item } of puts) if (Item !== undefined) stored.add(Item.id.N);
     return Promise.resolve(scripted ?? { Table, UnprocessedItems: {} });
   };
   const target = { client: { call } as DynamoDbClient, table: "things", key, connections: 1 };
-  const print = (more: string): void => void (text += more);
+  const print = (more: string): void => {
+    text += more;
+  };
   const outcome = await importTable(path, target, { print, isTerminal: false }).catch(
     (error: Error) => error.message,
   );

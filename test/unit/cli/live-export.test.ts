@@ -156,7 +156,9 @@ test.each([
   [["dump.rdb", "--leave-out", "tables,keys"], "some of tables,ordered-keys"],
 ])("export %j is refused", async (words, complaint) => {
   let printed = "";
-  const print = (text: string): void => void (printed += text);
+  const print = (text: string): void => {
+    printed += text;
+  };
   const code = await runnerOf("export", EXPORT)([...words, "--server", "127.0.0.1:0"], {
     environment: {},
     print,

@@ -85,8 +85,12 @@ class FakeCluster {
     const outcome = { code: -1, printed: "", complaints: "" };
     outcome.code = await runRaft([...words, "--address", this.addressOf(id)], {
       environment: { BASALT_CLUSTER_SECRET: SECRET },
-      print: (text) => (outcome.printed += text),
-      complain: (sentence) => (outcome.complaints += sentence),
+      print: (text) => {
+        outcome.printed += text;
+      },
+      complain: (sentence) => {
+        outcome.complaints += sentence;
+      },
     });
     return outcome;
   }
@@ -222,7 +226,9 @@ test.each([
   const complaints: string[] = [];
   const code = await runRaft(words, {
     environment: {},
-    print: (text) => (output += text),
+    print: (text) => {
+      output += text;
+    },
     complain: (sentence) => complaints.push(sentence),
   });
   expect(code).toBe(1);

@@ -75,7 +75,12 @@ test("SHUTDOWN from a client stops the server, and the process exits with 0", as
 
 test("a signal during the start stops the server as soon as it has started", async () => {
   let started: (running: RunningServer) => void = () => undefined;
-  const { process, log, code } = scene(() => new Promise((resolve) => (started = resolve)));
+  const { process, log, code } = scene(
+    () =>
+      new Promise((resolve) => {
+        started = resolve;
+      }),
+  );
   process.emit("SIGTERM");
   started(await server()());
   expect(await code).toBe(0);
@@ -126,7 +131,9 @@ test("a failure during the stop exits with 70, not with 0", async () => {
   one.process.emit("SIGTERM");
   expect(await one.code).toBe(70);
   let fail: (error: Error) => void = () => undefined;
-  const failed = new Promise<Error>((resolve) => (fail = resolve));
+  const failed = new Promise<Error>((resolve) => {
+    fail = resolve;
+  });
   const other = scene(server({ failed, stop: () => (fail(new Error("sync failed")), never) }));
   await untilReady(other.log);
   other.process.emit("SIGTERM");

@@ -36,7 +36,9 @@ afterAll(async () => {
 
 async function shards(...words: string[]): Promise<{ code: number; text: string }> {
   let text = "";
-  const add = (more: string): void => void (text += more);
+  const add = (more: string): void => {
+    text += more;
+  };
   const code = await runShards([...words, "--address", address], {
     environment: {},
     print: add,

@@ -27,7 +27,9 @@ test.each([
     .spyOn(ClusterClient.prototype, "askLeader")
     .mockImplementation((name) => Promise.resolve({ level: name === "getLevel" ? before! : after!, nodes }));
   let output = "";
-  const print = (text: string): void => void (output += text);
+  const print = (text: string): void => {
+    output += text;
+  };
   const terminal = { environment: {}, print, complain: print };
   expect(await runnerOf("upgrade", UPGRADE)(["finish", "--address", "127.0.0.1:1"], terminal)).toBe(code);
   expect(output).toMatch(expected);

@@ -13,15 +13,26 @@ function machine(leadsMs: readonly number[], given: Partial<GroupTimesOptions> =
   const clock = { wallMs: () => START_MS + state.nowMs + state.errorMs, monotonicMs: () => state.nowMs };
   const groups = leadsMs.map((leadMs, at) => {
     const evaluator = {
-      ...{ group: at + 1, available: true, hlc: new HybridClock(clock), finish: () => 1, waitFor: jest.fn() },
+      group: at + 1,
+      available: true,
+      hlc: new HybridClock(clock),
+      finish: () => 1,
+      waitFor: jest.fn(),
       whenFree: (task: () => void) => task(),
-      beginLatest: () => ({ put: (_key: string, row: string) => (state.row = row) }),
+      beginLatest: () => ({
+        put: (_key: string, row: string) => {
+          state.row = row;
+        },
+      }),
     };
     evaluator.hlc.observe(START_MS + leadMs, 0);
     return { group: at + 1, evaluator };
   });
   const times = new GroupTimes({
-    ...{ clock, groups: () => groups, isOneMachine: () => true, isAheadElsewhere: () => false },
+    clock,
+    groups: () => groups,
+    isOneMachine: () => true,
+    isAheadElsewhere: () => false,
     storage: { get: () => state.row, readApplied: (id: number) => ({ hlcMs: START_MS + leadsMs[id - 1]! }) },
     logger: { warn: () => state.warnings++, error: jest.fn() },
     level: { use: () => true },

@@ -67,7 +67,11 @@ async function send(method: string, path: string, body?: string | Buffer, token 
 async function rawReplyTo(text: string): Promise<string> {
   const socket = connect(port(), "127.0.0.1");
   let reply = "";
-  socket.on("data", (bytes) => (reply += String(bytes))).write(text);
+  socket
+    .on("data", (bytes) => {
+      reply += String(bytes);
+    })
+    .write(text);
   await new Promise((resolve) => socket.on("close", resolve).on("error", resolve));
   return reply;
 }

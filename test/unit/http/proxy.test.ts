@@ -35,7 +35,11 @@ let stop: () => Promise<void>;
 function routesOf(version: number, leaders: readonly (string | null)[], servedBy: string): Routes {
   const both = ["1", "2"];
   return {
-    ...{ format: 1, cluster_id: "c", version, ordered_keys: [], served_by: servedBy },
+    format: 1,
+    cluster_id: "c",
+    version,
+    ordered_keys: [],
+    served_by: servedBy,
     slots: both.map((id, at) => ({ first: at + 1, last: at + 1, shard_id: id })),
     shards: both.map((id, at) => ({ id, leader: leaders[at]!, replicas: both, current_replicas: both })),
     nodes: nodes.map(({ id, url }) => ({ id, zone: `zone${id}`, router_url: url })),
@@ -48,14 +52,12 @@ async function start(options: Partial<ProxyOptions> = {}, remoteAddress = "127.0
   await sleep(1);
   for (const node of nodes) node.url = `http://127.0.0.1:${(node.server.address() as AddressInfo).port}`;
   const proxy = new RouterProxy({
-    ...{
-      seeds: [nodes[0].url],
-      readMirror: undefined,
-      authorization: undefined,
-      zone: "",
-      connections: 8,
-      tls: {},
-    },
+    seeds: [nodes[0].url],
+    readMirror: undefined,
+    authorization: undefined,
+    zone: "",
+    connections: 8,
+    tls: {},
     logger: createLogger("silent"),
     factsOf: ([name, key]) => ({ slot: Number(key), isRead: name === "GET", mayBlock: name === "BLPOP" }),
     ...options,

@@ -7,7 +7,9 @@ export function endlessLongWrites({ longWrites }: Evaluator): () => void {
   const queueWrite = (): void =>
     longWrites.run(
       function* (): Steps {
-        yield (resume) => void (endWrite = resume);
+        yield (resume) => {
+          endWrite = resume;
+        };
       },
       () => undefined,
     );

@@ -176,7 +176,8 @@ export class KvNode {
       const log = this.storage.readLogState(this.group.id);
       this.group.lastIndex = log.lastIndex;
       this.group.term = log.hardState.term + 1;
-      this.committedIndex = this.appliedIndex = this.storage.readApplied(this.group.id).index;
+      this.appliedIndex = this.storage.readApplied(this.group.id).index;
+      this.committedIndex = this.appliedIndex;
     }
     this.evaluator = new Evaluator(this.group, {
       storage: this.storage,

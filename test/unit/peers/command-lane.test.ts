@@ -123,7 +123,9 @@ test("a long command and its long reply travel in parts", async () => {
 test("without a connection, a request is not sent, and the client hears it on a later turn", async () => {
   const one = await startNode(1);
   let outcome: ForwardAnswer | undefined;
-  one.links.request(2, requestOf("SET k 1"), (arrived) => (outcome = arrived));
+  one.links.request(2, requestOf("SET k 1"), (arrived) => {
+    outcome = arrived;
+  });
   expect(outcome).toBeUndefined();
   await eventually(() => outcome !== undefined);
   expect(outcome).toEqual({ kind: "notSent" });
@@ -148,7 +150,9 @@ test("requests beyond the limit of unanswered bytes are not sent, until there ar
 test("when the other node dies, requests that have reached it end as unknown, and nothing is sent again", async () => {
   const [one, two] = await startPair();
   let answer: ((outcome: ForwardAnswer) => void) | undefined;
-  one.arrivals.run = (_request, done) => (answer = done);
+  one.arrivals.run = (_request, done) => {
+    answer = done;
+  };
   const outcome = outcomeOf(two.links, 1, requestOf("INCR k"));
   await eventually(() => answer !== undefined);
   await one.links.close();

@@ -43,7 +43,9 @@ test("without a connection, a request is not sent", async () => {
 test("a request that has left is unanswered when the connection breaks", async () => {
   const [one, two] = await startPair();
   let hasArrived = false;
-  one.arrivals.transact = () => void (hasArrived = true);
+  one.arrivals.transact = () => {
+    hasArrived = true;
+  };
   const outcome = outcomeOf(two.links, 1, 1);
   await eventually(() => hasArrived);
   await one.links.close();

@@ -75,7 +75,9 @@ test("a trunk of a stranger gets the reason for a refusal, and cannot send much"
   const { links } = await startNode(1);
   const send = async (bytes: Buffer): Promise<string> => {
     let reply = "";
-    const socket = connect(links.port, "127.0.0.1").on("data", (chunk) => (reply += String(chunk)));
+    const socket = connect(links.port, "127.0.0.1").on("data", (chunk) => {
+      reply += String(chunk);
+    });
     socket.write(Buffer.concat([hex(PREFACE), bytes]));
     await new Promise((closed) => socket.on("error", () => undefined).on("close", closed));
     return reply;

@@ -83,7 +83,10 @@ const OFFER = {
 } as const;
 
 const PULSE = {
-  ...{ sentMs: 1.5, echoMs: 0, wallMs: 0, messages: [] },
+  sentMs: 1.5,
+  echoMs: 0,
+  wallMs: 0,
+  messages: [],
   pulse: {
     list: 300,
     groups: [
@@ -94,7 +97,10 @@ const PULSE = {
 } as const;
 
 const PULSE_ANSWER = {
-  ...{ sentMs: 1.5, echoMs: 0, wallMs: 0, messages: [] },
+  sentMs: 1.5,
+  echoMs: 0,
+  wallMs: 0,
+  messages: [],
   pulseAnswer: { pulseMs: 1.5, hasList: true, exceptions: [5, 300] },
 } as const;
 

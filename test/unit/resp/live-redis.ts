@@ -41,7 +41,9 @@ export class LiveRedis {
     return new Promise((resolve, reject) => {
       let answer = "";
       const socket = connect({ port: this.port, host: "127.0.0.1", allowHalfOpen: true });
-      socket.on("data", (data) => (answer += data.toString("latin1")));
+      socket.on("data", (data) => {
+        answer += data.toString("latin1");
+      });
       socket.on("error", (error: NodeJS.ErrnoException) => {
         // After an error, Redis closes the connection with unread bytes, which resets it. The text before that is the
         // answer.

@@ -158,8 +158,15 @@ test("FT.CONFIG sets the dialect of queries that name none", () => {
 
 test("FT.EXPLAINCLI shows the tree of a query", () => {
   expect(newShop().run("FT.EXPLAINCLI books 'kings @title:no* @price:[(1 inf]' DIALECT 2")).toEqual([
-    ...["INTERSECT {", "  UNION {", "    kings", "    +king(expanded)", "  }", "  @title:PREFIX{no}"],
-    ...["  NUMERIC {1.000000 < @price <= inf}", "}", ""],
+    "INTERSECT {",
+    "  UNION {",
+    "    kings",
+    "    +king(expanded)",
+    "  }",
+    "  @title:PREFIX{no}",
+    "  NUMERIC {1.000000 < @price <= inf}",
+    "}",
+    "",
   ]);
 });
 
@@ -168,7 +175,12 @@ test("FT.PROFILE counts the matches of each condition", () => {
     "FT.PROFILE books SEARCH QUERY 'win* -@price:[20 20]' NOCONTENT DIALECT 2",
   ) as Reply[][];
   const node = (head: Reply[], count: number, ...children: Reply[]): unknown[] => [
-    ...["Type", ...head, "Time", expect.any(String), "Counter", count],
+    "Type",
+    ...head,
+    "Time",
+    expect.any(String),
+    "Counter",
+    count,
     ...(children.length === 0 ? [] : ["Child iterators", ...children]),
   ];
   expect(found).toEqual([1, "b:1"]);

@@ -31,7 +31,9 @@ const JOB = { store: 1, timeoutMs: 60_000, synonyms: [], hiddenSlots: [], readab
 let directory: string;
 let engine: Engine;
 
-beforeEach(() => (directory = mkdtempSync(join(tmpdir(), "basalt-search-"))));
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "basalt-search-"));
+});
 
 afterEach(() => {
   engine.close({ store: 1, deleted: directory });

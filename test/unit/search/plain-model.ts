@@ -20,8 +20,16 @@ export interface RandomQuery {
 
 /** Each word with its stem. */
 const STEMS: Readonly<Record<string, string>> = {
-  ...{ king: "king", kings: "king", kingdom: "kingdom", run: "run", running: "run", runs: "run" },
-  ...{ apple: "appl", apples: "appl", bread: "bread", broad: "broad" },
+  king: "king",
+  kings: "king",
+  kingdom: "kingdom",
+  run: "run",
+  running: "run",
+  runs: "run",
+  apple: "appl",
+  apples: "appl",
+  bread: "bread",
+  broad: "broad",
 };
 const WORDS = Object.keys(STEMS);
 const COLORS = ["red", "green", "dark blue"];

@@ -24,7 +24,9 @@ function files() {
     if (name === "broken") throw new Error("half a file");
     return { ...ownOf(name), authority: pem("authority") };
   };
-  const replace = (by: string): void => void (name = by);
+  const replace = (by: string): void => {
+    name = by;
+  };
   return { given: renewed(read, logger, LOOK_MS), replace, lines };
 }
 

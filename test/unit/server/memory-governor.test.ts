@@ -34,7 +34,9 @@ function governed({ memory = 256, isFixed = false } = {}) {
         nowMs += 20;
       },
       hotRowsBytes: () => model.rows * MIB,
-      limitHotRows: (bytes) => void (limits.rows = bytes / MIB),
+      limitHotRows: (bytes) => {
+        limits.rows = bytes / MIB;
+      },
       limitBlockCache: (bytes) => {
         limits.blocks = bytes / MIB;
         model.blocks = Math.min(model.blocks, limits.blocks);
@@ -81,7 +83,8 @@ describe("the memory governor", () => {
   test("free pages and garbage go, and do not cost the caches anything for long", () => {
     const { model, own, pass } = governed();
     pass(5000);
-    model.free = model.garbage = 150;
+    model.free = 150;
+    model.garbage = 150;
     pass(100);
     expect(own()).toBeLessThanOrEqual(320);
     pass(5000);

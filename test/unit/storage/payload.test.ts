@@ -96,12 +96,48 @@ test("a payload is read back, and refused wherever it is cut short", () => {
 describe("refused headers", () => {
   const whole = payloadOf([], { term: 1, hlcMs: 1 });
   const changes: [string, (payload: Buffer) => void, string][] = [
-    ["another format", (payload) => (payload[0] = 2), "format 2"],
-    ["an unknown flag", (payload) => (payload[1] = 4), "flags 4"],
-    ["a last fragment that is none", (payload) => (payload[1] = 2), "flags 2"],
-    ["a fragment number of a whole batch", (payload) => (payload[33] = 1), "no fragment number"],
-    ["a term above 2^53", (payload) => (payload[3] = 0x20), "out of range"],
-    ["a route epoch above 2^53", (payload) => (payload[10] = 1), "out of range"],
+    [
+      "another format",
+      (payload) => {
+        payload[0] = 2;
+      },
+      "format 2",
+    ],
+    [
+      "an unknown flag",
+      (payload) => {
+        payload[1] = 4;
+      },
+      "flags 4",
+    ],
+    [
+      "a last fragment that is none",
+      (payload) => {
+        payload[1] = 2;
+      },
+      "flags 2",
+    ],
+    [
+      "a fragment number of a whole batch",
+      (payload) => {
+        payload[33] = 1;
+      },
+      "no fragment number",
+    ],
+    [
+      "a term above 2^53",
+      (payload) => {
+        payload[3] = 0x20;
+      },
+      "out of range",
+    ],
+    [
+      "a route epoch above 2^53",
+      (payload) => {
+        payload[10] = 1;
+      },
+      "out of range",
+    ],
   ];
   test.each(changes)("a payload header with %s is refused", (_, change, message) => {
     const payload = Buffer.from(whole);

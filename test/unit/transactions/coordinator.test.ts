@@ -86,7 +86,9 @@ class Groups {
   run(command: TransactionCommand): void {
     this.ended = undefined;
     this.requests.length = 0;
-    this.coordinator.run(command, (end) => (this.ended = end));
+    this.coordinator.run(command, (end) => {
+      this.ended = end;
+    });
     for (let turns = 0; turns < 500 && this.ended === undefined; turns++) {
       this.clock.monotonic += STEP_MS;
       this.scheduler.pass(STEP_MS);
@@ -221,8 +223,14 @@ test("after a refusal, the others are told, and the next attempt starts above th
   expect(new Set(prepares.map(({ attempt }) => attempt.age))).toEqual(new Set([starts[0]]));
   // A command that was refused twice locks its keys first.
   expect(groups.of("read").map(({ locks }) => locks)).toEqual([
-    ...[false, false, false, false],
-    ...[true, true, true, true],
+    false,
+    false,
+    false,
+    false,
+    true,
+    true,
+    true,
+    true,
   ]);
 });
 
@@ -325,7 +333,11 @@ test("a key that has expired by the clock of another group is gone, and all grou
   const groups = new Groups();
   groups.values.set(A, stored("x", 4000));
   let found: unknown;
-  groups.run(commandOf([A, B], (session) => void (found = session.header(0, A))));
+  groups.run(
+    commandOf([A, B], (session) => {
+      found = session.header(0, A);
+    }),
+  );
   expect(found).toBeNull();
   expect(groups.ended).toBe("committed");
   expect(groups.of("confirm")).toEqual([]);
@@ -362,7 +374,9 @@ test("while a group has no leader, a command waits, but not for ever", () => {
   expect(groups.of("prepare")).toEqual([]);
   // Commands that follow immediately are refused at once.
   groups.clock.monotonic += 200;
-  groups.scheduler.after(1000, () => (hasLeader = true));
+  groups.scheduler.after(1000, () => {
+    hasLeader = true;
+  });
   groups.run(setBoth);
   expect(groups.ended).toBe("committed");
 });
@@ -401,7 +415,9 @@ test("a command judges expiry at one time, also if later answers bring a later c
 test("a command whose client leaves between two attempts does not run any more", () => {
   const groups = new Groups();
   groups.answer = () => ({ kind: "notSent" });
-  const transaction = groups.coordinator.run(setBoth, (end) => (groups.ended = end));
+  const transaction = groups.coordinator.run(setBoth, (end) => {
+    groups.ended = end;
+  });
   groups.scheduler.pass(1);
   transaction.cancel();
   groups.answer = () => undefined;

@@ -85,7 +85,9 @@ export class Groups {
 
   ask(group: number, request: TransactionRequest): Asked {
     const asked: Asked = { answer: undefined };
-    this.participants.get(group)!.serve(request, (answer) => (asked.answer = answer));
+    this.participants.get(group)!.serve(request, (answer) => {
+      asked.answer = answer;
+    });
     return asked;
   }
 

@@ -231,7 +231,9 @@ describe("long commands", () => {
     const attempt = prepareBoth(groups);
     const { evaluator } = groups.node(HOME);
     let view: PinnedView | undefined;
-    evaluator.views.pin((pinned) => (view = pinned));
+    evaluator.views.pin((pinned) => {
+      view = pinned;
+    });
     groups.settle();
     expect(view).toBeUndefined();
     groups.answerTo(HOME, { kind: "commit", attempt });

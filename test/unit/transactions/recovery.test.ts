@@ -52,7 +52,9 @@ test("a group also asks about a transaction that has prepared behind a long writ
   const groups = new Groups(2);
   let endWrite = (): void => undefined;
   function* steps(): Steps {
-    yield (resume) => void (endWrite = resume);
+    yield (resume) => {
+      endWrite = resume;
+    };
   }
   groups.node(OTHER).evaluator.longWrites.run(steps, () => undefined);
   const asked = groups.ask(OTHER, onOther);

@@ -61,7 +61,10 @@ class Node {
 
   async start(): Promise<this> {
     const leading = [...this.evaluators.values()].map(
-      (evaluator) => new Promise<void>((resolve) => (evaluator.onLeading = () => resolve())),
+      (evaluator) =>
+        new Promise<void>((resolve) => {
+          evaluator.onLeading = () => resolve();
+        }),
     );
     this.host.start();
     await Promise.all(leading);
@@ -98,7 +101,9 @@ class Node {
 }
 
 let directory: TemporaryDirectory;
-beforeEach(() => void (directory = new TemporaryDirectory()));
+beforeEach(() => {
+  directory = new TemporaryDirectory();
+});
 afterEach(() => directory.remove());
 
 test("after a restart, prepared transactions hold their locks until the groups have settled them", async () => {

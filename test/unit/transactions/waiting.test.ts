@@ -191,7 +191,9 @@ describe("an attempt that locks its keys before it reads them", () => {
     groups.answerTo(HOME, locking(1));
     const next = groups.ask(HOME, locking(2));
     let locksFound: number | undefined;
-    locks.present[0]!.waiters.push(() => void (locksFound = locks.count));
+    locks.present[0]!.waiters.push(() => {
+      locksFound = locks.count;
+    });
     groups.answerTo(HOME, { kind: "abort", attempt: attemptOf(1) });
     expect([locksFound, next.answer?.kind]).toEqual([0, "rows"]);
   });
@@ -322,7 +324,9 @@ test("a pinned view does not omit an expired key that a transaction under way ha
   groups.answerTo(HOME, preparing(attempt, BOTH, [], { hasRead: true }));
   groups.node(HOME).clock.wall += 200;
   let view: PinnedView | undefined;
-  groups.node(HOME).evaluator.views.pin((pinned) => (view = pinned));
+  groups.node(HOME).evaluator.views.pin((pinned) => {
+    view = pinned;
+  });
   groups.settle();
   expect(view).toBeUndefined();
   groups.answerTo(HOME, { kind: "commit", attempt });
@@ -353,7 +357,9 @@ test("the same holds while the end of that transaction is committed but not appl
   groups.set(HOME, "before", "1");
   node.endTurn();
   let view: PinnedView | undefined;
-  node.evaluator.views.pin((pinned) => (view = pinned));
+  node.evaluator.views.pin((pinned) => {
+    view = pinned;
+  });
   // The view will show this write, which judges at a time when `a` has expired.
   node.clock.wall += 200;
   groups.set(HOME, "late", "1");

@@ -100,7 +100,10 @@ export class Call extends Task {
     const table = yield* this.run(this.operations.readTable, name);
     this.remember(name, table);
     if (table === null) throw missing();
-    if (!isRestoring(table)) (this.current ??= new Map()).set(name, table);
+    if (!isRestoring(table)) {
+      this.current ??= new Map();
+      this.current.set(name, table);
+    }
     return table;
   }
 

@@ -59,7 +59,12 @@ export class Sizes {
     const requests = (isInOneGroup ? [null] : groups).map((group) => ({
       table: { name: table.name, id: table.id },
       indexId: index?.id ?? null,
-      ...{ group, lower: prefix, upper: prefixEnd(prefix)!, isReversed: false, fetchesItems: false, ...PAGE },
+      group,
+      lower: prefix,
+      upper: prefixEnd(prefix)!,
+      isReversed: false,
+      fetchesItems: false,
+      ...PAGE,
     }));
     const seen = { items: 0, bytes: 0 };
     let isWhole = true;
@@ -79,7 +84,8 @@ export class Sizes {
   }
 
   private startCount(prefix: ByteString, requests: readonly PageRequest[]): void {
-    const task = (this.counting = new Task(this.scope));
+    const task = new Task(this.scope);
+    this.counting = task;
     task.start(
       count(task, requests),
       (size) => {

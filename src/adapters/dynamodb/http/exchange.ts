@@ -84,7 +84,8 @@ export class Exchange {
     /** No request on this connection has logged in so far. */
     private readonly isStranger: boolean,
   ) {
-    this.startMs = this.phaseMs = scope.clock.monotonicMs();
+    this.phaseMs = scope.clock.monotonicMs();
+    this.startMs = this.phaseMs;
     scope.open.add(this);
     response.on("close", () => this.close());
   }
@@ -170,7 +171,8 @@ export class Exchange {
   }
 
   private prepare<Result>(flowOf: (task: Task) => Flow<Result>, done: (result: Result) => void): void {
-    const task = (this.preparation = new Task(this.scope.store));
+    const task = new Task(this.scope.store);
+    this.preparation = task;
     task.start(flowOf(task), done, (error) => {
       if (!(error instanceof DynamoError)) throw error;
       this.finish(error);
@@ -222,7 +224,10 @@ export class Exchange {
     const { tracer } = scope.store.runner;
     const span =
       tracer && spanOfRequest(tracer, action.name, this.request.headers["traceparent"], SPAN_FACTS);
-    if (span === undefined) return void (this.running = scope.api.call(action, body, caller, done));
+    if (span === undefined) {
+      this.running = scope.api.call(action, body, caller, done);
+      return;
+    }
     this.span = span;
     this.running = within(tracer!, span, () => scope.api.call(action, body, caller, done));
   }

@@ -5,6 +5,7 @@
 //
 //   1. Ask every group for its last record. If none is new, that is all, and nothing is logged.
 //   2. Close the latest of these times in every group, and read up to it.
+import { countWithin } from "../../../base/index";
 import type { ByteString } from "../../../base/index";
 import { isLater } from "../../../kv/index";
 import type { HlcTime } from "../../../kv/index";
@@ -107,10 +108,8 @@ export function* readShard(
     .flatMap(({ records }) => records)
     .filter(([position]) => cut === undefined || position < cut)
     .sort(([a], [b]) => (a < b ? -1 : 1));
-  let bytes = 0;
-  const records = merged.filter(
-    ([, value], at) => ((bytes += value.length) <= MAX_BYTES || at === 0) && at < limit,
-  );
+  const fitting = countWithin(merged, MAX_BYTES, ([, value]) => value.length);
+  const records = merged.slice(0, Math.min(Math.max(fitting, 1), limit));
   const next = merged[records.length]?.[0] ?? cut ?? (hasEnded ? null : positionAfter(until));
   return { records, next, isIdle: false };
 }

@@ -43,12 +43,13 @@ export class TableStore implements Protocol {
       const { version, routes } = catalog();
       if (known?.version === version) return known;
       const groups = [...new Set(routes.map(({ group }) => group))];
-      return (known = {
+      known = {
         version,
         groups,
         allGroups: [...new Set([...groups, ...presentGroups(catalog())])],
         layout: routes.map(({ start, group }) => `${start} ${group}`).join(),
-      });
+      };
+      return known;
     };
     this.scope = { runner, operations, owners, level, clock, scheduler, eras, archive };
     this.jobs = new Jobs(JOBS, this.scope, options);

@@ -147,7 +147,11 @@ export class Task {
   /** For the archive, which lies outside of the node. */
   *awaited<Value>(promise: Promise<Value>): Flow<Value> {
     let results: readonly PromiseSettledResult<Value>[] = [];
-    yield (resume) => void Promise.allSettled([promise]).then((all) => ((results = all), resume()));
+    yield (resume) =>
+      void Promise.allSettled([promise]).then((all) => {
+        results = all;
+        resume();
+      });
     const result = results[0]!;
     if (result.status === "rejected") throw result.reason;
     return result.value;

@@ -81,7 +81,9 @@ export class GrpcServer {
     // With TLS, a client must have asked for HTTP/2. Node has no session for others.
     if ("alpnProtocol" in socket && socket.alpnProtocol !== "h2") return void socket.destroy();
     let began: ServerHttp2Session | undefined;
-    this.http2.once("session", (session) => (began = session));
+    this.http2.once("session", (session) => {
+      began = session;
+    });
     this.http2.emit("connection", socket);
     const session = began;
     assert(session !== undefined, "a connection gets its session at once");

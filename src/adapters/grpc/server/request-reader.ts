@@ -24,7 +24,8 @@ export class RequestReader {
 
   /** Frees an incomplete request. */
   clear(): void {
-    this.prefix = this.partial = undefined;
+    this.prefix = undefined;
+    this.partial = undefined;
   }
 
   take(chunk: Buffer): void {

@@ -97,7 +97,8 @@ export class ServerCall implements Call {
     private readonly timeoutMs: number | undefined,
     private readonly headers: IncomingHttpHeaders,
   ) {
-    this.beganMs = this.waitsSinceMs = scope.clock.monotonicMs();
+    this.waitsSinceMs = scope.clock.monotonicMs();
+    this.beganMs = this.waitsSinceMs;
     this.reader = new RequestReader(this, method.maxRequestBytes, (request) => this.received(request));
     this.resetMs = connection.resets.began(timeoutMs);
     scope.calls.add(this);
@@ -258,7 +259,8 @@ export class ServerCall implements Call {
     this.work?.cancel();
     this.span?.end(status === "OK" ? undefined : status);
     this.reader.clear();
-    this.request = this.work = undefined;
+    this.request = undefined;
+    this.work = undefined;
     this.connection.resets.ended(this.resetMs, status === "CANCELLED" || status === "DEADLINE_EXCEEDED");
     statistics.record(this.method.path, status, this.waitsSinceMs - this.beganMs);
   }

@@ -151,7 +151,13 @@ export const CLUSTER_ROUTES: readonly ManagerRoute[] = [
     async handle(scope) {
       const { feeds } = valueOf(await managementOf(scope).feeds());
       return feeds.map(({ name, match, stream, state, entries, bytes, gaps, ...feed }) => ({
-        ...{ name, match, stream, state, entries, bytes, gaps },
+        name,
+        match,
+        stream,
+        state,
+        entries,
+        bytes,
+        gaps,
         value_bytes: feed.valueBytes,
         keep_seconds: Math.round(feed.keepMs / 1000),
         max_bytes: feed.maxBytes,

@@ -132,8 +132,15 @@ export const CATALOG = named("Catalog", {
 });
 
 export const JOB_STATUSES = [
-  ...["pending", "precopy", "deltasync", "validation", "cutover"],
-  ...["completed", "failed", "paused", "cancelled"],
+  "pending",
+  "precopy",
+  "deltasync",
+  "validation",
+  "cutover",
+  "completed",
+  "failed",
+  "paused",
+  "cancelled",
 ] as const;
 
 export const JOB = named("Job", {

@@ -53,9 +53,15 @@ export class NodePools {
   /** `name` is a shard's id, "" for requests without a key, or WAITING. */
   of(url: string, name: string): NodePool {
     let pools = this.pools.get(url);
-    if (pools === undefined) this.pools.set(url, (pools = new Map<string, NodePool>()));
+    if (pools === undefined) {
+      pools = new Map<string, NodePool>();
+      this.pools.set(url, pools);
+    }
     let pool = pools.get(name);
-    if (pool === undefined) pools.set(name, (pool = this.newPool(url, name)));
+    if (pool === undefined) {
+      pool = this.newPool(url, name);
+      pools.set(name, pool);
+    }
     pool.wasUsed = true;
     return pool;
   }

@@ -49,7 +49,9 @@ export class Replies {
       return call.fail(isRead ? tooManyRequests(UNREAD, RETRY_MS) : outcomeUnknown(lost));
     }
     this.unreadBytes += length;
-    whenEnded(call, () => void (this.unreadBytes -= length));
+    whenEnded(call, () => {
+      this.unreadBytes -= length;
+    });
     call.send(status, json);
   }
 }

@@ -110,9 +110,10 @@ export class HttpServer<U extends object = User> {
     let description: string | undefined;
     return [
       probeRoute(health, "ok", whyUnhealthy),
-      callbackRoute({ ...openApi, reply: Type.Object({}) }, (call: Call<U>) =>
-        call.send(200, (description ??= JSON.stringify(openApiOf(title, all())))),
-      ),
+      callbackRoute({ ...openApi, reply: Type.Object({}) }, (call: Call<U>) => {
+        description ??= JSON.stringify(openApiOf(title, all()));
+        call.send(200, description);
+      }),
     ];
   }
 
@@ -132,7 +133,10 @@ export class HttpServer<U extends object = User> {
       try {
         checkParams?.(call.params);
         checkQuery?.(call.query);
-        checkBody?.((call.body = parsed));
+        if (checkBody !== undefined) {
+          call.body = parsed;
+          checkBody(parsed);
+        }
       } catch (error) {
         return refuse(call, error);
       }

@@ -21,7 +21,8 @@ const contentOf = (schema: object): object => ({ "application/json": { schema } 
 
 export function openApiOf(title: string, routes: readonly RouteDescription[]): object {
   const paths: Record<string, Record<string, object>> = {};
-  for (const route of routes) (paths[route.path] ??= {})[route.method.toLowerCase()] = operationOf(route);
+  for (const route of routes)
+    paths[route.path] = { ...paths[route.path], [route.method.toLowerCase()]: operationOf(route) };
   const responses = Object.entries(ERRORS).map(([status, description]): [string, object] => [
     status,
     { description, content: contentOf({ $ref: "#/components/schemas/Error" }) },

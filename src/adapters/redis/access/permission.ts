@@ -39,7 +39,10 @@ export function denialOf(
 ): Denial | undefined {
   if (allowsAll) return undefined;
   let keys: readonly UsedKey[] | undefined;
-  const findKeys = (): readonly UsedKey[] => (keys ??= keysOf(command.spec, args, nameAt));
+  const findKeys = (): readonly UsedKey[] => {
+    keys ??= keysOf(command.spec, args, nameAt);
+    return keys;
+  };
   let closest: Obstacle = { kind: "command", at: 0 };
   for (const selector of rules.selectors) {
     const obstacle = obstacleIn(selector, command, args, nameAt, findKeys);

@@ -56,7 +56,8 @@ export class Checkpoints {
   /** Starts a checkpoint. None may be running. */
   begin(end: CheckpointEnd = () => undefined): void {
     const { storage, clock, settings, operations } = this.options;
-    const begunAtMs = (this.begunAtMs = clock.monotonicMs());
+    const begunAtMs = clock.monotonicMs();
+    this.begunAtMs = begunAtMs;
     const wallMs = clock.wallMs();
     const operationsBefore = operations();
     const name = this.nextName(wallMs);

@@ -33,7 +33,8 @@ export class CommandRuns {
   }
 
   clear(): void {
-    this.length = this.total = 0;
+    this.length = 0;
+    this.total = 0;
     if (this.commands.length > KEPT_RUNS) [this.commands, this.times] = [[], []];
   }
 }

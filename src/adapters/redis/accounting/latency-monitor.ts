@@ -24,7 +24,10 @@ export class LatencyMonitor {
 
   add(event: LatencyEvent, atSeconds: number, ms: number): void {
     let history = this.history.get(event);
-    if (history === undefined) this.history.set(event, (history = { samples: [], maxMs: 0 }));
+    if (history === undefined) {
+      history = { samples: [], maxMs: 0 };
+      this.history.set(event, history);
+    }
     history.maxMs = Math.max(history.maxMs, ms);
     const last = history.samples.at(-1);
     if (last?.atSeconds === atSeconds) {

@@ -25,7 +25,8 @@ export function resetStatistics(server: ServerServices, placeholders: readonly C
   Object.assign(statistics, newStatistics());
   rates.reset();
   accounting.errors.reset();
-  evaluator.statistics.expiredTotal = evaluator.statistics.evictedTotal = 0;
+  evaluator.statistics.expiredTotal = 0;
+  evaluator.statistics.evictedTotal = 0;
   evaluator.statistics.commitUs.reset();
   server.peakMemoryBytes = 0;
 }

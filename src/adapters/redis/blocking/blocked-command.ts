@@ -127,8 +127,10 @@ export class BlockedCommand implements KeyWaiter {
     this.resume = undefined;
     this.cancelTimer?.();
     const { client, stopAsking } = this;
-    client.unblock = client.readyKey = undefined;
-    client.runsAgain = client.hasWaited = false;
+    client.unblock = undefined;
+    client.readyKey = undefined;
+    client.runsAgain = false;
+    client.hasWaited = false;
     this.waitsAt?.keyWaits.delete(this);
     stopAsking?.();
   }

@@ -80,7 +80,10 @@ export class Failover {
     const isDone = placement.all.every(({ leader }) => leader !== 0 && leader !== self);
     const isLate = clock.monotonicMs() >= run.endMs;
     const isLastAttempt = isLate && run.isForced && this.leads;
-    if (isDone || (isLate && !isLastAttempt)) return void (this.run = undefined);
+    if (isDone || (isLate && !isLastAttempt)) {
+      this.run = undefined;
+      return;
+    }
     if (isLastAttempt) run.isForced = false;
     for (const { group, evaluator } of placement.all) {
       const led = ledGroups.find((each) => each.group === group);

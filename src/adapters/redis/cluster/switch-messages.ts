@@ -52,7 +52,8 @@ export class SwitchMessages {
     this.lacksAddress = false;
     this.announcedNode = master.id;
     const before = this.announced;
-    const now = (this.announced = topology.endpointOf(master, subscriber));
+    const now = topology.endpointOf(master, subscriber);
+    this.announced = now;
     if (before === undefined || (before.host === now.host && before.port === now.port)) return;
     const replicas = topology.replicaServers.map((member) => topology.endpointOf(member, subscriber));
     for (const name of this.names.all) {

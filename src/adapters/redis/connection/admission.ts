@@ -24,8 +24,15 @@ import { isLocalAddress } from "../sockets/socket-layer";
 
 /** The commands that a RESP2 client may use while it is subscribed. */
 const WHILE_SUBSCRIBED: ReadonlySet<string> = new Set([
-  ...["subscribe", "unsubscribe", "psubscribe", "punsubscribe", "ssubscribe", "sunsubscribe"],
-  ...["ping", "quit", "reset"],
+  "subscribe",
+  "unsubscribe",
+  "psubscribe",
+  "punsubscribe",
+  "ssubscribe",
+  "sunsubscribe",
+  "ping",
+  "quit",
+  "reset",
 ]);
 
 /** The error for a command that may not run; undefined if it may. */

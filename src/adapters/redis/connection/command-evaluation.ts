@@ -64,12 +64,14 @@ export class CommandEvaluation {
    */
   get random(): SeededRandom {
     this.seed ??= this.connection.server.random.next32();
-    return (this.draws ??= new SeededRandom(this.seed));
+    this.draws ??= new SeededRandom(this.seed);
+    return this.draws;
   }
 
   /** Another command begins. */
   forgetDraws(): void {
-    this.seed = this.draws = undefined;
+    this.seed = undefined;
+    this.draws = undefined;
   }
 
   /** `sites`: the groups of a command that needs several. */
@@ -202,7 +204,10 @@ export class CommandEvaluation {
     this.momentIsRead = true;
     const hasAllGroups = sites === undefined || connection.include(sites);
     const outcome = hasAllGroups ? this.runInTurn(definition, attempt, sites !== undefined) : tooLong;
-    if (connection.session !== evaluator.session) connection.session = connection.reader = evaluator.session;
+    if (connection.session !== evaluator.session) {
+      connection.reader = evaluator.session;
+      connection.session = evaluator.session;
+    }
     if (outcome === undefined) return;
     statistics.keyspaceHitsTotal = keyspaceHitsTotal;
     statistics.keyspaceMissesTotal = keyspaceMissesTotal;

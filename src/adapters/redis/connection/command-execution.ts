@@ -103,7 +103,10 @@ export class CommandExecution extends CommandEndings {
       resume?.();
     });
     if (isAnswered) goOn();
-    else this.suspend((wake) => void (resume = wake), goOn);
+    else
+      this.suspend((wake) => {
+        resume = wake;
+      }, goOn);
   }
 
   private runSteps(command: Command, steps: Steps): void {

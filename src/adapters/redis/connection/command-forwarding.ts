@@ -118,7 +118,8 @@ export class CommandForwarding {
 
   get retries(): Retries {
     const { replies, server } = this.connection;
-    return (this.ownRetries ??= new Retries(server.leaderWaits, () => replies.answeredCount));
+    this.ownRetries ??= new Retries(server.leaderWaits, () => replies.answeredCount);
+    return this.ownRetries;
   }
 
   private sendAlone(command: Command, forwarder: CommandForwarder, to: number): void {
@@ -162,7 +163,9 @@ export class CommandForwarding {
       client: connection,
       forwarder,
       retries: this.retries,
-      reachedFar: (command) => void (this.farCommand = command),
+      reachedFar: (command) => {
+        this.farCommand = command;
+      },
       suspend: (wait) => execution.suspend(wait, () => undefined),
     });
   }

@@ -116,7 +116,8 @@ export class CommandIntake {
     if (client.execution.evaluation.momentIsRead) evaluator.hlc.readLike(client.evaluator.hlc);
     client.site = site;
     client.evaluator = evaluator;
-    client.session = client.reader = evaluator.session;
+    client.reader = evaluator.session;
+    client.session = evaluator.session;
     client.replies.source = evaluator;
   }
 

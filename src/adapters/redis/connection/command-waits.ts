@@ -70,7 +70,8 @@ export class CommandWaits {
   /** The present command has its reply. */
   end(): void {
     const { blocked, invitation, connection } = this;
-    this.blocked = this.invitation = undefined;
+    this.blocked = undefined;
+    this.invitation = undefined;
     invitation?.end();
     if (blocked === undefined) return;
     blocked.end();
@@ -135,7 +136,8 @@ export class CommandWaits {
     const goOn = (): void => {
       const { blocked } = this;
       // The time of the wait is not that of the command.
-      execution.startedMs = connection.commandStartedMs = clock.monotonicMs();
+      connection.commandStartedMs = clock.monotonicMs();
+      execution.startedMs = connection.commandStartedMs;
       if (blocked?.over === undefined) return execution.runAgain(command);
       const isSwitched = connection.server.placement.readOnly?.isSwitched === true;
       if (blocked.over === "error") connection.reply.error(isSwitched ? ERR_SWITCHED : ERR_UNBLOCKED);

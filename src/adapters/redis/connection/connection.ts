@@ -104,8 +104,10 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     super();
     const { clock, statistics } = server;
     this.site = placement.all[0]!;
-    const evaluator = (this.evaluator = this.site.evaluator ?? server.evaluator);
-    this.parser = this.input = new CommandParser(server.parserLimits);
+    const evaluator = this.site.evaluator ?? server.evaluator;
+    this.evaluator = evaluator;
+    this.input = new CommandParser(server.parserLimits);
+    this.parser = this.input;
     this.args = this.parser.args;
     const stream = {
       clock,
@@ -121,7 +123,8 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     };
     this.replies = new ReplyStream(stream, evaluator);
     this.reply = this.replies.writer;
-    this.session = this.reader = evaluator.session;
+    this.reader = evaluator.session;
+    this.session = evaluator.session;
     this.transaction = new TransactionState();
     this.execution = new CommandExecution(this);
     this.intake =
@@ -278,7 +281,8 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     statistics.readsTotal++;
     statistics.netInputBytesTotal += end - start;
     if (this.closing || this.isClosed) return;
-    const nowMs = (this.lastInteractionMs = clock.monotonicMs());
+    const nowMs = clock.monotonicMs();
+    this.lastInteractionMs = nowMs;
     if (this.quiet?.takes(bytes, start, end, nowMs) === true) return;
     const { authenticated } = this;
     if (!authenticated) this.parser.setAuthenticated(!this.mustAuthenticate);
@@ -325,7 +329,8 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
       return true;
     }
     if (this.isStandIn || !this.server.repeatsCommands || loss.source.doubt === undefined) return false;
-    (this.recovery ??= new Recovery(this)).hold(loss);
+    this.recovery ??= new Recovery(this);
+    this.recovery.hold(loss);
     return true;
   }
 
@@ -338,7 +343,8 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
 
   /** Continues a suspended command with `step`, then runs the commands after it. */
   runCommand(step: () => void): void {
-    this.running = this.replies.held = true;
+    this.running = true;
+    this.replies.held = true;
     this.replies.beginReply();
     step();
     this.replies.settle();
@@ -351,10 +357,12 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   private run(nowMs = this.server.clock.monotonicMs()): void {
     if (this.running || this.isClosed) return;
     const { execution, replies } = this;
-    this.running = replies.held = true;
+    this.running = true;
+    replies.held = true;
     if (!execution.isSuspended) this.commandStartedMs = nowMs;
     const startedMs = this.commandStartedMs;
-    execution.isResumed = execution.evaluation.momentIsRead = false;
+    execution.isResumed = false;
+    execution.evaluation.momentIsRead = false;
     while (!this.isWaiting && !this.closing && this.recovery === undefined && this.mayGoOn()) {
       const status = this.input.next();
       if (status === ParseStatus.needMore) {
@@ -380,7 +388,8 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     this.server.accounting.settle(this);
     execution.pipeline?.send();
     this.trace?.check();
-    this.running = replies.held = false;
+    this.running = false;
+    replies.held = false;
     // If a command was timed in this run, the clock was read when the last one had its reply.
     this.flush(this.commandStartedMs === startedMs ? undefined : this.commandStartedMs);
   }
@@ -494,7 +503,8 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     // A long read has a reader of its own, and a long write a session.
     if (this.reader !== this.session || this.session !== host.activeSession) return false;
     const areAllIn = sites.every(({ evaluator }) => evaluator && host.invite(evaluator, this.placement));
-    this.session = this.reader = host.activeSession;
+    this.reader = host.activeSession;
+    this.session = host.activeSession;
     return areAllIn;
   }
 

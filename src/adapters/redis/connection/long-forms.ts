@@ -108,12 +108,16 @@ export function writeLong(
         refusal = effectsNotProposed;
         return noSteps();
       }
-      client.session = client.reader = session;
+      client.session = session;
+      client.reader = session;
       session.nameChanges(command.event);
-      return signedSteps(client, command, steps, () => (refusal = replyTooLarge));
+      return signedSteps(client, command, steps, () => {
+        refusal = replyTooLarge;
+      });
     },
     (sequence) => {
-      client.session = client.reader = evaluator.session;
+      client.reader = evaluator.session;
+      client.session = evaluator.session;
       done(refusal ?? sequence);
     },
   );

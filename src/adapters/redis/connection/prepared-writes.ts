@@ -135,7 +135,10 @@ export class PreparedWrite implements Preparation {
     state.existing = yield* this.existingKeys(this.client.reader);
     const steps = stepsOf(this.client, this.command);
     for (let step = steps.next(); step.done !== true; step = steps.next()) {
-      if (step.value === BEFORE_WRITING) return void (state.rest = steps);
+      if (step.value === BEFORE_WRITING) {
+        state.rest = steps;
+        return;
+      }
       yield step.value;
     }
   }

@@ -56,7 +56,10 @@ export class TransactionState<Context> {
   open(): void {
     this.isOpen = true;
     this.selected = undefined;
-    this.changesClient = this.mustRunOnce = this.mayReplicate = this.addsData = false;
+    this.changesClient = false;
+    this.mustRunOnce = false;
+    this.mayReplicate = false;
+    this.addsData = false;
   }
 
   /**
@@ -180,7 +183,8 @@ export class TransactionState<Context> {
 
   /** Ends the transaction, but goes on watching. */
   close(): void {
-    this.isOpen = this.isAborted = false;
+    this.isOpen = false;
+    this.isAborted = false;
     this.clearQueue();
   }
 

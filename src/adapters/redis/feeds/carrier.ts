@@ -4,7 +4,7 @@
 //
 // Only committed records leave, so a change that may be lost never does. The newest ones are kept in memory, because storage shows them
 // only some time after their commit. A new leader reads them from storage, and so does one that is behind.
-import { RingQueue, assert } from "../../../base/index";
+import { RingQueue, assert, countWithin } from "../../../base/index";
 import type { ByteString, Clock, Scheduler } from "../../../base/index";
 import type { LeaderChanges, Operation, OperationRunner, Outcome } from "../../../dispatch/index";
 import { decodeRecord, recordRange, whenCommitted } from "../../../kv/index";
@@ -186,8 +186,8 @@ export class Carrier {
   /** Deletes the records that the stream has. Returns false if there are none. */
   private release(records: readonly ByteString[], { cursor, clock }: Receipt): boolean {
     const { evaluator, outbox } = this;
-    let end = outbox.start;
-    const delivered = records.filter(({ length }) => (end += length) <= cursor);
+    const count = countWithin(records, cursor - outbox.start, ({ length }) => length);
+    const delivered = records.slice(0, count);
     if (delivered.length === 0) return false;
     evaluator.hlc.follow(clock);
     outbox.oldestMs = decodeRecord(records[delivered.length] ?? delivered.at(-1)!).timeMs;

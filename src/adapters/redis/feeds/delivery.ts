@@ -109,7 +109,9 @@ class Sources {
   *take({ group, start, records }: Delivery): Steps {
     let position = start;
     for (const row of records) {
-      const [from, end] = [position, (position += row.length)];
+      const from = position;
+      const end = from + row.length;
+      position = end;
       const { cursor } = this.of(group);
       if (end <= cursor) continue;
       const record = decodeRecord(row);

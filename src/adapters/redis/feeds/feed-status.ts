@@ -89,7 +89,14 @@ export function reportOf(
   if (parts.some(({ isBlocked }) => isBlocked === true)) state = "blocked";
   const { name, match, valueBytes, keepMs, maxBytes } = definition;
   return {
-    ...{ name, match: bytesOf(match).toString(), stream, valueBytes, keepMs, maxBytes, state, lagMs },
+    name,
+    match: bytesOf(match).toString(),
+    stream,
+    valueBytes,
+    keepMs,
+    maxBytes,
+    state,
+    lagMs,
     backlogBytes: sum("backlogBytes"),
     entries: sum("entries"),
     bytes: sum("bytes"),

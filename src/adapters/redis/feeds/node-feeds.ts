@@ -91,7 +91,10 @@ export class NodeFeeds implements CarrierScope, Feeds {
   serve(evaluator: Evaluator): void {
     const carrierOf = (outbox: Outbox): Carrier => {
       let carrier = this.carriers.get(outbox);
-      if (carrier === undefined) this.carriers.set(outbox, (carrier = new Carrier(this, evaluator, outbox)));
+      if (carrier === undefined) {
+        carrier = new Carrier(this, evaluator, outbox);
+        this.carriers.set(outbox, carrier);
+      }
       return carrier;
     };
     evaluator.feeds.onRecord = (outbox, position, record) => carrierOf(outbox).logged(position, record);

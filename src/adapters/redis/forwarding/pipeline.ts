@@ -178,7 +178,9 @@ export class Pipeline {
 
   /** Runs no further command of the client until everything is answered. */
   hold(): void {
-    this.scope.suspend((resume) => (this.resume = resume));
+    this.scope.suspend((resume) => {
+      this.resume = resume;
+    });
   }
 
   private arrived(bundle: Bundle, outcome: ForwardOutcome): void {

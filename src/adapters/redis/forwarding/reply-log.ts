@@ -127,11 +127,17 @@ export class ReplyLog {
     const { count, ticket } = present.request;
     const position = this.client.replies.answeredCount - present.first;
     if (position === count - 1) this.expected.shift();
-    if (this.isLogged || ticket === undefined || position < 0) return void (this.isLogged = false);
+    if (this.isLogged || ticket === undefined || position < 0) {
+      this.isLogged = false;
+      return;
+    }
     this.dropAnswered(ticket.since);
     const isWanted = this.droppedId < ticket.since;
     const reply = isWanted ? this.replyUpTo(MAX_UNLOGGED_BYTES - this.unloggedBytes) : undefined;
-    if (reply === undefined) return void (this.droppedId = ticket.id);
+    if (reply === undefined) {
+      this.droppedId = ticket.id;
+      return;
+    }
     this.unlogged.push(this.receiptOf(present, reply));
     this.unloggedBytes += reply.length + REPLY_OVERHEAD_BYTES;
   }

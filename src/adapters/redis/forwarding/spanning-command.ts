@@ -69,7 +69,8 @@ export class SpanningCommand implements TransactionCommand {
       name,
       1,
     );
-    const standIn = (this.standIn = this.newStandIn(evaluator));
+    const standIn = this.newStandIn(evaluator);
+    this.standIn = standIn;
     standIn.run(request, (outcome) => {
       // The run was dropped.
       if (this.standIn !== standIn) return;
@@ -106,7 +107,8 @@ export class SpanningCommand implements TransactionCommand {
 
   drop(): void {
     const { standIn } = this;
-    this.standIn = this.outcome = undefined;
+    this.standIn = undefined;
+    this.outcome = undefined;
     // The short form may serve the next attempt, although it has given up in this one.
     this.hasRun = false;
     standIn?.close();

@@ -98,7 +98,8 @@ export class ViewService {
       endWait = evaluator.views.whenApplied(point.index, () => {
         cancelTimeout();
         if (open.isClosed) return answer(null);
-        const { databases, owned } = (open.view = new OwnedView(evaluator.views.pinApplied(point.nowMs)));
+        open.view = new OwnedView(evaluator.views.pinApplied(point.nowMs));
+        const { databases, owned } = open.view;
         answer({ point, databases, owned });
       });
     });

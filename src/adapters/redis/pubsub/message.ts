@@ -34,8 +34,12 @@ export class Message {
 
   /** All receivers share this buffer, so it must not be changed. */
   bytes(protocol: 2 | 3): Buffer {
-    if (protocol === 2) return (this.resp2 ??= this.encoded(ASTERISK));
-    return (this.resp3 ??= this.encoded(GREATER));
+    if (protocol === 2) {
+      this.resp2 ??= this.encoded(ASTERISK);
+      return this.resp2;
+    }
+    this.resp3 ??= this.encoded(GREATER);
+    return this.resp3;
   }
 
   private encoded(type: number): Buffer {

@@ -60,7 +60,8 @@ export class PatternIndex<Subscriber> {
       const beginning = literalBeginning(pattern);
       let same = this.byBeginning.get(beginning);
       if (same === undefined) {
-        this.byBeginning.set(beginning, (same = new Map<ByteString, Entry<Subscriber>>()));
+        same = new Map<ByteString, Entry<Subscriber>>();
+        this.byBeginning.set(beginning, same);
         this.lengths.set(beginning.length, (this.lengths.get(beginning.length) ?? 0) + 1);
       }
       same.set(pattern, entry);

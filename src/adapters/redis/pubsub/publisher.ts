@@ -33,7 +33,9 @@ export class Publisher<Subscriber extends Receiver> {
   countReceivers(kind: "channel" | "shard", channel: ByteString): number {
     let count = this.subscriptions.of(kind, channel).size;
     if (kind === "channel")
-      this.subscriptions.matching(channel, (_, subscribers) => (count += subscribers.size));
+      this.subscriptions.matching(channel, (_, subscribers) => {
+        count += subscribers.size;
+      });
     return count;
   }
 

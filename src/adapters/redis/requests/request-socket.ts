@@ -123,7 +123,8 @@ export class RequestSocket implements ClientSocket {
   private askReplica(node: number, request: CommandRequest): void {
     const { database, user, server } = this.connection;
     const { buffer } = request.commands[0]!.args;
-    const id = (this.replicaClientId ||= this.scope.newClientId());
+    this.replicaClientId ||= this.scope.newClientId();
+    const id = this.replicaClientId;
     const client = {
       id,
       database,
@@ -210,8 +211,11 @@ export class RequestSocket implements ClientSocket {
     const { done, scope } = this;
     this.cancelTimer?.();
     this.hold(0);
-    this.replyBytes = this.parser.elements = 0;
-    this.request = this.done = this.cancelTimer = undefined;
+    this.replyBytes = 0;
+    this.parser.elements = 0;
+    this.request = undefined;
+    this.done = undefined;
+    this.cancelTimer = undefined;
     // This may be within a call of the connection, so `done` must not get the same socket for another request.
     done!(outcome);
     scope.ended(this, isComplete && !this.isLarge && !this.connection.isClosing);

@@ -64,7 +64,8 @@ export function* runScript<T>(
   const isInner = transaction.isRunning;
   const running = server.scripts.begin(task.kind, task.name, args);
   const run = new ScriptRun(context, task, running);
-  transaction.isRunning = transaction.isInScript = true;
+  transaction.isRunning = true;
+  transaction.isInScript = true;
   try {
     const result = yield* body(run);
     if (running.calls.length > 0) announce(context, () => server.accounting.noteCalls(running.calls));

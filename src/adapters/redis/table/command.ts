@@ -161,13 +161,34 @@ export interface CommandSpec<Context = never> {
 
 /** Commands that change the state of their client: its database, protocol, subscriptions, queue … */
 const CHANGING_THE_CLIENT: ReadonlySet<string> = new Set([
-  ...["select", "hello", "auth", "reset", "multi", "discard", "monitor"],
-  ...["subscribe", "unsubscribe", "psubscribe", "punsubscribe", "ssubscribe", "sunsubscribe"],
-  ...["client|setname", "client|setinfo", "client|reply", "client|no-evict", "client|no-touch"],
+  "select",
+  "hello",
+  "auth",
+  "reset",
+  "multi",
+  "discard",
+  "monitor",
+  "subscribe",
+  "unsubscribe",
+  "psubscribe",
+  "punsubscribe",
+  "ssubscribe",
+  "sunsubscribe",
+  "client|setname",
+  "client|setinfo",
+  "client|reply",
+  "client|no-evict",
+  "client|no-touch",
 ]);
 /** These commands also count as writes, because Redis sends them to its replicas. */
 const REPLICATED_BESIDE_WRITES: ReadonlySet<string> = new Set([
-  ...["publish", "spublish", "pfcount", "eval", "evalsha", "fcall", "script|load"],
+  "publish",
+  "spublish",
+  "pfcount",
+  "eval",
+  "evalsha",
+  "fcall",
+  "script|load",
 ]);
 const RUNNING_SCRIPTS: ReadonlySet<string> = new Set(["eval", "evalsha", "fcall"]);
 /** These usually replace a value without reading it. */
@@ -177,10 +198,28 @@ const COPYING_ROWS: ReadonlySet<string> = new Set(["rename", "renamenx", "move"]
 
 /** Each group has its own map of databases, and its own copies of libraries, scripts and the definitions of indexes and feeds. */
 const CHANGING_ALL_GROUPS: ReadonlySet<string> = new Set([
-  ...["flushall", "flushdb", "swapdb", "script|load", "script|flush"],
-  ...["function|load", "function|delete", "function|flush", "function|restore"],
-  ...["ft.create", "ft.alter", "ft.drop", "ft.dropindex", "ft.synupdate", "ft.dictadd", "ft.dictdel"],
-  ...["ft.aliasadd", "ft.aliasupdate", "ft.aliasdel", "feed|create", "feed|delete", "feed|mark"],
+  "flushall",
+  "flushdb",
+  "swapdb",
+  "script|load",
+  "script|flush",
+  "function|load",
+  "function|delete",
+  "function|flush",
+  "function|restore",
+  "ft.create",
+  "ft.alter",
+  "ft.drop",
+  "ft.dropindex",
+  "ft.synupdate",
+  "ft.dictadd",
+  "ft.dictdel",
+  "ft.aliasadd",
+  "ft.aliasupdate",
+  "ft.aliasdel",
+  "feed|create",
+  "feed|delete",
+  "feed|mark",
 ]);
 
 /** Users and settings are rows of group 1. */

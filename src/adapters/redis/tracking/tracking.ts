@@ -131,9 +131,11 @@ export class Tracking implements KeyChangeListener {
   disable(connection: TrackingConnection): void {
     const client = connection.tracking;
     if (client === undefined) return;
-    connection.tracking = connection.author = undefined;
+    connection.tracking = undefined;
+    connection.author = undefined;
     this.former.set(connection, client);
-    client.isOn = client.hasCachingChoice = false;
+    client.isOn = false;
+    client.hasCachingChoice = false;
     for (const prefix of client.prefixes) {
       const group = this.byPrefix.get(prefix);
       group?.clients.delete(client);

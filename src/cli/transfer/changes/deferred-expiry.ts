@@ -70,13 +70,15 @@ export async function endDeferral(
     await connection.demand("SELECT", database);
     for await (const names of hasExpiries ? keyPages(connection) : []) {
       await Promise.all(names.map((name) => endDeferralOfKey(connection, name)));
-      show((keys += names.length));
+      keys += names.length;
+      show(keys);
     }
     for await (const names of defersFields
       ? keyPages(connection, { type: "hash", count: HASHES_A_PAGE })
       : []) {
       await Promise.all(names.map((name) => endDeferralOfFields(connection, name)));
-      show((keys += names.length));
+      keys += names.length;
+      show(keys);
     }
   }
 }

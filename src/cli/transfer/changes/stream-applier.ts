@@ -139,7 +139,10 @@ export class StreamApplier {
     const commands = new Map<number, SourceCommand>();
     let [selected, sent] = [0, 0];
     const select = (database: number): void => {
-      if (database !== selected) requests.push(["SELECT", (selected = database)]);
+      if (database !== selected) {
+        selected = database;
+        requests.push(["SELECT", selected]);
+      }
     };
     for (const command of group.flatMap((change) => change.commands)) {
       const translation = this.translated(command);

@@ -85,7 +85,8 @@ async function receive(connection: RedisConnection, path: string, progress: Prog
     connection.onLost = () => (dump?.isComplete === true ? resolve() : reject(failureOf(connection, head)));
     connection.receiveRaw((bytes) => {
       if (dump === undefined) {
-        const [line, mark] = HEAD.exec((head += bytes.toString("latin1"))) ?? [];
+        head += bytes.toString("latin1");
+        const [line, mark] = HEAD.exec(head) ?? [];
         if (mark === undefined) return;
         [dump, bytes] = [new MarkedFile(mark), bytesOf(head.slice(line!.length))];
       }

@@ -95,7 +95,8 @@ export class ExportTarget {
   async clear(place: Place): Promise<void> {
     await this.deleteLibraries();
     if (!(await this.isEmpty())) await this.connection.demand("FLUSHALL");
-    await this.connection.demand("SET", MARKER, (this.marker = markerText(place)));
+    this.marker = markerText(place);
+    await this.connection.demand("SET", MARKER, this.marker);
   }
 
   /** Empties the databases and notes the place, in one step. */

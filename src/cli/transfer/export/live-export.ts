@@ -77,7 +77,10 @@ class LiveExport {
 
   async run(): Promise<boolean> {
     const { options, progress } = this;
-    if (options.mode === "follow") options.onInterrupt(() => (this.isInterrupted = true));
+    if (options.mode === "follow")
+      options.onInterrupt(() => {
+        this.isInterrupted = true;
+      });
     let isComplete: boolean;
     try {
       isComplete = await this.withSource((source) => this.transfer(source));

@@ -77,7 +77,8 @@ async function replay(
     await readBackup(files, {
       dump: (pieces) => load.addDump(pieces),
       async commands(pieces) {
-        const applier = await (started ??= afterDumps());
+        started ??= afterDumps();
+        const applier = await started;
         for (let piece = await pieces(0); piece !== undefined; piece = await pieces(0)) {
           applier.push(0, piece);
           await target.apply(applier);
@@ -88,7 +89,8 @@ async function replay(
         }
       },
     });
-    const { applied, commandsApplied } = await (started ??= afterDumps());
+    started ??= afterDumps();
+    const { applied, commandsApplied } = await started;
     const isEqual = await target.finish(applied);
     const what = commandsApplied === 1 ? "1 command is" : `${count(commandsApplied)} commands are`;
     progress.say(`${what} applied, after ${duration(progress.seconds)}.`);

@@ -49,7 +49,9 @@ export async function* through(
 ): AsyncGenerator<Buffer, void, void> {
   const child = spawn(program, words, { stdio: "pipe" });
   let complaint = "";
-  child.stderr.setEncoding("utf8").on("data", (text: string) => (complaint = (complaint + text).slice(-500)));
+  child.stderr.setEncoding("utf8").on("data", (text: string) => {
+    complaint = (complaint + text).slice(-500);
+  });
   const failure = new Promise<Error | undefined>((resolve) => {
     input.once("error", (error) => {
       resolve(error);

@@ -192,7 +192,8 @@ export class ReplicationLink {
       this.queue.clear();
       this.settle?.();
     } else if (words[0] === "+FULLRESYNC") {
-      this.fileAt = this.received = { history: words[1] ?? "?", offset: Number(words[2]) };
+      this.received = { history: words[1] ?? "?", offset: Number(words[2]) };
+      this.fileAt = this.received;
       this.appliedOffset = this.received.offset;
       this.phase = "length";
     } else if (words[0] === "+CONTINUE") {

@@ -105,7 +105,8 @@ export class SourceServers {
     const names = recordsIn(await connection.demand("SENTINEL", "MASTERS")).map((master) =>
       master.get("name"),
     );
-    const name = (this.masterName ??= names.length === 1 ? names[0] : undefined);
+    this.masterName ??= names.length === 1 ? names[0] : undefined;
+    const name = this.masterName;
     if (name === undefined || !names.includes(name)) {
       const advice =
         names.length === 0

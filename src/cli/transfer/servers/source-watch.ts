@@ -54,7 +54,8 @@ export class SourceWatch {
     } catch (error) {
       // The next question uses a new connection.
       this.connection?.close();
-      this.connection = this.offset = undefined;
+      this.connection = undefined;
+      this.offset = undefined;
       return errorText(error);
     } finally {
       this.isAsking = false;

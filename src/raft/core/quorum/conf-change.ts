@@ -142,7 +142,10 @@ function decodeFields(data: Uint8Array | null, wireTypes: readonly number[]) {
     const [number, wireType] = [Math.floor(tag / 8), tag % 8];
     if (wireTypes[number - 1] !== wireType) throw corrupt();
     if (wireType === VARINT) numbers[number] = reader.replicaIdVarint();
-    else (bytes[number] ??= []).push(reader.bytes.slice(reader.skip(reader.varint()), reader.at));
+    else {
+      bytes[number] ??= [];
+      bytes[number].push(reader.bytes.slice(reader.skip(reader.varint()), reader.at));
+    }
   }
   if (reader.failed) throw corrupt();
   return { numbers, bytes };

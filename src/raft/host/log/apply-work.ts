@@ -50,7 +50,8 @@ export class ApplyWork {
     public configuration: StoredConfiguration,
     private readonly adopt: (change: ConfChange) => ConfState,
   ) {
-    this.appliedIndex = this.commitIndex = storage.readApplied(group).index;
+    this.commitIndex = storage.readApplied(group).index;
+    this.appliedIndex = this.commitIndex;
     this.batchEnds = new BatchEnds(this.appliedIndex);
   }
 
@@ -139,7 +140,8 @@ export class ApplyWork {
   /** A snapshot has replaced the rows. The core hands out no entries before that, and none were waiting. */
   restored(index: LogIndex, configuration: StoredConfiguration): void {
     this.configuration = configuration;
-    this.appliedIndex = this.commitIndex = index;
+    this.appliedIndex = index;
+    this.commitIndex = index;
     this.batchEnds = new BatchEnds(index);
     // The index at which to pause may never be applied now.
     if (this.pause !== undefined && this.pause.index <= index) this.pause = undefined;

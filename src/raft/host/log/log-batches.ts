@@ -78,7 +78,8 @@ export class LogBatches {
     this.lastTicket++;
     this.bytesSinceFlush += this.batch.payloadBytes;
     this.batch.clear();
-    this.proposedEntries = this.awaitedEntries = 0;
+    this.proposedEntries = 0;
+    this.awaitedEntries = 0;
   }
 
   /**

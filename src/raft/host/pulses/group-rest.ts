@@ -134,7 +134,8 @@ export class GroupRest implements LeadingGroup, FollowingGroup {
       this.completeMs = undefined;
       return false;
     }
-    const completeMs = (this.completeMs ??= clock.monotonicMs());
+    this.completeMs ??= clock.monotonicMs();
+    const completeMs = this.completeMs;
     // A heartbeat that was sent since then has told the member that everything is committed.
     const isInformed = (member: NodeId): boolean => (this.answeredMs.get(member) ?? 0) > completeMs;
     return answering.every(isInformed) && pulses.replaceHeartbeats(this, members.map(nodeOfReplica));

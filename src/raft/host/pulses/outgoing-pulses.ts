@@ -124,7 +124,8 @@ export class OutgoingPulses {
 
   private send(): void {
     if (this.isChanged) {
-      this.isChanged = this.isKnown = false;
+      this.isChanged = false;
+      this.isKnown = false;
       this.list = 1 + this.random.below(2 ** 32);
       this.listMs = this.clock.monotonicMs();
     }

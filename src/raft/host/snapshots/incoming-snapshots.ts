@@ -55,7 +55,9 @@ export class IncomingSnapshots {
       receiving: (transfer) => {
         if (transfer.missingBytes > 0) this.tell("receiving", transfer, transfer.missingBytes);
       },
-      wrote: (bytes) => (observer.statistics.receivedBytesTotal += bytes),
+      wrote: (bytes) => {
+        observer.statistics.receivedBytesTotal += bytes;
+      },
       complete: (transfer) => this.passToCore(transfer.offer),
       failed: (transfer, reason) => this.stop(transfer, reason),
     };
@@ -115,7 +117,8 @@ export class IncomingSnapshots {
     if (transfer?.id !== id) {
       if (transfer !== undefined) this.stop(transfer, "another snapshot replaces it", false);
       const { clock } = this.options;
-      this.transfer = transfer = new IncomingTransfer(offer, clock.monotonicMs(), this.scope);
+      transfer = new IncomingTransfer(offer, clock.monotonicMs(), this.scope);
+      this.transfer = transfer;
       this.parts.delete(message.group);
     }
     transfer.offered(offer, message.round);

@@ -54,7 +54,8 @@ export class Timekeeper {
     const stepMs = time.follow(agreed ?? own, agreed === undefined ? Infinity : stepAfterMs);
     if (stepMs !== 0) tell({ kind: "stepped", offsetMs: Math.round(stepMs) });
     const wasWrong = this.clockErrorMs !== 0;
-    const offsetMs = (this.clockErrorMs = time.isNear(own) ? 0 : Math.round(time.offsetOf(own)));
+    const offsetMs = time.isNear(own) ? 0 : Math.round(time.offsetOf(own));
+    this.clockErrorMs = offsetMs;
     if (wasWrong !== (offsetMs !== 0)) tell({ kind: wasWrong ? "clockIsRight" : "clockIsWrong", offsetMs });
   }
 

@@ -59,7 +59,10 @@ export class ClaimChecks {
 
   private claimsOf(nodeId: number): Claims {
     let claims = this.claims.get(nodeId);
-    if (claims === undefined) this.claims.set(nodeId, (claims = { acknowledged: 0, votes: new Map() }));
+    if (claims === undefined) {
+      claims = { acknowledged: 0, votes: new Map() };
+      this.claims.set(nodeId, claims);
+    }
     return claims;
   }
 

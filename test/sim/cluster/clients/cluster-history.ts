@@ -117,8 +117,10 @@ export class ClusterHistory {
     this.counts.acknowledged++;
     // An EXEC whose evaluation was lost finds that its watched keys are lost, too.
     const isLost = operation.order?.wrote === true && !this.survived(operation.order);
-    if (isLost && watchSet !== undefined && ["nil", "OK"].includes(reply))
-      operation.nowMs = operation.order = undefined;
+    if (isLost && watchSet !== undefined && ["nil", "OK"].includes(reply)) {
+      operation.nowMs = undefined;
+      operation.order = undefined;
+    }
     const { order } = operation;
     if (operation.nowMs === undefined && (watchSet !== undefined || transaction !== undefined)) {
       this.answeredUnseen(operation, reply);

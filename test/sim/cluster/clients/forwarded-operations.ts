@@ -166,7 +166,8 @@ export class ForwardedOperations {
       // MULTI and the queued commands belong to the EXEC.
       const operations = commands.flatMap((each) => {
         const operation = this.kept.get(each) ?? unrecordedOperation();
-        operation.nowMs = operation.order = undefined;
+        operation.nowMs = undefined;
+        operation.order = undefined;
         return Array<Operation>(each.queued === undefined ? 1 : each.queued.length + 2).fill(operation);
       });
       const replied = new ReplyCount(connection, () => {

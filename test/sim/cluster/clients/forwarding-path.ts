@@ -52,7 +52,9 @@ export class ForwardingPath implements ForwardingTransport {
       return sender.life.post(random.fraction() * 5, () => end({ kind: "notSent" }));
     }
     let isBroken = false;
-    const lost = (): void => void (isBroken = true);
+    const lost = (): void => {
+      isBroken = true;
+    };
     const watch = (): void => {
       sender.life.post(BREAK_MS, () => {
         if (isBroken || receiver.life.isDead) end({ kind: "unknown" });

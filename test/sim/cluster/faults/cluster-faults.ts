@@ -300,7 +300,9 @@ export class ClusterFaults {
       loss: random.pick([0, 0.1, 0.4]),
       duplicate: random.pick([0, 0.2]),
     };
-    this.later(spellMs, () => (network.weather = this.usualWeather));
+    this.later(spellMs, () => {
+      network.weather = this.usualWeather;
+    });
     return true;
   }
 
@@ -310,7 +312,9 @@ export class ClusterFaults {
       const spellMs = this.spellMs;
       this.surroundings.note(`n${node.nodeId} cut off from clients for ${spellMs} ms`);
       node.isCutFromClients = true;
-      this.later(spellMs, () => (node.isCutFromClients = false));
+      this.later(spellMs, () => {
+        node.isCutFromClients = false;
+      });
       return true;
     });
   }
@@ -328,7 +332,9 @@ export class ClusterFaults {
       const spellMs = this.spellMs;
       pace.slowMs = random.pick([30, 200, 1000]);
       note(`n${nodeId}: syncs take up to ${pace.slowMs} ms more for ${spellMs} ms`);
-      this.later(spellMs, () => (pace.slowMs = 0));
+      this.later(spellMs, () => {
+        pace.slowMs = 0;
+      });
     });
   }
 
@@ -347,7 +353,9 @@ export class ClusterFaults {
       if (random.chance(0.5)) clock.offsetMs += random.between(-80, 80);
       else clock.offsetMs = random.between(-1500, 1500);
       note(`n${nodeId}: clock off by ${clock.offsetMs} ms`);
-      this.later(random.between(1000, 15_000), () => (clock.offsetMs = random.between(-100, 100)));
+      this.later(random.between(1000, 15_000), () => {
+        clock.offsetMs = random.between(-100, 100);
+      });
     });
   }
 
@@ -360,8 +368,12 @@ export class ClusterFaults {
       clock.leapMs = random.pick([YEAR_MS, YEAR_MS, -YEAR_MS]);
       note(`n${nodeId}: clock a year ${clock.leapMs > 0 ? "ahead" : "behind"} for ${spellMs} ms`);
       this.mayLeap = false;
-      this.later(spellMs, () => (clock.leapMs = 0));
-      this.later(spellMs + BETWEEN_LEAPS_MS, () => (this.mayLeap = true));
+      this.later(spellMs, () => {
+        clock.leapMs = 0;
+      });
+      this.later(spellMs + BETWEEN_LEAPS_MS, () => {
+        this.mayLeap = true;
+      });
     });
   }
 

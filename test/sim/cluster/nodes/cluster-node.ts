@@ -74,7 +74,8 @@ export class ClusterNode {
   start(): void {
     assert(!this.isUp, "a node runs one process at a time");
     this.disk.failing.clear();
-    const basis = (this.basis = new ProcessBasis(this, this.random.fork(), this.surroundings));
+    const basis = new ProcessBasis(this, this.random.fork(), this.surroundings);
+    this.basis = basis;
     this.agenda.begin(() => this.enter(basis));
   }
 
@@ -112,7 +113,9 @@ export class ClusterNode {
         record,
         processNumber: 0,
         introduce: (...call) => introduce({ nodeId, life }, ...call, surroundings.links),
-        willAsk: () => void (record = { ...member, damage: { ...damage, stage: "asked" } }),
+        willAsk: () => {
+          record = { ...member, damage: { ...damage, stage: "asked" } };
+        },
       });
       if (kind === "released") return life.die();
       await new Promise<void>((resolve) => void life.after(ASK_AGAIN_MS, resolve));
@@ -143,7 +146,8 @@ export class ClusterNode {
 
   private gone(): void {
     const { process } = this;
-    this.basis = this.process = undefined;
+    this.basis = undefined;
+    this.process = undefined;
     if (process === undefined) return;
     process.lastLossStep = this.agenda.step;
     for (const link of process.links) if (!link.isClosed) link.serverDied();

@@ -154,7 +154,7 @@ export class ClusterProcess implements Replica {
       pool: this.pool,
       commands: (all) => [...all, STAGED_HASH].map((spec) => this.observed(spec)),
     });
-    const { shards, cluster, redis } = (this.assembled = assembleNode(
+    this.assembled = assembleNode(
       {
         config: node.config,
         logger: SILENT,
@@ -180,7 +180,8 @@ export class ClusterProcess implements Replica {
         tuning: this.tuning(random),
       },
       protocols,
-    ));
+    );
+    const { shards, cluster, redis } = this.assembled;
     assert(cluster?.links instanceof NodeLinks, "the process uses the simulated network");
     this.cluster = cluster;
     this.peers = cluster.links;
@@ -346,7 +347,9 @@ export class ClusterProcess implements Replica {
 
   /** A node gives up on an outcome only if it finds no leader for ten seconds, or if a snapshot replaces its log. */
   private noteGivingUp(): void {
-    const gaveUp = (): void => void (this.gaveUpStep = this.surroundings.agenda.step);
+    const gaveUp = (): void => {
+      this.gaveUpStep = this.surroundings.agenda.step;
+    };
     const { leaderWaits } = this.server;
     const of = leaderWaits.of.bind(leaderWaits);
     leaderWaits.of = (site) => {

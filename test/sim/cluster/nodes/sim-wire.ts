@@ -51,7 +51,8 @@ export class SimWire implements Wire {
     const arrive = (): void => {
       if (this.isClosed) return;
       if (this.isCut) return this.surroundings.agenda.after(RESEND_MS, arrive);
-      const other = (this.other = accept());
+      const other = accept();
+      this.other = other;
       if (other === undefined) return this.own.life.post(0, () => this.fail("connection refused"), "peers");
       other.other = this;
       this.connecting = false;

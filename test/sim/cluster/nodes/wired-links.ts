@@ -46,7 +46,9 @@ export class WiredLinks extends NodeLinks {
     const soon = (task: () => void): (() => void) => {
       let isCancelled = false;
       life.post(0, () => (isCancelled ? undefined : task()));
-      return () => void (isCancelled = true);
+      return () => {
+        isCancelled = true;
+      };
     };
     const wires: Wires = {
       after: (delayMs, task) => life.after(delayMs, task),

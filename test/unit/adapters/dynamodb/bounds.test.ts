@@ -93,7 +93,9 @@ describe("expressions", () => {
 
   test("every use of a placeholder counts, in one request and in a transaction", () => {
     const using = (uses: number) => ({
-      ...{ TableName, Key, ConditionExpression: `NOT a IN (${times(uses, () => ":v").join()})` },
+      TableName,
+      Key,
+      ConditionExpression: `NOT a IN (${times(uses, () => ":v").join()})`,
       ExpressionAttributeValues: { ":v": S("v".repeat(100_000)) },
     });
     cluster.ok("DeleteItem", using(50));

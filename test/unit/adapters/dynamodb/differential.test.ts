@@ -71,7 +71,8 @@ class Comparison {
   readonly seen = new Set<string>();
 
   constructor(seed: number) {
-    const random = (this.random = new SeededRandom(seed));
+    const random = new SeededRandom(seed);
+    this.random = random;
     const type = (): KeyType => random.pick(["S", "N", "B"]);
     this.TableName = `table${seed}`;
     this.types = { pk: type(), sk: type(), x: type(), y: type() };

@@ -73,7 +73,9 @@ function sendText(text: string): { socket: Socket; received: string } {
   const socket = connect(port, "127.0.0.1");
   const client = { socket, received: "" };
   sockets.push(socket);
-  socket.on("data", (bytes) => (client.received += bytes.toString()));
+  socket.on("data", (bytes) => {
+    client.received += bytes.toString();
+  });
   socket.write(text);
   return client;
 }

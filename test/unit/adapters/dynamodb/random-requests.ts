@@ -64,7 +64,10 @@ export class RandomRequest {
   path(first = this.random.pick(NAMES)): string {
     const { random } = this;
     let path = first;
-    if (random.chance(0.2)) this.names[(path = `#${first}`)] = first;
+    if (random.chance(0.2)) {
+      path = `#${first}`;
+      this.names[path] = first;
+    }
     while (random.chance(0.2)) path += random.chance(0.5) ? `.${random.pick(NAMES)}` : `[${random.below(3)}]`;
     return path;
   }

@@ -109,7 +109,9 @@ test("a former leader's late write does not reach a table that is done", async (
     ];
     return yield* task.run(task.operations.writeItems, { writes, countsUnits: false });
   }
-  const end = (result: unknown) => void (outcome = result);
+  const end = (result: unknown) => {
+    outcome = result;
+  };
   task.start(writeLate(), end, end);
   await passUntil(() => outcome !== undefined);
   expect(outcome).toBe("stale");

@@ -176,7 +176,9 @@ test("backfill in two evaluations: an index that is filled under writes and a ch
   cluster.ok("UpdateTable", ADD_INDEX);
   expect(cluster.call("Scan", { TableName, IndexName: "byX" }).error).toMatch(/Cannot read from backfilling/);
   const write = (): object => ({
-    ...{ TableName, Key: keyOf(random.below(ITEMS)), UpdateExpression: "SET x = :x" },
+    TableName,
+    Key: keyOf(random.below(ITEMS)),
+    UpdateExpression: "SET x = :x",
     ExpressionAttributeValues: { ":x": N(random.below(50)) },
   });
   let rounds = 0;
@@ -375,7 +377,9 @@ test("a transaction over several shards deletes a user's access keys, and no oth
   const run = <In, Out>(operation: Operation<In, Out>, input: In): Outcome<Out> | undefined => {
     let ended: Outcome<Out> | undefined;
     const options = { consistency: "strong", deadlineMs: Infinity } as const;
-    cluster.runners.get(1)!.run(operation, input, options, (outcome) => (ended = outcome));
+    cluster.runners.get(1)!.run(operation, input, options, (outcome) => {
+      ended = outcome;
+    });
     cluster.redis.pass(10 * TICK_MS);
     return ended;
   };

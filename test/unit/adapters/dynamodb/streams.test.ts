@@ -157,7 +157,9 @@ test.each([1, 2, 3])(
     const random = new SeededRandom(seed);
     const keys = Array.from({ length: 12 }, (_, at) => ({ pk: S(`item${at}`) }));
     const leaders = new Map<number, number>(GROUPS.map((group) => [group, group]));
-    random.shuffle([...GROUPS]).forEach((node, at) => (cluster.redis.node(node).host.clock.wall += 200 * at));
+    random.shuffle([...GROUPS]).forEach((node, at) => {
+      cluster.redis.node(node).host.clock.wall += 200 * at;
+    });
     for (let round = 0; round < 30; round++) {
       const calls = Array.from({ length: 3 }, () => {
         const some = random.shuffle([...keys]).slice(0, random.between(1, 4));

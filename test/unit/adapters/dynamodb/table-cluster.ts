@@ -59,7 +59,13 @@ export class TableCluster extends OperationCluster {
       const routes = GROUPS.map((group) => ({ ...FIRST_CATALOG.routes[0]!, group }));
       this.catalogs.set(id, { ...FIRST_CATALOG, routes });
       const store = new TableStore({
-        ...{ clock, scheduler, storage, level, rowsPerSecond, archive, runner: this.runners.get(id)! },
+        clock,
+        scheduler,
+        storage,
+        level,
+        rowsPerSecond,
+        archive,
+        runner: this.runners.get(id)!,
         catalog: () => this.catalogs.get(id)!,
         ledGroups: () => GROUPS.filter((group) => this.evaluator(id, group).available),
       });

@@ -42,7 +42,9 @@ async function start({
   clock = new SystemClock(),
 } = {}): Promise<void> {
   held = [];
-  loads = cancelled = served = 0;
+  loads = 0;
+  cancelled = 0;
+  served = 0;
   const methods = [
     method("/Test/Echo", (call, request) => {
       served++;

@@ -199,7 +199,8 @@ export class ClusterNode {
     const calls = new PeerCalls({ node: nodeId, process: 1, connection: 0 }, changes, links);
     const groupOf = (id: number): RaftGroup | undefined => host.groups.find((each) => each.id === id);
     const network = transactionCalls(calls, fixedLevel(level ?? HIGHEST_LEVEL), groupOf);
-    const transport = (this.transactions = new TransactionRouter({ node: nodeId, scheduler, network }));
+    const transport = new TransactionRouter({ node: nodeId, scheduler, network });
+    this.transactions = transport;
     const leaderOf = (id: number): number => groupOf(id)?.leader ?? 0;
     this.evaluators = host.groups.map((each) => {
       const rounds = ask && {
@@ -220,7 +221,8 @@ export class ClusterNode {
       each.listen(evaluator);
       return evaluator;
     });
-    const evaluator = (this.evaluator = this.evaluators[0]!);
+    const evaluator = this.evaluators[0]!;
+    this.evaluator = evaluator;
     host.host.onLeaderChange = changes.changed;
     const leaderWaits = new LeaderWaits({
       nodeId,
@@ -229,6 +231,7 @@ export class ClusterNode {
       level: fixedLevel(level ?? HIGHEST_LEVEL),
     });
     this.forwarder = new Forwarder({ calls, leaderWaits });
+    this.view = new GroupView(host);
     this.server = serverOnDatabase({
       evaluator,
       ...(host.groups.length > 1 && {
@@ -249,7 +252,7 @@ export class ClusterNode {
       shutdown: () => undefined,
       maxStandIns,
       ...(level !== undefined && { level: fixedLevel(level) }),
-      network: { view: (this.view = new GroupView(host)), forwarder: this.forwarder },
+      network: { view: this.view, forwarder: this.forwarder },
       leaderWaits,
     });
     this.receiver = new Receiver(new NodeReceipts({ placement: this.server.placement, storage, scheduler }));
@@ -348,7 +351,9 @@ export class RedisCluster {
         );
       };
       scheduler.after(5, ask);
-      return () => void (isWanted = false);
+      return () => {
+        isWanted = false;
+      };
     };
   }
 

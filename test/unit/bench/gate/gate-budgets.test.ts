@@ -39,16 +39,42 @@ test("the full form also limits memory and restart time, and no limit of the CI 
 
 test("a mistake in the file is refused with its position", () => {
   const parse = (content: unknown) => () => parseBudgets(content, "ci");
-  expect(parse(changed((load) => (load["p99msMax"] = 3)))).toThrow(
-    "the file.forms.ci.loads.set.p99msMax is unknown",
-  );
-  expect(parse(changed((load) => (load["p99MsMax"] = "3")))).toThrow(
-    "set.p99MsMax must be a number of at least 0",
-  );
-  expect(parse(changed((load) => (load["workload"] = "sett")))).toThrow("set.workload must be one of");
+  expect(
+    parse(
+      changed((load) => {
+        load["p99msMax"] = 3;
+      }),
+    ),
+  ).toThrow("the file.forms.ci.loads.set.p99msMax is unknown");
+  expect(
+    parse(
+      changed((load) => {
+        load["p99MsMax"] = "3";
+      }),
+    ),
+  ).toThrow("set.p99MsMax must be a number of at least 0");
+  expect(
+    parse(
+      changed((load) => {
+        load["workload"] = "sett";
+      }),
+    ),
+  ).toThrow("set.workload must be one of");
   expect(parse(changed((load) => delete load["clients"]))).toThrow("set.clients must be a number");
-  expect(parse(changed((_, form) => (form["loads"] = {})))).toThrow("forms.ci.loads is empty");
-  expect(parse(changed((_, form) => (form["memory"] = 3)))).toThrow("forms.ci.memory must be an object");
+  expect(
+    parse(
+      changed((_, form) => {
+        form["loads"] = {};
+      }),
+    ),
+  ).toThrow("forms.ci.loads is empty");
+  expect(
+    parse(
+      changed((_, form) => {
+        form["memory"] = 3;
+      }),
+    ),
+  ).toThrow("forms.ci.memory must be an object");
   expect(parse({})).toThrow("the file.forms must be an object");
 });
 

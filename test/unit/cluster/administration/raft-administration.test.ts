@@ -57,7 +57,9 @@ class AdministeredCluster extends HostCluster {
   /** Lets time pass until the answer is there. */
   async outcomeOf<T>(answer: Promise<Answer<T>>): Promise<Answer<T>> {
     let outcome: Answer<T> | undefined;
-    void answer.then((value) => (outcome = value));
+    void answer.then((value) => {
+      outcome = value;
+    });
     for (let ticks = 0; ticks < 1000; ticks++) {
       // Some answers need several promises to settle between two ticks.
       await this.proposed();

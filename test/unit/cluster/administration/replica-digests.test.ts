@@ -47,9 +47,9 @@ class ComparedCluster extends HostCluster {
   /** The digests of all nodes. `meanwhile` runs at every tick until they are there. */
   async compare(index: number, meanwhile = (): void => undefined): Promise<Answer<ReplicaDigest>[]> {
     let answers: Answer<ReplicaDigest>[] | undefined;
-    void Promise.all(this.digests.map((digests) => digests.digest(GROUP, index))).then(
-      (all) => (answers = all),
-    );
+    void Promise.all(this.digests.map((digests) => digests.digest(GROUP, index))).then((all) => {
+      answers = all;
+    });
     for (let ticks = 0; answers === undefined && ticks < 2000; ticks++) {
       for (let promises = 0; promises < 20; promises++) await Promise.resolve();
       meanwhile();

@@ -22,7 +22,9 @@ class CatalogNode extends KvNode {
   /** Waits for the outcome of a change, while time passes. */
   async after<T>(outcome: Promise<T>): Promise<T> {
     let isDone = false;
-    void outcome.finally(() => (isDone = true));
+    void outcome.finally(() => {
+      isDone = true;
+    });
     for (let step = 0; step < 20 && !isDone; step++) {
       pass(this);
       await Promise.resolve();
@@ -140,7 +142,12 @@ test("a node that reads the whole catalog finds the routes of ordered keys, also
   }
   const late = new RouteEngine();
   let isReplaced = false;
-  late.watch({ changed: () => undefined, replaced: () => (isReplaced = true) });
+  late.watch({
+    changed: () => undefined,
+    replaced: () => {
+      isReplaced = true;
+    },
+  });
   feedOf(node, late);
   pass(node);
   pass(node);

@@ -35,7 +35,9 @@ function newCluster() {
   const upgrade = new Upgrade({ ...parts, offers: { areSettled: true }, isConnected: () => true });
   const finish = async () => {
     let answer: Awaited<ReturnType<Upgrade["finish"]>> | undefined;
-    void upgrade.finish().then((value) => (answer = value));
+    void upgrade.finish().then((value) => {
+      answer = value;
+    });
     while (answer === undefined) await Promise.resolve(cluster.pass(10));
     return "refusal" in answer ? answer.refusal.reason : answer.value.level;
   };

@@ -14,7 +14,9 @@ async function leave(cluster: HostCluster, id: number, parts: Partial<LeavingNod
   host.onLeaderChange = changes.changed;
   let isDone = false;
   const node = { groups: () => [group], servedRequests: () => 0, drain: () => Promise.resolve() };
-  void leaveCluster({ ...node, changes, scheduler, logger, ...parts }).then(() => (isDone = true));
+  void leaveCluster({ ...node, changes, scheduler, logger, ...parts }).then(() => {
+    isDone = true;
+  });
   for (let ticks = 0; ticks < 200 && !isDone; ticks++) {
     for (let promises = 0; promises < 20; promises++) await Promise.resolve();
     cluster.pass(TICK_MS);

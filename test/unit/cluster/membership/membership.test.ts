@@ -61,8 +61,12 @@ class JoinedCluster extends HostCluster {
     });
     let outcome: unknown;
     void membership.join(NEWCOMER).then(
-      () => (outcome = "joined"),
-      (error: { readonly code: string }) => (outcome = error.code),
+      () => {
+        outcome = "joined";
+      },
+      (error: { readonly code: string }) => {
+        outcome = error.code;
+      },
     );
     for (let ticks = 0; ticks < 1000; ticks++) {
       for (let promises = 0; promises < 20; promises++) await Promise.resolve();

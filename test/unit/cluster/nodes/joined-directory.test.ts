@@ -16,7 +16,9 @@ test("rows from before its own do not replace the members that it was told", () 
     nodeId: 3,
     incarnation: 31,
     readMetadata: () => state.copy,
-    writeMetadata: (_: string, copy: string) => void (state.copy = copy),
+    writeMetadata: (_: string, copy: string) => {
+      state.copy = copy;
+    },
     readApplied: () => ({ index: ++state.index }),
     loadScan: (_group: number, _range: object, done: (page: object) => void) =>
       done({
@@ -24,7 +26,11 @@ test("rows from before its own do not replace the members that it was told", () 
         values: state.rows.map((each) => NODE_ROW.encode(each)),
       }),
   } as never;
-  const scheduler = { after: (_: number, run: () => void) => void (state.refresh = run) } as never;
+  const scheduler = {
+    after: (_: number, run: () => void) => {
+      state.refresh = run;
+    },
+  } as never;
   storeNodes(storage, [row(2, 21)]);
   const directory = new NodeDirectory({
     storage,

@@ -124,7 +124,8 @@ test("a leader reports right after its election, and then with size, load and la
   time.pass(998);
   for (let second = 0; second < 5; second++) {
     evaluator.rowsTotal += 700;
-    progress.get(1)!.match = progress.get(2)!.match = ++status.commitIndex;
+    status.commitIndex++;
+    for (const node of [1, 2]) progress.get(node)!.match = status.commitIndex;
     time.pass(1000);
   }
   const replicas = [{ lagMs: 0 }, { lagMs: 0 }, { node: 3, lagMs: 5000 }];

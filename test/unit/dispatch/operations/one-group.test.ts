@@ -18,7 +18,9 @@ import {
 function holdGroup(cluster: OperationCluster): () => void {
   let end = (): void => undefined;
   function* steps(): Steps {
-    yield (resume) => void (end = resume);
+    yield (resume) => {
+      end = resume;
+    };
   }
   cluster.evaluator(1).longWrites.run(steps, () => undefined);
   return () => end();

@@ -38,7 +38,8 @@ export class OperationCluster {
         ...forwarding,
       });
       for (const kind of ["read", "write", "remove"] as const) runner.register(this.named(kind));
-      this.runners.set(id, (receiver.operations = runner));
+      receiver.operations = runner;
+      this.runners.set(id, runner);
     }
   }
 

@@ -83,7 +83,13 @@ test("stranded streams, and the notes of a transaction", () => {
 test("the state beside a stream", () => {
   const lastId = u64String(TIME) + u64String(9);
   const state = {
-    ...{ feed: id, restores: 1, entries: 9, lastId, firstMs: TIME - 100, gaps: 2, lastGapMs: TIME - 50 },
+    feed: id,
+    restores: 1,
+    entries: 9,
+    lastId,
+    firstMs: TIME - 100,
+    gaps: 2,
+    lastGapMs: TIME - 50,
     sources: [{ group: 5, cursor: 300, barrier: "n0", barrierEnd: 340 }],
     runs: [{ lastId, bytes: 900 }],
   };

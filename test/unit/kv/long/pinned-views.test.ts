@@ -16,7 +16,9 @@ describe("pinned views", () => {
 
   function keysOf(node: KvNode, view: PinnedView): string[] {
     let keys: string[] = [];
-    view.scan("\x20", "\x21", { maxRows: 100, maxBytes: 1 << 20 }, (page) => (keys = page.keys));
+    view.scan("\x20", "\x21", { maxRows: 100, maxBytes: 1 << 20 }, (page) => {
+      keys = page.keys;
+    });
     node.loadAll();
     return keys;
   }
@@ -76,7 +78,9 @@ describe("pinned views", () => {
     node.clock.wall += 10;
     const pinned = pin(node);
     let count = -1;
-    pinned.view!.count({ space: Space.header, id: pinned.view!.database(0) }, ({ rows }) => (count = rows));
+    pinned.view!.count({ space: Space.header, id: pinned.view!.database(0) }, ({ rows }) => {
+      count = rows;
+    });
     node.loadAll();
     expect(count).toBe(1);
     pinned.view!.release();
@@ -85,7 +89,9 @@ describe("pinned views", () => {
     const flushed = pin(node);
     node.settle();
     expect(flushed.view!.database(0)).toBe(16);
-    flushed.view!.count({ space: Space.header, id: flushed.view!.database(0) }, ({ rows }) => (count = rows));
+    flushed.view!.count({ space: Space.header, id: flushed.view!.database(0) }, ({ rows }) => {
+      count = rows;
+    });
     node.loadAll();
     expect(count).toBe(0);
     flushed.view!.release();

@@ -30,7 +30,9 @@ function readStale(node: KvNode, key: string): [value: string | null | undefined
       const found = yield* loaded(() => reader.header(reader.database(0), key));
       answer.value = found === null ? null : found.rest;
     },
-    (sequence) => void (answer.sequence = sequence),
+    (sequence) => {
+      answer.sequence = sequence;
+    },
     true,
   );
   node.loadAll();

@@ -172,7 +172,9 @@ describe("an expired key that the sweeper could not delete", () => {
   }
 
   test("a key is deleted later if writes were held", () => {
-    const node = named((it) => (it.isHeld = true));
+    const node = named((it) => {
+      it.isHeld = true;
+    });
     node.live(5000);
     expect([node.spaces.headers, node.sweeper.isResting]).toEqual([102, false]);
     node.isHeld = false;
@@ -184,7 +186,9 @@ describe("an expired key that the sweeper could not delete", () => {
     const node = named(({ evaluator }) => {
       evaluator.longWrites.run(
         function* () {
-          yield (then) => (resume = then);
+          yield (then) => {
+            resume = then;
+          };
         },
         () => undefined,
       );
@@ -205,7 +209,9 @@ describe("an expired key that the sweeper could not delete", () => {
   });
 
   test("a key is deleted in the next term if its deletion was lost with the leadership", () => {
-    const node = named(({ group }) => (group.refuses = true));
+    const node = named(({ group }) => {
+      group.refuses = true;
+    });
     expect(node.evaluator.available).toBe(false);
     node.group.refuses = false;
     node.lead(2);
@@ -213,7 +219,9 @@ describe("an expired key that the sweeper could not delete", () => {
   });
 
   test("a key is deleted later if expiry was switched off", () => {
-    const node = named(({ sweeper }) => (sweeper.expires = false));
+    const node = named(({ sweeper }) => {
+      sweeper.expires = false;
+    });
     node.live(5000);
     expect([node.spaces.headers, node.sweeper.isResting]).toEqual([102, false]);
     node.sweeper.expires = true;

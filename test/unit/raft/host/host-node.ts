@@ -51,7 +51,8 @@ export class HostNode {
     options: HostNodeOptions = {},
   ) {
     const nodeId = options.nodeId ?? 1;
-    const random = (this.random = new SeededRandom(nodeId));
+    const random = new SeededRandom(nodeId);
+    this.random = random;
     this.storage = new MemoryStorage(disk, { nodeId, driver: { random }, fsync: options.fsync ?? "always" });
     const submit = this.storage.submitLog.bind(this.storage);
     this.storage.submitLog = (batch: LogBatch): number => {

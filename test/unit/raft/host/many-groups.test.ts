@@ -82,7 +82,9 @@ describe("removing a group", () => {
     node.write("late", "value");
     node.takeTold();
     let isDone = false;
-    node.host.removeGroup(1, () => (isDone = true));
+    node.host.removeGroup(1, () => {
+      isDone = true;
+    });
     expect(node.takeTold()).toEqual(["following"]);
     expect(removed!.failed).toBe(true);
     expect(node.propose(1)).toBe(0);
@@ -150,7 +152,11 @@ describe("removing a group", () => {
       // One step of each thread in a turn, so that the removal falls between the steps of the restore.
       storage.runAll = (): void => {
         if (storage.pendingLoad && ++steps === removalStep) {
-          scheduler.atTurnEnd("evaluate", () => host.removeGroup(GROUP, () => (isDone = true)));
+          scheduler.atTurnEnd("evaluate", () =>
+            host.removeGroup(GROUP, () => {
+              isDone = true;
+            }),
+          );
         }
         storage.stepLog();
         storage.syncLog();

@@ -6,7 +6,9 @@ import { GROUP, HostNode } from "./host-node";
 /** The index that storage shows when the pause is reached. */
 function pausedAt(node: HostNode, index: number): { shown: number; cancel: (() => void) | undefined } {
   const pause = { shown: 0, cancel: undefined as (() => void) | undefined };
-  pause.cancel = node.group.pauseAt(index, () => (pause.shown = node.storage.readApplied(GROUP).index));
+  pause.cancel = node.group.pauseAt(index, () => {
+    pause.shown = node.storage.readApplied(GROUP).index;
+  });
   return pause;
 }
 

@@ -292,7 +292,8 @@ export class RandomCluster {
     if (machine.checked >= commitIndex) return;
     for (const entry of node.storage.readEntries(GROUP, machine.checked + 1, commitIndex + 1, 1 << 30)) {
       const text = `${entry.term} ${entry.type} ${Buffer.from(entry.payload).toString("hex")}`;
-      const known = (this.log[entry.index] ??= text);
+      this.log[entry.index] ??= text;
+      const known = this.log[entry.index];
       if (known !== text) throw new Error(`two entries were committed at ${entry.index}: ${known}, ${text}`);
       machine.checked = entry.index;
     }

@@ -75,7 +75,10 @@ test.each([1, 2])(
     const index = leader.propose();
     leader.settle();
     // A heartbeat leaves a moment after its tick. It does not know of the commit yet.
-    leader.clock.monotonicMs = () => (leader.clock.monotonic += 0.001);
+    leader.clock.monotonicMs = () => {
+      leader.clock.monotonic += 0.001;
+      return leader.clock.monotonic;
+    };
     for (let tick = 0; tick < ticks; tick++) {
       leader.pass(TICK_MS);
       leader.settle();

@@ -129,7 +129,10 @@ class NativeSide {
   }
 
   private async until(holds: () => boolean): Promise<void> {
-    while (!holds()) await new Promise<void>((wake) => (this.waiting = wake));
+    while (!holds())
+      await new Promise<void>((wake) => {
+        this.waiting = wake;
+      });
   }
 }
 

@@ -22,8 +22,12 @@ function runChild(settings: Arguments): Promise<Ending> {
     });
     let output = "";
     let isHanging = false;
-    child.stdout.on("data", (chunk: Buffer) => (output += chunk.toString()));
-    child.stderr.on("data", (chunk: Buffer) => (output += chunk.toString()));
+    child.stdout.on("data", (chunk: Buffer) => {
+      output += chunk.toString();
+    });
+    child.stderr.on("data", (chunk: Buffer) => {
+      output += chunk.toString();
+    });
     const deadline = setTimeout(() => {
       isHanging = true;
       child.kill("SIGKILL");

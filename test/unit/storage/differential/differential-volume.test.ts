@@ -55,9 +55,18 @@ class Pair {
     const storage = openNativeStorage({ directory: join(this.folder, "data"), nodeId: 1, ...sizes, ...disk });
     const note = (): void => this.waiting?.();
     storage.listen({
-      logSynced: (ticket) => (this.synced = ticket) && note(),
-      applied: (_, index) => (this.applied = index) && note(),
-      persisted: (_, index) => (this.persisted = index) && note(),
+      logSynced: (ticket) => {
+        this.synced = ticket;
+        note();
+      },
+      applied: (_, index) => {
+        this.applied = index;
+        note();
+      },
+      persisted: (_, index) => {
+        this.persisted = index;
+        note();
+      },
       failed: (error) => {
         throw error;
       },
@@ -84,7 +93,10 @@ class Pair {
   }
 
   private async until(holds: () => boolean): Promise<void> {
-    while (!holds()) await new Promise<void>((wake) => (this.waiting = wake));
+    while (!holds())
+      await new Promise<void>((wake) => {
+        this.waiting = wake;
+      });
   }
 }
 

@@ -136,7 +136,9 @@ export class Workload {
   /** The group was restored from a snapshot that ends at entry `index`. */
   reloaded(group: number, index: number): void {
     const notes = this.notes(group);
-    notes.truncatedIndex = notes.committed = notes.persisted = index;
+    notes.truncatedIndex = index;
+    notes.committed = index;
+    notes.persisted = index;
     notes.notes = [];
   }
 
@@ -232,9 +234,10 @@ export class Workload {
       return this.note(batch, group, type, isEmpty ? Buffer.alloc(0) : random.bytes(random.below(50)), open);
     }
     const operations = (): TestOperation[] => this.operations(random);
+    notes.hlcMs += random.between(1, 3);
     const head = {
       term: notes.term,
-      hlcMs: (notes.hlcMs += random.between(1, 3)),
+      hlcMs: notes.hlcMs,
       hlcCounter: random.below(65536),
     };
     const draw = random.fraction();

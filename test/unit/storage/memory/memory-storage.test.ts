@@ -282,7 +282,9 @@ describe("reads", () => {
     for (const end of ["crash", "close"] as const) {
       const node = filled();
       let reported = false;
-      node.storage.loadMany(GROUP, ["\x10a"], () => (reported = true));
+      node.storage.loadMany(GROUP, ["\x10a"], () => {
+        reported = true;
+      });
       if (end === "crash") node.storage.crash(power);
       else await node.storage.close();
       node.storage.runAll();

@@ -71,7 +71,8 @@ export class NativeNode implements StorageListener {
     const applied = this.storage.readApplied(GROUP);
     this.nextIndex = this.storage.readLogState(GROUP).lastIndex + 1;
     this.hlcMs = applied.hlcMs + 1_000_000;
-    this.appliedIndex = this.persistedIndex = applied.index;
+    this.persistedIndex = applied.index;
+    this.appliedIndex = this.persistedIndex;
     this.storage.listen(this);
   }
 

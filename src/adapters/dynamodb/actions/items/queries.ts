@@ -185,8 +185,13 @@ function* answer(
   const { request, table, index, condition } = read;
   const fetchesItems = needsWholeItems(read, request.Select === "ALL_ATTRIBUTES");
   const found = yield* readRange(call, {
-    ...{ table: { name: table.name, id: table.id }, indexId: index?.id ?? null, fetchesItems },
-    ...{ ...range, ...order, maxItems: request.Limit ?? Infinity, maxBytes: MAX_PAGE_BYTES },
+    table: { name: table.name, id: table.id },
+    indexId: index?.id ?? null,
+    fetchesItems,
+    ...range,
+    ...order,
+    maxItems: request.Limit ?? Infinity,
+    maxBytes: MAX_PAGE_BYTES,
   });
   const { images, bytes, isCut }: RangeItems = unlessStale(found);
   const matches = condition ? yield* filtered(call, images, condition) : images;

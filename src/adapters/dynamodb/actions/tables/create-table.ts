@@ -70,7 +70,13 @@ function definitionOf(name: string, request: ValueOf<typeof CREATE>, nowMs: numb
     ...(globals ?? []).map((index) => indexOf("global", index, types)),
   ];
   const table: Table = {
-    ...{ name, id: NEW_ID, revision: 0, createdMs: nowMs, key, indexes, billing },
+    name,
+    id: NEW_ID,
+    revision: 0,
+    createdMs: nowMs,
+    key,
+    indexes,
+    billing,
     onDemandSinceMs: billing === "PAY_PER_REQUEST" ? nowMs : undefined,
     capacity: withCapacity(NO_CAPACITY, request),
     tableClass: request.TableClass,

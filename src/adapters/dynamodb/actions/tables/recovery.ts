@@ -132,7 +132,12 @@ function definitionOf(source: Table, request: ValueOf<typeof RESTORE>, nowMs: nu
     return overrides?.map((given) => checkedOverride(indexOf(kind, given, types), own)) ?? own.map(copy);
   };
   const table: Table = {
-    ...{ name: request.TargetTableName, id: NEW_ID, revision: 0, createdMs: nowMs, key: source.key, billing },
+    name: request.TargetTableName,
+    id: NEW_ID,
+    revision: 0,
+    createdMs: nowMs,
+    key: source.key,
+    billing,
     indexes: [
       ...indexesOf("local", request.LocalSecondaryIndexOverride),
       ...indexesOf("global", request.GlobalSecondaryIndexOverride),

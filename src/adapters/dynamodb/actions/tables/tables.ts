@@ -28,7 +28,8 @@ export function* listTables(call: Call, body: Json): Flow<Json> {
 
 /** The table is gone when the reply is sent. Its rows are deleted in the background. */
 export function* deleteTable(call: Call, body: Json, note: Note): Flow<Json> {
-  const name = (note.resourceId = tableNameOf(body));
+  const name = tableNameOf(body);
+  note.resourceId = name;
   const { before } = yield* call.changeTable(name, (table) => {
     if (table === null) throw tableNotFound(name);
     if (table.isProtected)

@@ -39,8 +39,11 @@ function* fill(task: Task, archive: TableArchive, table: Table): Flow<void> {
   };
   task.onCancel = stopReading;
   try {
-    for (let page; (page = yield* task.awaited(pages.next())).done !== true;)
+    for (;;) {
+      const page = yield* task.awaited(pages.next());
+      if (page.done === true) break;
       if (!(yield* write(task, table, page.value))) return;
+    }
   } finally {
     stopReading();
   }

@@ -86,7 +86,8 @@ export function* reviewItems(
       if (ms !== 0 && ms <= rows.nowMs)
         changeItem(rows, { table, row, before, after: null, isExpiry: true }, at);
       else if (ms !== itemExpiryOf(value)) rows.put(row, before.valueWithExpiry(ms));
-      if ((bytes += value.length) >= EXPIRY_PAGE.maxBytes) return at;
+      bytes += value.length;
+      if (bytes >= EXPIRY_PAGE.maxBytes) return at;
     }
   }
   return keys.length;

@@ -143,7 +143,8 @@ export class Image {
   }
 
   get item(): Item {
-    return (this.parsed ??= JSON.parse(utf8Text(this.json)) as Item);
+    this.parsed ??= JSON.parse(utf8Text(this.json)) as Item;
+    return this.parsed;
   }
 
   /** Within a request to another node, an image takes no room. That node builds it again from the item beside it. */
@@ -152,7 +153,8 @@ export class Image {
   }
 
   get value(): ByteString {
-    return (this.stored ??= itemJson(FORMAT + u32String(this.size), this.parsed!));
+    this.stored ??= itemJson(FORMAT + u32String(this.size), this.parsed!);
+    return this.stored;
   }
 
   get isTooLarge(): boolean {

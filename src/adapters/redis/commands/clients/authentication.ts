@@ -148,8 +148,12 @@ export function reset({ reply, connection, server }: ResetContext): void {
   connection.isSubscribed = false;
   server.monitors.remove(connection);
   server.tracking.disable(connection);
-  connection.isMonitor = connection.noEvict = connection.noTouch = false;
-  connection.acceptsStaleReads = connection.seesAllShards = connection.wantsDumpFile = false;
+  connection.isMonitor = false;
+  connection.noEvict = false;
+  connection.noTouch = false;
+  connection.acceptsStaleReads = false;
+  connection.seesAllShards = false;
+  connection.wantsDumpFile = false;
   connection.dumpFileParts = undefined;
   connection.replies.mode.set("on");
   connection.database = 0;

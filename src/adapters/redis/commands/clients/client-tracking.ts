@@ -32,7 +32,10 @@ function* afterOpening(context: TrackingContext, remoteChanges: RemoteChanges): 
 /** The connection that REDIRECT names may belong to another core. */
 function setTracking(context: TrackingContext): void | Steps {
   let receiver = 0;
-  trackingOptionsOf(context.args, context.connection.tracking, (id) => (receiver = id) !== 0);
+  trackingOptionsOf(context.args, context.connection.tracking, (id) => {
+    receiver = id;
+    return id !== 0;
+  });
   if (receiver === 0) return applyOptions(context, false);
   return onAllCores(context, "hasClient", receiver, (found) => applyOptions(context, found.includes(true)));
 }

@@ -137,7 +137,9 @@ function* countkeysinslot(context: SlotContext): Steps {
   if (slot < 0 || slot >= SLOT_COUNT) return reply.error(ERR_SLOT);
   const count = yield* readSlots(context, [slot], function* (reader): Steps<number> {
     let found = 0;
-    yield* keysIn(context, reader, slot, (keys) => void (found += keys.length));
+    yield* keysIn(context, reader, slot, (keys) => {
+      found += keys.length;
+    });
     return found;
   });
   if (count === undefined) reply.error(ERR_NOT_PROPOSED);

@@ -17,8 +17,18 @@ const BY_RAFT = "Raft elects the leader. Use `basalt raft` to choose it or to ch
 
 /** Subcommands of Redis Sentinel that have nothing to act on. */
 const UNSUPPORTED = [
-  ...["config", "debug", "failover", "flushconfig", "info-cache", "is-master-down-by-addr", "monitor"],
-  ...["pending-scripts", "remove", "reset", "set", "simulate-failure"],
+  "config",
+  "debug",
+  "failover",
+  "flushconfig",
+  "info-cache",
+  "is-master-down-by-addr",
+  "monitor",
+  "pending-scripts",
+  "remove",
+  "reset",
+  "set",
+  "simulate-failure",
 ];
 
 function writeTexts(reply: ReplyWriter, fields: Fields): void {

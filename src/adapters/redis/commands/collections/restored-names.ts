@@ -66,13 +66,9 @@ export class DistinctNames {
   *areAllDistinct(session: Session, prefix: ByteString): Steps<boolean> {
     if (this.count === this.names.size) return true;
     let rows = 0;
-    yield* eachPage(
-      session,
-      prefix,
-      prefixEnd(prefix)!,
-      ROWS_A_PAGE,
-      ({ keys }) => void (rows += keys.length),
-    );
+    yield* eachPage(session, prefix, prefixEnd(prefix)!, ROWS_A_PAGE, ({ keys }) => {
+      rows += keys.length;
+    });
     return rows === this.count;
   }
 }

@@ -90,7 +90,11 @@ export function readsTime({ unitMs, isRelative }: TimeUnit): DataFunction {
   return function* (context) {
     const { args, reader, reply } = context;
     let isAbsent = false;
-    const hash = yield* loaded(() => lookUpHash(context, () => (isAbsent = true)));
+    const hash = yield* loaded(() =>
+      lookUpHash(context, () => {
+        isAbsent = true;
+      }),
+    );
     if (hash === undefined && !isAbsent) return;
     const fields = onlyFields(args);
     if (typeof fields === "string") return reply.error(fields);

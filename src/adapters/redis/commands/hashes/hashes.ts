@@ -195,7 +195,9 @@ function* deleteFields(context: DataContext): Steps {
     editor.remove(name);
     return exists;
   };
-  const exists = yield* editFields(context, fields, remove, (wasRemoved) => (removed += Number(wasRemoved)));
+  const exists = yield* editFields(context, fields, remove, (wasRemoved) => {
+    removed += Number(wasRemoved);
+  });
   if (removed > 0) tellRemoval(context, exists);
   context.reply.integer(removed);
 }

@@ -66,7 +66,9 @@ function sizeRefusal(context: DataContext, { first, count }: FieldList): string 
 function* areAll(context: DataContext, fields: FieldList, present: boolean): Steps<boolean> {
   let all = true;
   const exists = (editor: FieldEditor, name: ByteString): boolean => editor.get(name) !== undefined;
-  yield* editFields(context, fields, exists, (each) => (all &&= each === present));
+  yield* editFields(context, fields, exists, (each) => {
+    all &&= each === present;
+  });
   return all;
 }
 

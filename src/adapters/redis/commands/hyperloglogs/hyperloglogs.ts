@@ -49,11 +49,9 @@ function* findSketch(reader: Reader, database: number, key: ByteString): Steps<F
     // Runs of more than 64 KiB never cover the registers exactly, but Redis notices that only when it reads them. Of a string
     // far too long, the first chunk is enough.
     const length = header.length > LONG_SKETCH_MAX_BYTES ? CHUNK_BYTES : header.length;
-    yield* eachWholeChunk(
-      reader,
-      { database, key, header: changedHeader(header, { length }) },
-      (bytes) => void (text += bytes),
-    );
+    yield* eachWholeChunk(reader, { database, key, header: changedHeader(header, { length }) }, (bytes) => {
+      text += bytes;
+    });
   }
   if (!isSketch(text, header.length)) return ERR_NOT_SKETCH;
   return text.length === header.length ? { header, sketch: Sketch.of(text) } : ERR_CORRUPT_SKETCH;

@@ -193,7 +193,8 @@ export function inserting(hasIndex: boolean): (context: DataContext) => Steps {
     let [deepest, bytes] = [0, 0];
     for (let at = hasIndex ? 4 : 3; at < args.count; at++) {
       const { text, depth } = yield* jsonAt(args, at);
-      checkDocumentBytes((bytes += text.length + 1));
+      bytes += text.length + 1;
+      checkDocumentBytes(bytes);
       values.push(text);
       deepest = Math.max(deepest, depth);
       if (pace.isSpentByItem(args.length(at))) yield "pause";

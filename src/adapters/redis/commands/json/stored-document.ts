@@ -80,11 +80,12 @@ export class StoredDocument implements JsonSource, ValueStore {
       changes.has(key) || this.prefix === undefined
         ? (changes.get(key) ?? null)
         : this.reader.get(this.prefix + key);
-    return (this.partedRows ??= new PartedRows({
+    this.partedRows ??= new PartedRows({
       get,
       put: (key, row) => this.change(key, row),
       delete: (key) => this.change(key, null),
-    }));
+    });
+    return this.partedRows;
   }
 
   private change(key: ByteString, row: ByteString | null): void {
@@ -153,7 +154,8 @@ export class StoredDocument implements JsonSource, ValueStore {
   *setRoot(root: Json): Steps {
     checkDocumentBytes(textBytesOf(root));
     if (!isReference(root)) {
-      this.prefix = this.partedRows = undefined;
+      this.prefix = undefined;
+      this.partedRows = undefined;
       this.changes.clear();
       this.changedBytes = 0;
     }

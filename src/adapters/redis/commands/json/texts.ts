@@ -172,7 +172,10 @@ function* replySpaced(
   }
   document.work.lift();
   let bytes = 0;
-  yield* layOut(({ length }) => checkHeldBytes((bytes += length), "reply"));
+  yield* layOut(({ length }) => {
+    bytes += length;
+    checkHeldBytes(bytes, "reply");
+  });
   reply.raw(`$${bytes}\r\n`);
   yield* layOut((text) => reply.raw(text));
   reply.raw("\r\n");

@@ -102,7 +102,8 @@ export function* setValues(context: DataContext): Steps {
     if (documents.has(document.place.key)) heldBytes -= document.heldBytes;
     documents.set(document.place.key, document);
     if (!(yield* assign(document, path, value))) throw noSuchPath(path);
-    checkHeldBytes((heldBytes += document.heldBytes), "changes");
+    heldBytes += document.heldBytes;
+    checkHeldBytes(heldBytes, "changes");
     if (work.isSpent(PAIR_BYTES + 32 * args.length(at + 1) + args.length(at + 2))) yield "pause";
   }
   if (yield* save(context, [...documents.values()], "json.mset")) reply.ok();

@@ -120,7 +120,8 @@ class Draw {
   /** Estimates the number of keys in ranges of slots. */
   private *measure(ranges: readonly (readonly [from: number, to: number])[], measured?: () => void): Steps {
     const { known, parts } = this;
-    const waiting: (() => void)[] = (known.waiting = []);
+    const waiting: (() => void)[] = [];
+    known.waiting = waiting;
     try {
       for (const [fromSlot, toSlot] of ranges) {
         if (fromSlot >= toSlot) continue;

@@ -55,7 +55,8 @@ export class ListView<Tree extends CountedTree = CountedTree> {
   /** Only for a long list. */
   protected get tree(): Tree {
     assert(this.openTree !== undefined, "a short list has no tree");
-    return (this.openedTree ??= this.openTree());
+    this.openedTree ??= this.openTree();
+    return this.openedTree;
   }
 
   /** The number of elements before the back end. */

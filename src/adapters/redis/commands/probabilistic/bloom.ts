@@ -151,7 +151,8 @@ function* put(filter: OpenFilter, hash: ItemHash): Steps<ItemResult> {
   yield* value.loadPages(pagesOf(filter.layers, hash));
   if (filter.layers.some((layer) => isInLayer(value, layer, hash))) return false;
   if (more.at(-1) === filter.layers.at(-1)!.capacity) {
-    if ((filter.full ??= grow(value.facts)) !== undefined) return filter.full;
+    filter.full ??= grow(value.facts);
+    if (filter.full !== undefined) return filter.full;
     filter.layers = layersOf(more);
     yield* value.loadPages(pagesOf(filter.layers, hash));
   }

@@ -102,7 +102,10 @@ export class Distribution {
     let [position, weights, mean] = [0, 0, 0];
     for (const centroid of this.centroids) {
       const weight = Math.min(to, position + centroid.weight) - Math.max(from, position);
-      if (weight > 0) mean = between(mean, centroid.mean, weight / (weights += weight));
+      if (weight > 0) {
+        weights += weight;
+        mean = between(mean, centroid.mean, weight / weights);
+      }
       position += centroid.weight;
     }
     return mean;

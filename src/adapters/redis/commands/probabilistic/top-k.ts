@@ -90,7 +90,8 @@ function* countIn(
     }
     if (isOwn || count === 0) {
       list.setU32(bucket, hash.at(0));
-      highest = Math.max(highest, (count = Math.min(MAX_COUNT, count + left)));
+      count = Math.min(MAX_COUNT, count + left);
+      highest = Math.max(highest, count);
     }
     if (count !== old) list.setU32(bucket + 4, count);
     if (pace.isSpent(isOwn ? 0 : 64 * Math.min(old, amount))) yield "pause";
@@ -112,10 +113,11 @@ function* entryOf(list: TopK, hash: ItemHash, pace: Pace): Steps<number | undefi
 /** Puts an entry at `at`, or below it if its children do not have higher counts. */
 function sink(list: TopK, at: number, entry: readonly [count: number, ...rest: number[]]): void {
   const end = list.facts.k * ENTRY_BYTES;
-  for (let child = 2 * at + ENTRY_BYTES; child < end; at = child, child = 2 * at + ENTRY_BYTES) {
+  for (let child = 2 * at + ENTRY_BYTES; child < end; child = 2 * at + ENTRY_BYTES) {
     if (child + ENTRY_BYTES < end && list.u32(child + ENTRY_BYTES) < list.u32(child)) child += ENTRY_BYTES;
     if (list.u32(child) > entry[0]) break;
     for (let word = 0; word < ENTRY_BYTES; word += 4) list.setU32(at + word, list.u32(child + word));
+    at = child;
   }
   entry.forEach((word, index) => list.setU32(at + 4 * index, word));
 }
@@ -134,7 +136,8 @@ function* rank(
   const known = yield* entryOf(list, hash, pace);
   const at = known ?? 0;
   const oldText = list.u32(at + 12);
-  const text = ((oldText || (facts.listed = Math.min(facts.k, facts.listed + 1))) - 1) % facts.k;
+  if (oldText === 0) facts.listed = Math.min(facts.k, facts.listed + 1);
+  const text = ((oldText || facts.listed) - 1) % facts.k;
   const expelled = known === undefined && oldText > 0 ? yield* loaded(() => list.text(text)) : null;
   if (known === undefined) list.setText(text, item);
   // Other items may have worn the buckets down since the entry got its count.

@@ -122,7 +122,8 @@ export class Documents implements DocumentSource {
         if (!source.startsWith("$") && !definition.sources.includes(source)) continue;
         if (!paths.has(source)) paths.set(source, pathOf(source));
         for (const match of yield* selectMatches(document, document.root, paths.get(source)!)) {
-          checkDocumentBytes((bytes += document.bytesOf(match.value)));
+          bytes += document.bytesOf(match.value);
+          checkDocumentBytes(bytes);
           found[at]!.push(yield* document.text(match.value));
         }
       }

@@ -6,8 +6,14 @@ import type { NestedReply } from "../nested-replies";
 
 /** Clients expect these figures, which describe structures that Basalt does not have. They are not a number. */
 const UNMEASURED = [
-  ...["num_terms", "inverted_sz_mb", "offset_vectors_sz_mb", "doc_table_size_mb", "key_table_size_mb"],
-  ...["bytes_per_record_avg", "offsets_per_term_avg", "offset_bits_per_record_avg"],
+  "num_terms",
+  "inverted_sz_mb",
+  "offset_vectors_sz_mb",
+  "doc_table_size_mb",
+  "key_table_size_mb",
+  "bytes_per_record_avg",
+  "offsets_per_term_avg",
+  "offset_bits_per_record_avg",
 ];
 
 function double(value: number): NestedReply {
@@ -20,7 +26,9 @@ function attributeOf(
   protocol: number,
 ): NestedReply {
   const pairs = {
-    ...{ identifier: source, attribute: name, type },
+    identifier: source,
+    attribute: name,
+    type,
     ...(type === "TEXT" && { WEIGHT: protocol === 3 ? double(weight) : numberText(weight) }),
     ...(phonetic && { PHONETIC: phonetic.toLowerCase() }),
     ...(coordinates && { coord_system: coordinates }),

@@ -164,7 +164,15 @@ export function* cursor(context: SearchContext): Steps {
   const isRead = words.choice("FT.CURSOR", ["READ", "DEL"]) === "READ";
   const [index, id] = [words.next("FT.CURSOR"), words.integer("the cursor")];
   let count = isRead ? undefined : 0;
-  words.options(isRead ? { COUNT: (option) => (count = words.integer(option, 1)) } : {});
+  words.options(
+    isRead
+      ? {
+          COUNT: (option) => {
+            count = words.integer(option, 1);
+          },
+        }
+      : {},
+  );
   const question = { head: { kind: "cursor", id, count }, strings: [index, connection.user.name] } as const;
   const answer = yield* answerOf(
     server.search.loaded.ask(nodeOfCursor(id) || server.nodeId, question, CURSOR_TIMEOUT_MS),

@@ -34,7 +34,11 @@ export function searchOf(
   } = process;
   const loader = new SearchLoader({
     ...database.options,
-    ...{ calls, directory, memoryBytes, memory, log },
+    calls,
+    directory,
+    memoryBytes,
+    memory,
+    log,
     isStopped: () => database.isStopped,
     documentsOf: (reader, definition) => new Documents(reader, definition),
     pointAt: (site, time, done) => pointsHere(NO_CLIENT, [site], time, ([point]) => done(point)),

@@ -59,7 +59,8 @@ export function reading(isOne: boolean): (context: SearchContext) => Steps {
     const found = keys.map((): NestedReply => null);
     let bytes = 0;
     const count = (more: number): void => {
-      if ((bytes += more) > MAX_ANSWER_BYTES) throw tooLarge();
+      bytes += more;
+      if (bytes > MAX_ANSWER_BYTES) throw tooLarge();
     };
     yield* eachDocument(context, keys, function* (value, documents, at) {
       found[at] = (yield* documents.whole(value, count)).flat();

@@ -115,8 +115,12 @@ export function* add(context: DataContext): Steps {
   const score = words.number("the score", -1e100, 1e100);
   const given: { increments?: boolean; payload?: ByteString } = {};
   words.options({
-    INCR: () => (given.increments = true),
-    PAYLOAD: (option) => (given.payload = words.next(option)),
+    INCR: () => {
+      given.increments = true;
+    },
+    PAYLOAD: (option) => {
+      given.payload = words.next(option);
+    },
   });
   if ((given.payload?.length ?? 0) > MAX.payloadBytes)
     throw refusal(`A payload has at most ${MAX.payloadBytes} bytes`);
@@ -165,7 +169,9 @@ export function* get(context: DataContext): Steps {
     FUZZY: note,
     WITHSCORES: note,
     WITHPAYLOADS: note,
-    MAX: (option) => (most = words.integer(option, 1, MAX.results)),
+    MAX: (option) => {
+      most = words.integer(option, 1, MAX.results);
+    },
   });
   const isNear = (lower: ByteString): boolean =>
     [-1, 0, 1].some(

@@ -115,7 +115,9 @@ export function* shutdown(context: SaveContext): Steps {
   // The server stops even if this client does not wait for it.
   const hasStopped = yield* answerOf<boolean>((done) => {
     let isAborted = false;
-    const abort = (): void => void (isAborted = true);
+    const abort = (): void => {
+      isAborted = true;
+    };
     server.pendingShutdowns.add(abort);
     server.checkpoints.whenIdle((failure) => {
       server.pendingShutdowns.delete(abort);

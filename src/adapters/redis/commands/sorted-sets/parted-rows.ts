@@ -33,7 +33,8 @@ export class PartedReader {
       if (part === null) break;
       node += part;
     }
-    (this.parts ??= new Map()).set(key, parts);
+    this.parts ??= new Map();
+    this.parts.set(key, parts);
     return node;
   }
 }
@@ -66,7 +67,9 @@ export class PartedRows extends PartedReader {
   private keepParts(key: ByteString, parts: number): void {
     const before = this.parts?.get(key) ?? 1;
     for (let part = parts; part < before; part++) this.writer.delete(partKey(key, part));
-    if (parts > 1) (this.parts ??= new Map()).set(key, parts);
-    else this.parts?.delete(key);
+    if (parts > 1) {
+      this.parts ??= new Map();
+      this.parts.set(key, parts);
+    } else this.parts?.delete(key);
   }
 }

@@ -115,7 +115,8 @@ export class SortedSetEditor extends SortedSetView<BusyTreeEditor> implements He
     this.version ??= session.newVersion();
     this.prefix = elementsOf(this.database, this.key, this.version);
     session.beginElements(this.prefix);
-    const tree = (this.tree = treeOf(this.nodes, this.prefix, encodeRoot(EMPTY_TREE)));
+    const tree = treeOf(this.nodes, this.prefix, encodeRoot(EMPTY_TREE));
+    this.tree = tree;
     const cursor = new PackedCursor(packed);
     while (cursor.next()) {
       const { text } = cursor;
@@ -215,7 +216,8 @@ export class SortedSetEditor extends SortedSetView<BusyTreeEditor> implements He
     }
     if (tree !== undefined && header !== null && this.version === header && session.hold(this)) {
       // The header's row may go when this turn has ended.
-      this.version = this.header = changedHeader(header, { encoding: ValueEncoding.elements, rest: "" });
+      this.header = changedHeader(header, { encoding: ValueEncoding.elements, rest: "" });
+      this.version = this.header;
       return;
     }
     if (header !== null && this.version !== header) session.abandonElements(database, key, header);

@@ -52,7 +52,8 @@ export class SortedSetView<Tree extends CountedTree = CountedTree> {
   protected rowOf(member: ByteString): ByteString {
     const { named } = this;
     if (named?.member !== member) {
-      return (this.named = { member, row: this.prefix + MEMBER_ROWS + nameSubKey(member) }).row;
+      this.named = { member, row: this.prefix + MEMBER_ROWS + nameSubKey(member) };
+      return this.named.row;
     }
     return named.row;
   }

@@ -81,7 +81,8 @@ function* masksOf(a: Buffer, b: Buffer): Steps<(Int32Array | undefined)[]> {
   for (let j = 0; j < b.length; j++) {
     const byte = b[j]!;
     if (isWanted[byte] === 1) {
-      const mask = (masks[byte] ??= new Int32Array(words));
+      masks[byte] ??= new Int32Array(words);
+      const mask = masks[byte];
       mask[j >> 5]! |= 1 << (j & 31);
     }
     if (j % WORDS_A_STEP === WORDS_A_STEP - 1) yield "pause";

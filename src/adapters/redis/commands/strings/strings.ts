@@ -160,7 +160,8 @@ function* isEqual({ args, session }: DataContext, string: StoredValue, at: numbe
   if (!isSame) return false;
   yield* eachWholeChunk(session, string, (bytes, start) => {
     const from = args.start(at) + start;
-    return (isSame = bytes === args.buffer.toString("latin1", from, from + bytes.length));
+    isSame = bytes === args.buffer.toString("latin1", from, from + bytes.length);
+    return isSame;
   });
   return isSame;
 }

@@ -23,7 +23,8 @@ export class Digest {
 
   /** Adds the texts of one element, whose place among the others does not matter. */
   addUnordered(...texts: readonly ByteString[]): void {
-    combine((this.unordered ??= Buffer.alloc(DIGEST_BYTES)), new Digest().addInOrder(...texts).finish());
+    this.unordered ??= Buffer.alloc(DIGEST_BYTES);
+    combine(this.unordered, new Digest().addInOrder(...texts).finish());
   }
 
   finish(): Buffer {

@@ -15,7 +15,8 @@ export class ReplyMode {
     if (mode === "skip") this.skipsNext = !this.isOff;
     else {
       this.isOff = mode === "off";
-      this.skips = this.skipsNext = false;
+      this.skips = false;
+      this.skipsNext = false;
     }
   }
 

@@ -232,7 +232,8 @@ export class ReplyStream implements ReleaseWaiter {
     this.kept = undefined;
     kept.start = start - gate.start;
     kept.end = this.answeredBytes - gate.start;
-    (gate.kept ??= []).push(kept);
+    gate.kept ??= [];
+    gate.kept.push(kept);
   }
 
   /** Puts a gate without replies of its own before the present reply. */
@@ -365,7 +366,9 @@ export class ReplyStream implements ReleaseWaiter {
       next++;
       write(gate, bytes.subarray(offsets[at], offsets[at + 1]), writer);
       gate.sequence = 0;
-      gate.messages = gate.kept = gate.silent = undefined;
+      gate.messages = undefined;
+      gate.kept = undefined;
+      gate.silent = undefined;
       gate.hasUnkept = false;
       if (origin + writer.length > gate.start) this.gates.push(gate);
     });
@@ -390,7 +393,8 @@ export class ReplyStream implements ReleaseWaiter {
   private append(bytes: Buffer, awaited: AwaitedBatch | undefined): void {
     const start = this.answeredBytes;
     this.writer.bytesFrom(bytes, 0, bytes.length);
-    const end = (this.answeredBytes = this.sentBytes + this.writer.length);
+    const end = this.sentBytes + this.writer.length;
+    this.answeredBytes = end;
     let gate = this.gates.last();
     const waits = awaited !== undefined && !isReleased(awaited);
     if (waits && (gate?.source !== awaited.source || awaited.sequence > gate.sequence)) {

@@ -6,6 +6,7 @@
 //   client C           waits ·├── 2 ──┤
 //
 // All of these commands are under way at the same time, so any order of them is correct.
+import { countWithin } from "../../../../base/index";
 import type { Scheduler } from "../../../../base/index";
 import type { CommandContext } from "../../table/context";
 import type { QueuedCommand } from "../transaction-state";
@@ -71,17 +72,17 @@ export class HotKeys {
     line.gathering = undefined;
     const { waiting } = line;
     if (waiting.length === 0) return void this.lines.delete(name);
-    let room = MAX_SHARED_COMMANDS;
-    const beyond = waiting.findIndex(({ commands }) => (room -= commands.length) < 0);
-    const sharers = waiting.splice(0, beyond < 0 ? waiting.length : beyond);
+    const fitting = countWithin(waiting, MAX_SHARED_COMMANDS, ({ commands }) => commands.length);
+    const sharers = waiting.splice(0, fitting);
     const all = sharers.flatMap(({ commands }) => commands);
     sharers[0]!.run(all, (answer) => {
       this.ended(name, line, sharers.length);
       let at = 0;
-      for (const sharer of sharers)
-        sharer.answered(
-          typeof answer === "string" ? answer : answer.slice(at, (at += sharer.commands.length)),
-        );
+      for (const sharer of sharers) {
+        const end = at + sharer.commands.length;
+        sharer.answered(typeof answer === "string" ? answer : answer.slice(at, end));
+        at = end;
+      }
     });
   }
 }

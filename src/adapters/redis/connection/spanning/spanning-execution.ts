@@ -119,7 +119,9 @@ export class SpanningExecution {
   private writeBlindly(spanning: SpanningCommand, answered: (answer: Answer) => void): void {
     const { connection } = this;
     const { blindWrites } = connection.server.coordinator!;
-    const start = (ended: Ended): void => void (connection.cancel = blindWrites.run(spanning, ended));
+    const start = (ended: Ended): void => {
+      connection.cancel = blindWrites.run(spanning, ended);
+    };
     this.suspend(spanning, start, answered);
   }
 
@@ -139,7 +141,9 @@ export class SpanningExecution {
     const { execution } = this;
     const earlier = execution.waits.blocked === undefined ? undefined : this.waiting;
     let running: Transaction;
-    const start = (ended: Ended): void => void (running = this.start(spanning, ended, earlier));
+    const start = (ended: Ended): void => {
+      running = this.start(spanning, ended, earlier);
+    };
     this.suspend(spanning, start, (answer) => {
       // The command has found no data, but has had effects, such as creating a consumer. Only a run without effects can wait.
       if (

@@ -69,5 +69,9 @@ export function repliesOf(
   if (reply[0] !== ASTERISK) return undefined;
   const counter = new ReplyCounter();
   let at = reply.indexOf(LINE_BREAK) + LINE_BREAK.length;
-  return Array.from({ length: count }, () => reply.subarray(at, (at = counter.next(reply, at))));
+  return Array.from({ length: count }, () => {
+    const start = at;
+    at = counter.next(reply, start);
+    return reply.subarray(start, at);
+  });
 }

@@ -19,7 +19,8 @@ export function watchOverGroups(
 ): void {
   const { server, transaction } = connection;
   const before = transaction.watchedKeys;
-  const watched = (transaction.spanningWatch ??= server.coordinator!.watch());
+  transaction.spanningWatch ??= server.coordinator!.watch();
+  const watched = transaction.spanningWatch;
   watched.add([...before, ...keys], () => {
     if (before.length === 0 && !transaction.hasWatchedInOneGroup) return done(watched);
     askFormerLeader(connection, (isUntouched) => {

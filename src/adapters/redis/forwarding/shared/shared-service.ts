@@ -89,8 +89,10 @@ export class SharedService implements RequestServer {
 
   private evaluationFor({ client }: ForwardedRequest): RunEvaluation {
     let connection = this.connections.get(client.node);
-    if (connection === undefined)
-      this.connections.set(client.node, (connection = this.clients.sharedStandIn(client)));
+    if (connection === undefined) {
+      connection = this.clients.sharedStandIn(client);
+      this.connections.set(client.node, connection);
+    }
     connection.args = this.parser.args;
     connection.commandStartedMs = connection.server.clock.monotonicMs();
     connection.execution.evaluation.momentIsRead = false;

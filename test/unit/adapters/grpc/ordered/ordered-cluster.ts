@@ -51,7 +51,10 @@ export class OrderedCluster extends OperationCluster {
     const { level } = this;
     const { clock, scheduler, storage } = this.redis.node(1).host;
     return new OrderedStore({
-      ...{ clock, scheduler, storage, level },
+      clock,
+      scheduler,
+      storage,
+      level,
       runner: {
         run: this.runOnLeader,
         register: this.register,

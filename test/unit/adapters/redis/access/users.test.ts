@@ -155,7 +155,9 @@ describe("the file of users", () => {
       path: "users.acl",
       text,
       read: () => file.text,
-      write: (written: string) => void (file.text = written),
+      write: (written: string) => {
+        file.text = written;
+      },
     };
     return file;
   };

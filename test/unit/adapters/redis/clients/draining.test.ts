@@ -35,7 +35,8 @@ test("silent clients are ended, busy ones are waited for", async () => {
   const time = { nowMs: 1000 };
   const clock = { wallMs: () => time.nowMs, monotonicMs: () => time.nowMs };
   const [silent, busy, standIn] = [new TestConnection(), new TestConnection(), new TestConnection()];
-  busy.isBusy = standIn.isStandIn = true;
+  busy.isBusy = true;
+  standIn.isStandIn = true;
   const connections = new Map([silent, busy, standIn].map((each, id) => [id, each]));
   const drained = drain(connections, clock, scheduler);
   await pass(scheduler, time, 20);

@@ -40,7 +40,12 @@ test("a long command gets longer slices while turns are slow, so that it does no
     client.call("SETRANGE", "s", 200 * MIB - 1, "e");
     // Each step of BITCOUNT takes half a millisecond.
     let nowMs = 0;
-    Object.defineProperty(node.kv.clock, "monotonic", { get: () => (nowMs += 0.5) });
+    Object.defineProperty(node.kv.clock, "monotonic", {
+      get: () => {
+        nowMs += 0.5;
+        return nowMs;
+      },
+    });
     client.send(["BITCOUNT", "s"]);
     let turns = 0;
     for (; client.taken().length === 0 && turns < 1000; turns++) {

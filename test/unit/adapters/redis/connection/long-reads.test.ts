@@ -132,7 +132,9 @@ test("DBSIZE does not wait for the end of another client's long write", () => {
   let end: (() => void) | undefined;
   const ended = jest.fn();
   evaluator.longWrites.run(function* () {
-    yield (resume) => (end = resume);
+    yield (resume) => {
+      end = resume;
+    };
   }, ended);
   expect(node.connect().call("DBSIZE")).toBe(3);
   expect(ended).not.toHaveBeenCalled();

@@ -93,7 +93,10 @@ test("a flush is refused if no database ids are left", () => {
 function wordsOfLength(...lengths: readonly number[]): Arguments {
   const args = new Arguments();
   let at = 0;
-  for (const length of lengths) args.add(at, (at += length));
+  for (const length of lengths) {
+    args.add(at, at + length);
+    at += length;
+  }
   return args;
 }
 

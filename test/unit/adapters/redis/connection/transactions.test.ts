@@ -217,7 +217,11 @@ describe("WATCH", () => {
 
   test("EXEC does nothing if the watched key has expired since, but a key that had expired before does not matter", () => {
     const expires = [["SET", "k", "1", "PX", "100"]];
-    expect(watched((it) => void (it.kv.clock.wall += 101), expires)).toEqual(ABORTS);
+    expect(
+      watched((it) => {
+        it.kv.clock.wall += 101;
+      }, expires),
+    ).toEqual(ABORTS);
     expect(watched(() => undefined, expires)).toEqual(STANDS);
     const { it, client } = node();
     client.call("SET", "k", 1, "PX", 100);
@@ -295,7 +299,10 @@ describe("a long EXEC", () => {
     Object.defineProperty(clock, "monotonic", {
       get: (() => {
         let now = 0;
-        return () => (now += 1);
+        return () => {
+          now += 1;
+          return now;
+        };
       })(),
       set: () => undefined,
     });

@@ -215,7 +215,9 @@ test("a request that waits on the leader is cancelled by its inquiry", () => {
   let resume: (() => void) | undefined;
   evaluator.longWrites.run(
     function* () {
-      yield (given) => void (resume = given);
+      yield (given) => {
+        resume = given;
+      };
     },
     () => undefined,
   );

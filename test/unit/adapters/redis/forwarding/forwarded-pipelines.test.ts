@@ -72,15 +72,22 @@ test("a command that concerns the client waits for the commands before it, and l
   );
   const [replies] = later(cluster, follower);
   expect(replies).toEqual([
-    ...[
-      "OK",
-      "OK",
-      "OK",
-      "PONG",
-      expect.stringMatching(/unknown command/),
-      expect.stringMatching(/wrong number/),
-    ],
-    ...["OK", "QUEUED", ["OK"], "2", "OK", "0", "OK", "0", "OK", 1],
+    "OK",
+    "OK",
+    "OK",
+    "PONG",
+    expect.stringMatching(/unknown command/),
+    expect.stringMatching(/wrong number/),
+    "OK",
+    "QUEUED",
+    ["OK"],
+    "2",
+    "OK",
+    "0",
+    "OK",
+    "0",
+    "OK",
+    1,
   ]);
 });
 

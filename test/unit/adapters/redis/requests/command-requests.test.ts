@@ -42,7 +42,9 @@ class Caller {
     let outcome: RequestOutcome | undefined;
     const cancel = this.requests.run(
       { ...request, remoteAddress: "127.0.0.1", user: access.users.get(user)!, ...given },
-      (result) => (outcome = result),
+      (result) => {
+        outcome = result;
+      },
     );
     /** The replies, or "reason: error". */
     const result = (): unknown => {

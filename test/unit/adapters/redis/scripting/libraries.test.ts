@@ -23,7 +23,12 @@ function restore(client: CommandClient, code: string): unknown {
 function slowClient(): CommandClient {
   const node = new RedisNode();
   let nowMs = 0;
-  Object.defineProperty(node.kv.clock, "monotonic", { get: () => (nowMs += 10) });
+  Object.defineProperty(node.kv.clock, "monotonic", {
+    get: () => {
+      nowMs += 10;
+      return nowMs;
+    },
+  });
   return node.connect();
 }
 

@@ -85,7 +85,12 @@ test("MONITOR shows a script that reads for several turns", () => {
   const node = new RedisNode();
   const [monitor, client] = [node.connect(), node.connect()];
   let nowMs = 0;
-  Object.defineProperty(node.kv.clock, "monotonic", { get: () => (nowMs += 10) });
+  Object.defineProperty(node.kv.clock, "monotonic", {
+    get: () => {
+      nowMs += 10;
+      return nowMs;
+    },
+  });
   monitor.call("MONITOR");
   client.call("EVAL_RO", "for i = 1, 3e5 do end return redis.call('GET', 'a')", 0);
   node.turn();

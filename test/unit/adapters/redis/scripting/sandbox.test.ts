@@ -162,7 +162,12 @@ test.each([
   const node = new RedisNode();
   const [client, other] = [node.connect(), node.connect()];
   let nowMs = 0;
-  Object.defineProperty(node.kv.clock, "monotonic", { get: () => (nowMs += 10) });
+  Object.defineProperty(node.kv.clock, "monotonic", {
+    get: () => {
+      nowMs += 10;
+      return nowMs;
+    },
+  });
   client.send(["EVAL", code, 0]);
   node.turn();
   expect(other.call("SCRIPT", "KILL")).toBe("OK");

@@ -154,8 +154,13 @@ test("a node that is asked for the read point of a removed group answers without
   const cluster = newShardedCluster();
   const { server } = cluster.node(2);
   const client = {
-    ...{ id: 99, database: 0, protocol: 2 as const, user: server.access.users.defaultUser },
-    ...{ author: undefined, readyKey: undefined, hasWaited: false },
+    id: 99,
+    database: 0,
+    protocol: 2 as const,
+    user: server.access.users.defaultUser,
+    author: undefined,
+    readyKey: undefined,
+    hasWaited: false,
   };
   const answered = jest.fn();
   server.forwarder!.callStandIn(1, client, encodeCommand(["READPOINT", "read", "9"]), answered);

@@ -159,9 +159,13 @@ export class Client {
       this.chunks.push(bytes);
       this.receivedBytes += bytes.length;
     });
-    socket.on("end", () => (this.hasEnded = true));
+    socket.on("end", () => {
+      this.hasEnded = true;
+    });
     socket.on("error", () => undefined);
-    socket.on("close", () => (this.isClosed = true));
+    socket.on("close", () => {
+      this.isClosed = true;
+    });
   }
 
   static async connect(port: number): Promise<Client> {

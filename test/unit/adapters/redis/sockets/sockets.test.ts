@@ -288,7 +288,9 @@ describe.each(["native", "epoll", "net", "threads"] as const)("the socket layer 
     const server = await RecordingServer.listen(layer, echo);
     const client = await server.client();
     let isClosed = false;
-    const closed = server.close().then(() => (isClosed = true));
+    const closed = server.close().then(() => {
+      isClosed = true;
+    });
     client.socket.write("still here");
     expect((await client.bytes(10)).toString()).toBe("still here");
     expect(isClosed).toBe(false);

@@ -19,8 +19,9 @@ class FirstMember {
 
   restart(): void {
     const { node, members, shards, incarnation, stored } = this;
-    const sync = (record: ClusterRecord): void =>
-      void (this.stored = decodeClusterRecord(encodeClusterRecord(record)));
+    const sync = (record: ClusterRecord): void => {
+      this.stored = decodeClusterRecord(encodeClusterRecord(record));
+    };
     this.founding = new Founding({ node, members, shards, incarnation, stored, sync });
   }
 

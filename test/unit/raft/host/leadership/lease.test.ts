@@ -202,7 +202,9 @@ describe("a handover", () => {
     const { term } = leader.group.status;
     leader.takeTold();
     // Heartbeats pass, but entries do not, so nothing commits.
-    const bulk = (): void => void (cluster.wire = cluster.wire.filter(({ lane }) => lane !== "bulk"));
+    const bulk = (): void => {
+      cluster.wire = cluster.wire.filter(({ lane }) => lane !== "bulk");
+    };
     leader.propose();
     leader.group.transferLeadership(2);
     for (let ticks = 0; ticks < 9; ticks++) {

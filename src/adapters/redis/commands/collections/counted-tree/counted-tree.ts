@@ -185,7 +185,10 @@ export class CountedTree {
     let [left, isReady] = [maxRows + this.root.height - 1, true];
     const visit = (node: number, level: number, counts: ByteString, before: number): void => {
       const children = level > 1 ? this.row(childrenRow(node)) : "";
-      if (children === notReady) return void (isReady = false);
+      if (children === notReady) {
+        isReady = false;
+        return;
+      }
       const cursor = new CountCursor(counts);
       for (let child = 0, rank = before; rank < to && left >= 0 && cursor.next(); child++) {
         rank += cursor.count;
@@ -223,7 +226,10 @@ export class CountedTree {
       // This loop runs for many children, so it decodes their counts itself.
       let [child, count, countStart, countEnd] = [0, 0, 0, 0];
       // Small counts have one byte each.
-      if (!withRank && counts.length === childrenOf(children)) child = countEnd = wanted;
+      if (!withRank && counts.length === childrenOf(children)) {
+        child = wanted;
+        countEnd = wanted;
+      }
       for (; ; child++) {
         countStart = countEnd;
         let byte = counts.charCodeAt(countEnd++);
@@ -293,7 +299,8 @@ export function* eachSlice(
     elements += taken;
     bytes += pageBytes;
     if (from + done < to && (elements >= PAGE_ELEMENTS || bytes >= PAGE_BYTES)) {
-      elements = bytes = 0;
+      elements = 0;
+      bytes = 0;
       yield "pause";
     }
   }

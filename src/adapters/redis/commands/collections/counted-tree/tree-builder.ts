@@ -59,7 +59,8 @@ export class TreeBuilder {
   }
 
   private addChild(level: number, child: Child): void {
-    const children = (this.levels[level] ??= []);
+    this.levels[level] ??= [];
+    const children = this.levels[level];
     children.push(child);
     const [full, rest] = cutChildren(children, "last");
     if (rest === undefined) return;

@@ -76,7 +76,8 @@ export class CountCursor {
   /** Moves to the next count. Returns false behind the last one. */
   next(): boolean {
     const { counts } = this;
-    let at = (this.start = this.end);
+    let at = this.end;
+    this.start = at;
     if (at === counts.length) return false;
     let byte = counts.charCodeAt(at++);
     let count = byte & 0x7f;

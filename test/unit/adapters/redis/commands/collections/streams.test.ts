@@ -36,7 +36,8 @@ function step(client: CommandClient, entries: Entry[], random: SeededRandom, nex
     case 2: {
       const added = Array.from({ length: random.between(1, 60) }, (): Entry => {
         const value = random.chance(0.02) ? "x".repeat(random.below(5000)) : `v${next.ms}`;
-        return [`${(next.ms += random.between(1, 3))}-0`, ["f", value]];
+        next.ms += random.between(1, 3);
+        return [`${next.ms}-0`, ["f", value]];
       });
       entries.push(...added);
       const replies = client.pipeline(...added.map(([id, fields]) => ["XADD", "s", id, ...fields]));

@@ -24,7 +24,10 @@ class Scene {
     for (const words of setup) this.other.call(...words);
     // Every step of a command seems to take long.
     const { clock } = this.node.kv;
-    clock.monotonicMs = () => (clock.monotonic += 2);
+    clock.monotonicMs = () => {
+      clock.monotonic += 2;
+      return clock.monotonic;
+    };
   }
 
   /** Returns when the command computes on its snapshot. */

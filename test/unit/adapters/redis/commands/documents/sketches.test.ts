@@ -157,11 +157,10 @@ test.each(["BF", "CF"])("%s.SCANDUMP and LOADCHUNK copy a filter, and refuse oth
   const items = itemsOf("in", 3000);
   client.call(`${kind}.INSERT`, "k", "CAPACITY", 1_000_000, "ITEMS", ...items);
   let chunks = 0;
-  for (
-    let [next, chunk] = [0, ""];
-    ([next, chunk] = client.call(`${kind}.SCANDUMP`, "k", next) as [number, string])[0] !== 0;
-    chunks++
-  ) {
+  for (let cursor = 0; ; chunks++) {
+    const [next, chunk] = client.call(`${kind}.SCANDUMP`, "k", cursor) as [number, string];
+    if (next === 0) break;
+    cursor = next;
     expect(client.call(`${kind}.LOADCHUNK`, "copy", next, `${chunk}\xff`)).toMatch(/^ERR received bad data/);
     expect(client.call(`${kind}.LOADCHUNK`, "copy", next, chunk)).toBe("OK");
   }

@@ -179,7 +179,10 @@ test("during the rename of a large value, other clients see either the old key o
   node.kv.settle();
   // Every step takes longer than its share of a turn.
   const { clock } = node.kv;
-  clock.monotonicMs = () => (clock.monotonic += 3);
+  clock.monotonicMs = () => {
+    clock.monotonic += 3;
+    return clock.monotonic;
+  };
   client.send(["RENAME", "h", "target"]);
   const seen = new Set<string>();
   for (let turn = 0; turn < 2000 && client.taken().length === 0; turn++) {
@@ -220,7 +223,10 @@ function interrupted(): { node: RedisNode; client: CommandClient; staged: number
   client.pipeline(["SET", "target", "old"]);
   node.kv.settle();
   const { clock } = node.kv;
-  clock.monotonicMs = () => (clock.monotonic += 3);
+  clock.monotonicMs = () => {
+    clock.monotonic += 3;
+    return clock.monotonic;
+  };
   client.send(["RENAME", "h", "target"]);
   for (let turn = 0; turn < 2000 && elementRows(node) === 20_000; turn++) node.turn();
   return { node, client, staged: elementRows(node) - 20_000 };

@@ -57,7 +57,10 @@ describe.each(
     client.call(...fill);
     // Work takes time.
     const { clock } = node.kv;
-    clock.monotonicMs = (): number => (clock.monotonic += 0.5);
+    clock.monotonicMs = (): number => {
+      clock.monotonic += 0.5;
+      return clock.monotonic;
+    };
     client.send(words);
     node.kv.settle();
     expect([other.call("PING"), client.taken()]).toEqual(["PONG", []]);
@@ -92,13 +95,19 @@ describe("beside a long entry of a stream", () => {
     const others = (first: number): string[][] =>
       Array.from({ length: 50 }, (_, at) => add(`${first + at}-0`));
     client.pipeline(
-      ...[...others(1), add("100-0", "v".repeat(300_000)), ...ids.map((id) => add(id)), ...others(200)],
+      ...others(1),
+      add("100-0", "v".repeat(300_000)),
+      ...ids.map((id) => add(id)),
+      ...others(200),
       ["XGROUP", "CREATE", "key", "group", "0"],
       ["XREADGROUP", "GROUP", "group", "consumer", "STREAMS", "key", ">"],
       ["XDEL", "key", ...ids],
     );
     const { clock } = node.kv;
-    clock.monotonicMs = (): number => (clock.monotonic += 0.5);
+    clock.monotonicMs = (): number => {
+      clock.monotonic += 0.5;
+      return clock.monotonic;
+    };
     client.send([name, ...words]);
     node.kv.settle();
     expect(client.taken()).toEqual([]);
@@ -175,7 +184,10 @@ test("no message follows the reply to an UNSUBSCRIBE of very many channels", () 
   const node = new RedisNode();
   const [client, other] = [node.connect(), node.connect()];
   const { clock } = node.kv;
-  clock.monotonicMs = (): number => (clock.monotonic += 0.5);
+  clock.monotonicMs = (): number => {
+    clock.monotonic += 0.5;
+    return clock.monotonic;
+  };
   client.send(["SUBSCRIBE", ...NAMES]);
   client.send(["UNSUBSCRIBE"]);
   for (let turn = 0; turn < 100; turn++) {

@@ -23,7 +23,9 @@ function lagging(): { cluster: RedisCluster; acknowledged: number; begunAt: numb
     cluster,
     acknowledged: cluster.node(1).evaluator.committedIndex,
     begunAt,
-    heal: () => (isLagging = false),
+    heal: () => {
+      isLagging = false;
+    },
   };
 }
 

@@ -42,7 +42,12 @@ test.each(["alone", "in a transaction"])(
     node.isInMemory = () => false;
     // Each reading of the clock takes a while, so a turn ends soon.
     let nowMs = 0;
-    Object.defineProperty(node.kv.clock, "monotonic", { get: () => (nowMs += 0.5) });
+    Object.defineProperty(node.kv.clock, "monotonic", {
+      get: () => {
+        nowMs += 0.5;
+        return nowMs;
+      },
+    });
     for (let turns = 0, isAnswered = false; !isAnswered; turns++) {
       other.call("DEL", "found", "busy");
       node.kv.evaluator.following();
@@ -94,7 +99,12 @@ test.each([
   );
   // Each reading of the clock takes a while, so a turn ends soon.
   let nowMs = 0;
-  Object.defineProperty(node.kv.clock, "monotonic", { get: () => (nowMs += 10) });
+  Object.defineProperty(node.kv.clock, "monotonic", {
+    get: () => {
+      nowMs += 10;
+      return nowMs;
+    },
+  });
   client.send(words);
   nowMs += 6000;
   node.turn();
@@ -248,7 +258,10 @@ describe("a command of a script that takes several turns returns its reply to th
     client.call("RPUSH", "list", ...ELEMENTS);
     // Work takes time.
     const { clock } = node.kv;
-    clock.monotonicMs = (): number => (clock.monotonic += 0.5);
+    clock.monotonicMs = (): number => {
+      clock.monotonic += 0.5;
+      return clock.monotonic;
+    };
     return client;
   }
 
@@ -274,7 +287,12 @@ test("a WATCH during a busy script is answered at the threshold, and notices the
   const node = new RedisNode();
   const [client, other] = [node.connect(), node.connect()];
   let nowMs = 0;
-  Object.defineProperty(node.kv.clock, "monotonic", { get: () => (nowMs += 10) });
+  Object.defineProperty(node.kv.clock, "monotonic", {
+    get: () => {
+      nowMs += 10;
+      return nowMs;
+    },
+  });
   client.call("CONFIG", "SET", "busy-reply-threshold", 1_000_000);
   client.send(["EVAL", "redis.call('SET', 'n', 1) for i = 1, 3e6 do end", 0]);
   node.turn();

@@ -63,7 +63,9 @@ test("integers of any width are read and written at any offset", () => {
     const offset = random.below(160 - bits + 1);
     const access = {
       get: (at: number) => bytes[at]!,
-      set: (at: number, byte: number) => void (bytes[at] = byte),
+      set: (at: number, byte: number) => {
+        bytes[at] = byte;
+      },
     };
     const raw = BigInt(`0b${before.slice(offset, offset + bits)}`);
     const value = isSigned ? BigInt.asIntN(bits, raw) : raw;
