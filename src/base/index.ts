@@ -15,33 +15,33 @@ export {
   putU64,
   putVarint,
   varintLength,
-} from "./bytes";
-export type { ByteString } from "./bytes";
-export { countWithin } from "./count-within";
-export { SLOT_COUNT, crc32c, keyHash, keyHashOfString, murmur3, slotOf, slotOfString } from "./hashes";
-export { Layout, StoredFormat } from "./layout";
-export type { LaidOut } from "./layout";
-export { Periodic } from "./periodic";
-export { xxhash32 } from "./xxhash";
-export { WordCopier, copyBytes, copyWords, textOf, writeText } from "./short-bytes";
-export type { ViewedBytes } from "./short-bytes";
+} from "./bytes/bytes";
+export type { ByteString } from "./bytes/bytes";
+export { countWithin } from "./collections/count-within";
+export { SLOT_COUNT, crc32c, keyHash, keyHashOfString, murmur3, slotOf, slotOfString } from "./bytes/hashes";
+export { Layout, StoredFormat } from "./bytes/layout";
+export type { LaidOut } from "./bytes/layout";
+export { Periodic } from "./time/periodic";
+export { xxhash32 } from "./bytes/xxhash";
+export { WordCopier, copyBytes, copyWords, textOf, writeText } from "./bytes/short-bytes";
+export type { ViewedBytes } from "./bytes/short-bytes";
 export { SeededRandom } from "./random";
-export type { Clock, Scheduler, TurnPhase } from "./clock";
-export { TurnEndTasks } from "./turn-end-tasks";
-export { TurnBatch } from "./turn-batch";
-export { BusyMap, BusySet } from "./busy-map";
-export { RecentTexts } from "./recent-texts";
-export { RingQueue } from "./ring-queue";
-export { WaitingRoom } from "./waiting-room";
-export { LatencyHistogram } from "./latency-histogram";
-export { ERA_MS, LAST_ERA, ONE_ERA, eraOf, timeInEra } from "./eras";
-export type { Eras } from "./eras";
-export { HIGHEST_LEVEL, Level } from "./level";
-export type { ClusterLevel } from "./level";
-export { Glob } from "./glob";
-export { indexOfText } from "./text-search";
-export { JsonLimitError, JsonReader } from "./json-reader";
-export type { JsonLimits } from "./json-reader";
+export type { Clock, Scheduler, TurnPhase } from "./time/clock";
+export { TurnEndTasks } from "./time/turn-end-tasks";
+export { TurnBatch } from "./time/turn-batch";
+export { BusyMap, BusySet } from "./collections/busy-map";
+export { RecentTexts } from "./bytes/recent-texts";
+export { RingQueue } from "./collections/ring-queue";
+export { WaitingRoom } from "./collections/waiting-room";
+export { LatencyHistogram } from "./collections/latency-histogram";
+export { ERA_MS, LAST_ERA, ONE_ERA, eraOf, timeInEra } from "./time/eras";
+export type { Eras } from "./time/eras";
+export { HIGHEST_LEVEL, Level } from "./terms/level";
+export type { ClusterLevel } from "./terms/level";
+export { Glob } from "./text/glob";
+export { indexOfText } from "./text/text-search";
+export { JsonLimitError, JsonReader } from "./text/json-reader";
+export type { JsonLimits } from "./text/json-reader";
 export {
   MAX_GENERATION,
   MAX_PLACED_NODE,
@@ -51,11 +51,11 @@ export {
   maxReplicaId,
   nodeOfReplica,
   replicaIdOf,
-} from "./replica-id";
+} from "./terms/replica-id";
 export { spanOfRequest, waiting, within } from "./trace";
 export type { Span, SpanFacts, Tracer } from "./trace";
-export { EVICTION_POLICIES } from "./eviction-policies";
-export type { EvictionPolicy } from "./eviction-policies";
+export { EVICTION_POLICIES } from "./terms/eviction-policies";
+export type { EvictionPolicy } from "./terms/eviction-policies";
 export {
   MAX_CORES,
   MAX_NODE_WITH_CORES,
@@ -64,6 +64,6 @@ export {
   machineOf,
   nodeOfCore,
   sharesMachine,
-} from "./core-id";
+} from "./terms/core-id";
 export { listenFailure } from "./listen-failure";
-export { RaftState } from "./raft-state";
+export { RaftState } from "./terms/raft-state";

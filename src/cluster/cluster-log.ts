@@ -1,7 +1,7 @@
 // Tells the operator what happens to the cluster: lost nodes, new leaders, and why this node cannot serve.
 //
 // It compares the state twice a second. Changes of all groups share a line, so a failover of 1,000 groups takes a few lines.
-// peers/link-log.ts logs why a connection fails, and that a node is connected again.
+// peers/connecting/link-log.ts logs why a connection fails, and that a node is connected again.
 import type { Clock } from "../base/index";
 import type { Needs } from "./cluster-scope";
 

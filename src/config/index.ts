@@ -1,13 +1,13 @@
 // The public interface of config/.
 export { loadServerConfig, startWarnings } from "./server-config";
 export type { ServerConfig } from "./server-config";
-export { readAuthority, readOwnCertificate, readTlsFiles } from "./certificate-files";
-export type { OwnCertificate, TlsCertificates, TlsFiles } from "./certificate-files";
-export { rewriteConfigFile, tomlText } from "./file-rewrite";
-export { badOption, unknownName } from "./sources";
-export type { GivenValue } from "./sources";
-export { loadOptions } from "./option-values";
-export type { ConfigSources } from "./option-values";
+export { readAuthority, readOwnCertificate, readTlsFiles } from "./files/certificate-files";
+export type { OwnCertificate, TlsCertificates, TlsFiles } from "./files/certificate-files";
+export { rewriteConfigFile, tomlText } from "./files/file-rewrite";
+export { badOption, unknownName } from "./parsing/sources";
+export type { GivenValue } from "./parsing/sources";
+export { loadOptions } from "./parsing/option-values";
+export type { ConfigSources } from "./parsing/option-values";
 export {
   archiveOptions,
   feedOptions,
@@ -17,8 +17,8 @@ export {
   jobOptions,
   promoteOptions,
   standbyOptions,
-} from "./client-options";
-export { localClusterOptions } from "./local-cluster-options";
+} from "./options/client-options";
+export { localClusterOptions } from "./options/local-cluster-options";
 export {
   accessKeyOptions,
   conversionOptions,
@@ -26,23 +26,35 @@ export {
   tokenOptions,
   exportOptions,
   importOptions,
-} from "./transfer-options";
-export type { LeftOut } from "./transfer-options";
-export { withoutLogins, withoutSecrets } from "./secrets";
-export { RESET_FORMAT, resetFilesIn } from "./password-reset";
-export type { ResetAnswer, ResetRequest } from "./password-reset";
-export { nearest } from "./nearest-name";
-export { defaultOf, environmentName, optionName, optional } from "./option-table";
-export type { Option, OptionTable, ValuesOf } from "./option-table";
-export { DEFAULT_ADMIN_PORT, DEFAULT_API_PORTS, DEFAULT_GRPC_PORT, serverOptions } from "./server-options";
-export { fileKind } from "./option-kinds";
-export type { PortSetting } from "./option-kinds";
-export { mirrorUrlOf } from "./mirror-url";
-export type { MirrorUrl } from "./mirror-url";
-export { DEFAULT_METRICS_PORT, routerOptions } from "./router-options";
-export type { RouterConfig } from "./router-options";
-export { decodeText, utf8Of, wideEncodingOf } from "./file-text";
-export { CANNOT_SYNC_FOLDER, namesIn, publishFile, replaceFile, syncFile, syncFolder } from "./durable-files";
-export { OPTIONS_BY_REDIS_NAME, whyNoCounterpart } from "./redis-names";
+} from "./options/transfer-options";
+export type { LeftOut } from "./options/transfer-options";
+export { withoutLogins, withoutSecrets } from "./files/secrets";
+export { RESET_FORMAT, resetFilesIn } from "./files/password-reset";
+export type { ResetAnswer, ResetRequest } from "./files/password-reset";
+export { nearest } from "./parsing/nearest-name";
+export { defaultOf, environmentName, optionName, optional } from "./parsing/option-table";
+export type { Option, OptionTable, ValuesOf } from "./parsing/option-table";
+export {
+  DEFAULT_ADMIN_PORT,
+  DEFAULT_API_PORTS,
+  DEFAULT_GRPC_PORT,
+  serverOptions,
+} from "./options/server-options";
+export { fileKind } from "./parsing/option-kinds";
+export type { PortSetting } from "./parsing/option-kinds";
+export { mirrorUrlOf } from "./parsing/mirror-url";
+export type { MirrorUrl } from "./parsing/mirror-url";
+export { DEFAULT_METRICS_PORT, routerOptions } from "./options/router-options";
+export type { RouterConfig } from "./options/router-options";
+export { decodeText, utf8Of, wideEncodingOf } from "./parsing/file-text";
+export {
+  CANNOT_SYNC_FOLDER,
+  namesIn,
+  publishFile,
+  replaceFile,
+  syncFile,
+  syncFolder,
+} from "./files/durable-files";
+export { OPTIONS_BY_REDIS_NAME, whyNoCounterpart } from "./options/redis-names";
 export { packageVersion } from "./package-version";
 export { ioThreadsOf } from "./io-threads";

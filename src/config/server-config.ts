@@ -5,14 +5,14 @@
 // not when the flag is removed.
 import { networkInterfaces } from "node:os";
 import { advertised } from "./advertised-host";
-import { optionName } from "./option-table";
-import type { OptionTable, ValuesOf } from "./option-table";
-import { resolveOptions } from "./option-values";
-import type { ConfigSources } from "./option-values";
-import { unusedSecretFiles, withSecretFiles } from "./secrets";
-import { serverOptions } from "./server-options";
-import { badOption, readEnvironment, readFile } from "./sources";
-import { unknownVariables } from "./unknown-variables";
+import { optionName } from "./parsing/option-table";
+import type { OptionTable, ValuesOf } from "./parsing/option-table";
+import { resolveOptions } from "./parsing/option-values";
+import type { ConfigSources } from "./parsing/option-values";
+import { unusedSecretFiles, withSecretFiles } from "./files/secrets";
+import { serverOptions } from "./options/server-options";
+import { badOption, readEnvironment, readFile } from "./parsing/sources";
+import { unknownVariables } from "./parsing/unknown-variables";
 
 /** The value of every option, by key, and the parts of the file that are not options. Frozen. */
 export type ServerConfig = ValuesOf<typeof serverOptions> & {

@@ -7,7 +7,7 @@
 // Example: the node's time is 100, and two values are taken: 100.0 and 100.1. Then a node whose time is 90 takes over.
 // The next value is 100.2, and expiry is still judged at time 100.
 //
-// The milliseconds of a value include its era (base/eras.ts). Times at which expiry is judged do not.
+// The milliseconds of a value include its era (base/time/eras.ts). Times at which expiry is judged do not.
 import { ERA_MS, eraOf, timeInEra } from "../base/index";
 import type { Clock } from "../base/index";
 

@@ -16,5 +16,5 @@ export { introduce } from "./introductions";
 export type { Introduction, IntroductionPurpose } from "./introductions";
 export { NodeLinks } from "./node-links";
 export type { NodeLinksOptions } from "./node-links-options";
-export { CLIENT_OPTIONS, MAX_MESSAGE_BYTES } from "./peer-service";
-export { channelCredentials } from "./tls";
+export { CLIENT_OPTIONS, MAX_MESSAGE_BYTES } from "./transport/peer-service";
+export { channelCredentials } from "./transport/tls";

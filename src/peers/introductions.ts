@@ -5,10 +5,10 @@ import type { ServerUnaryCall, ServiceError, sendUnaryData } from "@grpc/grpc-js
 import { BasaltError, errorText } from "../base/index";
 import { decodeIntroduction, encodeIntroduction } from "../proto/index";
 import type { IntroductionMessage } from "../proto/index";
-import { whyStranger } from "./handshake";
-import type { Identity } from "./handshake";
-import { CLIENT_OPTIONS, PEER_SERVICE, passBytes } from "./peer-service";
-import { channelCredentials } from "./tls";
+import { whyStranger } from "./connecting/handshake";
+import type { Identity } from "./connecting/handshake";
+import { CLIENT_OPTIONS, PEER_SERVICE, passBytes } from "./transport/peer-service";
+import { channelCredentials } from "./transport/tls";
 import type { TlsFiles } from "../config/index";
 
 /** An introduction without the fields that this room adds. */

@@ -3,13 +3,13 @@ import type { Clock, Scheduler } from "../base/index";
 import type { Logger } from "../observability/index";
 import type { LaneName } from "../proto/index";
 import type { PortService } from "./admin/schema-file";
-import type { CommandListener } from "./command-lane";
-import type { Identity } from "./handshake";
+import type { CommandListener } from "./lanes/command-lane";
+import type { Identity } from "./connecting/handshake";
 import type { Introduced } from "./introductions";
 import type { PeerBatch } from "../raft/host/index";
-import type { LaneStatistics } from "./lane";
-import type { StrangerLimits } from "./strangers";
-import type { ServeTransaction } from "./transaction-lane";
+import type { LaneStatistics } from "./lanes/lane";
+import type { StrangerLimits } from "./connecting/strangers";
+import type { ServeTransaction } from "./lanes/transaction-lane";
 import type { TlsFiles } from "../config/index";
 
 export interface NodeLinksOptions extends Omit<Identity, "secret">, CommandListener {

@@ -5,18 +5,18 @@ import type { ClientName, ForwardAnswer, ForwardedRequest, PeerLinks } from "../
 import type { TransactionOutcome, TransactionRequest } from "../transactions/index";
 import type { LaneName } from "../proto/index";
 import type { PeerBatch, PeerTransport } from "../raft/host/index";
-import { Admission } from "./admission";
+import { Admission } from "./connecting/admission";
 import type { Introduction, IntroductionPurpose } from "./introductions";
-import type { Identity } from "./handshake";
-import { LaneStatistics } from "./lane";
-import { LinkLog } from "./link-log";
+import type { Identity } from "./connecting/handshake";
+import { LaneStatistics } from "./lanes/lane";
+import { LinkLog } from "./connecting/link-log";
 import type { LinkStatistics, NodeLinksOptions } from "./node-links-options";
 import { CHECK_EVERY_MS, Peer } from "./peer";
-import { openGrpcPort } from "./peer-port";
-import type { OpenPort, PeerPort } from "./peer-port";
-import type { Relay } from "./route";
-import { socketWires } from "./socket-wires";
-import type { Wires } from "./wires";
+import { openGrpcPort } from "./transport/peer-port";
+import type { OpenPort, PeerPort } from "./transport/peer-port";
+import type { Relay } from "./connecting/route";
+import { socketWires } from "./transport/socket-wires";
+import type { Wires } from "./transport/wires";
 
 export class NodeLinks implements PeerTransport, PeerLinks {
   /** Counters of each lane, for all nodes together. */

@@ -1,15 +1,15 @@
 // Another node of the cluster, with its lanes. It notices when they fall silent.
 import { Level } from "../base/index";
 import type { LaneName } from "../proto/index";
-import { CommandLane } from "./command-lane";
-import { Departures } from "./departures";
-import type { Lane } from "./lane";
-import { LinkLog } from "./link-log";
+import { CommandLane } from "./lanes/command-lane";
+import { Departures } from "./lanes/departures";
+import type { Lane } from "./lanes/lane";
+import { LinkLog } from "./connecting/link-log";
 import type { LinkStatistics, NodeLinksOptions } from "./node-links-options";
-import { PeerDialling } from "./peer-dialling";
-import { RaftLane } from "./raft-lane";
-import type { RouteOptions } from "./route";
-import { TransactionLane } from "./transaction-lane";
+import { PeerDialling } from "./connecting/peer-dialling";
+import { RaftLane } from "./lanes/raft-lane";
+import type { RouteOptions } from "./connecting/route";
+import { TransactionLane } from "./lanes/transaction-lane";
 
 /** `check` is called this often. Checks are counted, not time, so a pause of this node does not count as silence of the other. */
 export const CHECK_EVERY_MS = 250;

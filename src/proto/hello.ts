@@ -12,7 +12,7 @@ import {
 } from "./message-format";
 import type { Decoded } from "./message-format";
 
-/** Nodes with different versions refuse each other, so it stays as it is. New messages need a level instead (base/level.ts). */
+/** Nodes with different versions refuse each other, so it stays as it is. New messages need a level instead (base/terms/level.ts). */
 export const FORMAT_VERSION = 3;
 
 export type LaneName = "urgent" | "bulk" | "commands" | "transactions";

@@ -1,4 +1,4 @@
-// The real clock and the real event loop, behind the interfaces of `base/clock.ts`.
+// The real clock and the real event loop, behind the interfaces of `base/time/clock.ts`.
 //
 // A turn ends in Node's check phase (`setImmediate`): by then, the input of all sockets that were ready in one poll has
 // been handled. All phases of a turn's end run there, without another pass through the event loop.

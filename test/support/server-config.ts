@@ -2,7 +2,7 @@
 
 import { serverOptions } from "../../src/config/index";
 import type { ServerConfig } from "../../src/config/index";
-import { resolveOptions } from "../../src/config/option-values";
+import { resolveOptions } from "../../src/config/parsing/option-values";
 
 /** The defaults with some values replaced. The values are not checked. */
 export function serverConfigWith(values: Partial<ServerConfig> = {}): ServerConfig {

@@ -2,7 +2,7 @@
 import { Client, logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
 import type { ChannelCredentials, ChannelOptions, Metadata } from "@grpc/grpc-js";
 import type { ServiceMethod } from "../../proto/index";
-import { CLIENT_OPTIONS } from "../peer-service";
+import { CLIENT_OPTIONS } from "../transport/peer-service";
 import { definitionOf } from "./schema-file";
 
 export class AdminCalls {

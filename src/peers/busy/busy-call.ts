@@ -3,9 +3,9 @@ import { status as Status } from "@grpc/grpc-js";
 import type { ServerUnaryCall, sendUnaryData } from "@grpc/grpc-js";
 import type { TlsFiles } from "../../config/index";
 import { SECRET_HEADER, isAuthorized } from "../admin/cluster-secret";
-import type { Identity } from "../handshake";
-import { PEER_SERVICE } from "../peer-service";
-import { SERVER_NAME } from "../tls";
+import type { Identity } from "../connecting/handshake";
+import { PEER_SERVICE } from "../transport/peer-service";
+import { SERVER_NAME } from "../transport/tls";
 import type { SignRoutes } from "./watchdog-orders";
 
 const CLUSTER_HEADER = "basalt-cluster";

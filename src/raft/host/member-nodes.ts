@@ -1,4 +1,4 @@
-// The core knows the members of a group by their replica ids (base/replica-id.ts). The users of a group think in nodes. A node has one
+// The core knows the members of a group by their replica ids (base/terms/replica-id.ts). The users of a group think in nodes. A node has one
 // member at most, so nothing is lost in between.
 import { isReservedForReplicas, nodeOfReplica } from "../../base/index";
 import type { ConfState, NodeId, ProgressStatus, RaftStatus } from "../core/index";

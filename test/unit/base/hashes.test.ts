@@ -2,7 +2,7 @@
 // test/vectors/formats.json, which an independent program computed. The variants for bytes and for ByteStrings must
 // agree.
 import fc from "fast-check";
-import { KEY_HASH_SEED } from "../../../src/base/hashes";
+import { KEY_HASH_SEED } from "../../../src/base/bytes/hashes";
 import {
   SLOT_COUNT,
   bytesOf,

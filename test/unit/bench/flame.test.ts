@@ -70,7 +70,7 @@ const COMMAND =
 
 test.each([
   [COMMAND, "commands, Lua"],
-  [`${COMMAND};JS:*copy src/base/bytes.js:1:1;Builtins_StringAdd`, "commands, Lua"],
+  [`${COMMAND};JS:*copy src/base/bytes/bytes.js:1:1;Builtins_StringAdd`, "commands, Lua"],
   [`${COMMAND};JS:*put src/kv/batch.js:1:1`, "rows, batches"],
   [`${COMMAND};v8::internal::Heap::CollectGarbage;memcpy`, "V8's compilers and collector"],
   [`${COMMAND};do_syscall_64_[k];tcp_sendmsg_[k];ip_output_[k]`, "kernel: sends"],

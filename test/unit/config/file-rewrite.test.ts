@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "smol-toml";
 import { rewriteConfigFile } from "../../../src/config/index";
-import { rewrittenText } from "../../../src/config/file-rewrite";
+import { rewrittenText } from "../../../src/config/files/file-rewrite";
 
 const option = (name: string, value: string) => ({ name, inRedisTable: false, value });
 const parameter = (name: string, value: string) => ({ name, inRedisTable: true, value });

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Client, Metadata, credentials, status as Status } from "@grpc/grpc-js";
 import { readTlsFiles } from "../../../src/config/index";
-import { CLIENT_OPTIONS, PEER_SERVICE, passBytes } from "../../../src/peers/peer-service";
+import { CLIENT_OPTIONS, PEER_SERVICE, passBytes } from "../../../src/peers/transport/peer-service";
 import { startPair, stopNodes } from "./linked-node";
 
 const pem = (name: string): string => join(__dirname, `../../../../test/unit/peers/certificates/${name}.pem`);

@@ -1,13 +1,13 @@
 // Forwarded commands between two nodes over real sockets: each request ends in exactly one outcome, which is never too
 // good.
-import { SYSTEM_TIMERS } from "../../../src/peers/socket-wires";
+import { SYSTEM_TIMERS } from "../../../src/peers/transport/socket-wires";
 import { PassThrough } from "node:stream";
-import { MessageStream } from "../../../src/peers/message-stream";
-import { CommandLane } from "../../../src/peers/command-lane";
-import { Departures } from "../../../src/peers/departures";
-import { TransactionLane } from "../../../src/peers/transaction-lane";
-import { LaneStatistics } from "../../../src/peers/lane";
-import { PING_EVERY_MS } from "../../../src/peers/peer-service";
+import { MessageStream } from "../../../src/peers/transport/message-stream";
+import { CommandLane } from "../../../src/peers/lanes/command-lane";
+import { Departures } from "../../../src/peers/lanes/departures";
+import { TransactionLane } from "../../../src/peers/lanes/transaction-lane";
+import { LaneStatistics } from "../../../src/peers/lanes/lane";
+import { PING_EVERY_MS } from "../../../src/peers/transport/peer-service";
 import { decodeFrame, encodeEvents } from "../../../src/proto/index";
 import type { ForwardAnswer, ForwardedRequest } from "../../../src/dispatch/index";
 import { connected, eventually, outcomeOf, requestOf, startNode, startPair, stopNodes } from "./linked-node";

@@ -1,7 +1,7 @@
 // The messages of a lane's call. handshake.test.ts shows that a client of the gRPC library understands them.
 import { PassThrough } from "node:stream";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { MessageStream } from "../../../src/peers/message-stream";
+import { MessageStream } from "../../../src/peers/transport/message-stream";
 
 function listening(): { wire: PassThrough; call: MessageStream; messages: string[]; reasons: string[] } {
   const wire = new PassThrough();

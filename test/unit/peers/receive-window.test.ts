@@ -1,7 +1,7 @@
 // How many bytes other nodes may send before this one has read them. A plain HTTP/2 client sees it.
 import { connect } from "node:http2";
 import type { Settings } from "node:http2";
-import { RECEIVE_WINDOW_BYTES } from "../../../src/peers/peer-service";
+import { RECEIVE_WINDOW_BYTES } from "../../../src/peers/transport/peer-service";
 import { eventually, startNode, stopNodes } from "./linked-node";
 
 afterEach(stopNodes);

@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { readTlsFiles } from "../../../src/config/index";
-import { relayRequest } from "../../../src/peers/relay";
-import { TRUNK_PREFACE } from "../../../src/peers/trunk";
+import { relayRequest } from "../../../src/peers/connecting/relay";
+import { TRUNK_PREFACE } from "../../../src/peers/transport/trunk";
 import { connected, eventually, outcomeOf, requestOf, startNode, startPair, stopNodes } from "./linked-node";
 import { StallingProxy } from "./stalling-proxy";
 

@@ -6,8 +6,8 @@ import { connect } from "node:net";
 import type { Socket } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { CONNECT_PATH, PEER_SERVICE } from "../../../src/peers/peer-service";
-import { STRANGER_LIMITS } from "../../../src/peers/strangers";
+import { CONNECT_PATH, PEER_SERVICE } from "../../../src/peers/transport/peer-service";
+import { STRANGER_LIMITS } from "../../../src/peers/connecting/strangers";
 import { connected, eventually, startNode, startPair, stopNodes } from "./linked-node";
 import type { LinkedNode } from "./linked-node";
 

@@ -6,7 +6,7 @@ import { Client, credentials } from "@grpc/grpc-js";
 import { AdminClient } from "../../../src/cli/admin-client";
 import { readTlsFiles } from "../../../src/config/index";
 import type { TlsFiles } from "../../../src/config/index";
-import { CLIENT_OPTIONS, CONNECT_PATH, passBytes } from "../../../src/peers/peer-service";
+import { CLIENT_OPTIONS, CONNECT_PATH, passBytes } from "../../../src/peers/transport/peer-service";
 import { FakeAdministration, startAdminNode } from "../adapters/grpc/admin-node";
 import { connected, eventually, startNode, startPair, stopNodes } from "./linked-node";
 

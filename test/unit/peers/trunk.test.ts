@@ -1,10 +1,10 @@
 // The format of a trunk, what it refuses, and when nodes use gRPC instead. The other tests of this folder run over trunks.
-import { SYSTEM_TIMERS } from "../../../src/peers/socket-wires";
+import { SYSTEM_TIMERS } from "../../../src/peers/transport/socket-wires";
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import type { AddressInfo, Socket } from "node:net";
 import { Duplex } from "node:stream";
-import { Trunk } from "../../../src/peers/trunk";
+import { Trunk } from "../../../src/peers/transport/trunk";
 import { batchOf, connected, eventually, indexesOf, outcomeOf, requestOf } from "./linked-node";
 import { startNode, stopNodes } from "./linked-node";
 

@@ -12,10 +12,10 @@ import { BasaltError, assert } from "../../../../src/base/index";
 import type { SeededRandom } from "../../../../src/base/index";
 import type { AdministeredNode } from "../../../../src/cluster/administration/administered-node";
 import type { Introduction } from "../../../../src/peers/index";
-import { greetingOf, helloTo } from "../../../../src/peers/handshake";
-import type { Identity } from "../../../../src/peers/handshake";
+import { greetingOf, helloTo } from "../../../../src/peers/connecting/handshake";
+import type { Identity } from "../../../../src/peers/connecting/handshake";
 import type { IntroductionPurpose } from "../../../../src/peers/introductions";
-import { LaneStatistics } from "../../../../src/peers/lane";
+import { LaneStatistics } from "../../../../src/peers/lanes/lane";
 import type { ClientName, ForwardAnswer, ForwardedRequest } from "../../../../src/dispatch/index";
 import type {
   TransactionAnswer,

@@ -1,7 +1,7 @@
 // A TCP connection between two simulated processes. Bytes arrive in order, in chunks of any size. A cut in either direction holds them
 // up without a word, because the acknowledgements cannot pass. They go on when the cut has healed.
 import type { SeededRandom } from "../../../../src/base/index";
-import type { Wire } from "../../../../src/peers/wires";
+import type { Wire } from "../../../../src/peers/transport/wires";
 import type { Agenda } from "../agenda";
 import type { Network } from "../network";
 import type { ProcessLife } from "./process-life";

@@ -2,10 +2,10 @@
 // The urgent lane has a trunk of its own in place of its gRPC call.
 import type { ClientName, ForwardAnswer, ForwardedRequest } from "../../../../src/dispatch/index";
 import { endpointOf } from "../../../../src/cluster/addresses";
-import type { Admission } from "../../../../src/peers/admission";
+import type { Admission } from "../../../../src/peers/connecting/admission";
 import { NodeLinks as RealLinks } from "../../../../src/peers/node-links";
-import { CHANNELS, Trunk } from "../../../../src/peers/trunk";
-import type { Wires } from "../../../../src/peers/wires";
+import { CHANNELS, Trunk } from "../../../../src/peers/transport/trunk";
+import type { Wires } from "../../../../src/peers/transport/wires";
 import type { PeerBatch } from "../../../../src/raft/host/index";
 import { NodeLinks } from "./node-links";
 import { SimWire } from "./sim-wire";

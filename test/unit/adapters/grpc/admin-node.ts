@@ -1,7 +1,7 @@
 // A gRPC port with the services of administration. The node behind them is a fake that records what it is asked. This file is
 // shared by the tests of this folder and holds no test.
 import { HIGHEST_LEVEL } from "../../../../src/base/index";
-import { RaftState } from "../../../../src/base/raft-state";
+import { RaftState } from "../../../../src/base/terms/raft-state";
 import type { AdministeredNode } from "../../../../src/cluster/administration/administered-node";
 import type { NodeReplicas, StatusResponse } from "../../../../src/cluster/administration/group-status";
 import type { GroupAdministration } from "../../../../src/cluster/administration/raft-administration";

@@ -2,7 +2,7 @@
 import { Client, credentials } from "@grpc/grpc-js";
 import { Level } from "../../../../src/base/index";
 import { AdminClient } from "../../../../src/cli/admin-client";
-import { CLIENT_OPTIONS } from "../../../../src/peers/peer-service";
+import { CLIENT_OPTIONS } from "../../../../src/peers/transport/peer-service";
 import { definitionOf, readSchema } from "../../../../src/peers/admin/schema-file";
 import { split } from "../../../../src/routing/index";
 import { fixedLevel } from "../../../support/fixed-level";

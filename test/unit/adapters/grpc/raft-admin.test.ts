@@ -1,8 +1,8 @@
 // The RaftAdmin service over a real connection.
 import { Client, credentials } from "@grpc/grpc-js";
-import { RaftState } from "../../../../src/base/raft-state";
+import { RaftState } from "../../../../src/base/terms/raft-state";
 import { AdminClient } from "../../../../src/cli/admin-client";
-import { passBytes } from "../../../../src/peers/peer-service";
+import { passBytes } from "../../../../src/peers/transport/peer-service";
 import { stopNodes } from "../../peers/linked-node";
 import { FakeAdministration, startAdminNode } from "./admin-node";
 

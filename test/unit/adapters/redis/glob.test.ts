@@ -1,7 +1,7 @@
 // Tests glob patterns: Redis's rules with their oddities, fast matching, and random patterns. If redis-server is
 // installed, its KEYS command must find the same keys.
 import { SeededRandom } from "../../../../src/base/index";
-import { Glob } from "../../../../src/base/glob";
+import { Glob } from "../../../../src/base/text/glob";
 import { ReferenceServer } from "../../../compat/reference-server";
 import { TypedClient, itemsOf } from "../../../compat/typed-client";
 

@@ -1,7 +1,7 @@
 // A Redis server on a database of its own, without a node around them.
 import { RedisServer } from "../../../../src/adapters/redis/redis-server";
 import type { RedisServerOptions } from "../../../../src/adapters/redis/redis-server-options";
-import { HIGHEST_LEVEL } from "../../../../src/base/level";
+import { HIGHEST_LEVEL } from "../../../../src/base/terms/level";
 import { Database } from "../../../../src/database/database";
 import type { DatabaseOptions } from "../../../../src/database/database";
 import { UNMEASURED_DISK } from "../../../../src/database/disk-space";

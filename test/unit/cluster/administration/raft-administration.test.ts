@@ -1,5 +1,5 @@
 // Administration of real Raft groups over in-memory storage. Their clocks advance by hand.
-import { RaftState } from "../../../../src/base/raft-state";
+import { RaftState } from "../../../../src/base/terms/raft-state";
 import { GroupAdministration } from "../../../../src/cluster/administration/raft-administration";
 import type { Transfer } from "../../../../src/cluster/membership/leader-choice";
 import { LeaderChanges } from "../../../../src/dispatch/index";

@@ -1,7 +1,7 @@
 // Tests the balancer's rows and its message against their vectors.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { LaidOut } from "../../../../src/base/layout";
+import type { LaidOut } from "../../../../src/base/bytes/layout";
 import { BALANCER_ROW } from "../../../../src/cluster/balancer/balancer-settings";
 import type { Settings } from "../../../../src/cluster/balancer/balancer-settings";
 import { ORDERS } from "../../../../src/cluster/balancer/handovers";

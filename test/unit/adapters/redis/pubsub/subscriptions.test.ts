@@ -1,6 +1,6 @@
 // Tests the registry of subscriptions: its two directions agree, and patterns are found as if each one were tried.
 import { SeededRandom } from "../../../../../src/base/index";
-import { Glob } from "../../../../../src/base/glob";
+import { Glob } from "../../../../../src/base/text/glob";
 import { PatternIndex } from "../../../../../src/adapters/redis/pubsub/pattern-index";
 import { Subscriptions } from "../../../../../src/adapters/redis/pubsub/subscriptions";
 

@@ -1,0 +1,68 @@
+// The accepting side of new connections, whatever port they have come through. It checks hellos and connects calls to the lanes.
+import type { LaneName } from "../../proto/index";
+import { HANDSHAKE_TIMEOUT_MS, greetingOf, helloTo } from "./handshake";
+import type { Identity } from "./handshake";
+import type { Lane } from "../lanes/lane";
+import type { LinkLog } from "./link-log";
+import { RELAY_PREFACE, Relays } from "./relay";
+import type { RelaysOptions } from "./relay";
+import { Trunk } from "../transport/trunk";
+import type { OpenCall, Wire } from "../transport/wires";
+
+export interface AdmissionOptions extends RelaysOptions {
+  readonly identity: Identity;
+  /** The lane to a node, and its log. The node may be new. */
+  readonly laneTo: (node: number, name: LaneName) => { readonly lane: Lane; readonly log: LinkLog };
+  /** For refused streams. Their node ids prove nothing. */
+  readonly strangerLog: LinkLog;
+}
+
+export interface Caller {
+  readonly address: string;
+  /** The caller has shown the cluster's secret. */
+  admit(): void;
+}
+
+export class Admission {
+  private readonly relays: Relays;
+  private isClosed = false;
+
+  constructor(private readonly options: AdmissionOptions) {
+    this.relays = new Relays(options);
+  }
+
+  /** A trunk, or a connection that is to be relayed. Its first byte is known, but has not been read. */
+  acceptWire(wire: Wire, firstByte: number, caller: Caller): void {
+    if (firstByte === RELAY_PREFACE[0]) return this.relays.accept(wire, () => caller.admit());
+    const trunk = new Trunk(wire, this.options.wires, (channel) =>
+      this.acceptCall((listener, ended) => trunk.open(channel, listener, ended), caller),
+    );
+  }
+
+  acceptCall(open: OpenCall, caller: Caller): void {
+    const { identity, laneTo, strangerLog, wires } = this.options;
+    const cancelLimit = wires.after(HANDSHAKE_TIMEOUT_MS, () => call.end("There was no hello in time."));
+    let log = strangerLog;
+    const received = (first: Buffer): void => {
+      cancelLimit();
+      const greeting = this.isClosed ? "The node is stopping." : greetingOf(first, identity);
+      if (typeof greeting === "string") return call.end(greeting);
+      caller.admit();
+      const { from, lane: name } = greeting;
+      const to = laneTo(from, name);
+      log = to.log;
+      call.write(helloTo(from, name, identity));
+      to.lane.connect(call, greeting.highestLevel);
+      log.connected();
+    };
+    const call = open({ received }, (reason) => {
+      cancelLimit();
+      if (!this.isClosed) log.failed(caller.address, reason);
+    });
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.relays.close();
+  }
+}

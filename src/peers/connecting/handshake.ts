@@ -1,0 +1,82 @@
+// The first frame on each stream, from both sides. It proves that both nodes belong to the same cluster and that each is
+// the node that the other expects.
+import { FORMAT_VERSION, decodeFrame, encodeHello } from "../../proto/index";
+import type { Hello, LaneName } from "../../proto/index";
+import { isSameSecret } from "../admin/cluster-secret";
+
+/** Both sides give up if there is no hello by then. */
+export const HANDSHAKE_TIMEOUT_MS = 3000;
+
+export interface Identity {
+  readonly nodeId: number;
+  /** Nodes refuse connections from another cluster. "" until this node belongs to one: then it accepts only introductions. */
+  readonly clusterId: () => string;
+  readonly secret: string;
+  /** This node's present state, for a hello. */
+  readonly place: () => Pick<
+    Hello,
+    "incarnation" | "start" | "address" | "redisAddress" | "lastIndex" | "otherLogs"
+  >;
+  /** The highest level that this release can run, and the level of the cluster. */
+  readonly levels: () => Pick<Hello, "highestLevel" | "clusterLevel">;
+  /** Returns a sentence if this node of the cluster may not connect, for example because its incarnation is wrong. */
+  readonly greeted: (hello: Hello) => string | undefined;
+}
+
+export function helloTo(to: number, lane: LaneName, identity: Identity): Buffer {
+  const { nodeId: from, clusterId, secret, place, levels } = identity;
+  const named = { formatVersion: FORMAT_VERSION, clusterId: clusterId(), from, to, lane, secret };
+  return encodeHello({ ...named, ...place(), ...levels() });
+}
+
+/** The other side of a stream that was accepted. */
+export interface Greeting {
+  readonly from: number;
+  readonly lane: LaneName;
+  readonly highestLevel: number;
+}
+
+/**
+ * Reads the first frame of the other side. Returns a sentence if this node refuses it. A sender without the secret learns
+ * nothing else about the cluster.
+ */
+export function greetingOf(frame: Buffer, identity: Identity): Greeting | string {
+  const hello = helloIn(frame);
+  if (hello === undefined) return "The first frame is not a hello.";
+  const { from, to, lane } = hello;
+  const stranger = whyStranger(hello, identity);
+  if (stranger !== undefined) return stranger;
+  const [nodeId, clusterId] = [identity.nodeId, identity.clusterId()];
+  if (hello.clusterId === "" || clusterId === "") {
+    return `Node ${clusterId === "" ? nodeId : from} is still waiting for the other first members of its cluster.`;
+  }
+  if (hello.clusterId !== clusterId) {
+    return `The nodes belong to different clusters: ${hello.clusterId} and ${clusterId}.`;
+  }
+  if (to !== nodeId) return `Node ${to} was expected, but this is node ${nodeId}. Check the addresses.`;
+  if (from === nodeId || from === 0) return `Two nodes have the id ${from}.`;
+  if (lane === undefined) return "The lane is unknown.";
+  return identity.greeted(hello) ?? { from, lane, highestLevel: hello.highestLevel };
+}
+
+/** Why this node cannot talk to the sender at all. */
+export function whyStranger(
+  { formatVersion, secret }: { readonly formatVersion: number; readonly secret: string },
+  identity: Pick<Identity, "secret">,
+): string | undefined {
+  if (formatVersion !== FORMAT_VERSION) {
+    return `The nodes speak different versions: ${formatVersion} and ${FORMAT_VERSION}. Run the same release on both.`;
+  }
+  if (!isSameSecret(secret, identity.secret))
+    return "The cluster secrets differ. Give all nodes the same one.";
+  return undefined;
+}
+
+/** undefined if the frame is no hello. */
+export function helloIn(frame: Buffer): Hello | undefined {
+  try {
+    return decodeFrame(frame).hello;
+  } catch {
+    return undefined;
+  }
+}
