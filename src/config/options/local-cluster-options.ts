@@ -29,7 +29,7 @@ export const localClusterOptions = {
   dataDir: option(textKind("DIR"), "./data", "directory for the data and the logs of all nodes"),
   memory: optional(
     bytesKind(64 * 2 ** 20, 2 ** 44),
-    "memory for the caches and write buffers of each node",
+    "memory for the caches, buffers and heaps of each node",
     "half of the machine's, divided by the number of nodes",
   ),
   redisPort: option(firstPortKind, 6379, "Redis port of node 1; each further node has a port 10 higher"),
