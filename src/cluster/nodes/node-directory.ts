@@ -70,6 +70,11 @@ export class NodeDirectory {
     return this.rows;
   }
 
+  /** Also knows an address that a restarted node has told, and that group 1 has not stored yet. */
+  latestAddressOf(node: number): string {
+    return (this.told.get(node)?.row ?? this.rows.get(node))?.address ?? "";
+  }
+
   /** Whether group 1 has exactly this row. */
   has(row: NodeRow): boolean {
     return isSame(row, this.rows.get(row.node));

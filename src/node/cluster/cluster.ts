@@ -210,6 +210,7 @@ export class Cluster {
       ...shared,
       jobs,
       renewRow,
+      addressOf: (node) => directory.latestAddressOf(node),
       isShortOfSpace: () => this.space.isRefusedSomewhere,
     });
     options.moves.backups = this.backups;

@@ -65,6 +65,16 @@ test("the leader writes down each new address once, and every node hears of it",
   expect(changes).toEqual([ROW, moved]);
 });
 
+test("the address of a restarted node is known before its row is stored", () => {
+  const node = new KvNode();
+  const directory = directoryOf(node);
+  directory.tell(ROW);
+  wait(node);
+  directory.tell({ ...ROW, address: "a:2" });
+  expect([directory.nodes.get(3)?.address, directory.latestAddressOf(3)]).toEqual(["a:1", "a:2"]);
+  expect(directoryOf(node).latestAddressOf(3)).toBe("a:1");
+});
+
 test("a directory that was stopped leaves the storage alone, also if rows were being read", () => {
   const node = new KvNode();
   const directory = directoryOf(node);
