@@ -25,35 +25,28 @@ const CURRENT = String.raw`hp?expire(?:at|time)?|hp?ttl|hpersist|hgetdel|hgetex|
 /** The same for `Level.deletingCommands` and `Level.feeds`. */
 const DELETING = String.raw`xackdel|xdelex|cf\.compact|ft\.drop|feed(?:\|[a-z]+)?`;
 
-/** The categories of the commands that Redis has in modules. */
-export const MODULE_CATEGORIES: readonly string[] = [
-  "json",
-  "bloom",
-  "cuckoo",
-  "cms",
-  "topk",
-  "tdigest",
-  "search",
-];
-
-/** These commands have a dot in their names. Nodes below `Level.documents` know neither them nor their categories. */
-const OF_MODULES = String.raw`[a-z]+\.[\w|]+|@(?:${MODULE_CATEGORIES.join("|")})`;
+/** The commands of modules have a dot in their names. Nodes below `Level.documents` know none of them. */
+const OF_MODULES = String.raw`[a-z]+\.[\w|]+`;
 
 /** Commands of Basalt that Redis 7.0 does not have. */
 export const LATER_COMMANDS = new RegExp(
   String.raw`^(?:client\|(?:setinfo|no-touch)|cluster\|myshardid|waitaof|sentinel.*|${CURRENT}|${OF_MODULES}|${DELETING})$`,
 );
 
+/** The level from which all nodes know a command or category of a module, by its name in a rule: "topk.add" or "@topk". */
+export type ModuleLevels = ReadonlyMap<string, number>;
+
 /** The rules without those that name a command which the nodes of a level do not know. Its categories then decide about it. */
-export function rulesOfLevel(rules: string, level: number): string {
-  if (level >= Level.deletingCommands) return rules;
-  const unknown = [
-    DELETING,
-    ...(level < Level.documents ? [OF_MODULES] : []),
-    ...(level < Level.currentCommands ? [CURRENT] : []),
-  ].join("|");
+export function rulesOfLevel(rules: string, level: number, moduleLevels: ModuleLevels): string {
+  const unknown = [...moduleLevels]
+    .filter(([, needed]) => level < needed)
+    .map(([name]) => name.replace(/\W/g, "\\$&"));
+  if (level < Level.deletingCommands) unknown.push(DELETING);
+  if (level < Level.documents) unknown.push(OF_MODULES);
+  if (level < Level.currentCommands) unknown.push(CURRENT);
+  if (unknown.length === 0) return rules;
   return rules.replace(
-    new RegExp(String.raw`(?:^| |(?<=\())[+-](?:${unknown})(?:\|[^ )]*)?(?=[ )]|$)`, "gi"),
+    new RegExp(String.raw`(?:^| |(?<=\())[+-](?:${unknown.join("|")})(?:\|[^ )]*)?(?=[ )]|$)`, "gi"),
     "",
   );
 }

@@ -1,7 +1,7 @@
 // All commands that the rules of a user can name, with their categories. Pure.
-import { ABSENT_COMMANDS, LATER_COMMANDS, MODULE_CATEGORIES } from "./absent-commands";
+import { ABSENT_COMMANDS, LATER_COMMANDS } from "./absent-commands";
 
-/** In the order in which Redis lists them. */
+/** In the order in which Redis lists them. Modules add their own. */
 export const CATEGORIES: readonly string[] = [
   "keyspace",
   "read",
@@ -24,15 +24,27 @@ export const CATEGORIES: readonly string[] = [
   "connection",
   "transaction",
   "scripting",
-  ...MODULE_CATEGORIES,
 ];
+
+/** Shared by the commands of one type of a module, such as TOPK.ADD and TOPK.LIST. */
+export interface CommandModule {
+  /** Their own ACL category. */
+  readonly category: string;
+  /** From this cluster level on, all nodes know the commands and their category. */
+  readonly level: number;
+}
 
 /** A command or subcommand of the command table. */
 export interface TableCommand {
   /** The full name: "client|id". */
   readonly name: string;
-  readonly spec: { readonly categories: readonly string[] };
+  readonly spec: { readonly categories: readonly string[]; readonly module?: CommandModule };
   readonly subcommands: readonly TableCommand[];
+}
+
+/** The categories that modules add, in the order of their commands. */
+export function moduleCategoriesOf(table: readonly TableCommand[]): readonly string[] {
+  return [...new Set(table.flatMap(({ spec }) => spec.module?.category ?? []))];
 }
 
 export interface RuledCommand {
@@ -49,10 +61,15 @@ export class CommandCatalog {
   /** Without subcommands. */
   readonly commands: RuledCommand[] = [];
   private readonly byName = new Map<string, RuledCommand>();
-  private readonly byCategory = new Map<string, RuledCommand[]>(CATEGORIES.map((category) => [category, []]));
+  private readonly byCategory = new Map<string, RuledCommand[]>();
+  readonly moduleCategories: readonly string[];
+  readonly moduleLevels = new Map<string, number>();
 
   constructor(table: readonly TableCommand[]) {
+    this.moduleCategories = moduleCategoriesOf(table);
+    for (const category of CATEGORIES.concat(this.moduleCategories)) this.byCategory.set(category, []);
     for (const command of table) {
+      if (command.spec.module !== undefined) this.noteLevels(command.name, command.spec.module);
       this.add(command.name, command.spec.categories);
       for (const { name, spec } of command.subcommands) this.add(name, spec.categories);
     }
@@ -62,11 +79,18 @@ export class CommandCatalog {
     for (const { name, categories } of absent) if (name.includes("|")) this.add(name, categories);
   }
 
+  /** A category is as old as its oldest command. */
+  private noteLevels(name: string, { category, level }: CommandModule): void {
+    const rule = `@${category}`;
+    this.moduleLevels.set(name, level).set(rule, Math.min(level, this.moduleLevels.get(rule) ?? level));
+  }
+
   private add(name: string, categories: readonly string[]): void {
     const container = name.includes("|") ? this.byName.get(name.slice(0, name.indexOf("|"))) : undefined;
     const index = this.byName.size;
     const isSubcommand = container !== undefined;
-    const command = { name, index, isSubcommand, isShared: !LATER_COMMANDS.test(name), subcommands: [] };
+    const isShared = !LATER_COMMANDS.test(name) && !this.moduleLevels.has(container?.name ?? name);
+    const command = { name, index, isSubcommand, isShared, subcommands: [] };
     (container?.subcommands ?? this.commands).push(command);
     this.byName.set(name, command);
     for (const category of categories) this.byCategory.get(category)?.push(command);

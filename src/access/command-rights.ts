@@ -6,7 +6,6 @@
 // The rules themselves are not kept. `describe` finds short ones with the same result, with the algorithm of Redis 7.0, so
 // that ACL LIST replies the same.
 import type { ByteString } from "../base/index";
-import { MODULE_CATEGORIES } from "./absent-commands";
 import { CATEGORIES } from "./command-catalog";
 import type { CommandCatalog, RuledCommand } from "./command-catalog";
 
@@ -84,7 +83,7 @@ export class CommandRights {
       described.setCategory(best, !this.includesLater);
       left.setCategory(best, this.includesLater);
     }
-    for (const category of MODULE_CATEGORIES) {
+    for (const category of this.catalog.moduleCategories) {
       const commands = this.catalog.inCategory(category)!;
       const isAllowed = commands.every(({ index }) => this.allowed[index] === 1);
       const isUniform = isAllowed || commands.every(({ index }) => this.allowed[index] === 0);

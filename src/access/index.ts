@@ -1,6 +1,6 @@
 // The door of access/: users, their passwords and their rights.
-export { CATEGORIES } from "./command-catalog";
-export type { TableCommand } from "./command-catalog";
+export { CATEGORIES, moduleCategoriesOf } from "./command-catalog";
+export type { CommandModule, TableCommand } from "./command-catalog";
 export { KnownUsers } from "./known-users";
 export { Selector, hasSpaces } from "./selector";
 export { lineOfUser, readUsers, writeUsers } from "./user-file";

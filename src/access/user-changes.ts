@@ -1,5 +1,5 @@
 // Creates, changes and deletes a user for the manager, on the leader of group 1.
-import { Level } from "../base/index";
+import { HIGHEST_LEVEL, Level } from "../base/index";
 import type { ByteString, ClusterLevel } from "../base/index";
 import type { Session, Steps } from "../kv/index";
 import { versionBytes } from "../storage/index";
@@ -24,9 +24,12 @@ export type UserRefusal = "exists" | "absent" | RefusedRule;
 export function ruleAboveLevel(
   rules: readonly ByteString[],
   level: Pick<ClusterLevel, "use">,
+  { moduleLevels }: Pick<Users, "moduleLevels">,
 ): RefusedRule | undefined {
-  for (const needed of [Level.deletingCommands, Level.documents, Level.currentCommands]) {
-    const rule = rules.find((each) => rulesOfLevel(each, needed - 1) !== rulesOfLevel(each, needed));
+  for (let needed = HIGHEST_LEVEL; needed >= Level.currentCommands; needed--) {
+    const rule = rules.find(
+      (each) => rulesOfLevel(each, needed - 1, moduleLevels) !== rulesOfLevel(each, needed, moduleLevels),
+    );
     if (rule !== undefined && !level.use(needed))
       return { rule, reason: `This command needs cluster level ${needed} to be named in a rule` };
   }
@@ -41,13 +44,12 @@ export function* changeUser(
 ): Steps<UserChanges | UserRefusal> {
   const row = yield* storedUser(session, name, users.unstored);
   if ((row === undefined) !== (kind === "create")) return row === undefined ? "absent" : "exists";
-  if (kind === "delete")
-    return yield* storeUsers(session, level, new Map([[name, undefined]]), users.unstored);
+  if (kind === "delete") return yield* storeUsers(session, level, new Map([[name, undefined]]), users);
   const after = users.rulesOf(name, row).copy(users.defaults);
-  const refused = ruleAboveLevel(rules, level) ?? after.applyAll(rules);
+  const refused = ruleAboveLevel(rules, level, users) ?? after.applyAll(rules);
   if (refused !== undefined) return refused;
   const changed = yield* rowOfChanged(session, users, level, name, after, roles);
-  return yield* storeUsers(session, level, new Map([[name, changed]]), users.unstored);
+  return yield* storeUsers(session, level, new Map([[name, changed]]), users);
 }
 
 /**

@@ -17,6 +17,7 @@ import { ROLES } from "./roles";
 import { RULE_UNKNOWN } from "./selector";
 import { UserRules, joinSelectors, wordsOf } from "./user-rules";
 import { rulesOfLevel } from "./absent-commands";
+import type { ModuleLevels } from "./absent-commands";
 
 export const USERS_VERSION = metaKey(MetaField.user);
 /** The user's name follows. */
@@ -157,7 +158,7 @@ export function* storeUsers(
   session: Session,
   level: Pick<ClusterLevel, "current">,
   changed: UserChanges["rows"],
-  unstored: UnstoredUsers,
+  { unstored, moduleLevels }: { readonly unstored: UnstoredUsers; readonly moduleLevels: ModuleLevels },
 ): Steps<UserChanges> {
   const previous = (yield* loaded(() => session.get(USERS_VERSION))) ?? "";
   const keyRows = yield* accessKeyRowsOf(session, yield* deletedOrNew(session, changed, unstored));
@@ -166,7 +167,7 @@ export function* storeUsers(
   for (const row of keyRows) session.delete(row);
   const rows = new Map(previous === "" ? [...unstored(), ...changed] : changed);
   // The description of rules may name commands that nobody has asked for.
-  for (const [name, row] of rows) rows.set(name, row && rulesOfLevel(row, level.current));
+  for (const [name, row] of rows) rows.set(name, row && rulesOfLevel(row, level.current, moduleLevels));
   for (const [name, row] of rows) {
     if (row === undefined) session.delete(USER_PREFIX + name);
     else session.put(USER_PREFIX + name, row);

@@ -24,6 +24,7 @@ export {
   beginModuleString,
   jsonModuleText,
   moduleNameAt,
+  moduleParts,
   nextModuleString,
   readModuleType,
   writeModuleValue,

@@ -139,6 +139,19 @@ function nextPart(input: RdbInput, kind: number): RdbInput {
   return input;
 }
 
+/** Reads all parts of any module's value, and their end. Each comes with its kind, and a number comes as text. */
+export function* moduleParts(input: RdbInput): Generator<[kind: number, part: ByteString], void, void> {
+  for (let kind = input.length(); kind !== Part.end; kind = input.length()) {
+    if (kind === Part.signed || kind === Part.unsigned) yield [kind, String(input.length64())];
+    else if (kind === Part.float || kind === Part.double) {
+      const start = input.at;
+      input.skip(kind === Part.float ? 4 : 8);
+      yield [kind, input.bytes.toString("hex", start, input.at)];
+    } else if (kind === Part.string) yield [kind, input.string()];
+    else throw unsupported(`The part ${kind} of a module's data`);
+  }
+}
+
 /** Passes over all parts, and their end. */
 export function skipModule(input: RdbInput): void {
   for (let kind = input.length(); kind !== Part.end; kind = input.length()) {

@@ -13,4 +13,4 @@ export type { RequestFailure } from "./requests/request-outcome";
 export { shownClients } from "./cluster/cores";
 export type { CoreQuestion, Cores } from "./cluster/cores";
 export { keyPositions } from "./table/command-keys";
-export { typeName } from "./commands/types/value-types";
+export { MODULE_TYPES, moduleTypeNamed, typeName } from "./commands/types/value-types";

@@ -2,10 +2,11 @@
 // Basalt, a lost connection or a change of leaders only delays the work.
 import { BasaltError } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import { JSON_MODULE, RdbType, SKETCH_MODULE_PREFIX, kindOf, moduleNameAt } from "../../rdb/index";
+import { RdbType, kindOf, moduleNameAt } from "../../rdb/index";
 import type { KeyRecord } from "../../rdb/index";
 import { ReplyError } from "../../resp/index";
 import type { Reply } from "../../resp/index";
+import { isReadableModule } from "./module-types";
 import { noDatabase } from "./database-map";
 import type { DatabaseMap } from "./database-map";
 import { storeByPages } from "./large-value";
@@ -292,6 +293,5 @@ function whyNoType({ type, payload }: KeyRecord): string | undefined {
   if (type === RdbType.array) return "it is an array, which Basalt does not have";
   if (type !== RdbType.module) return "its type is unknown";
   const name = moduleNameAt(payload);
-  const isKnown = name === JSON_MODULE.name || name.startsWith(SKETCH_MODULE_PREFIX);
-  return isKnown ? undefined : `it belongs to a module whose type ${name} Basalt cannot read`;
+  return isReadableModule(name) ? undefined : `it belongs to a module whose type ${name} Basalt cannot read`;
 }

@@ -9,3 +9,4 @@ export * from "./restoring";
 export * from "./states";
 export * from "./traffic-points";
 export * from "./values";
+export type { RedisTypes } from "./redis-types";

@@ -24,12 +24,14 @@ export interface RedisType {
   readonly add?: { readonly command: string; readonly fields: readonly string[] };
 }
 
+/** By the reply of TYPE. */
+export type RedisTypes = Readonly<Record<string, RedisType>>;
+
 export const MOST_BYTES = 65_536;
-const PROPERTIES = ["Property", "Value"];
 
 export const JSON_TYPE = "ReJSON-RL";
-/** By the reply of TYPE. */
-export const REDIS_TYPES: Readonly<Record<string, RedisType>> = {
+/** The types that the console can edit. The server describes the others. */
+export const REDIS_TYPES: RedisTypes = {
   string: {
     title: "String",
     size: "STRLEN",
@@ -82,16 +84,11 @@ export const REDIS_TYPES: Readonly<Record<string, RedisType>> = {
     size: "JSON.DEBUG MEMORY",
     add: { command: 'JSON.SET $1 "$" $2 NX', fields: ["Document"] },
   },
-  "MBbloom--": { title: "Bloom filter", read: "BF.INFO $1", columns: PROPERTIES },
-  MBbloomCF: { title: "Cuckoo filter", read: "CF.INFO $1", columns: PROPERTIES },
-  "CMSk-TYPE": { title: "Count-min sketch", read: "CMS.INFO $1", columns: PROPERTIES },
-  "TopK-TYPE": { title: "Top-k", read: "TOPK.LIST $1 WITHCOUNT", columns: ["Item", "Count"] },
-  "TDIS-TYPE": { title: "t-digest", read: "TDIGEST.INFO $1", columns: PROPERTIES },
 };
 
-/** Of a type that this console does not know, it shows only the name. */
-export function redisType(name: string): RedisType {
-  return REDIS_TYPES[name] ?? { title: name };
+/** Of a type that neither the console nor its server knows, it shows only the name. */
+export function redisType(name: string, described: RedisTypes = {}): RedisType {
+  return REDIS_TYPES[name] ?? described[name] ?? { title: name };
 }
 
 /** The address at which the console shows a key. */

@@ -1,4 +1,5 @@
 // Opens and closes the ports of all APIs other than Redis. To add one, add a line to `apisOf`.
+import { MODULE_TYPES } from "../../adapters/redis/index";
 import { ApiLogin } from "../../access/index";
 import type { ApiAccess, AuditEvent } from "../../access/index";
 import type { TlsCertificates } from "../../adapters/redis/index";
@@ -92,7 +93,16 @@ function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptio
           startedAtMs: node.database.startedAtMs,
           clock,
         };
-        return managerServer({ scope, dataRoutes, whyUnhealthy, statistics: managerCalls, logger, tracer });
+        const typeViews = Object.fromEntries(MODULE_TYPES.map(({ name, view }) => [name, view]));
+        return managerServer({
+          scope,
+          dataRoutes,
+          typeViews,
+          whyUnhealthy,
+          statistics: managerCalls,
+          logger,
+          tracer,
+        });
       },
     },
     {

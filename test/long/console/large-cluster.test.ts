@@ -14,7 +14,7 @@ const MOST_ELEMENTS = 2000;
 
 const replies = largeCluster();
 const changes: string[] = [];
-const files = consoleFiles(pino());
+const files = consoleFiles(pino(), {});
 let failure: "silent" | "no leader" | undefined;
 const server = createServer((request, response) => {
   if (files(request, response) || failure === "silent") return;

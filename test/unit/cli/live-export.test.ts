@@ -119,7 +119,7 @@ describe("a hash whose fields can expire", () => {
       expiryMs: 0,
       ...payloadOf([output.take()], FIELD_EXPIRY_VERSION),
     };
-    const key = recipientWith({ ...abilities, hasJson: false, maxArgumentBytes: Infinity }).adapt(given);
+    const key = recipientWith({ ...abilities, moduleTypes: [], maxArgumentBytes: Infinity }).adapt(given);
     if (typeof key === "string") return key;
     const [page] = elementPages(new RdbInput(key.payload, 1), key.type);
     expect(page!.strings).toEqual(["lasting", "1", "other", "2"]);

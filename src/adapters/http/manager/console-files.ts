@@ -20,6 +20,7 @@ const TYPES: Readonly<Record<string, string>> = {
   ".html": "text/html; charset=utf-8",
   ".js": "text/javascript; charset=utf-8",
   ".css": "text/css; charset=utf-8",
+  ".json": "application/json",
   ".svg": "image/svg+xml",
   ".woff2": "font/woff2",
 };
@@ -41,13 +42,17 @@ const HEADERS = {
   vary: "accept-encoding",
 };
 
-/** The returned function says whether it has answered. */
+/** The returned function says whether it has answered. `typeViews` become a file, too: they say how to show the values of modules. */
 export function consoleFiles(
   logger: Logger,
+  typeViews: object,
 ): (request: IncomingMessage, response: ServerResponse) => boolean {
   let files: ReadonlyMap<string, ConsoleFile> | undefined;
   return ({ url = "", headers }, response) => {
-    files ??= readFiles(logger);
+    files ??= readFiles(logger).set(
+      "/type-views.json",
+      fileOf(".json", Buffer.from(JSON.stringify(typeViews))),
+    );
     const [path = ""] = url.split("?", 1);
     const file = files.get(path === "/" ? "/index.html" : path);
     if (file === undefined) return false;
@@ -65,7 +70,7 @@ export function consoleFiles(
   };
 }
 
-function readFiles(logger: Logger): ReadonlyMap<string, ConsoleFile> {
+function readFiles(logger: Logger): Map<string, ConsoleFile> {
   try {
     return new Map(readdirSync(FOLDER).map((name) => [`/${name}`, readFile(name)]));
   } catch (err) {
@@ -75,7 +80,10 @@ function readFiles(logger: Logger): ReadonlyMap<string, ConsoleFile> {
 }
 
 function readFile(name: string): ConsoleFile {
-  const plain = readFileSync(join(FOLDER, name));
+  return fileOf(extname(name), readFileSync(join(FOLDER, name)));
+}
+
+function fileOf(extension: string, plain: Buffer): ConsoleFile {
   const tag = `W/"${createHash("sha256").update(plain).digest("base64url")}"`;
-  return { type: TYPES[extname(name)] ?? "text/plain; charset=utf-8", tag, plain, gzipped: gzipSync(plain) };
+  return { type: TYPES[extension] ?? "text/plain; charset=utf-8", tag, plain, gzipped: gzipSync(plain) };
 }

@@ -26,6 +26,8 @@ export interface ManagerOptions extends Omit<HttpServerOptions<User>, "title" | 
   readonly scope: ManagerScope;
   /** The router's, for the console. */
   readonly dataRoutes: readonly Route[];
+  /** How the console shows the values of modules, by the reply of TYPE. */
+  readonly typeViews: object;
 }
 
 export function managerServer(options: ManagerOptions): Promise<HttpServer> {
@@ -35,7 +37,7 @@ export function managerServer(options: ManagerOptions): Promise<HttpServer> {
     ...options,
     title: "Basalt manager",
     routes: [loginRoute(scope.tokens, `${API}/auth/login`), ...own, ...dataRoutes],
-    files: consoleFiles(options.logger),
+    files: consoleFiles(options.logger, options.typeViews),
     refused: (route, call, error, failure) => auditRefusal(scope, route, call, error, failure),
   });
 }

@@ -15,6 +15,7 @@
 // - Nothing outside the session and the reply may change before the last "load" or "pause" of the first turn.
 // - An error is replied before any other part of the reply. A long read may already have sent that part.
 // - After effects that a client can see (a header, a deletion), a command has to reach its end.
+import type { CommandModule } from "../../../access/index";
 import type { ByteString } from "../../../base/index";
 import { LatencyHistogram } from "../../../base/index";
 import type { NotReady, Steps } from "../../../kv/index";
@@ -154,6 +155,8 @@ export interface CommandSpec<Context = never> {
   /** ACL categories without the at sign, including those that follow from flags. */
   readonly categories: readonly string[];
   readonly group: string;
+  /** Only for a command that Redis has in a module. */
+  readonly module?: CommandModule;
   readonly function: CommandFunction<Context>;
   /** The container's own function answers if a request names none of them. */
   readonly subcommands?: readonly CommandSpec<Context>[];
@@ -233,7 +236,7 @@ const CHANGING_FIRST_GROUP: ReadonlySet<string> = new Set([
 
 const SPEC_FIELDS: readonly (keyof CommandSpec)[] = [
   ...(["name", "arity", "flags", "keys", "findKeys", "keyCountAt", "keyAccess", "keyNotes"] as const),
-  ...(["keySpecifications", "tips", "categories", "group", "function", "subcommands"] as const),
+  ...(["keySpecifications", "tips", "categories", "group", "module", "function", "subcommands"] as const),
 ];
 const FUNCTION_FIELDS: readonly (keyof EvaluatedFunction<never>)[] = [
   ...(["kind", "run", "short", "mayChangeHeld", "holdsHeaders", "onlyReads", "preparesWrite"] as const),

@@ -4,6 +4,7 @@
 //
 // As in Redis, the ACL categories follow from the flags and the group, and the flag `movablekeys` from the keys.
 import { CATEGORIES } from "../../../access/index";
+import type { CommandModule } from "../../../access/index";
 import { Command } from "./command";
 import type { CommandFlag, CommandSpec, Evaluation, KeySpecification, LocalRun } from "./command";
 
@@ -82,7 +83,10 @@ export function twoKeys(first: readonly string[], second: readonly string[]): Ke
 }
 
 /** A row that has no group yet. Its `categories` replace the one of the group. */
-export interface Row<Context> extends Omit<CommandSpec<Context>, "group" | "categories" | "subcommands"> {
+export interface Row<Context> extends Omit<
+  CommandSpec<Context>,
+  "group" | "module" | "categories" | "subcommands"
+> {
   readonly categories?: readonly string[];
   readonly subcommands?: readonly Row<Context>[];
 }
@@ -120,8 +124,6 @@ const GROUP_CATEGORIES: Readonly<Record<string, string>> = {
   generic: "keyspace",
   "sorted-set": "sortedset",
   transactions: "transaction",
-  bf: "bloom",
-  cf: "cuckoo",
 };
 
 /** Completes rows. `group` is the one that COMMAND DOCS shows. */
@@ -129,12 +131,34 @@ export function inGroup<Context>(
   group: string,
   rows: readonly Row<Context>[],
 ): readonly CommandSpec<Context>[] {
+  return completed(rows, group, GROUP_CATEGORIES[group] ?? group, CATEGORIES);
+}
+
+/** A command that Redis has in a module. */
+export type ModuleCommand<Context> = CommandSpec<Context> & { readonly module: CommandModule };
+
+/** Like `inGroup`, for commands with an ACL category and a cluster level of their own. */
+export function inModule<Context>(
+  { group, ...module }: CommandModule & { readonly group: string },
+  rows: readonly Row<Context>[],
+): readonly ModuleCommand<Context>[] {
+  const commands = completed(rows, group, module.category, CATEGORIES.concat(module.category));
+  return commands.map((command) => ({ ...command, module }));
+}
+
+/** `category` is for rows that name none. Only the `known` categories count. */
+function completed<Context>(
+  rows: readonly Row<Context>[],
+  group: string,
+  category: string,
+  known: readonly string[],
+): readonly CommandSpec<Context>[] {
   return rows.map(({ subcommands, ...row }) => ({
     ...row,
     group,
     flags: hasMovableKeys(row) ? [...row.flags, "movablekeys"] : row.flags,
-    categories: categoriesOf(row.flags, row.categories ?? [GROUP_CATEGORIES[group] ?? group]),
-    ...(subcommands && { subcommands: inGroup(group, subcommands) }),
+    categories: categoriesOf(row.flags, row.categories ?? [category], known),
+    ...(subcommands && { subcommands: completed(subcommands, group, category, known) }),
   }));
 }
 
@@ -142,13 +166,17 @@ function hasMovableKeys({ keyCountAt, keySpecifications = [] }: Keys): boolean {
   return keyCountAt !== undefined || keySpecifications.some(({ keys }) => !Array.isArray(keys));
 }
 
-function categoriesOf(flags: readonly CommandFlag[], own: readonly string[]): readonly string[] {
+function categoriesOf(
+  flags: readonly CommandFlag[],
+  own: readonly string[],
+  known: readonly string[],
+): readonly string[] {
   // The flags write, admin, pubsub, blocking and fast are categories, too.
   const words = new Set<string>([...flags, ...own]);
   if (words.has("readonly") && !words.has("scripting")) words.add("read");
   if (words.has("admin")) words.add("dangerous");
   if (!words.has("fast")) words.add("slow");
-  return CATEGORIES.filter((category) => words.has(category));
+  return known.filter((category) => words.has(category));
 }
 
 /** A command that is not in the table, so clients cannot send it. */

@@ -2,6 +2,7 @@
 // it is. If Basalt lacks it, the applier names it.
 import { BasaltError } from "../../../base/index";
 import type { DatabaseMap } from "../database-map";
+import { ownFormOf } from "../module-types";
 import type { SourceCommand } from "./change-reader";
 import { combiningCommands } from "./combination-translation";
 import { wordAt } from "./command-options";
@@ -16,9 +17,6 @@ const OF_ALL_DATABASES = new Set(["FLUSHALL", "SWAPDB", "FUNCTION", "SCRIPT", "P
 const FLUSHING = new Set(["FLUSHALL", "FLUSHDB", "SFLUSH"]);
 /** These show that keys move between masters. Their arrival and their deletion are in two streams, whose order is not known. */
 const MOVING = new Set(["RESTORE-ASKING", "TRIMSLOTS", "CLUSTER"]);
-
-/** The dump's filters and sketches were refused. A later addition would make a new filter, which lacks the earlier items. */
-const OF_SKETCHES = /^(BF|CF|CMS|TOPK|TDIGEST)\./;
 
 const WITHOUT_PRODUCERS =
   "Warning: the source uses XADD with IDMP, which Basalt does not have. The entries are copied, but not the producers' ids for them.";
@@ -54,11 +52,10 @@ export class Translator {
     const { databases, isSharded } = this.options;
     if (isSharded && MOVING.has(name)) throw new CopyOutdated(SLOTS_HAVE_MOVED);
     if (isSharded && FLUSHING.has(name)) throw new CopyOutdated(`A master has run ${name}.`);
-    if (OF_SKETCHES.test(name))
-      throw new BasaltError(
-        "UNSUPPORTED",
-        "Basalt cannot continue the filters and sketches of another server",
-      );
+    // The dump's values of such a type were refused. A later addition would make a new value, which lacks the earlier items.
+    const refused = ownFormOf(name);
+    if (refused !== undefined)
+      throw new BasaltError("UNSUPPORTED", `Basalt cannot continue ${refused} of another server`);
     if (name === "JSON.CLEAR" || (name.startsWith("JSON.") && words[2]?.includes("[?") === true))
       this.warnOnce(OTHER_JSON_EFFECTS);
     return {

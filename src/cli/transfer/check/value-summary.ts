@@ -18,18 +18,18 @@ import {
   PAYLOAD_END_BYTES,
   RdbInput,
   RdbType,
-  SKETCH_MODULE_PREFIX,
   StreamReader,
   elementPages,
   jsonModuleText,
   kindOf,
   moduleNameAt,
-  nextModuleString,
+  moduleParts,
   readModuleType,
 } from "../../../rdb/index";
 import type { KeyRecord } from "../../../rdb/index";
 import { deferredField, realField } from "../changes/deferred-expiry";
 import { bytesOfString } from "../large-value";
+import { isReadableModule } from "../module-types";
 
 const DIGEST_BYTES = 32;
 /** A HyperLogLog caches its last count in these bytes, so reading it changes them. */
@@ -93,10 +93,9 @@ function moduleSummary(input: RdbInput, kind: string): ValueSummary | undefined 
       // Basalt has refused this document, so it is reported as missing.
       if (!(error instanceof JsonError)) throw error;
     }
-  } else if (kind.startsWith(SKETCH_MODULE_PREFIX)) {
+  } else if (isReadableModule(kind)) {
     readModuleType(input);
-    for (let part = nextModuleString(input); part !== undefined; part = nextModuleString(input))
-      feed(hash, [part]);
+    for (const [partKind, part] of moduleParts(input)) feed(hash, [String(partKind), part]);
   } else return undefined;
   return { kind, size: 0, content: hash.digest("hex"), details: "" };
 }

@@ -1,9 +1,9 @@
 // Finds out which values a Redis or Valkey can hold, and brings keys into a form that it reads. Versions say little, because
 // hosted services and forks report any. So the server is asked to restore samples.
+import { MODULE_TYPES, moduleTypeNamed } from "../../../adapters/redis/index";
 import { BasaltError } from "../../../base/index";
 import {
   FIELD_EXPIRY_VERSION,
-  JSON_MODULE,
   RdbOutput,
   RdbType,
   WRITTEN_VERSION,
@@ -34,7 +34,8 @@ export interface Abilities {
   readonly isOlder: boolean;
   /** The form in which it reads a hash whose fields expire. */
   readonly fieldExpiries: "redis" | "valkey" | "none";
-  readonly hasJson: boolean;
+  /** The types of modules that it reads, by their names in serialized values. */
+  readonly moduleTypes: readonly string[];
   readonly maxArgumentBytes: number;
 }
 
@@ -55,10 +56,19 @@ export async function abilitiesOf(connection: RedisConnection): Promise<Abilitie
     throw new BasaltError("REFUSED", sentence);
   }
   const fieldExpiries = (await reads(hash)) ? "redis" : (await reads(forValkey(hash))) ? "valkey" : "none";
-  // An old Redis exits at the value of an unknown module, so no document is tried.
-  const json = await connection.call("JSON.TYPE", SAMPLE_KEY);
-  const hasJson = !(json instanceof ReplyError && /unknown command/i.test(json.message));
-  return { isOlder, fieldExpiries, hasJson, maxArgumentBytes: await maxArgumentBytesOf(connection) };
+  const moduleTypes = await moduleTypesOf(connection);
+  return { isOlder, fieldExpiries, moduleTypes, maxArgumentBytes: await maxArgumentBytesOf(connection) };
+}
+
+/** An old Redis exits at the value of an unknown module, so no value is tried. */
+async function moduleTypesOf(connection: RedisConnection): Promise<readonly string[]> {
+  const names: string[] = [];
+  for (const { foreignProbe, serializedName } of MODULE_TYPES) {
+    if (foreignProbe === undefined) continue;
+    const reply = await connection.call(foreignProbe, SAMPLE_KEY);
+    if (!(reply instanceof ReplyError && /unknown command/i.test(reply.message))) names.push(serializedName);
+  }
+  return names;
 }
 
 function sampleHash(): Payload {
@@ -94,11 +104,14 @@ export function recipientWith(abilities: Abilities): Recipient {
   };
 }
 
-function formFor({ fieldExpiries, hasJson }: Abilities, value: Payload): Payload | string {
+function formFor({ fieldExpiries, moduleTypes }: Abilities, value: Payload): Payload | string {
   if (value.type === RdbType.module) {
-    if (moduleNameAt(value.payload) !== JSON_MODULE.name)
-      return "it is a filter or sketch, in a form that only Basalt reads";
-    return hasJson ? value : "it is a JSON document, and the target has no module for JSON";
+    const name = moduleNameAt(value.payload);
+    if (moduleTypes.includes(name)) return value;
+    const type = moduleTypeNamed(name);
+    return type?.foreignProbe === undefined
+      ? `it is ${type?.noun ?? `of the type ${name}`}, in a form that only Basalt reads`
+      : `it is ${type.noun}, and the target has no module for ${type.view.title}`;
   }
   if (!hasFieldExpiries(value.type) || fieldExpiries === "redis") return value;
   if (fieldExpiries === "valkey") return forValkey(value);

@@ -4,6 +4,7 @@ import type { HotKey, LargeKey, LargestKeys } from "../../../client/index";
 import { POLL_MS, usePolled } from "../../app/cluster";
 import { useLoaded } from "../../app/loading";
 import { useSession } from "../../app/session";
+import { loadTypeViews } from "../../app/type-views";
 import type { Question } from "../../app/session";
 import { addressOfKey, ago, bytes, compact, counted, percent, redisType, shown } from "../../model/index";
 import type { Tone } from "../../model/index";
@@ -62,9 +63,10 @@ export function LargestKeysCard(): JSX.Element {
     everyMs: (last) => (last?.finished === true ? 5 * POLL_MS : SEARCH_POLL_MS),
   });
   const { value } = loaded;
+  const views = useLoaded(loadTypeViews);
   const columns: TableColumn<LargeKey>[] = [
     KEY,
-    { title: "Type", cell: ({ type }) => redisType(type).title },
+    { title: "Type", cell: ({ type }) => redisType(type, views.value).title },
     numbers("Size", (key) => key.bytes, bytes),
     ...PLACE,
   ];

@@ -5,6 +5,7 @@ import type { Binary, Client } from "../../../client/index";
 import type { PageProps } from "../../app/cluster";
 import { useLoaded } from "../../app/loading";
 import { useSession } from "../../app/session";
+import { loadTypeViews } from "../../app/type-views";
 import { addressOfKey, fullPage, keyAt, patternOf, redisType, shown } from "../../model/index";
 import type { ChosenKey } from "../../model/index";
 import { AskButton, Empty, Paged, Trouble, useSearch } from "../../parts/index";
@@ -26,7 +27,7 @@ export function RedisKeys({ rest }: PageProps): JSX.Element {
   const [database, text] = [Number(search.text("database")), search.text("pattern")];
   const exact = useLoaded(
     async ({ signal }) =>
-      text !== "" && (await titleOfType(client, { key: text, database }, signal)) !== undefined,
+      text !== "" && (await nameOfType(client, { key: text, database }, signal)) !== undefined,
     { subject: search.round, version: changes },
   );
 
@@ -98,7 +99,13 @@ function KeyList({ keys, database, chosen }: KeyListProps): JSX.Element {
   const { client, changes } = useSession();
   const addressOf = (key: Key): string => addressOfKey({ key, database });
   const types = useLoaded(
-    ({ signal }) => Promise.all(keys.map((key) => titleOfType(client, { key, database }, signal))),
+    async ({ signal }) => {
+      const [views, names] = await Promise.all([
+        loadTypeViews({ signal }),
+        Promise.all(keys.map((key) => nameOfType(client, { key, database }, signal))),
+      ]);
+      return names.map((name) => name && redisType(name, views).title);
+    },
     { subject: keys.map(addressOf).join(), version: changes },
   );
   return (
@@ -115,14 +122,14 @@ function KeyList({ keys, database, chosen }: KeyListProps): JSX.Element {
 }
 
 /** undefined if the key is missing. SCAN also names keys that the user may not read, and those count as missing. */
-async function titleOfType(
+async function nameOfType(
   client: Client,
   chosen: ChosenKey,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   try {
     const [name] = await commandsOn(client, chosen, signal)("TYPE");
-    return name === "none" ? undefined : redisType(name as string).title;
+    return name === "none" ? undefined : (name as string);
   } catch (error) {
     if (error instanceof BasaltError && error.status === 403) return undefined;
     throw error;

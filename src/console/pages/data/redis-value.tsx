@@ -3,9 +3,11 @@ import type { JSX } from "preact";
 import type { Client } from "../../../client/index";
 import { useLoaded } from "../../app/loading";
 import { useSession } from "../../app/session";
+import { loadTypeViews } from "../../app/type-views";
 import {
   JSON_TYPE,
   MOST_BYTES,
+  REDIS_TYPES,
   addressOfKey,
   bytes,
   duration,
@@ -30,7 +32,7 @@ async function readValue(client: Client, { key, database }: ChosenKey, signal: A
   const { rows: names, shard_id: shard } = await run<string>("TYPE");
   const name = names[0]!;
   if (name === "none") return null;
-  const type = redisType(name);
+  const type = REDIS_TYPES[name] ?? redisType(name, await loadTypeViews({ signal }));
   const [ttl, sizes] = await Promise.all([
     run<number>("PTTL"),
     type.size === undefined ? undefined : run<number>(type.size),

@@ -1,7 +1,7 @@
 // ACL: the rows of its subcommands, and those that concern no user.
 import { randomBytes } from "node:crypto";
 import type { Steps } from "../../../../kv/index";
-import { CATEGORIES } from "../../../../access/index";
+import { CATEGORIES, moduleCategoriesOf } from "../../../../access/index";
 import { ERR_GENPASS_BITS, ERR_NOT_INTEGER, unknownCategory, wrongSubcommandWords } from "../../errors";
 import { Flags, NO_KEYS, evaluated, local } from "../../table/rows";
 import type { Row } from "../../table/rows";
@@ -14,12 +14,13 @@ import type { AclContext } from "./users";
 /** CAT [category]: lists the categories, or the commands of one category. */
 function cat({ args, reply, server }: AclContext): void {
   if (args.count > 3) return reply.error(wrongSubcommandWords("ACL", args.string(1)));
+  const categories = CATEGORIES.concat(moduleCategoriesOf(server.table.all));
   if (args.count === 2) {
-    writeReply(reply, CATEGORIES);
+    writeReply(reply, categories);
     return;
   }
   const category = args.string(2).toLowerCase();
-  if (!CATEGORIES.includes(category)) return reply.error(unknownCategory(args.string(2)));
+  if (!categories.includes(category)) return reply.error(unknownCategory(args.string(2)));
   const found = server.table.everyCommand.filter(({ spec }) => spec.categories.includes(category));
   reply.array(found.length);
   for (const { name } of found) reply.bulk(name);

@@ -44,7 +44,7 @@ export type AclContext = AllCoresContext &
 
 /** Stores changed users. All nodes learn of them when that is committed, and this one immediately. */
 function* store({ connection, server, session }: AclContext, changed: UserChanges["rows"]): Steps {
-  const changes = yield* storeUsers(session, server.level, changed, server.access.users.unstored);
+  const changes = yield* storeUsers(session, server.level, changed, server.access.users);
   session.announce((awaited) => {
     server.access.changed(changes, awaited);
     connection.awaitsAllNodes = true;
@@ -61,7 +61,7 @@ export function* setuser(context: AclContext): Steps {
   if (!Array.isArray(rules)) return reply.error(unclosedSelector(rules.unclosed));
   yield* beforeUnkeyedChange(context);
   const user = users.rulesOf(name, yield* storedUser(session, name, users.unstored)).copy(users.defaults);
-  const refused = ruleAboveLevel(rules, server.level) ?? user.applyAll(rules);
+  const refused = ruleAboveLevel(rules, server.level, users) ?? user.applyAll(rules);
   if (refused !== undefined) return reply.error(refusedRule(refused.rule, refused.reason));
   yield* store(context, new Map([[name, yield* rowOfChanged(session, users, server.level, name, user)]]));
   reply.ok();

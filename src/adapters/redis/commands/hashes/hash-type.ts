@@ -5,6 +5,7 @@ import type { RdbInput } from "../../../../rdb/index";
 import { HashBuilder, eachField, liveHashOf, loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { ERR_BAD_DATA } from "../../errors";
+import { packedAsObject } from "../types/feed-texts";
 import type { RestoreTarget, RestoredValue, TypeDefinition } from "../types/type-definition";
 import { DistinctNames, restoredNames } from "../collections/restored-names";
 import { isValidCollection } from "../collections/packed-elements";
@@ -15,6 +16,7 @@ import { hashEncoding } from "./hash-contents";
 
 export const HASH_TYPE: TypeDefinition = {
   name: "hash",
+  feedText: packedAsObject,
   commands: HASH_COMMANDS,
   documentation: HASH_DOCUMENTATION,
   rdbType: (stored) => (hasFieldTimes(stored) ? RdbType.hashWithExpiries : RdbType.hash),

@@ -4,31 +4,30 @@ import { Level, bytesOf } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import { JsonError, MAX_DOCUMENT_BYTES, isContainer, parseJson, withoutPauses } from "../../../../json/index";
 import type { Steps } from "../../../../kv/index";
-import {
-  JSON_MODULE,
-  RdbType,
-  beginModuleString,
-  jsonModuleText,
-  writeModuleValue,
-} from "../../../../rdb/index";
+import { JSON_MODULE, beginModuleString, jsonModuleText, writeModuleValue } from "../../../../rdb/index";
 import type { RdbInput } from "../../../../rdb/index";
 import { ValueEncoding } from "../../../../storage/index";
 import { LEAF_MAX_BYTES } from "../collections/counted-tree/tree-editor";
 import { decodeRoot } from "../collections/counted-tree/tree-nodes";
 import { replyOfRefusal } from "../refusals";
 import { unpacked } from "../serialization/intact-payload";
-import type { RestoreTarget, RestoredValue, TypeDefinition } from "../types/type-definition";
+import type { ModuleTypeDefinition, RestoreTarget, RestoredValue } from "../types/type-definition";
 import { JSON_DOCUMENTATION } from "./documentation";
 import { decodeHead, textBytesOf, treeRootOf } from "./references";
 import { StoredDocument } from "./stored-document";
 import { JSON_COMMANDS } from "./table";
 
-export const JSON_TYPE: TypeDefinition = {
+export const JSON_TYPE: ModuleTypeDefinition = {
   name: JSON_MODULE.name,
   commands: JSON_COMMANDS,
   documentation: JSON_DOCUMENTATION,
-  rdbType: () => RdbType.module,
-  canRestore: (_, module) => module === JSON_MODULE.name,
+  module: { name: "ReJSON", version: 20609 },
+  serializedName: JSON_MODULE.name,
+  foreignProbe: "JSON.TYPE",
+  noun: "a JSON document",
+  // The console has its own page for documents.
+  view: { title: "JSON" },
+  feedText: (rest) => rest,
   restore: restoredDocument,
   encodingName: () => "raw",
   rowKinds: (_, { header }) => [{ prefix: "", count: Math.ceil(header.length / LEAF_MAX_BYTES) }],

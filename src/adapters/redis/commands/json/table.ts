@@ -1,8 +1,9 @@
 // The table of commands for JSON documents.
+import { Level } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
 import type { Evaluation } from "../../table/command";
-import type { DataCommand, DataContext } from "../../table/data-context";
-import { Access, Flags, evaluated, inGroup, key, keyRange } from "../../table/rows";
+import type { DataContext } from "../../table/data-context";
+import { Access, Flags, evaluated, inModule, key, keyRange } from "../../table/rows";
 import { container } from "../introspection/containers";
 import { withRefusals } from "../refusals";
 import {
@@ -34,7 +35,9 @@ function writing(run: (context: DataContext) => Steps): Evaluation<DataContext> 
   return { run: withRefusals(run), preparesWrite: true };
 }
 
-export const JSON_COMMANDS: readonly DataCommand[] = inGroup("json", [
+const MODULE = { group: "json", category: "json", level: Level.documents };
+
+export const JSON_COMMANDS = inModule<DataContext>(MODULE, [
   evaluated("json.get", -2, Flags.read, READ, { run: withRefusals(getTexts), short: getShortDocument }),
   evaluated("json.mget", -3, Flags.read, keyRange(Access.read, 1, -2), withRefusals(getTextsOfKeys)),
   evaluated("json.set", -4, Flags.add, key(Access.update), {

@@ -9,6 +9,7 @@ import type { RdbInput } from "../../../../rdb/index";
 import { ValueType } from "../../../../storage/index";
 import { ERR_BAD_DATA } from "../../errors";
 import { MAX_HEAVY_ROWS } from "../collections/counted-tree/counted-tree";
+import { packedAsArray } from "../types/feed-texts";
 import type { RestoreTarget, RestoredValue, TypeDefinition } from "../types/type-definition";
 import { treeRows } from "../types/stored-value";
 import { viewOf } from "./list-view";
@@ -49,6 +50,7 @@ function listpackBytes(element: ByteString): number {
 
 export const LIST_TYPE: TypeDefinition = {
   name: "list",
+  feedText: packedAsArray,
   commands: LIST_COMMANDS,
   documentation: LIST_DOCUMENTATION,
   rdbType: () => RdbType.list,

@@ -1,10 +1,11 @@
 // BF.*: a Bloom filter tells whether an item may have been added. bloom-layers.ts has its structure.
+import { Level } from "../../../../base/index";
 import type { BasaltError } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
 import { ValueType } from "../../../../storage/index";
-import type { DataCommand, DataContext } from "../../table/data-context";
-import { Flags, inGroup } from "../../table/rows";
+import type { DataContext } from "../../table/data-context";
+import { Flags, inModule } from "../../table/rows";
 import { mapOf, writeReply } from "../nested-replies";
 import { checkArity, refusal } from "../refusals";
 import {
@@ -218,7 +219,9 @@ function* describeLayers(context: DataContext): Steps {
   writeReply(context.reply, [`size:${totalOf(value, "items")}`, ...lines]);
 }
 
-export const BLOOM_COMMANDS: readonly DataCommand[] = inGroup("bf", [
+const MODULE = { group: "bf", category: "bloom", level: Level.documents };
+
+export const BLOOM_COMMANDS = inModule<DataContext>(MODULE, [
   sketchRow("bf.reserve", -4, Flags.fastAdd, reserveFilter),
   sketchRow("bf.add", 3, Flags.fastAdd, (context) => add(context, 2, DEFAULTS, true)),
   sketchRow("bf.madd", -3, Flags.add, (context) => add(context, 2, DEFAULTS)),

@@ -1,11 +1,12 @@
 // CMS.*: a count-min sketch (Cormode and Muthukrishnan) has `depth` rows of `width` counters. An item adds to one counter in each row. The
 // lowest of them is its estimate, which is never too low.
+import { Level } from "../../../../base/index";
 import type { BasaltError, ByteString } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
 import { ValueType, changedHeader, u32String } from "../../../../storage/index";
 import { wrongArity } from "../../dispatch-errors";
-import type { DataCommand, DataContext } from "../../table/data-context";
-import { Access, Flags, countedKeys, inGroup, keyAnd } from "../../table/rows";
+import type { DataContext } from "../../table/data-context";
+import { Access, Flags, countedKeys, inModule, keyAnd } from "../../table/rows";
 import { isPauseDue } from "../many-arguments";
 import { writeReply } from "../nested-replies";
 import { Pace } from "../pace";
@@ -201,7 +202,9 @@ function* describe(context: DataContext): Steps {
   writeReply(context.reply, { width, depth, count });
 }
 
-export const COUNT_MIN_COMMANDS: readonly DataCommand[] = inGroup("cms", [
+const MODULE = { group: "cms", category: "cms", level: Level.documents };
+
+export const COUNT_MIN_COMMANDS = inModule<DataContext>(MODULE, [
   sketchRow("cms.initbydim", 4, Flags.fastAdd, createByDimensions),
   sketchRow("cms.initbyprob", 4, Flags.fastAdd, createByProbability),
   sketchRow("cms.incrby", -4, Flags.add, increment),

@@ -3,11 +3,12 @@
 //
 // If no room is found, a further table follows. Its number of buckets is a multiple of the last one's. So two items that look alike in a
 // newer table also do in all older ones. That is why a deletion may take the first fingerprint that it finds, beginning with the newest.
+import { Level } from "../../../../base/index";
 import type { SeededRandom } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
 import { ValueType } from "../../../../storage/index";
-import type { DataCommand, DataContext } from "../../table/data-context";
-import { Flags, inGroup } from "../../table/rows";
+import type { DataContext } from "../../table/data-context";
+import { Flags, inModule } from "../../table/rows";
 import { writeReply } from "../nested-replies";
 import { Pace } from "../pace";
 import { checkArity, refusal } from "../refusals";
@@ -337,7 +338,9 @@ function* describe(context: DataContext): Steps {
   });
 }
 
-export const CUCKOO_COMMANDS: readonly DataCommand[] = inGroup("cf", [
+const MODULE = { group: "cf", category: "cuckoo", level: Level.documents };
+
+export const CUCKOO_COMMANDS = inModule<DataContext>(MODULE, [
   sketchRow("cf.reserve", -3, Flags.fastAdd, reserveFilter),
   sketchRow("cf.add", 3, Flags.add, adding(false)),
   sketchRow("cf.addnx", 3, Flags.add, adding(true)),

@@ -2,7 +2,6 @@
 import { Level } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import {
-  RdbType,
   SKETCH_MODULE_PREFIX,
   beginModuleString,
   nextModuleString,
@@ -11,9 +10,8 @@ import {
 } from "../../../../rdb/index";
 import { ValueEncoding } from "../../../../storage/index";
 import { ERR_BAD_DATA } from "../../errors";
-import type { DataCommand } from "../../table/data-context";
 import { Pace } from "../pace";
-import type { TypeDefinition } from "../types/type-definition";
+import type { ModuleTypeDefinition, TypeView } from "../types/type-definition";
 import { BLOOM, BLOOM_COMMANDS } from "./bloom";
 import { checkedFacts, chunkOfPage, eachRowPage, rowsOfChunk } from "./chunks";
 import { COUNT_MIN, COUNT_MIN_COMMANDS } from "./count-min";
@@ -28,15 +26,20 @@ const SERIALIZED_VERSION = 1;
 
 function typeOf<Name extends string>(
   kind: SketchKind<Name>,
-  commands: readonly DataCommand[],
-): TypeDefinition {
+  commands: ModuleTypeDefinition["commands"],
+  view: TypeView,
+): ModuleTypeDefinition {
   const module = { name: SKETCH_MODULE_PREFIX + kind.letters, version: SERIALIZED_VERSION };
   return {
     name: kind.name,
     commands,
     documentation: SKETCH_DOCUMENTATION.filter(([name]) => commands.some((command) => command.name === name)),
-    rdbType: () => RdbType.module,
-    canRestore: (_, name) => name === module.name,
+    module: { name: "bf", version: 20612 },
+    serializedName: module.name,
+    // Redis's filters and sketches have other hash functions.
+    foreignProbe: undefined,
+    noun: "a filter or sketch",
+    view,
     encodingName: () => "raw",
     // Pages count even if they have no row.
     rowKinds: (_, { header }) => [{ prefix: "", count: Math.ceil(header.length / PAGE_BYTES) }],
@@ -83,8 +86,20 @@ function typeOf<Name extends string>(
   };
 }
 
-export const BLOOM_TYPE = typeOf(BLOOM, BLOOM_COMMANDS);
-export const CUCKOO_TYPE = typeOf(CUCKOO, CUCKOO_COMMANDS);
-export const COUNT_MIN_TYPE = typeOf(COUNT_MIN, COUNT_MIN_COMMANDS);
-export const TOP_K_TYPE = typeOf(TOP_K, TOP_K_COMMANDS);
-export const T_DIGEST_TYPE = typeOf(T_DIGEST, T_DIGEST_COMMANDS);
+function properties(title: string, read: string): TypeView {
+  return { title, read, columns: ["Property", "Value"] };
+}
+
+export const BLOOM_TYPE = typeOf(BLOOM, BLOOM_COMMANDS, properties("Bloom filter", "BF.INFO $1"));
+export const CUCKOO_TYPE = typeOf(CUCKOO, CUCKOO_COMMANDS, properties("Cuckoo filter", "CF.INFO $1"));
+export const COUNT_MIN_TYPE = typeOf(
+  COUNT_MIN,
+  COUNT_MIN_COMMANDS,
+  properties("Count-min sketch", "CMS.INFO $1"),
+);
+export const TOP_K_TYPE = typeOf(TOP_K, TOP_K_COMMANDS, {
+  title: "Top-k",
+  read: "TOPK.LIST $1 WITHCOUNT",
+  columns: ["Item", "Count"],
+});
+export const T_DIGEST_TYPE = typeOf(T_DIGEST, T_DIGEST_COMMANDS, properties("t-digest", "TDIGEST.INFO $1"));

@@ -2,11 +2,12 @@
 //
 // The array has nodes of two doubles, a mean and a weight. New observations follow the compressed ones, so an addition writes one page.
 // When the array is full, all nodes are compressed.
+import { Level } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
 import { ValueType } from "../../../../storage/index";
-import type { DataCommand, DataContext } from "../../table/data-context";
-import { Access, Flags, countedKeys, inGroup, keyAnd } from "../../table/rows";
+import type { DataContext } from "../../table/data-context";
+import { Access, Flags, countedKeys, inModule, keyAnd } from "../../table/rows";
 import { eachInSteps, isPauseDue } from "../many-arguments";
 import { writeReply } from "../nested-replies";
 import { checkArity, refusal } from "../refusals";
@@ -254,7 +255,9 @@ function* describe(context: DataContext): Steps {
   });
 }
 
-export const T_DIGEST_COMMANDS: readonly DataCommand[] = inGroup("tdigest", [
+const MODULE = { group: "tdigest", category: "tdigest", level: Level.documents };
+
+export const T_DIGEST_COMMANDS = inModule<DataContext>(MODULE, [
   sketchRow("tdigest.create", -2, Flags.fastAdd, create),
   sketchRow("tdigest.reset", 2, Flags.fastWrite, reset),
   sketchRow("tdigest.add", -3, Flags.add, add),

@@ -5,13 +5,14 @@
 // The k items with the highest counts form a binary heap, whose root has the lowest. The array begins with it:
 //
 //   k × (count u32 ‖ hash of the item u64 ‖ number of its text + 1 u32)  ‖  depth × width × (fingerprint u32 ‖ count u32)
+import { Level } from "../../../../base/index";
 import type { ByteString, SeededRandom } from "../../../../base/index";
 import { allReady, loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { ValueType } from "../../../../storage/index";
 import { wrongArity } from "../../dispatch-errors";
-import type { DataCommand, DataContext } from "../../table/data-context";
-import { Flags, inGroup } from "../../table/rows";
+import type { DataContext } from "../../table/data-context";
+import { Flags, inModule } from "../../table/rows";
 import { ARGUMENTS_A_PART } from "../many-arguments";
 import { double, writeReply } from "../nested-replies";
 import { ELEMENTS_A_TURN, Pace } from "../pace";
@@ -231,7 +232,9 @@ function* describe(context: DataContext): Steps {
   writeReply(context.reply, { k, width, depth, decay: double(decay) });
 }
 
-export const TOP_K_COMMANDS: readonly DataCommand[] = inGroup("topk", [
+const MODULE = { group: "topk", category: "topk", level: Level.documents };
+
+export const TOP_K_COMMANDS = inModule<DataContext>(MODULE, [
   sketchRow("topk.reserve", -3, Flags.fastAdd, reserveList),
   sketchRow("topk.add", -3, Flags.add, adding(1)),
   sketchRow("topk.incrby", -4, Flags.add, adding(2)),

@@ -1,10 +1,10 @@
 // The rows of the search commands.
 
-import { BasaltError } from "../../../../base/index";
+import { Level, BasaltError } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
 import { isSearchError } from "../../../../search/index";
 import type { DataContext } from "../../table/data-context";
-import { Access, Flags, NO_KEYS, evaluated, inGroup, key, keyRange, local } from "../../table/rows";
+import { Access, Flags, NO_KEYS, evaluated, inModule, key, keyRange, local } from "../../table/rows";
 import type { Row } from "../../table/rows";
 import type { ConfigContext } from "../server/config-set";
 import { FT_CONFIG } from "./config";
@@ -69,7 +69,9 @@ function query(name: string, arity: number, run: Run): Row<SearchContext> {
   });
 }
 
-export const SEARCH_COMMANDS = inGroup<SearchContext & ConfigContext & DataContext>("search", [
+const MODULE = { group: "search", category: "search", level: Level.search };
+
+export const SEARCH_COMMANDS = inModule<SearchContext & ConfigContext & DataContext>(MODULE, [
   change("ft.create", -2, definitions.create),
   change("ft.alter", -5, definitions.alter),
   drop("ft.dropindex"),

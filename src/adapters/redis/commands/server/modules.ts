@@ -4,13 +4,14 @@ import type { Row } from "../../table/rows";
 import { container, unknownTo } from "../introspection/containers";
 import type { DataContext } from "../../table/data-context";
 import { writeReply } from "../nested-replies";
+import { MODULE_TYPES } from "../types/value-types";
 
-/** `ver` is the version of the module whose commands Basalt has: 20609 means 2.6.9. */
-const MODULES: readonly { readonly name: string; readonly ver: number }[] = [
-  { name: "ReJSON", ver: 20609 },
-  { name: "bf", ver: 20612 },
-  { name: "search", ver: 21020 },
-];
+/** The version of each module whose commands Basalt has. Search has no type of value. */
+const VERSIONS = new Map(MODULE_TYPES.map(({ module }) => [module.name, module.version])).set(
+  "search",
+  21020,
+);
+const MODULES = Array.from(VERSIONS, ([name, ver]) => ({ name, ver }));
 
 /** For MODULE LIST and HELLO. */
 export const MODULE_LIST = MODULES.map((module) => ({ ...module, path: "", args: [] }));

@@ -1,6 +1,7 @@
 // The definition of sets, for the commands that work on all types.
 import { RdbType, kindOf } from "../../../../rdb/index";
 import { ValueType } from "../../../../storage/index";
+import { packedAsArray } from "../types/feed-texts";
 import type { TypeDefinition } from "../types/type-definition";
 import { restoredNames } from "../collections/restored-names";
 import { isValidCollection } from "../collections/packed-elements";
@@ -11,6 +12,7 @@ import { setEncoding } from "./set-contents";
 
 export const SET_TYPE: TypeDefinition = {
   name: "set",
+  feedText: packedAsArray,
   commands: SET_COMMANDS,
   documentation: SET_DOCUMENTATION,
   rdbType: () => RdbType.set,

@@ -1,12 +1,14 @@
 // The definition of sorted sets, for the commands that work on all types.
+import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { formatSeventeenDigits } from "../../../../resp/index";
-import { MEMBER_ROWS, ValueEncoding, ValueType } from "../../../../storage/index";
+import { MEMBER_ROWS, ValueEncoding, ValueType, unpackStrings } from "../../../../storage/index";
 import { RdbType, elementPages, kindOf } from "../../../../rdb/index";
 import type { RdbInput } from "../../../../rdb/index";
 import { ERR_BAD_DATA, resultTooLarge } from "../../errors";
 import { decodeRoot } from "../collections/counted-tree/tree-nodes";
+import { quoted } from "../types/feed-texts";
 import type { RestoreTarget, RestoredValue, TypeDefinition } from "../types/type-definition";
 import { isValidCollection } from "../collections/packed-elements";
 import { treeRows } from "../types/stored-value";
@@ -25,6 +27,7 @@ const ELEMENTS_A_SLICE = 16;
 
 export const SORTED_SET_TYPE: TypeDefinition = {
   name: "zset",
+  feedText: scoresAsObject,
   commands: SORTED_SET_COMMANDS,
   documentation: SORTED_SET_DOCUMENTATION,
   rdbType: () => RdbType.sortedSet,
@@ -100,4 +103,16 @@ function* restoredSortedSet(
   const { length } = builder;
   if (length === 0 || !(yield* names.areAllDistinct(session, prefix + MEMBER_ROWS))) return ERR_BAD_DATA;
   return { type: ValueType.sortedSet, length, ...builder.finish() };
+}
+
+function scoresAsObject(packed: ByteString): ByteString {
+  const members = unpackStrings(packed).map(
+    (each) => `${quoted(memberOf(each))}:${jsonOfScore(scoreOf(each))}`,
+  );
+  return `{${members.join()}}`;
+}
+
+/** JSON has no infinite numbers. */
+function jsonOfScore(score: number): ByteString {
+  return Number.isFinite(score) ? String(score) : score > 0 ? '"inf"' : '"-inf"';
 }

@@ -26,6 +26,7 @@ export function storedInteger({ type, length, rest }: ValueHeader): bigint | und
 
 export const STRING_TYPE: TypeDefinition = {
   name: "string",
+  feedText: (rest) => rest,
   commands: STRING_COMMANDS,
   documentation: STRING_DOCUMENTATION,
   rdbType: () => RdbType.string,

@@ -4,7 +4,8 @@ import type { LiveHash, NotReady, Reader, Session, Steps } from "../../../../kv/
 import type { LiveSettings } from "../../../../database/index";
 import type { RdbInput, RdbOutput } from "../../../../rdb/index";
 import type { ByteString } from "../../../../base/index";
-import type { DataCommand } from "../../table/data-context";
+import type { DataCommand, DataContext } from "../../table/data-context";
+import type { ModuleCommand } from "../../table/rows";
 import type { DocumentationRow } from "../../documentation/documented-command";
 import type { PageVisitor } from "../collections/counted-tree/counted-tree";
 import type { RowKind, StoredValue } from "./stored-value";
@@ -45,6 +46,38 @@ export interface TypeDefinition {
    * from the end.
    */
   eachElement?(reader: Reader, value: StoredValue, range: ElementIndexes, visit: PageVisitor): Steps;
+  /** For feeds: the text of a value that lies wholly in the `rest` of its header. Without this member, entries have no value. */
+  feedText?(rest: ByteString): ByteString;
+}
+
+/**
+ * A type that Redis has in a module, or not at all. It is serialized as a module's value, whose parts describe themselves. So import
+ * and export find its end without knowing the type.
+ */
+export interface ModuleTypeDefinition extends Omit<TypeDefinition, "rdbType" | "canRestore"> {
+  /** `inModule` gives them their ACL category and their cluster level. */
+  readonly commands: readonly ModuleCommand<DataContext>[];
+  /** For MODULE LIST, HELLO and INFO. Several types may share a module. The version 20609 means 2.6.9. */
+  readonly module: { readonly name: string; readonly version: number };
+  /** The nine letters in the id of a serialized value. */
+  readonly serializedName: string;
+  /**
+   * If other servers have the same serialized form: a command that only reads a key, and shows an export whether its target has the module.
+   * Otherwise undefined. Then a value is not exported to them, and an import does not apply their commands for the type.
+   */
+  readonly foreignProbe: string | undefined;
+  /** For messages: "a JSON document". */
+  readonly noun: string;
+  readonly view: TypeView;
+}
+
+/** How the console shows a value. */
+export interface TypeView {
+  readonly title: string;
+  /** A command with a short reply. $1 is the key. */
+  readonly read?: string;
+  /** The reply fills a table with these columns, row by row. Without them, it is one text. */
+  readonly columns?: readonly string[];
 }
 
 export interface ElementIndexes {

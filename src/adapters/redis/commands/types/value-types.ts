@@ -1,6 +1,7 @@
 // The table of value types. The compiler demands a line for each number in `ValueType`.
 import { ValueType, hasFieldTimes, withoutFieldTimes } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
+import { RdbType } from "../../../../rdb/index";
 import { assert } from "../../../../base/index";
 import { JSON_TYPE } from "../json/json-type";
 import {
@@ -16,25 +17,47 @@ import { LIST_TYPE } from "../lists/list-type";
 import { SET_TYPE } from "../sets/set-type";
 import { SORTED_SET_TYPE } from "../sorted-sets/sorted-set-type";
 import { STREAM_TYPE } from "../streams/stream-type";
-import type { TypeDefinition } from "./type-definition";
+import type { ModuleTypeDefinition, TypeDefinition } from "./type-definition";
 
-const TYPES: Readonly<Record<(typeof ValueType)[keyof typeof ValueType], TypeDefinition>> = {
+/** These types have bytes of their own in RDB files, which src/rdb/ knows. The console has its own editors for them. */
+type BasicName = "string" | "hash" | "list" | "set" | "sortedSet" | "stream";
+type ModuleType = TypeDefinition & ModuleTypeDefinition;
+type TypeTable = {
+  readonly [Name in keyof typeof ValueType as (typeof ValueType)[Name]]: Name extends BasicName
+    ? TypeDefinition
+    : ModuleType;
+};
+
+function ofModule(type: ModuleTypeDefinition): ModuleType {
+  return { ...type, rdbType: () => RdbType.module, canRestore: (_, name) => name === type.serializedName };
+}
+
+const TYPES: TypeTable = {
   [ValueType.string]: STRING_TYPE,
   [ValueType.hash]: HASH_TYPE,
   [ValueType.list]: LIST_TYPE,
   [ValueType.set]: SET_TYPE,
   [ValueType.sortedSet]: SORTED_SET_TYPE,
   [ValueType.stream]: STREAM_TYPE,
-  [ValueType.json]: JSON_TYPE,
-  [ValueType.bloom]: BLOOM_TYPE,
-  [ValueType.cuckoo]: CUCKOO_TYPE,
-  [ValueType.countMin]: COUNT_MIN_TYPE,
-  [ValueType.topK]: TOP_K_TYPE,
-  [ValueType.tDigest]: T_DIGEST_TYPE,
+  [ValueType.json]: ofModule(JSON_TYPE),
+  [ValueType.bloom]: ofModule(BLOOM_TYPE),
+  [ValueType.cuckoo]: ofModule(CUCKOO_TYPE),
+  [ValueType.countMin]: ofModule(COUNT_MIN_TYPE),
+  [ValueType.topK]: ofModule(TOP_K_TYPE),
+  [ValueType.tDigest]: ofModule(T_DIGEST_TYPE),
 };
 const BY_NUMBER: Readonly<Partial<Record<number, TypeDefinition>>> = TYPES;
 
 export const ALL_TYPES: readonly TypeDefinition[] = Object.values(TYPES);
+
+export const MODULE_TYPES: readonly ModuleTypeDefinition[] = ALL_TYPES.filter(
+  (type): type is ModuleType => "module" in type,
+);
+
+/** By the name in the id of a serialized value. */
+export function moduleTypeNamed(name: string): ModuleTypeDefinition | undefined {
+  return MODULE_TYPES.find(({ serializedName }) => serializedName === name);
+}
 
 export function definitionOf({ type }: ValueHeader): TypeDefinition {
   const found = BY_NUMBER[type];

@@ -1,0 +1,32 @@
+// The rules of users learn a module's category and level from its commands.
+import { rulesOfLevel } from "../../../src/access/absent-commands";
+import { CommandCatalog } from "../../../src/access/command-catalog";
+import { ruleAboveLevel } from "../../../src/access/user-changes";
+import { ALL_COMMANDS, CommandTable } from "../../../src/adapters/redis/index";
+import { Flags, inModule, local } from "../../../src/adapters/redis/table/rows";
+import { HIGHEST_LEVEL } from "../../../src/base/index";
+import { fixedLevel } from "../../support/fixed-level";
+
+const ADDED = inModule({ group: "toy", category: "toys", level: HIGHEST_LEVEL }, [
+  local("toy.get", 2, Flags.read, () => undefined),
+]);
+const catalog = new CommandCatalog(new CommandTable(ALL_COMMANDS.concat(ADDED)).all);
+
+test("the categories of modules follow the order of the command table", () => {
+  expect(catalog.moduleCategories.join(" ")).toBe("json bloom cuckoo cms topk tdigest search toys");
+  expect(catalog.inCategory("toys")?.map(({ name }) => name)).toEqual(["toy.get"]);
+});
+
+test.each(["+toy.get", "-@TOYS", "(~a +@toys)"])("the rule %s needs the level of its module", (rule) => {
+  expect(ruleAboveLevel(["+@json", rule], fixedLevel(HIGHEST_LEVEL - 1), catalog)?.rule).toBe(rule);
+  expect(ruleAboveLevel([rule], fixedLevel(HIGHEST_LEVEL), catalog)).toBeUndefined();
+});
+
+test("a stored user names no module that older nodes lack", () => {
+  const rules = "+get +@json +@toys -toy.get";
+  expect([4, 5, HIGHEST_LEVEL].map((level) => rulesOfLevel(rules, level, catalog.moduleLevels))).toEqual([
+    "+get",
+    "+get +@json",
+    rules,
+  ]);
+});
