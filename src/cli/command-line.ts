@@ -87,7 +87,7 @@ function loadersOf(
         ? (await import("./archive/standby-command.js")).STANDBY_ACTIONS
         : standbyCommand(line),
     import: async () => (await import("./transfer/transfer.js")).importCommand(),
-    export: async () => (await import("./transfer/transfer.js")).EXPORT,
+    export: async () => (await import("./transfer/transfer.js")).exportCommand(),
     config: async () => (await import("./config/config-command.js")).CONFIG,
     completion: () => completionCommand(program),
   };

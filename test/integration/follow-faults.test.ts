@@ -5,7 +5,7 @@ import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { EXPORT } from "../../src/cli/transfer/transfer";
+import { EXPORT } from "../unit/cli/transfer-commands";
 import { ReferenceServer } from "../compat/reference-server";
 import { TypedClient } from "../compat/typed-client";
 import { BasaltProcess, temporaryDirectory } from "./support/basalt-process";

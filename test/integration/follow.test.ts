@@ -2,14 +2,14 @@
 // Basalt has exactly the data of Redis. INCR and RPUSH would show each command that was lost or applied twice.
 import { setTimeout as sleep } from "node:timers/promises";
 import { SeededRandom } from "../../src/base/index";
-import { importCommand } from "../../src/cli/transfer/transfer";
+import { IMPORT } from "../unit/cli/transfer-commands";
 import { ReferenceServer } from "../compat/reference-server";
 import { TypedClient, isError, render } from "../compat/typed-client";
 import { BasaltProcess, temporaryDirectory } from "./support/basalt-process";
 import { CuttingProxy } from "./support/cutting-proxy";
 import { runnerOf } from "../unit/cli/runner";
 
-const runImport = runnerOf("import", importCommand());
+const runImport = runnerOf("import", IMPORT);
 
 const SCRIPT = "redis.call('INCR', KEYS[1]) redis.call('RPUSH', KEYS[2], ARGV[1]) return 1";
 

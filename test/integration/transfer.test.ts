@@ -6,7 +6,7 @@ import { importFile } from "../../src/cli/transfer/files/import-file";
 import { ProgressLine } from "../../src/cli/progress-line";
 import { DatabaseMap } from "../../src/cli/transfer/database-map";
 import { redisAddress } from "../../src/cli/transfer/redis-address";
-import { EXPORT, importCommand } from "../../src/cli/transfer/transfer";
+import { EXPORT, IMPORT } from "../unit/cli/transfer-commands";
 import { ReferenceServer } from "../compat/reference-server";
 import { TypedClient, isError, render } from "../compat/typed-client";
 import { BasaltProcess, temporaryDirectory } from "./support/basalt-process";
@@ -14,7 +14,7 @@ import { DATA } from "./support/transfer-data";
 import { runnerOf } from "../unit/cli/runner";
 
 const runExport = runnerOf("export", EXPORT);
-const runImport = runnerOf("import", importCommand());
+const runImport = runnerOf("import", IMPORT);
 
 interface Outcome {
   readonly code: number;

@@ -7,18 +7,13 @@ import { withPortOf } from "../apis/node-ports";
 import { ProgressLine } from "../progress-line";
 import { subcommand } from "../subcommand";
 import type { Invocation, Subcommand } from "../subcommand";
-import { follow } from "./changes/follow";
 import { MARKER } from "./changes/marker";
-import { checkFile } from "./check/check-file";
-import { checkLive } from "./check/check-live";
 import { DatabaseMap } from "./database-map";
 import { exportFile } from "./export/export-file";
-import { exportLive } from "./export/live-export";
 import { MARKER as EXPORT_MARKER } from "./export/marker";
-import { importFile } from "./files/import-file";
 import { isRedisAddress, readCertificates, redisAddress, withLogin } from "./redis-address";
 import type { RedisAddress } from "./redis-address";
-import { importLive } from "./servers/live-copy";
+import type * as Runs from "./runs";
 
 type ImportCall = Invocation<ValuesOf<typeof importOptions>>;
 type SharedOptions = Pick<ImportCall["options"], keyof typeof importOptions & keyof typeof exportOptions>;
@@ -52,8 +47,15 @@ to Basalt, and keys do not expire by themselves. The key ${MARKER} notes how far
 With --table, PATH is the folder of an export of DynamoDB, or one file: JSON lines, a JSON array, the output of
 \`aws dynamodb scan\`, or CSV, gzipped or not. The items go to the DynamoDB port (--endpoint, --user, --password).`;
 
+/** Tests pass their own, because Jest cannot run `import()`. */
+type LoadRuns = () => Promise<typeof Runs>;
+const LOAD_RUNS: LoadRuns = () => import("./runs.js");
+
 /** The code for tables is loaded only for --table, with its parsers. */
-export function importCommand(loadTables = () => import("../tables/import-table.js")): Subcommand {
+export function importCommand(
+  loadTables = () => import("../tables/import-table.js"),
+  loadRuns = LOAD_RUNS,
+): Subcommand {
   return subcommand({
     usage: `FILE [--check] [OPTIONS]
        basalt import redis://HOST:PORT [--follow | --check] [OPTIONS]
@@ -66,7 +68,7 @@ export function importCommand(loadTables = () => import("../tables/import-table.
     async run(call, source) {
       const { table, key, connections } = call.options;
       const mode = modeOf(call.switches);
-      if (table === undefined) return importRedis(source, mode, call);
+      if (table === undefined) return importRedis(source, mode, call, loadRuns);
       if (mode === "check") throw badOption("--check compares the keys of Redis, and no tables.");
       if (mode === "follow" || isRedisAddress(source))
         throw badOption("--table takes the files of an export, and neither an address nor --follow.");
@@ -96,32 +98,35 @@ With --follow, it copies all keys and then every change, until you switch over:
 If the command is interrupted in another way, start it again: it goes on where it has stopped. Until it ends, only it may write
 to the target. The key ${EXPORT_MARKER} there notes how far it is.`;
 
-export const EXPORT = subcommand({
-  usage: `FILE [OPTIONS]
+export function exportCommand(loadRuns = LOAD_RUNS): Subcommand {
+  return subcommand({
+    usage: `FILE [OPTIONS]
        basalt export redis://HOST:PORT [--follow | --check] [OPTIONS]`,
-  description: EXPORT_DESCRIPTION,
-  options: exportOptions,
-  switches: SWITCHES,
-  argument: "FILE",
-  misused: misuseOf("export"),
-  async run(call, given) {
-    const { options, onInterrupt = () => undefined } = call;
-    const [mode, progress] = [modeOf(call.switches), new ProgressLine(call)];
-    if (!isRedisAddress(given)) {
-      if (mode !== "copy") throw notLive(`--${mode}`, given);
-      if (options.databaseMap !== undefined) throw notLive("--database-map", given);
-      return exportFile(given, await serverOf(call), progress);
-    }
-    const address = redisAddress(given, readCertificates(options));
-    const target = {
-      address: { ...address, password: address.password || options.targetPassword },
-      databases: new DatabaseMap(options.databaseMap),
-    };
-    const { replaceAll, leaveOut: leftOut = [], feedSize: feedBytes } = options;
-    const [server, mayDelete] = [await serverOf(call), replaceAll === "yes"];
-    return exportLive({ server, target, mode, mayDelete, leftOut, feedBytes, onInterrupt }, progress);
-  },
-});
+    description: EXPORT_DESCRIPTION,
+    options: exportOptions,
+    switches: SWITCHES,
+    argument: "FILE",
+    misused: misuseOf("export"),
+    async run(call, given) {
+      const { options, onInterrupt = () => undefined } = call;
+      const [mode, progress] = [modeOf(call.switches), new ProgressLine(call)];
+      if (!isRedisAddress(given)) {
+        if (mode !== "copy") throw notLive(`--${mode}`, given);
+        if (options.databaseMap !== undefined) throw notLive("--database-map", given);
+        return exportFile(given, await serverOf(call), progress);
+      }
+      const address = redisAddress(given, readCertificates(options));
+      const target = {
+        address: { ...address, password: address.password || options.targetPassword },
+        databases: new DatabaseMap(options.databaseMap),
+      };
+      const { replaceAll, leaveOut: leftOut = [], feedSize: feedBytes } = options;
+      const [server, mayDelete] = [await serverOf(call), replaceAll === "yes"];
+      const { exportLive } = await loadRuns();
+      return exportLive({ server, target, mode, mayDelete, leftOut, feedBytes, onInterrupt }, progress);
+    },
+  });
+}
 
 async function serverOf(call: Invocation<SharedOptions>): Promise<RedisAddress> {
   const options = await withPortOf(call, "redis");
@@ -141,7 +146,12 @@ function modeOf(switches: ReadonlySet<string>): Mode {
   throw badOption("--check only compares. Run it as a second command, beside the one with --follow.");
 }
 
-async function importRedis(given: string, mode: Mode, call: ImportCall): Promise<boolean> {
+async function importRedis(
+  given: string,
+  mode: Mode,
+  call: ImportCall,
+  loadRuns: LoadRuns,
+): Promise<boolean> {
   const { options, onInterrupt = () => undefined } = call;
   const { connections, copyBy, masterName, masterUser, masterPassword } = options;
   if (
@@ -160,6 +170,7 @@ async function importRedis(given: string, mode: Mode, call: ImportCall): Promise
     masterUser === undefined && masterPassword === ""
       ? undefined
       : { user: masterUser ?? "", password: masterPassword };
+  const { checkFile, checkLive, follow, importFile, importLive } = await loadRuns();
   if (!isRedisAddress(given)) {
     if (mode === "follow") throw notLive("--follow", given);
     if (copyBy === "scan") throw notLive("--copy-by", given);

@@ -4,7 +4,7 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { SeededRandom } from "../../../src/base/index";
-import { EXPORT, importCommand } from "../../../src/cli/transfer/transfer";
+import { EXPORT, IMPORT } from "../../unit/cli/transfer-commands";
 import { ReplyError } from "../../../src/resp/index";
 import type { Reply } from "../../../src/resp/index";
 import type { BasaltProcess } from "../support/basalt-process";
@@ -14,7 +14,7 @@ import { IDS, ShardedNodes, persistently } from "../support/sharded-nodes";
 import { runnerOf } from "../../unit/cli/runner";
 
 const runExport = runnerOf("export", EXPORT);
-const runImport = runnerOf("import", importCommand());
+const runImport = runnerOf("import", IMPORT);
 
 const run = promisify(execFile);
 const directory = temporaryDirectory("all-keys");

@@ -1,7 +1,7 @@
 // Every call of RawKV and TransactionalKV on a real server, through a usual gRPC client.
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { EXPORT } from "../../../src/cli/transfer/transfer";
+import { EXPORT } from "../../unit/cli/transfer-commands";
 import { eventually } from "../../cluster/deadlines";
 import { BasaltProcess, temporaryDirectory } from "../support/basalt-process";
 import { KvClient } from "../support/kv-client";

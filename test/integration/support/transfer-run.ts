@@ -1,6 +1,6 @@
 // `basalt import` and `basalt export`, run inside of the test's process.
 import { setTimeout as sleep } from "node:timers/promises";
-import { EXPORT, importCommand } from "../../../src/cli/transfer/transfer";
+import { EXPORT, IMPORT } from "../../unit/cli/transfer-commands";
 import { runnerOf } from "../../unit/cli/runner";
 import type { Runner } from "../../unit/cli/runner";
 
@@ -49,7 +49,7 @@ export class ExportRun extends TransferRun {
 
 export class ImportRun extends TransferRun {
   constructor(basaltPort: number, ...words: string[]) {
-    super(runnerOf("import", importCommand()), basaltPort, words);
+    super(runnerOf("import", IMPORT), basaltPort, words);
   }
 
   /** Presses Ctrl-C. Returns the exit code, and whether the import says that it is complete. */

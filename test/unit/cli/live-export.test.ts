@@ -4,7 +4,7 @@ import { entriesIn } from "../../../src/cli/transfer/export/export-feed";
 import { markerText, placeIn } from "../../../src/cli/transfer/export/marker";
 import { recipientWith } from "../../../src/cli/transfer/export/redis-recipient";
 import type { Abilities } from "../../../src/cli/transfer/export/redis-recipient";
-import { EXPORT } from "../../../src/cli/transfer/transfer";
+import { EXPORT } from "./transfer-commands";
 import {
   FIELD_EXPIRY_VERSION,
   RdbInput,

@@ -5,12 +5,12 @@ import { execFileSync } from "node:child_process";
 import { createServer } from "node:net";
 import type { AddressInfo, Server } from "node:net";
 import { join } from "node:path";
-import { EXPORT, importCommand } from "../../../src/cli/transfer/transfer";
+import { EXPORT, IMPORT } from "./transfer-commands";
 import { temporaryDirectory } from "../../integration/support/basalt-process";
 import { runnerOf } from "./runner";
 
 const runExport = runnerOf("export", EXPORT);
-const runImport = runnerOf("import", importCommand());
+const runImport = runnerOf("import", IMPORT);
 
 const MARK = "a".repeat(40);
 

@@ -109,7 +109,7 @@ test.each(["abc 5 0", "abc 5 3 2", "abc 5 0,def 70 0 fields #12ab"])(
 );
 
 test("the changes of filters are refused, because their earlier items are missing", () => {
-  expect(() => translated("bf.add seen item")).toThrow(/filters and sketches/);
+  expect(() => translated("bf.add seen item")).toThrow(/a filter or sketch of another server/);
   expect(translated("json.set k $ 1")).toBe("json.set k $ 1");
 });
 
