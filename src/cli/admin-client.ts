@@ -2,6 +2,7 @@
 import { ChannelCredentials, status as Status } from "@grpc/grpc-js";
 import type { Metadata, ServiceError } from "@grpc/grpc-js";
 import { BasaltError } from "../base/index";
+import { protoFiles } from "../cluster/index";
 import type { OperationMethods } from "../cluster/index";
 import type { TlsFiles } from "../config/index";
 import {
@@ -61,7 +62,7 @@ export class AdminClient {
       const encoded = Buffer.from(`${login.user}:${login.password}`).toString("base64");
       this.metadata.set("authorization", `Basic ${encoded}`);
     }
-    const methods = adminSchemas().flatMap((schema) => schema.methods);
+    const methods = adminSchemas(protoFiles()).flatMap((schema) => schema.methods);
     this.methods = new Map(methods.map((method) => [method.name, method]));
   }
 

@@ -215,28 +215,7 @@ export interface Failover {
   readonly completed_at: string;
 }
 
-export interface Feed {
-  readonly name: string;
-  readonly match: string;
-  /** The Redis key of its stream. */
-  readonly stream: string;
-  /** Entries have values of up to this size. 0 for none. */
-  readonly value_bytes: number;
-  readonly keep_seconds: number;
-  readonly max_bytes: number;
-  /** current, behind, overflowing, blocked or unknown. */
-  readonly state: string;
-  /** The age of the oldest change that is not in the stream. */
-  readonly lag_ms: number;
-  readonly backlog_bytes: number;
-  /** The number of the last entry. */
-  readonly entries: number;
-  readonly bytes: number;
-  readonly gaps: number;
-}
-
 export interface Archive {
-  readonly enabled: boolean;
   /** The folder, or s3://BUCKET/PREFIX. Empty while continuous backup is off. */
   readonly target: string;
   /** Empty for AWS, and for a folder. */
@@ -244,14 +223,17 @@ export interface Archive {
   /** The path of the key on the nodes. Empty if the files are not encrypted. */
   readonly key_file: string;
   readonly keep_seconds: number;
+  readonly enabled: boolean;
   /** The moments that can be restored, oldest first. Between two windows is a gap. */
   readonly windows: readonly { readonly from: string; readonly to: string }[];
   /** The age of the oldest change that the archive may lack. */
   readonly lag_ms: number;
+  /** The lag is so long that health is degraded. */
   readonly behind: boolean;
+  /** Why the archive fails, or why the window waits. */
+  readonly problems: readonly string[];
   /** Health is degraded for another cause than the lag. */
   readonly failing: boolean;
-  readonly problems: readonly string[];
   /** Earlier incidents that have taken moments out of the window. */
   readonly notes: readonly string[];
 }
@@ -265,6 +247,7 @@ export interface Standby {
   /** The age of the moment up to which it has the data. It includes the delay. */
   readonly lag_ms: number;
   readonly delay_ms: number;
+  /** The lag beyond the delay degrades health. */
   readonly behind: boolean;
   /** Why it cannot follow its archive. Empty if it can. */
   readonly problem: string;
@@ -273,13 +256,39 @@ export interface Standby {
 export interface Balancer {
   readonly enabled: boolean;
   readonly node: string;
+  /** Keys are moving, or a job waits. */
   readonly has_job: boolean;
+  /** Shards whose copies are moving. */
   readonly changing_shards: readonly string[];
+  /** Steps that it cannot take yet. */
   readonly waiting_for: readonly { readonly reason: string; readonly shards: readonly string[] }[];
+  readonly latest_steps: readonly { readonly time: string; readonly text: string }[];
+  /** The zone to which the leaders are pinned. */
   readonly leader_zone: string | null;
   /** Why the leaders are where they are. */
   readonly leaders: readonly { readonly reason: string; readonly shards: readonly string[] }[];
-  readonly latest_steps: readonly { readonly time: string; readonly text: string }[];
+}
+
+export interface Feed {
+  readonly name: string;
+  readonly match: string;
+  /** The Redis key of its stream. */
+  readonly stream: string;
+  /** Entries have values of up to this size. 0 for none. */
+  readonly value_bytes: number;
+  readonly keep_seconds: number;
+  readonly max_bytes: number;
+  /** current, behind, overflowing, blocked or unknown. */
+  readonly state: string;
+  /** The age of the oldest change that is not in the stream. */
+  readonly lag_ms: number;
+  /** The size of all such changes. */
+  readonly backlog_bytes: number;
+  /** The number of the last entry. */
+  readonly entries: number;
+  /** The size of the entries in the stream, or a little more. */
+  readonly bytes: number;
+  readonly gaps: number;
 }
 
 export interface SlowCommand {
@@ -433,8 +442,6 @@ export class ManagerCalls extends Calls {
     [body?: { readonly name?: string; readonly replicas?: readonly string[] | number }],
     Shard
   >("POST /shards", "input");
-  /** Remove a shard that has no keys. */
-  readonly deleteShard = this.call<[id: string], void>("DELETE /shards/{id}");
   /** All jobs, the newest first. */
   readonly listJobs = this.call<[], Job[]>("GET /reshard/jobs");
   /** One job. */
@@ -449,12 +456,6 @@ export class ManagerCalls extends Calls {
     ],
     Job
   >("POST /reshard/merge", "input");
-  /** Pause a job. */
-  readonly pauseJob = this.call<[id: string], Job>("POST /reshard/jobs/{id}/pause");
-  /** Resume a job. */
-  readonly resumeJob = this.call<[id: string], Job>("POST /reshard/jobs/{id}/resume");
-  /** Cancel a job. */
-  readonly cancelJob = this.call<[id: string], Job>("POST /reshard/jobs/{id}/cancel");
   /** Start a job that moves the keys of this one back. */
   readonly rollbackJob = this.call<[id: string], Job>("POST /reshard/jobs/{id}/rollback");
   /** The health of the cluster and of each shard. */
@@ -465,28 +466,36 @@ export class ManagerCalls extends Calls {
   readonly listNodes = this.call<[], ClusterNode[]>("GET /nodes");
   /** The latest events, the newest first. */
   readonly events = this.call<[], ClusterEvent[]>("GET /events");
-  /** Move all copies and leaders off a node. */
-  readonly drainNode = this.call<[id: string], ClusterNode>("POST /nodes/{id}/drain");
-  /** Let a drained node take copies again. */
-  readonly undrainNode = this.call<[id: string], ClusterNode>("POST /nodes/{id}/undrain");
   /** Set a time that is far ahead back to the clocks of the machines. */
   readonly resetTime = this.call<[], { readonly shards: readonly string[] }>("POST /time/reset");
   /** Whether the copies of lost nodes are rebuilt. */
   readonly failoverStatus = this.call<[], FailoverStatus>("GET /failover/status");
   /** The latest failovers, the newest first. */
   readonly failoverHistory = this.call<[], Failover[]>("GET /failover/history");
-  /** The feeds of changes, and how far they are behind. */
-  readonly listFeeds = this.call<[], Feed[]>("GET /feeds");
   /** Continuous backup, and the moments that it can restore. */
   readonly getArchive = this.call<[], Archive>("GET /archive");
   /** Whether this node is a standby, and how far it is behind. */
   readonly getStandby = this.call<[], Standby>("GET /standby");
+  /** Move all copies and leaders off a node. */
+  readonly drainNode = this.call<[id: string], ClusterNode>("POST /nodes/{id}/drain");
+  /** Let a drained node take copies again. */
+  readonly undrainNode = this.call<[id: string], ClusterNode>("POST /nodes/{id}/undrain");
   /** What the balancer does, and what it waits for. */
   readonly balancer = this.call<[], Balancer>("GET /balancer");
   /** Keep the leaders in one zone. */
   readonly pinLeaders = this.call<[body: { readonly zone: string }], Balancer>("POST /balancer/pin", "input");
   /** Let nodes of all zones lead. */
   readonly unpinLeaders = this.call<[], Balancer>("POST /balancer/unpin");
+  /** The feeds of changes, and how far they are behind. */
+  readonly listFeeds = this.call<[], Feed[]>("GET /feeds");
+  /** Pause a job. */
+  readonly pauseJob = this.call<[id: string], Job>("POST /reshard/jobs/{id}/pause");
+  /** Resume a job. */
+  readonly resumeJob = this.call<[id: string], Job>("POST /reshard/jobs/{id}/resume");
+  /** Cancel a job. */
+  readonly cancelJob = this.call<[id: string], Job>("POST /reshard/jobs/{id}/cancel");
+  /** Remove a shard that has no keys. */
+  readonly deleteShard = this.call<[id: string], void>("DELETE /shards/{id}");
   /** The slow logs of all nodes, the newest command first. */
   readonly slowCommands = this.call<[query?: { readonly node?: string }], SlowCommands>(
     "GET /slow-commands",

@@ -4,14 +4,18 @@ export type { RedisPorts } from "./addresses";
 export type { AdministeredNode, OpenPorts } from "./administration/administered-node";
 export { listReplicas } from "./administration/group-status";
 export type { MemberMessage, NodeReplicas, StatusResponse } from "./administration/group-status";
-export { OPERATIONS, perform } from "./administration/operations";
+export { emptyOf, snakeCase } from "./administration/message";
+export type { Field, MessageFields, Scalar } from "./administration/message";
+export { perform } from "./administration/operation";
+export type { AdminOperation, Fields, OperationRoute } from "./administration/operation";
+export { OPERATIONS, listOperations } from "./administration/operations";
 export type {
-  AdminOperation,
   BackupOperation,
-  Fields,
+  ListedOperation,
   ManagedName,
   OperationMethods,
 } from "./administration/operations";
+export { protoFiles } from "./administration/proto-files";
 export { GroupAdministration } from "./administration/raft-administration";
 export { BELOW_LEVEL, notLeading, refused } from "./administration/refusals";
 export type { Refused } from "./administration/refusals";
@@ -98,14 +102,8 @@ export { LogTimes } from "./log-times";
 export { CONTROL_SERVICE } from "./management/control-calls";
 export type { SubmittedRequest } from "./management/control-handlers";
 export { Management } from "./management/management";
-export type {
-  ChangeInput,
-  ChangeName,
-  ChangeOutput,
-  ClusterState,
-  Managed,
-  ManagementOptions,
-} from "./management/management";
+export type { ClusterState, Given, Managed, ManagementOptions } from "./management/management";
+export type { Performed, PerformedName } from "./management/management";
 export { ShardChanges } from "./management/shard-changes";
 export { storeUser } from "./management/store-user";
 export type { StoreUserOptions } from "./management/store-user";

@@ -32,7 +32,7 @@ export function tablesProtocol(readItems?: ReadArchivedItems): ProtocolMaker<Tab
 
 function archiveOf(node: Node, readItems: ReadArchivedItems): TableArchive {
   const status = async (): Promise<ArchiveStatus> => {
-    const answer = (await node.control?.management.archive()) ?? "noLeader";
+    const answer = (await node.control?.management.perform("archiveStatus", {})) ?? "noLeader";
     if (answer === "noLeader" || "refusal" in answer) throw unavailable("The cluster has no leader.");
     return answer.value;
   };

@@ -38,7 +38,7 @@ async function serve(node: Node, directory: string, logger: Logger, stopped: Abo
   if (request === undefined || stopped.aborted) return;
   const { id, user, sha256 } = request;
   const change = { kind: "update", name: utf8Of(user), rules: ["on", "resetpass", `#${sha256}`] } as const;
-  const outcome = await node.control?.management.change("changeUser", change);
+  const outcome = await node.control?.management.perform("changeUser", change);
   if (outcome === undefined || outcome === "noLeader") return;
   const refusal = "refusal" in outcome ? outcome.refusal : undefined;
   if (refusal?.status === "UNKNOWN" || refusal?.status === "ABORTED") return;

@@ -34,7 +34,7 @@ const HANDWRITTEN = [
   "listAuditEntries",
 ];
 
-interface Schema {
+export interface Schema {
   readonly title?: string;
   readonly description?: string;
   readonly type?: string;

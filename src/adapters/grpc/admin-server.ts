@@ -6,7 +6,7 @@ import type { ServiceError } from "@grpc/grpc-js";
 import type { Socket } from "node:net";
 import { denialOfKey, grants, rolesWith } from "../../access/index";
 import type { ApiLogin, User } from "../../access/index";
-import { OPERATIONS } from "../../cluster/index";
+import { OPERATIONS, protoFiles } from "../../cluster/index";
 import type { AdminOperation, AdministeredNode, Fields } from "../../cluster/index";
 import type { TlsFiles } from "../../config/index";
 import {
@@ -47,15 +47,6 @@ export interface AdminServerOptions extends GrpcServerOptions {
 
 type Name = keyof typeof OPERATIONS;
 
-/** The manager does not offer these, so they name no right. They only show the cluster. */
-const VIEWS: readonly Name[] = [
-  "status",
-  "configuration",
-  "listReplicas",
-  "getPlacement",
-  "listRoutes",
-  "getLevel",
-];
 const ADDITIONS: readonly Name[] = ["addVoter", "addLearner"];
 /** The caller's own deadline ends a call earlier. A digest of all rows can take hours. */
 const RELAY_TIMEOUT_MS = 24 * 3_600_000;
@@ -71,7 +62,7 @@ export class AdminServer {
   private readonly relay: AdminCalls;
 
   constructor(private readonly options: AdminServerOptions) {
-    const methods = adminSchemas()
+    const methods = adminSchemas(protoFiles())
       .flatMap((schema) => schema.methods)
       .filter(({ responseStreams }) => !responseStreams)
       .map((method) =>
@@ -141,8 +132,7 @@ export class AdminServer {
 /** Returns what the user lacks for an operation, or undefined. */
 function lackOf(user: User, name: Name): string | undefined {
   if (name === "listPorts") return undefined;
-  const operation: AdminOperation = OPERATIONS[name];
-  const right = operation.right ?? (VIEWS.includes(name) ? "view" : undefined);
+  const { right }: AdminOperation = OPERATIONS[name];
   if (right !== undefined && right !== "login")
     return grants(user.roles, right) ? undefined : `the role ${rolesWith(right).join(" or ")}`;
   // The other operations can read or replace all data, which no role allows. A user who may change ACL rules can do that anyway.

@@ -3,7 +3,7 @@ import { status as Status } from "@grpc/grpc-js";
 import type { ServerUnaryCall, ServerWritableStream, handleUnaryCall } from "@grpc/grpc-js";
 import type { AuditEvent } from "../../access/index";
 import { AssertionFailure, assert, errorText } from "../../base/index";
-import { OPERATIONS, perform } from "../../cluster/index";
+import { OPERATIONS, perform, protoFiles } from "../../cluster/index";
 import type {
   AdminOperation,
   AdministeredNode,
@@ -35,7 +35,7 @@ export function adminServices(node: AdministeredNode, secret: string): readonly 
     const serve = name === "watchCatalog" ? watching(node, secret) : unary(node, secret, operations[name]);
     return portServiceOf(method, serve);
   };
-  const schemas = adminSchemas();
+  const schemas = adminSchemas(protoFiles());
   return [...schemas.flatMap(({ methods }) => methods.map(serviceOf)), ...reflectionServices(schemas)];
 }
 

@@ -19,7 +19,6 @@ import type { NodeActivity } from "./node-activity";
 import type { GroupAdministration } from "./raft-administration";
 import type { ReplicaDigests } from "./replica-digests";
 
-/** basalt-admin.proto explains the fields. */
 export interface OpenPorts {
   readonly redis?: number | undefined;
   readonly redisTls?: number | undefined;

@@ -1,4 +1,4 @@
-// Describes the groups of this node for administrators. raft-admin.proto and basalt-admin.proto explain the fields.
+// Describes the groups of this node for administrators. raft-admin.proto and table/basics.ts explain the fields.
 import { RaftState } from "../../base/index";
 import { StateType } from "../../raft/core/index";
 import type { RaftGroup } from "../../raft/host/index";

@@ -1,8 +1,10 @@
 // Starts, stops and describes continuous backup, on the leader of group 1.
 import { timesOf } from "../../archive/index";
-import type { ArchivePlace, TimeRange } from "../../archive/index";
+import type { ArchivePlace } from "../../archive/index";
 import { BasaltError, Level } from "../../base/index";
 import type { Answer } from "../../peers/index";
+import { Message, emptyValue, field, repeated } from "../administration/message";
+import type { ValueOf } from "../administration/message";
 import { BELOW_LEVEL, refused } from "../administration/refusals";
 import { eventually } from "../membership/membership-change";
 import { SETTING_ROW } from "./archive-rows";
@@ -11,21 +13,40 @@ import type { Archiving, ArchivingOptions } from "./archiving";
 import { claimPlace } from "./first-claim";
 import { removedShardsOf } from "./window-keeper";
 
-export interface StartArchiveRequest extends ArchivePlace {
-  readonly keepMs: number;
-  readonly maxWaitingBytes: number;
-}
+export const SETTING = {
+  target: field(1, "string", "The folder, or s3://BUCKET/PREFIX. Empty while continuous backup is off."),
+  endpoint: field(2, "string", "Empty for AWS, and for a folder.").inJson({ name: "s3_endpoint" }),
+  keyFile: field(3, "string", "The path of the key on the nodes. Empty if the files are not encrypted."),
+  keepMs: field(4, "uint64").inJson({ name: "keep_seconds", as: "seconds" }),
+  maxWaitingBytes: field(5, "uint64", "Of each shard's log, while the store is behind.").inJson({
+    isOmitted: true,
+  }),
+};
 
-/** archive.proto explains the fields. */
-export interface ArchiveStatus extends StartArchiveRequest {
-  readonly isOn: boolean;
-  readonly windows: readonly TimeRange[];
-  readonly lagMs: number;
-  readonly isBehind: boolean;
-  readonly isFailing: boolean;
-  readonly problems: readonly string[];
-  readonly notes: readonly string[];
-}
+/** Milliseconds since 1970. Both ends are included. */
+const WINDOW = new Message("Window", {
+  fromMs: field(1, "uint64").inJson({ name: "from", as: "time" }),
+  toMs: field(2, "uint64").inJson({ name: "to", as: "time" }),
+});
+
+export const STATUS = new Message("Status", {
+  ...SETTING,
+  isOn: field(6, "bool").inJson({ name: "enabled" }),
+  windows: repeated(
+    7,
+    WINDOW,
+    "The moments that can be restored, oldest first. Between two windows is a gap.",
+  ),
+  lagMs: field(8, "uint64", "The age of the oldest change that the archive may lack."),
+  isBehind: field(9, "bool", "The lag is so long that health is degraded.").inJson({ name: "behind" }),
+  problems: repeated(10, "string", "Why the archive fails, or why the window waits."),
+  isFailing: field(11, "bool", "Health is degraded for another cause than the lag.").inJson({
+    name: "failing",
+  }),
+  notes: repeated(12, "string", "Earlier incidents that have taken moments out of the window."),
+}).titled("Archive");
+
+export type ArchiveStatus = ValueOf<typeof STATUS.fields>;
 
 const WAIT_MS = 5000;
 /** The command line waits for 30 seconds. */
@@ -33,20 +54,6 @@ const STORE_WAIT_MS = { start: 22_000, stop: 10_000 } as const;
 const MIN_KEEP_MS = 1000;
 const MAX_KEEP_MS = 3650 * 24 * 3_600_000;
 const MAX_TEXT_LENGTH = 1024;
-const OFF: ArchiveStatus = {
-  isOn: false,
-  target: "",
-  endpoint: "",
-  keyFile: "",
-  keepMs: 0,
-  maxWaitingBytes: 0,
-  windows: [],
-  lagMs: 0,
-  isBehind: false,
-  isFailing: false,
-  problems: [],
-  notes: [],
-};
 const NOT_CONFIRMED = refused(
   "UNKNOWN",
   "The leader could not confirm the change. See: basalt archive status",
@@ -69,7 +76,7 @@ export class ArchiveAdministration {
     await eventually(scheduler, WAIT_MS / 5, isKnown);
     const { setting, keeper } = archiving;
     if (!evaluator.available) return notLeading();
-    if (setting === undefined) return { value: OFF };
+    if (setting === undefined) return { value: emptyValue(STATUS) };
     const { target, endpoint, keyFile, keepMs, maxWaitingBytes } = setting;
     keeper?.watch();
     const { window, lagMs = 0, problems = [], causes = [], notes = [] } = keeper ?? {};
@@ -86,7 +93,7 @@ export class ArchiveAdministration {
   }
 
   /** For an archive that is on, it changes the limits. */
-  start(request: StartArchiveRequest): Promise<Answer<ArchiveStatus>> {
+  start(request: ValueOf<typeof SETTING>): Promise<Answer<ArchiveStatus>> {
     return this.change(async () => {
       const { evaluator, level, clusterId } = this.options;
       const { target, endpoint, keyFile, keepMs, maxWaitingBytes } = request;

@@ -35,8 +35,8 @@ export interface BackupsOptions extends RestoreOptions, CutOptions {
   readonly isShortOfSpace: () => boolean;
 }
 
-/** backups.proto explains the fields of all requests and answers. */
-export type ChunkMessage = Omit<Chunk, "operations"> & {
+/** ../administration/table/backups.ts explains the fields of all requests and answers. */
+type ChunkMessage = Omit<Chunk, "operations"> & {
   readonly operations: Uint8Array;
   readonly isUploaded: boolean;
 };
@@ -101,7 +101,7 @@ export class Backups {
 
   async readBackup({ views, shard, offset }: { views: string; shard: number; offset: number }) {
     const piece = await this.pinned.read(views, shard, offset);
-    if (piece !== undefined) return { value: { piece } };
+    if (piece !== undefined) return { value: { piece, offset: 0 } };
     return refused(
       "NOT_FOUND",
       `Node ${this.options.self} has lost the view of this backup: it has restarted, or has waited for a minute.`,
@@ -127,7 +127,8 @@ export class Backups {
     const begun = await this.steps.begin(id);
     if ("refusal" in begun) return begun;
     const { move, attempt, isLoaded, groups } = begun.value;
-    const shards = [...groups].map(([shard, keys]) => ({ shard, keys: JSON.stringify(keys) }));
+    const noView = { address: "", facts: new Uint8Array() };
+    const shards = [...groups].map(([shard, keys]) => ({ shard, keys: JSON.stringify(keys), ...noView }));
     return { value: { move, attempt, isLoaded, shards } };
   }
 

@@ -18,16 +18,10 @@ export interface BalancerAdministrationOptions extends ClusterScope {
   readonly history: FailoverHistory;
 }
 
-/** balancer.proto explains the fields. */
 export type NodeMessage = ReturnType<typeof messageOf>;
 export type NodeList = { readonly copies: number; readonly nodes: readonly NodeMessage[] };
 export type HealthList = Answered<BalancerAdministration["getHealth"]>;
 export type BalancerStatus = Answered<BalancerAdministration["getBalancer"]>;
-
-export interface Drain {
-  readonly node: number;
-  readonly undo: boolean;
-}
 
 export class BalancerAdministration {
   constructor(private readonly options: BalancerAdministrationOptions) {}
@@ -51,7 +45,7 @@ export class BalancerAdministration {
     return { value: { shards, failovers: history.list(), problems: problemsOf(picture) } };
   }
 
-  async drainNode({ node, undo }: Drain): Promise<Answer<NodeList>> {
+  async drainNode(node: number, undo: boolean): Promise<Answer<NodeList>> {
     const refusal = this.whyNotDeciding();
     if (refusal !== undefined) return refusal;
     const picture = this.options.survey.picture();

@@ -4,6 +4,8 @@ import type { ByteString } from "../../base/index";
 import type { Answer } from "../../peers/index";
 import { KeySet, MAX_ORDERED_KEY_BYTES, MAX_ORDERED_ROUTES, MAX_SPLIT_KEYS_BYTES } from "../../routing/index";
 import type { Catalog } from "../../routing/index";
+import { Message, field, repeated } from "../administration/message";
+import type { ValueOf } from "../administration/message";
 import { mapped, refused } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
 import { NEW_JOB, addedGroups, isFinished } from "./job";
@@ -16,7 +18,25 @@ const PROGRESS = { precopy: 0, deltasync: 0.6, validation: 0.65, cutover: 0.95 }
 /** Ordered keys count like this many slots in a job's progress. */
 const ORDERED_WEIGHT = 1024;
 
-/** resharding.proto explains the fields. */
+export const KEYS = new Message("Keys", {
+  slots: repeated(1, new Message("SlotRange", { first: field(1, "uint32"), last: field(2, "uint32") })),
+  /** From start up to, but without, end. An empty end is unbounded. */
+  ordered: repeated(2, new Message("OrderedRange", { start: field(1, "bytes"), end: field(2, "bytes") })),
+});
+
+export const SUBMISSION = {
+  kind: field(1, "string", "add, split (shard), merge (shard, into), move (keys, shard) or rollback (job)."),
+  shard: field(2, "uint64"),
+  into: field(3, "uint64"),
+  job: field(4, "uint64"),
+  keys: field(5, KEYS),
+  bytesPerSecond: field(6, "uint64", "0 stands for 32 MiB."),
+  unlimited: field(7, "bool"),
+  dryRun: field(8, "bool", "Only answers with the plan, as a job with the id 0."),
+};
+
+export type KeysMessage = ValueOf<typeof KEYS.fields>;
+export type SubmitJobRequest = ValueOf<typeof SUBMISSION, null>;
 export type JobMessage = ReturnType<JobAdministration["messageOf"]>;
 export type LegMessage = ReturnType<typeof legMessage>;
 
@@ -195,20 +215,4 @@ function legMessage({ source, target, keys }: Leg, estimatedBytes: number) {
 
 function textOfKey(key: Uint8Array): ByteString {
   return textOf(Buffer.from(key), 0, key.length);
-}
-
-export interface KeysMessage {
-  readonly slots: readonly { readonly first: number; readonly last: number }[];
-  readonly ordered: readonly { readonly start: Uint8Array; readonly end: Uint8Array }[];
-}
-
-export interface SubmitJobRequest {
-  readonly kind: string;
-  readonly shard: number;
-  readonly into: number;
-  readonly job: number;
-  readonly keys?: KeysMessage | null | undefined;
-  readonly bytesPerSecond: number;
-  readonly unlimited: boolean;
-  readonly dryRun: boolean;
 }

@@ -2,8 +2,10 @@
 import type { Answer } from "../../peers/index";
 import { KeySet } from "../../routing/index";
 import type { AdministeredNode } from "../administration/administered-node";
-import { ON_STANDBY, OPERATIONS, perform } from "../administration/operations";
-import type { AdminOperation, ManagedName, OperationMethods } from "../administration/operations";
+import { ON_STANDBY, perform } from "../administration/operation";
+import type { AdminOperation, Fields } from "../administration/operation";
+import { OPERATIONS } from "../administration/operations";
+import type { ManagedName } from "../administration/operations";
 import { mapped } from "../administration/refusals";
 import type { ClusterScope } from "../cluster-scope";
 import type { Job, JobRequest } from "../jobs/job";
@@ -28,12 +30,12 @@ export interface Changed<T> {
   readonly index: number;
 }
 
-type OperationHandlers = {
-  readonly [Name in ManagedName]: (
-    input: OperationMethods[Name]["request"],
-  ) => (typeof OPERATIONS)[Name] extends { audit: unknown }
-    ? Promise<Changed<OperationMethods[Name]["response"]>>
-    : Promise<Answer<OperationMethods[Name]["response"]>>;
+/** Turns the table's input into the form that released nodes expect. The handlers below turn it back. */
+export const RELEASED_INPUTS: Partial<Record<ManagedName, (input: Fields) => unknown>> = {
+  deleteShard: ({ id }) => id,
+  setRepairs: ({ isOn }) => isOn,
+  setBalancer: ({ isOn }) => isOn,
+  steerJob: ({ job, action }) => ({ id: job, wish: action === "resume" ? "run" : action }),
 };
 
 /** Clients would have to wait while a new leader catches up on more entries. */
@@ -55,15 +57,15 @@ export function controlHandlers(options: ControlHandlersOptions, keyCounts: KeyC
     return operation.audit === undefined ? answer : changed(answer);
   };
   const managed = Object.entries(OPERATIONS).filter(([, operation]) => "right" in operation);
-  const operations = Object.fromEntries(
-    managed.map(([name, each]) => [name, handlerOf(each)]),
-  ) as OperationHandlers;
+  const handlers = Object.fromEntries(managed.map(([name, each]) => [name, handlerOf(each)]));
+  const operations = handlers as Record<ManagedName, (input: object) => Promise<unknown>>;
   const countOf = ({ group, evaluator: replica }: Replica): Promise<KeyCount> =>
     keyCounts.of(group, replica, () => KeySet.ofGroup(catalog.routes.catalog, group));
   return {
     // On the leader of group 1.
     ...operations,
     // Released nodes exchange these in other forms than the table has.
+    deleteShard: (id: number) => operations.deleteShard({ id }),
     setRepairs: (isOn: boolean) => operations.setRepairs({ isOn }),
     setBalancer: (isOn: boolean) => operations.setBalancer({ isOn }),
     submitJob: (request: SubmittedRequest) => changeJob(() => shardChanges.submit(request)),

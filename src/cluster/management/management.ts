@@ -6,15 +6,13 @@ import { Level } from "../../base/index";
 import type { LeaderWaits, Reached } from "../../dispatch/index";
 import type { Answer } from "../../peers/index";
 import { FIRST_GROUP, KeySet } from "../../routing/index";
-import type { FeedReport } from "../../database/index";
 import type { Catalog } from "../../routing/index";
-import { listFeeds } from "../administration/feed-administration";
 import type { NodeActivity } from "../administration/node-activity";
+import { perform } from "../administration/operation";
+import type { AdminOperation, Fields } from "../administration/operation";
+import { OPERATIONS } from "../administration/operations";
+import type { ManagedName, OperationMethods } from "../administration/operations";
 import { BELOW_LEVEL, refused } from "../administration/refusals";
-import type { ArchiveStatus } from "../archive/archive-administration";
-import { NO_STANDBY } from "../archive/standby-control";
-import type { StandbyStatus } from "../archive/standby-control";
-import type { BalancerStatus } from "../balancer/balancer-administration";
 import type { Balancing } from "../balancer/balancing";
 import type { Surveyed } from "../balancer/survey";
 import { readShardFacts } from "../catalog/shard-facts";
@@ -27,8 +25,8 @@ import type { NodeDirectory } from "../nodes/node-directory";
 import type { ClusterReports } from "../reports/cluster-reports";
 import { ControlCalls } from "./control-calls";
 import type { InputOf, OutputOf } from "./control-calls";
-import { controlHandlers } from "./control-handlers";
-import type { Changed, ControlHandlersOptions, Handlers } from "./control-handlers";
+import { RELEASED_INPUTS, controlHandlers } from "./control-handlers";
+import type { Changed, ControlHandlersOptions, Handlers, SubmittedRequest } from "./control-handlers";
 import { KeyCounts } from "./key-counts";
 import { noShard } from "./shard-changes";
 import { TRAFFIC_SERIES, sumOfSamples } from "./traffic";
@@ -54,11 +52,14 @@ export interface ClusterState {
   readonly nowMs: number;
 }
 
-export type ChangeName = {
-  [Name in keyof Handlers]: OutputOf<Name> extends Changed<unknown> ? Name : never;
-}[keyof Handlers];
-export type ChangeInput<Name extends ChangeName> = InputOf<Name>;
-export type ChangeOutput<Name extends ChangeName> = OutputOf<Name> extends Changed<infer T> ? T : never;
+/** Jobs travel between managers in other forms than the table has. `jobs` lists them. */
+export type PerformedName = Exclude<ManagedName, "listJobs">;
+export type Given<Name extends PerformedName> = Name extends "submitJob"
+  ? SubmittedRequest
+  : OperationMethods[Name]["request"];
+export type Performed<Name extends PerformedName> = Name extends "submitJob" | "steerJob"
+  ? ManagedJob
+  : OperationMethods[Name]["response"];
 
 type ActivityName = Exclude<keyof NodeActivity, "closeClient">;
 type ActivityOutput<Name extends ActivityName> = Awaited<ReturnType<NodeActivity[Name]>>;
@@ -121,15 +122,28 @@ export class Management {
     return this.calls.isStopped ? [] : this.options.balancing.history.list();
   }
 
-  async change<Name extends ChangeName>(
-    name: Name,
-    input: ChangeInput<Name>,
-  ): Promise<Managed<ChangeOutput<Name>>> {
-    const { level, spread } = this.options;
-    if (level.isKnown && !level.use(Level.management)) return BELOW_LEVEL;
-    const reached = await this.calls.askLeader(FIRST_GROUP, name, input, CHANGE_MS);
-    if (typeof reached === "string") return reached === "notRun" ? "noLeader" : NO_ANSWER;
-    const { answer, index } = reached.output as Changed<ChangeOutput<Name>>;
+  /** Runs an operation on the node that its entry names. */
+  perform<Name extends PerformedName>(name: Name, input: Given<Name>): Promise<Managed<Performed<Name>>>;
+  async perform(name: PerformedName, given: Fields): Promise<Managed<unknown>> {
+    const { administered, level, spread } = this.options;
+    const operation: AdminOperation = OPERATIONS[name];
+    const isRead = operation.audit === undefined;
+    // A standby's own state can be read during a step, too.
+    if (operation.runsOn === "anyNode")
+      return isRead
+        ? operation.run(administered, given as never)
+        : perform(operation, administered, given as never);
+    const input = (RELEASED_INPUTS[name]?.(given) ?? given) as never;
+    if (!isRead && level.isKnown && !level.use(Level.management)) return BELOW_LEVEL;
+    const isPrompt = isRead && operation.runsOn === "currentLeader";
+    const state = isPrompt ? await this.state() : undefined;
+    if (state === "noLeader" || (state !== undefined && "refusal" in state)) return state;
+    const reached = await (isPrompt
+      ? this.read(name, input)
+      : this.calls.askLeader(FIRST_GROUP, name, input, CHANGE_MS));
+    if (typeof reached === "string") return isRead || reached === "notRun" ? "noLeader" : NO_ANSWER;
+    if (isRead) return reached.output as Answer<unknown>;
+    const { answer, index } = reached.output as Changed<unknown>;
     if (!("refusal" in answer)) await spread(index);
     return answer;
   }
@@ -147,7 +161,7 @@ export class Management {
     if (!(await eventually(scheduler, CATCH_UP_MS, () => ahead().length > 0))) return { value: [] };
     if (!level.use(Level.eras)) return BELOW_LEVEL;
     const shards = ahead();
-    const answer = await this.change("resetTime", {});
+    const answer = await this.perform("resetTime", {});
     if (answer === "noLeader" || "refusal" in answer) return answer;
     const isOver = await eventually(scheduler, RESET_MS, () => ahead().length === 0);
     return isOver
@@ -177,24 +191,6 @@ export class Management {
     const reached = await this.read("listJobs", null);
     if (typeof reached !== "string") return reached.output;
     return this.calls.isStopped ? [] : jobs.list().map((job) => administered.resharding.describe(job));
-  }
-
-  async balancer(): Promise<Managed<BalancerStatus>> {
-    const reached = await this.read("getBalancer", {});
-    return typeof reached === "string" ? "noLeader" : reached.output;
-  }
-
-  get standby(): StandbyStatus {
-    return this.options.administered.standby()?.status ?? NO_STANDBY;
-  }
-
-  async archive(): Promise<Managed<ArchiveStatus>> {
-    const reached = await this.calls.askLeader(FIRST_GROUP, "archiveStatus", {}, CHANGE_MS);
-    return typeof reached === "string" ? "noLeader" : reached.output;
-  }
-
-  feeds(): Promise<Managed<{ feeds: readonly FeedReport[] }>> {
-    return listFeeds(this.options.administered.feeds());
   }
 
   /** Estimates, by shard. */
@@ -259,14 +255,14 @@ export class Management {
   }
 
   /** Runs an operation on every node, or on one. `silent` are the nodes that have given no answer. */
-  async onNodes<Name extends ActivityName>(name: Name, input: InputOf<Name>, only?: number) {
+  async onNodes<Name extends ActivityName>(name: Name, input: Given<Name>, only?: number) {
     const { self, directory, isConnected } = this.options;
     const nodes = [...directory.nodes.keys()].filter((node) => node === (only ?? node)).sort((a, b) => a - b);
     const answers: { readonly node: number; readonly value: ActivityOutput<Name> }[] = [];
     await Promise.all(
       nodes.map(async (node) => {
         if (node !== self && !isConnected(node)) return;
-        const reached = await this.calls.ask(node, name, input, ACTIVITY_MS);
+        const reached = await this.calls.ask<ActivityName>(node, name, input, ACTIVITY_MS);
         const answer = typeof reached === "string" ? {} : (reached.output as object);
         if ("value" in answer) answers.push({ node, value: answer.value as ActivityOutput<Name> });
       }),
@@ -275,15 +271,15 @@ export class Management {
   }
 
   /** Resolves with false if the node has no such client. */
-  async closeClient(node: number, client: InputOf<"closeClient">): Promise<Managed<boolean>> {
+  async closeClient(node: number, client: Given<"closeClient">): Promise<Managed<boolean>> {
     const reached = await this.calls.ask(node, "closeClient", client, ACTIVITY_MS);
     if (reached === "notRun") return refused("FAILED_PRECONDITION", `Node ${node} does not answer.`);
-    if (typeof reached !== "string") return reached.output.answer;
+    if (typeof reached !== "string") return (reached.output as Changed<boolean>).answer;
     return refused("UNKNOWN", `Node ${node} has not answered. The connection may or may not be closed.`);
   }
 
   /** Asks the leader of group 1, and does not wait for one. */
-  read<Name extends Exclude<keyof Handlers, ChangeName>>(
+  private read<Name extends keyof Handlers>(
     name: Name,
     input: InputOf<Name>,
   ): Promise<Reached<OutputOf<Name>>> {

@@ -11,7 +11,6 @@ export interface ReplicaAdministrationOptions extends ClusterScope {
   readonly control: ReplicaControl;
 }
 
-/** replication.proto explains the fields. */
 export type PlacementMessage = ReturnType<ReplicaAdministration["getPlacement"]>["value"];
 export type PlacedShard = PlacementMessage["shards"][number];
 

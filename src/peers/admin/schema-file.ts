@@ -6,22 +6,11 @@ import { ServiceSchema } from "../../proto/index";
 import type { ServiceMethod } from "../../proto/index";
 
 const SCHEMAS = join(__dirname, "../../../../src/proto");
-const ADMIN_SCHEMAS = [
-  "raft-admin",
-  "archive",
-  "standby",
-  "backups",
-  "balancer",
-  "basalt-admin",
-  "feeds",
-  "replication",
-  "resharding",
-  "distribution",
-];
 
-/** The schemas of the services for administrators. No two of their methods have the same name. */
-export function adminSchemas(): readonly ServiceSchema[] {
-  return ADMIN_SCHEMAS.map((name) => readSchema(`${name}.proto`));
+/** The schemas of the services for administrators: two published files, and the given texts. No two of their methods have the same name. */
+export function adminSchemas(texts: ReadonlyMap<string, string>): readonly ServiceSchema[] {
+  const given = [...texts].map(([fileName, text]) => new ServiceSchema(fileName, text));
+  return [readSchema("raft-admin.proto"), ...given, readSchema("distribution.proto")];
 }
 
 export function readSchema(fileName: string): ServiceSchema {

@@ -1,41 +1,28 @@
-// The calls about the cluster as a whole: health, nodes, failovers, the balancer, traffic and events.
+// The calls about the cluster as a whole: health, nodes, failovers, traffic and events.
 import { Type } from "@sinclair/typebox";
 import type { Static } from "@sinclair/typebox";
 import { TRAFFIC_SERIES } from "../../../cluster/index";
-import type { BalancerStatus, ClusterState, SummedSample } from "../../../cluster/index";
-import { exactly, notFound } from "../server/index";
-import { catalogOf, endpointOfNode, healthOf, nodesOf } from "./cluster-views";
+import type { SummedSample } from "../../../cluster/index";
+import { exactly } from "../server/index";
+import { catalogOf, endpointOfNode, failoverStatusOf, healthOf, nodesOf } from "./cluster-views";
 import { recentEvents } from "./events";
 import { accessOf, managerRoute } from "./manager-route";
 import type { ManagerRoute } from "./manager-route";
-import { afterChange, change, knownNode, managementOf, stateOf, valueOf } from "./manager-scope";
+import { knownNode, managementOf, stateOf, valueOf } from "./manager-scope";
 import {
-  ARCHIVE,
   ID,
-  BALANCER,
   CATALOG,
   CLUSTER_HEALTH,
   EVENT,
   FAILOVER,
   FAILOVER_STATUS,
-  FEED,
   NODE,
-  STANDBY,
   TIME_RESET,
   TRAFFIC,
-  WITH_ID,
   timeOf,
 } from "./shapes";
 
 const { traffic: SECONDS, trafficByMinute: MINUTES } = TRAFFIC_SERIES;
-const DRAINS = {
-  drain: "Move all copies and leaders off a node",
-  undrain: "Let a drained node take copies again",
-};
-const SWITCHES = [
-  ["enable", true],
-  ["disable", false],
-] as const;
 
 export const CLUSTER_ROUTES: readonly ManagerRoute[] = [
   managerRoute("getHealth", "GET /health", {
@@ -87,20 +74,6 @@ export const CLUSTER_ROUTES: readonly ManagerRoute[] = [
       };
     },
   }),
-  ...Object.entries(DRAINS).map(([verb, summary]) =>
-    managerRoute(`${verb}Node`, `POST /nodes/{id}/${verb}`, {
-      ...accessOf("drainNode", { undo: verb === "undrain" }),
-      summary,
-      params: WITH_ID,
-      reply: NODE,
-      handle: async (scope, { params }) => {
-        await change(scope, "drainNode", { node: Number(params.id), undo: verb === "undrain" });
-        const node = nodesOf(await afterChange(stateOf(scope))).find(({ id }) => id === params.id);
-        if (node === undefined) throw notFound(`Node ${params.id} has left the cluster.`);
-        return node;
-      },
-    }),
-  ),
   managerRoute("resetTime", "POST /time/reset", {
     ...accessOf("resetTime"),
     summary: "Set a time that is far ahead back to the clocks of the machines",
@@ -133,111 +106,6 @@ export const CLUSTER_ROUTES: readonly ManagerRoute[] = [
         }));
     },
   }),
-  ...SWITCHES.map(([verb, isOn]) =>
-    managerRoute(`${verb}Failover`, `POST /failover/${verb}`, {
-      ...accessOf("setRepairs", { isOn }),
-      summary: `${isOn ? "Rebuild" : "Do not rebuild"} the copies of lost nodes`,
-      reply: FAILOVER_STATUS,
-      handle: async (scope) => {
-        await change(scope, "setRepairs", isOn);
-        return failoverStatusOf(await afterChange(stateOf(scope)));
-      },
-    }),
-  ),
-  managerRoute("listFeeds", "GET /feeds", {
-    ...accessOf("listFeeds"),
-    summary: "The feeds of changes, and how far they are behind",
-    reply: Type.Array(FEED),
-    async handle(scope) {
-      const { feeds } = valueOf(await managementOf(scope).feeds());
-      return feeds.map(({ name, match, stream, state, entries, bytes, gaps, ...feed }) => ({
-        name,
-        match,
-        stream,
-        state,
-        entries,
-        bytes,
-        gaps,
-        value_bytes: feed.valueBytes,
-        keep_seconds: Math.round(feed.keepMs / 1000),
-        max_bytes: feed.maxBytes,
-        lag_ms: feed.lagMs,
-        backlog_bytes: feed.backlogBytes,
-      }));
-    },
-  }),
-  managerRoute("getArchive", "GET /archive", {
-    ...accessOf("archiveStatus"),
-    summary: "Continuous backup, and the moments that it can restore",
-    reply: ARCHIVE,
-    async handle(scope) {
-      const status = valueOf(await managementOf(scope).archive());
-      return {
-        enabled: status.isOn,
-        target: status.target,
-        s3_endpoint: status.endpoint,
-        key_file: status.keyFile,
-        keep_seconds: Math.round(status.keepMs / 1000),
-        windows: status.windows.map(({ fromMs, toMs }) => ({ from: timeOf(fromMs), to: timeOf(toMs) })),
-        lag_ms: status.lagMs,
-        behind: status.isBehind,
-        failing: status.isFailing,
-        problems: [...status.problems],
-        notes: [...status.notes],
-      };
-    },
-  }),
-  managerRoute("getStandby", "GET /standby", {
-    ...accessOf("standbyStatus"),
-    summary: "Whether this node is a standby, and how far it is behind",
-    reply: STANDBY,
-    handle(scope) {
-      const { isStandby, source, momentMs, lagMs, delayMs, isBehind, problem } = managementOf(scope).standby;
-      const moment = isStandby ? timeOf(momentMs) : null;
-      return {
-        standby: isStandby,
-        source,
-        moment,
-        lag_ms: lagMs,
-        delay_ms: delayMs,
-        behind: isBehind,
-        problem,
-      };
-    },
-  }),
-  managerRoute("getBalancer", "GET /balancer", {
-    ...accessOf("getBalancer"),
-    summary: "What the balancer does, and what it waits for",
-    reply: BALANCER,
-    handle: async (scope) => {
-      await stateOf(scope);
-      return balancerOf(valueOf(await managementOf(scope).balancer()));
-    },
-  }),
-  ...SWITCHES.map(([verb, isOn]) =>
-    managerRoute(`${verb}Balancer`, `POST /balancer/${verb}`, {
-      ...accessOf("setBalancer", { isOn }),
-      summary: `Turn the balancer ${isOn ? "on" : "off"}`,
-      reply: BALANCER,
-      handle: async (scope) => balancerOf(await change(scope, "setBalancer", isOn)),
-    }),
-  ),
-  managerRoute("pinLeaders", "POST /balancer/pin", {
-    ...accessOf("pinLeaders"),
-    summary: "Keep the leaders in one zone",
-    body: exactly({ zone: Type.String({ minLength: 1, maxLength: 64 }) }),
-    reply: BALANCER,
-    handle: async (scope, { body: { zone } }, note) => {
-      note.resourceId = zone;
-      return balancerOf(await change(scope, "pinLeaders", { zone }));
-    },
-  }),
-  managerRoute("unpinLeaders", "POST /balancer/unpin", {
-    ...accessOf("pinLeaders", { zone: "" }),
-    summary: "Let nodes of all zones lead",
-    reply: BALANCER,
-    handle: async (scope) => balancerOf(await change(scope, "pinLeaders", { zone: "" })),
-  }),
 ];
 
 function shownSample({ latency, ...sample }: SummedSample): Static<typeof TRAFFIC>["samples"][number] {
@@ -254,37 +122,5 @@ function shownSample({ latency, ...sample }: SummedSample): Static<typeof TRAFFI
     disk_bytes: sample.diskBytes,
     data_bytes: sample.dataBytes,
     nodes: sample.nodes,
-  };
-}
-
-function failoverStatusOf({ picture }: ClusterState): Static<typeof FAILOVER_STATUS> {
-  const lost = picture.nodes.filter(({ state }) => state === "lost").map(({ node }) => node);
-  const rebuilding = picture.shards.filter(
-    ({ isChanging, members }) => isChanging && members.some((node) => lost.includes(node)),
-  );
-  return {
-    enabled: picture.repairs ?? picture.isOn,
-    lost_nodes: lost.map(String),
-    rebuilding_shards: rebuilding.map(({ shard }) => String(shard)),
-  };
-}
-
-/** The balancer of an earlier release says nothing about leaders. */
-function balancerOf({
-  leaderZone = "",
-  leaders = [],
-  ...status
-}: Omit<BalancerStatus, "leaderZone" | "leaders"> & Partial<BalancerStatus>): Static<typeof BALANCER> {
-  const shown = (all: BalancerStatus["obstacles"]): Static<typeof BALANCER>["leaders"] =>
-    all.map(({ reason, shards }) => ({ reason, shards: shards.map(String) }));
-  return {
-    enabled: status.isOn,
-    node: String(status.node),
-    has_job: status.hasJob,
-    changing_shards: status.changingShards.map(String),
-    waiting_for: shown(status.obstacles),
-    leader_zone: leaderZone === "" ? null : leaderZone,
-    leaders: shown(leaders),
-    latest_steps: status.latestSteps.toReversed().map(({ atMs, text }) => ({ time: timeOf(atMs), text })),
   };
 }

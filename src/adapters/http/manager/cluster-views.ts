@@ -12,7 +12,7 @@ import {
 } from "../../../cluster/index";
 import type { ClusterState, ShardFacts } from "../../../cluster/index";
 import { timeOf } from "./shapes";
-import type { CATALOG, CLUSTER_HEALTH, ClusterNode, Shard } from "./shapes";
+import type { CATALOG, CLUSTER_HEALTH, ClusterNode, FAILOVER_STATUS, Shard } from "./shapes";
 
 type Member = Shard["members"][number];
 type Pictured = ClusterState["picture"]["shards"][number];
@@ -230,5 +230,17 @@ export function catalogOf({ catalog, picture }: ClusterState): Static<typeof CAT
     ordered_routes: catalog.orderedRoutes.map(({ start, end, group }) => {
       return { start: base64Of(start), end: base64Of(end), shard_id: String(group) };
     }),
+  };
+}
+
+export function failoverStatusOf({ picture }: ClusterState): Static<typeof FAILOVER_STATUS> {
+  const lost = picture.nodes.filter(({ state }) => state === "lost").map(({ node }) => node);
+  const rebuilding = picture.shards.filter(
+    ({ isChanging, members }) => isChanging && members.some((node) => lost.includes(node)),
+  );
+  return {
+    enabled: picture.repairs ?? picture.isOn,
+    lost_nodes: lost.map(String),
+    rebuilding_shards: rebuilding.map(({ shard }) => String(shard)),
   };
 }

@@ -13,7 +13,7 @@ type Timed = readonly [atMs: number, kind: ClusterEvent["kind"], level: ClusterE
 export async function recentEvents(scope: ManagerScope): Promise<ClusterEvent[]> {
   const { picture, reports, nowMs } = await stateOf(scope);
   const management = managementOf(scope);
-  const [jobs, balancer] = await Promise.all([management.jobs(), management.balancer()]);
+  const [jobs, balancer] = await Promise.all([management.jobs(), management.perform("getBalancer", {})]);
   const steps = typeof balancer === "object" && "value" in balancer ? balancer.value.latestSteps : [];
   const events: Timed[] = [
     ...jobs.flatMap(eventsOfJob),

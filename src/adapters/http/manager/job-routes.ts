@@ -1,4 +1,4 @@
-// The calls that split and merge shards, and steer these jobs.
+// The calls that show jobs, and that split and merge shards.
 import { Type } from "@sinclair/typebox";
 import { utf8Of } from "../../../access/index";
 import { SLOT_COUNT } from "../../../base/index";
@@ -7,18 +7,17 @@ import { FIRST_GROUP } from "../../../routing/index";
 import { badRequest, exactly, notFound } from "../server/index";
 import { accessOf, managerRoute } from "./manager-route";
 import type { AuditNote, ManagerRoute } from "./manager-route";
-import { change, managementOf, stateOf } from "./manager-scope";
+import { managementOf, perform, stateOf } from "./manager-scope";
 import type { ManagerScope } from "./manager-scope";
 import { ID, JOB, SHARD_NAME, WITH_ID, timeOf } from "./shapes";
 import type { ShownJob } from "./shapes";
 
 const NEW_SHARD = exactly({ name: Type.Optional(SHARD_NAME) });
 const MAX_SHARDS = 64;
-const WISHES = { pause: "pause", resume: "run", cancel: "cancel" } as const;
 /** Before this, a job's speed says little. */
 const MIN_PROGRESS = 0.02;
 
-function shownJob({ clock }: ManagerScope, job: ManagedJob): ShownJob {
+export function shownJob({ clock }: ManagerScope, job: ManagedJob): ShownJob {
   const { state, progress, createdMs, endedMs, totalKeys } = job;
   const isMoving = state === "running" && progress >= MIN_PROGRESS && progress < 1 && !job.waitsForSpace;
   const status =
@@ -52,7 +51,7 @@ async function list(scope: ManagerScope): Promise<ShownJob[]> {
 }
 
 async function submit(scope: ManagerScope, request: SubmittedRequest, note: AuditNote): Promise<ShownJob> {
-  const job = shownJob(scope, await change(scope, "submitJob", request));
+  const job = shownJob(scope, await perform(scope, "submitJob", request));
   if (request.kind === "rollback") note.detail = `by job ${job.id}`;
   else note.resourceId = job.id;
   return job;
@@ -131,16 +130,6 @@ export const JOB_ROUTES: readonly ManagerRoute[] = [
       return submit(scope, { kind: "gather", shards, ...target }, note);
     },
   }),
-  ...Object.entries(WISHES).map(([verb, wish]) =>
-    managerRoute(`${verb}Job`, `POST /reshard/jobs/{id}/${verb}`, {
-      ...accessOf("steerJob", { action: verb }),
-      reply: JOB,
-      summary: `${verb[0]!.toUpperCase()}${verb.slice(1)} a job`,
-      params: WITH_ID,
-      handle: async (scope, { params }) =>
-        shownJob(scope, await change(scope, "steerJob", { id: Number(params.id), wish })),
-    }),
-  ),
   managerRoute("rollBackJob", "POST /reshard/jobs/{id}/rollback", {
     ...accessOf("submitJob", { kind: "rollback" }),
     reply: JOB,

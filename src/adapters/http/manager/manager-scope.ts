@@ -2,12 +2,12 @@
 import type { AuditLog, Tokens, Users } from "../../../access/index";
 import type { Clock } from "../../../base/index";
 import type {
-  ChangeInput,
-  ChangeName,
-  ChangeOutput,
   ClusterState,
+  Given,
   Managed,
   Management,
+  Performed,
+  PerformedName,
 } from "../../../cluster/index";
 import type { Outcome } from "../../../dispatch/index";
 import type { Refusal } from "../../../peers/index";
@@ -79,13 +79,13 @@ export async function knownNode(scope: ManagerScope, id: string | undefined): Pr
   return id === undefined ? undefined : Number(id);
 }
 
-/** Runs an operation on the leader of group 1. */
-export async function change<Name extends ChangeName>(
+/** Runs an operation of the table. */
+export async function perform<Name extends PerformedName>(
   scope: ManagerScope,
   name: Name,
-  input: ChangeInput<Name>,
-): Promise<ChangeOutput<Name>> {
-  return valueOf(await managementOf(scope).change(name, input));
+  input: Given<Name>,
+): Promise<Performed<Name>> {
+  return valueOf(await managementOf(scope).perform(name, input));
 }
 
 /** For the reply to a change that has happened. A 503 would say that it has not. */

@@ -10,6 +10,7 @@ import { consoleFiles } from "./console-files";
 import { JOB_ROUTES } from "./job-routes";
 import { API, auditRefusal, servedRoute } from "./manager-route";
 import type { ManagerScope } from "./manager-scope";
+import { OPERATION_ROUTES } from "./operation-routes";
 import { SHARD_ROUTES } from "./shard-routes";
 import { USER_ROUTES } from "./user-routes";
 
@@ -17,6 +18,7 @@ export const MANAGER_ROUTES = [
   SHARD_ROUTES,
   JOB_ROUTES,
   CLUSTER_ROUTES,
+  OPERATION_ROUTES,
   ACTIVITY_ROUTES,
   USER_ROUTES,
   ACCESS_ROUTES,

@@ -181,62 +181,6 @@ export const FAILOVER_STATUS = named("FailoverStatus", {
   rebuilding_shards: list(ID),
 });
 
-export const ARCHIVE = named("Archive", {
-  enabled: flag(),
-  target: text({ description: "The folder, or s3://BUCKET/PREFIX. Empty while continuous backup is off." }),
-  s3_endpoint: text({ description: "Empty for AWS, and for a folder." }),
-  key_file: text({ description: "The path of the key on the nodes. Empty if the files are not encrypted." }),
-  keep_seconds: integer(),
-  windows: list(object({ from: TIME, to: TIME }), {
-    description: "The moments that can be restored, oldest first. Between two windows is a gap.",
-  }),
-  lag_ms: integer({ description: "The age of the oldest change that the archive may lack." }),
-  behind: flag(),
-  failing: flag({ description: "Health is degraded for another cause than the lag." }),
-  problems: list(text()),
-  notes: list(text(), { description: "Earlier incidents that have taken moments out of the window." }),
-});
-
-export const STANDBY = named("Standby", {
-  standby: flag({ description: "False on a primary. The other fields are then empty." }),
-  source: text({ description: "The place of the archive that it follows." }),
-  moment: orNull(TIME),
-  lag_ms: integer({
-    description: "The age of the moment up to which it has the data. It includes the delay.",
-  }),
-  delay_ms: integer(),
-  behind: flag(),
-  problem: text({ description: "Why it cannot follow its archive. Empty if it can." }),
-});
-
-export const FEED = named("Feed", {
-  name: text(),
-  match: text(),
-  stream: text({ description: "The Redis key of its stream." }),
-  value_bytes: integer({ description: "Entries have values of up to this size. 0 for none." }),
-  keep_seconds: integer(),
-  max_bytes: integer(),
-  state: text({ description: "current, behind, overflowing, blocked or unknown." }),
-  lag_ms: integer({ description: "The age of the oldest change that is not in the stream." }),
-  backlog_bytes: integer(),
-  entries: integer({ description: "The number of the last entry." }),
-  bytes: integer(),
-  gaps: integer(),
-});
-
-export const BALANCER = named("Balancer", {
-  enabled: flag(),
-  node: ID,
-  has_job: flag(),
-  changing_shards: list(ID),
-  waiting_for: list(object({ reason: text(), shards: list(ID) })),
-  leader_zone: orNull(text()),
-  leaders: list(object({ reason: text(), shards: list(ID) }), {
-    description: "Why the leaders are where they are.",
-  }),
-  latest_steps: list(object({ time: TIME, text: text() })),
-});
-
 export const EVENT = named("ClusterEvent", {
   time: TIME,
   kind: oneOf(["failover", "job", "balancer", "node"]),

@@ -5,7 +5,7 @@ import { conflict, exactly, notFound } from "../server/index";
 import { lagSecondsOf, nodeNamed, shardsOf } from "./cluster-views";
 import type { ManagerRoute } from "./manager-route";
 import { accessOf, managerRoute } from "./manager-route";
-import { afterChange, change, managementOf, stateOf, valueOf } from "./manager-scope";
+import { afterChange, managementOf, perform, stateOf, valueOf } from "./manager-scope";
 import type { ManagerScope } from "./manager-scope";
 import { SHARD, SHARD_METRICS, SHARD_NAME, SHARD_STATUS, WITH_ID } from "./shapes";
 import type { Shard } from "./shapes";
@@ -80,18 +80,11 @@ export const SHARD_ROUTES: readonly ManagerRoute[] = [
         : given.length === 0
           ? undefined
           : given.map((each) => nodeOf(state, each));
-      const id = valueOf(await management.change("createShard", { name, replicas }));
+      const id = await perform(scope, "createShard", { name, replicas });
       note.resourceId = String(id);
       await management.untilLed(id);
       return afterChange(readShard(scope, String(id)));
     },
-  }),
-  managerRoute("deleteShard", "DELETE /shards/{id}", {
-    ...accessOf("deleteShard"),
-    params: WITH_ID,
-    summary: "Remove a shard that has no keys",
-
-    handle: (scope, { params }) => change(scope, "deleteShard", Number(params.id)),
   }),
   managerRoute("promoteReplica", "POST /shards/{id}/promote", {
     ...accessOf("transferLeadership"),
@@ -117,7 +110,7 @@ export const SHARD_ROUTES: readonly ManagerRoute[] = [
     reply: SHARD,
     handle: async (scope, { params, body }, note) => {
       note.detail = body.status;
-      await change(scope, "setReadOnly", { id: Number(params.id), isReadOnly: body.status === "readonly" });
+      await perform(scope, "setReadOnly", { id: Number(params.id), isReadOnly: body.status === "readonly" });
       return afterChange(readShard(scope, params.id));
     },
   }),

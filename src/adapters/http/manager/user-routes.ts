@@ -7,7 +7,7 @@ import type { ByteString } from "../../../base/index";
 import { badRequest, conflict, exactly, notFound } from "../server/index";
 import { accessOf, managerRoute } from "./manager-route";
 import type { ManagerRoute } from "./manager-route";
-import { change } from "./manager-scope";
+import { perform } from "./manager-scope";
 import type { ManagerScope } from "./manager-scope";
 import { ME, ROLE, USER } from "./shapes";
 
@@ -83,7 +83,7 @@ async function store(
   wishes: Wishes,
 ): Promise<Static<typeof USER>> {
   const name = bytesOfText(username);
-  await change(scope, "changeUser", { kind, name, rules: rulesOf(wishes), roles: wishes.roles });
+  await perform(scope, "changeUser", { kind, name, rules: rulesOf(wishes), roles: wishes.roles });
   const user = scope.users.get(name);
   if (user === undefined) throw notFound(`The user ${username} has been deleted meanwhile.`);
   return shownUser(user);
@@ -144,7 +144,7 @@ export const USER_ROUTES: readonly ManagerRoute[] = [
     params: WITH_NAME,
     handle: async (scope, { params }) => {
       if (params.name === DEFAULT_USER) throw conflict("The user default cannot be deleted.");
-      await change(scope, "changeUser", { kind: "delete", name: bytesOfText(params.name), rules: [] });
+      await perform(scope, "changeUser", { kind: "delete", name: bytesOfText(params.name), rules: [] });
     },
   }),
 ];
