@@ -1,167 +1,71 @@
-// `npm run bench`: runs the benchmark with progress on standard output and writes the report. The exit status is 0 on
-// success, 1 after a failure and 2 for a wrong command line.
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdirSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { BasaltError, errorText } from "../src/base/index";
-import { diskDirectory } from "./measure/index";
-import { benchHelp, parseBenchOptions } from "./options";
-import type { BenchOptions } from "./options";
-import { caseTitle, dataSets } from "./plan";
-import type { BenchCase } from "./plan";
-import {
-  REPORT_FORMAT,
-  milliseconds,
-  readEnvironment,
-  renderMarkdown,
-  summarise,
-  thousands,
-  writeReport,
-} from "./report/index";
-import type { MeasuredServer, Report, Run } from "./report/index";
-import { BenchRunner } from "./runner";
-import { serverKinds } from "./servers/index";
-import type { ServerKind, ServerName } from "./servers/index";
+// `npm run bench -- [NAME] [OPTIONS]`: the table of all benchmarks. Only the chosen one is loaded.
+import { runBenchmark, say } from "./harness/index";
+import type { Benchmark } from "./harness/index";
 
-/** This file is compiled to build/bench/main.js. */
-const ROOT = join(__dirname, "../..");
+const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
+  redis: { title: "One node against Redis", load: () => import("./redis/main.js") },
+  apps: { title: "Applications", load: () => import("./apps/main.js") },
+  disk: { title: "Data beyond memory", load: () => import("./disk/main.js") },
+  cluster: { title: "Three nodes", load: () => import("./cluster/main.js") },
+  ordered: { title: "Ordered keys over gRPC", load: () => import("./ordered/main.js") },
+  shards: { title: "Three shards against one", load: () => import("./shards/main.js") },
+  scaling: { title: "Scaling with capped threads", load: () => import("./scaling/main.js") },
+  groups: { title: "Many shards, busy and idle", load: () => import("./groups/main.js") },
+  reshard: { title: "Moving keys between shards", load: () => import("./reshard/main.js") },
+  dynamodb: { title: "The DynamoDB API", load: () => import("./dynamodb/main.js") },
+  http: { title: "The HTTP router, traces and the console", load: () => import("./http/main.js") },
+  archive: { title: "Continuous backup and standbys", load: () => import("./archive/main.js") },
+  feed: { title: "A feed of changes", load: () => import("./feed/main.js") },
+  documents: { title: "JSON and sketches", load: () => import("./documents/main.js") },
+  search: { title: "Search", load: () => import("./search/main.js") },
+  cache: { title: "Hit rates of a cache", load: () => import("./cache/main.js") },
+  beside: { title: "Latency beside long commands", load: () => import("./beside/main.js") },
+  restart: { title: "Restart after kill -9", load: () => import("./restart/main.js") },
+  soak: { title: "Growth under a lasting load", load: () => import("./soak/main.js") },
+  manual: { title: "The figures of the manual", isTool: true, load: () => import("./manual/main.js") },
+  gate: { title: "The gate of measured time", isTool: true, load: () => import("./gate/main.js") },
+  counts: { title: "The gate of counted work", isTool: true, load: () => import("./gate/counts/main.js") },
+  micro: { title: "Single parts, in nanoseconds", isTool: true, load: () => import("./micro/main.js") },
+  flame: { title: "A flame graph of one node", isTool: true, load: () => import("./flame/main.js") },
+  "flame-shards": {
+    title: "Flame graphs of clusters",
+    isTool: true,
+    load: () => import("./flame/shards.js"),
+  },
+};
 
-function say(text: string): void {
-  process.stdout.write(`${text}\n`);
-}
+/** Released names that run another benchmark, and that one's names for their options. Null drops an option. */
+const SUCCESSORS: Readonly<Record<string, readonly [string, Readonly<Record<string, string | null>>]>> = {
+  churn: ["soak", { "--pages": "--keys", "--page-bytes": "--value-bytes", "--minute-seconds": null }],
+  forwarding: ["gate", { "--seconds": null }],
+};
 
-interface Available {
-  readonly kinds: readonly ServerKind[];
-  readonly servers: readonly MeasuredServer[];
-  readonly missing: readonly ServerName[];
-}
-
-/** Finds the requested servers that are installed. Throws if a server that was requested by name is missing. */
-function availableServers(options: BenchOptions): Available {
-  const all = serverKinds(ROOT);
-  const kinds: ServerKind[] = [];
-  const servers: MeasuredServer[] = [];
-  const missing: ServerName[] = [];
-  for (const name of options.servers) {
-    const kind = all[name];
-    const version = kind.version();
-    if (version !== undefined) {
-      kinds.push(kind);
-      servers.push({ name, title: kind.title, version });
-    } else if (options.optionalServers.includes(name)) {
-      missing.push(name);
-    } else {
-      throw new BasaltError(
-        "NOT_INSTALLED",
-        `${kind.title} is not installed: ${kind.remedy}, or omit it from --server.`,
-      );
-    }
+function successorOf(name: string, given: readonly string[]): [string, string[]] {
+  const [successor, renamed] = SUCCESSORS[name]!;
+  say(`${name} runs its successor: npm run bench -- ${successor}`);
+  const rest = given.flatMap((word) => /^(--[^=]+)=(.*)$/.exec(word)?.slice(1) ?? word);
+  const words: string[] = [];
+  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
+    const known = Object.hasOwn(renamed, word) ? renamed[word] : word;
+    if (typeof known === "string") words.push(known);
+    else say(`${word} ${rest.shift() ?? ""} has no effect there.`);
   }
-  return { kinds, servers, missing };
+  return [successor, words];
 }
 
-/** Estimates the remaining time from the average so far. */
-function timeLeft(startedMs: number, done: number, total: number): string {
-  const seconds = (((performance.now() - startedMs) / done) * (total - done)) / 1000;
-  return seconds < 90 ? `${Math.round(seconds)} s left` : `${Math.round(seconds / 60)} min left`;
-}
-
-function progressLine(run: Run, benchCase: BenchCase, done: number, total: number): string {
-  const percentiles = run.latency.percentilesUs;
-  const perOperation = (cpu: Run["serverCpu"]) => ((cpu.userUs + cpu.systemUs) / run.operations).toFixed(1);
-  return [
-    `[${String(done).padStart(String(total).length)}/${total}] ${caseTitle(benchCase)}: ${run.server.padEnd(12)}`,
-    `${thousands(run.operationsPerSecond).padStart(9)}/s`,
-    `p50 ${milliseconds(percentiles[50] ?? NaN)}  p99 ${milliseconds(percentiles[99] ?? NaN)} ms`,
-    `CPU/op ${perOperation(run.serverCpu)} µs, generator ${perOperation(run.generatorCpu)} µs`,
-  ].join("  ");
-}
-
-async function bench(words: readonly string[]): Promise<void> {
-  const options = parseBenchOptions(words, ROOT);
-  if (options === undefined) {
-    process.stdout.write(benchHelp());
-    return;
+function chosen(words: readonly string[]): readonly [string, readonly string[]] {
+  const [first = "", ...rest] = words;
+  if (Object.hasOwn(SUCCESSORS, first)) return successorOf(first, rest);
+  if (Object.hasOwn(BENCHMARKS, first)) return [first, rest];
+  const list = Object.entries(BENCHMARKS).map(([name, { title }]) => `  ${name.padEnd(14)} ${title}`);
+  const overview = `Usage: npm run bench -- [NAME] [OPTIONS]\n\n${list.join("\n")}\n`;
+  if (words.includes("--help") || words.includes("-h")) say(`${overview}\nThe default is redis:\n`);
+  else if (/^[^-]/.test(first)) {
+    process.stderr.write(`There is no benchmark ${JSON.stringify(first)}.\n${overview}`);
+    process.exit(2);
   }
-  const { reportDir, dataDir, hasHttpApis, ...load } = options;
-  const { kinds, servers, missing } = availableServers(options);
-  for (const name of missing) say(`${name} is skipped: it is not installed`);
-  const places = dataDir === undefined ? [tmpdir(), join(ROOT, "data-bench")] : [dataDir];
-  const data = diskDirectory(places);
-  // Created before the runs, so that a wrong directory is noticed now and not after half an hour.
-  if (reportDir !== undefined) mkdirSync(reportDir, { recursive: true });
-  const environment = readEnvironment(ROOT, words, data.fileSystem);
-
-  const startedMs = performance.now();
-  const runner = new BenchRunner(options, kinds, data.path, {
-    step: say,
-    ran: (run, benchCase, done, total) =>
-      say(`${progressLine(run, benchCase, done, total)}  ${timeLeft(startedMs, done, total)}`),
-  });
-  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
-    process.once(signal, () => {
-      void runner.stop().finally(() => process.exit(130));
-    });
-  }
-  const runs = await runner.run();
-
-  const report: Report = {
-    format: REPORT_FORMAT,
-    name: options.label,
-    environment,
-    servers,
-    missingServers: missing,
-    options: load,
-    cases: summarise(
-      dataSets(options).flatMap(({ cases }) => cases),
-      servers.map(({ name }) => name),
-      runs,
-    ),
-    runs,
-    disk: runner.diskRuns,
-  };
-  if (reportDir === undefined) say(`\n${renderMarkdown(report)}`);
-  else {
-    const files = writeReport(report, reportDir);
-    say(`\n${files.page}`);
-    say(`report: ${files.markdown} and ${files.json}`);
-  }
-  if (!hasHttpApis) return;
-  await benchApi("dynamodb", "DynamoDB API", options, data.path);
-  await benchApi("http", "router's API", options, data.path);
+  return ["redis", words];
 }
 
-/** Runs `npm run bench:dynamodb` or `bench:http`, which have their own servers, load generator and report. */
-async function benchApi(
-  folder: string,
-  title: string,
-  { seconds, repetitions, reportDir }: BenchOptions,
-  dataPath: string,
-): Promise<void> {
-  const words = [
-    ...[
-      "--seconds",
-      String(Math.min(600, Math.max(0.1, seconds))),
-      "--repeat",
-      String(repetitions),
-      "--dir",
-      dataPath,
-    ],
-    ...(reportDir === undefined ? ["--no-report"] : ["--out", reportDir]),
-  ];
-  say(`\nThe ${title}`);
-  const child = spawn(process.execPath, [join(__dirname, folder, "main.js"), ...words], {
-    stdio: "inherit",
-  });
-  // It stops its servers when it gets a signal.
-  process.once("exit", () => child.kill());
-  await once(child, "close");
-  if (child.exitCode !== 0) throw new BasaltError("WRONG_REPLY", `The benchmark of the ${title} has failed.`);
-}
-
-bench(process.argv.slice(2)).catch((error: unknown) => {
-  process.stderr.write(`bench: ${errorText(error)}\n`);
-  process.exit(error instanceof BasaltError && error.code === "USAGE" ? 2 : 1);
-});
+const [name, words] = chosen(process.argv.slice(2));
+void runBenchmark(name, BENCHMARKS[name]!, words);

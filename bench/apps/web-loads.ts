@@ -7,7 +7,7 @@ import { Redis } from "ioredis";
 import { RateLimiterRedis } from "rate-limiter-flexible";
 import { createClient } from "redis";
 import { BasaltError, SeededRandom } from "../../src/base/index";
-import type { Completed } from "../shards/queue-loads";
+import type { Completed } from "../harness/index";
 
 const HOST = "127.0.0.1";
 /** Requests that the web server handles at the same time. They share one connection. */

@@ -1,17 +1,14 @@
 // How far a standby lags behind a steady load of SETs through a distant S3, and how long its promotion takes.
 // The store is a real S3 server on loopback, behind a proxy that delays each request.
-import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { DUMMY_AWS, basalt } from "../../test/integration/support/archive-commands";
 import { BasaltProcess } from "../../test/integration/support/basalt-process";
 import { ConnectionLost, RedisClient } from "../../test/integration/support/redis-client";
 import { BUCKET, startS3 } from "../../test/long/archive/s3-server";
-import type { Children } from "../children";
-import { GeneratorProcess } from "../load/index";
+import { median, rateOf, table } from "../harness/index";
+import type { Cell, Report, Rig } from "../harness/index";
 import { residentBytes } from "../measure/index";
-import { thousands } from "../report/index";
-import { median } from "../statistics";
 
 const REQUEST_MS = 30;
 const SETS_PER_SECOND = 10_000;
@@ -22,24 +19,35 @@ const CLOSED = ["kv", "dynamodb", "router", "manager", "manager-metrics"].flatMa
   "off",
 ]);
 
-export const STANDBY_CASES = [
-  { shards: 1, keys: 100_000 },
-  { shards: 3, keys: 2_000_000 },
-] as const;
-
-export const STANDBY_TABLE = `| shards | keys | SET/s | lag: median, highest | GET on the standby: median, highest | its peak memory | from \`promote\` to the first write |
-| ---: | ---: | ---: | ---: | ---: | ---: | ---: |`;
-
-/** Returns a row of the table. */
-export async function measureStandby(
-  children: Children,
-  directory: string,
+export async function measureStandbys(
+  rig: Rig,
+  report: Report,
   seconds: number,
-  { shards, keys }: (typeof STANDBY_CASES)[number],
-): Promise<string> {
-  const folder = mkdtempSync(join(directory, "basalt-bench-standby-"));
+  keys: number,
+): Promise<void> {
+  const rows = [await measure(rig, seconds, 1, Math.ceil(keys / 20)), await measure(rig, seconds, 3, keys)];
+  const head = [
+    "shards",
+    "keys",
+    "SETs a second",
+    "lag: median, s",
+    "highest",
+    "GET on the standby: median, ms",
+    "highest",
+  ];
+  report.add(
+    `The primary was sent ${SETS_PER_SECOND} SETs a second for ${seconds} s. Its S3 server on loopback needed ${REQUEST_MS} ms for each request.`,
+  );
+  report.add(table([...head, "its peak memory, MiB", "from `promote` to the first write, s"], rows));
+}
+
+async function measure(rig: Rig, seconds: number, shards: number, keys: number): Promise<Cell[]> {
+  const folder = rig.directory();
   const s3 = await startS3(join(folder, "s3"));
   const servers: BasaltProcess[] = [];
+  await rig.started(
+    Promise.resolve({ stop: () => Promise.all(servers.map((each) => each.kill())).then(() => s3.stop()) }),
+  );
   const start = async (name: string, flags: readonly string[], standbyOf?: string): Promise<BasaltProcess> =>
     BasaltProcess.start({
       directory: join(folder, name),
@@ -52,39 +60,27 @@ export async function measureStandby(
     s3.state.delayMs = REQUEST_MS;
     const [target, endpoint] = [`s3://${BUCKET}/standby`, ["--s3-endpoint", s3.endpoint]];
     const primary = await start("primary", ["--shards", String(shards)]);
-    const spec = {
-      port: primary.redisPort,
-      clients: 50,
-      pipeline: 1,
-      valueBytes: VALUE_BYTES,
-      keys,
-      seed: 1,
-    };
-    const generator = await children.started(
-      GeneratorProcess.start({ ...spec, workload: "set", distribution: "uniform" }, children.environment),
-    );
+    const generator = await rig.generator({ port: primary.redisPort, valueBytes: VALUE_BYTES, keys });
     await generator.preload(keys);
     await succeed("archive", "start", target, ...endpoint, ...addressOf(primary));
     const standby = await start("standby", endpoint, target);
     const load = generator.openLoop(seconds, SETS_PER_SECOND);
     const { lags, reads, peakBytes } = await probe(primary, standby, load);
-    const { operations, elapsedUs } = await load;
     await primary.kill();
     const promotionMs = await promotion(standby);
-    const pair = (all: readonly number[], unit: (ms: number) => string): string =>
-      `${unit(median(all))}, ${unit(Math.max(...all))}`;
-    const inSeconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
-    const cells = [
-      ...[shards, thousands(keys), thousands((operations / elapsedUs) * 1e6)],
-      ...[pair(lags, inSeconds), pair(reads, (ms) => `${ms.toPrecision(2 + Number(ms >= 100))} ms`)],
-      ...[`${thousands(peakBytes / 2 ** 20)} MiB`, inSeconds(promotionMs)],
+    const both = (all: readonly number[]): number[] => [median(all), Math.max(...all)];
+    const lagSeconds = both(lags).map((ms) => ms / 1000);
+    return [
+      shards,
+      keys,
+      rateOf(await load),
+      ...lagSeconds,
+      ...both(reads),
+      peakBytes / 2 ** 20,
+      promotionMs / 1000,
     ];
-    return `| ${cells.join(" | ")} |`;
   } finally {
-    await children.endAll();
-    await Promise.all(servers.map((server) => server.kill()));
-    await s3.stop();
-    rmSync(folder, { recursive: true, force: true });
+    await rig.endAll();
   }
 }
 

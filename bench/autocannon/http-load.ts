@@ -3,6 +3,7 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import autocannon from "autocannon";
 import { BasaltError } from "../../src/base/index";
+import type { Sample } from "../harness/index";
 import { processUsage, totalUs, untilQuiet } from "../measure/index";
 import type { ServerProcess, ServerProgram } from "../servers/index";
 
@@ -12,20 +13,12 @@ const QUIET_LIMIT_MS = 500;
 
 export interface HttpLoad {
   readonly name: string;
-  readonly server: ServerProcess<ServerProgram>;
+  readonly server: ServerProcess;
   readonly seconds: number;
   /** Called for each connection, which repeats these requests. */
   readonly requests: () => autocannon.Request[];
   /** Shorter replies lack their data. */
   readonly minReplyBytes: number;
-}
-
-export interface LoadRun {
-  /** Requests per second. */
-  readonly speed: number;
-  /** The server's CPU time for a request, in microseconds. */
-  readonly cost: number;
-  readonly p99Ms: number;
 }
 
 export function acceptsConnections(port: number): Promise<boolean> {
@@ -40,22 +33,23 @@ export function acceptsConnections(port: number): Promise<boolean> {
 
 export function bareServer(reply: object): ServerProgram {
   return {
-    ...{ name: "bare", title: "The bare server", program: process.execPath, isReady: acceptsConnections },
+    name: "bare",
+    title: "The bare server",
+    program: process.execPath,
+    isReady: acceptsConnections,
     args: (port) => [join(__dirname, "bare-server.js"), String(port), JSON.stringify(reply)],
   };
 }
 
-export async function runHttpLoad(load: HttpLoad): Promise<LoadRun> {
+export async function runHttpLoad(load: HttpLoad): Promise<Sample> {
   const { name, server, seconds, minReplyBytes } = load;
   const requests = Array.from({ length: CONNECTIONS }, load.requests);
   const beforeUs = totalUs(processUsage(server.pid));
   const running = autocannon({
-    ...{
-      url: `http://127.0.0.1:${server.port}`,
-      connections: CONNECTIONS,
-      duration: seconds,
-      sampleInt: 100,
-    },
+    url: `http://127.0.0.1:${server.port}`,
+    connections: CONNECTIONS,
+    duration: seconds,
+    sampleInt: 100,
     setupClient: (client) => client.setRequests(requests.pop()!),
   });
   // The connections are set up, and their requests are encoded.

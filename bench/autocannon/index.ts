@@ -1,5 +1,3 @@
 // What the benchmarks of the HTTP APIs share.
-export { whole } from "./comparison";
+export { courseOptions, runCourse } from "./course";
 export { CONNECTIONS, QUIET_WINDOW_MS, acceptsConnections, bareServer, runHttpLoad } from "./http-load";
-export type { LoadRun } from "./http-load";
-export { commonOptions, runBenchmark } from "./program";

@@ -1,43 +1,33 @@
-// `npm run bench:cache`: compares the hit rates of Basalt and redis-server as caches with the same number of keys.
+// Compares the hit rates of Basalt and redis-server as caches with the same number of keys.
 //
 // Clients read keys of a Zipf distribution, and write those that are missing. The servers count their bytes differently, so each gets
 // the limit that it needs for the wanted number of keys. Redis measures recency in seconds, so the load is slow enough for that.
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError, SeededRandom } from "../../src/base/index";
-import { Children } from "../children";
-import { runProgram, say } from "../command-line";
-import type { GivenOptions, ProgramHelp } from "../command-line";
+import { installed, table } from "../harness/index";
+import type { Cell, OptionsOf, Report, Rig } from "../harness/index";
 import { keyName, keySource } from "../load/index";
-import { diskDirectory } from "../measure/index";
-import { Questions } from "../questions";
-import { thousands } from "../report/index";
-import { ServerProcess, serverKinds } from "../servers/index";
+import { asking } from "../servers/index";
+import type { Questions } from "../servers/index";
 
-/** This file is compiled to build/bench/cache/main.js. */
-const ROOT = join(__dirname, "../../..");
 const KEYS_A_COMMAND = 100;
 const VALUE = "v".repeat(200);
 /** Until a server's figures show what was written. */
 const SETTLE_MS = 300;
 
-const help = {
-  command: "npm run bench:cache",
-  summary: "Compares the hit rates of Basalt and redis-server under a Zipf load.",
-  options: {
-    keys: { placeholder: "N", meaning: "number of keys that clients ask for", fallback: "500000" },
-    cached: { placeholder: "N", meaning: "number of keys that fit", fallback: "50000" },
-    reads: { placeholder: "N", meaning: "reads; the first half is not counted", fallback: "1000000" },
-    rate: { placeholder: "N", meaning: "reads per second", fallback: "20000" },
-    policy: { placeholder: "P", meaning: "allkeys-lru or allkeys-random", fallback: "allkeys-lru" },
-  },
-} as const satisfies ProgramHelp<string>;
+export const SUMMARY = "Compares the hit rates of Basalt and redis-server under a Zipf load.";
+export const OPTIONS = {
+  keys: { placeholder: "N", meaning: "number of keys that clients ask for", fallback: "500000" },
+  cached: { placeholder: "N", meaning: "number of keys that fit", fallback: "50000" },
+  reads: { placeholder: "N", meaning: "reads; the first half is not counted", fallback: "1000000" },
+  rate: { placeholder: "N", meaning: "reads per second", fallback: "20000" },
+  policy: { placeholder: "P", meaning: "allkeys-lru or allkeys-random", fallback: "allkeys-lru" },
+} as const;
 
-type Options = GivenOptions<keyof typeof help.options>;
+type Options = OptionsOf<typeof OPTIONS>;
 
 /** `sizeField` is the field of INFO that the server compares with its limit. */
-async function measure(server: Questions, sizeField: string, options: Options): Promise<string> {
+async function measure(server: Questions, sizeField: string, options: Options): Promise<Cell[]> {
   const keys = options.integer("keys", 1000, 100_000_000);
   const cached = options.integer("cached", KEYS_A_COMMAND, keys);
   const commands = Math.floor(options.integer("reads", 1000, 1e10) / KEYS_A_COMMAND);
@@ -68,26 +58,16 @@ async function measure(server: Questions, sizeField: string, options: Options): 
     held += Number(await server.ask("DBSIZE"));
   }
   const percent = 100 * (1 - misses / counted / KEYS_A_COMMAND);
-  return `${percent.toFixed(2)} % hits with ${thousands(held / counted)} keys on average`;
+  return [percent, held / counted];
 }
 
-async function compare(options: Options): Promise<number> {
-  const { basalt, "redis-memory": redis } = serverKinds(ROOT);
-  if (redis.version() === undefined)
-    throw new BasaltError("NOT_INSTALLED", `${redis.title} is not installed.`);
-  const { path } = diskDirectory([tmpdir(), join(ROOT, "data-bench")]);
-  const children = new Children();
-  children.stopOnSignals();
-  const runs = [basalt, redis].map(async (kind) => {
-    const { port } = await children.started(ServerProcess.start(kind, path, children.environment));
-    const server = await Questions.connect(port);
-    const result = await measure(server, kind === basalt ? "used_data" : "used_memory", options).finally(() =>
-      server.close(),
+export async function run(options: Options, rig: Rig, report: Report): Promise<void> {
+  const rows = [rig.basalt, installed(rig.kinds["redis-memory"])].map(async (kind) => {
+    const sizeField = kind.name === "basalt" ? "used_data" : "used_memory";
+    const figures = await asking((await rig.server(kind)).port, (server) =>
+      measure(server, sizeField, options),
     );
-    return `${kind.title} ${kind.version()}: ${result}`;
+    return [`${kind.title} ${kind.version()}`, ...figures];
   });
-  say((await Promise.all(runs).finally(() => children.stop())).join("\n"));
-  return 0;
+  report.add(table([options.text("policy")!, "hits, %", "keys on average"], await Promise.all(rows)));
 }
-
-runProgram(help, compare);

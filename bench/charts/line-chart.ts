@@ -1,16 +1,11 @@
-// Draws a line chart as SVG. Points that cannot be drawn (0 or less on a logarithmic axis, or NaN) are skipped, and the
-// line continues at the next point.
+// Draws a line chart as SVG. Points that cannot be drawn (negative or NaN) are skipped, and the line continues at the next point.
 import { figureText } from "./figure-text";
 import { scaleOf } from "./scales";
-import type { Scale, ScaleKind } from "./scales";
+import type { Scale } from "./scales";
 import { FAINT, INK, drawing, element, legend, seriesColor, textElement } from "./svg";
 
 export interface Axis {
   readonly title: string;
-  /** Linear by default. */
-  readonly scale?: ScaleKind;
-  /** Formats the figure of a mark. By default, thousands are written as k and millions as M. */
-  readonly format?: (figure: number) => string;
 }
 
 export interface Series {
@@ -33,7 +28,7 @@ const PLOT = { left: 78, right: 716, top: 66, bottom: 360 };
 export function lineChart(chart: LineChart): string {
   const series = chart.series.map(({ name, points }) => ({
     name,
-    points: points.filter(([x, y]) => placeable(x, chart.x) && placeable(y, chart.y)),
+    points: points.filter((point) => point.every((figure) => Number.isFinite(figure) && figure >= 0)),
   }));
   const points = series.flatMap((each) => each.points);
   const names = legend(
@@ -47,14 +42,8 @@ export function lineChart(chart: LineChart): string {
       textElement("no figures", PLOT.left, PLOT.top + 20),
     ]);
   }
-  const x = scaleOf(
-    chart.x.scale ?? "linear",
-    points.map((point) => point[0]),
-  );
-  const y = scaleOf(
-    chart.y.scale ?? "linear",
-    points.map((point) => point[1]),
-  );
+  const x = scaleOf(points.map((point) => point[0]));
+  const y = scaleOf(points.map((point) => point[1]));
   return drawing(WIDTH, HEIGHT, chart.title, [
     ...names,
     ...xMarks(chart.x, x),
@@ -63,19 +52,12 @@ export function lineChart(chart: LineChart): string {
   ]);
 }
 
-function placeable(figure: number, { scale }: Axis): boolean {
-  if (!Number.isFinite(figure)) return false;
-  if (scale === "log") return figure > 0;
-  return scale === "percentile" ? figure >= 0 && figure < 100 : figure >= 0;
-}
-
 function xMarks(axis: Axis, scale: Scale): string[] {
-  const format = axis.format ?? figureText;
   const marks = scale.marks.flatMap((mark) => {
     const x = across(scale, mark);
     return [
       element("line", { x1: x, y1: PLOT.top, x2: x, y2: PLOT.bottom, stroke: FAINT }),
-      textElement(format(mark), x, PLOT.bottom + 18, { "text-anchor": "middle" }),
+      textElement(figureText(mark), x, PLOT.bottom + 18, { "text-anchor": "middle" }),
     ];
   });
   const middle = (PLOT.left + PLOT.right) / 2;
@@ -83,12 +65,11 @@ function xMarks(axis: Axis, scale: Scale): string[] {
 }
 
 function yMarks(axis: Axis, scale: Scale): string[] {
-  const format = axis.format ?? figureText;
   const marks = scale.marks.flatMap((mark) => {
     const y = up(scale, mark);
     return [
       element("line", { x1: PLOT.left, y1: y, x2: PLOT.right, y2: y, stroke: FAINT }),
-      textElement(format(mark), PLOT.left - 8, y + 4, { "text-anchor": "end" }),
+      textElement(figureText(mark), PLOT.left - 8, y + 4, { "text-anchor": "end" }),
     ];
   });
   const middle = (PLOT.top + PLOT.bottom) / 2;

@@ -3,8 +3,14 @@
 
 /** Colours that colour-blind people can distinguish, too (Okabe and Ito, "Color Universal Design", 2008). */
 const SERIES_COLORS = [
-  ...["#0072b2", "#d55e00", "#009e73", "#cc79a7"],
-  ...["#e69f00", "#56b4e9", "#555555", "#8c564b"],
+  "#0072b2",
+  "#d55e00",
+  "#009e73",
+  "#cc79a7",
+  "#e69f00",
+  "#56b4e9",
+  "#555555",
+  "#8c564b",
 ];
 export const INK = "#222222";
 export const FAINT = "#dddddd";

@@ -2,10 +2,10 @@
 // leadership over. Two clients write at each node meanwhile. Afterwards, the node starts again and catches up.
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError } from "../../src/base/index";
-import { say } from "../command-line";
-import { Questions } from "../questions";
+import { say } from "../harness/index";
+import { asking } from "../servers/index";
+import type { RunningCluster, ServerProcess } from "../servers/index";
 import { GapWriter } from "./gap-writer";
-import type { MeasuredServer, RunningCluster } from "./running-cluster";
 
 const WRITERS_PER_NODE = 2;
 const CATCH_UP_MS = 30_000;
@@ -45,9 +45,9 @@ async function changeLeaders(
   cluster: RunningCluster,
   { count, lastMs }: Rounds,
   title: string,
-  change: (leader: MeasuredServer, writers: readonly GapWriter[]) => Promise<number>,
+  change: (leader: ServerProcess, writers: readonly GapWriter[]) => Promise<number>,
 ): Promise<number[]> {
-  const ports = cluster.members.map(({ port }) => port);
+  const { ports } = cluster;
   const writers = Array.from(
     { length: WRITERS_PER_NODE * ports.length },
     (_, at) => new GapWriter(ports, at % ports.length),
@@ -75,15 +75,11 @@ async function tooLate(title: string): Promise<never> {
 }
 
 /** Waits until all other nodes have synced a new write. */
-async function caughtUp(leader: MeasuredServer, others: number): Promise<void> {
-  const questions = await Questions.connect(leader.port);
-  try {
-    await questions.ask("SET", "gap:marker", "1");
-    const confirmed = await questions.ask("WAIT", String(others), String(CATCH_UP_MS));
-    if (confirmed !== others) {
-      throw new BasaltError("NOT_CAUGHT_UP", `A node did not catch up within ${CATCH_UP_MS / 1000} s.`);
-    }
-  } finally {
-    questions.close();
-  }
+async function caughtUp(leader: ServerProcess, others: number): Promise<void> {
+  const confirmed = await asking(leader.port, async (node) => {
+    await node.ask("SET", "gap:marker", "1");
+    return node.ask("WAIT", String(others), String(CATCH_UP_MS));
+  });
+  if (confirmed !== others)
+    throw new BasaltError("NOT_CAUGHT_UP", `A node did not catch up within ${CATCH_UP_MS / 1000} s.`);
 }

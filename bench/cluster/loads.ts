@@ -1,7 +1,8 @@
 // The loads that are measured, in this order. Loads that are compared with each other are neighbours.
-import type { LoadSpec } from "../load/index";
-
-export type System = "one node" | "leader" | "follower" | "etcd" | "Redis";
+import { thousands } from "../harness/index";
+import type { Load } from "../harness/index";
+import { workloads } from "../load/index";
+import type { System } from "./systems";
 
 export interface ClusterLoad {
   readonly system: System;
@@ -54,27 +55,28 @@ export const PEER_LOADS: readonly LoadName[] = [
   "setEtcd",
 ];
 
-export const VALUE_BYTES = 64;
 const LARGE_VALUE_BYTES = 4096;
 /** etcd was fastest with this number. One or eight were slower. */
 const ETCD_CONNECTIONS = 4;
 
-export function specOf(
-  { system, workload, clients, pipeline, isLarge = false }: ClusterLoad,
+export function titleOf(name: LoadName): string {
+  const { system, workload, clients, pipeline, isLarge }: ClusterLoad = loads[name];
+  return `${workloads[workload].title}${isLarge ? " of 4 KiB" : ""}, ${thousands(clients)} clients, pipeline ${pipeline}: ${system}`;
+}
+
+export function loadOf(
+  { system, workload, clients, pipeline, isLarge }: ClusterLoad,
   port: number,
   keys: number,
-): LoadSpec {
-  const values = { valueBytes: isLarge ? LARGE_VALUE_BYTES : VALUE_BYTES, compressible: isLarge };
+): Load {
   const spec = {
     port,
     workload,
     clients,
     pipeline,
     keys,
-    distribution: "uniform",
-    seed: 1,
-    ...values,
-  } as const;
+    ...(isLarge && { valueBytes: LARGE_VALUE_BYTES, compressible: true }),
+  };
   if (system === "etcd") return { ...spec, grpc: { call: "etcdPut", connections: ETCD_CONNECTIONS } };
   return workload === "get" ? spec : { ...spec, timedWrites: system === "Redis" ? "waitaof" : "plain" };
 }

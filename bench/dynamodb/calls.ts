@@ -1,6 +1,6 @@
 // Calls of the DynamoDB API, without an SDK.
 import type { Agent } from "node:http";
-import { post } from "../questions";
+import { post } from "../servers/index";
 import { tableRequest } from "./loads";
 import type { TableName } from "./loads";
 

@@ -1,6 +1,7 @@
 // The tables and loads of the DynamoDB benchmark, and the figures that they are judged by.
 import { randomBytes } from "node:crypto";
-import type { Target } from "../report/index";
+import { against } from "../harness/index";
+import type { Comparison } from "../harness/index";
 
 export const ITEM_BYTES = 1024;
 /** Each partition of a table has this many items, and so has each partition of an index. A query reads one partition. */
@@ -20,8 +21,10 @@ export interface Load {
 }
 
 const indexQuery = (shards: 3 | 10 | 100): Load => ({
-  ...{ title: `Query of a global index, ${shards} shards`, system: shards },
-  ...{ table: "indexed", call: "queryIndex" },
+  title: `Query of a global index, ${shards} shards`,
+  system: shards,
+  table: "indexed",
+  call: "queryIndex",
 });
 
 export const loads = {
@@ -40,27 +43,14 @@ export const loads = {
 } as const satisfies Record<string, Load>;
 
 export type LoadName = keyof typeof loads;
-export const LOAD_NAMES = Object.keys(loads) as LoadName[];
 
-const speed = (
-  title: string,
-  pair: Target<LoadName>["pair"],
-  floor: number,
-  aim: number,
-): Target<LoadName> => ({
-  ...{ title, compares: "speed", pair, floor, aim },
-});
-
-export const targets: readonly Target<LoadName>[] = [
-  speed("GetItem against the bare server", ["get", "getBare"], 0.5, 0.9),
-  speed("PutItem, synced, against the bare server", ["put", "putBare"], 0.35, 0.6),
-  speed("GetItem against dynalite", ["get", "getDynalite"], 1.7, 3),
-  speed("PutItem, synced, against dynalite, which does not sync", ["put", "putDynalite"], 1.7, 3),
-  speed("PutItem with two global indexes against none", ["putIndexed", "put"], 0.7, 0.9),
-  {
-    title: "CPU time of a Query: the large table against the small one",
-    ...{ compares: "cost", pair: ["queryLarge", "querySmall"], floor: 1.5, aim: 1.1 },
-  },
+export const comparisons: readonly Comparison<LoadName>[] = [
+  against("GetItem against the bare server", ["get", "getBare"], 0.5, 0.9),
+  against("PutItem, synced, against the bare server", ["put", "putBare"], 0.35, 0.6),
+  against("GetItem against dynalite", ["get", "getDynalite"], 1.7, 3),
+  against("PutItem, synced, against dynalite, which does not sync", ["put", "putDynalite"], 1.7, 3),
+  against("PutItem with two global indexes against none", ["putIndexed", "put"], 0.7, 0.9),
+  against("Query: the large table against the small one", ["queryLarge", "querySmall"], 1.5, 1.1, "cost"),
 ];
 
 const partitionOf = (number: number) => ({ S: `p${Math.floor(number / PARTITION_ITEMS)}` });
@@ -98,7 +88,9 @@ export function tableRequest(TableName: TableName): object {
   });
   const names = isIndexed ? ["pk", "sk", "a", "b"] : ["pk", "sk"];
   return {
-    ...{ TableName, BillingMode: "PAY_PER_REQUEST", KeySchema: [key("pk"), key("sk", "RANGE")] },
+    TableName,
+    BillingMode: "PAY_PER_REQUEST",
+    KeySchema: [key("pk"), key("sk", "RANGE")],
     AttributeDefinitions: names.map((AttributeName) => ({
       AttributeName,
       AttributeType: AttributeName === "sk" ? "N" : "S",

@@ -8,11 +8,10 @@ import {
   bareServer,
   runHttpLoad,
 } from "../autocannon/index";
-import type { LoadRun } from "../autocannon/index";
-import type { Children } from "../children";
+import type { Rig, Sample } from "../harness/index";
 import { untilQuiet } from "../measure/index";
-import { ServerProcess } from "../servers/index";
-import type { ServerKind, ServerProgram } from "../servers/index";
+import { withFlags, withPort } from "../servers/index";
+import type { ServerKind, ServerProcess, ServerProgram } from "../servers/index";
 import { ask, createTable, headersOf } from "./calls";
 import { ITEM_BYTES, PARTITION_ITEMS, itemOf, loads, requestOf } from "./loads";
 import type { Load, LoadName, System, TableName } from "./loads";
@@ -23,13 +22,6 @@ const ITEMS_PER_CONNECTION = SMALL_ITEMS / CONNECTIONS;
 const BATCH_ITEMS = 25;
 /** After a table is filled, compactions take a while. */
 const FILLED_LIMIT_MS = 15_000;
-
-export interface SessionOptions {
-  readonly children: Children;
-  readonly basalt: ServerKind;
-  readonly dataDir: string;
-  readonly largeItems: number;
-}
 
 function programOf(system: System, basalt: ServerKind): ServerProgram {
   const named = { name: `dynamodb-${system}`, program: process.execPath, isReady: acceptsConnections };
@@ -42,26 +34,24 @@ function programOf(system: System, basalt: ServerKind): ServerProgram {
       args: (port, dataDir) => [...words, "--port", String(port), "--path", dataDir],
     };
   }
-  const args = (port: number, dataDir: string): string[] => {
-    const words = basalt.args(0, dataDir);
-    return [...words.with(words.indexOf("--dynamodb-port") + 1, String(port)), "--shards", String(system)];
-  };
+  const args = (port: number, dataDir: string): string[] =>
+    withFlags(withPort(basalt, "dynamodb", port), "--shards", system).args(0, dataDir);
   return { ...named, title: basalt.title, program: basalt.program, args };
 }
 
 export class Session {
-  private readonly servers = new Map<System, ServerProcess<ServerProgram>>();
+  private readonly servers = new Map<System, ServerProcess>();
   /** The tables that exist, as "system table". */
   private readonly tables = new Set<string>();
 
-  constructor(private readonly options: SessionOptions) {}
+  constructor(
+    private readonly rig: Rig,
+    private readonly largeItems: number,
+  ) {}
 
   async prepare(name: LoadName): Promise<void> {
     const { system, table, call }: Load = loads[name];
-    const { children, basalt, dataDir } = this.options;
-    const server =
-      this.servers.get(system) ??
-      (await children.started(ServerProcess.start(programOf(system, basalt), dataDir, children.environment)));
+    const server = this.servers.get(system) ?? (await this.rig.server(programOf(system, this.rig.basalt)));
     this.servers.set(system, server);
     if (system === "bare" || this.tables.has(`${system} ${table}`)) return;
     this.tables.add(`${system} ${table}`);
@@ -71,7 +61,7 @@ export class Session {
     await untilQuiet(server.pid, QUIET_WINDOW_MS, FILLED_LIMIT_MS);
   }
 
-  run(name: LoadName, seconds: number): Promise<LoadRun> {
+  run(name: LoadName, seconds: number): Promise<Sample> {
     const load: Load = loads[name];
     const server = this.servers.get(load.system)!;
     const minReplyBytes =
@@ -80,7 +70,7 @@ export class Session {
   }
 
   private itemsOf(table: TableName): number {
-    return table === "large" ? this.options.largeItems : SMALL_ITEMS;
+    return table === "large" ? this.largeItems : SMALL_ITEMS;
   }
 
   /** Puts alternate between two versions of their items, so nearly all of them move the entries of both indexes. */

@@ -23,7 +23,7 @@ async function repeatUntil(
   while (!(await Promise.race([isOver, sleep(pauseMs, false)]))) await act();
 }
 
-/** The delays in milliseconds, sorted, of the writes that it makes until `load` ends. */
+/** The delays in milliseconds of the writes that it makes until `load` ends. */
 export async function delaysDuring(
   client: Redis,
   stream: string,
@@ -57,5 +57,5 @@ export async function delaysDuring(
     page = await client.xrange(stream, `(${page.at(-1)![0]}`, "+", "COUNT", PAGE);
   }
   if (delays.length !== acknowledgedMs.length) throw new Error("The stream lacks entries.");
-  return delays.sort((one, other) => one - other);
+  return delays;
 }

@@ -1,42 +1,33 @@
-// `npm run bench:feed`: what a feed costs a load of SETs, and how soon its entries can be read. One node takes turns without a feed, with one
+// What a feed costs a load of SETs, and how soon its entries can be read. One node takes turns without a feed, with one
 // that matches no key, and with one that matches all. A turn ends when the stream has all its entries.
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Redis } from "ioredis";
-import { Children } from "../children";
-import { runProgram, say } from "../command-line";
-import type { GivenOptions, ProgramHelp } from "../command-line";
-import { GeneratorProcess } from "../load/index";
-import { diskDirectory, untilQuiet } from "../measure/index";
-import { thousands } from "../report/index";
-import { ServerProcess, serverKinds } from "../servers/index";
-import { median, spread } from "../statistics";
+import { against, inTurns, median, quantile, table } from "../harness/index";
+import type { Cell, OptionsOf, Report, Rig, Sample } from "../harness/index";
+import type { GeneratorProcess } from "../load/index";
+import { untilQuiet } from "../measure/index";
+import { withFlags } from "../servers/index";
+import type { ServerProcess } from "../servers/index";
 import { delaysDuring } from "./delays";
 
-/** This file is compiled to build/bench/feed/main.js. */
-const ROOT = join(__dirname, "../../..");
 const FEED = "bench";
 /** The generator's keys begin with "key:". */
-const MATCHES = [undefined, "other:*", "*"] as const;
+const MATCHES = { "no feed": undefined, "a feed on no key": "other:*", "a feed on all keys": "*" };
+const VALUE_BYTES = 64;
 
-const help = {
-  command: "npm run bench:feed",
-  summary:
-    "Measures SET with a feed on no key and on all keys, and the delay of entries under half the load.",
-  options: {
-    rounds: { placeholder: "N", meaning: "turns with each feed", fallback: "6" },
-    seconds: { placeholder: "N", meaning: "duration of a turn", fallback: "2" },
-    pipelines: {
-      placeholder: "N,…",
-      meaning: "commands that each of 50 clients sends at once",
-      fallback: "1,16",
-    },
-    shards: { placeholder: "N", meaning: "shards of the node", fallback: "1" },
-    values: { meaning: "entries have the values" },
-    dir: { placeholder: "DIR", meaning: "directory of the data, on a disk" },
+export const SUMMARY =
+  "Measures SET with a feed on no key and on all keys, and the delay of entries under half the load.";
+export const OPTIONS = {
+  rounds: { placeholder: "N", meaning: "turns with each feed", fallback: "6" },
+  seconds: { placeholder: "N", meaning: "duration of a turn", fallback: "2" },
+  pipelines: {
+    placeholder: "N,…",
+    meaning: "commands that each of 50 clients sends at once",
+    fallback: "1,16",
   },
-} as const satisfies ProgramHelp<string>;
+  shards: { placeholder: "N", meaning: "shards of the node", fallback: "1" },
+  values: { meaning: "entries have the values" },
+} as const;
 
 interface Run {
   readonly server: ServerProcess;
@@ -63,67 +54,59 @@ async function feedFigure(client: Redis, name: string): Promise<number> {
   return words.length === 0 ? 0 : Number(words[words.indexOf(name) + 1]);
 }
 
-async function rateOf({ client, generator, seconds }: Run): Promise<number> {
+async function sampleOf({ client, generator, seconds }: Run): Promise<Sample> {
   const { operations, elapsedUs } = await generator.closedLoop(seconds);
   const endMs = performance.now();
   let lateMs = 0;
   for (; (await feedFigure(client, "backlog-bytes")) > 0; lateMs = performance.now() - endMs) await sleep(2);
   if ((await feedFigure(client, "gaps")) > 0) throw new Error("The feed has a gap.");
-  return operations / (elapsedUs / 1e6 + lateMs / 1000);
+  return { speed: operations / (elapsedUs / 1e6 + lateMs / 1000) };
 }
 
-async function measure(run: Run, pipeline: number, rounds: number): Promise<string> {
+async function measure(run: Run, rounds: number) {
   const { client, generator, seconds } = run;
-  const rates = MATCHES.map((): number[] => []);
-  await withFeed(run, "*", () => rateOf(run));
-  for (let round = 0; round < rounds; round++) {
-    // The next turn would pay for the deletion of the last stream.
-    await withFeed(run, undefined, () => generator.closedLoop(seconds / 2));
-    for (const at of round % 2 === 0 ? [0, 1, 2] : [1, 0, 2])
-      rates[at]!.push(await withFeed(run, MATCHES[at], () => rateOf(run)));
-  }
-  const [plain, ...others] = rates as [number[], ...number[][]];
-  const ratios = others.map((each) => {
-    const ratio = spread(each.map((rate, round) => rate / plain[round]!));
-    return `${ratio.median.toFixed(2)} (${ratio.lowest.toFixed(2)} to ${ratio.highest.toFixed(2)})`;
-  });
-  const halfLoad = (): Promise<unknown> => generator.openLoop(3 * seconds, median(plain) / 2);
-  const delays = await withFeed(run, "*", () => delaysDuring(client, `basalt:feed:${FEED}`, halfLoad));
-  const at = (part: number): string => delays[Math.floor(part * (delays.length - 1))]!.toFixed(0);
-  return `| ${[pipeline, thousands(median(plain)), ...ratios, at(0.5), at(0.99)].join(" | ")} |`;
-}
-
-async function main(given: GivenOptions<keyof typeof help.options>): Promise<number> {
-  const children = new Children();
-  children.stopOnSignals();
-  const plain = serverKinds(ROOT).basalt;
-  const shards = String(given.integer("shards", 1, 64));
-  const kind = {
-    ...plain,
-    args: (port: number, dataDir: string) => [...plain.args(port, dataDir), "--shards", shards],
+  const turn = async (name: keyof typeof MATCHES): Promise<Sample> => {
+    const sample = await withFeed(run, MATCHES[name], () => sampleOf(run));
+    // The next turn would pay for the deletion of the stream.
+    if (MATCHES[name] === "*") await withFeed(run, undefined, () => generator.closedLoop(seconds / 2));
+    return sample;
   };
-  const dir = given.text("dir");
-  const directory = diskDirectory(dir === undefined ? [tmpdir(), join(ROOT, "data-bench")] : [dir]).path;
-  say(
-    "| pipeline | SETs a second | feed on no key | feed on all keys | delay p50, ms | p99 |\n|---|---|---|---|---|---|",
-  );
-  for (const pipeline of given.text("pipelines")!.split(",").map(Number)) {
-    const server = await children.started(ServerProcess.start(kind, directory, children.environment));
-    const client = new Redis(server.port, "127.0.0.1");
-    try {
-      const spec = { port: server.port, clients: 50, pipeline, valueBytes: 64, keys: 1e6, seed: 1 };
-      const generator = await children.started(
-        GeneratorProcess.start({ ...spec, workload: "set", distribution: "uniform" }, children.environment),
-      );
-      const valueBytes = given.has("values") ? spec.valueBytes : 0;
-      const run = { server, client, generator, seconds: given.integer("seconds", 1, 600), valueBytes };
-      say(await measure(run, pipeline, given.integer("rounds", 1, 100)));
-    } finally {
-      client.disconnect();
-      await children.endAll();
-    }
-  }
-  return 0;
+  await turn("a feed on all keys");
+  const results = await inTurns(Object.keys(MATCHES) as (keyof typeof MATCHES)[], rounds, turn);
+  const rate = median(results.get("no feed")!.map(({ speed }) => speed)) / 2;
+  const halfLoad = (): Promise<unknown> => generator.openLoop(3 * seconds, rate);
+  return {
+    results,
+    delays: await withFeed(run, "*", () => delaysDuring(client, `basalt:feed:${FEED}`, halfLoad)),
+  };
 }
 
-runProgram(help, main);
+export async function run(options: OptionsOf<typeof OPTIONS>, rig: Rig, report: Report): Promise<void> {
+  const [seconds, rounds] = [options.number("seconds", 0.1, 600), options.integer("rounds", 1, 100)];
+  const valueBytes = options.has("values") ? VALUE_BYTES : 0;
+  const all = new Map<string, readonly Sample[]>();
+  const rows: Cell[][] = [];
+  for (const pipeline of options.integers("pipelines", 1, 1000)!) {
+    const server = await rig.server(withFlags(rig.basalt, "--shards", options.integer("shards", 1, 64)));
+    const generator = await rig.generator({
+      port: server.port,
+      pipeline,
+      valueBytes: VALUE_BYTES,
+      keys: 1e6,
+    });
+    const client = new Redis(server.port, "127.0.0.1");
+    const measuring = measure({ server, client, generator, seconds, valueBytes }, rounds);
+    const { results, delays } = await measuring.finally(() => client.disconnect());
+    await rig.endAll();
+    for (const [name, samples] of results) all.set(`pipeline ${pipeline}: ${name}`, samples);
+    rows.push([pipeline, quantile(delays, 0.5), quantile(delays, 0.99)]);
+  }
+  const withFeeds = [...all.keys()].filter((name) => name.includes("a feed"));
+  report.add(`50 clients sent SETs to a million keys in turns of ${seconds} s. A turn lasted until the stream had all its entries.
+The delay runs from a write's reply until its entry can be read, under half the load without a feed.`);
+  report.compare(
+    withFeeds.map((name) => against(`${name} / none`, [name, name.replace(/a feed.*/, "no feed")])),
+    all,
+  );
+  report.add(table(["pipeline", "delay: p50, ms", "p99, ms"], rows));
+}

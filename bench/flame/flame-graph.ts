@@ -17,8 +17,8 @@ class Frame {
   constructor(readonly name: string) {}
 
   callee(name: string): Frame {
-    let frame = this.callees.get(name);
-    if (frame === undefined) this.callees.set(name, (frame = new Frame(name)));
+    const frame = this.callees.get(name) ?? new Frame(name);
+    this.callees.set(name, frame);
     return frame;
   }
 }

@@ -78,7 +78,9 @@ async function outputOf(child: ChildProcess): Promise<string> {
   const parts: Buffer[] = [];
   let complaint = "";
   child.stdout?.on("data", (part: Buffer) => parts.push(part));
-  child.stderr?.setEncoding("utf8").on("data", (text: string) => (complaint += text));
+  child.stderr?.setEncoding("utf8").on("data", (text: string) => {
+    complaint += text;
+  });
   await once(child, "close");
   if (child.exitCode === 0) return Buffer.concat(parts).toString("utf8");
   throw new BasaltError(

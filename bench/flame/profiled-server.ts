@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError } from "../../src/base/index";
-import { Questions } from "../questions";
+import { Questions } from "../servers/index";
 
 const START_LIMIT_MS = 60_000;
 const RETRY_MS = 50;
@@ -21,8 +21,10 @@ export class ProfiledServer {
     private readonly port: number,
     private readonly log: string,
   ) {
-    child.once("exit", () => (this.ended = true));
-    child.once("error", () => (this.ended = true));
+    const ended = (): void => {
+      this.ended = true;
+    };
+    child.once("exit", ended).once("error", ended);
   }
 
   /** Starts a command that serves `port`. Its output goes to the file `log`. */

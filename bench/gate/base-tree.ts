@@ -100,8 +100,12 @@ export class BaseTree {
     this.command = child;
     let output = "";
     let complaint = "";
-    child.stdout.setEncoding("utf8").on("data", (text: string) => (output += text));
-    child.stderr.setEncoding("utf8").on("data", (text: string) => (complaint += text));
+    child.stdout.setEncoding("utf8").on("data", (text: string) => {
+      output += text;
+    });
+    child.stderr.setEncoding("utf8").on("data", (text: string) => {
+      complaint += text;
+    });
     await once(child, "close");
     this.command = undefined;
     if (child.exitCode === 0) return output;

@@ -2,7 +2,7 @@
 // pairs. A figure that misses its limit in the first look is measured again, with fresh servers and more pairs. It
 // fails only if it misses again. The statistics are explained in bench/gate/README.md.
 import { assert } from "../../src/base/index";
-import { median } from "../statistics";
+import { median } from "../harness/index";
 
 /** Figures named "ratio" compare the subject with its reference. The others belong to the subject alone. */
 export const FIGURE_NAMES = [

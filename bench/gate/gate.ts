@@ -1,5 +1,5 @@
 // Runs the gate: a first look at everything, a second look at the figures that missed their limits, and the verdicts.
-import type { Children } from "../children";
+import type { Rig } from "../harness/index";
 import { GateSession } from "./session";
 import type { Pair, Sample, Sides } from "./session";
 import type { GateForm } from "./budgets";
@@ -30,11 +30,10 @@ export class Gate {
   constructor(
     private readonly form: GateForm,
     private readonly sides: Sides,
-    private readonly dataDir: string,
-    private readonly children: Children,
+    private readonly rig: Rig,
     private readonly progress: (text: string) => void,
   ) {
-    this.session = new GateSession(form, sides, dataDir, children, progress);
+    this.session = new GateSession(form, sides, rig, progress);
   }
 
   /** Measures everything and returns the verdicts. Without a reference, limits of ratios are skipped. */
@@ -57,7 +56,7 @@ export class Gate {
   }
 
   private async latencies(): Promise<GateVerdict[]> {
-    const { form, sides, dataDir, children, progress } = this;
+    const { form, sides, rig, progress } = this;
     const { latency } = form;
     if (latency === undefined) return [];
     const hasRedis = sides.reference?.name === "redis";
@@ -66,7 +65,7 @@ export class Gate {
     );
     return this.inPairs(measurable, (some, count) => {
       const names = some.map(({ name }) => name);
-      return new PathSession(latency, sides, dataDir, children, progress).pairs(names, count);
+      return new PathSession(latency, sides, rig, progress).pairs(names, count);
     });
   }
 

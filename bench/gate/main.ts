@@ -1,15 +1,12 @@
-// `npm run bench:gate`: measures a short form of the benchmark and compares it with the limits in bench/budgets.json.
+// Measures a short form of the benchmark and compares it with the limits in bench/budgets.json.
 // The exit status is 0 if every limit holds, 1 if one was missed twice or something failed, and 2 for a wrong command
 // line.
 import { mkdirSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { BasaltError } from "../../src/base/index";
-import { Children } from "../children";
-import { runProgram, say, usage } from "../command-line";
-import type { GivenOptions, ProgramHelp } from "../command-line";
-import { diskDirectory } from "../measure/index";
-import { serverKinds } from "../servers/index";
+import { ROOT, say, usage } from "../harness/index";
+import type { OptionsOf, Rig } from "../harness/index";
+import { serverKinds, withNodeFlags } from "../servers/index";
 import type { ServerKind } from "../servers/index";
 import { BaseTree } from "./base-tree";
 import { readBudgets } from "./budgets";
@@ -19,39 +16,31 @@ import type { GateVerdict } from "./gate";
 import { conclusion, failures, verdictTable } from "./report";
 import type { Sides } from "./session";
 
-/** This file is compiled to build/bench/gate/main.js. */
-const ROOT = join(__dirname, "../../..");
-
-const help = {
-  command: "npm run bench:gate",
-  summary: `Compares a short benchmark with the limits in bench/budgets.json. The reference is redis-server (appendfsync always), if
-installed, or a commit of this repository with --base. The gate fails only if a figure misses its limit twice.`,
-  options: {
-    ci: { meaning: "the form for CI: shorter, with generous limits for busy machines" },
-    base: {
-      placeholder: "REV",
-      meaning: "compare the working tree with this commit, built in a temporary directory",
-    },
-    "base-dir": { placeholder: "DIR", meaning: "like --base, with a source tree that is already built" },
-    load: { placeholder: "L[,L…]", meaning: "only these loads and paths; skips memory and start times" },
-    pairs: { placeholder: "N", meaning: "pairs of the first look; results need at least 5" },
-    repeat: {
-      placeholder: "N",
-      meaning: "run the whole gate N times and report how often it fails",
-      fallback: "1",
-    },
-    require: {
-      placeholder: "FILE",
-      meaning:
-        "load this script into the tested server, for example to prove that the gate finds a slow-down",
-    },
-    budgets: { placeholder: "FILE", meaning: "read the limits from this file instead of bench/budgets.json" },
-    json: { placeholder: "FILE", meaning: "write the verdicts and all values to this file" },
-    dir: { placeholder: "DIR", meaning: "directory of the servers' data, on a disk" },
+export const SUMMARY = `Compares a short benchmark with the limits in bench/budgets.json. The reference is redis-server (appendfsync always), if
+installed, or a commit of this repository with --base. The gate fails only if a figure misses its limit twice.`;
+export const OPTIONS = {
+  ci: { meaning: "the form for CI: shorter, with generous limits for busy machines" },
+  base: {
+    placeholder: "REV",
+    meaning: "compare the working tree with this commit, built in a temporary directory",
   },
-} as const satisfies ProgramHelp<string>;
+  "base-dir": { placeholder: "DIR", meaning: "like --base, with a source tree that is already built" },
+  load: { placeholder: "L[,L…]", meaning: "only these loads and paths; skips memory and start times" },
+  pairs: { placeholder: "N", meaning: "pairs of the first look; results need at least 5" },
+  repeat: {
+    placeholder: "N",
+    meaning: "run the whole gate N times and report how often it fails",
+    fallback: "1",
+  },
+  require: {
+    placeholder: "FILE",
+    meaning: "load this script into the tested server, for example to prove that the gate finds a slow-down",
+  },
+  budgets: { placeholder: "FILE", meaning: "read the limits from this file instead of bench/budgets.json" },
+  json: { placeholder: "FILE", meaning: "write the verdicts and all values to this file" },
+} as const;
 
-type Options = GivenOptions<keyof typeof help.options>;
+type Options = OptionsOf<typeof OPTIONS>;
 
 function formOf(options: Options): GateForm {
   const compared = options.has("base") || options.has("base-dir");
@@ -84,22 +73,22 @@ function basaltOf(root: string, script: string | undefined): ServerKind {
     throw new BasaltError("NOT_BUILT", `There is no built Basalt in ${root}. Run its scripts/setup first.`);
   }
   if (script === undefined) return basalt;
-  return { ...basalt, args: (port, dir) => ["--require", resolve(script), ...basalt.args(port, dir)] };
+  return withNodeFlags(basalt, "--require", resolve(script));
 }
 
-async function sidesOf(options: Options, children: Children): Promise<Sides> {
+async function sidesOf(options: Options, rig: Rig): Promise<Sides> {
   const subject = basaltOf(ROOT, options.text("require"));
   const directory = options.text("base-dir");
   if (directory !== undefined) return { subject, reference: basaltOf(resolve(directory), undefined) };
   const revision = options.text("base");
   if (revision !== undefined) {
-    const tree = await children.started(Promise.resolve(new BaseTree(ROOT)));
+    const tree = await rig.started(Promise.resolve(new BaseTree(ROOT)));
     say(`building ${revision}`);
     const commit = await tree.build(revision);
     say(`the base is ${commit}`);
     return { subject, reference: basaltOf(tree.root, undefined) };
   }
-  const { redis } = serverKinds(ROOT);
+  const { redis } = rig.kinds;
   if (redis.version() !== undefined) return { subject, reference: redis };
   say("redis-server is not installed, so limits of ratios are skipped");
   return { subject, reference: undefined };
@@ -111,26 +100,18 @@ interface GateRun {
   readonly verdicts: readonly GateVerdict[];
 }
 
-async function gate(options: Options): Promise<number> {
+export async function run(options: Options, rig: Rig): Promise<number> {
   const form = formOf(options);
   const repeat = options.integer("repeat", 1, 1000);
-  const children = new Children();
-  children.stopOnSignals();
   const runs: GateRun[] = [];
-  try {
-    const sides = await sidesOf(options, children);
-    const given = options.text("dir");
-    const data = diskDirectory(given === undefined ? [tmpdir(), join(ROOT, "data-bench")] : [given]);
-    for (let run = 1; run <= repeat; run++) {
-      if (repeat > 1) say(`run ${run} of ${repeat}`);
-      const startedAt = new Date().toISOString();
-      const begun = performance.now();
-      const verdicts = await new Gate(form, sides, data.path, children, say).run();
-      runs.push({ startedAt, seconds: (performance.now() - begun) / 1000, verdicts });
-      say(`\n${verdictTable(verdicts)}\n\n${conclusion(verdicts)}`);
-    }
-  } finally {
-    await children.stop();
+  const sides = await sidesOf(options, rig);
+  for (let run = 1; run <= repeat; run++) {
+    if (repeat > 1) say(`run ${run} of ${repeat}`);
+    const startedAt = new Date().toISOString();
+    const begun = performance.now();
+    const verdicts = await new Gate(form, sides, rig, say).run();
+    runs.push({ startedAt, seconds: (performance.now() - begun) / 1000, verdicts });
+    say(`\n${verdictTable(verdicts)}\n\n${conclusion(verdicts)}`);
   }
   const failed = runs.filter(({ verdicts }) => failures(verdicts).length > 0).length;
   if (repeat > 1) say(`\n${repeatSummary(runs)}\n${failed} of ${repeat} runs failed.`);
@@ -161,5 +142,3 @@ function joined(one: GateVerdict, other: GateVerdict): GateVerdict {
   const second = [...(one.second ?? []), ...(other.second ?? [])];
   return { ...one, first: [...one.first, ...other.first], second: second.length === 0 ? undefined : second };
 }
-
-runProgram(help, gate);

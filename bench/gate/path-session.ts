@@ -2,16 +2,13 @@
 // round. There are few clients, so that a latency is the time of the path and not that of a queue.
 import { Agent } from "node:http";
 import { BasaltError } from "../../src/base/index";
-import type { Children } from "../children";
-import { basaltCluster } from "../cluster/members";
-import { RunningCluster } from "../cluster/running-cluster";
 import { ask, createTable } from "../dynamodb/calls";
 import { requestOf } from "../dynamodb/loads";
-import { GeneratorProcess, LatencyRecord } from "../load/index";
-import type { LatencySummary, LoadSpec } from "../load/index";
-import { post } from "../questions";
-import { ServerProcess, portsOf, withAllProtocols } from "../servers/index";
-import type { ServerKind } from "../servers/index";
+import type { Rig } from "../harness/index";
+import { LatencyRecord } from "../load/index";
+import type { GeneratorProcess, LatencySummary } from "../load/index";
+import { PROTOCOL_PORTS, portsOf, post, withFreePorts } from "../servers/index";
+import type { RunningCluster, ServerProcess } from "../servers/index";
 import type { PathBudgets } from "./budgets";
 import { paths } from "./paths";
 import type { PathName, Probe } from "./paths";
@@ -26,13 +23,11 @@ export class PathSession {
   private readonly servers = new Map<Probe["system"], ServerProcess>();
   private readonly agent = new Agent({ keepAlive: true });
   private cluster: RunningCluster | undefined;
-  private generator: GeneratorProcess | undefined;
 
   constructor(
     private readonly budgets: PathBudgets,
     private readonly sides: Sides,
-    private readonly dataDir: string,
-    private readonly children: Children,
+    private readonly rig: Rig,
     private readonly progress: (text: string) => void,
   ) {}
 
@@ -57,24 +52,23 @@ export class PathSession {
       this.progress(`  latencies, round ${round} of ${count}`);
     }
     this.agent.destroy();
-    const running = [this.generator ?? [], ...this.servers.values(), this.cluster?.members ?? []].flat();
-    await Promise.all(running.map((child) => this.children.ended(child)));
+    await this.rig.endConnected();
+    const running = [...this.servers.values(), this.cluster?.members ?? []].flat();
+    await Promise.all(running.map((child) => this.rig.ended(child)));
     return pairs;
   }
 
   /** Starts the servers of a probe if they do not run yet, and writes its keys. */
   private async prepare(probe: Probe): Promise<void> {
-    const { sides, servers, dataDir, children } = this;
+    const { sides, servers, rig } = this;
     const { system, protocol } = probe;
-    const start = (kind: ServerKind): Promise<ServerProcess> =>
-      children.started(ServerProcess.start(kind, dataDir, children.environment));
     if (system === "leader" || system === "follower") {
-      this.cluster ??= await RunningCluster.start(await basaltCluster(sides.subject), dataDir, children);
+      this.cluster ??= await rig.cluster({}, sides.subject);
       await this.cluster.setBalancer(false);
     } else if (system === "redis-server") {
-      if (!servers.has(system)) servers.set(system, await start(sides.reference!));
+      if (!servers.has(system)) servers.set(system, await rig.server(sides.reference!));
     } else if (!servers.has(system)) {
-      const node = await start(await withAllProtocols(sides.subject));
+      const node = await rig.server(await withFreePorts(sides.subject, PROTOCOL_PORTS));
       servers.set(system, node);
       await createTable(portsOf(node).dynamodb, "small");
     }
@@ -115,14 +109,14 @@ export class PathSession {
 
   private async connected(probe: Probe): Promise<GeneratorProcess> {
     const isRead = probe.access === "read";
-    const spec: LoadSpec = {
-      ...{ port: await this.portOf(probe), workload: isRead ? "get" : "set", clients: CLIENTS, pipeline: 1 },
-      ...{ keys: KEYS, valueBytes: VALUE_BYTES, distribution: "uniform", seed: 1 },
+    return this.rig.connected({
+      port: await this.portOf(probe),
+      workload: isRead ? "get" : "set",
+      clients: CLIENTS,
+      keys: KEYS,
+      valueBytes: VALUE_BYTES,
       ...(probe.protocol === "grpc" && { grpc: { call: isRead ? "rawGet" : "rawPut", connections: 1 } }),
-    };
-    const { children } = this;
-    if (this.generator !== undefined) await this.generator.connect(spec);
-    return (this.generator ??= await children.started(GeneratorProcess.start(spec, children.environment)));
+    });
   }
 
   private async portOf({ system, protocol }: Probe): Promise<number> {

@@ -3,7 +3,7 @@ import { boundText } from "./budgets";
 import { isRatio, lookFigure, outcomeOf } from "./decision";
 import type { FigureName } from "./decision";
 import type { GateVerdict } from "./gate";
-import { medianInterval } from "../statistics";
+import { medianInterval } from "../harness/index";
 
 const TITLES: Readonly<Record<FigureName, string>> = {
   throughputRatio: "throughput, ratio",

@@ -7,20 +7,18 @@
 // - Each look starts new servers. So an unlucky process (its memory layout, the first code that the JIT compiled)
 //   affects only one look.
 import { assert } from "../../src/base/index";
-import type { Children } from "../children";
-import { GeneratorProcess, workloads } from "../load/index";
-import type { LoadResult, PreloadName } from "../load/index";
+import { median } from "../harness/index";
+import type { Rig } from "../harness/index";
+import { workloads } from "../load/index";
+import type { GeneratorProcess, LoadResult, PreloadName } from "../load/index";
 import { cpuBetween, processUsage, residentBytes, totalUs, untilQuiet } from "../measure/index";
 import type { CpuTime } from "../measure/index";
-import { ServerProcess } from "../servers/index";
-import type { ServerKind } from "../servers/index";
-import { median } from "../statistics";
+import type { ServerKind, ServerProcess } from "../servers/index";
 import type { GateForm, GateLoad, MemoryBudget, StartBudget } from "./budgets";
 
 const PRELOAD_CLIENTS = 16;
 const QUIET_MS = 200;
 const QUIET_LIMIT_MS = 20_000;
-const SEED = 1;
 /** Number of slices per side in a pair. The shorter a slice, the more equally a disturbance affects both sides. */
 const SLICES = 10;
 
@@ -58,8 +56,7 @@ export class GateSession {
   constructor(
     private readonly form: GateForm,
     private readonly sides: Sides,
-    private readonly dataDir: string,
-    private readonly children: Children,
+    private readonly rig: Rig,
     private readonly progress: (text: string) => void,
   ) {}
 
@@ -82,15 +79,13 @@ export class GateSession {
 
   /** Resident memory of a new subject after a load of SETs, in MiB. */
   async memory({ sets, keys }: MemoryBudget): Promise<number> {
-    const server = await this.children.started(
-      ServerProcess.start(this.sides.subject, this.dataDir, this.children.environment),
-    );
+    const server = await this.rig.server(this.sides.subject);
     const generator = await this.generator(server, { ...this.preloadLoad(), name: "memory" }, keys);
     for (let written = 0; written < sets; written += keys) await generator.preload(keys);
-    await this.children.ended(generator);
+    await this.rig.ended(generator);
     await this.quiet(server);
     const mebibytes = residentBytes(server.pid) / 2 ** 20;
-    await this.children.ended(server);
+    await this.rig.ended(server);
     this.progress(`memory after ${sets} SETs over ${keys} keys: ${mebibytes.toFixed(0)} MiB`);
     return mebibytes;
   }
@@ -101,18 +96,16 @@ export class GateSession {
    */
   async starts({ keys }: StartBudget): Promise<{ startMs: number; restartMs: number }> {
     let begun = performance.now();
-    const server = await this.children.started(
-      ServerProcess.start(this.sides.subject, this.dataDir, this.children.environment),
-    );
+    const server = await this.rig.server(this.sides.subject);
     const startMs = performance.now() - begun;
     const generator = await this.generator(server, { ...this.preloadLoad(), name: "start" }, keys);
     await generator.preload(keys);
-    await this.children.ended(generator);
+    await this.rig.ended(generator);
     await server.kill();
     begun = performance.now();
     await server.restart();
     const restartMs = performance.now() - begun;
-    await this.children.ended(server);
+    await this.rig.ended(server);
     this.progress(
       `start ${startMs.toFixed(0)} ms, restart with ${keys} keys after kill -9 ${restartMs.toFixed(0)} ms`,
     );
@@ -120,12 +113,10 @@ export class GateSession {
   }
 
   private async start(kind: ServerKind, loads: readonly GateLoad[]): Promise<Side> {
-    const server = await this.children.started(
-      ServerProcess.start(kind, this.dataDir, this.children.environment),
-    );
+    const server = await this.rig.server(kind);
     const preloader = await this.generator(server, this.preloadLoad(), this.form.keys);
     await preloader.preload(this.form.keys, preloadsOf(loads));
-    await this.children.ended(preloader);
+    await this.rig.ended(preloader);
     const generators = new Map<string, GeneratorProcess>();
     for (const load of loads) {
       const generator = await this.generator(server, load, load.keys ?? this.form.keys);
@@ -137,8 +128,8 @@ export class GateSession {
   }
 
   private async stop({ server, generators }: Side): Promise<void> {
-    for (const generator of generators.values()) await this.children.ended(generator);
-    await this.children.ended(server);
+    for (const generator of generators.values()) await this.rig.ended(generator);
+    await this.rig.ended(server);
   }
 
   /**
@@ -182,15 +173,7 @@ export class GateSession {
 
   private generator(server: ServerProcess, load: GateLoad, keys: number): Promise<GeneratorProcess> {
     const { workload, clients, pipeline, valueBytes } = load;
-    return this.children.started(
-      GeneratorProcess.start(
-        {
-          ...{ port: server.port, workload, clients, pipeline, valueBytes },
-          ...{ keys, distribution: "uniform", seed: SEED },
-        },
-        this.children.environment,
-      ),
-    );
+    return this.rig.generator({ port: server.port, workload, clients, pipeline, valueBytes, keys });
   }
 
   private quiet(server: ServerProcess): Promise<boolean> {

@@ -151,7 +151,8 @@ export class LoopConnections {
 
   private received(connection: LoopConnection, bytes: number): void {
     if (this.failure !== undefined) return;
-    const view = (this.views[bytes] ??= this.readBuffer.subarray(0, bytes));
+    this.views[bytes] ??= this.readBuffer.subarray(0, bytes);
+    const view = this.views[bytes];
     let replies: number;
     try {
       replies = connection.counter.push(view);

@@ -1,7 +1,5 @@
-// Measures processes (CPU time, memory, idleness), file systems and disks.
+// Measures processes (CPU time, memory, idleness) and file systems.
 export { directoryBytes } from "./directory-size";
-export { DEEPEST, DiskFile } from "./disk-limit";
-export type { DiskFigures } from "./disk-messages";
 export { diskDirectory, fileSystemOf } from "./file-system";
 export type { DataDirectory } from "./file-system";
 export { PageCacheDropper, dropPages, tableFiles } from "./page-cache";

@@ -1,32 +1,35 @@
-// `npm run bench:micro -- [SUITE…]`: runs the suites with tinybench and prints nanoseconds per operation. Compare
+// Runs the suites with tinybench and prints nanoseconds per operation. Compare
 // figures only within one run on one machine. `--tiny` only shows that everything runs.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { dirname, resolve } from "node:path";
 import type { Bench, Task } from "tinybench" with { "resolution-mode": "import" };
 import { BasaltError, errorText } from "../../src/base/index";
-import { runProgram, say, usage } from "../command-line";
-import type { GivenOptions, ProgramHelp } from "../command-line";
+import { say, usage } from "../harness/index";
+import type { OptionsOf } from "../harness/index";
+import { suite as client } from "./client";
+import { suite as encoder } from "./encoder";
+import { suite as parser } from "./parser";
+import { suite as raft } from "./raft";
+import { suite as respThresholds } from "./resp-thresholds";
 import type { MicroAnswer, MicroSuite, MicroTask } from "./suite";
-import { suites } from "./suites";
 
-const help = {
-  command: "npm run bench:micro",
-  summary: "Measures single parts of the server, in nanoseconds per operation.",
-  words: {
-    placeholder: "[SUITE…]",
-    meaning: `any of ${suites.map(({ name }) => name).join(", ")}; all by default`,
-  },
-  options: {
-    task: { placeholder: "TEXT", meaning: "only tasks whose name contains this text" },
-    "time-ms": { placeholder: "N", meaning: "least duration of each task", fallback: "500" },
-    "warm-up-ms": { placeholder: "N", meaning: "least warm-up before each task", fallback: "150" },
-    tiny: { meaning: "run each task only once or twice, to show that it works" },
-    json: { placeholder: "FILE", meaning: "also write the figures to this file" },
-  },
-} as const satisfies ProgramHelp<string>;
+export const suites: readonly MicroSuite[] = [parser, encoder, client, respThresholds, raft];
 
-type Options = GivenOptions<keyof typeof help.options>;
+export const SUMMARY = "Measures single parts of the server, in nanoseconds per operation.";
+export const WORDS = {
+  placeholder: "[SUITE…]",
+  meaning: `any of ${suites.map(({ name }) => name).join(", ")}; all by default`,
+};
+export const OPTIONS = {
+  task: { placeholder: "TEXT", meaning: "only tasks whose name contains this text" },
+  "time-ms": { placeholder: "N", meaning: "least duration of each task", fallback: "500" },
+  "warm-up-ms": { placeholder: "N", meaning: "least warm-up before each task", fallback: "150" },
+  tiny: { meaning: "run each task only once or twice, to show that it works" },
+  json: { placeholder: "FILE", meaning: "also write the figures to this file" },
+} as const;
+
+type Options = OptionsOf<typeof OPTIONS>;
 
 interface Measured {
   readonly suite: string;
@@ -43,7 +46,7 @@ interface Measured {
   readonly samples: number;
 }
 
-async function micro(options: Options): Promise<number> {
+export async function run(options: Options): Promise<number> {
   const chosen = chosenSuites(options.words);
   const only = options.text("task");
   const measured: Measured[] = [];
@@ -152,5 +155,3 @@ function figuresOf(suite: MicroSuite, { name, operations }: MicroTask, done: Tas
 function nanoseconds(figure: number): string {
   return figure.toFixed(figure < 1000 ? 1 : 0).padStart(10);
 }
-
-runProgram(help, micro);

@@ -1,4 +1,4 @@
-// The parts of a micro-benchmark. A new suite is a file in this folder that exports `suite`, and a line in suites.ts.
+// The parts of a micro-benchmark. A new suite is a file in this folder that exports `suite`, and a word in main.ts.
 // Importing a suite must not run anything: `prepare` creates the data that the tasks need.
 
 export interface MicroTask {

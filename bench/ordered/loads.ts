@@ -1,14 +1,10 @@
 // The loads on ordered keys, and the figures that they are judged by.
-import type { GrpcCallName, LoadSpec } from "../load/index";
-import type { Target } from "../report/index";
+import type { System } from "../cluster/systems";
+import { against } from "../harness/index";
+import type { Comparison } from "../harness/index";
+import type { GrpcCallName } from "../load/index";
 
-export const CLIENTS = 50;
-export const VALUE_BYTES = 64;
 export const VERSIONS = 10_000;
-/** etcd was fastest with this number. */
-export const CONNECTIONS = 4;
-
-export type System = "leader" | "follower" | "etcd";
 
 export interface OrderedLoad {
   readonly title: string;
@@ -51,35 +47,10 @@ export const loads = {
 } as const satisfies Record<string, OrderedLoad>;
 
 export type LoadName = keyof typeof loads;
-export const LOAD_NAMES = Object.keys(loads) as readonly LoadName[];
 
-export const targets: readonly Target<LoadName>[] = [
-  { title: "RawPut against etcd", compares: "speed", pair: ["put", "putEtcd"], floor: 1, aim: 2 },
-  { title: "RawGet against etcd", compares: "speed", pair: ["get", "getEtcd"], floor: 1, aim: 2 },
-  {
-    title: "CPU time of a read: 10,000 versions against one",
-    compares: "cost",
-    pair: ["getMany", "getOne"],
-    floor: 1.5,
-    aim: 1,
-  },
-  {
-    title: "CPU time of a scan: 10,000 versions against one",
-    compares: "cost",
-    pair: ["scanMany", "scanOne"],
-    floor: 1.5,
-    aim: 1,
-  },
+export const comparisons: readonly Comparison<LoadName>[] = [
+  against("RawPut against etcd", ["put", "putEtcd"], 1, 2),
+  against("RawGet against etcd", ["get", "getEtcd"], 1, 2),
+  against("a read: 10,000 versions against one", ["getMany", "getOne"], 1.5, 1, "cost"),
+  against("a scan: 10,000 versions against one", ["scanMany", "scanOne"], 1.5, 1, "cost"),
 ];
-
-export function specOf(port: number, call: GrpcCallName, keys: number, firstKey = 0): LoadSpec {
-  const data = { keys, valueBytes: VALUE_BYTES, distribution: "uniform", seed: 1 } as const;
-  return {
-    port,
-    workload: "set",
-    clients: CLIENTS,
-    pipeline: 1,
-    ...data,
-    grpc: { call, connections: CONNECTIONS, firstKey },
-  };
-}

@@ -1,91 +1,61 @@
-// `npm run bench:ordered`: compares ordered keys over gRPC with etcd, on three nodes each, and a key with many versions with a key that
-// has one. Writes a dated report with the floor and the aim of each figure.
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { BasaltError } from "../../src/base/index";
-import { Children } from "../children";
-import { etcdVersion } from "../cluster/members";
-import { runProgram, say } from "../command-line";
-import type { GivenOptions, ProgramHelp } from "../command-line";
-import { diskDirectory } from "../measure/index";
-import { readEnvironment, replaceReport } from "../report/index";
-import { serverKinds } from "../servers/index";
-import { LOAD_NAMES, loads } from "./loads";
-import type { LoadName } from "./loads";
-import { renderReport } from "./report";
-import type { Results } from "./report";
-import { Session } from "./session";
-import type { LoadRun } from "./session";
+// Compares ordered keys over gRPC with etcd, on three nodes each, and a key with many versions with a key that has one.
+import { Systems } from "../cluster/systems";
+import type { System } from "../cluster/systems";
+import { inTurns, thousands } from "../harness/index";
+import type { Load, OptionsOf, Report, Rig } from "../harness/index";
+import type { GrpcCallName } from "../load/index";
+import { portOf } from "../servers/index";
+import type { ServerProcess } from "../servers/index";
+import { FURTHER_KEYS, KEY_WITH_VERSIONS, VERSIONS, comparisons, loads } from "./loads";
+import type { LoadName, OrderedLoad } from "./loads";
 
-/** This file is compiled to build/bench/ordered/main.js. */
-const ROOT = join(__dirname, "../../..");
+/** etcd was fastest with this number. */
+const CONNECTIONS = 4;
+const VERSIONS_LIMIT_SECONDS = 60;
 
-const help = {
-  command: "npm run bench:ordered",
-  summary: "Compares ordered keys over gRPC with etcd. Takes about four minutes. Writes a report.",
-  options: {
-    repeat: { placeholder: "N", meaning: "repetitions of each load", fallback: "5" },
-    seconds: { placeholder: "N", meaning: "duration of each load", fallback: "2" },
-    keys: { placeholder: "N", meaning: "number of keys, with values of 64 bytes", fallback: "100000" },
-    loads: { placeholder: "NAMES", meaning: `only some loads, of ${LOAD_NAMES.join(",")}` },
-    dir: { placeholder: "DIR", meaning: "directory of the servers' data, on a disk" },
-    "no-report": { meaning: "write no report" },
-  },
-} as const satisfies ProgramHelp<string>;
+export const SUMMARY = "Compares ordered keys over gRPC with etcd. Takes about four minutes.";
+export const OPTIONS = {
+  repeat: { placeholder: "N", meaning: "repetitions of each load", fallback: "5" },
+  seconds: { placeholder: "N", meaning: "duration of each load", fallback: "2" },
+  keys: { placeholder: "N", meaning: "number of keys, with values of 64 bytes", fallback: "100000" },
+  loads: { placeholder: "NAMES", meaning: `only some loads, of ${Object.keys(loads).join(",")}` },
+} as const;
 
-async function main(options: GivenOptions<keyof typeof help.options>): Promise<number> {
+function loadOn(server: ServerProcess, call: GrpcCallName, keys: number, firstKey = 0): Load {
+  const port = call.startsWith("etcd") ? server.port : portOf(server, "kv");
+  return { port, keys, grpc: { call, connections: CONNECTIONS, firstKey } };
+}
+
+export async function run(options: OptionsOf<typeof OPTIONS>, rig: Rig, report: Report): Promise<void> {
   const repetitions = options.integer("repeat", 1, 1000);
   const seconds = options.number("seconds", 0.1, 600);
   const keys = options.integer("keys", 1, 100_000_000);
-  const chosen = options.list("loads", LOAD_NAMES);
-  const wanted = LOAD_NAMES.filter((name) => chosen === undefined || chosen.includes(name));
-  const etcd = wanted.some((name) => loads[name].system === "etcd") ? etcdVersion() : undefined;
-  const names = wanted.filter((name) => etcd !== undefined || loads[name].system !== "etcd");
-  if (names.length < wanted.length) {
-    say("etcd is not installed, so its rows are left out. Install it with: apt-get install etcd-server");
-  }
-  const { basalt } = serverKinds(ROOT);
-  if (basalt.version() === undefined) throw new BasaltError("NOT_BUILT", "Basalt is not built.");
-  const given = options.text("dir");
-  const data = diskDirectory(given === undefined ? [tmpdir(), join(ROOT, "data-bench")] : [given]);
-  const environment = readEnvironment(ROOT, process.argv.slice(2), data.fileSystem, help.command);
-  const children = new Children();
-  children.stopOnSignals();
-  try {
-    const session = await Session.start(children, basalt, data.path, { keys, hasEtcd: etcd !== undefined });
-    const text = renderReport(await measure(session, names, repetitions, seconds), {
-      environment,
-      etcd,
-      keys,
-      seconds,
-    });
-    say(`\n${text}`);
-    if (!options.has("no-report")) {
-      say(`report: ${replaceReport(join(ROOT, "perf-reports"), environment, "ordered", text)}`);
-    }
-  } finally {
-    await children.stop();
-  }
-  return 0;
-}
+  const wanted = options.some("loads", Object.keys(loads) as LoadName[]);
+  report.add(`Basalt had three nodes. The same generator drove all systems: 50 clients on ${CONNECTIONS} connections, to the leader unless a row says otherwise.
+There were ${thousands(keys)} keys with values of 64 bytes, and a run took ${seconds} s. CPU time is that of all members.`);
+  const systems = await Systems.start(
+    rig,
+    report,
+    wanted.map((name) => loads[name].system),
+    ["kv"],
+  );
+  const names = wanted.filter((name) => systems.has(loads[name].system));
 
-async function measure(
-  session: Session,
-  names: readonly LoadName[],
-  repetitions: number,
-  seconds: number,
-): Promise<Results> {
+  const writer = async (system: System, call: GrpcCallName, count: number, firstKey?: number) =>
+    rig.connected(loadOn(await systems.serverOf(system), call, count, firstKey));
+  await (await writer("leader", "rawPut", keys + FURTHER_KEYS)).preload(keys + FURTHER_KEYS);
+  await (
+    await writer("leader", "rawPut", 1, keys + KEY_WITH_VERSIONS)
+  ).closedLoop(VERSIONS_LIMIT_SECONDS, VERSIONS);
+  if (systems.has("etcd")) await (await writer("etcd", "etcdPut", keys)).preload(keys);
+
+  const runFor = (name: LoadName, runSeconds: number) => {
+    const { system, call, onlyKey }: OrderedLoad = loads[name];
+    const [count, firstKey] = onlyKey === undefined ? [keys, 0] : [1, keys + onlyKey];
+    return systems.run(system, (server) => loadOn(server, call, count, firstKey), runSeconds);
+  };
   // The nodes compile their hot code meanwhile.
-  for (const name of names) await session.run(name, 2 * seconds);
-  const results = new Map(names.map((name): [LoadName, LoadRun[]] => [name, []]));
-  for (let repetition = 1; repetition <= repetitions; repetition++) {
-    // Every second time in the opposite order, so that no load is always the one after a certain other one.
-    for (const name of repetition % 2 === 0 ? names.toReversed() : names) {
-      results.get(name)?.push(await session.run(name, seconds));
-    }
-    say(`repetition ${repetition} of ${repetitions} done`);
-  }
-  return results;
+  for (const name of names) await runFor(name, 2 * seconds);
+  const results = await inTurns(names, repetitions, (name) => runFor(name, seconds));
+  report.compare(comparisons, results, (name) => loads[name].title);
 }
-
-runProgram(help, main);

@@ -1,5 +1,6 @@
-// The setups and loads of `npm run bench:scaling`, and the ratios between them that have a floor.
-import type { Target } from "../report/index";
+// The setups and loads of the benchmark of scaling, and the ratios between them that have a floor.
+import { against } from "../harness/index";
+import type { Comparison } from "../harness/index";
 import type { LayoutName } from "../shards/comparisons";
 
 export const CLIENTS_PER_THREAD = 100;
@@ -42,55 +43,41 @@ export function hasLoad({ layout }: Setup, load: LoadName): boolean {
   return layout !== undefined || !loads[load].knowsShards;
 }
 
-function ratios(
-  title: string,
-  [measured, base]: readonly [SetupName, SetupName],
-  rows: readonly (readonly [load: LoadName, floor: number, aim: number])[],
-): Target<CaseName>[] {
-  return rows.map(([load, floor, aim]) => ({
-    title: `${title}: ${loads[load].title}`,
-    compares: "speed",
-    pair: [`${load} ${measured}`, `${load} ${base}`],
-    floor,
-    aim,
-  }));
+export function titleOf(name: CaseName): string {
+  const [load, setup] = name.split(" ") as [LoadName, SetupName];
+  return `${loads[load].title}: ${setups[setup].title}`;
 }
 
-export const targets: readonly Target<CaseName>[] = [
-  ...ratios(
-    "3 shards against 1",
-    ["three", "one"],
-    [
-      ["setDirect", 2.01, 3],
-      ["getDirect", 2.65, 3],
-      ["set", 1.2, 1.7],
-      ["get", 1.5, 2.3],
-    ],
-  ),
-  ...ratios(
-    "6 nodes against 3",
-    ["six", "three"],
-    [
-      ["setDirect", 1.78, 2],
-      ["getDirect", 1.95, 2],
-      ["set", 1.6, 2],
-      ["get", 1.7, 2],
-    ],
-  ),
-  ...ratios(
-    "an I/O thread against none",
-    ["alone", "inline"],
-    [
-      ["set", 1.6, 2.5],
-      ["get", 1.6, 2.5],
-    ],
-  ),
-  ...ratios(
-    "4 cores against 1",
-    ["cores", "alone"],
-    [
-      ["set", 2.5, 4],
-      ["get", 2.5, 4],
-    ],
-  ),
-];
+/** `limits` has the floor and the aim of each load. */
+function ratios(
+  title: string,
+  measured: SetupName,
+  base: SetupName,
+  limits: Partial<Record<LoadName, [number, number]>>,
+): Comparison<CaseName>[] {
+  return LOAD_NAMES.map((load) =>
+    against(
+      `${title}: ${loads[load].title}`,
+      [`${load} ${measured}`, `${load} ${base}`],
+      limits[load]?.[0],
+      limits[load]?.[1],
+    ),
+  );
+}
+
+export const comparisons = [
+  ratios("3 shards against 1", "three", "one", {
+    setDirect: [2.01, 3],
+    getDirect: [2.65, 3],
+    set: [1.2, 1.7],
+    get: [1.5, 2.3],
+  }),
+  ratios("6 nodes against 3", "six", "three", {
+    setDirect: [1.78, 2],
+    getDirect: [1.95, 2],
+    set: [1.6, 2],
+    get: [1.7, 2],
+  }),
+  ratios("an I/O thread against none", "alone", "inline", { set: [1.6, 2.5], get: [1.6, 2.5] }),
+  ratios("4 cores against 1", "cores", "alone", { set: [2.5, 4], get: [2.5, 4] }),
+].flat();

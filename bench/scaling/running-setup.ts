@@ -1,11 +1,10 @@
 // The servers of one setup, and the loads on them.
 import { cpus } from "node:os";
-import type { GeneratorProcess, LoadSpec, SlotRange } from "../load/index";
-import { processUsage, totalUs } from "../measure/index";
-import { ServerProcess } from "../servers/index";
+import { cpuUs, timed } from "../harness/index";
+import type { Rig, Sample } from "../harness/index";
+import type { GeneratorProcess, SlotRange } from "../load/index";
 import type { ServerKind } from "../servers/index";
-import { ShardedCluster, commandSpec } from "../shards/sharded-cluster";
-import type { Setting } from "../shards/sharded-cluster";
+import { ShardedCluster, commandLoad } from "../shards/sharded-cluster";
 import { CLIENTS_PER_THREAD, loads } from "./plan";
 import type { LoadName, Setup } from "./plan";
 import { cap, evaluatingProcesses, javaScriptCpuUs, machineIdleUs } from "./thread-caps";
@@ -13,11 +12,9 @@ import { cap, evaluatingProcesses, javaScriptCpuUs, machineIdleUs } from "./thre
 /** New connections are accepted and get their first replies before a run begins. */
 const SETTLE_SECONDS = 0.3;
 
-export interface CappedRun {
-  readonly perSecond: number;
-  /** CPU time for each request, as sums of all processes of the servers. */
+export interface CappedRun extends Sample {
+  /** CPU time for each request, as a sum of all processes of the servers. */
   readonly javaScriptUs: number;
-  readonly allThreadsUs: number;
   /** Shares of one core: of the busiest JavaScript thread, and of the generator. */
   readonly busiestThread: number;
   readonly generator: number;
@@ -30,51 +27,56 @@ type Servers = Pick<ShardedCluster, "pids" | "ports" | "withSteadyLeaders"> &
 
 export class RunningSetup {
   private constructor(
+    private readonly rig: Rig,
     private readonly setup: Setup,
     private readonly servers: Servers,
     private readonly keys: number,
   ) {}
 
-  static async start(setup: Setup, setting: Setting): Promise<RunningSetup> {
-    const { children, dataDir, keys } = setting;
-    const basalt = configured(setting.basalt, setup);
-    if (setup.layout !== undefined) {
-      const cluster = await ShardedCluster.start(setup.layout, { ...setting, basalt });
-      // Without caps, the nodes share their cores. The balancer would learn the wrong lesson from the warm-up.
-      await cluster.setBalancer(false);
-      return new RunningSetup(setup, cluster, keys);
-    }
-    const { pid, port } = await children.started(ServerProcess.start(basalt, dataDir, children.environment));
-    return new RunningSetup(setup, { pids: [pid], ports: [port], withSteadyLeaders: (run) => run([]) }, keys);
+  /** Also writes the keys. */
+  static async start(setup: Setup, rig: Rig, keys: number): Promise<RunningSetup> {
+    const basalt = configured(rig.basalt, setup);
+    let servers: Servers;
+    if (setup.layout === undefined) {
+      const { pid, port } = await rig.server(basalt);
+      servers = { pids: [pid], ports: [port], withSteadyLeaders: (run) => run([]) };
+    } else servers = await ShardedCluster.start(setup.layout, { rig, basalt, keys, jobs: 0 });
+    // Without caps, the nodes share their cores. The balancer would learn the wrong lesson from the warm-up.
+    await servers.setBalancer?.(false);
+    const running = new RunningSetup(rig, setup, servers, keys);
+    await (await running.connected("set", [])).preload(keys);
+    return running;
   }
 
-  specOf(load: LoadName, slots: readonly SlotRange[] = []): LoadSpec {
+  private connected(load: LoadName, slots: readonly SlotRange[]): Promise<GeneratorProcess> {
     const clients = this.setup.threads * CLIENTS_PER_THREAD;
     const { workload, knowsShards } = loads[load];
     const through = knowsShards ? "leaders" : "all nodes";
-    return commandSpec({ workload, through, clients, pipeline: 1 }, this.servers.ports, slots, this.keys);
+    return this.rig.connected(
+      commandLoad({ workload, through, clients, pipeline: 1 }, this.servers.ports, slots, this.keys),
+    );
   }
 
   /** Runs without caps, so that V8 finds the hot code sooner. */
-  async warmUp(generator: GeneratorProcess, load: LoadName, seconds: number): Promise<void> {
-    await this.servers.withSteadyLeaders((slots) => generator.connect(this.specOf(load, slots)));
+  async warmUp(load: LoadName, seconds: number): Promise<void> {
+    const generator = await this.servers.withSteadyLeaders((slots) => this.connected(load, slots));
     await generator.closedLoop(seconds);
   }
 
   /** Lets the balancer find the leaders for this load. */
-  async settle(generator: GeneratorProcess, load: LoadName, seconds: number): Promise<void> {
+  async settle(load: LoadName, seconds: number): Promise<void> {
     if (this.servers.setBalancer === undefined || this.setup.layout === "one") return;
     await this.servers.setBalancer(true);
-    await this.warmUp(generator, load, seconds);
+    await this.warmUp(load, seconds);
   }
 
   cap(): void {
     this.servers.pids.flatMap(evaluatingProcesses).forEach(cap);
   }
 
-  run(generator: GeneratorProcess, load: LoadName, seconds: number): Promise<CappedRun> {
+  run(load: LoadName, seconds: number): Promise<CappedRun> {
     return this.servers.withSteadyLeaders(async (slots) => {
-      await generator.connect(this.specOf(load, slots));
+      const generator = await this.connected(load, slots);
       await generator.closedLoop(SETTLE_SECONDS);
       return measured(this.servers.pids.flatMap(evaluatingProcesses), generator, seconds);
     });
@@ -98,15 +100,14 @@ async function measured(
   seconds: number,
 ): Promise<CappedRun> {
   const threadsUs = pids.map((pid) => growthOf(() => javaScriptCpuUs(pid)));
-  const allUs = growthOf(() => sum(pids.map((pid) => totalUs(processUsage(pid)))));
-  const generatorUs = growthOf(() => totalUs(processUsage(generator.pid)));
+  const generatorUs = growthOf(() => cpuUs([generator.pid]));
   const idleUs = growthOf(machineIdleUs);
-  const { operations, elapsedUs } = await generator.closedLoop(seconds);
+  const sample = await timed(pids, () => generator.closedLoop(seconds));
+  const { operations, elapsedUs } = sample;
   const usedUs = threadsUs.map((growth) => growth());
   return {
-    perSecond: (operations / elapsedUs) * 1e6,
-    javaScriptUs: sum(usedUs) / operations,
-    allThreadsUs: allUs() / operations,
+    ...sample,
+    javaScriptUs: usedUs.reduce((sum, each) => sum + each) / operations,
     busiestThread: Math.max(...usedUs) / elapsedUs,
     generator: generatorUs() / elapsedUs,
     machine: 1 - idleUs() / elapsedUs / cpus().length,
@@ -117,8 +118,4 @@ async function measured(
 function growthOf(counter: () => number): () => number {
   const before = counter();
   return () => counter() - before;
-}
-
-function sum(values: readonly number[]): number {
-  return values.reduce((total, value) => total + value, 0);
 }

@@ -3,9 +3,9 @@ import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Redis } from "ioredis";
 import { BasaltError } from "../../src/base/index";
-import { say } from "../command-line";
+import { thousands } from "../harness/index";
+import type { Report } from "../harness/index";
 import { directoryBytes } from "../measure/index";
-import { thousands } from "../report/index";
 import type { ServerProcess } from "../servers/index";
 import { Corpus, SCHEMA } from "./corpus";
 import { timeOf } from "./text";
@@ -36,10 +36,20 @@ async function untilIndexed(client: Redis, documents: number, startMs: number): 
   }
 }
 
-async function measureQueries(client: Redis, corpus: Corpus, documents: number): Promise<void> {
+async function measureQueries(
+  report: Report,
+  client: Redis,
+  corpus: Corpus,
+  documents: number,
+): Promise<void> {
   const nearest = (at: number, policy = ""): (string | Buffer | number)[] => [
     `*=>[KNN 10 @v $v ${policy}]`,
-    ...["PARAMS", 2, "v", corpus.vector(documents + at, DIMENSIONS), "TIMEOUT", 0],
+    "PARAMS",
+    2,
+    "v",
+    corpus.vector(documents + at, DIMENSIONS),
+    "TIMEOUT",
+    0,
   ];
   const found = { usual: 0, broad: 0 };
   for (let at = 0; at < QUERIES; at++) {
@@ -61,12 +71,13 @@ async function measureQueries(client: Redis, corpus: Corpus, documents: number):
     corpus.queries(QUERIES, 2, documents).map((query) => [query]),
   );
   const recallOf = (right: number): string => (right / QUERIES / 10).toFixed(3);
-  say(
-    `  two words: ${textMs.toFixed(2)} ms; the nearest ten: ${vectorMs.toFixed(2)} ms, with a recall of ${recallOf(found.usual)} (${recallOf(found.broad)} with EF_RUNTIME ${BROAD})`,
+  report.add(
+    `Two words: ${textMs.toFixed(2)} ms; the nearest ten: ${vectorMs.toFixed(2)} ms, with a recall of ${recallOf(found.usual)} (${recallOf(found.broad)} with EF_RUNTIME ${BROAD})`,
   );
 }
 
 export async function measureLargeIndex(
+  report: Report,
   client: Redis,
   server: ServerProcess,
   documents: number,
@@ -74,12 +85,11 @@ export async function measureLargeIndex(
 ): Promise<void> {
   const corpus = new Corpus();
   const peak = { bytes: 0, isPaused: false };
-  const sampler = setInterval(
-    () => (peak.bytes = Math.max(peak.bytes, peak.isPaused ? 0 : anonymousBytes(server.pid))),
-    SAMPLE_MS,
-  );
+  const sampler = setInterval(() => {
+    if (!peak.isPaused) peak.bytes = Math.max(peak.bytes, anonymousBytes(server.pid));
+  }, SAMPLE_MS);
   const sayPeak = (): void =>
-    say(`  most resident memory, without mapped files: ${thousands(Math.round(peak.bytes / MIB))} MiB`);
+    report.add(`Most resident memory, without mapped files: ${thousands(Math.round(peak.bytes / MIB))} MiB`);
   try {
     await client.call(
       "FT.CREATE",
@@ -92,13 +102,13 @@ export async function measureLargeIndex(
     );
     const startMs = performance.now();
     await corpus.write(client, [0, documents], DIMENSIONS);
-    say(
+    report.add(
       `${thousands(documents)} documents with ${DIMENSIONS} numbers each, written and indexed in ${await untilIndexed(client, documents, startMs)} s`,
     );
-    await measureQueries(client, corpus, documents);
+    await measureQueries(report, client, corpus, documents);
     sayPeak();
-    say(
-      `  files of the index: ${thousands(Math.round(directoryBytes(`${server.dataDir}/search`) / MIB))} MiB`,
+    report.add(
+      `Files of the index: ${thousands(Math.round(directoryBytes(`${server.dataDir}/search`) / MIB))} MiB`,
     );
 
     Object.assign(peak, { bytes: 0, isPaused: true });
@@ -108,8 +118,8 @@ export async function measureLargeIndex(
     await server.restart();
     peak.isPaused = false;
     await client.connect();
-    say(`After kill -9, the index answers in ${await untilIndexed(client, documents, killedMs)} s`);
-    await measureQueries(client, corpus, documents);
+    report.add(`After kill -9, the index answers in ${await untilIndexed(client, documents, killedMs)} s`);
+    await measureQueries(report, client, corpus, documents);
     sayPeak();
   } finally {
     clearInterval(sampler);

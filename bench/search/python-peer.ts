@@ -4,9 +4,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { BasaltError } from "../../src/base/index";
-
-/** This file is compiled to build/bench/search/python-peer.js. */
-export const ROOT = join(__dirname, "../../..");
+import { ROOT } from "../harness/index";
 
 export interface PythonPeer {
   /** Without a question, it only reads the next line. */

@@ -1,9 +1,8 @@
 // Measures queries for text, with a tenth of the documents and with all. Tantivy is called in its own process, while Basalt's times include
 // the round trip. Their queries take turns.
 import type { Redis } from "ioredis";
-import { say } from "../command-line";
-import { thousands } from "../report/index";
-import { median } from "../statistics";
+import { median, table, thousands } from "../harness/index";
+import type { Cell, Report } from "../harness/index";
 import { Corpus, SCHEMA } from "./corpus";
 import { startPeer } from "./python-peer";
 import type { PythonPeer } from "./python-peer";
@@ -44,7 +43,7 @@ async function grow(
   client: Redis,
   peer: PythonPeer,
   [from, to]: readonly [number, number],
-): Promise<void> {
+): Promise<string> {
   const startMs = performance.now();
   await corpus.write(client, [from, to]);
   await caughtUp(client);
@@ -57,12 +56,15 @@ async function grow(
     await peer.ask({ add });
   }
   const version = await peer.ask<string>({ commit: true });
-  say(
-    `${thousands(to)} documents, written and indexed at ${thousands(Math.round((to - from) / seconds))} a second. Basalt against ${version}`,
-  );
+  return `${thousands(to)} documents, written and indexed at ${thousands((to - from) / seconds)} a second. The peer is ${version}.`;
 }
 
-export async function compareText(client: Redis, python: string, documents: number): Promise<void> {
+export async function compareText(
+  report: Report,
+  client: Redis,
+  python: string,
+  documents: number,
+): Promise<void> {
   const corpus = new Corpus();
   const peer = await startPeer(python, "with_tantivy.py", "tantivy", []);
   await client.call("FT.CREATE", "i", "SCHEMA", ...SCHEMA);
@@ -72,7 +74,8 @@ export async function compareText(client: Redis, python: string, documents: numb
     [0, tenth],
     [tenth, documents],
   ] as const) {
-    await grow(corpus, client, peer, range);
+    report.add(await grow(corpus, client, peer, range));
+    const rows: Cell[][] = [];
     for (const query of range[0] > 0 ? [] : corpus.queries(PASSES.first * QUERIES, 2, tenth))
       await client.call("FT.SEARCH", "i", query, "NOCONTENT", "DIALECT", 2);
     for (const words of [1, 2, 3]) {
@@ -82,21 +85,22 @@ export async function compareText(client: Redis, python: string, documents: numb
         queries.map((query) => [query]),
         async () => others.push(await peer.ask<number>({ queries })),
       );
-      const other = median(others);
-      say(
-        `  milliseconds for the best ten of ${words} ${words === 1 ? "word" : "words"}: ${own.toFixed(3)} against ${other.toFixed(3)}, ${(own / other).toFixed(2)} ×`,
-      );
+      rows.push([
+        `the best ten for ${words} ${words === 1 ? "word" : "words"}`,
+        own,
+        median(others),
+        own / median(others),
+      ]);
     }
     for (const [title, wordsOf] of Object.entries(NARROW)) {
       const ms = await timeOf(
         client,
         Array.from({ length: QUERIES }, (_, at) => wordsOf(at % Math.floor(tenth / 10))),
       );
-      say(
-        `  milliseconds for ${title}: ${ms.toFixed(3)}${before.has(title) ? `, ${(ms / before.get(title)!).toFixed(2)} × that with a tenth` : ""}`,
-      );
+      rows.push([title, ms, undefined, undefined, ms / (before.get(title) ?? NaN)]);
       before.set(title, ms);
     }
+    report.add(table(["query", "ms", "the peer's ms", "ratio", "against a tenth of the documents"], rows));
   }
   peer.end();
   await client.flushall();

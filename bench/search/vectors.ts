@@ -6,10 +6,8 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import type { Redis } from "ioredis";
 import { BasaltError } from "../../src/base/index";
-import { say } from "../command-line";
-import { cpuTimeOf, totalUs } from "../measure/index";
-import { thousands } from "../report/index";
-import { median } from "../statistics";
+import { cpuUs, median, table, thousands } from "../harness/index";
+import type { Cell, Report } from "../harness/index";
 import { startPeer } from "./python-peer";
 import { caughtUp } from "./writes";
 
@@ -49,6 +47,7 @@ function recall(found: Neighbours, nearest: Neighbours): string {
 }
 
 export async function compareVectors(
+  report: Report,
   client: Redis,
   { python, count, queryCount, pid }: VectorRun,
 ): Promise<void> {
@@ -83,7 +82,7 @@ export async function compareVectors(
 
   const queries = imagesOf("t10k", queryCount);
   const search = async (filter: string): Promise<[found: Neighbours, queryMs: number, cpuMs: number]> => {
-    const cpuMs = (): number => totalUs(cpuTimeOf(readFileSync(`/proc/${pid}/stat`, "latin1"))) / 1000;
+    const cpuMs = (): number => cpuUs([pid]) / 1000;
     const [found, beganMs, usedMs]: [number[][], number, number] = [[], performance.now(), cpuMs()];
     for (const query of queries) {
       const reply = await client.call(
@@ -112,28 +111,27 @@ export async function compareVectors(
   }
   peer.end();
   const [[found], [filtered, filteredMs]] = [await search("*"), await search("@part:{0}")];
-  const cpuWith = async (filter: string): Promise<string> => {
+  const cpuWith = async (filter: string): Promise<number> => {
     const times: number[] = [];
     for (let pass = 0; pass < PASSES.timed; pass++) times.push((await search(filter))[2]);
-    return `${(median(times) / median(cpu)).toFixed(2)} × the CPU time`;
+    return median(times);
   };
   const allPass = await cpuWith("@state:{active}");
   await client.call("ACL", "SETUSER", "limited", "on", "nopass", "~doc:*", "+@all");
   await client.call("AUTH", "limited", "any");
   const limited = await cpuWith("*");
   await client.call("AUTH", "default", "any");
-  const times = (one: number, other: number): string =>
-    `${one.toFixed(2)} against ${other.toFixed(2)}, ${(one / other).toFixed(2)} ×`;
-  say(`${thousands(count)} vectors, Basalt against Faiss ${faiss.version}`);
-  say(
-    `  recall of the nearest ten: ${recall(found, faiss.nearest)} against ${recall(faiss.found, faiss.nearest)}`,
-  );
-  say(`  seconds of the build: ${times(buildMs / 1000, faiss.buildMs / 1000)}`);
-  say(`  milliseconds of a query: ${times(median(own), median(others))}`);
-  say(`  milliseconds of the server's CPU time: ${times(median(cpu), median(others))}`);
-  say(`  with a filter that all pass: ${allPass}; for a user with ~doc:*: ${limited}`);
-  say(
-    `  with a filter that keeps 1 %: recall ${recall(filtered, faiss.nearestFiltered)}, ${filteredMs.toFixed(2)} ms`,
-  );
+  const both = (one: number, other: number): Cell[] => [one, other, one / other];
+  const rows = [
+    ["recall of the nearest ten", recall(found, faiss.nearest), recall(faiss.found, faiss.nearest)],
+    ["the build, s", ...both(buildMs / 1000, faiss.buildMs / 1000)],
+    ["a query, ms", ...both(median(own), median(others))],
+    ["the server's CPU time for it, ms", ...both(median(cpu), median(others))],
+    ["the same with a filter that all pass", allPass],
+    ["the same for a user with `~doc:*`", limited],
+    ["with a filter that keeps 1 %: recall", recall(filtered, faiss.nearestFiltered)],
+    ["such a query, ms", filteredMs],
+  ];
+  report.add(table([`${thousands(count)} vectors`, "Basalt", `Faiss ${faiss.version}`, "ratio"], rows));
   await client.flushall();
 }

@@ -4,9 +4,8 @@ import { connect } from "node:net";
 import type { Redis } from "ioredis";
 import { SeededRandom } from "../../src/base/index";
 import { encodeCommand } from "../../src/resp/index";
-import { say } from "../command-line";
-import { thousands } from "../report/index";
-import { median } from "../statistics";
+import { against, inTurns } from "../harness/index";
+import type { Report } from "../harness/index";
 
 const WRITERS = 50;
 const KEYS = 100_000;
@@ -69,7 +68,12 @@ async function write(port: number, next: () => Buffer, endMs: number): Promise<n
 }
 
 /** The two loads take turns. The time includes that which the index needs to catch up. */
-export async function compareWrites(client: Redis, port: number, seconds: number): Promise<void> {
+export async function compareWrites(
+  report: Report,
+  client: Redis,
+  port: number,
+  seconds: number,
+): Promise<void> {
   const next = requestMaker();
   const rate = async (end?: () => Promise<void>): Promise<number> => {
     const startMs = performance.now();
@@ -80,16 +84,14 @@ export async function compareWrites(client: Redis, port: number, seconds: number
     return (1000 * counts.reduce((sum, count) => sum + count)) / (performance.now() - startMs);
   };
   await rate();
-  const [without, indexed]: [number[], number[]] = [[], []];
-  for (let turn = 0; turn < TURNS; turn++) {
-    without.push(await rate());
+  const pair = ["HSET with an index of three fields", "HSET without an index"] as const;
+  const results = await inTurns(pair, TURNS, async (name) => {
+    if (name === pair[1]) return { speed: await rate() };
     await client.call("FT.CREATE", ..."i SCHEMA title TEXT color TAG price NUMERIC".split(" "));
     await caughtUp(client);
-    indexed.push(await rate(() => caughtUp(client)));
+    const speed = await rate(() => caughtUp(client));
     await client.call("FT.DROPINDEX", "i");
-  }
-  const ratio = median(indexed.map((own, turn) => own / without[turn]!));
-  say(
-    `HSET a second, ${WRITERS} clients: ${thousands(median(indexed))} with an index of three fields, ${thousands(median(without))} without, ${ratio.toFixed(2)} ×`,
-  );
+    return { speed };
+  });
+  report.compare([against(`HSET from ${WRITERS} clients, with an index / without`, pair)], results);
 }

@@ -41,9 +41,6 @@ export interface ServerKind extends ServerProgram {
   readonly remedy: string;
 }
 
-const REDIS_REMEDY = "install redis-server";
-const redisShared = ["--bind", "127.0.0.1", "--save", "", "--loglevel", "warning", "--daemonize", "no"];
-
 /** All servers, as built or installed on this machine. `root` is the project's directory. */
 export function serverKinds(root: string): Record<ServerName, ServerKind> {
   const basaltEntry = join(root, "build/src/cli/main.js");
@@ -72,45 +69,36 @@ export function serverKinds(root: string): Record<ServerName, ServerKind> {
       title: "Basalt over Node's net",
       args: (port, dataDir) => [...basalt.args(port, dataDir), "--socket-layer", "net"],
     },
-    redis: {
-      name: "redis",
-      title: "redis-server, appendfsync always",
-      program: "redis-server",
-      args: (port, dataDir) => [
-        ...["--port", String(port), "--dir", dataDir, ...redisShared],
-        ...["--appendonly", "yes", "--appendfsync", "always", "--auto-aof-rewrite-percentage", "0"],
-      ],
-      version: redisVersion,
-      remedy: REDIS_REMEDY,
-    },
-    "redis-memory": {
-      name: "redis-memory",
-      title: "redis-server in memory",
-      program: "redis-server",
-      args: (port, dataDir) => [
-        "--port",
-        String(port),
-        "--dir",
-        dataDir,
-        ...redisShared,
-        "--appendonly",
-        "no",
-      ],
-      version: redisVersion,
-      remedy: REDIS_REMEDY,
-    },
+    redis: redis(
+      "redis",
+      "redis-server, appendfsync always",
+      "--appendonly yes --appendfsync always --auto-aof-rewrite-percentage 0",
+    ),
+    "redis-memory": redis("redis-memory", "redis-server in memory", "--appendonly no"),
     kvrocks: kvrocks("kvrocks", "Kvrocks, with syncs", "yes"),
     "kvrocks-no-sync": kvrocks("kvrocks-no-sync", "Kvrocks, without syncs", "no"),
   };
 }
 
-function kvrocks(name: ServerName, title: string, sync: "yes" | "no"): ServerKind {
+function redis(name: ServerName, title: string, settings: string): ServerKind {
+  const flags = `--bind 127.0.0.1 --loglevel warning --daemonize no ${settings}`.split(" ");
   return {
-    ...{ name, title, program: "kvrocks" },
-    args: (port, dataDir) => [
-      ...["--bind", "127.0.0.1", "--port", String(port), "--dir", dataDir],
-      ...["--rocksdb.write_options.sync", sync],
-    ],
+    name,
+    title,
+    program: "redis-server",
+    args: (port, dataDir) => ["--port", String(port), "--dir", dataDir, "--save", "", ...flags],
+    version: () => versionOf("redis-server", /v=(\S+)/),
+    remedy: "install redis-server",
+  };
+}
+
+function kvrocks(name: ServerName, title: string, sync: "yes" | "no"): ServerKind {
+  const flags = ["--bind", "127.0.0.1", "--rocksdb.write_options.sync", sync];
+  return {
+    name,
+    title,
+    program: "kvrocks",
+    args: (port, dataDir) => ["--port", String(port), "--dir", dataDir, ...flags],
     version: () => versionOf("kvrocks", /version (\S+)/),
     remedy: "install kvrocks from conda-forge, and put it on the PATH",
   };
@@ -119,7 +107,10 @@ function kvrocks(name: ServerName, title: string, sync: "yes" | "no"): ServerKin
 function basaltArgs(port: number, dataDir: string): string[] {
   const closed = ["grpc", "router", "manager", "router-metrics", "manager-metrics", "dynamodb"];
   return [
-    ...["--data-dir", resolve(dataDir), "--redis-port", String(port)],
+    "--data-dir",
+    resolve(dataDir),
+    "--redis-port",
+    String(port),
     ...closed.flatMap((name) => [`--${name}-port`, "off"]),
   ];
 }
@@ -131,10 +122,9 @@ function basaltArgs(port: number, dataDir: string): string[] {
 function basaltCacheArgs(bytes: number): string[] {
   const rows = Math.floor(bytes / 3);
   const writeBuffer = Math.max(2 ** 20, Math.floor(bytes / 6));
-  return [
-    ...["--cache-bytes", String(bytes - rows), "--hot-rows-bytes", String(rows)],
-    ...["--write-buffer-bytes", String(writeBuffer)],
-  ];
+  return `--cache-bytes ${bytes - rows} --hot-rows-bytes ${rows} --write-buffer-bytes ${writeBuffer}`.split(
+    " ",
+  );
 }
 
 /** The same server with small caches, or undefined if its caches cannot be limited. */
@@ -142,16 +132,6 @@ export function withSmallCaches(kind: ServerKind, bytes: number): ServerKind | u
   const { args, cacheArgs } = kind;
   if (cacheArgs === undefined) return undefined;
   return { ...kind, args: (port, dataDir) => [...args(port, dataDir), ...cacheArgs(bytes)] };
-}
-
-/** The same node of Basalt with its metrics on a port. */
-export function withMetrics(node: ServerProgram, metricsPort: number): ServerProgram {
-  const args = (port: number, dataDir: string): string[] => {
-    const words = node.args(port, dataDir);
-    words[words.indexOf("--router-metrics-port") + 1] = String(metricsPort);
-    return words;
-  };
-  return { ...node, args };
 }
 
 /** In a long run, Redis has to rewrite its log, as the others have to compact. This is its default. */
@@ -171,11 +151,7 @@ function packageVersion(root: string): string {
   throw new BasaltError("BAD_PACKAGE", "package.json has no version.");
 }
 
-function redisVersion(): string | undefined {
-  return versionOf("redis-server", /v=(\S+)/);
-}
-
-function versionOf(program: string, pattern: RegExp): string | undefined {
+export function versionOf(program: string, pattern: RegExp): string | undefined {
   const answer = spawnSync(program, ["--version"], { encoding: "utf8" });
   if (answer.status !== 0) return undefined;
   return pattern.exec(answer.stdout)?.[1] ?? "unknown";

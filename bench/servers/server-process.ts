@@ -7,23 +7,24 @@ import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
 import { connect, createServer } from "node:net";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError } from "../../src/base/index";
-import type { ServerKind, ServerProgram } from "./server-kinds";
+import type { ServerProgram } from "./server-kinds";
 
 const START_LIMIT_MS = 60_000;
 const STOP_LIMIT_MS = 30_000;
 const PING_EVERY_MS = 20;
 const TOLD_OUTPUT_BYTES = 2000;
 
-export class ServerProcess<Program extends ServerProgram = ServerKind> {
+export class ServerProcess {
   private ended = false;
   private child: ChildProcess;
   private suspended: readonly number[] = [];
 
   private constructor(
-    readonly kind: Program,
+    readonly kind: ServerProgram,
     readonly port: number,
     readonly command: readonly string[],
     private readonly environment: NodeJS.ProcessEnv,
@@ -33,11 +34,11 @@ export class ServerProcess<Program extends ServerProgram = ServerKind> {
   }
 
   /** Starts the server with its data in a new directory below `parentDir`. Resolves when the server is ready. */
-  static async start<Program extends ServerProgram>(
-    kind: Program,
+  static async start(
+    kind: ServerProgram,
     parentDir: string,
     environment: NodeJS.ProcessEnv,
-  ): Promise<ServerProcess<Program>> {
+  ): Promise<ServerProcess> {
     const directory = mkdtempSync(join(parentDir, `basalt-bench-${kind.name}-`));
     try {
       const dataDir = join(directory, "data");
@@ -172,16 +173,16 @@ async function answersPing(port: number): Promise<boolean> {
   });
 }
 
+/** A port is free until its server has started, so the system may offer it twice. */
+const offeredPorts = new Set<number>();
+
 /** Finds a free port of 127.0.0.1. */
 export async function freePort(): Promise<number> {
-  const server = createServer();
-  server.listen(0, "127.0.0.1");
+  const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
-  const address = server.address();
-  server.close();
-  await once(server, "close");
-  if (address === null || typeof address === "string") {
-    throw new BasaltError("NO_PORT", "There is no free port on 127.0.0.1.");
-  }
-  return address.port;
+  const { port } = server.address() as AddressInfo;
+  await once(server.close(), "close");
+  if (offeredPorts.has(port)) return freePort();
+  offeredPorts.add(port);
+  return port;
 }

@@ -1,9 +1,8 @@
-// The comparisons of `npm run bench:shards`. Each runs a load on two sides, and judges the ratio by a floor and an aim.
+// The comparisons of shards. Each runs a load on two sides, and judges the ratio by a floor and an aim.
 import type { WorkloadName } from "../load/index";
 
 export const CLIENTS = 50;
 const MANY_CLIENTS = 1000;
-export const VALUE_BYTES = 64;
 
 export interface Layout {
   readonly nodes: number;
@@ -45,12 +44,9 @@ export interface Side {
   readonly load: Load;
 }
 
-export interface Sides<T> {
-  readonly base: T;
-  readonly measured: T;
-}
-
-export interface Comparison extends Sides<Side> {
+export interface Comparison {
+  readonly base: Side;
+  readonly measured: Side;
   readonly title: string;
   /** Absent if the ratio is only reported. */
   readonly limits?: { readonly floor: number; readonly aim?: number } | undefined;
@@ -79,10 +75,13 @@ export const comparisons = {
   queue: againstOne("BullMQ, 50 jobs at a time", { kind: "bullmq", through: "one node" }, TRANSACTIONS),
   setP16: againstOne("SET, pipeline 16", commands("set", "one node", 16), { floor: 0.75 }),
   setP16Apart: {
-    title: "SET, pipeline 16, leaders apart, against `--ordered-pipelines no`",
+    ...againstOne(
+      "SET, pipeline 16, leaders apart, against `--ordered-pipelines no`",
+      commands("set", "one node", 16),
+      { floor: 0.5 },
+      "apart",
+    ),
     base: { layout: "unordered", load: commands("set", "one node", 16) },
-    measured: { layout: "apart", load: commands("set", "one node", 16) },
-    limits: { floor: 0.5 },
   },
   setAll: againstOne("SET on all nodes", commands("set", "all nodes"), { floor: 0.8 }),
   msetAll: againstOne("MSET of 10 keys on all nodes", commands("mset", "all nodes"), { floor: 0.6 }),
@@ -94,7 +93,7 @@ export const comparisons = {
   scriptSpread: againstOne("a queue's script on all nodes", { kind: "script", through: "all nodes" }),
   setApart: againstOne("SET, leaders apart", commands("set", "one node"), undefined, "apart"),
   setDirect: againstOne("SET, clients that know the shards", commands("set", "leaders"), undefined, "apart"),
-} as const satisfies Record<string, Comparison>;
+} satisfies Record<string, Comparison>;
 
 export type ComparisonName = keyof typeof comparisons;
 export const COMPARISON_NAMES = Object.keys(comparisons) as readonly ComparisonName[];

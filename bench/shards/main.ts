@@ -1,94 +1,64 @@
-// `npm run bench:shards`: compares clusters with different numbers of shards. Writes a dated report with the floor and the aim of each ratio.
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { BasaltError } from "../../src/base/index";
-import { Children } from "../children";
-import { runProgram, say } from "../command-line";
-import type { GivenOptions, ProgramHelp } from "../command-line";
-import { diskDirectory } from "../measure/index";
-import { readEnvironment, replaceReport, reportStem } from "../report/index";
-import { serverKinds } from "../servers/index";
-import { COMPARISON_NAMES, NAMES_WITH_FLOORS, comparisons } from "./comparisons";
-import type { Side, Sides } from "./comparisons";
-import { renderChart, renderReport } from "./report";
-import { startClusters } from "./preparation";
+// Compares clusters with different numbers of shards on the same cores.
+import { against, inTurns, say, thousands } from "../harness/index";
+import type { OptionsOf, Report, Rig } from "../harness/index";
+import { CLIENTS, COMPARISON_NAMES, NAMES_WITH_FLOORS, comparisons } from "./comparisons";
+import { startClusters } from "./sharded-cluster";
 import type { LoadRun } from "./sharded-cluster";
 
-/** This file is compiled to build/bench/shards/main.js. */
-const ROOT = join(__dirname, "../../..");
+const SIDES = ["base", "measured"] as const;
 
-const help = {
-  command: "npm run bench:shards",
-  summary: "Compares three shards with one on the same cores. Takes about ten minutes. Writes a report.",
-  options: {
-    repeat: { placeholder: "N", meaning: "repetitions of each load", fallback: "5" },
-    seconds: { placeholder: "N", meaning: "duration of each load", fallback: "3" },
-    "warm-up-seconds": {
-      placeholder: "N",
-      meaning:
-        "duration of each load before the first repetition, while the leaders gather (in about 7 s) and the nodes compile their hot code",
-      fallback: "20",
-    },
-    keys: { placeholder: "N", meaning: "number of keys, with values of 64 bytes", fallback: "100000" },
-    jobs: { placeholder: "N", meaning: "hundreds of BullMQ jobs in each repetition", fallback: "30" },
-    loads: {
-      placeholder: "NAMES",
-      meaning: `some of ${COMPARISON_NAMES.join(",")}; by default, those with a floor`,
-    },
-    dir: { placeholder: "DIR", meaning: "directory of the servers' data, on a disk" },
-    "no-report": { meaning: "write no report" },
+export const SUMMARY = "Compares three shards with one on the same cores. Takes about ten minutes.";
+export const OPTIONS = {
+  repeat: { placeholder: "N", meaning: "repetitions of each load", fallback: "5" },
+  seconds: { placeholder: "N", meaning: "duration of each load", fallback: "3" },
+  "warm-up-seconds": {
+    placeholder: "N",
+    meaning: "first load, while the leaders gather (in about 7 s) and the nodes compile their hot code",
+    fallback: "20",
   },
-} as const satisfies ProgramHelp<string>;
+  keys: { placeholder: "N", meaning: "number of keys, with values of 64 bytes", fallback: "100000" },
+  jobs: { placeholder: "N", meaning: "hundreds of BullMQ jobs in each repetition", fallback: "30" },
+  loads: {
+    placeholder: "NAMES",
+    meaning: `some of ${COMPARISON_NAMES.join(",")}; by default, those with a floor`,
+  },
+} as const;
 
-async function main(options: GivenOptions<keyof typeof help.options>): Promise<number> {
-  const repetitions = options.integer("repeat", 1, 1000);
-  const seconds = options.number("seconds", 0.1, 600);
+export async function run(options: OptionsOf<typeof OPTIONS>, rig: Rig, report: Report): Promise<void> {
+  const [seconds, repetitions] = [options.number("seconds", 0.1, 600), options.integer("repeat", 1, 1000)];
   const warmUpSeconds = options.number("warm-up-seconds", 0.1, 600);
-  const keys = options.integer("keys", 100, 100_000_000);
-  const jobs = options.integer("jobs", 1, 10_000);
-  const chosen = options.list("loads", COMPARISON_NAMES) ?? NAMES_WITH_FLOORS;
-  const names = COMPARISON_NAMES.filter((name) => chosen.includes(name));
-  const { basalt } = serverKinds(ROOT);
-  if (basalt.version() === undefined) throw new BasaltError("NOT_BUILT", "Basalt is not built.");
-  const given = options.text("dir");
-  const data = diskDirectory(given === undefined ? [tmpdir(), join(ROOT, "data-bench")] : [given]);
-  const environment = readEnvironment(ROOT, process.argv.slice(2), data.fileSystem, help.command);
-  const children = new Children();
-  children.stopOnSignals();
-  try {
-    const sides = names.flatMap((name) => [comparisons[name].base, comparisons[name].measured]);
-    const clusters = await startClusters(sides, { basalt, children, dataDir: data.path, keys, jobs });
-    const run = ({ layout, load }: Side): Promise<LoadRun> => clusters.get(layout)!.run(load, seconds);
-    const results = new Map(names.map((name) => [name, new Array<Sides<LoadRun>>()]));
-    for (const name of names) {
-      const comparison = comparisons[name];
-      for (const { layout, load } of [comparison.base, comparison.measured])
-        await clusters.get(layout)!.warmUp(load, warmUpSeconds);
-      for (let repetition = 1; repetition <= repetitions; repetition++)
-        results.get(name)!.push(await onBoth(comparison, repetition, run));
-      say(`done: ${comparison.title}`);
-    }
-    const chart = `${reportStem(environment, "shards")}-ratios.svg`;
-    const text = renderReport(results, { environment, keys, seconds, repetitions, chart });
-    say(`\n${text}`);
-    if (!options.has("no-report")) {
-      const charts = [[chart, renderChart(results)]] as const;
-      say(`report: ${replaceReport(join(ROOT, "perf-reports"), environment, "shards", text, charts)}`);
-    }
-  } finally {
-    await children.stop();
+  const [keys, jobs] = [options.integer("keys", 100, 100_000_000), options.integer("jobs", 1, 10_000)];
+  const chosen = options.some("loads", COMPARISON_NAMES, NAMES_WITH_FLOORS).map((name) => comparisons[name]);
+  const clusters = await startClusters(
+    chosen.flatMap(({ base, measured }) => [base, measured]),
+    { rig, keys, jobs },
+  );
+  const results = new Map<string, readonly LoadRun[]>();
+  for (const comparison of chosen) {
+    say(comparison.title);
+    const clusterOf = (side: (typeof SIDES)[number]) => clusters.get(comparison[side].layout)!;
+    for (const side of SIDES) await clusterOf(side).warmUp(comparison[side].load, warmUpSeconds);
+    const measured = await inTurns(SIDES, repetitions, (side) =>
+      clusterOf(side).run(comparison[side].load, seconds),
+    );
+    for (const [side, runs] of measured) results.set(`${comparison.title}: ${side}`, runs);
   }
-  return 0;
+  report.add(`Unless a row says otherwise, it compares three shards with one (the base) on three nodes, and ${CLIENTS} clients that know nothing of shards
+use node 2, or the leader of the one shard. There were ${thousands(keys)} keys with values of 64 bytes and no hash tags. A run took ${seconds} s.
+CPU time and work are those of all nodes for one request. For BullMQ, a request is a job of 200 bytes.`);
+  report.compare(
+    chosen.map(({ title, limits }) =>
+      against(title, [`${title}: measured`, `${title}: base`], limits?.floor, limits?.aim),
+    ),
+    results,
+    String,
+    {
+      "nodes that lead": ({ leaders }) => leaders,
+      syncs: ({ work, operations }) => work.syncs / operations,
+      "Raft messages": ({ work, operations }) => work.raftMessages / operations,
+      "forwarding messages": ({ work, operations }) => work.forwardingMessages / operations,
+      "log entries": ({ work, operations }) => work.entries / operations,
+      "bytes logged": ({ work, operations }) => work.loggedBytes / operations,
+    },
+  );
 }
-
-/** Every second time in the opposite order, so that neither side always has the quieter moment. */
-async function onBoth(
-  { base, measured }: Sides<Side>,
-  repetition: number,
-  run: (side: Side) => Promise<LoadRun>,
-): Promise<Sides<LoadRun>> {
-  if (repetition % 2 === 1) return { base: await run(base), measured: await run(measured) };
-  return { measured: await run(measured), base: await run(base) };
-}
-
-runProgram(help, main);

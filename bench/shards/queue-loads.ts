@@ -2,7 +2,8 @@
 // script concerns several shards.
 import { Queue, Worker } from "bullmq";
 import { BasaltError } from "../../src/base/index";
-import { Questions } from "../questions";
+import type { Completed } from "../harness/index";
+import { Questions } from "../servers/index";
 
 const JOB_BYTES = 200;
 /** Of the producers, and of the worker. */
@@ -17,11 +18,6 @@ redis.call("RPUSH", prefix .. ":ready", added)
 local taken = redis.call("LPOP", prefix .. ":ready")
 redis.call("SADD", prefix .. ":taken:" .. worker, taken)
 return redis.call("HGET", prefix .. ":bodies", taken)`;
-
-export interface Completed {
-  readonly operations: number;
-  readonly elapsedUs: number;
-}
 
 /** Adds the jobs without a worker, and then processes them. `beforeCleanUp` runs before the queue is deleted. */
 export async function runBullMq(

@@ -2,42 +2,31 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { BasaltError, SLOT_COUNT } from "../../src/base/index";
-import type { Children } from "../children";
-import { say } from "../command-line";
-import { basaltCluster } from "../cluster/members";
-import { RunningCluster } from "../cluster/running-cluster";
-import { GeneratorProcess } from "../load/index";
-import type { LoadSpec, SlotRange } from "../load/index";
-import { processUsage, totalUs, untilQuiet } from "../measure/index";
-import { Questions } from "../questions";
-import { freePort, withMetrics } from "../servers/index";
-import type { ServerKind } from "../servers/index";
-import { CLIENTS, VALUE_BYTES, layouts } from "./comparisons";
-import type { CommandLoad, Entrance, Layout, LayoutName, Load } from "./comparisons";
+import { SETTLED, say, timed } from "../harness/index";
+import type { Completed, Load as GeneratorLoad, Rig, Sample } from "../harness/index";
+import type { SlotRange } from "../load/index";
+import { asking, portOf } from "../servers/index";
+import type { RunningCluster, ServerKind } from "../servers/index";
+import { CLIENTS, layouts } from "./comparisons";
+import type { CommandLoad, Entrance, Layout, LayoutName, Load, Side } from "./comparisons";
 import { runBullMq, runScript } from "./queue-loads";
-import type { Completed } from "./queue-loads";
 import { countWork } from "./work-counts";
 import type { WorkCounts } from "./work-counts";
 
 const BALANCE_LIMIT_MS = 120_000;
 const ASK_EVERY_MS = 200;
 const CALL_MS = 10_000;
-const QUIET_WINDOW_MS = 200;
-const QUIET_LIMIT_MS = 1000;
 const ATTEMPTS = 3;
 
 export interface Setting {
-  readonly basalt: ServerKind;
-  readonly children: Children;
-  readonly dataDir: string;
+  readonly rig: Rig;
+  readonly basalt?: ServerKind;
   readonly keys: number;
   /** Hundreds of jobs in a run of BullMQ. */
   readonly jobs: number;
 }
 
-export interface LoadRun extends Completed {
-  /** CPU time of each node with all its threads, until it was quiet again. */
-  readonly cpuUs: readonly number[];
+export interface LoadRun extends Completed, Sample {
   readonly work: WorkCounts;
   /** The number of nodes that have led shards. */
   readonly leaders: number;
@@ -48,21 +37,17 @@ export class ShardedCluster {
     private readonly cluster: RunningCluster,
     private readonly setting: Setting,
     private readonly layout: Layout,
-    private readonly metricsPorts: readonly number[],
   ) {}
 
   /** Starts the nodes, and waits until each leads its share of the shards. */
   static async start(layout: LayoutName, setting: Setting): Promise<ShardedCluster> {
     const { nodes, shards, staysApart, flags = [] }: Layout = layouts[layout];
-    const kind = await basaltCluster(
+    const all = ["--shards", shards, "--replicas", 3, ...flags];
+    const running = await setting.rig.cluster(
+      { nodes, flags: all, ports: ["router-metrics"] },
       setting.basalt,
-      ["--shards", String(shards), "--replicas", "3", ...flags],
-      nodes,
     );
-    const metricsPorts = await Promise.all(kind.members.map(() => freePort()));
-    const members = kind.members.map((member, at) => withMetrics(member, metricsPorts[at]!));
-    const running = await RunningCluster.start({ ...kind, members }, setting.dataDir, setting.children);
-    const cluster = new ShardedCluster(running, setting, layouts[layout], metricsPorts);
+    const cluster = new ShardedCluster(running, setting, layouts[layout]);
     await cluster.settled(Math.min(shards, nodes));
     if (staysApart === true) await cluster.setBalancer(false);
     return cluster;
@@ -73,12 +58,12 @@ export class ShardedCluster {
   }
 
   get pids(): readonly number[] {
-    return this.cluster.members.map(({ pid }) => pid);
+    return this.cluster.pids;
   }
 
   async preload(): Promise<void> {
     const load = { workload: "set", pipeline: 1, clients: CLIENTS, through: "one node" } as const;
-    await this.withGenerator(load, await this.settled(), (generator) => generator.preload(this.setting.keys));
+    await (await this.connected(load, await this.settled())).preload(this.setting.keys);
   }
 
   /** The leaders may move meanwhile. */
@@ -106,10 +91,10 @@ export class ShardedCluster {
   private async runOnce(load: Load, slots: readonly SlotRange[], seconds: number): Promise<LoadRun> {
     const ports = this.entrances(load.through, slots);
     switch (load.kind) {
-      case "commands":
-        return this.withGenerator(load, slots, (generator) =>
-          this.withCosts(slots, () => generator.closedLoop(seconds)),
-        );
+      case "commands": {
+        const generator = await this.connected(load, slots);
+        return this.withCosts(slots, () => generator.closedLoop(seconds));
+      }
       case "script":
         return this.withCosts(slots, () => runScript(ports, seconds));
       case "bullmq":
@@ -118,7 +103,7 @@ export class ShardedCluster {
   }
 
   get ports(): readonly number[] {
-    return this.cluster.members.map(({ port }) => port);
+    return this.cluster.ports;
   }
 
   private entrances(through: Entrance, slots: readonly SlotRange[]): readonly number[] {
@@ -127,29 +112,14 @@ export class ShardedCluster {
   }
 
   private async withCosts(slots: readonly SlotRange[], run: () => Promise<Completed>): Promise<LoadRun> {
-    const { pids } = this;
-    const usedUs = (): number[] => pids.map((pid) => totalUs(processUsage(pid)));
-    const workSince = await countWork(this.metricsPorts);
-    const before = usedUs();
-    const { operations, elapsedUs } = await run();
-    await Promise.all(pids.map((pid) => untilQuiet(pid, QUIET_WINDOW_MS, QUIET_LIMIT_MS)));
-    const cpuUs = usedUs().map((used, at) => used - before[at]!);
-    return { operations, elapsedUs, cpuUs, work: await workSince(), leaders: leadersOf(slots).length };
+    const workSince = await countWork(this.cluster.members.map((node) => portOf(node, "router-metrics")));
+    const sample = await timed(this.pids, run, SETTLED);
+    return { ...sample, work: await workSince(), leaders: leadersOf(slots).length };
   }
 
-  private async withGenerator<T>(
-    load: Omit<CommandLoad, "kind">,
-    slots: readonly SlotRange[],
-    use: (generator: GeneratorProcess) => Promise<T>,
-  ): Promise<T> {
-    const { children, keys } = this.setting;
-    const spec = commandSpec(load, this.entrances(load.through, slots), slots, keys);
-    const generator = await children.started(GeneratorProcess.start(spec, children.environment));
-    try {
-      return await use(generator);
-    } finally {
-      await children.ended(generator);
-    }
+  private connected(load: Omit<CommandLoad, "kind">, slots: readonly SlotRange[]) {
+    const { rig, keys } = this.setting;
+    return rig.connected(commandLoad(load, this.entrances(load.through, slots), slots, keys));
   }
 
   /** Waits until all slots have leaders, on at least `leaders` nodes, and no keys are moving. */
@@ -172,28 +142,39 @@ export class ShardedCluster {
   }
 
   private async slots(): Promise<SlotRange[]> {
-    const questions = await Questions.connect(this.ports[0]!);
-    try {
-      // A range is [first, last, [host, port of its master, …], …].
-      const ranges = (await questions.ask("CLUSTER", "SLOTS")) as [number, number, [string, number]][];
-      return ranges.map(([first, last, [, port]]) => ({ first, last, port }));
-    } finally {
-      questions.close();
-    }
+    const reply = await asking(this.ports[0]!, (node) => node.ask("CLUSTER", "SLOTS"));
+    // A range is [first, last, [host, port of its master, …], …].
+    return (reply as [number, number, [string, number]][]).map(([first, last, [, port]]) => ({
+      first,
+      last,
+      port,
+    }));
   }
 }
 
-export function commandSpec(
+/** Starts the clusters that the sides need, and writes all keys. */
+export async function startClusters(
+  sides: readonly Side[],
+  setting: Setting,
+): Promise<Map<LayoutName, ShardedCluster>> {
+  const clusters = new Map<LayoutName, ShardedCluster>();
+  for (const layout of new Set(sides.map((side) => side.layout))) {
+    const cluster = await ShardedCluster.start(layout, setting);
+    if (sides.some(({ load }) => load.kind === "commands")) await cluster.preload();
+    clusters.set(layout, cluster);
+  }
+  return clusters;
+}
+
+export function commandLoad(
   { workload, pipeline, clients, through }: Omit<CommandLoad, "kind">,
   ports: readonly number[],
   slots: readonly SlotRange[],
   keys: number,
-): LoadSpec {
+): GeneratorLoad {
   const knowsShards = through === "leaders";
   const [port, ...otherPorts] = knowsShards ? leadersOf(slots) : ports;
-  const data = { keys, valueBytes: VALUE_BYTES, distribution: "uniform", seed: 1 } as const;
-  const servers = { port: port!, otherPorts, ...(knowsShards ? { slots } : {}) };
-  return { ...servers, workload, clients, pipeline, ...data };
+  return { port: port!, otherPorts, ...(knowsShards && { slots }), workload, clients, pipeline, keys };
 }
 
 function leadersOf(slots: readonly SlotRange[]): number[] {

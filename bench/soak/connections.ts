@@ -10,7 +10,7 @@ import { KvMessages } from "../../src/proto/index";
 import { ReplyCounter } from "../../src/resp/index";
 import { ask } from "../dynamodb/calls";
 import { itemOf, keyOf, requestOf } from "../dynamodb/loads";
-import { post } from "../questions";
+import { post } from "../servers/index";
 import type { Protocol } from "../servers/index";
 import type { SoakLoadSpec } from "./load-messages";
 import { mixedCommands } from "./mixed-commands";
@@ -53,7 +53,12 @@ const dynamodb: Connector = (port, { keys }, random) => {
   const of = (call: "get" | "put" | "query" | "queryIndex") => (): readonly [string, object] =>
     requestOf({ table: TABLE, call }, item(), random.below(2));
   const requests: readonly (() => readonly [string, object])[] = [
-    ...[of("get"), of("get"), of("put"), of("put"), of("query"), of("queryIndex")],
+    of("get"),
+    of("get"),
+    of("put"),
+    of("put"),
+    of("query"),
+    of("queryIndex"),
     () => ["DeleteItem", { TableName: TABLE, Key: keyOf(item()) }],
     () => {
       const first = item();
@@ -108,7 +113,10 @@ const grpc: Connector = (port, { keys, valueBytes }, random) => {
   const put = () => call("RawKV/RawPut", KvMessages.putRequest.encode({ key: key(), value: value() }));
   const get = () => call("RawKV/RawGet", KvMessages.rawGetRequest.encode({ key: key() }));
   const requests = [
-    ...[put, put, get, get],
+    put,
+    put,
+    get,
+    get,
     () => call("RawKV/RawDelete", KvMessages.keyRequest.encode({ key: key() })),
     () => call("RawKV/RawScanAt", KvMessages.rawScanRequest.encode({ startKey: key(), limit: 10n })),
   ];

@@ -38,7 +38,8 @@ class Clients {
     const { requests, connections, failures } = this;
     const { percentilesUs } = this.latencies.summary();
     this.latencies.reset();
-    this.requests = this.connections = 0;
+    this.requests = 0;
+    this.connections = 0;
     this.failures = [];
     return {
       requests,

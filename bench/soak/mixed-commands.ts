@@ -41,8 +41,10 @@ const kinds: readonly Kind[] = [
   {
     weight: 5,
     words: (random, keys, value) => [
-      ...["HSET", key("hash", random, Math.ceil(keys / 10))],
-      ...[`field:${random.below(FIELDS)}`, value],
+      "HSET",
+      key("hash", random, Math.ceil(keys / 10)),
+      `field:${random.below(FIELDS)}`,
+      value,
     ],
   },
   {
@@ -73,7 +75,10 @@ export function mixedCommands(random: SeededRandom, count: number, keys: number,
   const parts: Buffer[] = [];
   for (let command = 0; command < count; command++) {
     let drawn = random.below(totalWeight);
-    const kind = kinds.find(({ weight }) => (drawn -= weight) < 0)!;
+    const kind = kinds.find(({ weight }) => {
+      drawn -= weight;
+      return drawn < 0;
+    })!;
     parts.push(encodeCommand(kind.words(random, keys, random.bytes(valueBytes))));
   }
   return Buffer.concat(parts);

@@ -1,6 +1,7 @@
 // Writes the report of a soak: the verdicts first, then the figures, then the charts.
 import { lineChart } from "../charts/index";
-import type { Environment } from "../report/index";
+import { table } from "../harness/index";
+import type { Report } from "../harness/index";
 import { PROTOCOLS, PROTOCOL_TITLES } from "../servers/index";
 import { figuresOf, total } from "./figures";
 import type { ChartName, SoakFigure, SoakSample } from "./figures";
@@ -19,36 +20,18 @@ const CHARTS: Readonly<Record<ChartName, { readonly title: string; readonly axis
 
 const LISTED_FAILURES = 10;
 
-export interface FigureTrend {
+interface FigureTrend {
   readonly figure: SoakFigure;
   readonly trend: Trend;
 }
 
-export function trendsOf(samples: readonly SoakSample[]): FigureTrend[] {
+function trendsOf(samples: readonly SoakSample[]): FigureTrend[] {
   return figuresOf(samples[0]!).flatMap((figure) => {
     const { tolerance } = figure;
     if (tolerance === undefined) return [];
     const points = samples.map((sample) => ({ seconds: sample.seconds, value: figure.value(sample) }));
     return [{ figure, trend: trendOf(points, tolerance) }];
   });
-}
-
-/** The charts as SVG, by file name. */
-export function soakCharts(stem: string, samples: readonly SoakSample[]): ReadonlyMap<string, string> {
-  const charts = new Map<string, string>();
-  for (const [name, { title, axis }] of Object.entries(CHARTS)) {
-    const series = figuresOf(samples[0]!)
-      .filter(({ chart }) => chart === name)
-      .map((figure) => ({
-        name: figure.name,
-        points: samples.map((sample) => [sample.seconds / 60, figure.value(sample)] as const),
-      }));
-    charts.set(
-      `${stem}-${name}.svg`,
-      lineChart({ title, x: { title: "minutes" }, y: { title: axis }, series }),
-    );
-  }
-  return charts;
 }
 
 /** Everything that a soak has observed. */
@@ -60,7 +43,7 @@ export interface SoakRun {
   readonly failures: readonly string[];
 }
 
-export function conclusion(trends: readonly FigureTrend[]): string {
+function conclusion(trends: readonly FigureTrend[]): string {
   const names = (verdict: Trend["verdict"]) =>
     trends.filter(({ trend }) => trend.verdict === verdict).map(({ figure }) => figure.name);
   const grows = names("grows");
@@ -77,55 +60,39 @@ function failureText(failures: readonly string[]): string {
   return `**${failures.length} requests or moves have failed**, with messages such as these:\n\n${kinds.join("\n")}`;
 }
 
-export function soakReport(
-  environment: Environment,
-  { spec, samples, moves, failures }: SoakRun,
-  trends: readonly FigureTrend[],
-  charts: Iterable<string>,
-): string {
-  const { startedAt, commit, modified, processor, cores, kernel, node, dataFileSystem, loadAverage } =
-    environment;
-  const minutes = (samples.at(-1)!.seconds / 60).toFixed(0);
-  const corePercent = total(({ cpuUs }) => cpuUs)(samples.at(-1)!) / samples.at(-1)!.seconds / 1e4;
+/** Returns whether nothing has grown or failed. */
+export function reportSoak(report: Report, { spec, samples, moves, failures }: SoakRun): boolean {
+  const [trends, last] = [trendsOf(samples), samples.at(-1)!];
+  const corePercent = total(({ cpuUs }) => cpuUs)(last) / last.seconds / 1e4;
+  report.add(`**${conclusion(trends)}**`);
+  report.add(`Three nodes with two shards served all protocols for ${(last.seconds / 60).toFixed(0)} minutes, and keys moved between the shards ${moves} times.
+${spec.clients} Redis clients sent at most ${spec.rate} commands per second, in pipelines of ${spec.pipeline}. Each other protocol got at most ${spec.apiRate} requests per second.
+All clients kept dropping their connections and opening new ones. The figures are sums over the nodes, which used ${corePercent.toFixed(0)} % of a core.`);
   const counts = PROTOCOLS.map((protocol) => {
     const sum = (name: "requests" | "connections"): number =>
       samples.reduce((before, { load }) => before + load[protocol][name], 0);
-    return `| ${PROTOCOL_TITLES[protocol]} | ${sum("requests")} | ${sum("connections")} |`;
+    return [PROTOCOL_TITLES[protocol], sum("requests"), sum("connections")];
   });
-  const judged = ((trends[0]?.trend.judgedSeconds ?? 0) / 60).toFixed(1);
-  const figure = (value: number) => (Math.abs(value) >= 100 ? value.toFixed(0) : value.toFixed(2));
+  report.add(table(["protocol", "requests", "connections"], counts));
+  report.add(failureText(failures));
+  const rise = `rise over the last ${((trends[0]?.trend.judgedSeconds ?? 0) / 60).toFixed(1)} minutes`;
   const rows = trends.map(
-    ({ figure: { name, chart, tolerance }, trend }) =>
-      `| ${name}${CHARTS[chart].axis === "" ? "" : `, ${CHARTS[chart].axis}`} | ${figure(trend.level)} | ${figure(trend.growth)} (${figure(trend.lowest)} to ${figure(trend.highest)}) | ${figure(tolerance?.(trend.level) ?? NaN)} | ${trend.verdict} |`,
+    ({ figure: { name, chart, tolerance }, trend: { level, growth, lowest, highest, verdict } }) => {
+      const title = CHARTS[chart].axis === "" ? name : `${name}, ${CHARTS[chart].axis}`;
+      return [title, level, growth, lowest, highest, tolerance?.(level), verdict];
+    },
   );
-  return `# Soak of ${minutes} minutes, ${startedAt.slice(0, 10)}
-
-**${conclusion(trends)}**
-
-Three nodes with two shards served all protocols, and keys moved between the shards ${moves} times. The nodes used ${corePercent.toFixed(0)} % of a core together.
-${spec.clients} Redis clients sent at most ${spec.rate} commands per second, in pipelines of ${spec.pipeline}. Each other protocol got at most ${spec.apiRate} requests per second.
-All clients kept dropping their connections and opening new ones. The figures are sums over the nodes.
-
-| protocol | requests | connections |
-| --- | ---: | ---: |
-${counts.join("\n")}
-
-${failureText(failures)}
-
-| figure | level | rise over the last ${judged} minutes (95 %) | tolerated | verdict |
-| --- | ---: | ---: | ---: | --- |
-${rows.join("\n")}
-
-The first 30 % of the run are warm-up and not judged. The rise is that of a straight line through the medians of ten
-blocks of samples. A figure is flat if even the upper end of the interval is tolerated.
-
-${[...charts].map((file) => `![${file.slice(file.lastIndexOf("-") + 1, -4)}](${file})`).join("\n\n")}
-
-${cores} × ${processor}, Linux ${kernel}, Node ${node}; data on ${dataFileSystem}; load average at the start ${loadAverage.toFixed(2)};
-started ${startedAt}; commit ${commit}${modified ? " with uncommitted changes" : ""}.
-
-\`\`\`sh
-${environment.command}
-\`\`\`
-`;
+  report.add(table(["figure", "level", rise, "95 %: from", "to", "tolerated", "verdict"], rows));
+  report.add(`The first 30 % of the run are warm-up and not judged. The rise is that of a straight line through the medians of ten
+blocks of samples. A figure is flat if even the upper end of the interval is tolerated.`);
+  for (const [name, { title, axis }] of Object.entries(CHARTS)) {
+    const series = figuresOf(last)
+      .filter(({ chart }) => chart === name)
+      .map((figure) => ({
+        name: figure.name,
+        points: samples.map((sample) => [sample.seconds / 60, figure.value(sample)] as const),
+      }));
+    report.chart(name, lineChart({ title, x: { title: "minutes" }, y: { title: axis }, series }));
+  }
+  return failures.length === 0 && trends.every(({ trend }) => trend.verdict !== "grows");
 }

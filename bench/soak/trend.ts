@@ -5,7 +5,7 @@
 // over many samples. So samples are first grouped into blocks that are longer than such a cycle. The line goes through
 // the medians of the blocks.
 import { assert } from "../../src/base/index";
-import { median } from "../statistics";
+import { median } from "../harness/index";
 
 /** The first part of a run is warm-up: caches fill, code is compiled, the first files are compacted. */
 const WARM_UP_SHARE = 0.3;

@@ -112,7 +112,7 @@ export const CANARIES: readonly Canary[] = [
   },
   { rule: "none", file: "src/kv/session.ts", text: 'import { Storage } from "../storage/index";' },
   { rule: "none", file: "test/unit/kv/batch.test.ts", text: 'import { x } from "../../../src/kv/batch";' },
-  { rule: "none", file: "bench/micro/packing.ts", text: 'import { x } from "../../src/kv/batch";' },
+  { rule: "none", file: "bench/micro/parser.ts", text: 'import { x } from "../../src/kv/batch";' },
   { rule: "none", file: "src/adapters/redis/table.ts", text: "declare let provided: number; const x = 1;" },
 ];
 

@@ -1,6 +1,6 @@
 // The command line of the hammer.
-import { runProgram, say } from "../../bench/command-line";
-import type { GivenOptions, ProgramHelp } from "../../bench/command-line";
+import { runProgram, say } from "../../bench/harness/command-line";
+import type { GivenOptions, ProgramHelp } from "../../bench/harness/command-line";
 import { BasaltError } from "../../src/base/index";
 import { HammerFailure } from "./alarm";
 import { hammer } from "./hammer";

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { COUNTED_LOADS } from "../../bench/gate/counts/loads";
 
 function gate(...words: string[]) {
-  const entry = join(__dirname, "../../bench/gate/counts/main.js");
-  return spawnSync(process.execPath, [entry, ...words], { encoding: "utf8", timeout: 280_000 });
+  const entry = join(__dirname, "../../bench/main.js");
+  return spawnSync(process.execPath, [entry, "counts", ...words], { encoding: "utf8", timeout: 280_000 });
 }
 
 test("the recorded counts hold", () => {

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { PATH_NAMES } from "../../bench/gate/paths";
 
 const ROOT = join(__dirname, "../../..");
-const ENTRY = join(ROOT, "build/bench/gate/main.js");
+const ENTRY = join(ROOT, "build/bench/main.js");
 const SLOW_DOWN = join(__dirname, "slow-down.js");
 const SLOW_PATH = join(__dirname, "slow-path.js");
 
@@ -53,7 +53,7 @@ function run(words: readonly string[], environment: NodeJS.ProcessEnv = {}) {
   const data = mkdtempSync(join(directory, "data-"));
   const { status, stdout, stderr } = spawnSync(
     process.execPath,
-    [ENTRY, "--dir", data, "--json", json, ...words],
+    [ENTRY, "gate", "--dir", data, "--json", json, ...words],
     {
       encoding: "utf8",
       timeout: 110_000,

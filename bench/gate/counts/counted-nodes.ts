@@ -1,14 +1,15 @@
 // Nodes with a probe each, and the work that they do for a request.
-import { execFile } from "node:child_process";
 import { join } from "node:path";
-import { promisify } from "node:util";
-import type { Children } from "../../children";
-import { basaltCluster, grpcAddressOf } from "../../cluster/members";
-import { RunningCluster } from "../../cluster/running-cluster";
-import type { MeasuredServer } from "../../cluster/running-cluster";
-import { Questions } from "../../questions";
-import { ServerProcess, freePort, withMetrics } from "../../servers/index";
-import type { ServerKind } from "../../servers/index";
+import type { Rig } from "../../harness/index";
+import {
+  Questions,
+  grpcAddressOf,
+  portOf,
+  withFlags,
+  withFreePorts,
+  withNodeFlags,
+} from "../../servers/index";
+import type { ServerKind, ServerProcess } from "../../servers/index";
 import { countWork } from "../../shards/work-counts";
 import type { Counts } from "./limits";
 import { ONE_NODE_FLAGS } from "./loads";
@@ -17,52 +18,38 @@ import { takeCounts } from "./thread-counts";
 
 const PIPELINES_IN_SLICE = 64;
 const DATA_PIPELINE = 500;
+const METRICS = "router-metrics";
 
 export interface Setting {
-  readonly root: string;
-  readonly basalt: ServerKind;
+  readonly rig: Rig;
   /** Files that each node loads first. */
   readonly required: readonly string[];
-  readonly dataDir: string;
-  readonly children: Children;
 }
 
-function withProbe({ basalt, required }: Setting): ServerKind {
+function withProbe({ rig, required }: Setting): ServerKind {
   const flags = [join(__dirname, "probe.js"), ...required].flatMap((file) => ["--require", file]);
-  return { ...basalt, args: (port, dataDir) => [...flags, ...basalt.args(port, dataDir)] };
+  return withNodeFlags(rig.basalt, ...flags);
 }
 
 export class CountedNodes {
   /** How many each load has sent. */
   private readonly requests = new Map<CountedLoad, number>();
 
-  private constructor(
-    private readonly nodes: readonly MeasuredServer[],
-    private readonly metricsPorts: readonly number[],
-  ) {}
+  private constructor(private readonly nodes: readonly ServerProcess[]) {}
 
   static async one(setting: Setting): Promise<CountedNodes> {
-    const { children, dataDir } = setting;
-    const [basalt, metricsPort] = [withProbe(setting), await freePort()];
-    const args = (port: number, path: string): string[] => [...basalt.args(port, path), ...ONE_NODE_FLAGS];
-    const kind = withMetrics({ ...basalt, args }, metricsPort);
-    const node = await children.started(ServerProcess.start(kind, dataDir, children.environment));
-    return new CountedNodes([node], [metricsPort]);
+    const kind = await withFreePorts(withFlags(withProbe(setting), ...ONE_NODE_FLAGS), [METRICS]);
+    return new CountedNodes([await setting.rig.server(kind)]);
   }
 
   static async three(setting: Setting): Promise<CountedNodes> {
-    const kind = await basaltCluster(withProbe(setting), ["--shards", "3"]);
-    const metricsPorts = await Promise.all(kind.members.map(() => freePort()));
-    const members = kind.members.map((member, at) => withMetrics(member, metricsPorts[at]!));
-    const cluster = await RunningCluster.start({ ...kind, members }, setting.dataDir, setting.children);
+    const cluster = await setting.rig.cluster(
+      { flags: ["--shards", "3"], ports: [METRICS] },
+      withProbe(setting),
+    );
     await cluster.setBalancer(false);
-    const command = [join(setting.root, "build/src/cli/main.js"), "raft", "transfer", "2"];
-    await promisify(execFile)(process.execPath, [
-      ...command,
-      "--address",
-      grpcAddressOf(cluster.members[1]!),
-    ]);
-    return new CountedNodes(cluster.members, metricsPorts);
+    await setting.rig.command("raft", "transfer", "2", "--address", grpcAddressOf(cluster.members[1]!));
+    return new CountedNodes(cluster.members);
   }
 
   /** Returns the counts of each slice. */
@@ -90,7 +77,7 @@ export class CountedNodes {
 
   private async slice(client: Questions, load: CountedLoad): Promise<Counts> {
     // Two passes: metrics make the threads work, and heartbeats go on while the probes answer.
-    const workSince = await countWork(this.metricsPorts);
+    const workSince = await countWork(this.nodes.map((node) => portOf(node, METRICS)));
     await this.send(client, load);
     const { syncs, raftMessages, forwardingMessages, loggedBytes } = await workSince();
     await Promise.all(this.nodes.map(({ pid }) => takeCounts(pid)));

@@ -1,36 +1,27 @@
-// `npm run bench:counts`: counts the work for a request, and fails if it has grown. README.md in the folder above says why.
+// Counts the work for a request, and fails if it has grown. README.md in the folder above says why.
 import { readFileSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { Children } from "../../children";
-import { runProgram, say } from "../../command-line";
-import type { GivenOptions, ProgramHelp } from "../../command-line";
-import { serverKinds } from "../../servers/index";
-import { median } from "../../statistics";
+import { ROOT, median, say } from "../../harness/index";
+import type { OptionsOf, Rig } from "../../harness/index";
 import { CountedNodes } from "./counted-nodes";
 import { FIGURES, exceeded, rounded, summary } from "./limits";
 import type { Counts, Recorded } from "./limits";
 import { COUNTED_LOADS } from "./loads";
 
-/** This file is compiled to build/bench/gate/counts/main.js. */
-const ROOT = join(__dirname, "../../../..");
 const RECORDED = join(ROOT, "bench/counts.json");
 const NODE = Number.parseInt(process.versions.node, 10);
 const [FIRST_SLICES, THOROUGH_SLICES] = [1, 7];
 
-const help = {
-  command: "npm run bench:counts",
-  summary: "Counts the work for each request, and compares it with bench/counts.json.",
-  options: {
-    load: { placeholder: "L[,L…]", meaning: `only some of ${Object.keys(COUNTED_LOADS).join(", ")}` },
-    record: { meaning: "write the counts to bench/counts.json" },
-    require: { placeholder: "FILE", meaning: "a script that each node loads first, to test the gate" },
-  },
-} as const satisfies ProgramHelp<string>;
+export const SUMMARY = "Counts the work for each request, and compares it with bench/counts.json.";
+export const OPTIONS = {
+  load: { placeholder: "L[,L…]", meaning: `only some of ${Object.keys(COUNTED_LOADS).join(", ")}` },
+  record: { meaning: "write the counts to bench/counts.json" },
+  require: { placeholder: "FILE", meaning: "a script that each node loads first, to test the gate" },
+} as const;
 
-async function gate(options: GivenOptions<keyof typeof help.options>, children: Children): Promise<number> {
+export async function run(options: OptionsOf<typeof OPTIONS>, rig: Rig): Promise<number> {
   const required = options.has("require") ? [resolve(options.text("require")!)] : [];
-  const setting = { root: ROOT, basalt: serverKinds(ROOT).basalt, required, dataDir: tmpdir(), children };
+  const setting = { rig, required };
   const recorded = JSON.parse(readFileSync(RECORDED, "utf8")) as Recorded;
   const loads: Record<string, Counts> = { ...recorded.loads };
   const failures: string[] = [];
@@ -73,9 +64,3 @@ async function gate(options: GivenOptions<keyof typeof help.options>, children: 
   );
   return failures.length === 0 ? 0 : 1;
 }
-
-runProgram(help, (options) => {
-  const children = new Children();
-  children.stopOnSignals();
-  return gate(options, children).finally(() => children.stop());
-});

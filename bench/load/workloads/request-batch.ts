@@ -142,7 +142,10 @@ class MixedBatch implements RequestBatch {
     );
     const total = sources.weights.reduce((sum, weight) => sum + weight, 0);
     let below = 0;
-    this.thresholds = sources.weights.map((weight) => (below += (weight / total) * 2 ** 32));
+    this.thresholds = sources.weights.map((weight) => {
+      below += (weight / total) * 2 ** 32;
+      return below;
+    });
   }
 
   compose(): Buffer {

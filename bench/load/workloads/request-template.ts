@@ -109,7 +109,10 @@ export function requestTemplate(
   }
   assert(at === bytes.length, "a template's offsets follow its encoding");
   return {
-    ...{ bytes, keyDigitsAt, newDigitsAt, valueAt },
+    bytes,
+    keyDigitsAt,
+    newDigitsAt,
+    valueAt,
     replyBytes: replyBytes(reply, keyDigitsAt.length, valueBytes),
   };
 }

@@ -4,7 +4,8 @@ import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Report } from "../../../bench/report/index";
+import type { SavedReport } from "../../../bench/harness/index";
+import type { Run } from "../../../bench/redis/runner";
 
 const ENTRY = join(__dirname, "../../../bench/main.js");
 const redisInstalled = spawnSync("redis-server", ["--version"]).status === 0;
@@ -24,49 +25,39 @@ function bench(...words: string[]) {
 }
 
 /** Runs the tiny form on the given servers, checks that it cleaned up, and returns its report. */
-function tinyReport(servers: string): Report {
+function tinyReport(servers: string): SavedReport {
   const out = join(directory, "reports");
   const { status, stdout, stderr } = bench("--tiny", "--server", servers, "--out", out, "--dir", dataDir);
   expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
   expect(readdirSync(dataDir)).toEqual([]);
   const names = readdirSync(out).sort();
   expect(names.map((name) => name.replace(/^\d{4}-\d\d-\d\d-[0-9a-z]+-/, ""))).toEqual([
-    "tiny",
     "tiny.json",
     "tiny.md",
   ]);
-  expect(readdirSync(join(out, names[0] ?? "")).sort()).toEqual([
-    "latency-get.svg",
-    "latency-mget.svg",
-    "latency-mixed.svg",
-    "latency-set.svg",
-    "rate-1-get.svg",
-    "throughput.svg",
-  ]);
-  expect(stdout).toContain(readFileSync(join(out, names[2] ?? ""), "utf8"));
-  return JSON.parse(readFileSync(join(out, names[1] ?? ""), "utf8")) as Report;
+  const report = JSON.parse(readFileSync(join(out, names[0]!), "utf8")) as SavedReport;
+  for (const block of report.text.split("\n\n")) expect(stdout).toContain(block);
+  return report;
 }
+
+const runsOf = ({ samples }: SavedReport): Run[] => Object.values(samples).flat() as Run[];
 
 /** Number of cases in the tiny plan whose data fit in memory. */
 const MEMORY_CASES = 14;
 
-function expectEveryCase(report: Report, servers: readonly string[]): void {
-  const inMemory = report.cases.filter((summary) => summary.case.data === undefined);
-  expect(inMemory).toHaveLength(MEMORY_CASES);
-  for (const run of report.runs) {
-    expect(run.operations).toBeGreaterThan(0);
-    expect(run.operationsPerSecond).toBeGreaterThan(0);
-    expect(run.latency.count).toBeGreaterThan(0);
-  }
-  for (const summary of inMemory) {
-    expect(summary.servers.map((server) => server.server)).toEqual(servers);
-    expect(summary.ratios).toHaveLength(servers.length - 1);
-  }
+function expectEveryCase(report: SavedReport, servers: readonly string[]): void {
+  const inMemory = runsOf(report).filter((run) => run.case.data === undefined);
+  expect(inMemory.map(({ server }) => server)).toEqual(
+    Array.from({ length: MEMORY_CASES }, () => servers).flat(),
+  );
+  for (const run of runsOf(report)) expect(Math.min(run.speed, run.latency.count)).toBeGreaterThan(0);
+  // The open loop has no ratio.
+  expect(Object.keys(report.ratios)).toHaveLength((MEMORY_CASES - 1) * (servers.length - 1));
 }
 
 test("a load that removes elements ends before it runs out of them", () => {
   const load = ["--workload", "rpop,spop,zpopmin", "--pipeline", "4", "--keys", "1000", "--seconds", "20"];
-  const { status, stderr } = bench("--tiny", "--server", "basalt", "--dir", dataDir, ...load);
+  const { status, stderr } = bench("--tiny", "--server", "basalt", "--dir", dataDir, "--no-report", ...load);
   expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
 });
 
@@ -78,20 +69,16 @@ test("the tiny bench measures redis-server alone, with and without its append-on
   const report = tinyReport("redis,redis-memory");
   expectEveryCase(report, ["redis", "redis-memory"]);
   // Redis has no cache that its data could exceed.
-  expect(report.cases).toHaveLength(MEMORY_CASES);
-  expect(report.disk).toEqual([]);
+  expect(runsOf(report)).toHaveLength(2 * MEMORY_CASES);
 });
 
 test("the tiny bench measures Basalt, and redis-server beside it if that is installed", () => {
   const servers = redisInstalled ? ["basalt", "redis"] : ["basalt"];
   const report = tinyReport("both");
   expectEveryCase(report, servers);
-  const beyond = report.cases.find((summary) => summary.case.data === "disk");
-  expect(beyond?.servers.map((server) => server.server)).toEqual(["basalt"]);
-  expect(report.disk).toMatchObject([{ caseId: beyond?.case.id, blockBytes: 16_384, depth: 8 }]);
-  const [run] = report.runs.filter(({ caseId }) => caseId === beyond?.case.id);
-  expect(run?.serverReadBytes).toBeGreaterThan(0);
-  const open = report.runs.find(({ openLoop }) => openLoop !== undefined);
+  const beyond = runsOf(report).filter((run) => run.case.data === "disk");
+  expect(beyond.map((run) => [run.server, run.readBytes > 0])).toEqual([["basalt", true]]);
+  const open = runsOf(report).find(({ openLoop }) => openLoop !== undefined);
   expect(open?.openLoop).toMatchObject({ rate: 500, unsent: 0 });
 });
 
@@ -103,8 +90,21 @@ test("an interrupted bench stops its servers and removes their data", async () =
   await once(child.stdout, "data");
   while (readdirSync(dataDir).length === 0) await new Promise((resolve) => setTimeout(resolve, 20));
   child.kill("SIGTERM");
+  // A terminal and a parent may both send a signal.
+  setTimeout(() => child.kill("SIGTERM"), 2);
   expect(await exited).toEqual([130, null]);
   expect(readdirSync(dataDir)).toEqual([]);
+});
+
+test("a failed part of the manual's figures does not lose the others", () => {
+  const out = join(directory, "reports");
+  const words = ["manual", "--tiny", "--only", "search,restart", "--out", out, "--dir", dataDir];
+  // This Python lacks the peers of search.
+  const env = { ...process.env, PYTHONHOME: directory };
+  const { status, stdout } = spawnSync(process.execPath, [ENTRY, ...words], { encoding: "utf8", env });
+  expect(stdout).toMatch(/\| search \| FAILED .*\n\| restart \| saved [^]*manual --only search\n$/);
+  expect([status, readdirSync(dataDir)]).toEqual([1, []]);
+  expect(readdirSync(out).sort()).toEqual([expect.stringMatching(/-features\.md$/), "peers.svg"]);
 });
 
 test("--help prints the usage, and an unknown option is refused", () => {
@@ -114,5 +114,6 @@ test("--help prints the usage, and an unknown option is refused", () => {
   const refused = bench("--fast");
   expect(refused.status).toBe(2);
   expect(refused.stdout).toBe("");
-  expect(refused.stderr).toContain("The bench has no option --fast");
+  expect(refused.stderr).toContain("has no option --fast");
+  expect(bench("nothing").stderr).toMatch(/There is no benchmark "nothing"[^]*\n {2}cluster /);
 });

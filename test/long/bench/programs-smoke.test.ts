@@ -4,9 +4,9 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, readdirSync, rmSync, mkdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { suites } from "../../../bench/micro/suites";
+import { suites } from "../../../bench/micro/main";
 
-const BENCH = join(__dirname, "../../../bench");
+const ENTRY = join(__dirname, "../../../bench/main.js");
 
 let directory: string;
 let dataDir: string;
@@ -18,8 +18,7 @@ beforeEach(() => {
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 function run(program: string, ...words: string[]) {
-  const entry = join(BENCH, program, "main.js");
-  const { status, stdout, stderr } = spawnSync(process.execPath, [entry, ...words], {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [ENTRY, program, ...words], {
     encoding: "utf8",
     timeout: 110_000,
   });
@@ -45,11 +44,9 @@ test("every suite of micro-benchmarks runs and reports its figures", () => {
 });
 
 test("micro-benchmarks can be chosen by suite and by task, and unknown names are refused", () => {
-  const stdout = runWell("micro", "--tiny", "packing", "--task", "deletion");
-  expect(stdout).toContain("deletion");
-  expect(stdout).not.toContain("element");
+  expect(runWell("micro", "--tiny", "parser", "--task", "SET")).not.toContain("GET");
   expect(run("micro", "nothing")).toMatchObject({ status: 2, stdout: "" });
-  expect(run("micro", "packing", "--task", "nothing").stderr).toContain("No task has");
+  expect(run("micro", "parser", "--task", "nothing").stderr).toContain("No task has");
 });
 
 test("the restart bench finds all keys after kill -9 under load", () => {
@@ -66,7 +63,7 @@ test("the restart bench finds all keys after kill -9 under load", () => {
     dataDir,
   );
   expect(stdout).toContain("with 3000 keys of 64 B, killed 2 times");
-  expect(stdout).toMatch(/\| until the value, ms \| \d+ \| \d+ \| \d+ \|/);
+  expect(stdout).toMatch(/\| until the value, ms \| [\d,.]+ \| .*, 2 runs \|/);
 });
 
 test("the shards bench judges each ratio, and counts the work of a request", () => {
@@ -89,9 +86,9 @@ test("the shards bench judges each ratio, and counts the work of a request", () 
     dataDir,
   );
   expect(stdout.match(/ (aim|floor|\*\*no\*\*) \|$/gm)).toHaveLength(4);
-  const [, counts = ""] = /^\| SET, pipeline 16, leaders apart.* \| 3 → 3 \|(.*)$/m.exec(stdout) ?? [];
-  const ofThreeShards = [...counts.matchAll(/→ ([\d.]+)/g)].map(([, count]) => Number(count) > 0);
-  expect(ofThreeShards).toEqual([true, true, true, true]);
+  const cells = /^\| SET, pipeline 16, leaders apart.*: measured \|(.*) \|$/m.exec(stdout)![1]!.split(" | ");
+  expect(cells.at(-6)).toBe("3");
+  for (const count of cells.slice(-5)) expect(Number.parseFloat(count)).toBeGreaterThan(0);
 });
 
 test("the cluster bench compares loads, and measures how long clients wait for a new leader", () => {
@@ -116,17 +113,17 @@ test("the cluster bench compares loads, and measures how long clients wait for a
   const rows = stdout.split("\n").filter((line) => / (aim|floor|\*\*no\*\*) \|$/.test(line));
   expect(rows.map((row) => row.split(" | ")[0])).toEqual([
     "| GET through a follower, against the leader",
-    "| p99 of SET, 50 clients",
-    "| `kill -9` of the leader to the next write, median",
+    "| p99 of SET, 50 clients, ms",
+    "| `kill -9` of the leader to the next write, ms",
     "| the same, worst",
-    "| gap for writers at a clean stop of the leader, median",
+    "| gap for writers at a clean stop of the leader, ms",
     "| the same, worst",
   ]);
 });
 
 test("the soak drives all protocols, moves keys, and writes a report with six charts", () => {
   const out = join(directory, "reports");
-  const { status, stderr, stdout } = run(
+  const { status, stderr } = run(
     "soak",
     "--minutes",
     "0.1",
@@ -152,11 +149,10 @@ test("the soak drives all protocols, moves keys, and writes a report with six ch
   const files = readdirSync(out);
   expect(files.filter((name) => name.endsWith(".svg"))).toHaveLength(6);
   const page = readFileSync(join(out, files.find((name) => name.endsWith(".md")) ?? ""), "utf8");
-  expect(stdout).toContain(page);
   expect(page).not.toMatch(/[1-9]\d* requests or moves have failed/);
   expect(page).toMatch(/between the shards [1-9]\d* times/);
   for (const protocol of ["Redis", "DynamoDB", "gRPC", "HTTP"])
-    expect(page).toMatch(new RegExp(`\\| ${protocol} \\| [1-9]\\d+ \\|`));
+    expect(page).toMatch(new RegExp(`\\| ${protocol} \\| [1-9][\\d,]+ \\|`));
   for (const file of files.filter((name) => name.endsWith(".svg"))) {
     expect(page).toContain(`](${file})`);
     expect(readFileSync(join(out, file), "utf8")).not.toContain("NaN");
@@ -182,8 +178,7 @@ test("the flame program writes an HTML page with 0x", () => {
 });
 
 test("a missing perf is refused with a sentence", () => {
-  const entry = join(BENCH, "flame", "main.js");
-  const { status, stderr } = spawnSync(process.execPath, [entry, "--tool", "perf"], {
+  const { status, stderr } = spawnSync(process.execPath, [ENTRY, "flame", "--tool", "perf"], {
     encoding: "utf8",
     env: { ...process.env, PATH: directory },
   });
@@ -195,5 +190,5 @@ test("the bench of ordered keys finds the keys that it has written", () => {
   const words = "--keys 200 --repeat 1 --seconds 0.1 --loads getFollower,scanMany,scanOne --no-report".split(
     " ",
   );
-  expect(runWell("ordered", ...words, "--dir", dataDir)).toMatch(/CPU time of a scan.* \*\*[\d.]+ ×\*\*/);
+  expect(runWell("ordered", ...words, "--dir", dataDir)).toMatch(/a scan: 10,000 versions.* \*\*[\d.]+ ×/);
 });

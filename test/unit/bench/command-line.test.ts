@@ -1,6 +1,6 @@
-// Tests the command-line reader that the smaller programs of bench/ share.
-import { helpText, readCommandLine } from "../../../bench/command-line";
-import type { ProgramHelp } from "../../../bench/command-line";
+// Tests the command-line reader that all benchmarks share.
+import { helpText, readCommandLine } from "../../../bench/harness/command-line";
+import type { ProgramHelp } from "../../../bench/harness/command-line";
 
 const help = {
   command: "npm run bench:nothing",

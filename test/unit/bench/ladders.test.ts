@@ -1,14 +1,10 @@
 // Tests the rule that skips higher request rates once a server has fallen behind.
-import { Ladders } from "../../../bench/ladders";
-import { parseBenchOptions } from "../../../bench/options";
-import { casesOf } from "../../../bench/plan";
+import { Ladders } from "../../../bench/redis/ladders";
+import { casesOf } from "../../../bench/redis/plan";
+import { optionsOf } from "./redis-options";
 
-const options = parseBenchOptions(
-  ["--workload", "get,set", "--pipeline", "1", "--rate", "0,1000,2000,3000"],
-  "/project",
-);
-const [closed, get1000, get2000, get3000, , set1000, , set3000] =
-  options === undefined ? [] : casesOf(options);
+const options = optionsOf("--workload", "get,set", "--pipeline", "1", "--rate", "0,1000,2000,3000");
+const [closed, get1000, get2000, get3000, , set1000, , set3000] = casesOf(options);
 
 test("a server that falls behind skips the higher rates of the same load, but other servers and loads do not", () => {
   if (get1000 === undefined || get2000 === undefined || get3000 === undefined) throw new Error("no cases");

@@ -1,21 +1,10 @@
 // Tests the measurements of processes, file systems and disks.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import {
-  closeSync,
-  existsSync,
-  fsyncSync,
-  mkdtempSync,
-  openSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeSync,
-} from "node:fs";
+import { closeSync, fsyncSync, mkdtempSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
-  DiskFile,
   cpuTimeOf,
   dropPages,
   fileSystemOf,
@@ -89,18 +78,6 @@ describe("reading from the disk", () => {
     directory = mkdtempSync(join(tmpdir(), "basalt-bench-disk-"));
   });
   afterEach(() => rmSync(directory, { recursive: true, force: true }));
-
-  test("the measurement reads whole blocks in parallel and fails if its file is gone", async () => {
-    const file = DiskFile.create(directory, 4 * 2 ** 20);
-    expect(statSync(file.path).size).toBe(4 * 2 ** 20);
-    const load = { blockBytes: 16_384, depth: 4, seconds: 0.2, seed: 1 };
-    const figures = await file.measure(load, process.env);
-    expect(figures.readsPerSecond).toBeGreaterThan(0);
-    expect(figures.p50Us).toBeLessThanOrEqual(figures.p99Us);
-    file.remove();
-    expect(existsSync(file.path)).toBe(false);
-    await expect(file.measure(load, process.env)).rejects.toThrow(/Cannot measure the disk: .*ENOENT/);
-  });
 
   test("open table files are found, and dropped pages are read from the disk again", async () => {
     const path = join(directory, "000001.sst");

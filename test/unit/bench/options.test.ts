@@ -1,5 +1,4 @@
 // Tests the command line of `npm run bench`.
-import { benchHelp, parseBenchOptions } from "../../../bench/options";
 import {
   COLLECTIONS_PLAN,
   WRITES_PLAN,
@@ -7,19 +6,12 @@ import {
   STANDARD_PLAN,
   TINY_PLAN,
   USUAL_LISTS,
-} from "../../../bench/load-lists";
+} from "../../../bench/redis/load-lists";
 import { WORKLOAD_NAMES } from "../../../bench/load/index";
-import type { BenchOptions } from "../../../bench/options";
-
-function parsed(...words: string[]): BenchOptions {
-  const options = parseBenchOptions(words, "/project");
-  if (options === undefined) throw new Error("help was not asked for");
-  return options;
-}
+import { optionsOf } from "./redis-options";
 
 test("without options, the standard plan is measured", () => {
-  expect(parsed()).toEqual({
-    tiny: false,
+  expect(optionsOf()).toEqual({
     hasHttpApis: true,
     seconds: 2,
     warmUpSeconds: 0.5,
@@ -33,20 +25,19 @@ test("without options, the standard plan is measured", () => {
     optionalServers: ["redis"],
     seed: 1,
     label: "bench",
-    reportDir: "/project/perf-reports",
-    dataDir: undefined,
     quietMs: 400,
+    keepsServers: false,
   });
 });
 
 test("the DynamoDB API is measured with a whole plan, and not with a selection", () => {
-  expect(parsed("--full").hasHttpApis).toBe(true);
+  expect(optionsOf("--full").hasHttpApis).toBe(true);
   for (const word of ["--tiny", "--collections", "--only=hot", "--workload=get", "--server=redis"])
-    expect(parsed(word).hasHttpApis).toBe(false);
+    expect(optionsOf(word).hasHttpApis).toBe(false);
 });
 
 test("options take lists, and both spellings of a value are accepted", () => {
-  const options = parsed(
+  const options = optionsOf(
     "--pipeline",
     "1,4,16",
     "--clients=10,500",
@@ -81,55 +72,40 @@ test("options take lists, and both spellings of a value are accepted", () => {
 });
 
 test("a list that is given replaces only its own default", () => {
-  expect(parsed("--value-bytes", "1024").plan).toEqual([{ ...USUAL_LISTS, valueBytes: [1024] }]);
-  expect(parsed("--value-bytes", "1024", "--tiny").plan).toEqual([
+  expect(optionsOf("--value-bytes", "1024").plan).toEqual([{ ...USUAL_LISTS, valueBytes: [1024] }]);
+  expect(optionsOf("--value-bytes", "1024", "--tiny").plan).toEqual([
     { ...USUAL_LISTS, valueBytes: [1024], clients: [8] },
   ]);
 });
 
 test("--full, --collections and --writes select their plans", () => {
-  expect(parsed("--full").plan).toBe(FULL_PLAN);
-  expect(parsed("--collections").plan).toBe(COLLECTIONS_PLAN);
-  expect(parsed("--writes").plan).toBe(WRITES_PLAN);
+  expect(optionsOf("--full").plan).toBe(FULL_PLAN);
+  expect(optionsOf("--collections").plan).toBe(COLLECTIONS_PLAN);
+  expect(optionsOf("--writes").plan).toBe(WRITES_PLAN);
 });
 
 test("--server all measures every server, and all but Basalt may be missing", () => {
-  expect(parsed("--server", "all")).toMatchObject({
+  expect(optionsOf("--server", "all")).toMatchObject({
     servers: ["basalt", "redis", "redis-memory", "kvrocks", "kvrocks-no-sync"],
     optionalServers: ["redis", "redis-memory", "kvrocks", "kvrocks-no-sync"],
   });
 });
 
 describe("--tiny", () => {
-  test("--tiny is short and writes no report", () => {
-    expect(parsed("--tiny")).toMatchObject({
-      tiny: true,
+  test("--tiny is short", () => {
+    expect(optionsOf("--tiny")).toMatchObject({
       repetitions: 1,
       plan: TINY_PLAN,
       keys: 1000,
       label: "tiny",
-      reportDir: undefined,
     });
   });
 
   test("options that are given override those of --tiny", () => {
-    expect(parsed("--keys", "50", "--tiny", "--out", "somewhere")).toMatchObject({
+    expect(optionsOf("--keys", "50", "--tiny")).toMatchObject({
       keys: 50,
-      reportDir: "somewhere",
     });
-    expect(parsed("--tiny", "--out", "somewhere", "--no-report").reportDir).toBeUndefined();
   });
-});
-
-test("--no-report writes no report", () => {
-  expect(parsed("--no-report").reportDir).toBeUndefined();
-});
-
-test("--help wins over other options and describes them", () => {
-  expect(parseBenchOptions(["--tiny", "--help"], "/project")).toBeUndefined();
-  for (const name of ["--tiny", "--seconds", "--repetitions", "--server", "--out", "--no-report"]) {
-    expect(benchHelp()).toContain(name);
-  }
 });
 
 describe("a wrong command line is refused with a sentence", () => {
@@ -143,11 +119,11 @@ describe("a wrong command line is refused with a sentence", () => {
     [["--seconds="], "--seconds needs a value: N."],
     [["--seconds", "-1"], '--seconds must be a number from 0.05 to 3600, not "-1".'],
     [["--seconds", "1e3"], '--seconds must be a number from 0.05 to 3600, not "1e3".'],
-    [["--repetitions", "2.5"], '--repetitions must be a whole number, not "2.5".'],
+    [["--repetitions", "2.5"], "--repetitions must be a whole number, not 2.5."],
     [["--clients", "1,,2"], '--clients must be a number from 1 to 10000, not "".'],
     [["--clients", "0"], '--clients must be a number from 1 to 10000, not "0".'],
     [["--clients", "5,5"], "--clients contains a duplicate."],
-    [["--keys", "1", "--keys", "2"], "--keys is given twice. Separate the items of a list with commas."],
+    [["--keys", "1", "--keys", "2"], "--keys is given twice."],
     [["--workload", "set,scan"], `--workload accepts ${WORKLOAD_NAMES.join(", ")}, not "scan".`],
     [
       ["--server", "memcached"],
@@ -169,8 +145,6 @@ describe("a wrong command line is refused with a sentence", () => {
     [["--rate", "0,9000,5000"], "--rate must be in ascending order."],
     [["--cache-bytes", "5"], '--cache-bytes must be a number from 2097152 to 8589934592, not "5".'],
   ])("%j is refused", (words, sentence) => {
-    expect(() => parseBenchOptions(words, "/project")).toThrow(
-      expect.objectContaining({ code: "USAGE", message: sentence }),
-    );
+    expect(() => optionsOf(...words)).toThrow(expect.objectContaining({ code: "USAGE", message: sentence }));
   });
 });

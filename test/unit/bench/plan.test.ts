@@ -1,12 +1,6 @@
 // Tests how options become a plan: which cases are measured, on which data and in which order.
-import { parseBenchOptions } from "../../../bench/options";
-import { caseTitle, casesOf, dataSets, fitsGenerator, ladderTitle, turns } from "../../../bench/plan";
-
-function optionsOf(...words: string[]) {
-  const options = parseBenchOptions(words, "/project");
-  if (options === undefined) throw new Error("help was not asked for");
-  return options;
-}
+import { caseTitle, casesOf, dataSets, fitsGenerator, ladderTitle, turns } from "../../../bench/redis/plan";
+import { optionsOf } from "./redis-options";
 
 function planOf(...words: string[]) {
   return dataSets(optionsOf(...words));

@@ -1,13 +1,6 @@
 // Tests medians, quantiles and ratios of pairs.
 import * as fc from "fast-check";
-import {
-  median,
-  medianInterval,
-  quantile,
-  ratioOfPairs,
-  relativeWidth,
-  spread,
-} from "../../../bench/statistics";
+import { median, medianInterval, quantile, ratioOfPairs, spread } from "../../../bench/harness/statistics";
 
 describe("medians and quantiles", () => {
   test("the median is the middle value, or the mean of the two middle ones", () => {
@@ -51,43 +44,19 @@ describe("medians and quantiles", () => {
 
 describe("ratios", () => {
   test("a ratio is the median of the pairs' ratios, not the ratio of two medians", () => {
-    const subject = new Map([
-      [0, 100],
-      [1, 60],
-      [2, 30],
-    ]);
-    const reference = new Map([
-      [0, 50],
-      [1, 60],
-      [2, 60],
-    ]);
+    const subject = [100, 60, 30];
+    const reference = [50, 60, 60];
     expect(ratioOfPairs(subject, reference)).toEqual({ median: 1, lowest: 0.5, highest: 2, count: 3 });
   });
 
   test("a value without a partner is left out", () => {
-    expect(ratioOfPairs(new Map([[0, 1]]), new Map([[1, 1]]))).toBeUndefined();
-    expect(
-      ratioOfPairs(
-        new Map([
-          [0, 1],
-          [1, 3],
-        ]),
-        new Map([
-          [1, 2],
-          [2, 5],
-        ]),
-      ),
-    ).toMatchObject({ median: 1.5, count: 1 });
+    expect(ratioOfPairs([1], [])).toBeUndefined();
+    expect(ratioOfPairs([1, 3], [undefined, 2, 5])).toMatchObject({ median: 1.5, count: 1 });
   });
 
   test("a reference of 0 gives no ratio", () => {
-    expect(ratioOfPairs(new Map([[0, 1]]), new Map([[0, 0]]))).toBeUndefined();
+    expect(ratioOfPairs([1], [0])).toBeUndefined();
   });
-});
-
-test("the relative width is the distance between the extremes, divided by the median", () => {
-  expect(relativeWidth(spread([90, 100, 130]))).toBeCloseTo(0.4);
-  expect(relativeWidth(spread([0, 0]))).toBe(0);
 });
 
 test("the 95 % interval of a median leaves out as many values on each side as chance allows", () => {

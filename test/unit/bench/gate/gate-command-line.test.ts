@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-const ENTRY = join(__dirname, "../../../../..", "build/bench/gate/main.js");
+const ENTRY = join(__dirname, "../../../../..", "build/bench/main.js");
 
 let directory: string;
 beforeEach(() => {
@@ -14,19 +14,33 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 test("a wrong command line exits with 2, a base that cannot be built exits with 1", () => {
   const refused = (...words: string[]) => {
-    const { status, stderr } = spawnSync(process.execPath, [ENTRY, ...words], { encoding: "utf8" });
+    const { status, stderr } = spawnSync(process.execPath, [ENTRY, "gate", ...words], { encoding: "utf8" });
     expect(status).toBe(2);
     return stderr;
   };
-  expect(refused("--fast")).toContain("npm run bench:gate has no option --fast");
+  expect(refused("--fast")).toContain("npm run bench -- gate has no option --fast");
   expect(refused("--base", "HEAD", "--base-dir", ".")).toContain("not both");
   expect(refused("--ci", "--base", "HEAD")).toContain("--ci cannot be combined with --base");
   expect(refused("--load", "nothing")).toContain('not "nothing"');
-  const unknown = spawnSync(process.execPath, [ENTRY, "--base", "no-such-commit"], { encoding: "utf8" });
+  const unknown = spawnSync(process.execPath, [ENTRY, "gate", "--base", "no-such-commit"], {
+    encoding: "utf8",
+  });
   expect([unknown.status, unknown.stderr.includes("The base cannot be built: git rev-parse")]).toEqual([
     1,
     true,
   ]);
-  const unbuilt = spawnSync(process.execPath, [ENTRY, "--base-dir", directory], { encoding: "utf8" });
+  const unbuilt = spawnSync(process.execPath, [ENTRY, "gate", "--base-dir", directory], { encoding: "utf8" });
   expect([unbuilt.status, unbuilt.stderr.includes("There is no built Basalt in")]).toEqual([1, true]);
+});
+
+test.each([
+  [
+    "forwarding",
+    ["--seconds", "2", "--pairs=0", "--base-dir", "."],
+    "bench -- gate: --pairs must be a number",
+  ],
+  ["churn", ["--minute-seconds=5", "--pages", "1"], "bench -- soak: --keys must be a number"],
+])("the released name %s hands its options to its successor", (name, words, error) => {
+  const { status, stderr } = spawnSync(process.execPath, [ENTRY, name, ...words], { encoding: "utf8" });
+  expect([status, stderr]).toEqual([2, expect.stringContaining(error)]);
 });

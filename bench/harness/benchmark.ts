@@ -1,0 +1,52 @@
+// The course of every benchmark: read the options, run it on a rig, clean up, and write the report.
+import { join } from "node:path";
+import { runProgram, say } from "./command-line";
+import type { GivenOptions, ProgramHelp, ProgramOption } from "./command-line";
+import { readEnvironment } from "./environment";
+import { Report } from "./report";
+import { ROOT, Rig } from "./rig";
+
+/** The exports of a benchmark's main.ts. */
+interface BenchmarkModule {
+  readonly SUMMARY: string;
+  readonly OPTIONS: Readonly<Record<string, ProgramOption>>;
+  readonly WORDS?: ProgramHelp<string>["words"];
+  /** May return an exit status. */
+  run(options: GivenOptions<string>, rig: Rig, report: Report): Promise<number | void>;
+}
+
+export interface Benchmark {
+  readonly title: string;
+  /** A tool has its own output in place of a report. */
+  readonly isTool?: true;
+  load(): Promise<BenchmarkModule>;
+}
+
+const DIR = { dir: { placeholder: "DIR", meaning: "directory of the servers' data, on a disk" } };
+const REPORT_OPTIONS = {
+  out: { placeholder: "DIR", meaning: "directory of the report, instead of build/reports" },
+  "no-report": { meaning: "only print the report" },
+};
+
+export async function runBenchmark(
+  name: string,
+  benchmark: Benchmark,
+  words: readonly string[],
+): Promise<void> {
+  const code = await benchmark.load();
+  const command = `npm run bench -- ${name}`;
+  const options = { ...code.OPTIONS, ...DIR, ...(benchmark.isTool ? {} : REPORT_OPTIONS) };
+  const help = { command, summary: code.SUMMARY, options, ...(code.WORDS && { words: code.WORDS }) };
+  const main = async (given: GivenOptions<string>): Promise<number> => {
+    const rig = new Rig(given.text("dir"));
+    const report = new Report(name, benchmark.title, readEnvironment(ROOT, command, words));
+    rig.stopOnSignals();
+    const status = await code.run(given, rig, report).finally(() => rig.stop());
+    if (report.isEmpty) return status ?? 0;
+    report.finish(rig.data.fileSystem);
+    if (!given.has("no-report"))
+      say(`report: ${report.write(given.text("out") ?? join(ROOT, "build/reports"))}`);
+    return status ?? 0;
+  };
+  runProgram<string>(help, main, words);
+}
