@@ -5,7 +5,6 @@ import { REPOSITORY } from "../integration/support/basalt-process";
 import {
   commandsTable,
   differencesTable,
-  managerMetricsTable,
   metricsTable,
   optionsTable,
   parametersTable,
@@ -16,7 +15,7 @@ const TABLES: Readonly<Record<string, Readonly<Record<string, () => string | Pro
   "redis-commands.md": { commands: commandsTable, subcommands: subcommandsTable },
   "redis-differences.md": { differences: differencesTable },
   "configuration.md": { options: optionsTable, parameters: parametersTable },
-  "monitoring.md": { "manager metrics": managerMetricsTable, metrics: metricsTable },
+  "monitoring.md": { metrics: metricsTable },
 };
 
 export const GENERATED_PAGES = Object.keys(TABLES);

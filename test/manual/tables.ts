@@ -8,7 +8,8 @@ import { settingsWith } from "../../src/database/settings/live-settings";
 import { redisParameters } from "../../src/database/settings/redis-parameters";
 import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../integration/support/basalt-process";
 
-const STORAGE = "basalt_storage_";
+/** Help with a second clause explains a special value or an exception, which the metric's name cannot tell. */
+const HAS_CAVEAT = /[;.] /;
 
 type Row = readonly string[];
 
@@ -53,22 +54,25 @@ export function subcommandsTable(): string {
 
 export function differencesTable(): string {
   const text = readFileSync(join(REPOSITORY, "test", "compat", "differences.json"), "utf8");
-  const differences = JSON.parse(text) as Record<"where" | "redis" | "basalt" | "reason", string>[];
+  const differences = JSON.parse(text) as Record<"where" | "basalt" | "reason", string>[];
   // Such an entry excuses a reply of another version of Redis, or one that no two servers share.
   const rows = differences
     .filter((each) => !("onlyForTests" in each))
-    .map(({ where, redis, basalt, reason }) => [where, redis, basalt, reason]);
-  return table(["where", "Redis", "Basalt", "reason"], rows);
+    .map(({ where, basalt, reason }) => [where, basalt, reason]);
+  return table(["where", "Basalt", "reason"], rows);
 }
 
-/** Leaves out the options that are refused. */
+/** An option that only reads another one from a file shares that option's row. */
 export function optionsTable(): string {
   const options: OptionTable = serverOptions;
-  const rows = Object.entries(options).map(([key, option]) => [
-    code(`--${optionName(key)} ${option.kind.placeholder}`),
-    defaultOf(option) ?? "",
-    option.meaning,
-  ]);
+  const rows = Object.entries(options)
+    .filter(([key]) => !(key.endsWith("File") && key.slice(0, -"File".length) in options))
+    .map(([key, option]) => [
+      code(`--${optionName(key)} ${option.kind.placeholder}`) +
+        (`${key}File` in options ? `, ${code(`--${optionName(key)}-file`)}` : ""),
+      defaultOf(option) ?? "",
+      option.meaning,
+    ]);
   return table(["option", "default", "meaning"], rows);
 }
 
@@ -92,47 +96,49 @@ export function parametersTable(): string {
   );
 }
 
+interface Metric {
+  readonly name: string;
+  readonly help: string;
+  readonly type: string;
+}
+
 /** Asks a running node, because metrics are registered while it starts. With a gRPC port, it has those of a cluster, too. */
-export async function metricsTable(): Promise<string> {
+async function allMetrics(): Promise<Metric[]> {
   const directory = temporaryDirectory("manual");
-  const flags = ["--grpc-port", "0"];
+  const flags = ["--grpc-port", "0", "--manager-metrics-port", "0"];
   const node = await BasaltProcess.start({ directory: directory.path, metricsPort: "0", flags });
   try {
-    const response = await fetch(`http://127.0.0.1:${node.ports["routerMetrics"]}/metrics`);
-    const families = (await response.text()).matchAll(/^# HELP (basalt_\w+) (.*)\n# TYPE \1 (\w+)$/gm);
-    const rows = [...families].map(([, name = "", help = "", type = ""]) => [code(name), type, help]);
-    // The help of storage's figures only repeats their names.
-    const isFigure = ([name = ""]: Row): boolean => name.startsWith(`\`${STORAGE}`);
-    const figures = rows
-      .sort()
-      .filter(isFigure)
-      .map(([name = ""]) => name.replace(STORAGE, ""));
-    const described = table(
-      ["metric", "type", "meaning"],
-      rows.filter((row) => !isFigure(row)),
-    );
-    return `${described}\n\nThe figures of RocksDB and of the addon's threads begin with ${code(STORAGE)}:\n\n${figures.join(" ")}`;
+    const metrics = new Map<string, Metric>();
+    for (const port of ["routerMetrics", "managerMetrics"]) {
+      const response = await fetch(`http://127.0.0.1:${node.ports[port]}/metrics`);
+      const families = (await response.text()).matchAll(/^# HELP (basalt_\w+) (.*)\n# TYPE \1 (\w+)$/gm);
+      for (const [, name = "", help = "", type = ""] of families) metrics.set(name, { name, help, type });
+    }
+    return [...metrics.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
   } finally {
     await node.kill();
     directory.remove();
   }
 }
 
-export async function managerMetricsTable(): Promise<string> {
-  const directory = temporaryDirectory("manual");
-  const node = await BasaltProcess.start({
-    directory: directory.path,
-    flags: ["--manager-metrics-port", "0"],
-  });
-  try {
-    const response = await fetch(`http://127.0.0.1:${node.ports["managerMetrics"]}/metrics`);
-    const families = (await response.text()).matchAll(
-      /^# HELP (basalt_manager_\w+) (.*)\n# TYPE \1 (\w+)$/gm,
-    );
-    const rows = [...families].map(([, name = "", help = "", type = ""]) => [code(name), type, help]);
-    return table(["metric", "type", "meaning"], rows.sort());
-  } finally {
-    await node.kill();
-    directory.remove();
-  }
+/** A metric that shares its second word with no other one is listed under the common prefix. */
+function prefixOf({ name }: Metric, metrics: readonly Metric[]): string {
+  const prefix = `${name.split("_", 2).join("_")}_`;
+  return metrics.filter((each) => each.name.startsWith(prefix)).length > 1 ? prefix : "basalt_";
+}
+
+/** Lists all metrics by their prefix, and then explains those whose values could be misread. */
+export async function metricsTable(): Promise<string> {
+  const metrics = await allMetrics();
+  const rows = [...new Set(metrics.map((metric) => prefixOf(metric, metrics)))].sort().map((prefix) => [
+    code(prefix),
+    metrics
+      .filter((metric) => prefixOf(metric, metrics) === prefix)
+      .map(({ name, type }) => code(name.slice(prefix.length)) + (type === "histogram" ? " (histogram)" : ""))
+      .join(" "),
+  ]);
+  const caveats = metrics
+    .filter(({ help }) => HAS_CAVEAT.test(help))
+    .map(({ name, help }) => [code(name), help]);
+  return `${table(["prefix", "metrics"], rows)}\n\nThese need an explanation:\n\n${table(["metric", "meaning"], caveats)}`;
 }

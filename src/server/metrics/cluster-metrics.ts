@@ -157,7 +157,10 @@ export function addBalancerMetrics(
       () => statistics()?.failoversTotal ?? 0,
     ],
     node_replicas: ["Shards of which this node has a copy", () => statistics()?.replicas ?? 0],
-    node_data_bytes: ["Estimated size of these shards", () => statistics()?.dataBytes ?? 0],
+    node_data_bytes: [
+      "Estimated size of the shards of which this node has a copy",
+      () => statistics()?.dataBytes ?? 0,
+    ],
     balancer_on: ["1 while the balancer is on", () => statistics()?.isOn ?? false],
     balancer_steps_total: [
       "Changes that the balancer has started on this node",
@@ -175,13 +178,16 @@ export function addArchiveMetrics(metrics: Metrics, archiving: () => Archiving |
       "The first moment of the newest window that can be restored; 0 except on the leader of shard 1",
       () => (window()?.fromMs ?? 0) / 1000,
     ],
-    window_end_seconds: ["Its last moment", () => (window()?.toMs ?? 0) / 1000],
+    window_end_seconds: [
+      "The last moment of the newest window that can be restored",
+      () => (window()?.toMs ?? 0) / 1000,
+    ],
     lag_seconds: [
-      "Age of the oldest change that the archive may lack; 0 except on that leader",
+      "Age of the oldest change that the archive may lack; 0 except on the leader of shard 1",
       () => (archiving()?.keeper?.lagMs ?? 0) / 1000,
     ],
     problem: [
-      "1 for each cause for which the archive degrades health; 0 except on that leader",
+      "1 for each cause for which the archive degrades health; 0 except on the leader of shard 1",
       () => countsBy("cause", ARCHIVE_CAUSES, archiving()?.keeper?.causes ?? []),
     ],
     incidents_total: [
@@ -189,10 +195,10 @@ export function addArchiveMetrics(metrics: Metrics, archiving: () => Archiving |
       total("incidentsTotal"),
     ],
     segments_total: ["Pieces of logs that this node has uploaded", total("segmentsTotal")],
-    bases_total: ["Copies of shards that it has uploaded", total("basesTotal")],
-    bytes_total: ["The size of both", total("bytesTotal")],
-    pruned_total: ["Old files that it has deleted", total("prunedTotal")],
-    joined_total: ["Large files that it has made from small ones", total("joinedTotal")],
+    bases_total: ["Copies of shards that this node has uploaded", total("basesTotal")],
+    bytes_total: ["The size of the logs and copies that this node has uploaded", total("bytesTotal")],
+    pruned_total: ["Old files that this node has deleted", total("prunedTotal")],
+    joined_total: ["Large files that this node has made from small ones", total("joinedTotal")],
     failures_total: ["Steps that have failed, and were tried again", total("failuresTotal")],
     gaps_total: ["Times that a log could not wait for the store", total("gapsTotal")],
   });
@@ -205,11 +211,11 @@ export function addStandbyMetrics(metrics: Metrics, standby: () => StandbyContro
   const total = (name: keyof StandbyControl["statistics"]) => (): number => standby()?.statistics[name] ?? 0;
   metrics.add("basalt_standby_", {
     on: ["1 while this node is a standby", () => standby() !== undefined],
-    moment_seconds: ["The time up to which it has the data of its primary", seconds("momentMs")],
-    lag_seconds: ["The age of that moment, with the delay", seconds("lagMs")],
-    delay_seconds: ["Its --delay", seconds("delayMs")],
+    moment_seconds: ["The time up to which this standby has the data of its primary", seconds("momentMs")],
+    lag_seconds: ["The age of the standby's data, with the delay", seconds("lagMs")],
+    delay_seconds: ["The standby's --delay", seconds("delayMs")],
     problem: [
-      "1 for the cause for which it cannot follow its archive",
+      "1 for the cause for which this standby cannot follow its archive",
       () =>
         countsBy(
           "cause",
@@ -217,8 +223,8 @@ export function addStandbyMetrics(metrics: Metrics, standby: () => StandbyContro
           STANDBY_CAUSES.filter((cause) => cause === standby()?.status.cause),
         ),
     ],
-    steps_total: ["Steps in which it has applied changes", total("stepsTotal")],
-    bytes_total: ["The size of these changes", total("bytesTotal")],
+    steps_total: ["Steps in which this standby has applied changes", total("stepsTotal")],
+    bytes_total: ["The size of the changes that this standby has applied", total("bytesTotal")],
     failures_total: ["Tries to follow the archive that have failed", total("failuresTotal")],
   });
 }
@@ -234,7 +240,7 @@ export function addMoveMetrics(metrics: Metrics, jobs: Pick<Jobs, "list">, moves
     move_attempts_total: ["Copies of moving keys that this node has begun", () => moves.attemptsTotal],
     move_cutovers_total: ["Moves that this node has decided", () => moves.releasesTotal],
     move_cutover_seconds_total: [
-      "Time for which their writers had to wait",
+      "Time for which the writers of moving keys had to wait",
       () => moves.cutoverMsTotal / 1000,
     ],
     move_thaws_total: ["Cutovers that took too long, and were tried again", () => moves.thawsTotal],

@@ -10,7 +10,10 @@ export function addFeedMetrics(metrics: Metrics, feeds: Feeds): void {
       "Age of the oldest change of this node's shards that a feed has not delivered",
       byFeed(({ lagMs }) => lagMs / 1000),
     ],
-    backlog_bytes: ["The size of all these changes", byFeed(({ backlogBytes }) => backlogBytes)],
+    backlog_bytes: [
+      "The size of the changes that a feed has not delivered",
+      byFeed(({ backlogBytes }) => backlogBytes),
+    ],
     problem: [
       "1 while a feed is behind, drops changes or cannot write its stream",
       byFeed(({ state }) => Number(state !== "current")),
@@ -19,7 +22,10 @@ export function addFeedMetrics(metrics: Metrics, feeds: Feeds): void {
       "The number of a feed's last entry; 0 except on the leader of its stream",
       byFeed(({ entries }) => entries),
     ],
-    gaps: ["The gaps that a feed has had; 0 except on that leader", byFeed(({ gaps }) => gaps)],
-    stream_bytes: ["The entries in a feed's stream; 0 except on that leader", byFeed(({ bytes }) => bytes)],
+    gaps: ["The gaps that a feed has had; 0 except on the leader of its stream", byFeed(({ gaps }) => gaps)],
+    stream_bytes: [
+      "The entries in a feed's stream; 0 except on the leader of that stream",
+      byFeed(({ bytes }) => bytes),
+    ],
   });
 }

@@ -18,12 +18,15 @@ export function managerMetrics(node: Node, calls: CallStatistics): Metrics {
   metrics.add("basalt_manager_shard_", {
     bytes: ["Estimated size of one copy", ofShards((shard) => reports.groupOf(shard)?.bytes)],
     rows_per_second: [
-      "Rows that its leader reads or writes",
+      "Rows that the shard's leader reads or writes",
       ofShards((shard) => reports.groupOf(shard)?.rowsPerSecond),
     ],
-    leader: ["The node that leads it; 0 if none does", ofShards((shard) => reports.groupOf(shard)?.leader)],
-    lag_seconds: ["Lag of its slowest copy", ofShards(lagSecondsOf)],
-    read_only: ["1 while it refuses writes", ofShards((shard) => placement.readOnly.has(shard))],
+    leader: [
+      "The node that leads the shard; 0 if none does",
+      ofShards((shard) => reports.groupOf(shard)?.leader),
+    ],
+    lag_seconds: ["Lag of the shard's slowest copy", ofShards(lagSecondsOf)],
+    read_only: ["1 while the shard refuses writes", ofShards((shard) => placement.readOnly.has(shard))],
   });
   const { audit } = node.access;
   metrics.add("basalt_manager_", {
@@ -45,7 +48,7 @@ export function managerMetrics(node: Node, calls: CallStatistics): Metrics {
   });
   metrics.addHistogram(
     "basalt_manager_call_duration_seconds",
-    "From the arrival of such a call to its reply",
+    "From the arrival of a call on --manager-port to its reply",
     "microseconds",
     () => calls.durations(),
   );

@@ -54,7 +54,10 @@ export function nodeMetrics(node: FullNode, { apis, governor, mirror, scrubber }
       "The latest version of the catalog that this node has published to --catalog-mirror",
       () => mirror?.publishedVersion ?? 0,
     ],
-    catalog_mirror_failures_total: ["Failed tries to write to that mirror", () => mirror?.failuresTotal ?? 0],
+    catalog_mirror_failures_total: [
+      "Failed tries to write to --catalog-mirror",
+      () => mirror?.failuresTotal ?? 0,
+    ],
     memory_over_budget: [
       "1 while the process stays larger than --memory allows",
       () => governor.isOverBudget,
@@ -115,7 +118,7 @@ function addKvMetrics(metrics: Metrics, { shards, redis }: FullNode): void {
       () => statistics.partsTotal,
     ],
     recovered_parts_total: [
-      "Such batches that a new leader has found unfinished",
+      "Batches of commands over several shards that a new leader has found unfinished",
       () => statistics.recoveredPartsTotal,
     ],
     loads_total: ["Evaluations that waited for rows from disk", () => statistics.loadsTotal],

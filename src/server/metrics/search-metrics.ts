@@ -56,8 +56,8 @@ export function addSearchMetrics(metrics: Metrics, figures: () => SearchFigures 
       "Queries on the shards that this node leads, counted once for each shard",
       ofNode("queriesTotal"),
     ],
-    query_failures_total: ["Those of them that were refused or have failed", ofNode("failedQueriesTotal")],
-    query_timeouts_total: ["Those of them that ran out of time", ofNode("timeoutsTotal")],
+    query_failures_total: ["Queries that were refused or have failed", ofNode("failedQueriesTotal")],
+    query_timeouts_total: ["Queries that ran out of time", ofNode("timeoutsTotal")],
     rebuilds_total: [
       "Times that the files of an index were deleted, because they were damaged or of another release",
       ofNode("rebuildsTotal"),
