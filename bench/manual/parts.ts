@@ -76,15 +76,15 @@ export const PARTS = {
   values: part(
     "redis",
     "Values of real sizes",
-    175,
-    "redis --values --repetitions 3 --seconds 1.2",
+    160,
+    "redis --values --repetitions 3 --seconds 1",
     TINY_REDIS,
   ),
   shards: part(
     "shards",
     "Three shards against one",
-    210,
-    "shards --loads set,get,mset,queue,setP16,setAll --repeat 3 --seconds 1 --warm-up-seconds 8",
+    185,
+    "shards --loads set,mset,queue,setP16,setAll --repeat 3 --seconds 1 --warm-up-seconds 8",
     `${TINY} --warm-up-seconds 0.1 --keys 1000 --jobs 1`,
   ),
   dynamodb: part(
@@ -148,7 +148,7 @@ export const PARTS = {
   reshard: part(
     "shards",
     "Moving keys",
-    120,
+    150,
     "reshard --cases cutover,throughput,oneCopy --megabytes 100",
     "--megabytes 2",
   ),
