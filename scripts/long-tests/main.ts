@@ -3,7 +3,7 @@
 //    npm run test:long                          all parts
 //    npm run test:long -- kill cluster          these parts, or all of these folders
 //    npm run test:long -- hammer -t "one node"  options from the first dash on go to Jest
-//    npm run test:long -- --list                the parts, and how long each took in its last run
+//    npm run test:long -- --list                the parts, their last times, and the commits on which they last passed
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -11,7 +11,7 @@ import { cpus } from "node:os";
 import { join } from "node:path";
 import { linesFileName } from "../test-reporter/report-line";
 import { REPOSITORY, allParts, compiledFileOf, partsNamed, purposeOf } from "./parts";
-import { countLine, duration, lastDuration, withResult } from "./report";
+import { countLine, duration, lastDuration, lastPassingCommit, withResult } from "./report";
 import type { PartResult } from "./report";
 
 const REPORT = join(REPOSITORY, "perf-reports", "long-tests.md");
@@ -57,8 +57,9 @@ async function runPart(part: string, options: readonly string[]): Promise<PartRe
 function describeRun(): string {
   const git = (...words: string[]): string =>
     execFileSync("git", words, { cwd: REPOSITORY, encoding: "utf8" }).trim();
+  const changed = (): string => (git("status", "--porcelain", "--", ".", ":!*.md") === "" ? "" : "+");
   const commit = existsSync(join(REPOSITORY, ".git"))
-    ? `, commit ${git("rev-parse", "--short=8", "HEAD")}`
+    ? `, commit ${git("rev-parse", "--short=8", "HEAD")}${changed()}`
     : "";
   const machine = `${cpus().length} × ${cpus()[0]?.model ?? "unknown processor"}`;
   return `${new Date().toISOString().slice(0, 10)}${commit}, Node ${process.versions.node}, ${machine}.`;
@@ -69,9 +70,9 @@ async function main(words: readonly string[]): Promise<number> {
   const width = Math.max(...parts.map(({ length }) => length));
   if (words.includes("--list")) {
     for (const part of parts) {
-      console.log(
-        `${part.padEnd(width)}  ${(lastDuration(readReport(), part) ?? "").padStart(7)}  ${purposeOf(part)}`,
-      );
+      const time = (lastDuration(readReport(), part) ?? "").padStart(7);
+      const commit = (lastPassingCommit(readReport(), part) ?? "never").padEnd(9);
+      console.log(`${part.padEnd(width)}  ${time}  ${commit}  ${purposeOf(part)}`);
     }
     return 0;
   }

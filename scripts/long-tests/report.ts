@@ -12,8 +12,10 @@ export interface PartResult {
 
 const HEAD = `# Long tests
 
-The last run of each part. \`npm run test:long -- PART\` runs one and replaces its section.
+\`npm run test:long\` runs all parts, and \`npm run test:long -- PART\` runs one. Each section has the last run of its part. After a failure,
+it also names the commit on which the part last passed. A \`+\` marks a commit with uncommitted changes.
 `;
+const NOT_RUN = "No run is recorded.";
 
 /** The sections by part, without their headings. */
 function sectionsOf(report: string): Map<string, string> {
@@ -31,17 +33,24 @@ export function withResult(
   parts: readonly string[],
 ): string {
   const lines = result.lines.trim() === "" ? "" : `\n\n\`\`\`\n${result.lines.trimEnd()}\n\`\`\``;
+  const passedOn = result.failed > 0 ? lastPassingCommit(report, result.part) : undefined;
+  const earlier = passedOn === undefined ? "" : ` It last passed on ${passedOn}.`;
   const sections = sectionsOf(report).set(
     result.part,
-    `${duration(result.seconds)}: ${countLine(result)}. ${run}${lines}`,
+    `${duration(result.seconds)}: ${countLine(result)}. ${run}${earlier}${lines}`,
   );
-  const kept = parts.filter((part) => sections.has(part));
-  return [HEAD, ...kept.map((part) => `## ${part}\n\n${sections.get(part)}\n`)].join("\n");
+  return [HEAD, ...parts.map((part) => `## ${part}\n\n${sections.get(part) ?? NOT_RUN}\n`)].join("\n");
+}
+
+export function lastPassingCommit(report: string, part: string): string | undefined {
+  const summary = sectionsOf(report).get(part)?.split("\n")[0] ?? "";
+  const commit = / 0 failed/.test(summary) ? /commit (\w+\+?)/ : /last passed on (\w+\+?)/;
+  return commit.exec(summary)?.[1];
 }
 
 /** How long the last run of a part took. */
 export function lastDuration(report: string, part: string): string | undefined {
-  return sectionsOf(report).get(part)?.split(":")[0];
+  return /^\d+ \w+(?=:)/.exec(sectionsOf(report).get(part) ?? "")?.[0];
 }
 
 export function duration(seconds: number): string {

@@ -1,6 +1,6 @@
 // How `npm run test:long` chooses its parts, and keeps its report.
 import { allParts, partsNamed, purposeOf } from "../../../scripts/long-tests/parts";
-import { lastDuration, withResult } from "../../../scripts/long-tests/report";
+import { lastDuration, lastPassingCommit, withResult } from "../../../scripts/long-tests/report";
 
 const PARTS = ["cluster-sim", "cluster/join", "cluster/upgrade", "sim"];
 
@@ -31,7 +31,26 @@ test("a run replaces only the section of its part", () => {
   expect([lastDuration(report, "sim"), lastDuration(report, "cluster-sim")]).toEqual(["10 min", undefined]);
   expect(report).toContain("seed 7");
   report = withResult(report, { ...result, failed: 1, seconds: 9, lines: "" }, "Third run.", PARTS);
-  expect(report.slice(report.indexOf("## "))).toBe(
-    "## cluster/join\n\n5 s: 2 passed, 0 failed. Second run.\n\n## sim\n\n9 s: 2 passed, 1 failed. Third run.\n",
-  );
+  expect(report.split("## ").slice(1)).toEqual([
+    "cluster-sim\n\nNo run is recorded.\n\n",
+    "cluster/join\n\n5 s: 2 passed, 0 failed. Second run.\n\n",
+    "cluster/upgrade\n\nNo run is recorded.\n\n",
+    "sim\n\n9 s: 2 passed, 1 failed. Third run.\n",
+  ]);
+});
+
+test("failures keep the commit on which a part last passed", () => {
+  let report = "";
+  const after = (failed: number, commit: string) => {
+    const result = { part: "sim", passed: 2, failed, skipped: 0, seconds: 1, lines: "" };
+    report = withResult(report, result, `Today, commit ${commit}, Node 20.`, PARTS);
+    return lastPassingCommit(report, "sim");
+  };
+  expect([after(1, "a1"), after(0, "b2"), after(10, "c3"), after(1, "d4"), after(0, "e5+")]).toEqual([
+    undefined,
+    "b2",
+    "b2",
+    "b2",
+    "e5+",
+  ]);
 });
