@@ -24,7 +24,8 @@ export default tseslint.config(
           message: "Give this assignment a statement of its own.",
         },
         {
-          selector: "SpreadElement > :matches(ArrayExpression, ObjectExpression).argument",
+          selector:
+            "SpreadElement > :matches(ArrayExpression, ObjectExpression), SpreadElement > TSAsExpression > :matches(ArrayExpression, ObjectExpression)",
           message: "Write the members in place, instead of spreading a literal.",
         },
       ],

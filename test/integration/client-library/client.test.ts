@@ -127,28 +127,29 @@ describe("the manager", () => {
       status: 404,
     });
     const reads = [
-      ...([
-        "slowCommands",
-        "listClients",
-        "hotKeys",
-        "largestKeys",
-        "searchLargestKeys",
-        "getArchive",
-        "getStandby",
-        "listFeeds",
-      ] as const),
-      ...([
-        "whoAmI",
-        "health",
-        "catalog",
-        "events",
-        "shardMetrics",
-        "balancer",
-        "failoverStatus",
-        "failoverHistory",
-      ] as const),
-      ...(["listShards", "listJobs", "listNodes", "listUsers", "listAccessKeys"] as const),
-    ];
+      "slowCommands",
+      "listClients",
+      "hotKeys",
+      "largestKeys",
+      "searchLargestKeys",
+      "getArchive",
+      "getStandby",
+      "listFeeds",
+
+      "whoAmI",
+      "health",
+      "catalog",
+      "events",
+      "shardMetrics",
+      "balancer",
+      "failoverStatus",
+      "failoverHistory",
+      "listShards",
+      "listJobs",
+      "listNodes",
+      "listUsers",
+      "listAccessKeys",
+    ] as const;
     await Promise.all(reads.map((name) => manager[name]()));
 
     const { paths } = (await (await fetch(`${managerAddress()}/openapi.json`)).json()) as {

@@ -248,6 +248,17 @@ export class SearchParser {
 }
 
 const OPTIONS = [
-  ...(["WITHCOORD", "WITHDIST", "WITHHASH", "ASC", "DESC", "COUNT", "ANY", "STORE", "STOREDIST"] as const),
-  ...(["FROMMEMBER", "FROMLONLAT", "BYRADIUS", "BYBOX"] as const),
-];
+  "WITHCOORD",
+  "WITHDIST",
+  "WITHHASH",
+  "ASC",
+  "DESC",
+  "COUNT",
+  "ANY",
+  "STORE",
+  "STOREDIST",
+  "FROMMEMBER",
+  "FROMLONLAT",
+  "BYRADIUS",
+  "BYBOX",
+] as const;
