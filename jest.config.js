@@ -23,33 +23,17 @@ const slowFiles = readFileSync(`${__dirname}/test/slow-files.txt`, "utf8")
   .map((name) => `<rootDir>/build/test/${name}.test.js`);
 const countLineReporter = "<rootDir>/build/scripts/test-reporter/count-line-reporter.js";
 
-// Jest runs tests in a context of their own, where each use of a global variable is slow. Those that are passed to the modules as
-// parameters are fast. Tests that compute much take up to three quarters less time.
-const usedOften = [
-  "Array",
-  "BigInt",
-  "Buffer",
-  "Error",
-  "Infinity",
-  "JSON",
-  "Map",
-  "Math",
-  "Number",
-  "Object",
-  "Set",
-  "String",
-];
-
 module.exports = {
   rootDir: __dirname,
   roots: [long ? "<rootDir>/build/test/long" : "<rootDir>/build/test"],
   testMatch: tier === "slow" ? slowFiles : ["**/*.test.js"],
   testPathIgnorePatterns: long ? [] : ["/build/test/long/", ...(tier === "quick" ? slowFiles : [])],
-  testEnvironment: "node",
+  testEnvironment: "<rootDir>/build/scripts/test-runtime/environment.js",
+  runtime: "<rootDir>/build/scripts/test-runtime/runtime.js",
+  setupFilesAfterEnv: ["<rootDir>/build/scripts/test-runtime/quick-expect.js"],
   testTimeout: long ? 3_600_000 : 120_000,
   maxWorkers: long ? 1 : 2,
   transform: {},
-  sandboxInjectedGlobals: usedOften,
   cacheDirectory: "<rootDir>/build/.jest-cache",
   reporters: ["default", countLineReporter],
 };

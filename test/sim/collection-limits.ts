@@ -44,6 +44,12 @@ export function limitDocuments(areTiny: boolean): void {
   set(references, "PART_TEXT_BYTES", areTiny ? 8 : DOCUMENT_LIMITS[1]);
 }
 
+const originals = new Map<string, () => void>();
+// Later test files of the same worker use the same modules. Outside Jest, each run sets all limits.
+globalThis.afterAll?.(() => originals.forEach((restore) => restore()));
+
 function set(module: object, name: string, value: number): void {
+  const original: unknown = Reflect.get(module, name);
+  if (!originals.has(name)) originals.set(name, () => Reflect.set(module, name, original));
   assert(Reflect.set(module, name, value), `the limit ${name} can be changed`);
 }

@@ -25,13 +25,16 @@ function makeCrc16Table(): Uint16Array {
   return table;
 }
 
+/** Four parts of 256 entries. Part n has the checksum of a byte that n zeros follow, so one step can take four bytes. */
 function makeCrc32cTable(): Int32Array {
-  const table = new Int32Array(256);
+  const table = new Int32Array(4 * 256);
   for (let byte = 0; byte < 256; byte++) {
     let crc = byte;
     for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? (crc >>> 1) ^ 0x82f63b78 : crc >>> 1;
     table[byte] = crc;
   }
+  for (let at = 256; at < table.length; at++)
+    table[at] = (table[at - 256]! >>> 8) ^ table[table[at - 256]! & 0xff]!;
   return table;
 }
 
@@ -141,6 +144,14 @@ export function keyHashOfString(key: ByteString): number {
 /** CRC32C of [start, end). To continue an earlier checksum, pass it as `crc`. */
 export function crc32c(source: Uint8Array, start = 0, end = source.length, crc = 0): number {
   crc = ~crc;
-  for (let at = start; at < end; at++) crc = (crc >>> 8) ^ crc32cTable[(crc ^ source[at]!) & 0xff]!;
+  let at = start;
+  for (; at + 4 <= end; at += 4) {
+    crc =
+      crc32cTable[768 + ((crc ^ source[at]!) & 0xff)]! ^
+      crc32cTable[512 + (((crc >>> 8) ^ source[at + 1]!) & 0xff)]! ^
+      crc32cTable[256 + (((crc >>> 16) ^ source[at + 2]!) & 0xff)]! ^
+      crc32cTable[(crc >>> 24) ^ source[at + 3]!]!;
+  }
+  for (; at < end; at++) crc = (crc >>> 8) ^ crc32cTable[(crc ^ source[at]!) & 0xff]!;
   return ~crc >>> 0;
 }

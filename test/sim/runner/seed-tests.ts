@@ -1,4 +1,4 @@
-// Runs the seeds of a test in a worker process. Within Jest they would take five times as long.
+// Runs the seeds of a test in a worker process. There, no canary can reach the modules that other tests use.
 import { seedsToTry } from "./canary-seeds";
 import { sumOf } from "./simulators";
 import type { Figures, Simulator, SimulatorCanary } from "./simulators";

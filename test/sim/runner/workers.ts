@@ -1,4 +1,4 @@
-// Runs seeds in worker processes, outside Jest and without source maps, which both cost time.
+// Runs seeds in worker processes, without source maps, which cost time.
 import { fork } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import * as path from "node:path";

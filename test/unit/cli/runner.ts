@@ -1,4 +1,4 @@
-// Runs one subcommand of `basalt` in the test's process. Jest cannot load code lazily, so the test imports the subcommand itself.
+// Runs one subcommand of `basalt` in the test's process.
 import { serveCommand } from "../../../src/cli/command-line";
 import { Program } from "../../../src/cli/program";
 import type { Subcommand, Terminal } from "../../../src/cli/subcommand";

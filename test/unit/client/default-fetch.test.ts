@@ -1,4 +1,4 @@
-// Node's `fetch` has time limits of its own. They are shortened here, in a process that Jest does not isolate from Node's globals.
+// Node's `fetch` has time limits of its own. They are shortened here, in a process of its own, because they are global.
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 

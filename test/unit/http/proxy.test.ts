@@ -4,7 +4,6 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer as createNetServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import "./real-undici";
 import type { Routes } from "../../../src/adapters/http/index";
 import { RouterProxy } from "../../../src/adapters/http/proxy/proxy";
 import type { ProxyOptions } from "../../../src/adapters/http/proxy/proxy";

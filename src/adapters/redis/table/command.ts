@@ -234,14 +234,40 @@ const CHANGING_FIRST_GROUP: ReadonlySet<string> = new Set([
   "ft.config|set",
 ]);
 
-const SPEC_FIELDS: readonly (keyof CommandSpec)[] = [
-  ...(["name", "arity", "flags", "keys", "findKeys", "keyCountAt", "keyAccess", "keyNotes"] as const),
-  ...(["keySpecifications", "tips", "categories", "group", "module", "function", "subcommands"] as const),
-];
-const FUNCTION_FIELDS: readonly (keyof EvaluatedFunction<never>)[] = [
-  ...(["kind", "run", "short", "mayChangeHeld", "holdsHeaders", "onlyReads", "preparesWrite"] as const),
-  ...(["withoutLeader", "askFirst", "inParts", "runOverGroups"] as const),
-];
+function blank<Row>(fields: readonly (keyof Row)[]): object {
+  return Object.fromEntries(fields.map((name) => [name, undefined]));
+}
+
+const BLANK_SPEC = blank<CommandSpec>([
+  "name",
+  "arity",
+  "flags",
+  "keys",
+  "findKeys",
+  "keyCountAt",
+  "keyAccess",
+  "keyNotes",
+  "keySpecifications",
+  "tips",
+  "categories",
+  "group",
+  "module",
+  "function",
+  "subcommands",
+]);
+const BLANK_FUNCTION = blank<EvaluatedFunction<never>>([
+  "kind",
+  "run",
+  "short",
+  "mayChangeHeld",
+  "holdsHeaders",
+  "onlyReads",
+  "preparesWrite",
+  "withoutLeader",
+  "askFirst",
+  "inParts",
+  "runOverGroups",
+]);
 
 /** A command or subcommand of a running server: its row of the table, and its statistics. */
 export class Command<Context = never> {
@@ -371,10 +397,8 @@ export class Command<Context = never> {
 
 /** Rows and their functions have dozens of shapes. Under a mixed load, V8 would search a table for each field that is read. */
 function inOneShape<Context>(spec: CommandSpec<Context>): CommandSpec<Context> {
-  const blank = (fields: readonly string[]): object =>
-    Object.fromEntries(fields.map((name) => [name, undefined]));
-  const definition = Object.assign(blank(FUNCTION_FIELDS), spec.function);
-  return Object.assign(blank(SPEC_FIELDS), spec, { function: definition });
+  const definition = Object.assign({ ...BLANK_FUNCTION }, spec.function);
+  return Object.assign({ ...BLANK_SPEC }, spec, { function: definition });
 }
 
 function namesOneKey({

@@ -315,9 +315,8 @@ describe.each(["native", "epoll", "net", "threads"] as const)("the socket layer 
     });
     await expect(listenWith(layer, "192.0.2.1", 6379, pool, nobody)).rejects.toMatchObject({
       code: "LISTEN_FAILED",
-      // Under Jest, Node's own errors come from another realm and are printed with their type.
       message: expect.stringMatching(
-        /^Cannot listen on 192.0.2.1:6379: (Error: )?listen EADDRNOTAVAIL: address not available 192.0.2.1:6379; choose another address.$/,
+        /^Cannot listen on 192.0.2.1:6379: listen EADDRNOTAVAIL: address not available 192.0.2.1:6379; choose another address.$/,
       ),
     });
     await closeAll(server, []);
