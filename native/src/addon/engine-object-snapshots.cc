@@ -126,7 +126,7 @@ Napi::Value EngineObject::RestoreSnapshot(const Info& info) {
   change.hard_state = HardState{ToU64(env, info[3]), ToU64(env, info[4]), ToU64(env, info[5])};
   const uint32_t group = snapshot->description().group;
   if (!engine_->groups().BeginChange(group, change.applied.index)) {
-    const Outcome outdated("SNAPSHOT_OUTDATED", "The snapshot of group " + std::to_string(group) + " ends at entry " +
+    const Outcome outdated("SNAPSHOT_OUTDATED", "The snapshot of shard " + std::to_string(group) + " ends at entry " +
                                                     std::to_string(change.applied.index) +
                                                     ", which this node has already passed; nothing was restored.");
     Answer(load, Pack(outdated));

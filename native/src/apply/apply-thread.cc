@@ -187,7 +187,7 @@ bool ApplyThread::ApplySome(uint32_t group, GroupApplier* applier, uint64_t targ
     const uint64_t index = entry.index;
     const char* damage = applier->Add(std::move(entry));
     if (damage) {
-      events_->Fail(Outcome("CORRUPT_PAYLOAD", "Entry " + std::to_string(index) + " of group " +
+      events_->Fail(Outcome("CORRUPT_PAYLOAD", "Entry " + std::to_string(index) + " of shard " +
                                                    std::to_string(group) + " cannot be applied (" + damage +
                                                    "); nothing of it was applied."));
       return false;

@@ -103,7 +103,7 @@ Outcome Checkpoints::Copy(const std::string& to) {
 Outcome Checkpoints::CheckLogs(const std::vector<uint32_t>& groups, const std::vector<uint64_t>& applied) const {
   for (size_t at = 0; at < groups.size(); at++) {
     if (groups_->log_bounds(groups[at]).truncated.index <= applied[at]) continue;
-    return Outcome("CHECKPOINT_FAILED", "The raft log of group " + std::to_string(groups[at]) +
+    return Outcome("CHECKPOINT_FAILED", "The raft log of shard " + std::to_string(groups[at]) +
                                             " was compacted while it was copied; there is no new checkpoint.");
   }
   return Outcome();

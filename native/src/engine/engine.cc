@@ -108,7 +108,7 @@ Outcome Engine::LoadGroup(uint32_t group) {
   const bool damaged = status.ok() ? !DecodeAppliedRecord(value, &applied) : !status.IsNotFound();
   if (damaged || applied.index < bounds.truncated.index) {
     return Outcome("STORAGE_CORRUPT",
-                   "The data of group " + std::to_string(group) +
+                   "The data of shard " + std::to_string(group) +
                        (damaged ? " has no readable applied record" : " ends before its raft log begins") + ".");
   }
   groups_.Add(group, bounds, applied);

@@ -35,7 +35,7 @@ const char* DecodeLogEntry(uint32_t group, uint64_t index, Slice row, LogEntryVi
 }
 
 std::string DamagedEntryMessage(uint32_t group, uint64_t index, const char* what) {
-  return "Entry " + std::to_string(index) + " of group " + std::to_string(group) + " in the raft log is damaged (" +
+  return "Entry " + std::to_string(index) + " of shard " + std::to_string(group) + " in the raft log is damaged (" +
          what + ").";
 }
 

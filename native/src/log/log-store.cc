@@ -18,7 +18,7 @@ Outcome Unreadable(const Status& status, const std::string& what = "raft log") {
 }
 
 Outcome Damaged(uint32_t group, const char* what) {
-  return Outcome("STORAGE_CORRUPT", "The raft log of group " + std::to_string(group) + " is damaged (" + what +
+  return Outcome("STORAGE_CORRUPT", "The raft log of shard " + std::to_string(group) + " is damaged (" + what +
                                         ").");
 }
 
@@ -54,13 +54,13 @@ Outcome LogStore::CollectGroups(rocksdb::DB* database, rocksdb::ColumnFamilyHand
                                 std::vector<uint32_t>* groups) const {
   std::unique_ptr<Iterator> rows(database->NewIterator(ScanOptions(), family));
   for (rows->SeekToFirst(); rows->Valid();) {
-    if (rows->key().size() <= kGroupBytes) return Outcome("STORAGE_CORRUPT", "The storage holds a row without a group.");
+    if (rows->key().size() <= kGroupBytes) return Outcome("STORAGE_CORRUPT", "The storage holds a row without a shard.");
     const uint32_t group = GetU32(rows->key().data());
     groups->push_back(group);
     if (group == UINT32_MAX) break;
     rows->Seek(GroupPrefix(group + 1));
   }
-  return rows->status().ok() ? Outcome() : Unreadable(rows->status(), "list of this node's groups");
+  return rows->status().ok() ? Outcome() : Unreadable(rows->status(), "list of this node's shards");
 }
 
 Outcome LogStore::Groups(std::vector<uint32_t>* groups) const {

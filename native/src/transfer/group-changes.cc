@@ -28,7 +28,7 @@ bool GroupChanges::Check(const Status& status, const char* what) {
   if (events_->failed()) return false;
   if (status.ok()) return true;
   const std::string reason = std::string(what) + " failed (" + status.ToString() + "); the node must stop. ";
-  events_->Fail(Outcome("STORAGE_FAILED", reason + "Its next start finds the old group or the new one."));
+  events_->Fail(Outcome("STORAGE_FAILED", reason + "Its next start finds the old shard or the new one."));
   return false;
 }
 
@@ -128,8 +128,8 @@ bool GroupChanges::Remove(uint32_t group) {
   GroupChange change;
   change.kind = GroupChange::kRemove;
   if (!Check(WriteRecord(group, change), "A write to the raft log")) return false;
-  if (!Check(DeleteRows(group), "Deleting the rows of a group")) return false;
-  if (!Check(tallies_->Reopen(group), "Deleting the tallies of a group")) return false;
+  if (!Check(DeleteRows(group), "Deleting the rows of a shard")) return false;
+  if (!Check(tallies_->Reopen(group), "Deleting the tallies of a shard")) return false;
   if (!Check(DeleteLog(group), "A write to the raft log")) return false;
   groups_->Erase(group);
   return true;
@@ -187,14 +187,14 @@ Outcome GroupChanges::Recover() {
   for (rows->SeekToFirst(); rows->Valid(); rows->Next()) {
     GroupChange change;
     if (rows->key().size() != kGroupBytes || !DecodeGroupChange(rows->value(), &change)) {
-      return Outcome("STORAGE_CORRUPT", "The record of an interrupted change of a group is damaged; the node did not "
+      return Outcome("STORAGE_CORRUPT", "The record of an interrupted change of a shard is damaged; the node did not "
                                         "start.");
     }
     changes.emplace_back(GetU32(rows->key().data()), std::move(change));
   }
   if (!rows->status().ok()) {
     return Outcome("STORAGE_FAILED",
-                   "The records of changed groups cannot be read (" + rows->status().ToString() + ").");
+                   "The records of changed shards cannot be read (" + rows->status().ToString() + ").");
   }
   rows = nullptr;
   for (const auto& each : changes) {
@@ -228,7 +228,7 @@ Outcome GroupChanges::RecoverOne(uint32_t group, const GroupChange& change) {
     }
   }
   if (status.ok()) return Outcome();
-  return Outcome("STORAGE_FAILED", "An interrupted change of group " + std::to_string(group) +
+  return Outcome("STORAGE_FAILED", "An interrupted change of shard " + std::to_string(group) +
                                        " cannot be completed (" + status.ToString() + "). Nothing was started.");
 }
 

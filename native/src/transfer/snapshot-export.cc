@@ -68,7 +68,7 @@ bool SnapshotExport::Continue(const std::atomic<bool>& stop) {
   snapshot_ = nullptr;
   writer_ = nullptr;
   if (!status.ok()) {
-    const std::string name = "The snapshot of group " + std::to_string(description_.group);
+    const std::string name = "The snapshot of shard " + std::to_string(description_.group);
     outcome_ = Outcome("SNAPSHOT_FAILED",
                        name + " cannot be written (" + status.ToString() + "). Only this transfer ends.");
   }

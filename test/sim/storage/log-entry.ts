@@ -43,7 +43,7 @@ export function decodeLogEntry(group: number, index: number, value: Uint8Array):
 function corrupt(group: number, index: number, what: string): BasaltError {
   return new BasaltError(
     "CORRUPT_LOG",
-    `Entry ${index} of group ${group} in the raft log is damaged (${what}); the node did not start from it. ` +
+    `Entry ${index} of shard ${group} in the raft log is damaged (${what}); the node did not start from it. ` +
       "Restore this node from another copy.",
   );
 }

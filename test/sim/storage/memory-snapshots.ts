@@ -220,6 +220,6 @@ function misplacedChunk(file: number, offset: number): BasaltError {
 function outdatedSnapshot(group: number, index: number): BasaltError {
   return snapshotError(
     "SNAPSHOT_OUTDATED",
-    `The snapshot of group ${group} ends at entry ${index}, which this node has already passed; nothing was restored.`,
+    `The snapshot of shard ${group} ends at entry ${index}, which this node has already passed; nothing was restored.`,
   );
 }

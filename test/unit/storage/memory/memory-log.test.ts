@@ -196,9 +196,9 @@ describe("log", () => {
     await node.storage.close();
     disk.damageLogEntry(GROUP, 1, 40);
     const damaged = new MemoryNode(disk);
-    expect(() => damaged.storage.readEntries(GROUP, 1, 3, 1000)).toThrow("Entry 1 of group 1");
+    expect(() => damaged.storage.readEntries(GROUP, 1, 3, 1000)).toThrow("Entry 1 of shard 1");
     damaged.apply(2);
-    expect(damaged.takeEvents().join()).toContain("Entry 1 of group 1");
+    expect(damaged.takeEvents().join()).toContain("Entry 1 of shard 1");
     await damaged.storage.close();
     disk.damageLogEntry(GROUP, 2, 40);
     expect(() => new MemoryNode(disk)).toThrow(expect.objectContaining({ code: "CORRUPT_LOG" }));
