@@ -32,6 +32,16 @@ async function memoryOf(environment: Record<string, string>): Promise<string> {
   }
 }
 
+test("Node.js starts although scripts/ is first on the PATH", () => {
+  const scripts = join(REPOSITORY, "scripts");
+  const run = spawnSync(join(scripts, "node"), ["-p", "1 + 1"], {
+    env: { PATH: `${scripts}:${process.env["PATH"]}` },
+    encoding: "utf8",
+    timeout: 20_000,
+  });
+  expect(run).toMatchObject({ status: 0, stdout: "2\n" });
+});
+
 test("the server runs with jemalloc if it is installed", async () => {
   expect(await allocatorOf({})).toMatch(preloaded({}) === "" ? /^libc$/ : /^jemalloc-\d+\.\d+\.\d+$/);
 });
