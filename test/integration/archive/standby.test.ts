@@ -258,6 +258,9 @@ test("it stops before a damaged file, and starts again from the base that the pr
 test("a delayed standby is promoted to the moment before a mistake, and stays a primary", async () => {
   let delayed = await follow("delayed", "--delay", "1h");
   const { momentMs } = await standbyStatus(delayed);
+  // The second standby below must start and stop within these seconds, or it would pass `before`.
+  const marginSeconds = 10;
+  await pause((marginSeconds - 2) * 1000);
   await send(primary, "SET b before-the-mistake");
   await pause(100);
   const before = new Date().toISOString();
@@ -274,7 +277,8 @@ test("a delayed standby is promoted to the moment before a mistake, and stays a 
   await delayed.stop();
   // The window has a gap after its first moments, which a promotion does not cross.
   rmSync(pathOf("delayed"), { recursive: true });
-  delayed = await follow("delayed", "--delay", `${Math.ceil((Date.now() - Date.parse(before)) / 1000) + 2}s`);
+  const delaySeconds = Math.ceil((Date.now() - Date.parse(before)) / 1000) + marginSeconds;
+  delayed = await follow("delayed", "--delay", `${delaySeconds}s`);
   await delayed.stop();
   delayed = await follow("delayed", "--delay", "1h");
   expect(await administer(delayed, "standby", "promote", "--at", before)).toContain(
