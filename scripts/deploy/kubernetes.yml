@@ -148,7 +148,7 @@ spec:
             preStop:
               exec:
                 command: [timeout, "600", sh, -c, "until basalt status; do sleep 2; done"]
-          resources: {"limits":{"memory":"4Gi"},"requests":{"cpu":"1","memory":"4Gi"}}
+          resources: {"limits":{"memory":"4Gi"},"requests":{"cpu":"1"}}
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: secrets, mountPath: /run/secrets/basalt, readOnly: true }

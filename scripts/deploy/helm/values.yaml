@@ -17,9 +17,9 @@ storage:
   # By default, the cluster's default class. Every write waits for a sync of this storage.
   className: ""
 
-# The caches take half of the limit on memory. A limit on CPU would pause the node, and cause elections.
+# The caches take half of the limit on memory, and Kubernetes reserves all of it. A limit on CPU would pause the node, and cause elections.
 resources:
-  requests: { cpu: "1", memory: 4Gi }
+  requests: { cpu: "1" }
   limits: { memory: 4Gi }
 
 # A secret with the keys `password` and `cluster-secret`. Without it, the chart makes one, and keeps it through upgrades.
@@ -46,7 +46,7 @@ archive:
 # A pod that is asked to stop first waits up to this long for a healthy cluster.
 healthWaitSeconds: 600
 
-# Further options of `basalt serve`, such as `max-clients: "20000"`.
+# Further options of `basalt serve`, such as `max-clients: 20000`.
 options: {}
 
 # An existing account, for example one with a role for S3.

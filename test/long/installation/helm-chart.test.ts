@@ -58,10 +58,25 @@ test.each([
   }
 });
 
-test.each(["nodes=2", "replicas=5", "archive.target=/mnt/archive", "tls.enabled=true"])(
-  "the chart refuses %s",
-  (values) => expect(() => rendered(values)).toThrow(/schema/),
-);
+test.each([
+  "nodes=2",
+  "replicas=5",
+  "archive.target=/mnt/archive",
+  "tls.enabled=true",
+  "shards=99999",
+  "archive.keep=week",
+  "storage.size=20GB",
+  "nodeSelector.a=true",
+])("the chart refuses %s", (values) => expect(() => rendered(values)).toThrow(/schema/));
+
+test("the chart takes options that are numbers, but none that it sets itself", () => {
+  expect(rendered("options.max-clients=2000000")).toContain('BASALT_MAX_CLIENTS, value: "2000000"');
+  expect(() => rendered("options.data-dir=/x")).toThrow("The chart sets --data-dir itself");
+});
+
+test.each(["my.db", "1db", "a".repeat(53)])("the chart refuses the name %s", (name) => {
+  expect(() => helm(["template", name], "nodes=3")).toThrow("Pods are named after the release");
+});
 
 test("the pods of kubernetes.yml serve one database, and one stops only when the others are up", async () => {
   const secrets = { basalt: { password: "a password\n", "cluster-secret": "a secret of the nodes\n" } };

@@ -78,7 +78,7 @@ spec:
             - { name: BASALT_REDIS_TLS_KEY, value: /run/secrets/basalt/clients.key }
             {{- end }}
             {{- range $option, $value := .Values.options }}
-            - { name: BASALT_{{ $option | upper | replace "-" "_" }}, value: {{ quote $value }} }
+            - { name: BASALT_{{ $option | upper | replace "-" "_" }}, value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }} }
             {{- end }}
           {{- with .Values.archive.credentialsSecret }}
           envFrom:
