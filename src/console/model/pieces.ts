@@ -34,17 +34,22 @@ export function patternOf(text: string): string {
   return /[*?[\\]/.test(text) ? text : `*${text}*`;
 }
 
+/** Hears what a search has found so far. If it returns false, the page ends there. */
+export type GoesOn<Row> = (rows: readonly Row[], lookedAt: number) => boolean;
+
 /** Looks at more and more at once, so that a rare match needs few requests. A page can be longer than `size`. */
 export async function fullPage<Row>(
   size: number,
   start: string | undefined,
+  goesOn: GoesOn<Row>,
   read: (wish: Omit<Wish, "text">) => Promise<Piece<Row>>,
 ): Promise<Piece<Row>> {
   const rows: Row[] = [];
-  for (let [cursor, count] = [start, size]; ;) {
+  for (let [cursor, count, lookedAt] = [start, size, 0]; ;) {
     const { rows: found, next } = await read({ cursor, count, needed: size - rows.length });
     rows.push(...found);
-    if (next === null || rows.length >= size) return { rows, next };
+    lookedAt += count;
+    if (next === null || rows.length >= size || !goesOn(rows, lookedAt)) return { rows, next };
     cursor = next;
     if (found.length * 4 < size) count = Math.min(WIDEST, count * 4);
   }

@@ -64,6 +64,14 @@ test("the exact name comes first, with its type, and a rare text fills its page"
   await tab.sees("No key matches");
 });
 
+test("a long search shows its progress, and can be stopped", async () => {
+  await submit("Text or pattern of keys", "nothing at all");
+  await tab.sees("Searched about");
+  await tab.button("Stop").dispatchEvent("click");
+  await tab.sees("there is more to search");
+  await submit("Text or pattern of keys", "user:7");
+});
+
 test.each([
   ["String", { Value: "tea" }, "GET", ["tea"]],
   ["Hash", { Field: "f", Value: "v" }, "HGETALL", ["f", "v"]],

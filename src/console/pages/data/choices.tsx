@@ -1,6 +1,6 @@
 // Choosing a key, a table or a database.
 import type { JSX } from "preact";
-import { shown } from "../../model/index";
+import { isBinary, shown } from "../../model/index";
 
 interface ChoicesProps<Item> {
   readonly items: readonly Item[];
@@ -36,6 +36,12 @@ export function Choices<Item>({ items, chosen, choose, tags }: ChoicesProps<Item
           onClick={() => choose(item)}
         >
           <span>{shown(item, 200) || <span class="soft">(empty name)</span>}</span>
+          {/* A text could look the same as its escaped bytes. */}
+          {isBinary(item) && (
+            <span class="tag" aria-hidden="true">
+              binary name
+            </span>
+          )}
           {tags?.[at] !== undefined && (
             <span class="tag" aria-hidden="true">
               {tags[at]}

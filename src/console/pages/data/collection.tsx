@@ -58,8 +58,8 @@ export function Collection({ chosen, type, changes }: CollectionProps): JSX.Elem
       </form>
       <Paged<ElementRow>
         key={search.round}
-        load={(cursor, { signal }) =>
-          fullPage(PAGE, cursor, (wish) =>
+        load={(cursor, { signal }, goesOn) =>
+          fullPage(PAGE, cursor, goesOn, (wish) =>
             type.pieces!(commandsOn(client, chosen, signal), { ...wish, text }),
           )
         }

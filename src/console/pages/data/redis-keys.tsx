@@ -7,7 +7,7 @@ import { useLoaded } from "../../app/loading";
 import { useSession } from "../../app/session";
 import { loadTypeViews } from "../../app/type-views";
 import { addressOfKey, fullPage, keyAt, patternOf, redisType, shown } from "../../model/index";
-import type { ChosenKey } from "../../model/index";
+import type { ChosenKey, GoesOn } from "../../model/index";
 import { AskButton, Empty, Paged, Trouble, useSearch } from "../../parts/index";
 import type { Page } from "../../parts/index";
 import { Choices, DatabaseChoice } from "./choices";
@@ -31,8 +31,12 @@ export function RedisKeys({ rest }: PageProps): JSX.Element {
     { subject: search.round, version: changes },
   );
 
-  const load = async (start: string | undefined, { signal }: { signal: AbortSignal }): Promise<Page<Key>> => {
-    const { rows, next } = await fullPage<Key>(PAGE, start, async ({ cursor = "0", count }) => {
+  const load = async (
+    start: string | undefined,
+    { signal }: { signal: AbortSignal },
+    goesOn: GoesOn<Key>,
+  ): Promise<Page<Key>> => {
+    const { rows, next } = await fullPage<Key>(PAGE, start, goesOn, async ({ cursor = "0", count }) => {
       const words = [cursor, "MATCH", patternOf(text), "COUNT", count];
       const [after, found] = (await client.query("SCAN", words, { database, signal })).rows as [
         string,
