@@ -23,7 +23,7 @@ export class FolderStore implements ObjectStore {
   /** It never makes the root, which may be missing because its file system is not mounted. */
   async put(name: string, content: Content): Promise<void> {
     const path = join(this.root, name);
-    await this.makeSubfolder(dirname(name));
+    await this.makeFolder(join(this.root, dirname(name)), join(this.root, "."));
     await this.withPartial(path, content, (partial) => this.call(() => rename(partial, path)));
     await this.syncFolder(dirname(path));
   }
@@ -45,7 +45,7 @@ export class FolderStore implements ObjectStore {
    */
   async replace(name: string, bytes: Buffer, version: string | undefined): Promise<boolean> {
     const path = join(this.root, name);
-    if (version === undefined) await this.makeRoot();
+    if (version === undefined) await this.makeFolder(this.root);
     const isReplaced = await this.withPartial(path, [bytes], async (partial) => {
       const isLinked = version === undefined ? await this.linkIfAbsent(partial, path) : undefined;
       if (isLinked !== undefined) return isLinked;
@@ -79,18 +79,13 @@ export class FolderStore implements ObjectStore {
     // Calls of the file system cannot be ended.
   }
 
-  /** The name of each new folder is part of its parent. */
-  private async makeRoot(): Promise<void> {
-    const outermost = await this.call(() => mkdir(this.root, { recursive: true, mode: 0o700 }));
-    if (outermost === undefined) return;
-    for (let each = this.root; each !== dirname(outermost); each = dirname(each))
-      await this.syncFolder(dirname(each));
-  }
-
-  private async makeSubfolder(name: string): Promise<void> {
-    const path = join(this.root, name);
-    if (name === "." || (await this.call(() => stat(path).catch(unlessMissing))) !== undefined) return;
-    await this.makeSubfolder(dirname(name));
+  /**
+   * Makes a folder and its parents below `top`, and syncs their names. Node's recursive `mkdir` would never end in a file
+   * system that refuses new names as missing, such as /proc.
+   */
+  private async makeFolder(path: string, top?: string): Promise<void> {
+    if (path === top || (await this.call(() => stat(path).catch(unlessMissing))) !== undefined) return;
+    await this.makeFolder(dirname(path), top);
     await this.call(() => mkdir(path, 0o700).catch(unless("EEXIST")));
     await this.syncFolder(dirname(path));
   }

@@ -158,3 +158,8 @@ test("a folder that is missing is not made by an upload, and a bare mount point 
   await store.put("shard-1/bases/file", [Buffer.of(1)], 1);
   expect(readdirSync(join(path, "shard-1/bases"))).toEqual(["file"]);
 });
+
+test("a folder that its file system calls missing for ever is refused", async () => {
+  const store = new FolderStore("/proc/basalt/archive", limitedFileCalls());
+  await expect(store.replace("claim", Buffer.of(1), undefined)).rejects.toThrow("mkdir");
+});
