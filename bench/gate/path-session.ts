@@ -66,7 +66,7 @@ export class PathSession {
       this.cluster ??= await rig.cluster({}, sides.subject);
       await this.cluster.setBalancer(false);
     } else if (system === "redis-server") {
-      if (!servers.has(system)) servers.set(system, await rig.server(sides.reference!));
+      if (!servers.has(system)) servers.set(system, await rig.server(sides.reference));
     } else if (!servers.has(system)) {
       const node = await rig.server(await withFreePorts(sides.subject, PROTOCOL_PORTS));
       servers.set(system, node);
