@@ -25,7 +25,7 @@ export function clusterStatus(
   const missing = [...groups].filter((group) => !leaders.has(group)).sort((one, other) => one - other);
   const rows = nodes.map((node) => rowOf(node, leaders, placement));
   const lacks = nodes.map((node) => lackLine(node, leaders, placement)).join("");
-  const details = "Details of one shard: basalt raft status --group ID\n";
+  const details = "Details of one shard: basalt raft status --shard ID\n";
   return {
     text: `${headline(groups.size, missing)}\n${lacks}\n${tableText(HEAD, rows)}\n${details}`,
     isWell: missing.length === 0,

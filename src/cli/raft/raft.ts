@@ -24,7 +24,7 @@ export const RAFT = clusterCommand({
   },
   actions: {
     status: {
-      meaning: "show the nodes; with --group, how far each has applied that shard's log",
+      meaning: "show the nodes; with --shard, how far each has applied that shard's log",
       run: showStatus,
     },
     "add ID HOST:PORT [learner]": {
@@ -70,12 +70,18 @@ export const RAFT = clusterCommand({
 
 /** Changes of the members go to group 1. All others follow. */
 function membership(cluster: ClusterClient): RaftGroupClient {
-  return cluster.group(cluster.call.options.group);
+  return cluster.group(namedShard(cluster));
 }
 
-/** All groups, or the one that --group names. Each is reached through a node that has a replica of it. */
+function namedShard({ call: { options } }: ClusterClient): number | undefined {
+  const { shard, group = shard } = options;
+  if (shard !== undefined && shard !== group) throw badOption("--shard and --group name different shards.");
+  return group;
+}
+
+/** All groups, or the one that --shard names. Each is reached through a node that has a replica of it. */
 function groupsOf(cluster: ClusterClient, { shards }: PlacementMessage): readonly RaftGroupClient[] {
-  const { group: named } = cluster.call.options;
+  const named = namedShard(cluster);
   const chosen = shards.filter(({ shard }) => shard === (named ?? shard));
   if (chosen.length === 0 && named !== undefined) return [cluster.group(named)];
   return chosen.map(({ shard, address }) => cluster.group(shard, address || cluster.address));
@@ -126,6 +132,7 @@ async function transfer(group: RaftGroupClient, targetId: string): Promise<strin
 
 /** Prints one line in total, and one for each group whose leadership could not be transferred. */
 async function transferAll(cluster: ClusterClient, targetId = ""): Promise<boolean | void> {
+  if (!/^\d*$/.test(targetId)) throw cluster.call.misuse(`\`${targetId}\` is not the id of a node`);
   const placement = await cluster.placement();
   const groups = groupsOf(cluster, placement);
   if (groups.length === 1) return cluster.say(await transfer(groups[0]!, targetId));

@@ -161,7 +161,7 @@ export class GroupAdministration {
     if (removed !== undefined && "refusal" in removed) return removed;
     const unwritten = await this.removed(node);
     if (unwritten !== undefined) return unwritten;
-    if (!wasIn) return refused("NOT_FOUND", `Node ${node} is not a member of the shard.`);
+    if (!wasIn) return refused("NOT_FOUND", `Node ${node} is not a member.`);
     return removed ?? { value: group.report().configurationIndex };
   }
 

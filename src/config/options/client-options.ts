@@ -31,11 +31,12 @@ export const clusterOptions = {
 /** The same for commands about Raft groups. */
 export const clientOptions = {
   ...clusterOptions,
-  group: optional(
+  shard: optional(
     integerKind(1, Number.MAX_SAFE_INTEGER),
     "show, compare or transfer only this shard",
     "all shards",
   ),
+  group: optional(integerKind(1, Number.MAX_SAFE_INTEGER), "another name for --shard"),
 };
 
 const archivePlace = {

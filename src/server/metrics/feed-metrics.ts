@@ -24,7 +24,7 @@ export function addFeedMetrics(metrics: Metrics, feeds: Feeds): void {
     ],
     gaps: ["The gaps that a feed has had; 0 except on the leader of its stream", byFeed(({ gaps }) => gaps)],
     stream_bytes: [
-      "The entries in a feed's stream; 0 except on the leader of that stream",
+      "Bytes of the entries in a feed's stream; 0 except on the leader of that stream",
       byFeed(({ bytes }) => bytes),
     ],
   });

@@ -131,7 +131,7 @@ function addKvMetrics(metrics: Metrics, { shards, redis }: FullNode): void {
     evicted_keys_total: ["Keys deleted because of max-data", () => statistics.evictedTotal],
     hot_rows: ["Rows in the hot-row cache", () => figures().hotRows],
     hot_rows_young_bytes: [
-      "Bytes in the young generation of the hot-row cache",
+      "Bytes of the rows that the cache of hot rows has taken in most recently",
       () => figures().hotRowsBytes,
     ],
     hot_row_hits_total: ["Reads answered by the hot-row cache", () => figures().hitsTotal],

@@ -77,7 +77,10 @@ function addMemoryMetrics(metrics: Metrics, redis: RedisServer): void {
   };
   metrics.add("basalt_memory_", {
     bytes: ["Memory by owner, without overlaps", owners],
-    within_bytes: ["Parts of basalt_memory_bytes, by owner", parts],
+    within_bytes: [
+      "Memory of hot rows, unapplied writes and clients; basalt_memory_bytes includes it",
+      parts,
+    ],
     resident_bytes: ["Resident memory of the process", () => process.memoryUsage.rss()],
     peak_bytes: ["Highest memory usage measured", () => redis.peakMemoryBytes],
   });

@@ -49,7 +49,7 @@ test("every node takes the longest value, and a node that joins gets versions an
 
     const fourth = await start(4, "--grpc-port", addresses[3]!.split(":")[1]!, "--join", addresses[0]!);
     const check = await eventually(30_000, "the replicas differ", async () => {
-      const { code, output } = await basalt("raft", "check", "--group", "1");
+      const { code, output } = await basalt("raft", "check", "--shard", "1");
       return code === 0 && output.includes("node 4") ? output : undefined;
     });
     expect(check).toContain("All replicas are the same");

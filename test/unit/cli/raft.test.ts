@@ -219,6 +219,8 @@ test.each([
     /^Unknown option --adress: did you mean --address\? See raft --help\.$/,
     /^$/,
   ],
+  [["transfer", "x"], /but `x` is not the id of a node\.$/, /^$/],
+  [["promote", "1", "--shard", "1", "--group", "2"], /^--shard and --group name different shards/, /^$/],
   [["status", "--tls-cert", "node.pem"], /belong together/, /^$/],
   [["status", "--address=127.0.0.1:1"], /^No node answers at 127\.0\.0\.1:1: .*Check the address/, /^$/],
 ])("%j fails with a sentence that says what to do", async (words, complaint, printed) => {

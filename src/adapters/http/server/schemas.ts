@@ -61,7 +61,11 @@ function sentenceOf({ type, path, schema, message }: ValueError, part: RequestPa
   if (type === ValueErrorType.ObjectAdditionalProperties) return `${subject} is not known.`;
   if (type === ValueErrorType.Union) {
     const choices = (schema as TUnion).anyOf.map((each) =>
-      "const" in each ? JSON.stringify(each["const"]) : String(each["type"] ?? "another form"),
+      "const" in each
+        ? JSON.stringify(each["const"])
+        : "maximum" in each
+          ? `${each["type"]} from ${each["minimum"]} to ${each["maximum"]}`
+          : String(each["type"] ?? "another form"),
     );
     return `${subject} must be one of: ${choices.join(", ")}.`;
   }
