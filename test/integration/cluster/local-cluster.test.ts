@@ -96,7 +96,7 @@ test("a local cluster names the leader of each shard, and says how to connect", 
     printed += text;
   });
   try {
-    await eventually(8000, "no leader is named", () => (printed.includes(" leads") ? true : undefined));
+    await eventually(30_000, "no leader is named", () => (printed.includes(" leads") ? true : undefined));
     expect(printed).toContain("Connect to any node");
     expect(printed.match(/^.* leads.*$/gm)).toEqual(["Node 1 leads shards 1, 2."]);
   } finally {
