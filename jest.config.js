@@ -31,6 +31,7 @@ module.exports = {
   testEnvironment: "<rootDir>/build/scripts/test-runtime/environment.js",
   runtime: "<rootDir>/build/scripts/test-runtime/runtime.js",
   setupFilesAfterEnv: ["<rootDir>/build/scripts/test-runtime/quick-expect.js"],
+  ...(tier === "slow" && { testSequencer: "<rootDir>/build/scripts/test-runtime/listed-order.js" }),
   testTimeout: long ? 3_600_000 : 120_000,
   maxWorkers: long ? 1 : 2,
   transform: {},
