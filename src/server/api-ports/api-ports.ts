@@ -1,5 +1,4 @@
 // Opens and closes the ports of all APIs other than Redis. To add one, add a line to `apisOf`.
-import { MODULE_TYPES } from "../../adapters/redis/index";
 import { ApiLogin } from "../../access/index";
 import type { ApiAccess, AuditEvent } from "../../access/index";
 import type { TlsCertificates } from "../../adapters/redis/index";
@@ -93,6 +92,7 @@ function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptio
           startedAtMs: node.database.startedAtMs,
           clock,
         };
+        const { MODULE_TYPES } = await import("../../adapters/redis/index.js");
         const typeViews = Object.fromEntries(MODULE_TYPES.map(({ name, view }) => [name, view]));
         return managerServer({
           scope,
