@@ -65,8 +65,10 @@ function routeOf(operation: ListedOperation, route: OperationRoute): ManagerRout
     ...(reply.schema && { reply: reply.schema }),
     handle: async (scope, call, note) => {
       const input = Object.assign({}, path.convert(call.params), rest.convert(call[part]), fixed);
-      const resourceId = (output: Fields): string =>
-        String((operation.audit?.(input, output)?.[1] ?? "") as string | number);
+      const resourceId = (output: Fields): string => {
+        const id: unknown = operation.audit?.(input, output)?.[1] ?? "";
+        return String(id);
+      };
       note.resourceId ||= resourceId({});
       const output = await perform(scope, name, input);
       note.resourceId ||= resourceId((output ?? {}) as Fields);
