@@ -19,7 +19,7 @@ test.each([
   ["security.md", "Node 1 leads"],
   ["manager.md", "Key 2 signs"],
   ["dynamodb.md", "is deleted"],
-  ["moving-from-redis.md", "Comparing both sides"],
+  ["moving-from-redis.md", "The target is up to date."],
 ])("the commands of %s work", async (page, output) => {
   expect(await runCommands(textOf(page))).toContain(output);
 });
