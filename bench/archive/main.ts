@@ -1,4 +1,4 @@
-// What continuous backup costs a node under a load of SETs, how far its window lags, and how fast and in how much memory a restore
+// Measures the cost of continuous backup under a load of SETs, how far its window lags, and how fast and in how much memory a restore
 // replays. Two nodes take turns with the same load, and one of them archives to a folder on the same disk.
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";

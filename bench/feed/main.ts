@@ -1,4 +1,4 @@
-// What a feed costs a load of SETs, and how soon its entries can be read. One node takes turns without a feed, with one
+// Measures the cost of a feed for SETs, and how soon its entries can be read. One node takes turns without a feed, with one
 // that matches no key, and with one that matches all. A turn ends when the stream has all its entries.
 import { setTimeout as sleep } from "node:timers/promises";
 import { Redis } from "ioredis";

@@ -1,4 +1,4 @@
-// What many Raft groups cost: the CPU time for a SET on single nodes, of which only one has load at a time, and idle clusters.
+// The cost of many Raft groups: the CPU time for a SET on single nodes, of which only one has load at a time, and idle clusters.
 import { setTimeout as sleep } from "node:timers/promises";
 import { SETTLED, against, cpuUs, inTurns, median, table, timed } from "../harness/index";
 import type { Cell, OptionsOf, Report, Rig } from "../harness/index";

@@ -1,4 +1,4 @@
-// What clients notice of a move of keys, how long it takes, and how much memory it needs.
+// Measures a move of keys: the waits of clients, its time and its memory.
 import { say } from "../harness/index";
 import type { Figure, OptionsOf, Report, Rig } from "../harness/index";
 import { CASES } from "./cases";
