@@ -8,9 +8,6 @@ import { settingsWith } from "../../src/database/settings/live-settings";
 import { redisParameters } from "../../src/database/settings/redis-parameters";
 import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../integration/support/basalt-process";
 
-/** Help with a second clause explains a special value or an exception, which the metric's name cannot tell. */
-const HAS_CAVEAT = /[;.] /;
-
 type Row = readonly string[];
 
 function table(head: Row, rows: readonly Row[]): string {
@@ -55,9 +52,10 @@ export function subcommandsTable(): string {
 export function differencesTable(): string {
   const text = readFileSync(join(REPOSITORY, "test", "compat", "differences.json"), "utf8");
   const differences = JSON.parse(text) as Record<"where" | "basalt" | "reason", string>[];
-  // Such an entry excuses a reply of another version of Redis, or one that no two servers share.
+  // `onlyForTests` excuses a reply of another version of Redis, or one that no two servers share.
+  // `describedIn` names the page that already has the difference and its reason.
   const rows = differences
-    .filter((each) => !("onlyForTests" in each))
+    .filter((each) => !("onlyForTests" in each || "describedIn" in each))
     .map(({ where, basalt, reason }) => [where, basalt, reason]);
   return table(["where", "Basalt", "reason"], rows);
 }
@@ -98,7 +96,6 @@ export function parametersTable(): string {
 
 interface Metric {
   readonly name: string;
-  readonly help: string;
   readonly type: string;
 }
 
@@ -111,8 +108,8 @@ async function allMetrics(): Promise<Metric[]> {
     const metrics = new Map<string, Metric>();
     for (const port of ["routerMetrics", "managerMetrics"]) {
       const response = await fetch(`http://127.0.0.1:${node.ports[port]}/metrics`);
-      const families = (await response.text()).matchAll(/^# HELP (basalt_\w+) (.*)\n# TYPE \1 (\w+)$/gm);
-      for (const [, name = "", help = "", type = ""] of families) metrics.set(name, { name, help, type });
+      const families = (await response.text()).matchAll(/^# TYPE (basalt_\w+) (\w+)$/gm);
+      for (const [, name = "", type = ""] of families) metrics.set(name, { name, type });
     }
     return [...metrics.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
   } finally {
@@ -127,7 +124,7 @@ function prefixOf({ name }: Metric, metrics: readonly Metric[]): string {
   return metrics.filter((each) => each.name.startsWith(prefix)).length > 1 ? prefix : "basalt_";
 }
 
-/** Lists all metrics by their prefix, and then explains those whose values could be misread. */
+/** Lists the names of all metrics by their prefix. */
 export async function metricsTable(): Promise<string> {
   const metrics = await allMetrics();
   const rows = [...new Set(metrics.map((metric) => prefixOf(metric, metrics)))].sort().map((prefix) => [
@@ -137,8 +134,5 @@ export async function metricsTable(): Promise<string> {
       .map(({ name, type }) => code(name.slice(prefix.length)) + (type === "histogram" ? " (histogram)" : ""))
       .join(" "),
   ]);
-  const caveats = metrics
-    .filter(({ help }) => HAS_CAVEAT.test(help))
-    .map(({ name, help }) => [code(name), help]);
-  return `${table(["prefix", "metrics"], rows)}\n\nThese need an explanation:\n\n${table(["metric", "meaning"], caveats)}`;
+  return table(["prefix", "metrics"], rows);
 }
