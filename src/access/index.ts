@@ -39,7 +39,7 @@ export type { Right } from "./roles";
 export { AuditLog } from "./audit/audit-log";
 export type { Audit, AuditEvent } from "./audit/audit-log";
 export { auditEntryOf } from "./audit/audit-rows";
-export type { StoredEntry } from "./audit/audit-rows";
+export type { AuditFilter, StoredEntry } from "./audit/audit-rows";
 export { textOfUtf8, utf8Of } from "./json-rows";
 export { LoginThrottle } from "./login-throttle";
 export { addSigningKey, readSigningKeys } from "./tokens/signing-keys";

@@ -1,14 +1,122 @@
 // `npm run docs` writes this file from the manager's routes. Ids are strings, and times are RFC 3339.
 import { Calls } from "./api";
 
+export interface Archive {
+  /** The folder, or s3://BUCKET/PREFIX. Empty while continuous backup is off. */
+  readonly target: string;
+  /** Empty for AWS, and for a folder. */
+  readonly s3_endpoint: string;
+  /** The path of the key on the nodes. Empty if the files are not encrypted. */
+  readonly key_file: string;
+  readonly keep_seconds: number;
+  readonly enabled: boolean;
+  /** The moments that can be restored, oldest first. Between two windows is a gap. */
+  readonly windows: readonly { readonly from: string; readonly to: string }[];
+  /** The age of the oldest change that the archive may lack. */
+  readonly lag_ms: number;
+  /** The lag is so long that health is degraded. */
+  readonly behind: boolean;
+  /** Why the archive fails, or why the window waits. */
+  readonly problems: readonly string[];
+  /** Health is degraded for another cause than the lag. */
+  readonly failing: boolean;
+  /** Earlier incidents that have taken moments out of the window. */
+  readonly notes: readonly string[];
+}
+
+export interface Standby {
+  /** False on a primary. The other fields are then empty. */
+  readonly standby: boolean;
+  /** The place of the archive that it follows. */
+  readonly source: string;
+  readonly moment: string | null;
+  /** The age of the moment up to which it has the data. It includes the delay. */
+  readonly lag_ms: number;
+  readonly delay_ms: number;
+  /** The lag beyond the delay degrades health. */
+  readonly behind: boolean;
+  /** Why it cannot follow its archive. Empty if it can. */
+  readonly problem: string;
+}
+
+export interface ClusterNode {
+  readonly id: string;
+  /** For Redis clients, or else for other nodes. */
+  readonly endpoint: string;
+  /** For other nodes. Empty if that port is closed. */
+  readonly address: string;
+  /** This node has answered. */
+  readonly self: boolean;
+  readonly zone: string;
+  readonly state: "up" | "silent" | "lost";
+  readonly silent_ms: number;
+  readonly drain: "none" | "draining" | "drained";
+  readonly disk_bytes: number;
+  readonly free_bytes: number;
+  readonly disk_short: boolean;
+  readonly data_bytes: number;
+  readonly busy_percent: number;
+  readonly uptime_seconds: number;
+  readonly replicas: number;
+  readonly leaders: number;
+  /** Of the shards that it leads. */
+  readonly load: number;
+  /** Of its slowest copy. */
+  readonly lag_ms: number;
+}
+
+export type Health = "healthy" | "degraded" | "unhealthy";
+
+export interface ShardHealth {
+  readonly shard_id: string;
+  readonly status: Health;
+  readonly reason: string;
+  /** Of the slowest copy, in seconds. */
+  readonly replication_lag: number;
+  readonly last_check: string;
+  readonly primary_up: boolean;
+  readonly replicas_up: readonly string[];
+  readonly replicas_down: readonly string[];
+}
+
+export interface ClusterHealth {
+  readonly status: Health;
+  /** One sentence. */
+  readonly summary: string;
+  /** Nodes of earlier releases leave this out. */
+  readonly problems?: readonly {
+    readonly status: Health;
+    readonly text: string;
+    readonly next_step: string;
+  }[];
+  readonly node: string;
+  readonly nodes_up: number;
+  readonly nodes_down: number;
+  readonly shards: readonly ShardHealth[];
+}
+
+export interface Balancer {
+  readonly enabled: boolean;
+  readonly node: string;
+  /** Keys are moving, or a job waits. */
+  readonly has_job: boolean;
+  /** Shards whose copies are moving. */
+  readonly changing_shards: readonly string[];
+  /** Steps that it cannot take yet. */
+  readonly waiting_for: readonly { readonly reason: string; readonly shards: readonly string[] }[];
+  readonly latest_steps: readonly { readonly time: string; readonly text: string }[];
+  /** The zone to which the leaders are pinned. */
+  readonly leader_zone: string | null;
+  /** Why the leaders are where they are. */
+  readonly leaders: readonly { readonly reason: string; readonly shards: readonly string[] }[];
+}
+
 export interface ShardMember {
   readonly node: string;
   readonly voter: boolean;
   readonly up: boolean;
   readonly lag_ms: number;
 }
-
-export type Health = "healthy" | "degraded" | "unhealthy";
 
 export interface SlotRange {
   readonly first: number;
@@ -61,6 +169,28 @@ export interface ShardMetrics {
   readonly slot_count: number;
 }
 
+export interface Feed {
+  readonly name: string;
+  readonly match: string;
+  /** The Redis key of its stream. */
+  readonly stream: string;
+  /** Entries have values of up to this size. 0 for none. */
+  readonly value_bytes: number;
+  readonly keep_seconds: number;
+  readonly max_bytes: number;
+  /** current, behind, overflowing, blocked or unknown. */
+  readonly state: string;
+  /** The age of the oldest change that is not in the stream. */
+  readonly lag_ms: number;
+  /** The size of all such changes. */
+  readonly backlog_bytes: number;
+  /** The number of the last entry. */
+  readonly entries: number;
+  /** The size of the entries in the stream, or a little more. */
+  readonly bytes: number;
+  readonly gaps: number;
+}
+
 export type JobStatus =
   | "pending"
   | "precopy"
@@ -96,34 +226,6 @@ export interface Job {
   readonly rolls_back: string | null;
 }
 
-export interface ShardHealth {
-  readonly shard_id: string;
-  readonly status: Health;
-  readonly reason: string;
-  /** Of the slowest copy, in seconds. */
-  readonly replication_lag: number;
-  readonly last_check: string;
-  readonly primary_up: boolean;
-  readonly replicas_up: readonly string[];
-  readonly replicas_down: readonly string[];
-}
-
-export interface ClusterHealth {
-  readonly status: Health;
-  /** One sentence. */
-  readonly summary: string;
-  /** Nodes of earlier releases leave this out. */
-  readonly problems?: readonly {
-    readonly status: Health;
-    readonly text: string;
-    readonly next_step: string;
-  }[];
-  readonly node: string;
-  readonly nodes_up: number;
-  readonly nodes_down: number;
-  readonly shards: readonly ShardHealth[];
-}
-
 export interface Catalog {
   readonly version: number;
   readonly copies: number | null;
@@ -134,32 +236,6 @@ export interface Catalog {
     readonly end: string;
     readonly shard_id: string;
   }[];
-}
-
-export interface ClusterNode {
-  readonly id: string;
-  /** For Redis clients, or else for other nodes. */
-  readonly endpoint: string;
-  /** For other nodes. Empty if that port is closed. */
-  readonly address: string;
-  /** This node has answered. */
-  readonly self: boolean;
-  readonly zone: string;
-  readonly state: "up" | "silent" | "lost";
-  readonly silent_ms: number;
-  readonly drain: "none" | "draining" | "drained";
-  readonly disk_bytes: number;
-  readonly free_bytes: number;
-  readonly disk_short: boolean;
-  readonly data_bytes: number;
-  readonly busy_percent: number;
-  readonly uptime_seconds: number;
-  readonly replicas: number;
-  readonly leaders: number;
-  /** Of the shards that it leads. */
-  readonly load: number;
-  /** Of its slowest copy. */
-  readonly lag_ms: number;
 }
 
 export interface ClusterEvent {
@@ -213,82 +289,6 @@ export interface Failover {
   readonly status: "completed";
   readonly started_at: string;
   readonly completed_at: string;
-}
-
-export interface Archive {
-  /** The folder, or s3://BUCKET/PREFIX. Empty while continuous backup is off. */
-  readonly target: string;
-  /** Empty for AWS, and for a folder. */
-  readonly s3_endpoint: string;
-  /** The path of the key on the nodes. Empty if the files are not encrypted. */
-  readonly key_file: string;
-  readonly keep_seconds: number;
-  readonly enabled: boolean;
-  /** The moments that can be restored, oldest first. Between two windows is a gap. */
-  readonly windows: readonly { readonly from: string; readonly to: string }[];
-  /** The age of the oldest change that the archive may lack. */
-  readonly lag_ms: number;
-  /** The lag is so long that health is degraded. */
-  readonly behind: boolean;
-  /** Why the archive fails, or why the window waits. */
-  readonly problems: readonly string[];
-  /** Health is degraded for another cause than the lag. */
-  readonly failing: boolean;
-  /** Earlier incidents that have taken moments out of the window. */
-  readonly notes: readonly string[];
-}
-
-export interface Standby {
-  /** False on a primary. The other fields are then empty. */
-  readonly standby: boolean;
-  /** The place of the archive that it follows. */
-  readonly source: string;
-  readonly moment: string | null;
-  /** The age of the moment up to which it has the data. It includes the delay. */
-  readonly lag_ms: number;
-  readonly delay_ms: number;
-  /** The lag beyond the delay degrades health. */
-  readonly behind: boolean;
-  /** Why it cannot follow its archive. Empty if it can. */
-  readonly problem: string;
-}
-
-export interface Balancer {
-  readonly enabled: boolean;
-  readonly node: string;
-  /** Keys are moving, or a job waits. */
-  readonly has_job: boolean;
-  /** Shards whose copies are moving. */
-  readonly changing_shards: readonly string[];
-  /** Steps that it cannot take yet. */
-  readonly waiting_for: readonly { readonly reason: string; readonly shards: readonly string[] }[];
-  readonly latest_steps: readonly { readonly time: string; readonly text: string }[];
-  /** The zone to which the leaders are pinned. */
-  readonly leader_zone: string | null;
-  /** Why the leaders are where they are. */
-  readonly leaders: readonly { readonly reason: string; readonly shards: readonly string[] }[];
-}
-
-export interface Feed {
-  readonly name: string;
-  readonly match: string;
-  /** The Redis key of its stream. */
-  readonly stream: string;
-  /** Entries have values of up to this size. 0 for none. */
-  readonly value_bytes: number;
-  readonly keep_seconds: number;
-  readonly max_bytes: number;
-  /** current, behind, overflowing, blocked or unknown. */
-  readonly state: string;
-  /** The age of the oldest change that is not in the stream. */
-  readonly lag_ms: number;
-  /** The size of all such changes. */
-  readonly backlog_bytes: number;
-  /** The number of the last entry. */
-  readonly entries: number;
-  /** The size of the entries in the stream, or a little more. */
-  readonly bytes: number;
-  readonly gaps: number;
 }
 
 export interface SlowCommand {
@@ -431,21 +431,32 @@ export interface AuditEntry {
 }
 
 export class ManagerCalls extends Calls {
+  /** Continuous backup, and the moments that it can restore. */
+  readonly getArchive = this.call<[], Archive>("GET /archive");
+  /** Whether this node is a standby, and how far it is behind. */
+  readonly getStandby = this.call<[], Standby>("GET /standby");
+  /** All nodes. */
+  readonly listNodes = this.call<[], ClusterNode[]>("GET /nodes");
+  /** The health of the cluster and of each shard. */
+  readonly health = this.call<[], ClusterHealth>("GET /health");
+  /** Move all copies and leaders off a node. */
+  readonly drainNode = this.call<[id: string], ClusterNode>("POST /nodes/{id}/drain");
+  /** Let a drained node take copies again. */
+  readonly undrainNode = this.call<[id: string], ClusterNode>("POST /nodes/{id}/undrain");
+  /** What the balancer does, and what it waits for. */
+  readonly balancer = this.call<[], Balancer>("GET /balancer");
+  /** Keep the leaders in one zone. */
+  readonly pinLeaders = this.call<[body: { readonly zone: string }], Balancer>("POST /balancer/pin", "input");
+  /** Let nodes of all zones lead. */
+  readonly unpinLeaders = this.call<[], Balancer>("POST /balancer/unpin");
   /** All shards. */
   readonly listShards = this.call<[], Shard[]>("GET /shards");
   /** One shard. */
   readonly getShard = this.call<[id: string], Shard>("GET /shards/{id}");
   /** The size, load and lag of all shards. */
   readonly shardMetrics = this.call<[], ShardMetrics[]>("GET /metrics/shard");
-  /** Add a shard. It takes those slots of its share that have no keys. */
-  readonly createShard = this.call<
-    [body?: { readonly name?: string; readonly replicas?: readonly string[] | number }],
-    Shard
-  >("POST /shards", "input");
-  /** All jobs, the newest first. */
-  readonly listJobs = this.call<[], Job[]>("GET /reshard/jobs");
-  /** One job. */
-  readonly getJob = this.call<[id: string], Job>("GET /reshard/jobs/{id}");
+  /** The feeds of changes, and how far they are behind. */
+  readonly listFeeds = this.call<[], Feed[]>("GET /feeds");
   /** Move all keys of several shards to one. */
   readonly mergeShards = this.call<
     [
@@ -458,12 +469,25 @@ export class ManagerCalls extends Calls {
   >("POST /reshard/merge", "input");
   /** Start a job that moves the keys of this one back. */
   readonly rollbackJob = this.call<[id: string], Job>("POST /reshard/jobs/{id}/rollback");
-  /** The health of the cluster and of each shard. */
-  readonly health = this.call<[], ClusterHealth>("GET /health");
+  /** All jobs, the newest first. */
+  readonly listJobs = this.call<[], Job[]>("GET /reshard/jobs");
+  /** One job. */
+  readonly getJob = this.call<[id: string], Job>("GET /reshard/jobs/{id}");
+  /** Pause a job. */
+  readonly pauseJob = this.call<[id: string], Job>("POST /reshard/jobs/{id}/pause");
+  /** Resume a job. */
+  readonly resumeJob = this.call<[id: string], Job>("POST /reshard/jobs/{id}/resume");
+  /** Cancel a job. */
+  readonly cancelJob = this.call<[id: string], Job>("POST /reshard/jobs/{id}/cancel");
+  /** Add a shard. It takes those slots of its share that have no keys. */
+  readonly createShard = this.call<
+    [body?: { readonly name?: string; readonly replicas?: readonly string[] | number }],
+    Shard
+  >("POST /shards", "input");
+  /** Remove a shard that has no keys. */
+  readonly deleteShard = this.call<[id: string], void>("DELETE /shards/{id}");
   /** Which shard owns which keys. */
   readonly catalog = this.call<[], Catalog>("GET /catalog");
-  /** All nodes. */
-  readonly listNodes = this.call<[], ClusterNode[]>("GET /nodes");
   /** The latest events, the newest first. */
   readonly events = this.call<[], ClusterEvent[]>("GET /events");
   /** Set a time that is far ahead back to the clocks of the machines. */
@@ -472,30 +496,6 @@ export class ManagerCalls extends Calls {
   readonly failoverStatus = this.call<[], FailoverStatus>("GET /failover/status");
   /** The latest failovers, the newest first. */
   readonly failoverHistory = this.call<[], Failover[]>("GET /failover/history");
-  /** Continuous backup, and the moments that it can restore. */
-  readonly getArchive = this.call<[], Archive>("GET /archive");
-  /** Whether this node is a standby, and how far it is behind. */
-  readonly getStandby = this.call<[], Standby>("GET /standby");
-  /** Move all copies and leaders off a node. */
-  readonly drainNode = this.call<[id: string], ClusterNode>("POST /nodes/{id}/drain");
-  /** Let a drained node take copies again. */
-  readonly undrainNode = this.call<[id: string], ClusterNode>("POST /nodes/{id}/undrain");
-  /** What the balancer does, and what it waits for. */
-  readonly balancer = this.call<[], Balancer>("GET /balancer");
-  /** Keep the leaders in one zone. */
-  readonly pinLeaders = this.call<[body: { readonly zone: string }], Balancer>("POST /balancer/pin", "input");
-  /** Let nodes of all zones lead. */
-  readonly unpinLeaders = this.call<[], Balancer>("POST /balancer/unpin");
-  /** The feeds of changes, and how far they are behind. */
-  readonly listFeeds = this.call<[], Feed[]>("GET /feeds");
-  /** Pause a job. */
-  readonly pauseJob = this.call<[id: string], Job>("POST /reshard/jobs/{id}/pause");
-  /** Resume a job. */
-  readonly resumeJob = this.call<[id: string], Job>("POST /reshard/jobs/{id}/resume");
-  /** Cancel a job. */
-  readonly cancelJob = this.call<[id: string], Job>("POST /reshard/jobs/{id}/cancel");
-  /** Remove a shard that has no keys. */
-  readonly deleteShard = this.call<[id: string], void>("DELETE /shards/{id}");
   /** The slow logs of all nodes, the newest command first. */
   readonly slowCommands = this.call<[query?: { readonly node?: string }], SlowCommands>(
     "GET /slow-commands",

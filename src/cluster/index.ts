@@ -4,17 +4,15 @@ export type { RedisPorts } from "./addresses";
 export type { AdministeredNode, OpenPorts } from "./administration/administered-node";
 export { listReplicas } from "./administration/group-status";
 export type { MemberMessage, NodeReplicas, StatusResponse } from "./administration/group-status";
-export { emptyOf, snakeCase } from "./administration/message";
-export type { Field, MessageFields, Scalar } from "./administration/message";
+export type { Fields, JsonSchema } from "./administration/manager/forms";
+export { ManagerError } from "./administration/manager/manager";
+export type { Manager } from "./administration/manager/manager";
+export { listManagerRoutes } from "./administration/manager/routes";
+export type { ListedRoute } from "./administration/manager/routes";
 export { perform } from "./administration/operation";
-export type { AdminOperation, Fields, OperationRoute } from "./administration/operation";
-export { OPERATIONS, listOperations } from "./administration/operations";
-export type {
-  BackupOperation,
-  ListedOperation,
-  ManagedName,
-  OperationMethods,
-} from "./administration/operations";
+export type { AdminOperation } from "./administration/operation";
+export { OPERATIONS } from "./administration/operations";
+export type { BackupOperation, OperationMethods } from "./administration/operations";
 export { protoFiles } from "./administration/proto-files";
 export { GroupAdministration } from "./administration/raft-administration";
 export { BELOW_LEVEL, notLeading, refused } from "./administration/refusals";
@@ -43,7 +41,6 @@ export { Backups } from "./backups/backups";
 export { SHARED_FILE } from "./backups/pinned-backups";
 export type { RenewRow } from "./backups/restore-target";
 export type { BalancerStatus, HealthList, NodeList, NodeMessage } from "./balancer/balancer-administration";
-export { isEmptied } from "./balancer/balancer-log";
 export { BalancerSettings } from "./balancer/balancer-settings";
 export { Balancing } from "./balancer/balancing";
 export type { BalancerTuning } from "./balancer/balancing";
@@ -73,7 +70,6 @@ export type { CatalogEvent, RouteMessage, WatchRequest } from "./catalog/distrib
 export { RoutePlacement } from "./catalog/route-placement";
 export { ALL_CHANGE_ROWS } from "./catalog/catalog-rows";
 export { ShardCatalog } from "./catalog/shard-catalog";
-export type { ShardFacts } from "./catalog/shard-facts";
 export { SlotOffers } from "./catalog/slot-offers";
 export { ClusterLog } from "./cluster-log";
 export type { ClusterScope, Needs } from "./cluster-scope";
@@ -85,13 +81,7 @@ export type { Trouble } from "./health/troubles";
 export { isFinished, readJobs } from "./jobs/job";
 export type { Job } from "./jobs/job";
 export { JobAdministration } from "./jobs/job-administration";
-export type {
-  JobMessage,
-  KeysMessage,
-  LegMessage,
-  ManagedJob,
-  SubmitJobRequest,
-} from "./jobs/job-administration";
+export type { JobMessage, KeysMessage, LegMessage, SubmitJobRequest } from "./jobs/job-administration";
 export { Jobs } from "./jobs/jobs";
 export { GroupRow } from "./group-rows";
 export { NodeLevel } from "./level/node-level";
@@ -100,15 +90,13 @@ export { Upgrade } from "./level/upgrade";
 export type { LevelStatus } from "./level/upgrade";
 export { LogTimes } from "./log-times";
 export { CONTROL_SERVICE } from "./management/control-calls";
-export type { SubmittedRequest } from "./management/control-handlers";
 export { Management } from "./management/management";
-export type { ClusterState, Given, Managed, ManagementOptions } from "./management/management";
-export type { Performed, PerformedName } from "./management/management";
+export type { ManagementOptions } from "./management/management";
 export { ShardChanges } from "./management/shard-changes";
 export { storeUser } from "./management/store-user";
 export type { StoreUserOptions } from "./management/store-user";
 export { TRAFFIC_SERIES } from "./management/traffic";
-export type { SummedSample, TrafficHistory, TrafficSample, TrafficSeries } from "./management/traffic";
+export type { TrafficHistory, TrafficSample, TrafficSeries } from "./management/traffic";
 export type {
   ActiveClient,
   HotKey,

@@ -1,8 +1,8 @@
 // Writes the client library's methods and types from the manager's routes. The library has no dependencies, so it cannot import their schemas.
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { MANAGER_ROUTES } from "../../src/adapters/http/manager/manager-server";
-import type { ManagerRoute } from "../../src/adapters/http/manager/manager-route";
+import { MANAGER_ROUTES } from "../../src/adapters/http/manager/operation-routes";
+import type { ManagerRoute } from "../../src/adapters/http/manager/operation-routes";
 
 export const CLIENT_SOURCE = join(__dirname, "../../../src/client/manager-calls.ts");
 

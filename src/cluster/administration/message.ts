@@ -84,7 +84,9 @@ export function emptyOf({ type, isRepeated }: Field): unknown {
   return typeof type !== "string" ? null : type === "string" ? "" : type === "bool" ? false : 0;
 }
 
-export function emptyValue<F extends MessageFields>({ fields }: Message<F>): ValueOf<F, null> {
+export function emptyValue<F extends MessageFields>({
+  fields,
+}: Pick<Message<F>, "fields">): ValueOf<F, null> {
   return Object.fromEntries(Object.entries(fields).map(([name, each]) => [name, emptyOf(each)])) as ValueOf<
     F,
     null

@@ -1,26 +1,18 @@
 // An entry of the table of operations, and how it runs.
 import type { Right } from "../../access/index";
+import { assert } from "../../base/index";
 import type { Answer } from "../../peers/index";
 import type { AdministeredNode } from "./administered-node";
+import type { Fields } from "./manager/forms";
+import type { Manager } from "./manager/manager";
+import type { OperationRoute } from "./manager/route";
 import type { Message, MessageFields, ValueOf } from "./message";
 import { refused } from "./refusals";
+import type { Answered } from "./refusals";
 
-export type Fields = Readonly<Record<string, unknown>>;
 type Answering<Output> = Answer<Output> | Promise<Answer<Output>>;
-
-/** A call of the manager's API. Input that is not fixed or in the path comes from the query of a GET, or else from the body. */
-export interface OperationRoute<Input = Fields, Output = Fields> {
-  /** The method and the path below /api/v1. A part such as `{id}` is the field of the input with that JSON name. */
-  readonly request: `${"GET" | "POST" | "PUT" | "DELETE"} /${string}`;
-  readonly summary: string;
-  /** For OpenAPI and the client library. Default: the operation's name. */
-  readonly name?: string;
-  readonly fixed?: Partial<Input>;
-  /** Replies with this field of the output alone. */
-  readonly only?: keyof Output;
-  /** Replies with one of the manager's views instead of the output. */
-  readonly view?: "node" | "failoverStatus" | "job";
-}
+/** Sends an input to the node that `runsOn` names. Released nodes expect its JSON unchanged. */
+export type Send = <Output>(input: unknown) => Promise<Output>;
 
 export interface AdminOperation {
   /** Plain fields make a message with a name such as `PinLeadersRequest` or `PinLeadersResponse`. Default: no fields. */
@@ -32,33 +24,41 @@ export interface AdminOperation {
   readonly audit?: (input: Fields, output: Fields) => readonly [action: string, id?: unknown] | undefined;
   /** A standby refuses all other operations that have an audit entry. */
   readonly runsOnStandby?: true;
-  /** Where the manager runs it. By default it waits for a leader of group 1. A read with `currentLeader` does not wait. */
+  /** Where the manager sends `run`. By default it waits for a leader of group 1. A read with `currentLeader` does not wait. */
   readonly runsOn?: "currentLeader" | "anyNode";
   readonly routes?: readonly OperationRoute[];
   /** Set by `service`. */
   readonly service?: { readonly file: string; readonly name: string };
-  readonly run: (node: AdministeredNode, input: never) => Answering<unknown>;
+  /** Does the work on one node, for gRPC or for any node's manager. */
+  readonly run?: (node: AdministeredNode, input: never) => Answering<unknown>;
+  /** Serves the routes on the node that was asked. Default: `send(input)`. */
+  readonly manage?: (manager: Manager, input: never, send: Send) => unknown;
 }
 
 type NoFields = Record<never, never>;
-type OutputOf<F extends MessageFields> = keyof F extends never ? object | undefined : ValueOf<F>;
+type OutputOf<F extends MessageFields> = keyof F extends never ? unknown : ValueOf<F>;
 
-/** Checks `run` and the routes against the messages. The result's type tells whether the entry has a right. */
+/** Checks `run` against the messages, and the routes against `manage`, or else `run`. The result's type has only a given `run` and right. */
 export function operation<
-  Result extends Answering<OutputOf<O>>,
+  Result extends Answering<OutputOf<O>> = never,
   I extends MessageFields = NoFields,
   O extends MessageFields = NoFields,
   R extends Right | undefined = undefined,
+  RunInput extends ValueOf<I, null> = ValueOf<I, null>,
+  Input = RunInput,
+  Output = Answered<() => Result>,
 >(
   entry: Pick<AdminOperation, "audit" | "runsOnStandby" | "runsOn"> & {
     readonly input?: Message<I> | I;
     readonly output?: Message<O> | O;
     readonly right?: R;
-    readonly routes?: NoInfer<readonly OperationRoute<ValueOf<I>, O>[]>;
-    readonly run: (node: AdministeredNode, input: NoInfer<ValueOf<I, null>>) => Result;
+    readonly routes?: NoInfer<readonly OperationRoute<Input, Awaited<Output>, Input>[]>;
+    readonly run?: (node: AdministeredNode, input: RunInput) => Result;
+    readonly manage?: (manager: Manager, input: Input, send: Send) => Output;
   },
 ) {
-  return entry as Pick<typeof entry, "run"> & (R extends Right ? { readonly right: R } : unknown);
+  type Running = [Result] extends [never] ? unknown : Required<Pick<typeof entry, "run">>;
+  return entry as NoInfer<Running & (R extends Right ? { readonly right: R } : unknown)>;
 }
 
 /** Makes the operations the methods of a gRPC service. `file` names its schema in server reflection, and `name` includes the package. */
@@ -78,6 +78,7 @@ export function perform(
   node: AdministeredNode,
   input: never,
 ): Answering<unknown> {
+  assert(run !== undefined, "an operation that a port or another node calls has a `run`");
   const standby = node.standby();
   if (standby === undefined) return run(node, input);
   if (audit !== undefined && runsOnStandby !== true) return ON_STANDBY;

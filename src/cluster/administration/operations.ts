@@ -3,16 +3,20 @@ import type { Right } from "../../access/index";
 import { Message } from "./message";
 import type { AdminOperation } from "./operation";
 import type { Answered } from "./refusals";
+import { ACCESS } from "./table/access";
+import { ACTIVITY } from "./table/activity";
 import { ARCHIVE } from "./table/archive";
 import { BACKUPS } from "./table/backups";
 import { BALANCER } from "./table/balancer";
-import { PORTS, REPLICAS, SHARDS, UPGRADES } from "./table/basics";
+import { PORTS, REPLICAS, UPGRADES } from "./table/basics";
 import { FEEDS } from "./table/feeds";
-import { MANAGER_ONLY } from "./table/manager-only";
+import { OVERVIEW } from "./table/overview";
 import { PUBLISHED } from "./table/published";
 import { REPLICATION } from "./table/replication";
 import { RESHARDING } from "./table/resharding";
+import { SHARDS, SHARD_CHANGES } from "./table/shards";
 import { STANDBY } from "./table/standby";
+import { USERS } from "./table/users";
 
 export const OPERATIONS = {
   ...PUBLISHED,
@@ -27,7 +31,11 @@ export const OPERATIONS = {
   ...FEEDS,
   ...REPLICATION,
   ...RESHARDING,
-  ...MANAGER_ONLY,
+  ...SHARD_CHANGES,
+  ...OVERVIEW,
+  ...ACTIVITY,
+  ...USERS,
+  ...ACCESS,
 } satisfies Record<string, AdminOperation>;
 
 /** The entries, each with the name of its gRPC method and with named messages. */
@@ -46,7 +54,9 @@ export function listOperations() {
 
 export type ListedOperation = ReturnType<typeof listOperations>[number];
 export type BackupOperation = keyof typeof BACKUPS;
-type Table = typeof OPERATIONS;
+type All = typeof OPERATIONS;
+/** The entries that have a `run`. */
+type Table = { [Name in keyof All as All[Name] extends { run: unknown } ? Name : never]: All[Name] };
 
 /** The input and output of each operation. */
 export type OperationMethods = {
@@ -56,7 +66,7 @@ export type OperationMethods = {
   };
 };
 
-/** The operations that the manager may call. */
+/** The operations that a manager may send to a node. */
 export type ManagedName = {
   [Name in keyof Table]: Table[Name] extends { right: Right } ? Name : never;
 }[keyof Table];

@@ -2,13 +2,14 @@
 import type { Answer } from "../../peers/index";
 import { KeySet } from "../../routing/index";
 import type { AdministeredNode } from "../administration/administered-node";
+import type { SubmittedRequest } from "../administration/manager/manager";
 import { ON_STANDBY, perform } from "../administration/operation";
-import type { AdminOperation, Fields } from "../administration/operation";
+import type { AdminOperation } from "../administration/operation";
 import { OPERATIONS } from "../administration/operations";
 import type { ManagedName } from "../administration/operations";
 import { mapped } from "../administration/refusals";
 import type { ClusterScope } from "../cluster-scope";
-import type { Job, JobRequest } from "../jobs/job";
+import type { Job } from "../jobs/job";
 import type { ManagedJob } from "../jobs/job-administration";
 import type { Jobs } from "../jobs/jobs";
 import type { Replica } from "../shards/shard-groups";
@@ -21,22 +22,11 @@ export interface ControlHandlersOptions extends ClusterScope {
   readonly traffic: () => TrafficHistory;
 }
 
-/** A move has a set of keys, which JSON would not bring back. */
-export type SubmittedRequest = Exclude<JobRequest, { kind: "move" }>;
-
 /** The answer to a change. Nodes that have applied entry `index` of group 1 show it. */
 export interface Changed<T> {
   readonly answer: Answer<T>;
   readonly index: number;
 }
-
-/** Turns the table's input into the form that released nodes expect. The handlers below turn it back. */
-export const RELEASED_INPUTS: Partial<Record<ManagedName, (input: Fields) => unknown>> = {
-  deleteShard: ({ id }) => id,
-  setRepairs: ({ isOn }) => isOn,
-  setBalancer: ({ isOn }) => isOn,
-  steerJob: ({ job, action }) => ({ id: job, wish: action === "resume" ? "run" : action }),
-};
 
 /** Clients would have to wait while a new leader catches up on more entries. */
 const MAX_LAG = 10_000;
@@ -56,7 +46,7 @@ export function controlHandlers(options: ControlHandlersOptions, keyCounts: KeyC
     const answer = await perform(operation, administered, input);
     return operation.audit === undefined ? answer : changed(answer);
   };
-  const managed = Object.entries(OPERATIONS).filter(([, operation]) => "right" in operation);
+  const managed = Object.entries(OPERATIONS).filter(([, each]) => "right" in each && "run" in each);
   const handlers = Object.fromEntries(managed.map(([name, each]) => [name, handlerOf(each)]));
   const operations = handlers as Record<ManagedName, (input: object) => Promise<unknown>>;
   const countOf = ({ group, evaluator: replica }: Replica): Promise<KeyCount> =>
@@ -64,9 +54,7 @@ export function controlHandlers(options: ControlHandlersOptions, keyCounts: KeyC
   return {
     // On the leader of group 1.
     ...operations,
-    // Released nodes exchange these in other forms than the table has.
-    deleteShard: (id: number) => operations.deleteShard({ id }),
-    setRepairs: (isOn: boolean) => operations.setRepairs({ isOn }),
+    // Released nodes exchange these in other forms than gRPC. Their entries send them so.
     setBalancer: (isOn: boolean) => operations.setBalancer({ isOn }),
     submitJob: (request: SubmittedRequest) => changeJob(() => shardChanges.submit(request)),
     steerJob: ({ id, wish }: Pick<Job, "id" | "wish">) => changeJob(() => jobs.steer(id, wish)),

@@ -6,27 +6,24 @@ import { Level } from "../../base/index";
 import type { LeaderWaits, Reached } from "../../dispatch/index";
 import type { Answer } from "../../peers/index";
 import { FIRST_GROUP, KeySet } from "../../routing/index";
-import type { Catalog } from "../../routing/index";
-import type { NodeActivity } from "../administration/node-activity";
+import type { ActivityName, ActivityOutput, ClusterState } from "../administration/manager/manager";
+import type { Managed, ManagedCluster } from "../administration/manager/manager";
 import { perform } from "../administration/operation";
-import type { AdminOperation, Fields } from "../administration/operation";
+import type { AdminOperation } from "../administration/operation";
 import { OPERATIONS } from "../administration/operations";
 import type { ManagedName, OperationMethods } from "../administration/operations";
 import { BELOW_LEVEL, refused } from "../administration/refusals";
 import type { Balancing } from "../balancer/balancing";
-import type { Surveyed } from "../balancer/survey";
 import { readShardFacts } from "../catalog/shard-facts";
 import type { ShardFacts } from "../catalog/shard-facts";
 import type { Failover } from "../health/failover-history";
 import type { Leg } from "../jobs/job";
 import type { ManagedJob } from "../jobs/job-administration";
 import { eventually } from "../membership/membership-change";
-import type { NodeDirectory } from "../nodes/node-directory";
-import type { ClusterReports } from "../reports/cluster-reports";
 import { ControlCalls } from "./control-calls";
 import type { InputOf, OutputOf } from "./control-calls";
-import { RELEASED_INPUTS, controlHandlers } from "./control-handlers";
-import type { Changed, ControlHandlersOptions, Handlers, SubmittedRequest } from "./control-handlers";
+import { controlHandlers } from "./control-handlers";
+import type { Changed, ControlHandlersOptions, Handlers } from "./control-handlers";
 import { KeyCounts } from "./key-counts";
 import { noShard } from "./shard-changes";
 import { TRAFFIC_SERIES, sumOfSamples } from "./traffic";
@@ -39,30 +36,8 @@ export interface ManagementOptions extends ControlHandlersOptions {
   readonly spread: (index: number) => Promise<void>;
 }
 
-/** `noLeader`: the request has certainly not run. */
-export type Managed<T> = Answer<T> | "noLeader";
-
-export interface ClusterState {
-  readonly self: number;
-  readonly catalog: Catalog;
-  readonly picture: Surveyed;
-  readonly reports: Pick<ClusterReports, "groupOf" | "nodes">;
-  readonly nodeRows: NodeDirectory["nodes"];
-  readonly isReadOnly: (shard: number) => boolean;
-  readonly nowMs: number;
-}
-
-/** Jobs travel between managers in other forms than the table has. `jobs` lists them. */
-export type PerformedName = Exclude<ManagedName, "listJobs">;
-export type Given<Name extends PerformedName> = Name extends "submitJob"
-  ? SubmittedRequest
-  : OperationMethods[Name]["request"];
-export type Performed<Name extends PerformedName> = Name extends "submitJob" | "steerJob"
-  ? ManagedJob
-  : OperationMethods[Name]["response"];
-
-type ActivityName = Exclude<keyof NodeActivity, "closeClient">;
-type ActivityOutput<Name extends ActivityName> = Awaited<ReturnType<NodeActivity[Name]>>;
+/** The others travel between nodes in other forms than their `run` has. */
+type PerformedName = Exclude<ManagedName, "listJobs" | "submitJob" | "steerJob" | "setBalancer">;
 
 const NO_ANSWER = refused("UNKNOWN", "The leader has not answered. The request may or may not take effect.");
 /** Adding or removing a shard takes up to 25 s. */
@@ -75,7 +50,7 @@ const ACTIVITY_MS = 4000;
 const MAX_COPYING_NODES = 16;
 const RESET_MS = 10_000;
 
-export class Management {
+export class Management implements ManagedCluster {
   readonly calls: ControlCalls;
   private readonly keyCounts: KeyCounts;
   /** The latest count of each shard. It outlasts a leader that does not answer. */
@@ -123,17 +98,17 @@ export class Management {
   }
 
   /** Runs an operation on the node that its entry names. */
-  perform<Name extends PerformedName>(name: Name, input: Given<Name>): Promise<Managed<Performed<Name>>>;
-  async perform(name: PerformedName, given: Fields): Promise<Managed<unknown>> {
+  perform<Name extends PerformedName>(
+    name: Name,
+    input: OperationMethods[Name]["request"],
+  ): Promise<Managed<OperationMethods[Name]["response"]>>;
+  async perform(name: ManagedName, input: never): Promise<Managed<unknown>> {
     const { administered, level, spread } = this.options;
     const operation: AdminOperation = OPERATIONS[name];
     const isRead = operation.audit === undefined;
     // A standby's own state can be read during a step, too.
     if (operation.runsOn === "anyNode")
-      return isRead
-        ? operation.run(administered, given as never)
-        : perform(operation, administered, given as never);
-    const input = (RELEASED_INPUTS[name]?.(given) ?? given) as never;
+      return isRead ? operation.run!(administered, input) : perform(operation, administered, input);
     if (!isRead && level.isKnown && !level.use(Level.management)) return BELOW_LEVEL;
     const isPrompt = isRead && operation.runsOn === "currentLeader";
     const state = isPrompt ? await this.state() : undefined;
@@ -254,8 +229,8 @@ export class Management {
     });
   }
 
-  /** Runs an operation on every node, or on one. `silent` are the nodes that have given no answer. */
-  async onNodes<Name extends ActivityName>(name: Name, input: Given<Name>, only?: number) {
+  /** Runs an operation on every node, or on one. */
+  async onNodes<Name extends ActivityName>(name: Name, input: object, only?: number) {
     const { self, directory, isConnected } = this.options;
     const nodes = [...directory.nodes.keys()].filter((node) => node === (only ?? node)).sort((a, b) => a - b);
     const answers: { readonly node: number; readonly value: ActivityOutput<Name> }[] = [];
@@ -267,11 +242,11 @@ export class Management {
         if ("value" in answer) answers.push({ node, value: answer.value as ActivityOutput<Name> });
       }),
     );
-    return { answers, silent: nodes.filter((node) => !answers.some((each) => each.node === node)) };
+    return { answers, silentNodes: nodes.filter((node) => !answers.some((each) => each.node === node)) };
   }
 
   /** Resolves with false if the node has no such client. */
-  async closeClient(node: number, client: Given<"closeClient">): Promise<Managed<boolean>> {
+  async closeClient(node: number, client: { id: number; address: string }): Promise<Managed<boolean>> {
     const reached = await this.calls.ask(node, "closeClient", client, ACTIVITY_MS);
     if (reached === "notRun") return refused("FAILED_PRECONDITION", `Node ${node} does not answer.`);
     if (typeof reached !== "string") return (reached.output as Changed<boolean>).answer;

@@ -1,11 +1,10 @@
 // A small client of the manager's API. This file is shared by tests and holds no test.
 import { request } from "node:http";
 import { text } from "node:stream/consumers";
-import type { Static } from "@sinclair/typebox";
-import type { AUDIT_ENTRY, Shard, ShownJob } from "../../../src/adapters/http/manager/shapes";
+import type { AuditEntry, Shard, Job } from "../../../src/client/index";
 import { eventually } from "../../cluster/deadlines";
 
-export type Entry = Static<typeof AUDIT_ENTRY>;
+export type Entry = AuditEntry;
 
 export interface ManagerReply<Body> {
   readonly status: number;
@@ -65,13 +64,13 @@ export class ManagerClient {
   }
 
   /** Submits a job, and waits for its end. */
-  async run(path: string, body?: object): Promise<ShownJob> {
-    return this.ended((await this.ok<ShownJob>("POST", path, body)).id);
+  async run(path: string, body?: object): Promise<Job> {
+    return this.ended((await this.ok<Job>("POST", path, body)).id);
   }
 
-  ended(id: string): Promise<ShownJob> {
+  ended(id: string): Promise<Job> {
     return eventually(90_000, `job ${id} has not ended`, async () => {
-      const job = await this.ok<ShownJob>("GET", `/reshard/jobs/${id}`);
+      const job = await this.ok<Job>("GET", `/reshard/jobs/${id}`);
       return job.completed_at === null ? undefined : job;
     });
   }

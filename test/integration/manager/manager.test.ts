@@ -1,6 +1,6 @@
 // The manager of a node that is alone, as `npm start` runs it. test/long/manager/ has a cluster.
 import { ReplyError } from "../../../src/resp/index";
-import type { Shard, ShownJob } from "../../../src/adapters/http/manager/shapes";
+import type { Shard, Job } from "../../../src/client/index";
 import { BasaltProcess, temporaryDirectory } from "../support/basalt-process";
 import { KvClient } from "../support/kv-client";
 import { RedisClient } from "../support/redis-client";
@@ -157,7 +157,7 @@ test("an empty shard can be created and deleted, and one with keys cannot", asyn
 test("a split into named shards fails no write, and its rollback and a merge lose no key", async () => {
   await redis.send("MSET", ...KEYS.flatMap((key) => [key, key]));
   const targets = [{ name: "east" }, { name: "west" }];
-  let job: ShownJob | undefined;
+  let job: Job | undefined;
   void admin
     .run("/reshard/split", { source_shard_id: "1", target_shards: targets, split_point: 4384 })
     .then((ended) => {

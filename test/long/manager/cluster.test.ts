@@ -2,7 +2,7 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { ClusterNode, Shard, ShownJob } from "../../../src/adapters/http/manager/shapes";
+import type { ClusterNode, Shard, Job } from "../../../src/client/index";
 import { eventually, pause } from "../../cluster/deadlines";
 import { ManagerClient } from "../../integration/manager/manager-client";
 import { BasaltProcess, ENTRY, temporaryDirectory } from "../../integration/support/basalt-process";
@@ -69,7 +69,7 @@ beforeAll(async () => {
   // The balancer moves the keys off shard 1.
   await until<Shard>("shard 1 has keys", first, "/shards/1", ({ slot_count }) => slot_count === 0);
   await first.ok("POST", "/balancer/disable");
-  await until<ShownJob[]>("jobs run", first, "/reshard/jobs", (jobs) =>
+  await until<Job[]>("jobs run", first, "/reshard/jobs", (jobs) =>
     jobs.every(({ completed_at }) => completed_at !== null),
   );
 });
@@ -149,7 +149,7 @@ test("a job survives the node that took it, and copies are rebuilt only while fa
   const victim = Number((await admins[0]!.ok<Shard>("GET", "/shards/2")).leader) - 1;
   const other = admins[(victim + 1) % 4]!;
   await admins[victim]!.ok("POST", "/shards/1/promote", { replica_endpoint: `${victim + 1}` });
-  const { id } = await admins[victim]!.ok<ShownJob>("POST", "/reshard/split", {
+  const { id } = await admins[victim]!.ok<Job>("POST", "/reshard/split", {
     source_shard_id: "2",
     target_shards: [{ name: "a" }, { name: "b" }],
   });

@@ -2,7 +2,7 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { ClusterNode, ShownJob } from "../../../src/adapters/http/manager/shapes";
+import type { ClusterNode, Job } from "../../../src/client/index";
 import { eventually } from "../../cluster/deadlines";
 import { ManagerClient } from "../../integration/manager/manager-client";
 import { BasaltProcess, ENTRY, temporaryDirectory } from "../../integration/support/basalt-process";
@@ -26,7 +26,7 @@ test("a node that is alone keeps its tokens, jobs and read-only shards over a cr
   const flags = ["--manager-port", "0"];
   let node = await start("alone", flags);
   let admin = await ManagerClient.logIn(node.ports["manager"]!, "default", "");
-  const { id } = await admin.ok<ShownJob>("POST", "/reshard/split", {
+  const { id } = await admin.ok<Job>("POST", "/reshard/split", {
     source_shard_id: "1",
     target_shards: [{}, {}, {}],
   });

@@ -3,26 +3,9 @@ import type { User } from "../../../access/index";
 import type { Metrics } from "../../../observability/index";
 import { HttpServer, callbackRoute, loginRoute } from "../server/index";
 import type { HttpServerOptions, Route } from "../server/index";
-import { ACCESS_ROUTES } from "./access-routes";
-import { ACTIVITY_ROUTES } from "./activity-routes";
-import { CLUSTER_ROUTES } from "./cluster-routes";
 import { consoleFiles } from "./console-files";
-import { JOB_ROUTES } from "./job-routes";
-import { API, auditRefusal, servedRoute } from "./manager-route";
-import type { ManagerScope } from "./manager-scope";
-import { OPERATION_ROUTES } from "./operation-routes";
-import { SHARD_ROUTES } from "./shard-routes";
-import { USER_ROUTES } from "./user-routes";
-
-export const MANAGER_ROUTES = [
-  SHARD_ROUTES,
-  JOB_ROUTES,
-  CLUSTER_ROUTES,
-  OPERATION_ROUTES,
-  ACTIVITY_ROUTES,
-  USER_ROUTES,
-  ACCESS_ROUTES,
-].flat();
+import { API, MANAGER_ROUTES, auditRefusal, servedRoute } from "./operation-routes";
+import type { ManagerScope } from "./operation-routes";
 
 export interface ManagerOptions extends Omit<HttpServerOptions<User>, "title" | "routes"> {
   readonly scope: ManagerScope;

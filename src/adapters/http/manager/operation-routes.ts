@@ -1,85 +1,103 @@
-// The routes that follow from the table of operations. ../../../cluster/administration/README.md explains its entries.
-import type { TSchema } from "@sinclair/typebox";
-import { assert } from "../../../base/index";
-import { listOperations } from "../../../cluster/index";
-import type { Field, Fields, ListedOperation, ManagedJob, OperationRoute } from "../../../cluster/index";
-import type { PerformedName } from "../../../cluster/index";
-import { notFound } from "../server/index";
-import { failoverStatusOf, nodesOf } from "./cluster-views";
-import { shownJob } from "./job-routes";
-import { jsonNameOf, replyField, replyForm, requestForm } from "./json-forms";
-import { accessOf, managerRoute } from "./manager-route";
-import type { ManagerRoute } from "./manager-route";
-import { afterChange, perform, stateOf } from "./manager-scope";
-import type { ManagerScope } from "./manager-scope";
-import { FAILOVER_STATUS, JOB, NODE } from "./shapes";
+// Serves the routes of the table of operations, and records their changes in the audit log. ../../../cluster/administration/README.md explains its entries.
+import { Kind } from "@sinclair/typebox";
+import type { TObject } from "@sinclair/typebox";
+import { callerAddress, textOfUtf8 } from "../../../access/index";
+import type { AuditEvent, LoginFailure, User } from "../../../access/index";
+import { errorText } from "../../../base/index";
+import { ManagerError, listManagerRoutes } from "../../../cluster/index";
+import type { JsonSchema, ListedRoute, Manager } from "../../../cluster/index";
+import { HttpError, route } from "../server/index";
+import type { Call, Route } from "../server/index";
 
-interface Reply {
-  readonly schema?: TSchema;
-  readonly show: (output: unknown, scope: ManagerScope, params: Fields) => unknown;
-}
+export const API = "/api/v1";
 
-const VIEWS: Readonly<Record<NonNullable<OperationRoute["view"]>, Reply>> = {
-  job: { schema: JOB, show: (job, scope) => shownJob(scope, job as ManagedJob) },
-  failoverStatus: {
-    schema: FAILOVER_STATUS,
-    show: async (_, scope) => failoverStatusOf(await afterChange(stateOf(scope))),
-  },
-  node: {
-    schema: NODE,
-    show: async (_, scope, { id }) => {
-      const node = nodesOf(await afterChange(stateOf(scope))).find((each) => each.id === id);
-      if (node === undefined) throw notFound(`Node ${String(id)} has left the cluster.`);
-      return node;
-    },
-  },
+export type ManagerScope = Omit<Manager, "caller">;
+export type ManagerRoute = Omit<Route, "serve"> &
+  Pick<ListedRoute, "action" | "serve"> & { isSecret: boolean };
+
+const STATUSES: Readonly<Record<ManagerError["status"], readonly [number, string]>> = {
+  INVALID_ARGUMENT: [400, "BAD_REQUEST"],
+  OUT_OF_RANGE: [400, "BAD_REQUEST"],
+  NOT_FOUND: [404, "NOT_FOUND"],
+  FAILED_PRECONDITION: [409, "CONFLICT"],
+  ABORTED: [409, "CONFLICT"],
+  ALREADY_EXISTS: [409, "CONFLICT"],
+  UNIMPLEMENTED: [409, "CONFLICT"],
+  RESOURCE_EXHAUSTED: [429, "TOO_MANY_REQUESTS"],
+  UNAVAILABLE: [503, "UNAVAILABLE"],
+  UNKNOWN: [504, "OUTCOME_UNKNOWN"],
 };
 
-export const OPERATION_ROUTES: readonly ManagerRoute[] = listOperations().flatMap(
-  (operation) => operation.routes?.map((route) => routeOf(operation, route)) ?? [],
-);
+/** The server, its OpenAPI description and the client library are made from these. */
+export const MANAGER_ROUTES = listManagerRoutes().map(({ declared, forms, ...listed }): ManagerRoute => {
+  const [method, path] = declared.line.split(" ") as [Route["method"], string];
+  const { summary, status, isSecret = false } = declared;
+  const schemas = Object.fromEntries(forms.map(([part, { schema }]) => [part, withKinds(schema)]));
+  return { ...listed, ...schemas, method, path: API + path, summary, isSecret, ...(status && { status }) };
+});
 
-function routeOf(operation: ListedOperation, route: OperationRoute): ManagerRoute {
-  assert(operation.right !== undefined, `the operation ${operation.name} has a route, so it has a right`);
-  const name = operation.name as PerformedName;
-  const { request, summary, fixed = {} } = route;
-  const open = Object.entries(operation.input.fields).filter(([key]) => !(key in fixed));
-  const isInPath = (entry: [string, Field]): boolean => request.includes(`{${jsonNameOf(...entry)}}`);
-  const required = open
-    .filter(isInPath)
-    .map(([key, each]) => [key, each.inJson({ required: {}, ...each.json })] as const);
-  assert(
-    required.length === request.split("{").length - 1,
-    `the path of ${request} names fields of the input`,
-  );
-  const path = requestForm(Object.fromEntries(required));
-  const rest = requestForm(Object.fromEntries(open.filter((entry) => !isInPath(entry))));
-  const part = request.startsWith("GET") ? "query" : "body";
-  const hasRest = open.length > required.length;
-  const reply = replyOf(operation, route);
-  return managerRoute(route.name ?? name, request, {
-    ...accessOf(name, fixed),
-    summary,
-    ...(required.length > 0 && { params: path.schema }),
-    ...(hasRest && { [part]: rest.schema }),
-    ...(reply.schema && { reply: reply.schema }),
-    handle: async (scope, call, note) => {
-      const input = Object.assign({}, path.convert(call.params), rest.convert(call[part]), fixed);
-      const resourceId = (output: Fields): string => {
-        const id: unknown = operation.audit?.(input, output)?.[1] ?? "";
-        return String(id);
-      };
-      note.resourceId ||= resourceId({});
-      const output = await perform(scope, name, input);
-      note.resourceId ||= resourceId((output ?? {}) as Fields);
-      return reply.show(output, scope, call.params);
-    },
+/** TypeBox checks only schemas whose parts name their kind. */
+export function withKinds(schema: JsonSchema): TObject {
+  const { type = "union", anyOf, items, properties } = schema;
+  const marked = Object.entries(properties ?? {}).map(([name, each]) => [name, withKinds(each)] as const);
+  return {
+    ...schema,
+    [Kind]: "const" in schema ? "Literal" : type.charAt(0).toUpperCase() + type.slice(1),
+    ...(anyOf && { anyOf: anyOf.map(withKinds) }),
+    ...(items && { items: withKinds(items) }),
+    ...(properties && { properties: Object.fromEntries(marked) }),
+  } as TObject;
+}
+
+/** The reply to a change waits for its audit entry. */
+export function servedRoute(scope: ManagerScope, { serve, isSecret, ...description }: ManagerRoute): Route {
+  const { action } = description;
+  return route(description, async (call) => {
+    const note = { resourceId: idIn(call), detail: "" };
+    const record = (failure?: Pick<AuditEvent, "error" | "mayHaveRun">) =>
+      action === undefined
+        ? undefined
+        : scope.audit.record({ ...callerOf(call, call.user), action, ...note, ...failure });
+    try {
+      const reply = await serve({ ...scope, caller: call.user }, call, note);
+      await record();
+      if (isSecret) call.response.setHeader("cache-control", "no-store");
+      return reply;
+    } catch (error) {
+      const isRefusal = error instanceof ManagerError;
+      await record({ error: errorText(error), mayHaveRun: !isRefusal || error.status === "UNKNOWN" });
+      throw isRefusal ? new HttpError(...STATUSES[error.status], error.message) : error;
+    }
   });
 }
 
-function replyOf({ output: { fields, title } }: ListedOperation, { view, only }: OperationRoute): Reply {
-  if (view !== undefined) return VIEWS[view];
-  if (Object.keys(fields).length === 0) return { show: () => undefined };
-  const { schema, convert } = only === undefined ? replyForm(fields, title) : replyField(fields[only]!);
-  return { schema, show: (output) => convert(only === undefined ? output : (output as Fields)[only]) };
+/** Records a change that was refused before its operation. An error about the body may quote a password, so only its code is kept. */
+export function auditRefusal(
+  { audit }: ManagerScope,
+  { action }: Route & Partial<Pick<ManagerRoute, "action">>,
+  call: Call,
+  error: HttpError,
+  login?: LoginFailure,
+): void {
+  if (action === undefined) return;
+  const user = (call.user as User | undefined) ?? login?.user;
+  void audit.record({
+    ...callerOf(call, user),
+    action,
+    resourceId: user === undefined ? "" : idIn(call),
+    error: error.status === 400 ? "The request is malformed." : error.message,
+    isStranger: user === undefined,
+  });
+}
+
+function callerOf({ login, request }: Call, user: User | undefined): Pick<AuditEvent, "user" | "via" | "ip"> {
+  return {
+    user: textOfUtf8(user?.name ?? ""),
+    via: "http",
+    ip: callerAddress(login.remoteAddress, request.headers),
+  };
+}
+
+function idIn({ params }: Call): string {
+  return String(Object.values(params as object)[0] ?? "");
 }

@@ -7,5 +7,5 @@ export { HttpServer, errorOfLogin } from "./http-server";
 export type { HttpServerOptions } from "./http-server";
 export { callbackRoute, probeRoute, route } from "./route";
 export { LOGIN, loginRoute } from "./login-route";
-export type { ReplyOf, Schemas, Route } from "./route";
+export type { Route } from "./route";
 export { exactly, oneOf, orNull } from "./schemas";

@@ -1,5 +1,6 @@
 // The operations behind `basalt archive`, for the leader of group 1. They need cluster level 5.
 import { SETTING, STATUS } from "../../archive/archive-administration";
+import { route } from "../manager/route";
 import { Message, NOTHING, repeated } from "../message";
 import { operation, service } from "../operation";
 
@@ -23,11 +24,7 @@ export const ARCHIVE = service("archive.proto", "basalt.archive.v1.Archive", {
     output: STATUS,
     right: "view",
     routes: [
-      {
-        name: "getArchive",
-        request: "GET /archive",
-        summary: "Continuous backup, and the moments that it can restore",
-      },
+      route("GET /archive", "Continuous backup, and the moments that it can restore", { name: "getArchive" }),
     ],
     run: ({ archive }) => archive.status(),
   }),

@@ -1,7 +1,11 @@
 // The operations behind `basalt nodes` and `basalt balancer`. They need cluster level 4.
 // Any node shows nodes and health, from the reports that it has received. The other operations need the leader of group 1.
+import { stateOf } from "../manager/manager";
+import { route } from "../manager/route";
 import { Message, field, repeated } from "../message";
 import { operation, service } from "../operation";
+import { CLUSTER_HEALTH } from "../views/health";
+import { CHANGED_NODE, NODES } from "../views/nodes";
 
 const NODE = new Message("Node", {
   node: field(1, "uint64"),
@@ -73,7 +77,13 @@ const STATUS = new Message("BalancerStatus", {
 }).titled("Balancer");
 
 export const BALANCER = service("balancer.proto", "basalt.balancer.v1.Balancer", {
-  listNodes: operation({ output: NODE_LIST, right: "view", run: ({ balancer }) => balancer.listNodes() }),
+  listNodes: operation({
+    output: NODE_LIST,
+    right: "view",
+    routes: [route("GET /nodes", "All nodes", { reply: NODES })],
+    manage: stateOf,
+    run: ({ balancer }) => balancer.listNodes(),
+  }),
   getHealth: operation({
     output: new Message("HealthList", {
       shards: repeated(1, SHARD_HEALTH),
@@ -81,6 +91,8 @@ export const BALANCER = service("balancer.proto", "basalt.balancer.v1.Balancer",
       problems: repeated(3, PROBLEM),
     }),
     right: "view",
+    routes: [route("GET /health", "The health of the cluster and of each shard", { reply: CLUSTER_HEALTH })],
+    manage: stateOf,
     run: ({ balancer }) => balancer.getHealth(),
   }),
   drainNode: operation({
@@ -89,19 +101,15 @@ export const BALANCER = service("balancer.proto", "basalt.balancer.v1.Balancer",
     right: "operate",
     audit: ({ node, undo }) => [undo === true ? "node.undrain" : "node.drain", node],
     routes: [
-      {
-        request: "POST /nodes/{id}/drain",
-        summary: "Move all copies and leaders off a node",
+      route("POST /nodes/{id}/drain", "Move all copies and leaders off a node", {
         fixed: { undo: false },
-        view: "node",
-      },
-      {
+        reply: CHANGED_NODE,
+      }),
+      route("POST /nodes/{id}/undrain", "Let a drained node take copies again", {
         name: "undrainNode",
-        request: "POST /nodes/{id}/undrain",
-        summary: "Let a drained node take copies again",
         fixed: { undo: true },
-        view: "node",
-      },
+        reply: CHANGED_NODE,
+      }),
     ],
     run: ({ balancer }, { node, undo }) => balancer.drainNode(node, undo),
   }),
@@ -109,7 +117,7 @@ export const BALANCER = service("balancer.proto", "basalt.balancer.v1.Balancer",
     output: STATUS,
     right: "view",
     runsOn: "currentLeader",
-    routes: [{ request: "GET /balancer", summary: "What the balancer does, and what it waits for" }],
+    routes: [route("GET /balancer", "What the balancer does, and what it waits for")],
     run: ({ balancer }) => balancer.getBalancer(),
   }),
   setBalancer: operation({
@@ -118,19 +126,16 @@ export const BALANCER = service("balancer.proto", "basalt.balancer.v1.Balancer",
     right: "administer",
     audit: ({ isOn }) => [isOn === true ? "balancer.enable" : "balancer.disable"],
     routes: [
-      {
+      route("POST /balancer/enable", "Turn the balancer on", {
         name: "enableBalancer",
-        request: "POST /balancer/enable",
-        summary: "Turn the balancer on",
         fixed: { isOn: true },
-      },
-      {
+      }),
+      route("POST /balancer/disable", "Turn the balancer off", {
         name: "disableBalancer",
-        request: "POST /balancer/disable",
-        summary: "Turn the balancer off",
         fixed: { isOn: false },
-      },
+      }),
     ],
+    manage: (_, { isOn }, send) => send(isOn),
     run: ({ balancer }, { isOn }) => balancer.setBalancer(isOn),
   }),
   /** Needs cluster level 6. The zone "" ends the pin. */
@@ -140,13 +145,11 @@ export const BALANCER = service("balancer.proto", "basalt.balancer.v1.Balancer",
     right: "administer",
     audit: ({ zone }) => (zone === "" ? ["balancer.unpin"] : ["balancer.pin", zone]),
     routes: [
-      { request: "POST /balancer/pin", summary: "Keep the leaders in one zone" },
-      {
+      route("POST /balancer/pin", "Keep the leaders in one zone"),
+      route("POST /balancer/unpin", "Let nodes of all zones lead", {
         name: "unpinLeaders",
-        request: "POST /balancer/unpin",
-        summary: "Let nodes of all zones lead",
         fixed: { zone: "" },
-      },
+      }),
     ],
     run: ({ balancer }, { zone }) => balancer.pinLeaders(zone),
   }),

@@ -1,4 +1,4 @@
-// The operations on a node's replicas, on shards, on the cluster's level and on ports. Any node shows them, and the leader of group 1 changes them.
+// The operations on a node's replicas, on the cluster's level and on ports. Any node shows them, and the leader of group 1 changes them.
 import { Message, field, repeated } from "../message";
 import { operation, service } from "../operation";
 
@@ -43,33 +43,6 @@ export const REPLICAS = service(FILE, "basalt.admin.v1.Replicas", {
     output: { node: field(1, "uint64", "The node that answers."), replicas: repeated(2, REPLICA) },
     right: "view",
     run: ({ listReplicas }) => ({ value: listReplicas() }),
-  }),
-});
-
-const SHARD = new Message("Shard", {
-  groupId: field(1, "uint64"),
-  slots: field(2, "uint32"),
-  fairSlots: field(3, "uint32", "The slots that the ring gives to the group."),
-  routes: field(4, "uint32"),
-});
-
-export const SHARDS = service(FILE, "basalt.admin.v1.Shards", {
-  /** The group gets as many replicas as the others have, and the empty slots of its fair share. */
-  addShard: operation({
-    output: SHARD,
-    audit: (_, { groupId }) => ["shard.create", groupId],
-    run: ({ shards }) => shards.add(),
-  }),
-  /** The group must own no slots. */
-  removeShard: operation({
-    input: { groupId: field(1, "uint64") },
-    audit: ({ groupId }) => ["shard.delete", groupId],
-    run: ({ shards }, { groupId }) => shards.remove(groupId),
-  }),
-  listShards: operation({
-    output: { catalogVersion: field(1, "uint64"), shards: repeated(2, SHARD) },
-    right: "view",
-    run: ({ shards }) => ({ value: shards.list() }),
   }),
 });
 

@@ -1,6 +1,7 @@
 // The operations behind `basalt feed`. They need cluster level 6, and send the Redis commands that do the work, with all rights.
 import type { FeedFailure, FeedReport, Feeds } from "../../../database/index";
 import type { Answer } from "../../../peers/index";
+import { route } from "../manager/route";
 import { Message, NOTHING, field, repeated } from "../message";
 import { operation, service } from "../operation";
 import { refused } from "../refusals";
@@ -53,9 +54,7 @@ export const FEEDS = service("feeds.proto", "basalt.feeds.v1.Feeds", {
     output: new Message("FeedList", { feeds: repeated(1, FEED) }),
     right: "view",
     runsOn: "anyNode",
-    routes: [
-      { request: "GET /feeds", summary: "The feeds of changes, and how far they are behind", only: "feeds" },
-    ],
+    routes: [route("GET /feeds", "The feeds of changes, and how far they are behind", { only: "feeds" })],
     run: ({ feeds }) => list(feeds()),
   }),
 });

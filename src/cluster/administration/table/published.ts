@@ -8,11 +8,11 @@ import {
 } from "../../catalog/distribution";
 import type { SplitRequest } from "../../catalog/distribution";
 import type { AdminOperation } from "../operation";
-import { add, changeOf, groupOf, transfer } from "../raft-messages";
-import type { AddRequest, InGroup, MemberRequest, PromoteRequest, TransferRequest } from "../raft-messages";
+import { add, changeOf, groupOf } from "../raft-messages";
+import type { AddRequest, InGroup, MemberRequest, PromoteRequest } from "../raft-messages";
 
 export const PUBLISHED = {
-  // RaftAdmin: the members of groups.
+  // RaftAdmin: the members of groups. Its `transferLeadership` is in shards.ts.
   status: {
     right: "view",
     run: ({ administration }, { groupId }: InGroup) => administration.status(groupOf(groupId)),
@@ -38,11 +38,6 @@ export const PUBLISHED = {
     audit: ({ id }) => ["node.remove", id],
     run: ({ administration }, { groupId, ...request }: MemberRequest) =>
       changeOf(request.id, (id) => administration.remove(groupOf(groupId), { ...request, id })),
-  },
-  transferLeadership: {
-    right: "operate",
-    audit: ({ groupId }) => ["shard.promote", groupId || 1],
-    run: ({ administration }, request: TransferRequest) => transfer(administration, request),
   },
 
   // Distribution: routes.

@@ -1,5 +1,6 @@
 // The operations behind `basalt standby`, and the primary's part of a planned switch.
 import { NO_STANDBY, PROMOTION, STATUS } from "../../archive/standby-control";
+import { route } from "../manager/route";
 import { Message, NOTHING, field } from "../message";
 import { operation, service } from "../operation";
 import { refused } from "../refusals";
@@ -11,11 +12,9 @@ export const STANDBY = service("standby.proto", "basalt.standby.v1.Standby", {
     right: "view",
     runsOn: "anyNode",
     routes: [
-      {
+      route("GET /standby", "Whether this node is a standby, and how far it is behind", {
         name: "getStandby",
-        request: "GET /standby",
-        summary: "Whether this node is a standby, and how far it is behind",
-      },
+      }),
     ],
     run: ({ standby }) => ({ value: standby()?.status ?? NO_STANDBY }),
   }),

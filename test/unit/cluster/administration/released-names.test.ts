@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Namespace, Service, Type, parse } from "protobufjs";
-import { MANAGER_ROUTES } from "../../../../src/adapters/http/manager/manager-server";
+import { MANAGER_ROUTES } from "../../../../src/adapters/http/manager/operation-routes";
 import { statusOf } from "../../../../src/adapters/http/server/route";
 import { protoFiles } from "../../../../src/cluster/index";
 import { schemaText } from "../../../../src/peers/index";

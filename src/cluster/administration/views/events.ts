@@ -1,24 +1,32 @@
 // The latest events, put together from what the cluster keeps anyway. Unlike the audit log, they name no users, so viewers may read them.
-import type { ManagedJob } from "../../../cluster/index";
-import { managementOf, stateOf } from "./manager-scope";
-import type { ManagerScope } from "./manager-scope";
-import { timeOf } from "./shapes";
-import type { ClusterEvent } from "./shapes";
+import type { ManagedJob } from "../../jobs/job-administration";
+import { TIME, named, oneOf, text } from "../manager/forms";
+import type { ValueIn } from "../manager/forms";
+import { clusterOf, stateOf } from "../manager/manager";
+import type { Manager } from "../manager/manager";
+
+export const EVENT = named("ClusterEvent", {
+  time: TIME,
+  kind: oneOf(["failover", "job", "balancer", "node"]),
+  level: oneOf(["info", "warning"]),
+  text: text(),
+});
+type ClusterEvent = ValueIn<typeof EVENT>;
 
 const MAX_EVENTS = 100;
 const ENDINGS: Readonly<Record<string, string>> = { done: "has completed", cancelled: "was cancelled" };
 
 type Timed = readonly [atMs: number, kind: ClusterEvent["kind"], level: ClusterEvent["level"], text: string];
 
-export async function recentEvents(scope: ManagerScope): Promise<ClusterEvent[]> {
-  const { picture, reports, nowMs } = await stateOf(scope);
-  const management = managementOf(scope);
-  const [jobs, balancer] = await Promise.all([management.jobs(), management.perform("getBalancer", {})]);
+export async function recentEvents(manager: Manager): Promise<ClusterEvent[]> {
+  const { picture, reports, nowMs } = await stateOf(manager);
+  const cluster = clusterOf(manager);
+  const [jobs, balancer] = await Promise.all([cluster.jobs(), cluster.perform("getBalancer", {})]);
   const steps = typeof balancer === "object" && "value" in balancer ? balancer.value.latestSteps : [];
   const events: Timed[] = [
     ...jobs.flatMap(eventsOfJob),
     ...steps.map(({ atMs, text }): Timed => [atMs, "balancer", "info", `The balancer has begun to ${text}.`]),
-    ...management.failovers.map(({ atMs, shard, from, to, leaderlessMs }): Timed => {
+    ...cluster.failovers.map(({ atMs, shard, from, to, leaderlessMs }): Timed => {
       return [
         atMs,
         "failover",
@@ -30,14 +38,14 @@ export async function recentEvents(scope: ManagerScope): Promise<ClusterEvent[]>
       if (state !== "up") return [nowMs - silentMs, "node", "warning", `Node ${node} has stopped answering.`];
       // The reporter of a node that is alone starts later than the node.
       const startedMs =
-        node === scope.node ? scope.startedAtMs : nowMs - reports.nodes.get(node)!.uptimeSeconds * 1000;
+        node === manager.node ? manager.startedAtMs : nowMs - reports.nodes.get(node)!.uptimeSeconds * 1000;
       return [startedMs, "node", "info", `Node ${node} has started.`];
     }),
   ];
   return events
     .sort(([one], [other]) => other - one)
     .slice(0, MAX_EVENTS)
-    .map(([atMs, kind, level, text]) => ({ time: timeOf(atMs), kind, level, text }));
+    .map(([time, kind, level, text]) => ({ time, kind, level, text }));
 }
 
 function eventsOfJob({
