@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AdminClient } from "../../src/cli/index";
-import { against, inTurns, table, timed } from "../harness/index";
+import { against, inTurns, table, timed, usage } from "../harness/index";
 import type { Cell, OptionsOf, Report, Rig, Sample } from "../harness/index";
 import { directoryBytes, residentBytes, untilQuiet } from "../measure/index";
 import { grpcAddressOf, withFreePorts } from "../servers/index";
@@ -95,6 +95,11 @@ async function measure(rig: Rig, load: (typeof LOADS)[keyof typeof LOADS], round
 
 export async function run(options: OptionsOf<typeof OPTIONS>, rig: Rig, report: Report): Promise<void> {
   const [rounds, seconds] = [options.integer("rounds", 1, 100), options.integer("seconds", 1, 600)];
+  const gives = (...names: (keyof typeof OPTIONS)[]): boolean => names.some((name) => options.has(name));
+  if (gives("day") && gives("standby", "rounds", "seconds", "keys"))
+    throw usage("--day has no further options.");
+  if (gives("standby") && gives("rounds")) throw usage("--standby has one run, so it takes no --rounds.");
+  if (gives("keys") && !gives("standby")) throw usage("--keys needs --standby.");
   if (options.has("day")) {
     Object.assign(process.env, DUMMY_AWS);
     const restore = (endpoint: string): Promise<unknown> =>

@@ -26,12 +26,24 @@ export const OPTIONS = {
 
 type Options = OptionsOf<typeof OPTIONS>;
 
-/** `sizeField` is the field of INFO that the server compares with its limit. */
-async function measure(server: Questions, sizeField: string, options: Options): Promise<Cell[]> {
+function planOf(options: Options) {
   const keys = options.integer("keys", 1000, 100_000_000);
-  const cached = options.integer("cached", KEYS_A_COMMAND, keys);
-  const commands = Math.floor(options.integer("reads", 1000, 1e10) / KEYS_A_COMMAND);
-  const pauseMs = (KEYS_A_COMMAND / options.integer("rate", 1, 1e8)) * 1000;
+  return {
+    keys,
+    cached: options.integer("cached", KEYS_A_COMMAND, keys),
+    commands: Math.floor(options.integer("reads", 1000, 1e10) / KEYS_A_COMMAND),
+    pauseMs: (KEYS_A_COMMAND / options.integer("rate", 1, 1e8)) * 1000,
+    policy: options.choice("policy", ["allkeys-lru", "allkeys-random"]),
+  };
+}
+
+/** `sizeField` is the field of INFO that the server compares with its limit. */
+async function measure(
+  server: Questions,
+  sizeField: string,
+  plan: ReturnType<typeof planOf>,
+): Promise<Cell[]> {
+  const { keys, cached, commands, pauseMs, policy } = plan;
   const write = (names: readonly string[]): Promise<unknown> =>
     server.ask("MSET", ...names.flatMap((name) => [name, VALUE]));
   for (let first = keys; first < keys + cached; first += KEYS_A_COMMAND)
@@ -39,7 +51,6 @@ async function measure(server: Questions, sizeField: string, options: Options): 
   await sleep(SETTLE_MS);
   const limit = (await server.info("memory")).get(sizeField)!;
   await server.ask("FLUSHALL");
-  const policy = options.choice("policy", ["allkeys-lru", "allkeys-random"]);
   await server.ask("CONFIG", "SET", "maxmemory", limit, "maxmemory-policy", policy);
   const source = keySource("zipfian", keys, new SeededRandom(1));
   const startMs = performance.now();
@@ -62,12 +73,11 @@ async function measure(server: Questions, sizeField: string, options: Options): 
 }
 
 export async function run(options: Options, rig: Rig, report: Report): Promise<void> {
+  const plan = planOf(options);
   const rows = [rig.basalt, installed(rig.kinds["redis-memory"])].map(async (kind) => {
     const sizeField = kind.name === "basalt" ? "used_data" : "used_memory";
-    const figures = await asking((await rig.server(kind)).port, (server) =>
-      measure(server, sizeField, options),
-    );
+    const figures = await asking((await rig.server(kind)).port, (server) => measure(server, sizeField, plan));
     return [`${kind.title} ${kind.version()}`, ...figures];
   });
-  report.add(table([options.text("policy")!, "hits, %", "keys on average"], await Promise.all(rows)));
+  report.add(table([plan.policy, "hits, %", "keys on average"], await Promise.all(rows)));
 }

@@ -4,14 +4,12 @@ import type { OptionsOf, Report, Rig } from "../harness/index";
 import { killLeaders, stopLeaders } from "./leader-changes";
 import { LOAD_NAMES, PEER_LOADS, loadOf, loads, titleOf } from "./loads";
 import type { LoadName } from "./loads";
-import { Systems } from "./systems";
+import { Systems, warmUpSecondsOf } from "./systems";
 import type { ClusterSample } from "./systems";
 import { comparisons, waits } from "./targets";
 
 /** The share of the time limit after which each part begins nothing new. */
 const ENDS = { loads: 0.6, kills: 0.85, stops: 0.95 } as const;
-/** On two cores, three nodes need this long to compile their hot code. */
-const WARM_UP_SECONDS = 6;
 
 export const SUMMARY =
   "Compares three nodes with one node, Redis with replicas and etcd, and measures failovers. Takes about eight minutes.";
@@ -69,7 +67,7 @@ CPU time is that of all members. Latencies of mixed loads are those of their wri
     const some = names.filter((name) => "isLarge" in loads[name] === isLarge);
     for (const name of some) {
       say(titleOf(name));
-      await runFor(name, Math.min(3 * seconds, WARM_UP_SECONDS));
+      await runFor(name, warmUpSecondsOf(seconds));
     }
     const measured = await inTurns(some, repetitions, (name) => runFor(name, seconds), lastMs("loads"));
     for (const [name, samples] of measured) results.set(name, samples);

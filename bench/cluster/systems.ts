@@ -6,14 +6,21 @@ import { BasaltError, errorText } from "../../src/base/index";
 import { SETTLED, cpuUs, say, timed } from "../harness/index";
 import type { Load, Report, Rig, Sample } from "../harness/index";
 import { etcdVersion } from "../servers/index";
-import type { RunningCluster, ServerProcess } from "../servers/index";
+import type { RunningCluster, ServerKind, ServerProcess } from "../servers/index";
 import { startRedisReplicas, withoutStalls } from "./redis-replicas";
 
 const ATTEMPTS = 5;
+/** On two cores, three nodes need this long to compile their hot code. */
+const WARM_UP_SECONDS = 6;
+
+export function warmUpSecondsOf(runSeconds: number): number {
+  return Math.min(3 * runSeconds, WARM_UP_SECONDS);
+}
 
 export type System = "one node" | "leader" | "follower" | "etcd" | "Redis";
 
 export interface ClusterSample extends Sample {
+  readonly cost: number;
   /** The part of the cost on the server that the clients used. */
   readonly ownCost: number;
 }
@@ -30,6 +37,16 @@ export class Systems {
     this.members.set("leader", cluster.members).set("follower", cluster.members);
   }
 
+  /** Starts three nodes of this Basalt, with these further ports. Their leader stays where it is. */
+  static async clusterOnly(rig: Rig, basalt: ServerKind, ports: readonly string[] = []): Promise<Systems> {
+    const cluster = await rig.cluster({ ports }, basalt);
+    await cluster.setBalancer(false).catch((error: unknown) => {
+      // The first release has no balancer.
+      if (!(error instanceof BasaltError) || error.code !== "UNIMPLEMENTED") throw error;
+    });
+    return new Systems(rig, cluster);
+  }
+
   /** Starts the Basalt cluster with these further ports, and the wanted systems that are installed. */
   static async start(
     rig: Rig,
@@ -37,8 +54,7 @@ export class Systems {
     wanted: readonly System[],
     ports: readonly string[] = [],
   ): Promise<Systems> {
-    const systems = new Systems(rig, await rig.cluster({ ports }));
-    await systems.cluster.setBalancer(false);
+    const systems = await Systems.clusterOnly(rig, rig.basalt, ports);
     if (wanted.includes("one node")) systems.members.set("one node", [await rig.server()]);
     const [etcd, redis] = [etcdVersion(), rig.kinds.redis.version() ?? ""];
     if (wanted.includes("etcd") && etcd !== undefined) {

@@ -64,7 +64,6 @@ interface Profile {
 
 export async function run(options: Options, rig: Rig): Promise<void> {
   const tool = options.choice("tool", TOOLS);
-  if (tool === "perf") checkPerf();
   const keys = options.integer("keys", 1, 100_000_000);
   const load = {
     workload: options.choice("workload", WORKLOAD_NAMES),
@@ -81,6 +80,8 @@ export async function run(options: Options, rig: Rig): Promise<void> {
   let { basalt } = rig;
   if (readsFromDisk) basalt = withSmallCaches(basalt, options.integer("cache-bytes", 2 ** 21, 2 ** 36))!;
   const out = outputDirectory(options, tool, `${load.workload}-p${load.pipeline}-c${load.clients}`);
+  if (tool === "perf") checkPerf();
+  mkdirSync(out, { recursive: true });
 
   const server = await rig.server(basalt);
   const spec = { ...load, port: server.port };
@@ -105,9 +106,7 @@ export async function run(options: Options, rig: Rig): Promise<void> {
 
 function outputDirectory(options: Options, tool: Tool, load: string): string {
   const stamp = new Date().toISOString().slice(0, 19).replaceAll(":", "").replace("T", "-");
-  const out = join(resolve(ROOT, options.text("out") ?? "build/flame"), `${stamp}-${tool}-${load}`);
-  mkdirSync(out, { recursive: true });
-  return out;
+  return join(resolve(ROOT, options.text("out") ?? "build/flame"), `${stamp}-${tool}-${load}`);
 }
 
 async function with0x({ out, serve, rig, spec, seconds, warmUpSeconds }: Profile): Promise<void> {

@@ -36,8 +36,8 @@ export async function run(options: OptionsOf<typeof OPTIONS>, rig: Rig): Promise
   const names = options.some("loads", COMPARISON_NAMES);
   const seconds = options.number("seconds", 0.2, 600);
   const warmUpSeconds = options.number("warm-up-seconds", 0.1, 600);
-  checkPerf();
   const out = resolve(ROOT, options.text("out")!);
+  checkPerf();
   mkdirSync(out, { recursive: true });
   const pids: number[] = [];
   try {

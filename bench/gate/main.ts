@@ -3,11 +3,9 @@
 // line.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { BasaltError } from "../../src/base/index";
-import { ROOT, say, usage } from "../harness/index";
+import { ROOT, builtBasalt, say, usage } from "../harness/index";
 import type { OptionsOf, Rig } from "../harness/index";
-import { serverKinds, withNodeFlags } from "../servers/index";
-import type { ServerKind } from "../servers/index";
+import { withNodeFlags } from "../servers/index";
 import { BaseTree } from "./base-tree";
 import { readBudgets } from "./budgets";
 import type { FormName, GateForm } from "./budgets";
@@ -66,27 +64,18 @@ function formOf(options: Options): GateForm {
   };
 }
 
-/** The Basalt of a source tree. Loads `script` into its process if one is given. */
-function basaltOf(root: string, script: string | undefined): ServerKind {
-  const { basalt } = serverKinds(root);
-  if (basalt.version() === undefined) {
-    throw new BasaltError("NOT_BUILT", `There is no built Basalt in ${root}. Run its scripts/setup first.`);
-  }
-  if (script === undefined) return basalt;
-  return withNodeFlags(basalt, "--require", resolve(script));
-}
-
 async function sidesOf(options: Options, rig: Rig): Promise<Sides> {
-  const subject = basaltOf(ROOT, options.text("require"));
+  const [basalt, script] = [builtBasalt(ROOT), options.text("require")];
+  const subject = script === undefined ? basalt : withNodeFlags(basalt, "--require", resolve(script));
   const directory = options.text("base-dir");
-  if (directory !== undefined) return { subject, reference: basaltOf(resolve(directory), undefined) };
+  if (directory !== undefined) return { subject, reference: builtBasalt(resolve(directory)) };
   const revision = options.text("base");
   if (revision !== undefined) {
     const tree = await rig.started(Promise.resolve(new BaseTree(ROOT)));
     say(`building ${revision}`);
     const commit = await tree.build(revision);
     say(`the base is ${commit}`);
-    return { subject, reference: basaltOf(tree.root, undefined) };
+    return { subject, reference: builtBasalt(tree.root) };
   }
   const { redis } = rig.kinds;
   if (redis.version() !== undefined) return { subject, reference: redis };
@@ -103,6 +92,7 @@ interface GateRun {
 export async function run(options: Options, rig: Rig): Promise<number> {
   const form = formOf(options);
   const repeat = options.integer("repeat", 1, 1000);
+  const file = options.text("json");
   const runs: GateRun[] = [];
   const sides = await sidesOf(options, rig);
   for (let run = 1; run <= repeat; run++) {
@@ -115,7 +105,6 @@ export async function run(options: Options, rig: Rig): Promise<number> {
   }
   const failed = runs.filter(({ verdicts }) => failures(verdicts).length > 0).length;
   if (repeat > 1) say(`\n${repeatSummary(runs)}\n${failed} of ${repeat} runs failed.`);
-  const file = options.text("json");
   if (file !== undefined) {
     mkdirSync(dirname(resolve(file)), { recursive: true });
     writeFileSync(file, `${JSON.stringify({ format: 1, form: form.name, runs }, undefined, 1)}\n`);

@@ -19,6 +19,8 @@ export interface Benchmark {
   readonly title: string;
   /** A tool has its own output in place of a report. */
   readonly isTool?: true;
+  /** It starts no server, so it has no --dir. */
+  readonly hasNoData?: true;
   load(): Promise<BenchmarkModule>;
 }
 
@@ -28,18 +30,30 @@ const REPORT_OPTIONS = {
   "no-report": { meaning: "only print the report" },
 };
 
+export function helpOf(name: string, benchmark: Benchmark, code: BenchmarkModule): ProgramHelp<string> {
+  const options = {
+    ...code.OPTIONS,
+    ...(!benchmark.hasNoData && DIR),
+    ...(!benchmark.isTool && REPORT_OPTIONS),
+  };
+  return {
+    command: `npm run bench -- ${name}`,
+    summary: code.SUMMARY,
+    options,
+    ...(code.WORDS && { words: code.WORDS }),
+  };
+}
+
 export async function runBenchmark(
   name: string,
   benchmark: Benchmark,
   words: readonly string[],
 ): Promise<void> {
   const code = await benchmark.load();
-  const command = `npm run bench -- ${name}`;
-  const options = { ...code.OPTIONS, ...DIR, ...(benchmark.isTool ? {} : REPORT_OPTIONS) };
-  const help = { command, summary: code.SUMMARY, options, ...(code.WORDS && { words: code.WORDS }) };
+  const help = helpOf(name, benchmark, code);
   const main = async (given: GivenOptions<string>): Promise<number> => {
     const rig = new Rig(given.text("dir"));
-    const report = new Report(name, benchmark.title, readEnvironment(ROOT, command, words));
+    const report = new Report(name, benchmark.title, readEnvironment(ROOT, help.command, words));
     rig.stopOnSignals();
     const status = await code.run(given, rig, report).finally(() => rig.stop());
     if (report.isEmpty) return status ?? 0;

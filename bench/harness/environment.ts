@@ -14,7 +14,7 @@ export interface Environment {
 }
 
 /** Their values are paths of one machine. */
-const PATH_OPTION = /^--(dir|out|python)(=|$)/;
+const PATH_OPTION = /^--(dir|base-dir|out|python)(=|$)/;
 
 /** `root` is the project's directory, `words` are the arguments of the program. */
 export function readEnvironment(root: string, program: string, words: readonly string[]): Environment {

@@ -6,7 +6,7 @@ export type { GivenOptions, OptionsOf } from "./command-line";
 export { Report } from "./report";
 export type { SavedReport } from "./report";
 export { datedReports, replaceReport } from "./report-files";
-export { ROOT, Rig, installed } from "./rig";
+export { ROOT, Rig, builtBasalt, installed } from "./rig";
 export type { Load } from "./rig";
 export { median, medianInterval, quantile, ratioOfPairs, spread } from "./statistics";
 export type { Spread } from "./statistics";

@@ -36,6 +36,13 @@ export function installed(kind: ServerKind): ServerKind {
   throw new BasaltError("NOT_INSTALLED", `${kind.title} is not installed: ${kind.remedy}.`);
 }
 
+/** The Basalt of a source tree. */
+export function builtBasalt(root: string): ServerKind {
+  const { basalt } = serverKinds(root);
+  if (basalt.version() !== undefined) return basalt;
+  throw new BasaltError("NOT_BUILT", `There is no built Basalt in ${root}. Run its scripts/setup first.`);
+}
+
 export class Rig extends Children {
   readonly kinds = serverKinds(ROOT);
   private readonly directories: string[] = [];

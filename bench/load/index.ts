@@ -3,6 +3,7 @@ export { GeneratorProcess } from "./generator-process";
 export type { GrpcCallName } from "./grpc-calls";
 export { DISTRIBUTIONS, HOT_KEYS, ZIPFIAN_EXPONENT, keySource } from "./workloads/key-source";
 export type { Distribution, KeySource } from "./workloads/key-source";
+export { SESSION_BYTES, SESSION_SECONDS } from "./workloads/churn-workload";
 export { DOCUMENT_BYTES } from "./workloads/document-workloads";
 export { LatencyRecord } from "./latency-record";
 export { LATENCY_PERCENTILES } from "./load-messages";

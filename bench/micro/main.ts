@@ -3,7 +3,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { dirname, resolve } from "node:path";
-import type { Bench, Task } from "tinybench" with { "resolution-mode": "import" };
+import type { Bench, BenchOptions, Task } from "tinybench" with { "resolution-mode": "import" };
 import { BasaltError, errorText } from "../../src/base/index";
 import { say, usage } from "../harness/index";
 import type { OptionsOf } from "../harness/index";
@@ -15,16 +15,27 @@ import { suite as respThresholds } from "./resp-thresholds";
 import type { MicroAnswer, MicroSuite, MicroTask } from "./suite";
 
 export const suites: readonly MicroSuite[] = [parser, encoder, client, respThresholds, raft];
+const SUITE_NAMES = suites.map(({ name }) => name).join(", ");
 
 export const SUMMARY = "Measures single parts of the server, in nanoseconds per operation.";
 export const WORDS = {
   placeholder: "[SUITE…]",
-  meaning: `any of ${suites.map(({ name }) => name).join(", ")}; all by default`,
+  meaning: `any of ${SUITE_NAMES}; all by default`,
 };
 export const OPTIONS = {
   task: { placeholder: "TEXT", meaning: "only tasks whose name contains this text" },
-  "time-ms": { placeholder: "N", meaning: "least duration of each task", fallback: "500" },
-  "warm-up-ms": { placeholder: "N", meaning: "least warm-up before each task", fallback: "150" },
+  "time-ms": {
+    placeholder: "N",
+    meaning: "least duration of each task",
+    fallback: "500",
+    fallbackWith: { tiny: "0" },
+  },
+  "warm-up-ms": {
+    placeholder: "N",
+    meaning: "least warm-up before each task",
+    fallback: "150",
+    fallbackWith: { tiny: "0" },
+  },
   tiny: { meaning: "run each task only once or twice, to show that it works" },
   json: { placeholder: "FILE", meaning: "also write the figures to this file" },
 } as const;
@@ -49,10 +60,10 @@ interface Measured {
 export async function run(options: Options): Promise<number> {
   const chosen = chosenSuites(options.words);
   const only = options.text("task");
+  const [file, timing] = [options.text("json"), timingOf(options)];
   const measured: Measured[] = [];
-  for (const suite of chosen) measured.push(...(await runSuite(suite, only, options)));
+  for (const suite of chosen) measured.push(...(await runSuite(suite, only, timing)));
   if (measured.length === 0) throw usage(`No task has ${JSON.stringify(only)} in its name.`);
-  const file = options.text("json");
   if (file !== undefined) {
     const head = { format: 1, startedAt: new Date().toISOString(), node: process.version };
     mkdirSync(dirname(resolve(file)), { recursive: true });
@@ -62,16 +73,31 @@ export async function run(options: Options): Promise<number> {
   return 0;
 }
 
+function timingOf(options: Options): BenchOptions {
+  const tiny = options.has("tiny");
+  return {
+    time: options.number("time-ms", 0, 3_600_000),
+    iterations: tiny ? 2 : 16,
+    warmupTime: options.number("warm-up-ms", 0, 3_600_000),
+    warmupIterations: tiny ? 1 : 8,
+  };
+}
+
 function chosenSuites(words: readonly string[]): readonly MicroSuite[] {
   if (words.length === 0) return suites;
   return words.map((word) => {
     const suite = suites.find(({ name }) => name === word);
-    if (suite === undefined) throw usage(`There is no suite ${JSON.stringify(word)}; see --help.`);
+    if (suite === undefined)
+      throw usage(`There is no suite ${JSON.stringify(word)}. The suites are ${SUITE_NAMES}.`);
     return suite;
   });
 }
 
-async function runSuite(suite: MicroSuite, only: string | undefined, options: Options): Promise<Measured[]> {
+async function runSuite(
+  suite: MicroSuite,
+  only: string | undefined,
+  timing: BenchOptions,
+): Promise<Measured[]> {
   const prepared = await suite.prepare();
   try {
     const tasks = prepared.tasks.filter(({ name }) => only === undefined || name.includes(only));
@@ -82,7 +108,7 @@ async function runSuite(suite: MicroSuite, only: string | undefined, options: Op
     say(`  ${"".padEnd(width)}  ${heads[0]}           ${heads[1]}  ${heads[2]}  ns/op`);
     const measured: Measured[] = [];
     for (const task of tasks) {
-      const figure = await measure(suite, task, options);
+      const figure = await measure(suite, task, timing);
       measured.push(figure);
       const { medianNs, fastestNs, p99Ns, relativeDeviation } = figure;
       const deviation = (relativeDeviation * 100).toFixed(1).padStart(4);
@@ -96,16 +122,9 @@ async function runSuite(suite: MicroSuite, only: string | undefined, options: Op
 }
 
 /** Each task gets its own `Bench`, so that nothing remains from the previous task. */
-async function measure(suite: MicroSuite, task: MicroTask, options: Options): Promise<Measured> {
+async function measure(suite: MicroSuite, task: MicroTask, timing: BenchOptions): Promise<Measured> {
   const tinybench = await import("tinybench");
-  const tiny = options.has("tiny");
-  const bench: Bench = new tinybench.Bench({
-    throws: true,
-    time: tiny ? 0 : options.number("time-ms", 0, 3_600_000),
-    iterations: tiny ? 2 : 16,
-    warmupTime: tiny ? 0 : options.number("warm-up-ms", 0, 3_600_000),
-    warmupIterations: tiny ? 1 : 8,
-  });
+  const bench: Bench = new tinybench.Bench({ throws: true, ...timing });
   // Set explicitly. Otherwise tinybench would find out by an extra call that it does not await.
   const asynchronous = task.asynchronous === true;
   bench.add(

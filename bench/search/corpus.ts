@@ -6,7 +6,7 @@ import type { Redis } from "ioredis";
 import { BasaltError, SeededRandom, keyHashOfString } from "../../src/base/index";
 import { DEFAULT_STOPWORDS } from "../../src/search/index";
 
-const DICTIONARY = "/usr/share/dictd/gcide.dict.dz";
+export const DICTIONARY = "/usr/share/dictd/gcide.dict.dz";
 /** This many documents belong to one user, and have the same rare word. */
 const PER_USER = 10;
 const SENT_AT_ONCE = 500;

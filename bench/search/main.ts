@@ -5,7 +5,7 @@ import { Redis } from "ioredis";
 import type { OptionsOf, Report, Rig } from "../harness/index";
 import { withFlags } from "../servers/index";
 import { measureLargeIndex } from "./large-index";
-import { compareText } from "./text";
+import { canCompareText, compareText } from "./text";
 import { compareVectors } from "./vectors";
 import { compareWrites } from "./writes";
 
@@ -32,16 +32,17 @@ export async function run(options: OptionsOf<typeof OPTIONS>, rig: Rig, report: 
     options.integer("vectors", 1000, 60_000),
     options.integer("queries", 1, 10_000),
   ];
+  const [seconds, breadth] = [options.number("seconds", 0.1, 3600), options.integer("breadth", 1, 4096)];
   const server = await rig.server(withFlags(rig.basalt, "--memory", options.text("memory")!));
   const client = new Redis({ host: "127.0.0.1", port: server.port, protocol: 2 });
   const runs = (name: string): boolean => part === name || part === "all";
   try {
-    if (runs("text")) await compareText(report, client, python, documents);
+    if (part === "all" && !canCompareText(python))
+      report.add("> Texts are left out: they need tantivy and the package dict-gcide.");
+    else if (runs("text")) await compareText(report, client, python, documents);
     if (runs("vectors")) await compareVectors(report, client, { python, count, queryCount, pid: server.pid });
-    if (runs("writes"))
-      await compareWrites(report, client, server.port, options.number("seconds", 0.1, 3600));
-    if (part === "large")
-      await measureLargeIndex(report, client, server, documents, options.integer("breadth", 1, 4096));
+    if (runs("writes")) await compareWrites(report, client, server.port, seconds);
+    if (part === "large") await measureLargeIndex(report, client, server, documents, breadth);
   } finally {
     client.disconnect();
   }

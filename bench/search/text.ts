@@ -1,9 +1,11 @@
 // Measures queries for text, with a tenth of the documents and with all. Tantivy is called in its own process, while Basalt's times include
 // the round trip. Their queries take turns.
+import { spawnSync } from "node:child_process";
+import { existsSync } from "node:fs";
 import type { Redis } from "ioredis";
 import { median, table, thousands } from "../harness/index";
 import type { Cell, Report } from "../harness/index";
-import { Corpus, SCHEMA } from "./corpus";
+import { Corpus, DICTIONARY, SCHEMA } from "./corpus";
 import { startPeer } from "./python-peer";
 import type { PythonPeer } from "./python-peer";
 import { caughtUp } from "./writes";
@@ -57,6 +59,10 @@ async function grow(
   }
   const version = await peer.ask<string>({ commit: true });
   return `${thousands(to)} documents, written and indexed at ${thousands((to - from) / seconds)} a second. The peer is ${version}.`;
+}
+
+export function canCompareText(python: string): boolean {
+  return existsSync(DICTIONARY) && spawnSync(python, ["-c", "import tantivy"]).status === 0;
 }
 
 export async function compareText(

@@ -18,7 +18,7 @@ export const layouts = {
   three: { nodes: 3, shards: 3 },
   apart: { nodes: 3, shards: 3, staysApart: true },
   unordered: { nodes: 3, shards: 3, staysApart: true, flags: ["--ordered-pipelines", "no"] },
-  six: { nodes: 6, shards: 6 },
+  six: { nodes: 6, shards: 6, staysApart: true },
 } as const satisfies Record<string, Layout>;
 export type LayoutName = keyof typeof layouts;
 
@@ -48,6 +48,8 @@ export interface Comparison {
   readonly base: Side;
   readonly measured: Side;
   readonly title: string;
+  /** Capacity replaces throughput. It estimates the throughput with a core for each node. */
+  readonly isCapacity?: true;
   /** Absent if the ratio is only reported. */
   readonly limits?: { readonly floor: number; readonly aim?: number } | undefined;
 }
@@ -63,6 +65,16 @@ function againstOne(
   layout: LayoutName = "three",
 ): Comparison {
   return { title, base: { layout: "one", load }, measured: { layout, load }, limits };
+}
+
+function capacity(title: string, base: LayoutName, measured: LayoutName): Comparison {
+  const load = commands("set", "leaders", 16, MANY_CLIENTS);
+  return {
+    title: `requests per CPU second of the busiest node, ${title}`,
+    base: { layout: base, load },
+    measured: { layout: measured, load },
+    isCapacity: true,
+  };
 }
 
 const TRANSACTIONS = { floor: 0.6, aim: 0.9 };
@@ -93,6 +105,8 @@ export const comparisons = {
   scriptSpread: againstOne("a queue's script on all nodes", { kind: "script", through: "all nodes" }),
   setApart: againstOne("SET, leaders apart", commands("set", "one node"), undefined, "apart"),
   setDirect: againstOne("SET, clients that know the shards", commands("set", "leaders"), undefined, "apart"),
+  capacity: capacity("SET, pipeline 16, 1,000 clients that know the shards", "one", "apart"),
+  capacitySix: capacity("the same load, six shards on six nodes against three on three", "apart", "six"),
 } satisfies Record<string, Comparison>;
 
 export type ComparisonName = keyof typeof comparisons;

@@ -27,8 +27,10 @@ export const OPTIONS = {
 export async function run(options: OptionsOf<typeof OPTIONS>, rig: Rig, report: Report): Promise<void> {
   const [seconds, repetitions] = [options.number("seconds", 0.1, 600), options.integer("repeat", 1, 1000)];
   const warmUpSeconds = options.number("warm-up-seconds", 0.1, 600);
-  const [keys, jobs] = [options.integer("keys", 100, 100_000_000), options.integer("jobs", 1, 10_000)];
   const chosen = options.some("loads", COMPARISON_NAMES, NAMES_WITH_FLOORS).map((name) => comparisons[name]);
+  // A client that knows the shards needs keys in each of them.
+  const leastKeys = chosen.some(({ measured }) => measured.load.through === "leaders") ? 100 : 1;
+  const [keys, jobs] = [options.integer("keys", leastKeys, 100_000_000), options.integer("jobs", 1, 10_000)];
   const clusters = await startClusters(
     chosen.flatMap(({ base, measured }) => [base, measured]),
     { rig, keys, jobs },
@@ -38,9 +40,10 @@ export async function run(options: OptionsOf<typeof OPTIONS>, rig: Rig, report: 
     say(comparison.title);
     const clusterOf = (side: (typeof SIDES)[number]) => clusters.get(comparison[side].layout)!;
     for (const side of SIDES) await clusterOf(side).warmUp(comparison[side].load, warmUpSeconds);
-    const measured = await inTurns(SIDES, repetitions, (side) =>
-      clusterOf(side).run(comparison[side].load, seconds),
-    );
+    const measured = await inTurns(SIDES, repetitions, async (side) => {
+      const sample = await clusterOf(side).run(comparison[side].load, seconds);
+      return comparison.isCapacity ? { ...sample, speed: sample.capacity } : sample;
+    });
     for (const [side, runs] of measured) results.set(`${comparison.title}: ${side}`, runs);
   }
   report.add(`Unless a row says otherwise, it compares three shards with one (the base) on three nodes, and ${CLIENTS} clients that know nothing of shards

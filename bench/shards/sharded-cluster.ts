@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { BasaltError, SLOT_COUNT } from "../../src/base/index";
-import { SETTLED, say, timed } from "../harness/index";
+import { SETTLED, cpuUs, say, timed } from "../harness/index";
 import type { Completed, Load as GeneratorLoad, Rig, Sample } from "../harness/index";
 import type { SlotRange } from "../load/index";
 import { asking, portOf } from "../servers/index";
@@ -30,6 +30,8 @@ export interface LoadRun extends Completed, Sample {
   readonly work: WorkCounts;
   /** The number of nodes that have led shards. */
   readonly leaders: number;
+  /** Requests per CPU second of the busiest node. */
+  readonly capacity: number;
 }
 
 export class ShardedCluster {
@@ -113,8 +115,11 @@ export class ShardedCluster {
 
   private async withCosts(slots: readonly SlotRange[], run: () => Promise<Completed>): Promise<LoadRun> {
     const workSince = await countWork(this.cluster.members.map((node) => portOf(node, "router-metrics")));
+    const beforeUs = this.pids.map((pid) => cpuUs([pid]));
     const sample = await timed(this.pids, run, SETTLED);
-    return { ...sample, work: await workSince(), leaders: leadersOf(slots).length };
+    const busiestUs = Math.max(...this.pids.map((pid, at) => cpuUs([pid]) - beforeUs[at]!));
+    const capacity = (sample.operations / busiestUs) * 1e6;
+    return { ...sample, capacity, work: await workSince(), leaders: leadersOf(slots).length };
   }
 
   private connected(load: Omit<CommandLoad, "kind">, slots: readonly SlotRange[]) {

@@ -121,6 +121,18 @@ test("the cluster bench compares loads, and measures how long clients wait for a
   ]);
 });
 
+test("the churn bench has a row for each minute", () => {
+  const words = "--minutes 2 --minute-seconds 1 --pages 100 --page-bytes 512 --no-report".split(" ");
+  const stdout = runWell("churn", ...words, "--dir", dataDir);
+  expect(stdout.match(/^\| [12]( \| [\d,.]+){10} \|$/gm)).toHaveLength(2);
+});
+
+test("the forwarding bench compares the CPU time of three loads with another checkout's", () => {
+  const words = "--pairs 1 --seconds 0.1 --no-report".split(" ");
+  const stdout = runWell("forwarding", ...words, "--base-dir", join(ENTRY, "../../.."), "--dir", dataDir);
+  expect(stdout.match(/^\| SET.* × \| \*\*[\d.]+ ×\*\*/gm)).toHaveLength(3);
+});
+
 test("the soak drives all protocols, moves keys, and writes a report with six charts", () => {
   const out = join(directory, "reports");
   const { status, stderr } = run(

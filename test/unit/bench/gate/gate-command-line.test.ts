@@ -32,15 +32,3 @@ test("a wrong command line exits with 2, a base that cannot be built exits with 
   const unbuilt = spawnSync(process.execPath, [ENTRY, "gate", "--base-dir", directory], { encoding: "utf8" });
   expect([unbuilt.status, unbuilt.stderr.includes("There is no built Basalt in")]).toEqual([1, true]);
 });
-
-test.each([
-  [
-    "forwarding",
-    ["--seconds", "2", "--pairs=0", "--base-dir", "."],
-    "bench -- gate: --pairs must be a number",
-  ],
-  ["churn", ["--minute-seconds=5", "--pages", "1"], "bench -- soak: --keys must be a number"],
-])("the released name %s hands its options to its successor", (name, words, error) => {
-  const { status, stderr } = spawnSync(process.execPath, [ENTRY, name, ...words], { encoding: "utf8" });
-  expect([status, stderr]).toEqual([2, expect.stringContaining(error)]);
-});
