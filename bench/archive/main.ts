@@ -101,7 +101,7 @@ export async function run(options: OptionsOf<typeof OPTIONS>, rig: Rig, report: 
   if (gives("standby") && gives("rounds")) throw usage("--standby has one run, so it takes no --rounds.");
   if (gives("keys") && !gives("standby")) throw usage("--keys needs --standby.");
   if (options.has("day")) {
-    Object.assign(process.env, DUMMY_AWS);
+    for (const environment of [process.env, rig.environment]) Object.assign(environment, DUMMY_AWS);
     const restore = (endpoint: string): Promise<unknown> =>
       rig.command(
         "restore",

@@ -1,5 +1,5 @@
 // Compares JSON documents with strings of their size, and large documents with small ones. Both loads take turns on one node.
-import { against, inTurns, ratioOf, timed } from "../harness/index";
+import { SETTLED, against, inTurns, quiet, ratioOf, timed } from "../harness/index";
 import type { Comparison, OptionsOf, Report, Rig, Sample } from "../harness/index";
 import { DOCUMENT_BYTES, workloads } from "../load/index";
 import type { GeneratorProcess, WorkloadName } from "../load/index";
@@ -7,6 +7,7 @@ import { processUsage } from "../measure/index";
 
 const KEYS = 10_000;
 const LARGE_KEYS = 20;
+const AFTER_PRELOAD = { windowMs: 400, limitMs: 10_000 };
 
 const PAIRS: readonly (readonly [
   load: WorkloadName,
@@ -57,16 +58,20 @@ export async function run(options: OptionsOf<typeof OPTIONS>, rig: Rig, report: 
       await generator.closedLoop(seconds);
       generators.set(workload === load ? title : base, generator);
     }
+    // Both loads share the node, so neither may leave background work to the other.
+    await quiet([pid], AFTER_PRELOAD);
     const measured = await inTurns([base, title], turns, async (name) => {
       const { writtenBytes } = processUsage(pid);
-      const sample = await timed([pid], () => generators.get(name)!.closedLoop(seconds));
+      const sample = await timed([pid], () => generators.get(name)!.closedLoop(seconds), SETTLED);
       return { ...sample, diskBytes: (processUsage(pid).writtenBytes - writtenBytes) / sample.operations };
     });
     for (const [name, samples] of measured) results.set(name, samples);
     comparisons.push(against(`${title} / ${workloads[reference].title}`, [title, base], floor));
     for (const generator of generators.values()) await rig.ended(generator);
   }
-  report.add(`${clients} clients at pipeline ${pipeline} took turns of ${seconds} s on one node.`);
+  report.add(
+    `${clients} clients at pipeline ${pipeline} took turns of ${seconds} s on one node. Strings had ${DOCUMENT_BYTES} bytes.`,
+  );
   report.compare(comparisons, results, String, { "bytes written to disk": (sample) => sample.diskBytes });
   return comparisons.some(({ pair, floor = 0 }) => ratioOf(results, pair)!.median < floor) ? 1 : 0;
 }

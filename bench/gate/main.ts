@@ -3,6 +3,7 @@
 // line.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { BasaltError } from "../../src/base/index";
 import { ROOT, builtBasalt, say, usage } from "../harness/index";
 import type { OptionsOf, Rig } from "../harness/index";
 import { withNodeFlags } from "../servers/index";
@@ -100,6 +101,8 @@ export async function run(options: Options, rig: Rig): Promise<number> {
     const startedAt = new Date().toISOString();
     const begun = performance.now();
     const verdicts = await new Gate(form, sides, rig, say).run();
+    if (verdicts.length === 0)
+      throw new BasaltError("NOT_INSTALLED", "Nothing was measured: the chosen limits need redis-server.");
     runs.push({ startedAt, seconds: (performance.now() - begun) / 1000, verdicts });
     say(`\n${verdictTable(verdicts)}\n\n${conclusion(verdicts)}`);
   }

@@ -114,8 +114,9 @@ export class GateSession {
 
   private async start(kind: ServerKind, loads: readonly GateLoad[]): Promise<Side> {
     const server = await this.rig.server(kind);
-    const preloader = await this.generator(server, this.preloadLoad(), this.form.keys);
-    await preloader.preload(this.form.keys, preloadsOf(loads));
+    const keys = Math.max(...loads.map((load) => load.keys ?? this.form.keys));
+    const preloader = await this.generator(server, this.preloadLoad(), keys);
+    await preloader.preload(keys, preloadsOf(loads));
     await this.rig.ended(preloader);
     const generators = new Map<string, GeneratorProcess>();
     for (const load of loads) {

@@ -1,4 +1,5 @@
 // The course of every benchmark: read the options, run it on a rig, clean up, and write the report.
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { runProgram, say } from "./command-line";
 import type { GivenOptions, ProgramHelp, ProgramOption } from "./command-line";
@@ -54,12 +55,17 @@ export async function runBenchmark(
   const main = async (given: GivenOptions<string>): Promise<number> => {
     const rig = new Rig(given.text("dir"));
     const report = new Report(name, benchmark.title, readEnvironment(ROOT, help.command, words));
-    rig.stopOnSignals();
+    const out =
+      benchmark.isTool || given.has("no-report")
+        ? undefined
+        : (given.text("out") ?? join(ROOT, "build/reports"));
+    // A wrong directory must show before the measurement.
+    if (out !== undefined) mkdirSync(out, { recursive: true });
+    rig.stopOnExit();
     const status = await code.run(given, rig, report).finally(() => rig.stop());
     if (report.isEmpty) return status ?? 0;
     report.finish(rig.data.fileSystem);
-    if (!given.has("no-report"))
-      say(`report: ${report.write(given.text("out") ?? join(ROOT, "build/reports"))}`);
+    if (out !== undefined) say(`report: ${report.write(out)}`);
     return status ?? 0;
   };
   runProgram<string>(help, main, words);

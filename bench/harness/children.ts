@@ -1,5 +1,7 @@
 // Keeps track of the processes that a benchmark program started. All of them are stopped, by their own pids, when the
 // program ends, fails or is interrupted. This includes processes that are still starting.
+import type { ChildProcess } from "node:child_process";
+import { inspect } from "node:util";
 import { BasaltError } from "../../src/base/index";
 
 interface Stoppable {
@@ -8,6 +10,10 @@ interface Stoppable {
 
 /** Environment variables that would change how a measured server behaves. Children do not inherit them. */
 const FOREIGN_SETTINGS = /^(BASALT_|NODE_OPTIONS$)/;
+
+function printError(error: unknown): void {
+  process.stderr.write(`${inspect(error)}\n`);
+}
 
 export class Children {
   private readonly running = new Set<Stoppable>();
@@ -19,11 +25,20 @@ export class Children {
     Object.entries(process.env).filter(([name]) => !FOREIGN_SETTINGS.test(name)),
   );
 
-  /** On a signal, stops everything and exits. */
-  stopOnSignals(): void {
+  /** Stops everything and exits, on a signal or an uncaught error. A closed standard output causes such an error. */
+  stopOnExit(): void {
+    const exit = (status: number): void =>
+      void this.stop()
+        .catch(printError)
+        .finally(() => process.exit(status));
+    process.on("uncaughtException", (error) => {
+      // Printing may cause the next error.
+      if (!this.stopped) printError(error);
+      exit(1);
+    });
     for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
       // A second signal must not cut the cleanup short. It comes when a terminal and a parent both send one.
-      process.on(signal, () => void this.stop().finally(() => process.exit(130)));
+      process.on(signal, () => exit(130));
     }
   }
 
@@ -45,6 +60,20 @@ export class Children {
     }
   }
 
+  /** Adds a process that needs no time to start. Resolves when it has ended. */
+  protected async adopt(child: ChildProcess): Promise<void> {
+    const closed = new Promise((resolve) => child.once("close", resolve));
+    const stop = async (): Promise<void> => {
+      child.kill();
+      await closed;
+    };
+    const entry = { stop };
+    this.running.add(entry);
+    if (this.stopped) child.kill();
+    await closed;
+    this.running.delete(entry);
+  }
+
   protected isRunning(child: Stoppable): boolean {
     return this.running.has(child);
   }
@@ -57,7 +86,10 @@ export class Children {
 
   /** Stops all running children. Others may be started afterwards. */
   async endAll(): Promise<void> {
-    await Promise.all([...this.running].map((process) => this.ended(process)));
+    const endings = [...this.running].map((process) => this.ended(process));
+    // One failure must not end the program while other children still run.
+    await Promise.allSettled(endings);
+    await Promise.all(endings);
   }
 
   /** Stops all children, including those that are starting. A child that starts later is stopped at once. */

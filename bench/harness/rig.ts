@@ -1,7 +1,6 @@
 // Starts the servers, clusters, generators and directories of a benchmark. All of them end with the rig.
 import { execFile, spawn } from "node:child_process";
 import type { PromiseWithChild } from "node:child_process";
-import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -108,7 +107,10 @@ export class Rig extends Children {
 
   /** Runs Basalt's command line. */
   command(...words: readonly string[]): PromiseWithChild<unknown> {
-    return promisify(execFile)(this.basalt.program, [join(ROOT, "build/src/cli/main.js"), ...words]);
+    const args = [join(ROOT, "build/src/cli/main.js"), ...words];
+    const running = promisify(execFile)(this.basalt.program, args, { env: this.environment });
+    void this.adopt(running.child);
+    return running;
   }
 
   /** Runs another benchmark in a process of its own, and returns whether it has succeeded. */
@@ -118,14 +120,8 @@ export class Rig extends Children {
       stdio: ["ignore", "inherit", "inherit"],
       timeout: limitMs,
     });
-    const closed = once(child, "close");
     // It stops its servers when it gets a signal.
-    const stop = async (): Promise<void> => {
-      child.kill();
-      await closed;
-    };
-    await this.started(Promise.resolve({ stop }));
-    await closed;
+    await this.adopt(child);
     return child.exitCode === 0;
   }
 

@@ -76,7 +76,7 @@ export const PARTS = {
   values: part(
     "redis",
     "Values of real sizes",
-    160,
+    180,
     "redis --values --repetitions 3 --seconds 1",
     TINY_REDIS,
   ),
@@ -126,7 +126,7 @@ export const PARTS = {
   documents: part(
     "features",
     "JSON and sketches",
-    75,
+    90,
     "documents --turns 3 --seconds 0.8",
     "--turns 1 --seconds 0.05",
   ),

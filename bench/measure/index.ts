@@ -4,6 +4,7 @@ export { diskDirectory, fileSystemOf } from "./file-system";
 export type { DataDirectory } from "./file-system";
 export { PageCacheDropper, dropPages, tableFiles } from "./page-cache";
 export {
+  childrenOf,
   cpuBetween,
   cpuTimeOf,
   machineCpuOf,

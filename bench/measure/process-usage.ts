@@ -1,4 +1,4 @@
-// Reads the resource usage of a process from /proc: CPU time of all its threads (including ended ones), bytes read and
+// Reads the resource usage of a process from /proc: CPU time of all its threads and children (including ended ones), bytes read and
 // written, and memory. Linux counts CPU time in ticks of 10 ms. So a figure over a run of seconds is accurate to about
 // one per cent.
 import { readFileSync } from "node:fs";
@@ -19,20 +19,40 @@ export interface ProcessUsage extends CpuTime {
   readonly readBytes: number;
 }
 
+/** Includes the children, such as the one that rewrites Redis's log. */
 export function processUsage(pid: number): ProcessUsage {
-  try {
-    const cpuTime = cpuTimeOf(readFileSync(`/proc/${pid}/stat`, "latin1"));
-    const transfers = readIfAllowed(`/proc/${pid}/io`);
+  for (;;) {
+    const children = childrenOf(pid);
+    const parts = [pid, ...children].map(ownUsage);
+    if (parts[0] === undefined)
+      throw new BasaltError("NO_PROCESS", `The usage of process ${pid} cannot be read; it may have ended.`);
+    // Linux adds the figures of a child to its parent's when it has ended. Meanwhile, they could be counted twice or missed.
+    if (childrenOf(pid).join() !== children.join()) continue;
+    const sum = (name: keyof ProcessUsage): number =>
+      parts.reduce((total, part) => total + (part?.[name] ?? 0), 0);
     return {
-      ...cpuTime,
-      writtenBytes: numberAfter("\nwrite_bytes:", transfers),
-      readBytes: numberAfter("\nread_bytes:", transfers),
+      userUs: sum("userUs"),
+      systemUs: sum("systemUs"),
+      writtenBytes: sum("writtenBytes"),
+      readBytes: sum("readBytes"),
     };
-  } catch (error) {
-    throw new BasaltError("NO_PROCESS", `The usage of process ${pid} cannot be read; it may have ended.`, {
-      cause: error,
-    });
   }
+}
+
+/** The children of the main thread. */
+export function childrenOf(pid: number): number[] {
+  return (readIfAllowed(`/proc/${pid}/task/${pid}/children`).match(/\d+/g) ?? []).map(Number);
+}
+
+/** Undefined if the process is gone. */
+function ownUsage(pid: number): ProcessUsage | undefined {
+  const [stat, transfers] = [readIfAllowed(`/proc/${pid}/stat`), readIfAllowed(`/proc/${pid}/io`)];
+  if (stat === "") return undefined;
+  return {
+    ...cpuTimeOf(stat),
+    writtenBytes: numberAfter("\nwrite_bytes:", transfers),
+    readBytes: numberAfter("\nread_bytes:", transfers),
+  };
 }
 
 /** Resident memory in bytes. */
@@ -50,10 +70,11 @@ export function mappedFileBytes(pid: number): number {
   return numberAfter("RssFile:", readIfAllowed(`/proc/${pid}/status`)) * 1024;
 }
 
-/** Reads fields 14 and 15 of /proc/PID/stat. The name in field 2 may contain spaces and parentheses. */
+/** Reads fields 14 and 15 of /proc/PID/stat, and 16 and 17 for ended children. The name in field 2 may contain spaces and parentheses. */
 export function cpuTimeOf(statLine: string): CpuTime {
   const fields = statLine.slice(statLine.lastIndexOf(")") + 2).split(" ");
-  return { userUs: Number(fields[11]) * TICK_US, systemUs: Number(fields[12]) * TICK_US };
+  const withChildrenUs = (at: number): number => (Number(fields[at]) + Number(fields[at + 2])) * TICK_US;
+  return { userUs: withChildrenUs(11), systemUs: withChildrenUs(12) };
 }
 
 /**

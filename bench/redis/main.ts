@@ -22,7 +22,7 @@ export async function run(given: GivenOptions<string>, rig: Rig, report: Report)
   const kinds = servers.map((name) => installed(rig.kinds[name]));
   const keys = [...new Set(casesOf(options).map((each) => thousands(each.keys)))].join(" or ");
   const method = options.keepsServers
-    ? `Each load warmed up for ${warmUpSeconds} s, and then the same servers took turns of ${seconds} s. They were suspended in between, and Redis rewrote its log.`
+    ? `Each load warmed up for ${warmUpSeconds} s, and then the same servers took turns of ${seconds} s. They were suspended in between, and Redis rewrote its log. Loads of GETs began on quiet servers.`
     : `Each repetition had fresh servers. A run had ${warmUpSeconds} s of warm-up and ${seconds} s of load. Its CPU time counted until the server had been quiet for ${quietMs} ms.`;
   report.name = options.label;
   report.add(
@@ -31,6 +31,9 @@ export async function run(given: GivenOptions<string>, rig: Rig, report: Report)
   if (given.has("tiny"))
     report.add("> A tiny run only shows that everything works. Its figures mean nothing.");
   for (const name of missing) report.add(`> ${name} was skipped: it is not installed here.`);
+  const hasDiskCases = casesOf(options).some(({ data }) => data === "disk");
+  for (const { name } of kinds.filter(({ cacheArgs }) => hasDiskCases && cacheArgs === undefined))
+    report.add(`> ${name} was skipped for data ten times the cache: the benchmark cannot limit its caches.`);
   reportRuns(report, await new BenchRunner(options, kinds, rig).run(), servers);
   if (!options.hasHttpApis) return 0;
 

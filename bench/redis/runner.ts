@@ -108,6 +108,9 @@ export class BenchRunner {
     };
     for (const [caseIndex, benchCase] of cases.entries()) {
       const loads: (readonly [Side, GeneratorProcess])[] = [];
+      // A lasting load of reads causes no compaction or rewrite, so it must not pay for those of earlier writes.
+      if (workloads[benchCase.workload].requests.every(({ parts }) => parts[0] === "GET"))
+        for (const side of sides) await resumed(side, () => this.waitUntilQuiet(side));
       for (const side of sides) loads.push([side, await resumed(side, () => this.warmedUp(side, benchCase))]);
       for (let repetition = 0; repetition < this.options.repetitions; repetition++)
         for (const [side, generator] of turns(loads, repetition, caseIndex))

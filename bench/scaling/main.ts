@@ -84,6 +84,7 @@ ${ioThreads === 0 ? "The capped threads also served the sockets." : "Each node h
 There were ${CLIENTS_PER_THREAD} clients for each node or core, without pipelines. Plain clients send any key to any node. The others send each key to its leader.
 "Cap used" is that of the busiest JavaScript thread. If it is well below 100 %, the limit was the generator's one core or the whole machine.`);
   report.compare(comparisons, results, titleOf, {
+    "nodes that lead": (each) => each.leaders,
     "JavaScript threads, µs": (each) => each.javaScriptUs,
     "cap used, %": (each) => (100 * each.busiestThread) / CORE_SHARE,
     "generator busy, %": (each) => 100 * each.generator,

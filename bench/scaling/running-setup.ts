@@ -4,7 +4,7 @@ import { cpuUs, timed } from "../harness/index";
 import type { Rig, Sample } from "../harness/index";
 import type { GeneratorProcess, SlotRange } from "../load/index";
 import type { ServerKind } from "../servers/index";
-import { ShardedCluster, commandLoad } from "../shards/sharded-cluster";
+import { ShardedCluster, commandLoad, leadersOf } from "../shards/sharded-cluster";
 import { CLIENTS_PER_THREAD, loads } from "./plan";
 import type { LoadName, Setup } from "./plan";
 import { cap, evaluatingProcesses, javaScriptCpuUs, machineIdleUs } from "./thread-caps";
@@ -20,6 +20,8 @@ export interface CappedRun extends Sample {
   readonly generator: number;
   /** The share of all cores that was not idle. */
   readonly machine: number;
+  /** The number of nodes that have led shards. Absent for a server that is alone. */
+  readonly leaders?: number;
 }
 
 type Servers = Pick<ShardedCluster, "pids" | "ports" | "withSteadyLeaders"> &
@@ -68,6 +70,8 @@ export class RunningSetup {
     if (this.servers.setBalancer === undefined || this.setup.layout === "one") return;
     await this.servers.setBalancer(true);
     await this.warmUp(load, seconds);
+    // The load pauses while other setups take their turns. The balancer would take that for a change, and begin another trial.
+    await this.servers.setBalancer(false);
   }
 
   cap(): void {
@@ -78,7 +82,8 @@ export class RunningSetup {
     return this.servers.withSteadyLeaders(async (slots) => {
       const generator = await this.connected(load, slots);
       await generator.closedLoop(SETTLE_SECONDS);
-      return measured(this.servers.pids.flatMap(evaluatingProcesses), generator, seconds);
+      const run = await measured(this.servers.pids.flatMap(evaluatingProcesses), generator, seconds);
+      return slots.length === 0 ? run : { ...run, leaders: leadersOf(slots).length };
     });
   }
 }

@@ -2,6 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { BasaltError } from "../../src/base/index";
+import { childrenOf } from "../measure/index";
 
 const RUNTIME_NS = 240_000;
 const PERIOD_NS = 2_000_000;
@@ -23,9 +24,8 @@ export function cap(pid: number): void {
 
 /** The processes that run commands: the cores of a server, or else the server itself. */
 export function evaluatingProcesses(pid: number): number[] {
-  const { stdout, error } = spawnSync("pgrep", ["-P", String(pid)], { encoding: "utf8" });
-  if (error !== undefined) throw error;
-  return stdout.match(/\d+/g)?.map(Number) ?? [pid];
+  const children = childrenOf(pid);
+  return children.length === 0 ? [pid] : children;
 }
 
 export function javaScriptCpuUs(pid: number): number {

@@ -11,6 +11,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError } from "../../src/base/index";
+import { childrenOf } from "../measure/index";
 import type { ServerProgram } from "./server-kinds";
 
 const START_LIMIT_MS = 60_000;
@@ -75,9 +76,7 @@ export class ServerProcess {
     const { pid } = this;
     process.kill(pid, "SIGSTOP");
     this.suspended = [pid];
-    const children = (readFileSync(`/proc/${pid}/task/${pid}/children`, "latin1").match(/\d+/g) ?? []).map(
-      Number,
-    );
+    const children = childrenOf(pid);
     for (const child of children) process.kill(child, "SIGSTOP");
     // The parent continues last, so the ids of its children stay valid.
     this.suspended = [...children, pid];

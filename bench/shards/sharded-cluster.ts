@@ -182,6 +182,6 @@ export function commandLoad(
   return { port: port!, otherPorts, ...(knowsShards && { slots }), workload, clients, pipeline, keys };
 }
 
-function leadersOf(slots: readonly SlotRange[]): number[] {
+export function leadersOf(slots: readonly SlotRange[]): number[] {
   return [...new Set(slots.map(({ port }) => port))];
 }

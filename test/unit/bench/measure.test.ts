@@ -12,12 +12,29 @@ import {
   machineCpuOf,
   processUsage,
   tableFiles,
+  totalUs,
   untilQuiet,
 } from "../../../bench/measure/index";
 
 test("CPU time is read correctly even if the program's name holds spaces and parentheses", () => {
   const line = "77 (a) b (c) S 1 77 77 0 -1 4194304 100 0 0 0 123 45 6 7 20 0 11 0 12345 1000 200";
-  expect(cpuTimeOf(line)).toEqual({ userUs: 1_230_000, systemUs: 450_000 });
+  expect(cpuTimeOf(line)).toEqual({ userUs: 1_290_000, systemUs: 520_000 });
+});
+
+test("the CPU time of a child counts for its parent, while it runs and after its end", async () => {
+  const work = 'while (process.cpuUsage().user < 300_000); console.log("done"); process.stdin.resume();';
+  const forking = `require("node:child_process").spawnSync(process.execPath, ["-e", process.argv[1]], { stdio: "inherit" });
+    console.log("ended"); setInterval(() => {}, 1000);`;
+  const parent = spawn(process.execPath, ["-e", forking, work]);
+  try {
+    await once(parent.stdout, "data");
+    expect(totalUs(processUsage(parent.pid!))).toBeGreaterThanOrEqual(280_000);
+    parent.stdin.end();
+    await once(parent.stdout, "data");
+    expect(totalUs(processUsage(parent.pid!))).toBeGreaterThanOrEqual(280_000);
+  } finally {
+    parent.kill();
+  }
 });
 
 test("the machine's CPU time leaves out idle time, waiting for I/O and interrupts", () => {

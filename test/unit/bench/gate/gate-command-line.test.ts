@@ -32,3 +32,11 @@ test("a wrong command line exits with 2, a base that cannot be built exits with 
   const unbuilt = spawnSync(process.execPath, [ENTRY, "gate", "--base-dir", directory], { encoding: "utf8" });
   expect([unbuilt.status, unbuilt.stderr.includes("There is no built Basalt in")]).toEqual([1, true]);
 });
+
+test("a gate that has measured nothing does not hold", () => {
+  const { status, stderr } = spawnSync(process.execPath, [ENTRY, "gate", "--load", "redis-read"], {
+    encoding: "utf8",
+    env: { ...process.env, PATH: directory },
+  });
+  expect([status, stderr]).toEqual([1, expect.stringContaining("Nothing was measured")]);
+});
