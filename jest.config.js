@@ -17,6 +17,12 @@ process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED = "true";
 // scripts/test chooses the tier: quick, slow or long. Without one, the quick and the slow files are both found.
 const tier = process.env.BASALT_TEST_TIER;
 const long = tier === "long";
+if (!long) {
+  // Both shorten the start of each process that a test runs. The certificates are for hosts that these tests never reach.
+  const codeCache = JSON.stringify(`${__dirname}/build/scripts/test-runtime/code-cache.js`);
+  process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ""} --require ${codeCache}`;
+  delete process.env.NODE_EXTRA_CA_CERTS;
+}
 const slowFiles = readFileSync(`${__dirname}/test/slow-files.txt`, "utf8")
   .split("\n")
   .filter((line) => line !== "" && !line.startsWith("#"))

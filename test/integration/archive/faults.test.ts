@@ -32,7 +32,7 @@ async function serve(path: string, clockErrorMs = 0) {
   const [address, clock] = [`127.0.0.1:${port}`, `${path}.cjs`];
   writeFileSync(clock, `const now = Date.now; Date.now = () => now() + ${clockErrorMs};`);
   const flags = ["--grpc-port", String(port), "--memory", "64MiB"];
-  const environment = { NODE_OPTIONS: `--require ${clock}` };
+  const environment = { NODE_OPTIONS: `${process.env["NODE_OPTIONS"] ?? ""} --require ${clock}` };
   const server = await BasaltProcess.start({ directory: path, flags, environment, metricsPort: "0" });
   servers.push(server);
   return {
@@ -110,23 +110,20 @@ test.concurrent("a start with a clock that is a month ahead takes no moment away
   expect(await keysAt("latest")).toContain("later");
 });
 
-test.concurrent(
-  "lost files show in the exit code, health, a metric and the log, and a new base follows",
-  async () => {
-    const { node, pathOf, keysAt } = await scene("lost", "--keep", "1m");
-    for (const name of readdirSync(pathOf("archive")))
-      rmSync(pathOf(`archive/${name}`), { recursive: true, maxRetries: 3 });
-    await node.until(says(/lacks the file with the entries/));
-    expect(await node.run("archive", "status")).toMatch(/^1 /);
-    expect(await node.run("nodes", "health")).toContain("has lost files");
-    const metrics = await fetch(`http://127.0.0.1:${node.server.ports["routerMetrics"]}/metrics`);
-    expect(await metrics.text()).toMatch(/basalt_archive_problem\{cause="lost".*\} 1/);
-    expect(node.server.output).toContain("the archive fails");
-    await node.archived();
-    expect(await node.run("archive", "verify")).toMatch(/^0 /);
-    expect(await keysAt("latest")).toEqual(["first"]);
-  },
-);
+test.concurrent("lost files show in the exit code, health, a metric and the log, and a new base follows", async () => {
+  const { node, pathOf, keysAt } = await scene("lost", "--keep", "1m");
+  for (const name of readdirSync(pathOf("archive")))
+    rmSync(pathOf(`archive/${name}`), { recursive: true, maxRetries: 3 });
+  await node.until(says(/lacks the file with the entries/));
+  expect(await node.run("archive", "status")).toMatch(/^1 /);
+  expect(await node.run("nodes", "health")).toContain("has lost files");
+  const metrics = await fetch(`http://127.0.0.1:${node.server.ports["routerMetrics"]}/metrics`);
+  expect(await metrics.text()).toMatch(/basalt_archive_problem\{cause="lost".*\} 1/);
+  expect(node.server.output).toContain("the archive fails");
+  await node.archived();
+  expect(await node.run("archive", "verify")).toMatch(/^0 /);
+  expect(await keysAt("latest")).toEqual(["first"]);
+});
 
 test.concurrent("verify tells the cluster of a damaged file, and the newest moments come back", async () => {
   const { node, pathOf, keysAt } = await scene("damaged");
@@ -142,28 +139,25 @@ test.concurrent("verify tells the cluster of a damaged file, and the newest mome
   expect(await keysAt("latest")).toEqual(["first"]);
 });
 
-test.concurrent(
-  "while the folder is away, no older FLUSHALL is taken for the last, and stop says what is missing",
-  async () => {
-    const { node, pathOf } = await scene("away");
-    await node.send("FLUSHALL");
-    await node.archived();
-    renameSync(pathOf("archive"), pathOf("away"));
-    await node.send("FLUSHALL");
-    const into = ["--keys", "*", "--into", `127.0.0.1:${node.server.redisPort}`];
-    const refusal = await basalt("restore", pathOf("away"), "--before", "FLUSHALL", ...into);
-    expect(refusal).toMatch(/^1 .*may lack a later one.*Nothing was changed/);
-    expect(await node.send("DBSIZE")).toBe(0);
-    expect(
-      await basalt("restore", pathOf("away"), "--before", /--before (\w+)/.exec(refusal)![1]!, ...into),
-    ).toMatch(/^0 /);
-    expect(await node.send("KEYS", "*")).toEqual(["first"]);
-    expect(await node.run("archive", "stop")).toMatch(
-      /^1 [^]*Mount its folder[^]*have not reached the archive/,
-    );
-    expect(readdirSync(pathOf(""))).not.toContain("archive");
-  },
-);
+test.concurrent("while the folder is away, no older FLUSHALL is taken for the last, and stop says what is missing", async () => {
+  const { node, pathOf } = await scene("away");
+  await node.send("FLUSHALL");
+  await node.archived();
+  renameSync(pathOf("archive"), pathOf("away"));
+  await node.send("FLUSHALL");
+  const into = ["--keys", "*", "--into", `127.0.0.1:${node.server.redisPort}`];
+  const refusal = await basalt("restore", pathOf("away"), "--before", "FLUSHALL", ...into);
+  expect(refusal).toMatch(/^1 .*may lack a later one.*Nothing was changed/);
+  expect(await node.send("DBSIZE")).toBe(0);
+  expect(
+    await basalt("restore", pathOf("away"), "--before", /--before (\w+)/.exec(refusal)![1]!, ...into),
+  ).toMatch(/^0 /);
+  expect(await node.send("KEYS", "*")).toEqual(["first"]);
+  expect(await node.run("archive", "stop")).toMatch(
+    /^1 [^]*Mount its folder[^]*have not reached the archive/,
+  );
+  expect(readdirSync(pathOf(""))).not.toContain("archive");
+});
 
 test.concurrent("a folder that hangs is named, and the node still ends", async () => {
   const { node, pathOf } = await scene("hang");

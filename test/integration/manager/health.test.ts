@@ -30,7 +30,7 @@ afterEach(async () => {
 async function start(clockErrorMs = 0, data = "data", flags = PORTS): Promise<ManagerClient> {
   const clock = join(directory.path, "clock.cjs");
   writeFileSync(clock, `const now = Date.now; Date.now = () => now() + ${clockErrorMs};`);
-  const environment = { NODE_OPTIONS: `--require ${clock}` };
+  const environment = { NODE_OPTIONS: `${process.env["NODE_OPTIONS"] ?? ""} --require ${clock}` };
   server = await BasaltProcess.start({ directory: join(directory.path, data), flags, environment });
   return new ManagerClient(server.ports["manager"]!);
 }
