@@ -26,8 +26,12 @@ VPATH := $(sort $(dir $(SOURCES)))
 $(OUT)/core-tests: $(OBJECTS) $(LIBRARIES)
 	$(CXX) $(FLAGS) $(LDFLAGS) -o $@ $^ -lrocksdb -llua5.1 -llua5.1-cjson -llua5.1-bitop -lpthread
 
-$(OUT)/%.o: %.cc Makefile
+$(OUT)/library-headers.h.gch: harness/library-headers.h Makefile
 	@mkdir -p $(OUT)
-	$(CXX) $(FLAGS) $(if $(filter ../src/%,$<),,-DBASALT_VECTORS='"$(ROOT)/test/vectors"') -c -o $@ $<
+	cp $< $(OUT)
+	$(CXX) $(FLAGS) -o $@ $<
+
+$(OUT)/%.o: %.cc $(OUT)/library-headers.h.gch
+	$(CXX) $(FLAGS) -include $(OUT)/library-headers.h $(if $(filter ../src/%,$<),,-DBASALT_VECTORS='"$(ROOT)/test/vectors"') -c -o $@ $<
 
 -include $(OBJECTS:.o=.d)
