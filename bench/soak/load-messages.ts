@@ -17,7 +17,8 @@ export interface SoakLoadSpec {
 }
 
 export type SoakRequest =
-  { readonly type: "start"; readonly spec: SoakLoadSpec } | { readonly type: "sample" };
+  | { readonly type: "start"; readonly spec: SoakLoadSpec }
+  | { readonly type: "sample" };
 
 export interface ProtocolSample {
   readonly requests: number;

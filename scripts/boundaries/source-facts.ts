@@ -1,6 +1,8 @@
 // Extracts the facts that the rules need from the syntax tree of a file: its imports, the globals it uses and its state
-// at module level. It needs no type information, so checking the whole tree takes a second.
-import * as ts from "typescript";
+// at module level. It needs no type information, so checking the whole tree takes seconds.
+import { parse } from "@babel/parser";
+import { traverse } from "@babel/types";
+import type { Node, TraversalAncestors } from "@babel/types";
 
 export interface Fact {
   readonly text: string;
@@ -24,7 +26,13 @@ export interface SourceFacts {
 type Gathered = { -readonly [Key in keyof SourceFacts]: Fact[] };
 
 export function factsOf(path: string, text: string): SourceFacts {
-  const file = ts.createSourceFile(path, text, ts.ScriptTarget.ES2023, true);
+  const { program } = parse(text, {
+    sourceType: "module",
+    plugins: path.endsWith(".tsx") ? ["typescript", "jsx"] : ["typescript"],
+    // The compiler reports errors. A canary may be a mere fragment.
+    errorRecovery: true,
+    attachComment: false,
+  });
   const facts: Gathered = {
     imports: [],
     names: [],
@@ -33,82 +41,79 @@ export function factsOf(path: string, text: string): SourceFacts {
     moduleState: [],
     strings: [],
   };
-  const fact = (node: ts.Node, found: string): Fact => ({
-    text: found,
-    line: file.getLineAndCharacterOfPosition(node.getStart(file)).line + 1,
+  const fact = (node: Node, found: string): Fact => ({ text: found, line: node.loc!.start.line });
+  const sourceOf = (node: Node): string => text.slice(node.start!, node.end!).split(":")[0]!;
+
+  traverse(program, (node, ancestors) => {
+    const module = literalOf(importedModule(node));
+    if (module !== undefined) facts.imports.push(fact(node, module));
+    if (node.type === "Identifier" && isName(ancestors) && !isGivenDate(node.name, ancestors))
+      facts.names.push(fact(node, node.name));
+    if (node.type === "MemberExpression" || node.type === "OptionalMemberExpression") {
+      if (node.object.type === "Identifier" && !node.computed)
+        facts.members.push(fact(node, `${node.object.name}.${sourceOf(node.property)}`));
+    }
+    if ("async" in node && node.async === true) facts.asynchrony.push(fact(node, "async"));
+    if (node.type === "AwaitExpression" || (node.type === "ForOfStatement" && node.await))
+      facts.asynchrony.push(fact(node, "await"));
+    const literal = literalOf(node);
+    if (literal !== undefined) facts.strings.push(fact(node, literal));
+    if (node.type === "ClassProperty" || node.type === "ClassPrivateProperty") {
+      if (node.static && node.readonly !== true)
+        facts.moduleState.push(fact(node, `static ${sourceOf(node.key)}`));
+    }
   });
 
-  const visit = (node: ts.Node): void => {
-    const module = importedModule(node);
-    if (module !== undefined) facts.imports.push(fact(node, module));
-    if (ts.isIdentifier(node) && isName(node) && !isGivenDate(node)) facts.names.push(fact(node, node.text));
-    if (ts.isPropertyAccessExpression(node) && ts.isIdentifier(node.expression)) {
-      facts.members.push(fact(node, `${node.expression.text}.${node.name.text}`));
-    }
-    if (node.kind === ts.SyntaxKind.AsyncKeyword) facts.asynchrony.push(fact(node, "async"));
-    if (ts.isAwaitExpression(node) || node.kind === ts.SyntaxKind.AwaitKeyword) {
-      facts.asynchrony.push(fact(node, "await"));
-    }
-    if (ts.isStringLiteralLike(node)) facts.strings.push(fact(node, node.text));
-    if (ts.isPropertyDeclaration(node) && isAssignableStatic(node)) {
-      facts.moduleState.push(fact(node, `static ${node.name.getText(file)}`));
-    }
-    ts.forEachChild(node, visit);
-  };
-  visit(file);
-
-  for (const statement of file.statements) {
-    if (!ts.isVariableStatement(statement) || isDeclared(statement)) continue;
-    if ((statement.declarationList.flags & ts.NodeFlags.Const) !== 0) continue;
-    for (const { name } of statement.declarationList.declarations) {
-      facts.moduleState.push(fact(statement, name.getText(file)));
-    }
+  for (const statement of program.body) {
+    const node = statement.type === "ExportNamedDeclaration" ? statement.declaration : statement;
+    // `declare let x` only says that a variable exists elsewhere.
+    if (node?.type !== "VariableDeclaration" || node.kind === "const" || node.declare === true) continue;
+    for (const { id } of node.declarations) facts.moduleState.push(fact(node, sourceOf(id)));
   }
   return facts;
 }
 
-function importedModule(node: ts.Node): string | undefined {
-  let name: ts.Node | undefined;
-  if (ts.isImportDeclaration(node) || ts.isExportDeclaration(node)) name = node.moduleSpecifier;
-  else if (ts.isExternalModuleReference(node)) name = node.expression;
-  else if (ts.isImportTypeNode(node))
-    name = ts.isLiteralTypeNode(node.argument) ? node.argument.literal : undefined;
-  else if (ts.isCallExpression(node) && isLoad(node.expression)) name = node.arguments[0];
-  return name !== undefined && ts.isStringLiteralLike(name) ? name.text : undefined;
+function literalOf(node: Node | null | undefined): string | undefined {
+  if (node?.type === "StringLiteral") return node.value;
+  return node?.type === "TemplateLiteral" && node.expressions.length === 0
+    ? node.quasis[0]!.value.cooked
+    : undefined;
 }
 
-function isLoad(callee: ts.Expression): boolean {
-  return (
-    callee.kind === ts.SyntaxKind.ImportKeyword || (ts.isIdentifier(callee) && callee.text === "require")
-  );
+function importedModule(node: Node): Node | null | undefined {
+  switch (node.type) {
+    case "ImportDeclaration":
+    case "ExportNamedDeclaration":
+    case "ExportAllDeclaration":
+      return node.source;
+    case "TSExternalModuleReference":
+      return node.expression;
+    case "TSImportType":
+      return node.argument;
+    case "CallExpression":
+      return isLoad(node.callee) ? node.arguments[0] : undefined;
+    default:
+      return undefined;
+  }
+}
+
+function isLoad(callee: Node): boolean {
+  return callee.type === "Import" || (callee.type === "Identifier" && callee.name === "require");
 }
 
 /**
  * Whether an identifier stands alone. This is not the case for `x` in `a.x`, in `{ x: 1 }` or in the declaration of a
  * member `x()`.
  */
-function isName(node: ts.Identifier): boolean {
-  const parent = node.parent;
-  if (ts.isPropertyAccessExpression(parent)) return parent.name !== node;
-  if (ts.isQualifiedName(parent)) return parent.right !== node;
-  if (ts.isBindingElement(parent)) return parent.propertyName !== node;
-  if (ts.isImportSpecifier(parent) || ts.isExportSpecifier(parent)) return parent.propertyName !== node;
-  if (ts.isPropertyAssignment(parent) || ts.isEnumMember(parent)) return parent.name !== node;
-  if (ts.isTypeElement(parent) || ts.isClassElement(parent)) return parent.name !== node;
-  return true;
-}
-
-function isAssignableStatic(node: ts.PropertyDeclaration): boolean {
-  const kinds = new Set(node.modifiers?.map((modifier) => modifier.kind));
-  return kinds.has(ts.SyntaxKind.StaticKeyword) && !kinds.has(ts.SyntaxKind.ReadonlyKeyword);
-}
-
-/** `declare let x` only says that a variable exists elsewhere. */
-function isDeclared(statement: ts.VariableStatement): boolean {
-  return statement.modifiers?.some((modifier) => modifier.kind === ts.SyntaxKind.DeclareKeyword) ?? false;
+function isName(ancestors: TraversalAncestors): boolean {
+  const { node: parent, key } = ancestors.at(-1)!;
+  if (key === "property" || key === "key") return "computed" in parent && parent.computed === true;
+  if (parent.type === "TSQualifiedName") return key === "left";
+  return key !== "imported" && parent.type !== "TSEnumMember";
 }
 
 /** `new Date(ms)` reads no clock. */
-function isGivenDate({ text, parent }: ts.Identifier): boolean {
-  return text === "Date" && ts.isNewExpression(parent) && (parent.arguments?.length ?? 0) === 1;
+function isGivenDate(name: string, ancestors: TraversalAncestors): boolean {
+  const parent = ancestors.at(-1)!.node;
+  return name === "Date" && parent.type === "NewExpression" && parent.arguments.length === 1;
 }

@@ -43,7 +43,7 @@ export class Patterns {
 function compile(pattern: ByteString): Expression {
   if (pattern.length > MAX_PATTERN_BYTES)
     throw new JsonError(`a regular expression may have at most ${MAX_PATTERN_BYTES} bytes`);
-  // eslint-disable-next-line @typescript-eslint/no-require-imports -- Most nodes never need it, and `selectInText` cannot wait for `import()`.
+  // oxlint-disable-next-line typescript/no-require-imports -- Most nodes never need it, and `selectInText` cannot wait for `import()`.
   const { RE2JS } = require("re2js") as Package;
   try {
     return RE2JS.compile(bytesOf(pattern).toString());

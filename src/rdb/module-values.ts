@@ -121,7 +121,8 @@ function* treePieces(input: RdbInput, depth: number): Generator<ByteString, void
   } else if (tag === Tag.array || tag === Tag.object) {
     if (depth === MAX_TREE_DEPTH) throw unsupported(`A JSON document with more than ${depth} levels`);
     yield tag === Tag.array ? "[" : "{";
-    for (let [at, length] = [0, number()]; at < length; at++) {
+    const length = number();
+    for (let at = 0; at < length; at++) {
       if (at > 0) yield ",";
       if (tag === Tag.object) {
         if (number() !== Tag.pair) throw damaged("a member of a JSON object has no name");

@@ -1,6 +1,6 @@
 // Writes the client library's methods and types from the manager's routes. The library has no dependencies, so it cannot import their schemas.
 import { execFileSync } from "node:child_process";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { MANAGER_ROUTES } from "../../src/adapters/http/manager/operation-routes";
 import type { ManagerRoute } from "../../src/adapters/http/manager/operation-routes";
 
@@ -105,6 +105,7 @@ export function clientSource(): string {
     export class ManagerCalls extends Calls {
       ${methods.join("\n")}
     }`;
-  const prettier = [require.resolve("prettier/bin/prettier.cjs"), "--stdin-filepath", CLIENT_SOURCE];
-  return execFileSync(process.execPath, prettier, { input, encoding: "utf8" });
+  const formatter = join(dirname(require.resolve("oxfmt")), "cli.js");
+  const options = { input, cwd: dirname(CLIENT_SOURCE), encoding: "utf8" } as const;
+  return execFileSync(process.execPath, [formatter, "--stdin-filepath", CLIENT_SOURCE], options);
 }

@@ -79,7 +79,8 @@ export interface Job extends JobPlan {
   readonly endedMs?: number | undefined;
   /** The move that is under way. With an outcome, only its source is still to be told of the end. */
   readonly current?:
-    (Leg & { readonly move: number; readonly outcome?: MoveStatus["kind"] | undefined }) | undefined;
+    | (Leg & { readonly move: number; readonly outcome?: MoveStatus["kind"] | undefined })
+    | undefined;
   /** The keys that have moved, and the bytes that were sent for them. */
   readonly moved: readonly Leg[];
   readonly movedBytes: number;

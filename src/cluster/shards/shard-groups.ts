@@ -44,7 +44,8 @@ export interface ShardGroupsOptions extends Omit<Surroundings, "logger"> {
   readonly isHeld: () => boolean;
   /** Other limits and another clock for an evaluator. Called for each group. */
   readonly evaluatorOptions?:
-    ((clock: Clock) => Partial<EvaluatorLimits & { readonly clock: Clock }>) | undefined;
+    | ((clock: Clock) => Partial<EvaluatorLimits & { readonly clock: Clock }>)
+    | undefined;
   /** Hears of each group, before any client can use it. */
   readonly opened: (group: OpenGroup) => void;
   /** This node has given up its replica of a group that still exists. */

@@ -40,7 +40,8 @@ export interface StartSurroundings extends Surroundings {
   readonly loadAskToJoin: () => Promise<AskToJoin>;
   /** Set if a repair has emptied the directory. The node then joins again, whatever its options say. */
   readonly returning?:
-    { readonly addresses: readonly string[]; readonly isStopping: () => boolean } | undefined;
+    | { readonly addresses: readonly string[]; readonly isStopping: () => boolean }
+    | undefined;
 }
 
 /**

@@ -101,7 +101,7 @@ function onSphere(rings: Shape["rings"]): Shape | string {
 
 /** A shape on the sphere is projected onto the plane that touches the center of `origin`. */
 function geometryOf({ rings }: Shape, { circle }: Shape): Geometry {
-  // eslint-disable-next-line @typescript-eslint/no-require-imports -- Most indexes never need it, and a job cannot wait for `import()`.
+  // oxlint-disable-next-line typescript/no-require-imports -- Most indexes never need it, and a job cannot wait for `import()`.
   const { io } = require("jsts") as Jsts;
   const flat = circle === undefined ? rings : rings.map((ring) => ring.map(projection(circle.center)));
   const isPoint = flat[0]!.length === 1;

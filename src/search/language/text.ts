@@ -60,7 +60,7 @@ export function stemOf(word: ByteString, language: string): ByteString {
 /** The first code of Double Metaphone. undefined for a word that is too short or too long to be mistaken by its sound. */
 export function soundOf(word: ByteString): ByteString | undefined {
   if (word.length < SOUNDING_BYTES.least || word.length > SOUNDING_BYTES.most) return undefined;
-  // eslint-disable-next-line @typescript-eslint/no-require-imports -- Most indexes never need it, and a job cannot wait for `import()`.
+  // oxlint-disable-next-line typescript/no-require-imports -- Most indexes never need it, and a job cannot wait for `import()`.
   const metaphone = require("double-metaphone") as (word: string) => [string, string];
   return metaphone(fromUtf8(word))[0] || undefined;
 }

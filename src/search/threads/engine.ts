@@ -76,7 +76,8 @@ export type JobName = Exclude<keyof Engine, "stores">;
 export type InputOf<Name extends JobName> = Parameters<Engine[Name]>[0];
 export type OutputOf<Name extends JobName> = ReturnType<Engine[Name]>;
 export type Outcome<Output> =
-  { readonly output: Output } | { readonly code: string; readonly message: string };
+  | { readonly output: Output }
+  | { readonly code: string; readonly message: string };
 
 /** In place of an outcome: the job has used up its turn, and should be repeated on a spare thread. */
 export interface Slow {

@@ -18,7 +18,8 @@ export interface StartedCore {
 
 /** Each core answers these for itself. */
 export type Question =
-  { readonly kind: "metrics" | "whyNotReady" } | ({ readonly kind: "redis" } & CoreQuestion);
+  | { readonly kind: "metrics" | "whyNotReady" }
+  | ({ readonly kind: "redis" } & CoreQuestion);
 
 export type CoreCalls = {
   start(config: ServerConfig): Promise<StartedCore>;

@@ -2,7 +2,9 @@
 // an error. A new error can therefore not be forgotten.
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import * as ts from "typescript";
+import { parse } from "@babel/parser";
+import { isIdentifier, isObjectProperty, traverse } from "@babel/types";
+import type { Node, TraversalAncestors } from "@babel/types";
 
 export interface SourceText {
   /** The text, with `…` for each part that is filled in. */
@@ -26,36 +28,34 @@ const ERR_AND_MORE = `ERR ${FILLED}`;
  * Some texts are only the end of an error, because another file puts the beginning before them: protocol errors, and
  * the reasons why CONFIG SET refuses a value.
  */
-function isEndOfText(node: ts.Node, text: string): boolean {
+function isEndOfText(parent: Node | undefined, text: string): boolean {
   if (text.startsWith("Protocol error: ")) return true;
-  return ts.isPropertyAssignment(node.parent) && node.parent.name.getText() === "problem";
+  return isObjectProperty(parent) && isIdentifier(parent.key, { name: "problem" });
 }
 
 /** Searches files, and directories with everything in them. */
 export function errorTextsOf(places: readonly string[]): SourceText[] {
   const found = new Map<string, SourceText>();
-  const visit = (node: ts.Node): void => {
+  const visit = (node: Node, ancestors: TraversalAncestors): void => {
     const text = textOf(node);
-    if (text === ERR_AND_MORE) return;
-    if (text === undefined) return ts.forEachChild(node, visit);
-    const isEnd = isEndOfText(node, text);
+    if (text === undefined || text === ERR_AND_MORE) return;
+    if (ancestors.some((outer) => textOf(outer.node) !== undefined)) return;
+    const isEnd = isEndOfText(ancestors.at(-1)?.node, text);
     if (!isEnd && (!ERROR.test(text) || NO_CODES.test(text))) return;
     const pattern = text.split(FILLED).map(escaped).join("[^]*");
     found.set(text, { shown: text, pattern: new RegExp(`${isEnd ? "" : "^"}${pattern}$`) });
   };
   for (const file of places.flatMap(filesOf)) {
-    visit(ts.createSourceFile(file, readFileSync(file, "utf8"), ts.ScriptTarget.Latest, true));
+    traverse(parse(readFileSync(file, "utf8"), { sourceType: "module", plugins: ["typescript"] }), visit);
   }
   return [...found.values()];
 }
 
 /** The text of a literal, a template or a sum of both; undefined for any other expression. */
-function textOf(node: ts.Node): string | undefined {
-  if (ts.isStringLiteralLike(node)) return node.text;
-  if (ts.isTemplateExpression(node)) {
-    return node.head.text + node.templateSpans.map(({ literal }) => FILLED + literal.text).join("");
-  }
-  if (!ts.isBinaryExpression(node) || node.operatorToken.kind !== ts.SyntaxKind.PlusToken) return undefined;
+function textOf(node: Node): string | undefined {
+  if (node.type === "StringLiteral") return node.value;
+  if (node.type === "TemplateLiteral") return node.quasis.map(({ value }) => value.cooked).join(FILLED);
+  if (node.type !== "BinaryExpression" || node.operator !== "+") return undefined;
   const left = textOf(node.left);
   return left === undefined ? undefined : left + (textOf(node.right) ?? FILLED);
 }

@@ -96,6 +96,6 @@ function idText(id: ByteString): string {
 /** A big-endian number of up to 2^53 - 1. */
 function getInteger(text: ByteString, at: number, bytes: number): number {
   let value = 0;
-  for (let end = at + bytes; at < end; at++) value = value * 256 + text.charCodeAt(at);
+  for (let byte = 0; byte < bytes; byte++) value = value * 256 + text.charCodeAt(at + byte);
   return value;
 }

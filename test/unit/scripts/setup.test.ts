@@ -42,7 +42,7 @@ beforeEach(() => {
     "test",
     "bench",
     "scripts",
-    "node_modules/typescript/bin",
+    "node_modules/typescript/lib",
   ]) {
     mkdirSync(join(checkout, name), { recursive: true });
   }
@@ -61,7 +61,7 @@ beforeEach(() => {
   file("src/other.ts", "");
   // A compiler that writes an empty output file for every source file.
   file(
-    "node_modules/typescript/bin/tsc",
+    "node_modules/typescript/lib/tsc.js",
     `const fs = require("node:fs");
      fs.appendFileSync("tsc.log", process.argv.at(-1) + "\\n");
      for (const name of fs.readdirSync("src", { recursive: true })) {

@@ -2,7 +2,15 @@
 // complexities are written for Basalt; a complexity describes Basalt's implementation where it differs from Redis's.
 
 export type ArgumentType =
-  "string" | "integer" | "double" | "key" | "pattern" | "unix-time" | "pure-token" | "oneof" | "block";
+  | "string"
+  | "integer"
+  | "double"
+  | "key"
+  | "pattern"
+  | "unix-time"
+  | "pure-token"
+  | "oneof"
+  | "block";
 
 export interface DocumentedArgument {
   readonly name: string;

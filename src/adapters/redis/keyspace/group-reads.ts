@@ -31,7 +31,13 @@ const APPLIED_TIMEOUT_MS = 500;
  * - Slots: the same for the one group that owns them.
  */
 export type ReadScope =
-  "all" | "led" | "replicas" | "oneMoment" | "applied" | "ledApplied" | readonly number[];
+  | "all"
+  | "led"
+  | "replicas"
+  | "oneMoment"
+  | "applied"
+  | "ledApplied"
+  | readonly number[];
 
 export interface GroupReadsOptions extends GroupPinsOptions {
   readonly clock: Clock;

@@ -22,7 +22,8 @@ export type ViewRead =
   | { readonly kind: "close" };
 
 export type ViewRequest = { readonly view: number } & (
-  { readonly kind: "open"; readonly group: number; readonly time: TimeUse } | ViewRead
+  | { readonly kind: "open"; readonly group: number; readonly time: TimeUse }
+  | ViewRead
 );
 
 export type ViewAnswer = ViewAnswers[keyof ViewAnswers];

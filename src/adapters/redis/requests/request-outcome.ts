@@ -16,7 +16,13 @@ import { busyWith } from "../errors";
 
 /** After `unknown`, the request may have taken effect. After all others it has not, unless a script wrote before it failed. */
 export type FailureReason =
-  "invalid" | "readOnly" | "forbidden" | "tooLarge" | "overloaded" | "notRun" | "unknown";
+  | "invalid"
+  | "readOnly"
+  | "forbidden"
+  | "tooLarge"
+  | "overloaded"
+  | "notRun"
+  | "unknown";
 
 export interface RequestFailure {
   readonly kind: "failed";

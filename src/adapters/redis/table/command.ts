@@ -103,7 +103,11 @@ export type CommandFlag =
  * unknown if they depend on the data.
  */
 export type KeyPlaces =
-  readonly [first: number, last: number, step: number] | number | CountedKeys | KeysBehindWord | "unknown";
+  | readonly [first: number, last: number, step: number]
+  | number
+  | CountedKeys
+  | KeysBehindWord
+  | "unknown";
 
 /** Counted keys with other words between them. */
 export interface CountedKeys {

@@ -21,7 +21,8 @@ function listedRoute({ name, right, audit, manage, ...messages }: ListedOperatio
   const [inPath, rest] =
     params || takes ? [exactly(params ?? {}), exactly(takes ?? {})] : requestOf(messages.input, route);
   const names = [...line.matchAll(/\{(\w+)\}/g)].map(([, each]) => each);
-  assert(String(names) === String(inPath.schema["required"] ?? ""), `${line} names the fields of its path`);
+  const fields = inPath.schema["required"] ?? [];
+  assert(JSON.stringify(names) === JSON.stringify(fields), `${line} names the fields of its path`);
   const part = line.startsWith("GET") ? "query" : "body";
 
   /** Takes JSON that has passed the schemas. It fills in `note` at each step, so a failure is audited with all that is known. */

@@ -43,7 +43,8 @@ const TRIAL_TIMEOUT_MS = 30_000;
 export class SpreadingTrial {
   arrangement: Arrangement = "together";
   private trial:
-    { readonly from: Arrangement; readonly perSecond: number; readonly atMs: number } | undefined;
+    | { readonly from: Arrangement; readonly perSecond: number; readonly atMs: number }
+    | undefined;
   private verdict: Verdict | undefined;
   private cancelledMs = -Infinity;
   /** The latest ones with the same leaders. */

@@ -130,7 +130,16 @@ export type Action =
   | { readonly kind: "emptyFirst" };
 
 export type Cause =
-  "repair" | "drain" | "zones" | "pin" | "clients" | "together" | "leaders" | "disks" | "size" | "load";
+  | "repair"
+  | "drain"
+  | "zones"
+  | "pin"
+  | "clients"
+  | "together"
+  | "leaders"
+  | "disks"
+  | "size"
+  | "load";
 
 export type Step = Action & { readonly cause: Cause };
 

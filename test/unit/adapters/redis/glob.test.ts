@@ -60,7 +60,7 @@ test.each([
   ["a long class", `*[${"b".repeat(4000)}]*`],
 ])("a pattern with %s reads each byte of a text only a few times", (_, pattern) => {
   const [glob, text] = [new Glob(pattern), "a".repeat(20_000)];
-  // eslint-disable-next-line @typescript-eslint/unbound-method -- it is called with its `this`
+  // oxlint-disable-next-line typescript/unbound-method -- it is called with its `this`
   const { charCodeAt } = String.prototype;
   let reads = 0;
   String.prototype.charCodeAt = function (at) {
