@@ -2,11 +2,25 @@
 //
 // This is safe because the product has no mutable state at module level (`npm run boundaries`). The modules of test/ may have
 // some, so each file gets them anew. `jest.mock` does not exist: hand the dependency in instead.
+import { AsyncLocalStorage } from "node:async_hooks";
 import { createRequire } from "node:module";
 import { join, sep } from "node:path";
 import type SharedEnvironment from "./environment";
 
 const TESTS = join(__dirname, "..", "..", "test") + sep;
+
+/**
+ * Jest makes an AsyncLocalStorage for each file, and never disables it. Node copies the value of each enabled one to every new promise
+ * and timer, so each file would slow down all later files of its worker.
+ */
+const enabledStorages = new Set<AsyncLocalStorage<unknown>>();
+const run = Reflect.get(AsyncLocalStorage.prototype, "run") as (...values: unknown[]) => unknown;
+Object.assign(AsyncLocalStorage.prototype, {
+  run(this: AsyncLocalStorage<unknown>, ...values: unknown[]): unknown {
+    enabledStorages.add(this);
+    return run.apply(this, values);
+  },
+});
 
 /** The functions of Jest's `jest` object that the tests use. */
 function jestObjectOf({ moduleMocker: mocks, fakeTimersModern: timers }: SharedEnvironment): object {
@@ -39,6 +53,8 @@ export default class SharedRuntime {
   }
 
   teardown(): void {
+    for (const storage of enabledStorages) storage.disable();
+    enabledStorages.clear();
     for (const path of Object.keys(require.cache)) if (path.startsWith(TESTS)) delete require.cache[path];
   }
 
