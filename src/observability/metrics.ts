@@ -2,8 +2,7 @@
 //
 // Counting and recording only change a number or a typed array. prom-client reads them when Prometheus scrapes. Names
 // follow Prometheus: counters end in `_total`, and units are part of the name (`_seconds`, `_bytes`).
-import { Registry, collectDefaultMetrics } from "prom-client";
-import type { Metric } from "prom-client";
+import type * as PromClient from "prom-client";
 import { LatencyHistogram } from "../base/index";
 import { samplesOf } from "./histogram-export";
 import type { HistogramUnit, Labels, Sample } from "./histogram-export";
@@ -50,14 +49,19 @@ export function countsBy<Value extends string>(
 }
 
 export class Metrics {
-  private readonly registry = new Registry();
+  // oxlint-disable-next-line typescript/no-require-imports -- Loading it slows every start, and commands and many nodes have no metrics.
+  private readonly library = require("prom-client") as typeof PromClient;
+  private readonly registry = new this.library.Registry();
   private scrapes = 0;
 
   /**
    * Adds prom-client's metrics of the process and its event loop (`process_…`, `nodejs_…`). Call it once per process.
    */
   addProcessMetrics(): void {
-    collectDefaultMetrics({ register: this.registry, eventLoopMonitoringPrecision: DELAY_SAMPLE_MS });
+    this.library.collectDefaultMetrics({
+      register: this.registry,
+      eventLoopMonitoringPrecision: DELAY_SAMPLE_MS,
+    });
     for (const name of COSTLY_DEFAULTS) this.registry.removeSingleMetric(name);
   }
 
@@ -121,6 +125,6 @@ export class Metrics {
   /** The registry needs only `name` and `get` of a metric. prom-client's own classes would keep a second copy of each value. */
   private register(name: string, help: string, type: string, read: () => readonly Sample[]): void {
     const get = (): object => ({ name, help, type, values: read() });
-    this.registry.registerMetric({ name, get } as unknown as Metric);
+    this.registry.registerMetric({ name, get } as unknown as PromClient.Metric);
   }
 }
