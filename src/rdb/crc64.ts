@@ -16,7 +16,8 @@ function tables(): { readonly low: Int32Array; readonly high: Int32Array } {
   const low = new Int32Array(8 * 256);
   const high = new Int32Array(8 * 256);
   for (let byte = 0; byte < 256; byte++) {
-    let [lowWord, highWord] = [byte, 0];
+    let lowWord = byte;
+    let highWord = 0;
     for (let bit = 0; bit < 8; bit++) {
       const isOdd = (lowWord & 1) === 1;
       lowWord = (lowWord >>> 1) | (highWord << 31);
@@ -30,7 +31,8 @@ function tables(): { readonly low: Int32Array; readonly high: Int32Array } {
     high[byte] = highWord;
   }
   for (let at = 256; at < low.length; at++) {
-    const [lowWord, highWord] = [low[at - 256]!, high[at - 256]!];
+    const lowWord = low[at - 256]!;
+    const highWord = high[at - 256]!;
     const byte = lowWord & 0xff;
     low[at] = ((lowWord >>> 8) | (highWord << 24)) ^ low[byte]!;
     high[at] = (highWord >>> 8) ^ high[byte]!;
