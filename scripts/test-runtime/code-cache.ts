@@ -2,7 +2,17 @@
 // finding and compiling the same 1,400 modules. Node.js 20 has no cache of compiled code. The long tests run without this one.
 //
 // The first process that exits by itself stores V8's bytecode of each module. An entry is named by the module's path and time.
-import { existsSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from "node:fs";
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readSync,
+  renameSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import Module from "node:module";
 import { dirname, join, sep } from "node:path";
 import { cachedDataVersionTag } from "node:v8";
@@ -19,38 +29,66 @@ interface Loaded extends Module {
 }
 const loader = Module as unknown as {
   readonly prototype: Loaded;
+  readonly _extensions: { ".js": (module: Loaded, path: string) => unknown };
   _resolveFilename: (request: string, parent: Module | undefined, ...rest: unknown[]) => string;
 };
 const { _resolveFilename: resolve } = loader;
 const { _compile: compile } = loader.prototype;
+const { ".js": load } = loader._extensions;
 const unstored = new Map<string, Script>();
+/** V8 has read an entry before its module runs, so all entries can share one buffer. */
+const entryBuffer = Buffer.allocUnsafeSlow(1024 * 1024);
 
-// The compiled tree has no links and no packages, so its relative imports need no search.
+/** The compiled tree has no links and no packages, so its relative imports need no search. The file may be missing. */
+function compiledPathOf(request: string, parent: Module | undefined): string | undefined {
+  if (parent?.path.startsWith(BUILD) !== true) return undefined;
+  if (request.startsWith("./")) return `${parent.path}${request.slice(1)}.js`;
+  let folder = parent.path;
+  let start = 0;
+  for (; request.startsWith("../", start); start += 3) folder = folder.slice(0, folder.lastIndexOf(sep));
+  return start === 0 ? undefined : `${folder}${sep}${request.slice(start)}.js`;
+}
+
+function readEntry(entry: string): Buffer | undefined {
+  if (!existsSync(entry)) return undefined;
+  const file = openSync(entry, "r");
+  const length = readSync(file, entryBuffer, 0, entryBuffer.length, 0);
+  closeSync(file);
+  return length < entryBuffer.length ? entryBuffer.subarray(0, length) : readFileSync(entry);
+}
+
 loader._resolveFilename = (request, parent, ...rest) => {
-  if (request.startsWith(".") && parent?.path.startsWith(BUILD) === true) {
-    const path = `${join(parent.path, request)}.js`;
-    if (path in require.cache || existsSync(path)) return path;
-  }
+  const path = compiledPathOf(request, parent);
+  if (path !== undefined && (path in require.cache || existsSync(path))) return path;
   return resolve.call(Module, request, parent, ...rest);
 };
 
+// Node.js would first search for a package.json, to learn that the module is CommonJS.
+loader._extensions[".js"] = (module, path) =>
+  path.startsWith(BUILD) ? module._compile(readFileSync(path, "utf8"), path) : load(module, path);
+
 loader.prototype._compile = function (source, path, format) {
   // Cached code cannot use `import()`.
-  if (!path.startsWith(REPOSITORY) || format === "module" || /^#!|\bimport\(/.test(source))
+  if (
+    !path.startsWith(REPOSITORY) ||
+    format === "module" ||
+    source.startsWith("#!") ||
+    /\bimport\(/.test(source)
+  )
     return compile.call(this, source, path, format);
-  const entry = join(
-    FOLDER,
-    `${path.slice(REPOSITORY.length).replaceAll(sep, "+")}+${statSync(path).ctimeMs}`,
-  );
-  const cachedData = existsSync(entry) ? readFileSync(entry) : undefined;
-  const script = new Script(Module.wrap(source), { filename: path, cachedData });
+  const entry = `${FOLDER}${sep}${path.slice(REPOSITORY.length).replaceAll(sep, "+")}+${statSync(path).ctimeMs}`;
+  const script = new Script(Module.wrap(source), { filename: path, cachedData: readEntry(entry) });
   if (script.cachedDataRejected !== false) unstored.set(entry, script);
   const body = script.runInThisContext() as (...values: unknown[]) => unknown;
   return body.call(this.exports, this.exports, requireOf(this), this, path, this.path);
 };
 
 function requireOf(module: Module): unknown {
-  return Object.assign((name: string): unknown => module.require(name), {
+  const requireModule = (name: string): unknown => {
+    const known = require.cache[compiledPathOf(name, module) ?? ""];
+    return known?.loaded === true ? known.exports : module.require(name);
+  };
+  return Object.assign(requireModule, {
     resolve: (name: string, options?: object) => loader._resolveFilename(name, module, false, options),
     main: require.main ?? process.mainModule,
     cache: require.cache,

@@ -10,6 +10,12 @@ export const REPOSITORY = join(__dirname, "..", "..", "..", "..");
 const NODE = join(REPOSITORY, "scripts", "node");
 export const ENTRY = join(REPOSITORY, "build", "src", "cli", "main.js");
 
+/**
+ * Most servers of tests end before optimized code pays off, and V8's optimizer would take a fifth of their CPU time.
+ * So it waits twenty times as long as usual for a function to become hot. The long tests keep the usual setting.
+ */
+const NODE_FLAGS = process.env["BASALT_TEST_TIER"] === "long" ? [] : ["--interrupt-budget=1300000"];
+
 export interface BasaltOptions {
   readonly directory: string;
   /** The archive that the server follows as a standby. */
@@ -58,7 +64,7 @@ export class BasaltProcess {
     ];
     const role = options.standbyOf === undefined ? ["serve"] : ["standby", options.standbyOf];
     const environment = { ...process.env, ...options.environment };
-    const [program = NODE, ...words] = [...(options.launcher ?? []), NODE];
+    const [program = NODE, ...words] = [...(options.launcher ?? []), NODE, ...NODE_FLAGS];
     this.child = spawn(
       program,
       [...words, options.entry ?? ENTRY, ...(command ?? [...role, ...flags]), ...(options.flags ?? [])],
