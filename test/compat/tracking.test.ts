@@ -133,12 +133,16 @@ test(`clients with caches hear of the same changes as with redis-server (seed ${
       await Promise.all(clients[at]!.ends.map((end) => end.arrival()));
       // A node tells its clients of a change when it has applied it. DBSIZE waits for that.
       if (IS_CLUSTER || IS_SHARDED) await observer.call("DBSIZE");
+      const framesOf = ({ ends }: Client): Promise<string[][]> =>
+        Promise.all(ends.map(async (end, server) => comparable(await end.taken(), ids, server)));
       // The sender first: when it has its reply, the messages to the others have left.
-      for (const client of [clients[at]!, ...clients.filter((each) => each !== clients[at])]) {
-        const [expected, received] = await Promise.all(
-          client.ends.map(async (end, server) => comparable(await end.taken(), ids, server)),
-        );
-        const place = `client ${clients.indexOf(client)} after\n${history.slice(-12).reverse().join("\n")}`;
+      const own = await framesOf(clients[at]!);
+      const all = await Promise.all(
+        clients.map(async (client, index) => (index === at ? own : framesOf(client))),
+      );
+      const recent = history.slice(-12).reverse().join("\n");
+      for (const [index, [expected, received]] of all.entries()) {
+        const place = `client ${index} after\n${recent}`;
         expect({ place, frames: received }).toEqual({ place, frames: expected });
         for (const frame of expected!) if (frame.includes("invalidate")) seen.add(frame.slice(0, 60));
       }

@@ -14,8 +14,16 @@ function preloaded(environment: NodeJS.ProcessEnv): string {
   return run.stdout.trim();
 }
 
-async function allocatorOf(environment: Record<string, string>): Promise<string | undefined> {
-  return /^mem_allocator:(.*)\r$/m.exec(await memoryOf(environment))?.[1];
+/** The replies to INFO memory, with the default allocator and with the system's. */
+let usual: string;
+let system: string;
+
+beforeAll(async () => {
+  [usual, system] = await Promise.all([memoryOf({}), memoryOf({ BASALT_ALLOCATOR: "system" })]);
+});
+
+function allocatorOf(info: string): string | undefined {
+  return /^mem_allocator:(.*)\r$/m.exec(info)?.[1];
 }
 
 async function memoryOf(environment: Record<string, string>): Promise<string> {
@@ -42,22 +50,22 @@ test("Node.js starts although scripts/ is first on the PATH", () => {
   expect(run).toMatchObject({ status: 0, stdout: "2\n" });
 });
 
-test("the server runs with jemalloc if it is installed", async () => {
-  expect(await allocatorOf({})).toMatch(preloaded({}) === "" ? /^libc$/ : /^jemalloc-\d+\.\d+\.\d+$/);
+test("the server runs with jemalloc if it is installed", () => {
+  expect(allocatorOf(usual)).toMatch(preloaded({}) === "" ? /^libc$/ : /^jemalloc-\d+\.\d+\.\d+$/);
 });
 
-test("INFO shows what jemalloc has allocated, and nothing of that kind for another allocator", async () => {
-  const figuresOf = async (environment: Record<string, string>): Promise<number[]> =>
-    [...(await memoryOf(environment)).matchAll(/^allocator_\w+:(\d+)/gm)].map(([, bytes]) => Number(bytes));
-  const figures = await figuresOf({});
+test("INFO shows what jemalloc has allocated, and nothing of that kind for another allocator", () => {
+  const figuresOf = (info: string): number[] =>
+    [...info.matchAll(/^allocator_\w+:(\d+)/gm)].map(([, bytes]) => Number(bytes));
+  const figures = figuresOf(usual);
   expect(figures).toHaveLength(preloaded({}) === "" ? 0 : 3);
   expect(figures.every((bytes, at) => bytes > (figures[at - 1] ?? 2 ** 20))).toBe(true);
-  expect(await figuresOf({ BASALT_ALLOCATOR: "system" })).toEqual([]);
+  expect(figuresOf(system)).toEqual([]);
 });
 
-test("the server runs with the system's allocator if BASALT_ALLOCATOR asks for it", async () => {
+test("the server runs with the system's allocator if BASALT_ALLOCATOR asks for it", () => {
   expect(preloaded({ BASALT_ALLOCATOR: "system" })).toBe("");
-  expect(await allocatorOf({ BASALT_ALLOCATOR: "system" })).toBe("libc");
+  expect(allocatorOf(system)).toBe("libc");
 });
 
 test("a library that the user preloads stays preloaded", () => {

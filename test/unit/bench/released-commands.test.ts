@@ -1,5 +1,5 @@
 // Tests that the benchmarks accept the command lines of released commits. Each one runs until it would start its first process.
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { BENCHMARKS, chosenBenchmark } from "../../../bench/benchmarks";
@@ -88,9 +88,13 @@ const { scripts } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"))
   scripts: Record<string, string>;
 };
 
+const { PATH } = process.env;
 let directory: string;
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), "basalt-released-"));
+  // The real perf takes a second to show that it may record.
+  writeFileSync(join(directory, "perf"), "#!/bin/sh\n", { mode: 0o755 });
+  process.env["PATH"] = `${directory}:${PATH}`;
   jest.spyOn(process.stdout, "write").mockReturnValue(true);
   for (const suite of suites) jest.spyOn(suite, "prepare").mockRejectedValue(STARTED);
 });
@@ -128,8 +132,8 @@ async function begin(line: string): Promise<{ error: unknown; unread: string[] }
 }
 
 test.each(RELEASED)("%s is accepted, and all its options are read", async (line) => {
-  // This machine may lack a peer or perf.
-  const code: unknown = expect.stringMatching(/^(STARTED|NOT_INSTALLED|NO_PERF)$/);
+  // This machine may lack a peer.
+  const code: unknown = expect.stringMatching(/^(STARTED|NOT_INSTALLED)$/);
   expect(await begin(line)).toMatchObject({ error: { code }, unread: [] });
 });
 

@@ -8,6 +8,8 @@ import { serverConfigWith } from "../../support/server-config";
 
 const never = new Promise<never>(() => undefined);
 
+afterEach(() => jest.useRealTimers());
+
 /** A process that is never really ended. The test emits its signals, and exits are only recorded. */
 class FakeProcess extends EventEmitter {
   readonly exits: number[] = [];
@@ -136,7 +138,12 @@ test("a failure during the stop exits with 70, not with 0", async () => {
   });
   const other = scene(server({ failed, stop: () => (fail(new Error("sync failed")), never) }));
   await untilReady(other.log);
+  jest.useFakeTimers();
   other.process.emit("SIGTERM");
+  // The stop never ends, so `serve` gives up on it after five seconds.
+  await jest.advanceTimersByTimeAsync(4999);
+  expect(other.process.complaints).toEqual([]);
+  await jest.advanceTimersByTimeAsync(1);
   expect(await other.code).toBe(70);
   expect(other.process.complaints).toEqual(["Basalt cannot continue: sync failed."]);
 });

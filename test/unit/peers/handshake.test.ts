@@ -8,7 +8,7 @@ import type { Identity } from "../../../src/peers/connecting/handshake";
 import { CONNECT_PATH, passBytes } from "../../../src/peers/transport/peer-service";
 import { FORMAT_VERSION, encodeHello } from "../../../src/proto/index";
 import type { Hello } from "../../../src/proto/index";
-import { connected, eventually, startNode, stopNodes } from "./linked-node";
+import { FAST_CLOCK, connected, eventually, startNode, stopNodes } from "./linked-node";
 
 afterEach(stopNodes);
 
@@ -84,8 +84,8 @@ test.each([
   ["cluster id", { clusterId: () => "cluster-2" }, "different clusters"],
   ["secret", { secret: "guessed" }, "secrets differ"],
 ])("a node with a wrong %s never connects, and both sides log it once", async (_name, wrong, reason) => {
-  const one = await startNode(1, {}, { secret: "right" });
-  const two = await startNode(2, { 1: one.address }, { secret: "right", ...wrong });
+  const one = await startNode(1, {}, { clock: FAST_CLOCK, secret: "right" });
+  const two = await startNode(2, { 1: one.address }, { clock: FAST_CLOCK, secret: "right", ...wrong });
   await eventually(() => one.arrivals.reasons.length > 0 && two.arrivals.reasons.length > 0);
   await sleep(300);
   for (const { arrivals } of [one, two]) {
@@ -120,7 +120,7 @@ test("bytes that are not gRPC, and streams that begin with something else than a
 test("a corrected address is used without a restart, and the log says that the node is connected", async () => {
   const one = await startNode(1);
   const three = await startNode(3);
-  const two = await startNode(2, { 1: three.address });
+  const two = await startNode(2, { 1: three.address }, { clock: FAST_CLOCK });
   await eventually(() => two.arrivals.reasons.length > 0);
   expect(two.arrivals.reasons).toEqual(["Node 1 was expected, but this is node 3. Check the addresses."]);
   two.links.setAddress(1, one.address);

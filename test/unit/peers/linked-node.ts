@@ -1,6 +1,7 @@
 // A node with real connections on loopback and without a Raft host or a Redis server: it records everything that
 // arrives. This file is shared by the tests of this folder and holds no test.
 import { setTimeout as sleep } from "node:timers/promises";
+import type { Clock } from "../../../src/base/index";
 import { NodeLinks } from "../../../src/peers/index";
 import type { NodeLinksOptions } from "../../../src/peers/index";
 import type { ClientName, ForwardAnswer, ForwardedRequest } from "../../../src/dispatch/index";
@@ -11,6 +12,9 @@ import { EventLoopScheduler } from "../../../src/server/event-loop";
 
 const NO_BYTES = Buffer.alloc(0);
 const PATIENCE_MS = 20_000;
+
+/** Links log a failure only after a second on their clock. With this one, the second passes in 50 ms. */
+export const FAST_CLOCK: Clock = { wallMs: () => Date.now(), monotonicMs: () => 20 * performance.now() };
 
 export interface LogLine {
   readonly level: string;

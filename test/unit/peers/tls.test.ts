@@ -8,7 +8,7 @@ import { readTlsFiles } from "../../../src/config/index";
 import type { TlsFiles } from "../../../src/config/index";
 import { CLIENT_OPTIONS, CONNECT_PATH, passBytes } from "../../../src/peers/transport/peer-service";
 import { FakeAdministration, startAdminNode } from "../adapters/grpc/admin-node";
-import { connected, eventually, startNode, startPair, stopNodes } from "./linked-node";
+import { FAST_CLOCK, connected, eventually, startNode, startPair, stopNodes } from "./linked-node";
 
 const CERTIFICATES = join(__dirname, "../../../../test/unit/peers/certificates");
 const NOW_MS = Date.UTC(2027, 0);
@@ -43,7 +43,7 @@ test.each([
   ],
 ])("a node %s never connects, and logs it", async (_name, tls) => {
   const one = await startNode(1, {}, { tls: filesOf("node") });
-  const two = await startNode(2, { 1: one.address }, { tls });
+  const two = await startNode(2, { 1: one.address }, { clock: FAST_CLOCK, tls });
   await eventually(() => two.arrivals.reasons.length > 0);
   expect(one.links.statistics.urgent.connections + two.links.statistics.urgent.connections).toBe(0);
 });
@@ -55,7 +55,7 @@ function ownOf(name: string): Pick<TlsFiles, "certificate" | "key"> {
 
 test("a node does not trust a server of another authority", async () => {
   const one = await startNode(1, {}, { tls: { ...filesOf("node"), ...ownOf("stranger") } });
-  const two = await startNode(2, { 1: one.address }, { tls: filesOf("node") });
+  const two = await startNode(2, { 1: one.address }, { clock: FAST_CLOCK, tls: filesOf("node") });
   await eventually(() => two.arrivals.reasons.length > 0);
   expect(one.links.statistics.urgent.connections).toBe(0);
 });

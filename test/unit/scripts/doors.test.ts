@@ -7,11 +7,14 @@ import { basename, dirname, join } from "node:path";
 const SOURCES = join(__dirname, "..", "..", "..", "src");
 
 const SCRIPT = `
-  for (const path of process.argv.slice(1)) {
-    const door = require(path);
+  const doors = process.argv.slice(1).map((path) => [path, require(path)]);
+  // With this flag from the start, V8 would refuse the cached code of all modules.
+  require("node:v8").setFlagsFromString("--allow-natives-syntax");
+  const hasFastProperties = new Function("door", "return %HasFastProperties(door)");
+  for (const [path, door] of doors) {
     const getters = Object.entries(Object.getOwnPropertyDescriptors(door)).filter(([, { get }]) => get !== undefined);
     if (getters.length > 0) console.log(path + ": getters: " + getters.map(([name]) => name).join(" "));
-    if (!%HasFastProperties(door)) console.log(path + ": a hash table");
+    if (!hasFastProperties(door)) console.log(path + ": a hash table");
   }`;
 
 test("no index.js exports getters or is stored as a hash table", () => {
@@ -22,7 +25,7 @@ test("no index.js exports getters or is stored as a hash table", () => {
     expect.arrayContaining(["base", "kv", "resp", "storage"]),
   );
   const paths = doors.map((name) => join(SOURCES, name));
-  const run = spawnSync(process.execPath, ["--allow-natives-syntax", "-e", SCRIPT, ...paths], {
+  const run = spawnSync(process.execPath, ["-e", SCRIPT, ...paths], {
     encoding: "utf8",
   });
   expect(run).toMatchObject({ status: 0, stdout: "", stderr: "" });

@@ -19,6 +19,7 @@ const REPOSITORY = join(__dirname, "..", "..", "..", "..");
 /** Tools that the script itself uses. All other programs are stubs or missing. */
 const TOOLS =
   "bash cat cmp comm cp cut dirname env find flock grep mkdir readlink rm sed sh sleep sort tail".split(" ");
+const REAL_NODE = `exec '${process.execPath}' "$@"`;
 
 let checkout: string;
 let bin: string;
@@ -33,7 +34,7 @@ beforeEach(() => {
     symlinkSync(path.find((candidate) => existsSync(candidate)) ?? name, join(bin, name));
   }
   for (const name of ["npm", "g++", "make", "python3", "redis-server", "apt-get"]) program(name, "exit 0");
-  symlinkSync(process.execPath, join(bin, "node"));
+  nodeWithVersion(`echo ${process.versions.node}`);
 
   for (const name of [
     "src/cli",
@@ -59,18 +60,15 @@ beforeEach(() => {
   file("tsconfig.server.json", "{}");
   file("src/cli/main.ts", "");
   file("src/other.ts", "");
-  // A compiler that writes an empty output file for every source file.
+  // A compiler, as a shell script, that writes an empty output file for every source file.
   file(
     "node_modules/typescript/lib/tsc.js",
-    `const fs = require("node:fs");
-     fs.appendFileSync("tsc.log", process.argv.at(-1) + "\\n");
-     for (const name of fs.readdirSync("src", { recursive: true })) {
-       if (!name.endsWith(".ts")) continue;
-       const output = "build/src/" + name.replace(/ts$/, "js");
-       fs.mkdirSync(require("node:path").dirname(output), { recursive: true });
-       fs.writeFileSync(output, "");
-     }
-     if (fs.existsSync("src/broken.ts")) process.exit(2);`,
+    `echo "$2" >> tsc.log
+     for source in $(find src -name '*.ts'); do
+       mkdir -p "build/\${source%/*}"
+       : > "build/\${source%.ts}.js"
+     done
+     [ ! -e src/broken.ts ] || exit 2`,
   );
   file("node_modules/.basalt-package-lock.json", "one");
 });
@@ -85,6 +83,11 @@ function program(name: string, script: string): void {
   rmSync(join(bin, name), { force: true });
   writeFileSync(join(bin, name), `#!/bin/sh\n${script}\n`);
   chmodSync(join(bin, name), 0o755);
+}
+
+/** Node.js starts slowly, so the shell runs the compiler. `versionCommand` answers the question for the version. */
+function nodeWithVersion(versionCommand: string): void {
+  program("node", `case $1 in -p) ${versionCommand} ;; */tsc.js) exec sh "$@" ;; *) ${REAL_NODE} ;; esac`);
 }
 
 function without(...names: string[]): void {
@@ -102,6 +105,7 @@ function setup(...words: string[]): { status: number | null; said: string; stdou
 const quiet = { status: 0, said: "", stdout: "" };
 
 test("the first setup compiles, and the next ones do nothing and print nothing", () => {
+  nodeWithVersion(REAL_NODE);
   expect(setup()).toEqual({ ...quiet, said: "setup: compiling TypeScript\nsetup: bundling the console\n" });
   expect(setup()).toEqual(quiet);
   expect(setup("--tests")).toEqual(quiet);

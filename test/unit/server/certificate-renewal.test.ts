@@ -8,7 +8,7 @@ import type { OwnCertificate, TlsFiles } from "../../../src/config/index";
 import { OutputBlockPool } from "../../../src/resp/index";
 import { listenTls } from "../../../src/adapters/redis/sockets/net-sockets";
 import { renewed } from "../../../src/server/certificate-renewal";
-import { connected, eventually, startNode, stopNodes } from "../peers/linked-node";
+import { FAST_CLOCK, connected, eventually, startNode, stopNodes } from "../peers/linked-node";
 
 const CERTIFICATES = join(__dirname, "../../../../test/unit/peers/certificates");
 const LOOK_MS = 5;
@@ -89,7 +89,7 @@ test("nodes of two authorities connect once their --tls-ca names both, and a rem
   const one = trusting("authority", (authority) => ({ ...ownOf("node"), authority }));
   const two = trusting("stranger-authority", (authority) => ({ ...ownOf("stranger"), authority }));
   const server = await startNode(1, {}, { tls: one.given });
-  const dialler = await startNode(2, { 1: server.address }, { tls: two.given });
+  const dialler = await startNode(2, { 1: server.address }, { clock: FAST_CLOCK, tls: two.given });
   const answers = () => Promise.all(["node", "stranger"].map((name) => accepts(server.links.port, name)));
   try {
     await eventually(() => dialler.arrivals.reasons.length > 0);

@@ -3,6 +3,11 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { BENCHMARKS } from "../../../../bench/benchmarks";
+import * as gate from "../../../../bench/gate/main";
+import { helpOf } from "../../../../bench/harness/benchmark";
+import { readCommandLine } from "../../../../bench/harness/command-line";
+import { Rig } from "../../../../bench/harness/index";
 
 const ENTRY = join(__dirname, "../../../../..", "build/bench/main.js");
 
@@ -12,16 +17,29 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-test("a wrong command line exits with 2, a base that cannot be built exits with 1", () => {
-  const refused = (...words: string[]) => {
-    const { status, stderr } = spawnSync(process.execPath, [ENTRY, "gate", ...words], { encoding: "utf8" });
-    expect(status).toBe(2);
-    return stderr;
-  };
-  expect(refused("--fast")).toContain("npm run bench -- gate has no option --fast");
-  expect(refused("--base", "HEAD", "--base-dir", ".")).toContain("not both");
-  expect(refused("--ci", "--base", "HEAD")).toContain("--ci cannot be combined with --base");
-  expect(refused("--load", "nothing")).toContain('not "nothing"');
+/** Runs the gate in this process. A USAGE error is the one that exits with 2. */
+function failureOf(...words: string[]): Promise<unknown> {
+  const options = readCommandLine(helpOf("gate", BENCHMARKS["gate"]!, gate), words)!;
+  return gate.run(options, new Rig(directory)).catch((error: unknown) => error);
+}
+
+const failure = (code: unknown, text: string) => ({
+  code,
+  message: expect.stringContaining(text) as unknown,
+});
+
+test("a wrong command line exits with 2, a base that cannot be built exits with 1", async () => {
+  const wrong = spawnSync(process.execPath, [ENTRY, "gate", "--fast"], { encoding: "utf8" });
+  expect([wrong.status, wrong.stderr]).toEqual([
+    2,
+    expect.stringContaining("npm run bench -- gate has no option --fast"),
+  ]);
+  for (const [words, text] of [
+    ["--base HEAD --base-dir .", "not both"],
+    ["--ci --base HEAD", "--ci cannot be combined with --base"],
+    ["--load nothing", 'not "nothing"'],
+  ] as const)
+    expect(await failureOf(...words.split(" "))).toMatchObject(failure("USAGE", text));
   const unknown = spawnSync(process.execPath, [ENTRY, "gate", "--base", "no-such-commit"], {
     encoding: "utf8",
   });
@@ -29,8 +47,9 @@ test("a wrong command line exits with 2, a base that cannot be built exits with 
     1,
     true,
   ]);
-  const unbuilt = spawnSync(process.execPath, [ENTRY, "gate", "--base-dir", directory], { encoding: "utf8" });
-  expect([unbuilt.status, unbuilt.stderr.includes("There is no built Basalt in")]).toEqual([1, true]);
+  expect(await failureOf("--base-dir", directory)).toMatchObject(
+    failure(expect.not.stringMatching(/^USAGE$/), "There is no built Basalt in"),
+  );
 });
 
 test("a gate that has measured nothing does not hold", () => {

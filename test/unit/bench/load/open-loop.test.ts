@@ -52,6 +52,10 @@ const RATE = 1000;
 const SECONDS = 1;
 const PAUSE_MS = 250;
 
+function block(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+}
+
 function spec(port: number, pipeline = 1): LoadSpec {
   const sizes = { clients: 4, pipeline, valueBytes: 20, keys: 100 };
   return { port, workload: "set", ...sizes, distribution: "uniform", seed: 1 };
@@ -79,10 +83,7 @@ async function loadWithPause(
   load: (generator: GeneratorProcess) => Promise<LoadResult>,
 ): Promise<LoadResult> {
   const server = await ScriptedServer.start((_, { commands }) => {
-    if (commands === 300) {
-      const end = performance.now() + PAUSE_MS;
-      while (performance.now() < end);
-    }
+    if (commands === 300) block(PAUSE_MS);
     return "+OK\r\n";
   });
   return withServer(server, spec(server.port), load);
@@ -125,8 +126,7 @@ test("an open loop keeps its rate, sends a pipeline as one batch, and counts wha
 test("requests that a slow server never gets are reported as unsent, and their waiting time still counts", async () => {
   // Each command takes 10 ms, so the server handles 100 per second while 2,000 are due.
   const server = await ScriptedServer.start(() => {
-    const end = performance.now() + 10;
-    while (performance.now() < end);
+    block(10);
     return "+OK\r\n";
   });
   const result = await withServer(server, spec(server.port), (generator) => generator.openLoop(0.4, 2000));
