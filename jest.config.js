@@ -1,5 +1,4 @@
-// tsc compiles the tests together with the rest of the tree, and Jest runs the output unchanged. Two workers are enough
-// for two cores, because tests that start servers spend most of their time waiting for disks and processes.
+// tsc compiles the tests together with the rest of the tree, and Jest runs the output unchanged.
 const { readFileSync } = require("node:fs");
 
 // Many servers of tests run at once. None of them opens the default port for ordered keys unless its test asks for it.
@@ -14,7 +13,7 @@ process.env.AWS_EC2_METADATA_DISABLED = "true";
 // It would print a note about future versions of Node in every test.
 process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED = "true";
 
-// scripts/test chooses the tier: quick, slow or long. Without one, the quick and the slow files are both found.
+// scripts/test chooses the tier: quick, slow, slow-ci, slow-long or long. Without one, the quick and the slow files are both found.
 const tier = process.env.BASALT_TEST_TIER;
 const long = tier === "long";
 if (!long) {
@@ -23,23 +22,24 @@ if (!long) {
   process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ""} --require ${codeCache}`;
   delete process.env.NODE_EXTRA_CA_CERTS;
 }
-const slowFiles = readFileSync(`${__dirname}/test/slow-files.txt`, "utf8")
-  .split("\n")
-  .filter((line) => line !== "" && !line.startsWith("#"))
-  .map((name) => `<rootDir>/build/test/${name}.test.js`);
+const [slow, part] = tier?.startsWith("slow") ? tier.split("-") : [];
+const slowFiles = [...readFileSync(`${__dirname}/test/slow-files.txt`, "utf8").matchAll(/^(\w+) +(\S+)$/gm)]
+  .filter(([, partOfFile]) => part === undefined || part === partOfFile)
+  .map(([, , name]) => `<rootDir>/build/test/${name}.test.js`);
 const countLineReporter = "<rootDir>/build/scripts/test-reporter/count-line-reporter.js";
 
 module.exports = {
   rootDir: __dirname,
   roots: [long ? "<rootDir>/build/test/long" : "<rootDir>/build/test"],
-  testMatch: tier === "slow" ? slowFiles : ["**/*.test.js"],
+  testMatch: slow ? slowFiles : ["**/*.test.js"],
   testPathIgnorePatterns: long ? [] : ["/build/test/long/", ...(tier === "quick" ? slowFiles : [])],
   testEnvironment: "<rootDir>/build/scripts/test-runtime/environment.js",
   runtime: "<rootDir>/build/scripts/test-runtime/runtime.js",
   setupFilesAfterEnv: ["<rootDir>/build/scripts/test-runtime/quick-expect.js"],
-  ...(tier === "slow" && { testSequencer: "<rootDir>/build/scripts/test-runtime/listed-order.js" }),
+  ...(slow && { testSequencer: "<rootDir>/build/scripts/test-runtime/listed-order.js" }),
   testTimeout: long ? 3_600_000 : 120_000,
-  maxWorkers: long ? 1 : 2,
+  // One worker for each of two cores. The slow files get a third, because they often wait for disks and processes.
+  maxWorkers: long ? 1 : slow ? 3 : 2,
   transform: {},
   cacheDirectory: "<rootDir>/build/.jest-cache",
   reporters: ["default", countLineReporter],

@@ -19,6 +19,6 @@ describe.each([STANDBY, LONE_STANDBY])("$name", (simulator) => {
   });
 
   test("every canary is found, also the rare ones", async () => {
-    expect(await missedCanaries(simulator, simulator.canaries, 0)).toEqual([]);
+    expect(await missedCanaries(simulator, simulator.canaries)).toEqual([]);
   });
 });

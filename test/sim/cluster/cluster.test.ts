@@ -1,6 +1,5 @@
-// The cluster simulator. Ordinary seeds must pass, a seed must replay exactly, canaries (bugs put in on purpose)
-// must be found, and a failure must leave a picture. BASALT_CLUSTER_SEED sets the first seed, BASALT_CLUSTER_SEEDS the
-// number of seeds.
+// The cluster simulator. Ordinary seeds must pass, a seed must replay exactly, and a failure must leave a picture.
+// BASALT_CLUSTER_SEED sets the first seed, BASALT_CLUSTER_SEEDS the number of seeds.
 import { findCanary } from "../runner/canary-seeds";
 import { CLUSTER } from "../runner/simulators";
 import { CLUSTER_CANARIES } from "./cluster-canaries";
@@ -28,26 +27,14 @@ test("a seed replays exactly, and another seed gives another run", async () => {
   expect(hashes[2]).not.toBe(hashes[0]);
 });
 
-describe("an ordinary seed finds this bug, and passes without it:", () => {
-  const canaries = CLUSTER.canaries.filter(({ isRare }) => isRare !== true);
-  test.each(canaries.map((canary) => [canary.name, canary] as const))("%s", async (_, canary) => {
-    const failure = await findCanary(CLUSTER, canary);
-    expect(failure.message).toMatch(new RegExp(`^seed ${failure.seed}, step \\d+: `));
-    // The history shows the clients' commands with their replies, and all other events.
-    expect(failure.history).toMatch(/\d+ (---- n\d: |c\d+ #\d+ db\d [A-Z]+ )/);
-    // The first test has already run the first seeds without the canary.
-    if (failure.seed < FIRST_SEED || failure.seed >= FIRST_SEED + SEEDS)
-      await runCluster({ seed: failure.seed });
-  });
-});
-
 test("the picture of a failure shows a lane for each node, the messages between them, and the notes", async () => {
   const canary = CLUSTER_CANARIES.find(({ name }) => name.startsWith("a lease is kept"))!;
   const { sabotage } = canary;
-  const { seed, step } = await findCanary(
+  const { seed, step, history } = await findCanary(
     CLUSTER,
     CLUSTER.canaries.find(({ name }) => name === canary.name)!,
   );
+  expect(history).toMatch(/\d+ (---- n\d: |c\d+ #\d+ db\d [A-Z]+ )/);
   const picture = await drawFailure({ seed, sabotage });
   expect(picture).toContain(`seed ${seed}, step ${step}: `);
   for (const node of ["n1", "n2", "n3"]) expect(picture).toContain(`>${node}</text>`);

@@ -17,20 +17,22 @@ export async function sumOfSeeds({ name }: Simulator, seeds: number): Promise<Fi
   return sum;
 }
 
-/** The canaries that no seed finds which passes without them. The first `passingSeeds` are known to pass. */
+/** The canaries that no seed finds which passes without them. */
 export async function missedCanaries(
   simulator: Simulator,
   canaries: readonly SimulatorCanary[],
-  passingSeeds: number,
 ): Promise<string[]> {
   const missed: string[] = [];
+  const passes = new Map<number, boolean>();
   await inWorkers(1, async (run) => {
     const isFound = async (canary: SimulatorCanary): Promise<boolean> => {
       for (const seed of seedsToTry(simulator, canary)) {
         const outcome = await run({ simulator: simulator.name, seed, canary: canary.name });
         if ("figures" in outcome) continue;
         if (!outcome.failure.startsWith(`seed ${seed}, step `)) return false;
-        return seed <= passingSeeds || "figures" in (await run({ simulator: simulator.name, seed }));
+        if (!passes.has(seed))
+          passes.set(seed, "figures" in (await run({ simulator: simulator.name, seed })));
+        return passes.get(seed)!;
       }
       return false;
     };

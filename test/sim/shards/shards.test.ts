@@ -1,4 +1,4 @@
-// The simulator of a sharded cluster. Ordinary seeds must pass, and a seed must replay exactly. canaries.test.ts looks for the canaries.
+// The simulator of a sharded cluster. Ordinary seeds must pass, and a seed must replay exactly.
 import { sumOfSeeds } from "../runner/seed-tests";
 import { SHARDS, averagesText } from "../runner/simulators";
 import { KEYS_BY_GROUP } from "./shard-keys";
