@@ -25,9 +25,9 @@ function makeCrc16Table(): Uint16Array {
   return table;
 }
 
-/** Four parts of 256 entries. Part n has the checksum of a byte that n zeros follow, so one step can take four bytes. */
+/** 16 parts of 256 entries. Part n has the checksum of a byte that n zeros follow, so one step can take 16 bytes. */
 function makeCrc32cTable(): Int32Array {
-  const table = new Int32Array(4 * 256);
+  const table = new Int32Array(16 * 256);
   for (let byte = 0; byte < 256; byte++) {
     let crc = byte;
     for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? (crc >>> 1) ^ 0x82f63b78 : crc >>> 1;
@@ -141,17 +141,37 @@ export function keyHashOfString(key: ByteString): number {
   return finish(hash, tail, length);
 }
 
+/** The CRC32C register after the four bytes of `word` and `zeros` zero bytes. */
+function crcOfWord(table: Int32Array, word: number, zeros: number): number {
+  const part = zeros * 256;
+  return (
+    table[part + 768 + (word & 0xff)]! ^
+    table[part + 512 + ((word >>> 8) & 0xff)]! ^
+    table[part + 256 + ((word >>> 16) & 0xff)]! ^
+    table[part + (word >>> 24)]!
+  );
+}
+
 /** CRC32C of [start, end). To continue an earlier checksum, pass it as `crc`. */
 export function crc32c(source: Uint8Array, start = 0, end = source.length, crc = 0): number {
+  const table = crc32cTable;
   crc = ~crc;
   let at = start;
-  for (; at + 4 <= end; at += 4) {
-    crc =
-      crc32cTable[768 + ((crc ^ source[at]!) & 0xff)]! ^
-      crc32cTable[512 + (((crc >>> 8) ^ source[at + 1]!) & 0xff)]! ^
-      crc32cTable[256 + (((crc >>> 16) ^ source[at + 2]!) & 0xff)]! ^
-      crc32cTable[(crc >>> 24) ^ source[at + 3]!]!;
+  // For a few bytes, the view would cost more than it saves.
+  if (end - start >= 256) {
+    const words = new DataView(source.buffer, source.byteOffset, source.length);
+    for (; at + 16 <= end; at += 16) {
+      crc =
+        crcOfWord(table, words.getInt32(at + 4, true), 8) ^
+        crcOfWord(table, words.getInt32(at + 8, true), 4) ^
+        crcOfWord(table, words.getInt32(at + 12, true), 0) ^
+        crcOfWord(table, words.getInt32(at, true) ^ crc, 12);
+    }
   }
-  for (; at < end; at++) crc = (crc >>> 8) ^ crc32cTable[(crc ^ source[at]!) & 0xff]!;
+  for (; at + 4 <= end; at += 4) {
+    const word = source[at]! | (source[at + 1]! << 8) | (source[at + 2]! << 16) | (source[at + 3]! << 24);
+    crc = crcOfWord(table, word ^ crc, 0);
+  }
+  for (; at < end; at++) crc = (crc >>> 8) ^ table[(crc ^ source[at]!) & 0xff]!;
   return ~crc >>> 0;
 }

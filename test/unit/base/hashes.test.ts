@@ -76,3 +76,15 @@ test("a checksum can be computed in two parts", () => {
     }),
   );
 });
+
+test("the checksum of many bytes equals the one that is continued byte by byte", () => {
+  fc.assert(
+    fc.property(fc.uint8Array({ minLength: 250, maxLength: 600, size: "max" }), fc.nat(20), (all, start) => {
+      const bytes = all.subarray(3);
+      const end = bytes.length - 1;
+      let crc = 7;
+      for (let at = start; at < end; at++) crc = crc32c(bytes, at, at + 1, crc);
+      expect(crc32c(bytes, start, end, 7)).toBe(crc);
+    }),
+  );
+});
