@@ -60,7 +60,8 @@ export class Outbox {
   /** Sends a pulse or its answer at once, because it says what this node leads at this moment. So does a part of a snapshot. */
   sendNow(to: NodeId, part: Pick<PeerBatch, "pulse" | "pulseAnswer" | "snapshot">): void {
     const lane = part.snapshot === undefined ? "urgent" : "bulk";
-    this.transport.send({ ...part, ...this.batchOf(to, lane, this.clocks.latestFrom(to), []) });
+    // With two spreads, V8 would give each batch a new shape.
+    this.transport.send(Object.assign(this.batchOf(to, lane, this.clocks.latestFrom(to), []), part));
   }
 
   flush(): void {
