@@ -47,6 +47,11 @@ export class TestScheduler implements Scheduler {
     };
   }
 
+  /** No task waits for the end of the turn. */
+  get isIdle(): boolean {
+    return this.tasks.isEmpty;
+  }
+
   /** Ends the turn: runs its tasks, including those that they schedule. */
   endTurn(): void {
     this.tasks.run();

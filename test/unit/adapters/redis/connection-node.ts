@@ -13,6 +13,7 @@ import type { ClientSocket, SocketHandler } from "../../../../src/adapters/redis
 import { ALL_COMMANDS } from "../../../../src/adapters/redis/commands/index";
 import { OutputBlockPool, ReplyParser, encodeCommand } from "../../../../src/resp/index";
 import type { OutputBlock, Reply } from "../../../../src/resp/index";
+import { reusedTable } from "./reused-tables";
 import { serverOnDatabase } from "./server-on-database";
 
 export class TestSocket implements ClientSocket {
@@ -161,7 +162,7 @@ export class ConnectionNode extends KvNode {
       scheduler: this.scheduler,
       random: new SeededRandom(options.seed ?? 1),
       pool: this.pool,
-      table: new CommandTable([...ALL_COMMANDS, ...(options.commands ?? [])]),
+      table: options.commands ? new CommandTable([...ALL_COMMANDS, ...options.commands]) : reusedTable(),
       settings: this.limits,
       version: "0.0.0",
       nodeId: 1,

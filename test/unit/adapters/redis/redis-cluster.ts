@@ -24,7 +24,6 @@ import type { OwnershipRow, Placement, RoundServices, Session, Site } from "../.
 import { KeySet } from "../../../../src/routing/index";
 import type { TransactionTransport } from "../../../../src/transactions/index";
 import type { RaftGroup } from "../../../../src/raft/host/index";
-import { ALL_COMMANDS, CommandTable } from "../../../../src/adapters/redis/index";
 import type { SocketHandler } from "../../../../src/adapters/redis/sockets/socket-layer";
 import { OutputBlockPool, ReplyError, ReplyParser, encodeCommand } from "../../../../src/resp/index";
 import type { Reply } from "../../../../src/resp/index";
@@ -35,6 +34,7 @@ import type { HostNode } from "../../raft/host/host-node";
 import type { Connection } from "../../../../src/adapters/redis/connection/connection";
 import { TestSocket } from "./connection-node";
 import { InProcessForwarding } from "./in-process-forwarding";
+import { reusedTable } from "./reused-tables";
 import { serverOnDatabase } from "./server-on-database";
 import { TestDisk } from "./test-disk";
 
@@ -243,7 +243,7 @@ export class ClusterNode {
       scheduler,
       random: new SeededRandom(nodeId),
       pool: this.pool,
-      table: new CommandTable(ALL_COMMANDS),
+      table: reusedTable(),
       settings: settingsWith({ maxClients: 100, ...settings }),
       diskSpace: this.disk,
       version: "0.0.0",
@@ -402,7 +402,14 @@ export class RedisCluster {
       this.hops.endTurn();
       this.hosts.settle();
       this.loadAll();
+      if (this.isIdle) return;
     }
+  }
+
+  private get isIdle(): boolean {
+    for (const { storage, scheduler } of this.hosts.nodes.values())
+      if (storage.pending || !scheduler.isIdle) return false;
+    return this.hops.isIdle && this.hosts.wire.length === 0;
   }
 
   /** Carries the commands and answers that are on their way between the nodes, and does nothing else. */

@@ -4,7 +4,6 @@
 import type { RedisServer } from "../../../../src/adapters/redis/redis-server";
 import { SeededRandom } from "../../../../src/base/index";
 import type { ByteString, ClusterLevel } from "../../../../src/base/index";
-import { ALL_COMMANDS, CommandTable } from "../../../../src/adapters/redis/index";
 import type { SocketHandler } from "../../../../src/adapters/redis/sockets/socket-layer";
 import type { ShutdownRequest } from "../../../../src/adapters/redis/program";
 import type { UserFile } from "../../../../src/access/index";
@@ -16,6 +15,7 @@ import type { Reply } from "../../../../src/resp/index";
 import { KvNode } from "../../kv/kv-node";
 import type { KvNodeOptions } from "../../kv/kv-node";
 import { TestSocket } from "./connection-node";
+import { reusedTable } from "./reused-tables";
 import { serverOnDatabase } from "./server-on-database";
 import { TestDisk } from "./test-disk";
 
@@ -129,7 +129,7 @@ export class RedisNode {
       scheduler,
       random: new SeededRandom(options.seed ?? 1),
       pool: this.pool,
-      table: new CommandTable(ALL_COMMANDS),
+      table: reusedTable(),
       settings: this.limits,
       diskSpace: this.disk,
       setActiveExpiry: (active) => void this.activeExpiry.push(active),
