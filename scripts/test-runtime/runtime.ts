@@ -1,11 +1,12 @@
 // Loads the modules of the tests for Jest, with Node's own loader. A worker loads the product and the packages once.
 //
 // This is safe because the product has no mutable state at module level (`npm run boundaries`). The modules of test/ may have
-// some, so each file gets them anew. `jest.mock` does not exist: hand the dependency in instead.
+// some, so each file gets most of them anew. `jest.mock` does not exist: hand the dependency in instead.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { createRequire } from "node:module";
 import { join, sep } from "node:path";
 import type SharedEnvironment from "./environment";
+import { isLasting } from "./lasting-modules";
 
 const TESTS = join(__dirname, "..", "..", "test") + sep;
 
@@ -55,7 +56,8 @@ export default class SharedRuntime {
   teardown(): void {
     for (const storage of enabledStorages) storage.disable();
     enabledStorages.clear();
-    for (const path of Object.keys(require.cache)) if (path.startsWith(TESTS)) delete require.cache[path];
+    for (const path of Object.keys(require.cache))
+      if (path.startsWith(TESTS) && !isLasting(path)) delete require.cache[path];
   }
 
   // Jest also calls these. They serve ES modules, transformers and coverage, which the tests do not use.
