@@ -46,11 +46,13 @@ test("the index finds the same patterns as trying each one", () => {
   const word = (): string => Array.from({ length: random.below(5) }, () => random.pick(letters)).join("");
   const index = new PatternIndex<string>();
   const all = new Map<string, Set<string>>();
+  const globs = new Map<string, Glob>();
   for (let step = 0; step < 3000; step++) {
     const pattern = word();
     const subscriber = random.pick(["x", "y"]);
     if (random.chance(0.6)) {
       index.add(pattern, subscriber);
+      globs.set(pattern, new Glob(pattern));
       all.set(pattern, (all.get(pattern) ?? new Set()).add(subscriber));
     } else {
       index.remove(pattern, subscriber);
@@ -59,7 +61,7 @@ test("the index finds the same patterns as trying each one", () => {
     }
     const channel = word();
     const expected = [...all]
-      .filter(([each]) => new Glob(each).matches(channel))
+      .filter(([each]) => globs.get(each)!.matches(channel))
       .map(([each, subscribers]) => `${each}:${[...subscribers].join("+")}`)
       .sort();
     expect(matches(index, channel)).toEqual(expected);
