@@ -65,6 +65,8 @@ interface Server {
   readonly port: number;
   readonly admin: ErrorClient;
   readonly digests: boolean;
+  /** The digest after the previous request, if it was taken. */
+  digest?: unknown;
 }
 
 async function populate(port: number, digests: boolean): Promise<Server> {
@@ -96,12 +98,13 @@ async function provoke(
   const usual = setting === undefined ? "" : await parameterOf(admin, setting[0]);
   if (setting !== undefined) await admin.ask(["CONFIG", "SET", ...setting]);
   client ??= await ErrorClient.connect(port);
-  const digest = await digestOf(server);
+  const digest = (before.length === 0 ? server.digest : undefined) ?? (await digestOf(server));
   if (typeof request !== "string" && "bytes" in request) client.sendBytes(request.bytes);
   else client.send(typeof request === "string" ? await withAdmin(admin, wordsOf(request)) : request);
   const error = errorIn(await client.reply());
   if (setting !== undefined) await admin.ask(["CONFIG", "SET", setting[0], usual]);
-  if (error !== undefined) expect(await digestOf(server)).toBe(digest);
+  server.digest = error === undefined ? undefined : await digestOf(server);
+  if (error !== undefined) expect(server.digest).toBe(digest);
   client.close();
   return error;
 }
@@ -118,7 +121,8 @@ async function withAdmin(admin: ErrorClient, words: readonly string[]): Promise<
 }
 
 function shown({ request, before = [], setting }: ErrorText): string {
-  const words = typeof request === "string" ? request : JSON.stringify(request).slice(0, 60);
+  const cut = (_key: string, part: unknown): unknown => (typeof part === "string" ? part.slice(0, 60) : part);
+  const words = typeof request === "string" ? request : JSON.stringify(request, cut).slice(0, 60);
   return [...before, words, ...(setting ?? [])].join("; ");
 }
 

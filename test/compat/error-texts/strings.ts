@@ -66,7 +66,8 @@ const STRINGS: readonly ErrorText[] = [
   {
     request: "LCS long long",
     text: "ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len",
-    before: ["SETRANGE long 511 x"],
+    // Each later digest would otherwise read the megabyte of the case above.
+    before: ["DEL long", "SETRANGE long 511 x"],
     ...SHORT_STRINGS,
   },
   ...each(wrongWords("mset"), "MSET a 1 b"),
