@@ -1,6 +1,6 @@
 // Reads keys and the elements of a collection piece by piece, and fills a page from the pieces.
-import type { Param } from "../../client/index";
-import { shown } from "./values";
+import type { Binary, Param } from "../../client/index";
+import { ESCAPED_BYTE, isNamed, shown, unescaped } from "./values";
 
 export interface Piece<Row> {
   readonly rows: readonly Row[];
@@ -30,8 +30,8 @@ export type Pieces = (run: KeyCommand, wish: Wish) => Promise<Piece<ElementRow>>
 const WIDEST = 5000;
 
 /** A text without the signs of a pattern may stand anywhere in a name. */
-export function patternOf(text: string): string {
-  return /[*?[\\]/.test(text) ? text : `*${text}*`;
+export function patternOf(text: string): string | Binary {
+  return unescaped(/[*?[\\]/.test(text.replace(ESCAPED_BYTE, "")) ? text : `*${text}*`);
 }
 
 /** Hears what a search has found so far. If it returns false, the page ends there. */
@@ -62,10 +62,21 @@ export function rowsOf(elements: readonly unknown[], width: number, first = 0): 
   }));
 }
 
-export function byScan(command: string, width: number): Pieces {
-  return async (run, { cursor = "0", count, text }) => {
-    const [next, found] = await run(`${command} $1 $2 MATCH $3 COUNT $4`, cursor, patternOf(text), count);
-    return { rows: rowsOf(found as unknown[], width), next: next === "0" ? null : (next as string) };
+/** A search first runs `lookUp` for the exact name, which a scan may reach last. With a width of 1, it answers 1 or 0. */
+export function byScan(command: string, width: number, lookUp: string): Pieces {
+  return async (run, { cursor, count, text }) => {
+    if (cursor === undefined && text !== "") {
+      const name = unescaped(text);
+      const [value = null] = await run(`${lookUp} $1 $2`, name);
+      const exists = width === 1 ? value === 1 : value !== null;
+      return { rows: exists ? rowsOf([name, value].slice(0, width), width) : [], next: "0" };
+    }
+    const words = [cursor ?? "0", patternOf(text), count];
+    const [next, found] = await run(`${command} $1 $2 MATCH $3 COUNT $4`, ...words);
+    const rows = rowsOf(found as unknown[], width).filter(
+      ({ cells }) => text === "" || !isNamed(cells[0], text),
+    );
+    return { rows, next: next === "0" ? null : (next as string) };
   };
 }
 

@@ -41,7 +41,7 @@ export const REDIS_TYPES: RedisTypes = {
   hash: {
     title: "Hash",
     size: "HLEN",
-    pieces: byScan("HSCAN", 2),
+    pieces: byScan("HSCAN", 2, "HGET"),
     columns: ["Field", "Value"],
     element: { remove: "HDEL $1 $2", read: "HGET $1 $2", write: "HSETEX $1 FXX KEEPTTL FIELDS 1 $2 $3" },
     add: { command: "HSETNX $1 $2 $3", fields: ["Field", "Value"] },
@@ -57,7 +57,7 @@ export const REDIS_TYPES: RedisTypes = {
   set: {
     title: "Set",
     size: "SCARD",
-    pieces: byScan("SSCAN", 1),
+    pieces: byScan("SSCAN", 1, "SISMEMBER"),
     columns: ["Member"],
     element: { remove: "SREM $1 $2" },
     add: { command: "SADD $1 $2", fields: ["Member"] },
@@ -66,7 +66,7 @@ export const REDIS_TYPES: RedisTypes = {
     title: "Sorted set",
     size: "ZCARD",
     pieces: (run, wish) =>
-      (wish.text === "" ? byIndex("ZRANGE $1 $2 $3 WITHSCORES", 2) : byScan("ZSCAN", 2))(run, wish),
+      (wish.text === "" ? byIndex("ZRANGE $1 $2 $3 WITHSCORES", 2) : byScan("ZSCAN", 2, "ZSCORE"))(run, wish),
     columns: ["Member", "Score"],
     element: { remove: "ZREM $1 $2", read: "ZSCORE $1 $2", write: "ZADD $1 XX $3 $2" },
     add: { command: "ZADD $1 NX $3 $2", fields: ["Member", "Score"] },

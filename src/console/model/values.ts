@@ -3,6 +3,8 @@ import type { Binary } from "../../client/index";
 
 const MOST_CHARACTERS = 20_000;
 const HIDDEN = /(?![\n\t])[\p{Cc}\p{Bidi_Control}]/gu;
+/** Visible characters are never escaped, so `\x41` means these four characters. */
+export const ESCAPED_BYTE = /\\x([0189a-f][\da-f]|7f)/gi;
 /** These commands end their lines with a carriage return. In a value, that character stays visible. */
 const REPORTS = /^\s*(cluster\s+)?info\b/i;
 
@@ -27,6 +29,13 @@ function escapeOf(character: string): string {
   return code > 0xff
     ? `\\u${code.toString(16).padStart(4, "0")}`
     : `\\x${code.toString(16).padStart(2, "0")}`;
+}
+
+/** The opposite of `shown` for escaped bytes, so that a name can be searched as it is displayed. */
+export function unescaped(text: string): string | Binary {
+  if (!text.match(ESCAPED_BYTE)) return text;
+  const byteOf = (_: string, hex: string): string => String.fromCharCode(parseInt(hex, 16));
+  return { base64: btoa(atob(base64Of(text)).replace(ESCAPED_BYTE, byteOf)) };
 }
 
 /** The beginning of a long text may end inside a character. That alone does not make it binary. */
@@ -62,6 +71,10 @@ function linesOf(value: unknown): string[] {
 /** Whether a text field can hold the value, and give it back unchanged. */
 export function isEditable(value: unknown): value is string {
   return typeof value === "string" && shown(value, Infinity) === value;
+}
+
+export function isNamed(name: unknown, text: string): boolean {
+  return base64Of(name as string | Binary) === base64Of(unescaped(text));
 }
 
 export function base64Of(value: string | Binary): string {

@@ -64,6 +64,26 @@ test("the exact name comes first, with its type, and a rare text fills its page"
   await tab.sees("No key matches");
 });
 
+test("a binary name is found as it is shown, and an exact element comes first", async () => {
+  await repeat(1, 9000, "'sadd', 'bin\\255\\0s', 'm' .. i");
+  await repeat(1, 9000, "'hset', 'wide', 'f' .. i, 'v' .. i");
+  await repeat(1, 9000, "'zadd', 'ranks', i, 'p' .. i");
+  await submit("Text or pattern of keys", "n\\xff\\x00");
+  await tab.button("bin\\xff\\x00s").click();
+  for (const [key, name, shown] of [
+    [undefined, "m7", "m7"],
+    ["wide", "f7", "f7v7"],
+    ["ranks", "p7", "p77"],
+  ] as const) {
+    if (key !== undefined) await open(key);
+    await submit("Text of elements", name);
+    await cell(name);
+    const rows = tab.card(key ?? "bin\\xff\\x00s").locator("tbody tr");
+    expect(await rows.first().textContent()).toMatch(new RegExp(`^${shown}(\\D|$)`));
+    expect(await tab.page.getByRole("cell", { name, exact: true }).count()).toBe(1);
+  }
+});
+
 test("a long search shows its progress, and can be stopped", async () => {
   await submit("Text or pattern of keys", "nothing at all");
   await tab.sees("Searched about");

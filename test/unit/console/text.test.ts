@@ -3,10 +3,11 @@ import { bytes, duration, named, percent } from "../../../src/console/model/form
 import { BasaltError } from "../../../src/client/index";
 import { actionOf } from "../../../src/console/model/audit-texts";
 import { deletionOf, plainOf, textOfItem, updateOf } from "../../../src/console/model/items";
+import { patternOf } from "../../../src/console/model/pieces";
 import { addressOfKey, keyAt } from "../../../src/console/model/redis-types";
 import { restoreCommand } from "../../../src/console/model/restoring";
 import { explain } from "../../../src/console/model/states";
-import { replyText, shown, withoutCutCharacter } from "../../../src/console/model/values";
+import { replyText, shown, unescaped, withoutCutCharacter } from "../../../src/console/model/values";
 
 const binary = (...codes: number[]) => ({ base64: Buffer.from(codes).toString("base64") });
 
@@ -117,4 +118,12 @@ test("a shell and the command line take each field of the restore command as one
   expect(restoreCommand(archive, moment, { kind: "keys", name: "-$(it's)*", into: "host:1" })).toBe(
     "basalt restore 's3://backups/a b' --at 2026-12-28T14:03:07Z --keys='-$(it'\\''s)*' --into host:1 --s3-endpoint http://127.0.0.1:9000",
   );
+});
+
+test("a search takes bytes in the form in which they are shown", () => {
+  const name = binary(0x61, 0, 0xff, 0x7f);
+  expect(unescaped(shown(name))).toEqual(name);
+  expect(patternOf("é\\x00")).toEqual(binary(0x2a, 0xc3, 0xa9, 0, 0x2a));
+  expect(patternOf("\\x00?")).toEqual(binary(0, 0x3f));
+  expect(["a", "a*", "\\x41"].map(patternOf)).toEqual(["*a*", "a*", "\\x41"]);
 });

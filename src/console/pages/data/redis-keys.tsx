@@ -6,7 +6,16 @@ import type { PageProps } from "../../app/cluster";
 import { useLoaded } from "../../app/loading";
 import { useSession } from "../../app/session";
 import { loadTypeViews } from "../../app/type-views";
-import { addressOfKey, fullPage, keyAt, patternOf, redisType, shown } from "../../model/index";
+import {
+  addressOfKey,
+  fullPage,
+  isNamed,
+  keyAt,
+  patternOf,
+  redisType,
+  shown,
+  unescaped,
+} from "../../model/index";
 import type { ChosenKey, GoesOn } from "../../model/index";
 import { AskButton, Empty, Paged, Trouble, useSearch } from "../../parts/index";
 import type { Page } from "../../parts/index";
@@ -27,7 +36,7 @@ export function RedisKeys({ rest }: PageProps): JSX.Element {
   const [database, text] = [Number(search.text("database")), search.text("pattern")];
   const exact = useLoaded(
     async ({ signal }) =>
-      text !== "" && (await nameOfType(client, { key: text, database }, signal)) !== undefined,
+      text !== "" && (await nameOfType(client, { key: unescaped(text), database }, signal)) !== undefined,
     { subject: search.round, version: changes },
   );
 
@@ -42,7 +51,10 @@ export function RedisKeys({ rest }: PageProps): JSX.Element {
         string,
         Key[],
       ];
-      return { rows: found.filter((key) => text === "" || key !== text), next: after === "0" ? null : after };
+      return {
+        rows: found.filter((key) => text === "" || !isNamed(key, text)),
+        next: after === "0" ? null : after,
+      };
     });
     return { rows: rows.toSorted((a, b) => BY_NAME.compare(shown(a, 200), shown(b, 200))), next };
   };
@@ -79,7 +91,7 @@ export function RedisKeys({ rest }: PageProps): JSX.Element {
           </div>
         )}
         <Trouble errors={[exact.error]} />
-        {exact.value === true && show([text])}
+        {exact.value === true && show([unescaped(text)])}
         <Paged key={search.round} load={load} empty={empty} show={show} />
       </section>
       {chosen ? (
