@@ -76,8 +76,9 @@ export const PARTS = {
   values: part(
     "redis",
     "Values of real sizes",
-    180,
-    "redis --values --repetitions 3 --seconds 1",
+    280,
+    // Reads of large values need several seconds to reach their lasting rate.
+    "redis --values --repetitions 3 --seconds 1 --warm-up-seconds 6",
     TINY_REDIS,
   ),
   shards: part(
@@ -126,8 +127,8 @@ export const PARTS = {
   documents: part(
     "features",
     "JSON and sketches",
-    90,
-    "documents --turns 3 --seconds 0.8",
+    170,
+    "documents --turns 7 --seconds 0.8",
     "--turns 1 --seconds 0.05",
   ),
   search: part(
@@ -163,15 +164,15 @@ export const PARTS = {
   scaling: part(
     "shards",
     "Scaling with capped threads",
-    420,
-    "scaling --no-io-threads --repeat 3",
+    300,
+    "scaling --no-io-threads --setups one,three,six --loads setDirect,set --repeat 3",
     `${TINY} --warm-up-seconds 0.02 --settle-seconds 0.1 --keys 200`,
   ),
 } as const;
 export type PartName = keyof typeof PARTS;
 
 /** These parts do not fit into the time, so they run only if they are named. */
-export const EXTRAS: readonly PartName[] = ["reads", "groups", "cache", "scaling"];
+export const EXTRAS: readonly PartName[] = ["reads", "groups", "cache"];
 
 export function wordsOf({ command, tiny }: Part, isTiny: boolean): string[] {
   if (!isTiny) return command.split(" ");
