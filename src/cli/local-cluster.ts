@@ -1,10 +1,10 @@
 // `basalt cluster`: runs a cluster on this machine, with one process per node. For trying out and for development.
 import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
-import { createWriteStream, mkdirSync } from "node:fs";
+import { createWriteStream } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { DEFAULT_API_PORTS, badOption, localClusterOptions, optionName } from "../config/index";
+import { DEFAULT_API_PORTS, badOption, localClusterOptions, makeFolder, optionName } from "../config/index";
 import type { PortSetting, ValuesOf } from "../config/index";
 import { runningBasaltOn, whyTaken } from "../ports/index";
 import { ExitCode } from "./serve";
@@ -48,7 +48,7 @@ export const LOCAL_CLUSTER = subcommand({
     const memory = options.memory ?? (await import("../server/index.js")).defaultMemory(options.nodes);
     const nodes = nodesOf(options);
     refuseRunningBasalt(nodes, options);
-    mkdirSync(options.dataDir, { recursive: true });
+    makeFolder(options.dataDir);
     for (const key of API_PORTS) if (options[key] === undefined) await closeTakenPorts(nodes, key, line);
     line.print(introduction(nodes));
     return new LocalCluster(nodes, { ...options, memory }, line).run();

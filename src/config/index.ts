@@ -49,6 +49,7 @@ export type { RouterConfig } from "./options/router-options";
 export { decodeText, utf8Of, wideEncodingOf } from "./parsing/file-text";
 export {
   CANNOT_SYNC_FOLDER,
+  makeFolder,
   namesIn,
   publishFile,
   replaceFile,

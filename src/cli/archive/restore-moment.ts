@@ -1,12 +1,12 @@
 // `basalt restore FROM --at TIME`: builds a data directory with one moment of an archive. With --into, that directory is only temporary.
 import { rmSync } from "node:fs";
-import { mkdir, mkdtemp, readdir, rename, rm, rmdir } from "node:fs/promises";
+import { mkdtemp, readdir, rename, rm, rmdir } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { ArchiveFiles } from "../../archive/index";
 import { timeInEra } from "../../base/index";
 import { restoreDirectory } from "../../cluster/index";
-import { badOption, syncFolder } from "../../config/index";
+import { badOption, makeFolder, syncFolder } from "../../config/index";
 import { openNativeStorage } from "../../storage/index";
 import { LOST_AND_FOUND } from "../folder-files";
 import { ProgressLine } from "../progress-line";
@@ -61,7 +61,7 @@ export async function restoreMoment(call: RestoreCall, from: string): Promise<bo
 }
 
 async function restoreWhole(source: Source, directory: string, progress: ProgressLine): Promise<true> {
-  const isNew = (await mkdir(directory, { recursive: true })) !== undefined;
+  const isNew = makeFolder(directory);
   if ((await readdir(directory)).some((name) => name !== LOST_AND_FOUND && name !== INCOMPLETE))
     throw badOption(`${directory} is not empty. Choose a new folder with --dir.`);
   const incomplete = join(directory, INCOMPLETE);

@@ -1,9 +1,9 @@
 // `basalt backup`: lets the cluster pin all shards, and reads them from their nodes into a folder.
 import { createHash, randomUUID } from "node:crypto";
-import { mkdir, open, readdir, rm } from "node:fs/promises";
-import { dirname, join, resolve } from "node:path";
+import { open, readdir, rm } from "node:fs/promises";
+import { join } from "node:path";
 import { SHARED_FILE } from "../../cluster/index";
-import { badOption, syncFolder } from "../../config/index";
+import { badOption, makeFolder } from "../../config/index";
 import type { KeyBorders } from "../../routing/index";
 import type { AdminClient, AdminMethods } from "../admin-client";
 import { LOST_AND_FOUND } from "../folder-files";
@@ -27,7 +27,7 @@ const END_TIMEOUT_MS = 2000;
 /** After a failure, the folder is empty again. */
 export async function takeBackup(job: BackupJob): Promise<Manifest> {
   const { client, address, folder } = job;
-  await makeFolder(resolve(folder));
+  makeFolder(folder);
   if ((await readdir(folder)).some((name) => name !== LOST_AND_FOUND))
     throw badOption(`${folder} is not empty. Each backup needs a folder of its own.`);
   const id = randomUUID();
@@ -44,12 +44,6 @@ export async function takeBackup(job: BackupJob): Promise<Manifest> {
   const manifest = { id, level, clockMs, clockCounter, shared: files.get(SHARED_FILE)!, shards };
   writeManifest(folder, manifest);
   return manifest;
-}
-
-/** The name of each new folder is part of its parent. */
-async function makeFolder(folder: string): Promise<void> {
-  const outermost = (await mkdir(folder, { recursive: true })) ?? folder;
-  for (let each = folder; each !== dirname(outermost); each = dirname(each)) syncFolder(dirname(each));
 }
 
 /** Reads from all nodes at once, and from each one file after the other. */

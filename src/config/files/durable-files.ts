@@ -1,6 +1,17 @@
 // Makes files survive a loss of power. A new or renamed file needs two syncs: one for its bytes, and one for its name, which is part of its folder.
-import { closeSync, fsyncSync, openSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { dirname } from "node:path";
+import {
+  closeSync,
+  existsSync,
+  fsyncSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { dirname, resolve } from "node:path";
+import { badOption } from "../parsing/sources";
 
 /** Some file systems cannot sync a folder, and a folder that may only be written cannot be opened. Nothing more can be done there. */
 export const CANNOT_SYNC_FOLDER = ["EINVAL", "ENOTSUP", "EACCES"];
@@ -20,6 +31,24 @@ export function syncFolder(folder: string): void {
   } catch (error) {
     if (!CANNOT_SYNC_FOLDER.includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
   }
+}
+
+/**
+ * Makes a folder and its parents, and syncs their names. Returns false if it was there. Node's recursive `mkdir` would never
+ * end in a file system that refuses new names as missing, such as /proc.
+ */
+export function makeFolder(folder: string): boolean {
+  if (existsSync(folder)) return false;
+  const path = resolve(folder);
+  makeFolder(dirname(path));
+  try {
+    mkdirSync(path);
+  } catch (error) {
+    // Another process may have made it meanwhile.
+    if (!existsSync(path)) throw badOption(`The folder cannot be used: ${(error as Error).message}.`, error);
+  }
+  syncFolder(dirname(path));
+  return true;
 }
 
 /** Gives a complete file its final name. After a crash, that name has the old content or the new one. */

@@ -1,11 +1,11 @@
 // The data directory of a standby is built in a subfolder, and then takes the place of the old one. A crash at any point leaves one of them whole:
 //
 //   DIR/incomplete ──rename──▶ DIR/complete ──each of its folders replaces the old one──▶ DIR
-import { existsSync, mkdirSync, renameSync, rmSync, statfsSync } from "node:fs";
+import { existsSync, renameSync, rmSync, statfsSync } from "node:fs";
 import { join } from "node:path";
 import type { ArchiveFiles, ArchiveWindow } from "../../archive/index";
 import { BasaltError, timeInEra } from "../../base/index";
-import { badOption, namesIn, syncFolder } from "../../config/index";
+import { badOption, makeFolder, namesIn, syncFolder } from "../../config/index";
 import type { ServerConfig } from "../../config/index";
 import { defaultMinFreeBytes } from "../../node/index";
 import type { Logger } from "../../observability/index";
@@ -97,7 +97,7 @@ export class StandbyFolder {
       if (!(error instanceof BasaltError) || error.code === "DIR_IN_USE") throw error;
     }
     rmSync(directory, { recursive: true, force: true });
-    mkdirSync(directory, { recursive: true });
+    makeFolder(directory);
   }
 
   private refuseOtherFiles(): void {

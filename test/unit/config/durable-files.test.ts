@@ -1,7 +1,7 @@
 // The order of syncs when a file is replaced.
 import fs from "node:fs";
 import { join, relative } from "node:path";
-import { replaceFile } from "../../../src/config/index";
+import { makeFolder, replaceFile } from "../../../src/config/index";
 import { temporaryDirectory } from "../../integration/support/basalt-process";
 
 const directory = temporaryDirectory("durable-files");
@@ -30,4 +30,14 @@ test("a failed sync is reported, and leaves the old file alone", () => {
   });
   expect(() => replaceFile(path, "new")).toThrow("i/o error");
   expect([fs.readdirSync(directory.path), fs.readFileSync(path, "utf8")]).toEqual([["file"], "old"]);
+});
+
+test("each new folder is synced in its parent, and one that cannot be made is refused", () => {
+  const syncs: string[] = [];
+  jest.spyOn(fs, "fsyncSync").mockImplementation((descriptor) => {
+    syncs.push(relative(fs.realpathSync(directory.path), fs.readlinkSync(`/proc/self/fd/${descriptor}`)));
+  });
+  const folder = join(directory.path, "a", "b");
+  expect([makeFolder(folder), makeFolder(folder), syncs]).toEqual([true, false, ["", "a"]]);
+  expect(() => makeFolder("/proc/basalt/data")).toThrow(/The folder cannot be used: ENOENT.*basalt'/);
 });
