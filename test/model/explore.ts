@@ -1,7 +1,8 @@
 // Visits every state that a small model of a protocol can reach, in whatever order its steps happen.
 //
-// The search is breadth-first, so a failure comes with a shortest schedule that leads to it. States are plain data. Two states with the
-// same JSON text are the same state, so a model must always build its objects with the same order of fields.
+// The search is breadth-first, so a failure comes with a shortest schedule that leads to it. States are plain data. A model must
+// always build its objects with the same order of fields, or equal states are visited more than once.
+import { StatePlaces } from "./state-places";
 
 export interface Step<State> {
   readonly name: string;
@@ -24,8 +25,7 @@ export interface Exploration {
   readonly failure: { readonly reason: string; readonly schedule: readonly string[] } | undefined;
 }
 
-interface Visited<State> {
-  readonly state: State;
+interface Visited {
   readonly parent: number;
   readonly step: string;
 }
@@ -33,8 +33,9 @@ interface Visited<State> {
 const MAX_STATES = 2_000_000;
 
 export function explore<State>(model: Model<State>): Exploration {
-  const visited: Visited<State>[] = [{ state: model.initial, parent: -1, step: "" }];
-  const places = new Map<string, number>([[JSON.stringify(model.initial), 0]]);
+  const visited: Visited[] = [{ parent: -1, step: "" }];
+  const places = new StatePlaces<State>();
+  places.placeOf(model.initial);
   // For each state, the states from which a helping step leads to it.
   const origins: number[][] = [[]];
   const ends: number[] = [];
@@ -46,18 +47,15 @@ export function explore<State>(model: Model<State>): Exploration {
   };
 
   for (let at = 0; at < visited.length; at++) {
-    const { state } = visited[at]!;
+    const state = places.states[at]!;
     const reason = model.wrong(state);
     if (reason !== undefined) return failure(at, reason);
     if (model.ended(state)) ends.push(at);
     for (const step of model.steps(state)) {
-      const text = JSON.stringify(step.next);
-      let place = places.get(text);
-      if (place === undefined) {
-        place = visited.length;
+      const place = places.placeOf(step.next);
+      if (place === visited.length) {
         if (place === MAX_STATES) throw new Error(`the model has more than ${MAX_STATES} states`);
-        places.set(text, place);
-        visited.push({ state: step.next, parent: at, step: step.name });
+        visited.push({ parent: at, step: step.name });
         origins.push([]);
       }
       if (step.helps !== false) origins[place]!.push(at);

@@ -125,6 +125,7 @@ function wrong({ groups, reply }: OutcomeState): string | undefined {
 }
 
 function send(state: OutcomeState, ...messages: readonly string[]): OutcomeState {
+  if (messages.every((message) => state.sent.includes(message))) return state;
   return { ...state, sent: [...new Set([...state.sent, ...messages])].sort() };
 }
 
