@@ -7,9 +7,13 @@ import { join, relative } from "node:path";
 
 const TESTS = join(__dirname, "..", "..", "test");
 const LASTING = [
-  /^sim\/storage\/[\w-]+\.js$/,
-  /^support\/fixed-level\.js$/,
+  /^cluster\/bank\/(?:bank|ledger)\.js$/,
+  /^sim\/(?!runner\/)[\w/-]+\.js$/,
+  /^support\/(?:fixed-level|server-config)\.js$/,
+  /^unit\/adapters\/dynamodb\/table-cluster\.js$/,
   /^unit\/adapters\/redis\/[\w-]+\.js$/,
+  /^unit\/cluster\/manual-time\.js$/,
+  /^unit\/dispatch\/operations\/operation-cluster\.js$/,
   /^unit\/kv\/kv-node\.js$/,
   /^unit\/raft\/host\/host-(?:cluster|node)\.js$/,
   /^unit\/storage\/log-builder\.js$/,

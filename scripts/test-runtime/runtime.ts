@@ -56,6 +56,8 @@ export default class SharedRuntime {
   teardown(): void {
     for (const storage of enabledStorages) storage.disable();
     enabledStorages.clear();
+    // A lasting module cannot use `afterAll`, because it is loaded only once.
+    (process as NodeJS.EventEmitter).emit("testFileEnded");
     for (const path of Object.keys(require.cache))
       if (path.startsWith(TESTS) && !isLasting(path)) delete require.cache[path];
   }

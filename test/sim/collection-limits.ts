@@ -46,7 +46,7 @@ export function limitDocuments(areTiny: boolean): void {
 
 const originals = new Map<string, () => void>();
 // Later test files of the same worker use the same modules. Outside Jest, each run sets all limits.
-globalThis.afterAll?.(() => originals.forEach((restore) => restore()));
+process.on("testFileEnded", () => originals.forEach((restore) => restore()));
 
 function set(module: object, name: string, value: number): void {
   const original: unknown = Reflect.get(module, name);
