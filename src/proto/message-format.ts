@@ -40,10 +40,13 @@ type Fields<T> = { readonly [Name in keyof Required<T>]: Field<T[Name]> };
 export class MessageFormat<T extends object> {
   private readonly names: readonly (keyof T)[];
   private readonly byTag: ReadonlyMap<number, keyof T>;
+  /** The message without any field. */
+  private readonly empty: Partial<T> = {};
 
   constructor(private readonly fields: Fields<T>) {
     this.names = Object.keys(fields) as (keyof T)[];
     this.byTag = new Map(this.names.map((name) => [fields[name].tag, name]));
+    for (const name of this.names) this.empty[name] = fields[name].absent;
   }
 
   write(writer: Writer, message: Partial<T>): void {
@@ -56,8 +59,7 @@ export class MessageFormat<T extends object> {
 
   /** Reads until `reader.len`. Every field has a value then. */
   read(reader: Reader): T {
-    const message: Partial<T> = {};
-    for (const name of this.names) message[name] = this.fields[name].absent;
+    const message = { ...this.empty };
     while (reader.pos < reader.len) {
       const tag = readInteger(reader);
       const name = this.byTag.get(tag);
