@@ -213,15 +213,11 @@ test("long texts, a taken stream and a 129th feed are refused", async () => {
   await expect(cluster.send("SET basalt:feed:taken 1", "FEED CREATE taken MATCH *")).rejects.toThrow(
     "ERR the key basalt:feed:taken exists already",
   );
-  const names = Array.from(
-    { length: 128 - ((await cluster.send("FEED LIST")) as unknown[]).length },
-    (_, at) => `f${at}`,
-  );
-  for (const name of names) await cluster.send(`FEED CREATE ${name} MATCH none`);
-  await expect(cluster.send("FEED CREATE more MATCH *")).rejects.toThrow(
-    "ERR a database has at most 128 feeds",
-  );
-  for (const name of names) await cluster.send(`FEED DELETE ${name}`);
+  // A cluster of its own spares the deletion of all these feeds.
+  const full = await FeedCluster.start();
+  for (let at = 0; at < 128; at++) await full.send(`FEED CREATE f${at} MATCH none`);
+  await expect(full.send("FEED CREATE more MATCH *")).rejects.toThrow("ERR a database has at most 128 feeds");
+  await full.send("FEED DELETE f0", "FEED CREATE more MATCH *");
 });
 
 test("a feed needs the right to read all its keys, and to write its stream", async () => {

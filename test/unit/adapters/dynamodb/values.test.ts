@@ -10,9 +10,13 @@ import {
 } from "../../../../src/adapters/dynamodb/store/values/numbers";
 
 const RUNS = { seed: 1, numRuns: 500 };
+/** Any code point but a surrogate. The unit "binary" has the same ones, but first builds a map of all of them. */
+const codePoint = fc
+  .integer({ min: 0, max: 0x10ffff - 0x800 })
+  .map((number) => String.fromCodePoint(number < 0xd800 ? number : number + 0x800));
 const text = fc.oneof(
   fc.string(),
-  fc.string({ unit: "binary", maxLength: 40 }),
+  fc.string({ unit: codePoint, maxLength: 40 }),
   fc.constantFrom("__proto__", "\ud800", "a\n", "\x7f", "7"),
 );
 const number = fc.stringMatching(/^-?[0-9]{1,19}(\.[0-9]{1,19})?$/);

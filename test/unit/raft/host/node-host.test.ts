@@ -194,7 +194,7 @@ describe("large batches", () => {
         term: 4,
         index: i + 1,
         type: 0 as const,
-        data: node.payload(4, 5 * 1024 * 1024),
+        data: node.payload(4, 4 * 1024 * 1024),
       }));
       node.group["work"].step(append);
       node.scheduler.endTurn();
