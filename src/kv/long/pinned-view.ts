@@ -96,8 +96,9 @@ export class PinnedView {
   }
 
   scan(lower: ByteString, upper: ByteString, limits: ScanLimits, done: (page: ScanPage) => void): void {
-    const range = { lower: rowBound(lower), upper: rowBound(upper) };
-    this.storage.loadScan(this.group, { ...range, ...limits, snapshot: this.snapshot }, done);
+    // If the request began with a spread, V8 would give each one a new shape.
+    const request = { lower: rowBound(lower), upper: rowBound(upper), ...limits, snapshot: this.snapshot };
+    this.storage.loadScan(this.group, request, done);
   }
 
   /** The values of rows, in the order of the keys. */
