@@ -18,7 +18,7 @@ export const OPTIONS = {
     placeholder: "NAMES",
     meaning: `only these parts; the others of this commit are kept. By default, all but ${EXTRAS.join(",")}`,
   },
-  minutes: { placeholder: "N", meaning: "skip each part that would end later", fallback: "50" },
+  minutes: { placeholder: "N", meaning: "skip each part that would end later", fallback: "55" },
   tiny: { meaning: "only show that the parts work, and write to build/reports/tiny" },
   out: { placeholder: "DIR", meaning: "another directory for the reports" },
 } as const;

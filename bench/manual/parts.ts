@@ -127,8 +127,8 @@ export const PARTS = {
   documents: part(
     "features",
     "JSON and sketches",
-    170,
-    "documents --turns 7 --seconds 0.8",
+    90,
+    "documents --turns 3 --seconds 0.8",
     "--turns 1 --seconds 0.05",
   ),
   search: part(
@@ -164,8 +164,8 @@ export const PARTS = {
   scaling: part(
     "shards",
     "Scaling with capped threads",
-    300,
-    "scaling --no-io-threads --setups one,three,six --loads setDirect,set --repeat 3",
+    530,
+    "scaling --no-io-threads --repeat 3",
     `${TINY} --warm-up-seconds 0.02 --settle-seconds 0.1 --keys 200`,
   ),
 } as const;

@@ -30,12 +30,12 @@ function save(
 
 const read = (file: string): string => readFileSync(join(directory, file), "utf8");
 
-test("all parts together write at most eight reports, and the usual ones fit into 50 minutes", () => {
+test("all parts together write at most eight reports, and the usual ones fit into 55 minutes", () => {
   const names = Object.keys(PARTS) as PartName[];
   for (const name of names) save(name, name);
   expect(readdirSync(directory).filter((file) => file.endsWith(".md")).length).toBeLessThanOrEqual(8);
   const usual = names.filter((name) => !EXTRAS.includes(name));
-  expect(usual.reduce((sum, name) => sum + PARTS[name].seconds, 0)).toBeLessThanOrEqual(50 * 60);
+  expect(usual.reduce((sum, name) => sum + PARTS[name].seconds, 0)).toBeLessThanOrEqual(55 * 60);
 });
 
 test("a part that runs again replaces only its own section and its own bars", () => {
