@@ -8,6 +8,7 @@ import {
   readdirSync,
   renameSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from "node:fs";
 import { dirname, resolve } from "node:path";
@@ -33,19 +34,23 @@ export function syncFolder(folder: string): void {
   }
 }
 
+function isFolder(path: string): boolean {
+  return existsSync(path) && statSync(path).isDirectory();
+}
+
 /**
  * Makes a folder and its parents, and syncs their names. Returns false if it was there. Node's recursive `mkdir` would never
  * end in a file system that refuses new names as missing, such as /proc.
  */
 export function makeFolder(folder: string): boolean {
-  if (existsSync(folder)) return false;
+  if (isFolder(folder)) return false;
   const path = resolve(folder);
   makeFolder(dirname(path));
   try {
     mkdirSync(path);
   } catch (error) {
     // Another process may have made it meanwhile.
-    if (!existsSync(path)) throw badOption(`The folder cannot be used: ${(error as Error).message}.`, error);
+    if (!isFolder(path)) throw badOption(`The folder cannot be used: ${(error as Error).message}.`, error);
   }
   syncFolder(dirname(path));
   return true;

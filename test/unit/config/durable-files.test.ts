@@ -39,5 +39,8 @@ test("each new folder is synced in its parent, and one that cannot be made is re
   });
   const folder = join(directory.path, "a", "b");
   expect([makeFolder(folder), makeFolder(folder), syncs]).toEqual([true, false, ["", "a"]]);
+  fs.writeFileSync(path, "no folder");
+  for (const each of [path, join(path, "below")])
+    expect(() => makeFolder(each)).toThrow(/The folder cannot be used: EEXIST/);
   expect(() => makeFolder("/proc/basalt/data")).toThrow(/The folder cannot be used: ENOENT.*basalt'/);
 });
