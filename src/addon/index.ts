@@ -1,6 +1,6 @@
 // The door of addon/: the loader of the C++ addon, and the types of its objects.
 export type { AppliedRecord, GroupLogState, HardStateRecord } from "./group-records";
-export { Event, NOT_IN_MEMORY_ANSWER, Tier, asBasaltError, loadAddon } from "./native-addon";
+export { Event, NOT_IN_MEMORY_ANSWER, Tier, asBasaltError, kernels, loadAddon } from "./native-addon";
 export type {
   Allocator,
   NativeEngine,
@@ -12,6 +12,7 @@ export type {
   SharedParts,
   TestFaults,
 } from "./native-addon";
+export { BitOperation } from "./native-kernels";
 export { ScriptRequest } from "./native-scripts";
 export type { NativeScriptState } from "./native-scripts";
 export { SocketEventKind, SocketSetLimit } from "./native-socket-set";

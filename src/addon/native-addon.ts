@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { types } from "node:util";
 import { BasaltError, errorText } from "../base/index";
 import type { ByteString } from "../base/index";
+import type { Kernels } from "./native-kernels";
 import type { NativeScriptStateConstructor } from "./native-scripts";
 import type { NativeSocketSetConstructor } from "./native-socket-set";
 import type { AppliedRecord, GroupLogState } from "./group-records";
@@ -214,6 +215,7 @@ export interface NativeAddon {
   readonly Sockets: NativeSocketSetConstructor;
   readonly ScriptState: NativeScriptStateConstructor;
   readonly allocator: Allocator;
+  readonly kernels: Kernels;
   readonly system: SystemCalls;
 }
 
@@ -229,6 +231,14 @@ export function addonPath(name: string): string {
 /** Throws BasaltError ADDON_MISSING. */
 export function loadAddon(path: string = addonPath("basalt")): NativeAddon {
   return loadAddonFile(path, "storage", "librocksdb-dev") as NativeAddon;
+}
+
+const loaded: { kernels?: Kernels } = {};
+
+/** Loads the addon at the first call. */
+export function kernels(): Kernels {
+  loaded.kernels ??= loadAddon().kernels;
+  return loaded.kernels;
 }
 
 export function loadAddonFile(path: string, purpose: string, systemPackage: string): unknown {

@@ -81,3 +81,4 @@ export type { Backlogs } from "./feeds/group-feeds";
 export type { Outbox } from "./feeds/outbox";
 export { decodeRecord, recordRange } from "./feeds/outbox-rows";
 export type { OutboxRecord } from "./feeds/outbox-rows";
+export { HeaderRow } from "./rows/header-row";

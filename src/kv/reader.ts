@@ -1,5 +1,6 @@
 // The reading half of a session. Commands that only read use this interface. So the same code serves a short read in
 // one turn, a long read over a pinned view, and a read inside a transaction.
+import { bytesOf } from "../base/index";
 import type { ByteString } from "../base/index";
 import type { SlotSample, SlotSampleRequest, ValueHeader } from "../storage/index";
 import type { AwaitedBatch } from "./batches/release";
@@ -25,6 +26,8 @@ export interface Reader {
   isHeaderReady(database: number, userKey: ByteString): boolean;
   /** The value of any other row; null if there is none. */
   get(key: ByteString): ByteString | null | NotReady;
+  /** The same for an element, usually without a copy. Valid until the evaluation ends. A long row loads faster if its `length` is foreseen. */
+  bytes(key: ByteString, length?: number): Buffer | null | NotReady;
   /** A page of rows in [lower, upper), in key order. Header rows may have expired: check them with `isLive`. */
   scan(lower: ByteString, upper: ByteString, limits: ScanLimits): Page | NotReady;
   /** The number of live keys in a logical database, or of those without a time to live. */
@@ -43,6 +46,12 @@ export interface Reader {
   fixTime(): void;
   /** Calls `announcement` when the command has succeeded. */
   announce(announcement: Announcement): void;
+}
+
+/** `bytes` of a reader that has only texts. */
+export function bytesByGet(reader: Reader, key: ByteString): Buffer | null | NotReady {
+  const value = reader.get(key);
+  return typeof value === "string" ? bytesOf(value) : value;
 }
 
 /** Whether a scanned header is live. Leaving out an expired one makes the reply depend on the time. */

@@ -5,6 +5,7 @@ import {
   RowKeys,
   MAX_KEY_BYTES,
   Space,
+  hasElementRows,
   headerKey,
   isPlainRow,
   mayBeRowKey,
@@ -19,6 +20,7 @@ import type { KeyUsage } from "./eviction/key-usage";
 import type { StoredHash } from "./hash-fields/stored-fields";
 import { countByPages, countByTallies } from "./long/session-counts";
 import { sampleByPages } from "./long/slot-samples";
+import { bytesByGet } from "./reader";
 import type { Announcement, Reader, SlotRange } from "./reader";
 import type { Ownership } from "./ownership/ownership";
 import type { HeaderRow } from "./rows/header-row";
@@ -247,15 +249,26 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
     return value;
   }
 
-  /** The value of an element that probably has this length, without a copy. Valid until the evaluation ends. undefined leaves the row to `get`. */
-  elementBytes(key: ByteString, length: number): Buffer | undefined {
+  bytes(key: ByteString, length = 0): Buffer | null | NotReady {
     const { overlay, scope } = this;
-    const row =
-      overlay.element(key, this.committed) ??
-      overlay.cache.elements.readLong(scope.storage, scope.group, this.tier, key, length);
-    if (row === undefined) return undefined;
-    this.observe(row.sequence);
-    return row.elementBytes;
+    const { elements } = overlay.cache;
+    let row = overlay.element(key, this.committed);
+    if (row === undefined && length > 0)
+      row = elements.readLong(scope.storage, scope.group, this.tier, key, length);
+    if (row !== undefined) {
+      this.observe(row.sequence);
+      return overlay.bytesOf(row);
+    }
+    const bytes = bytesByGet(this, key);
+    // Unlike a member, an absent row of a string is asked for again and again.
+    if (bytes === null && !this.committed) elements.keep(key, null);
+    return bytes;
+  }
+
+  /** Whether the hot rows have seen element rows of this key. Only a hint, which reads nothing. */
+  hadElements(database: number, source: Buffer, start: number, end: number): boolean {
+    const row = this.overlay.cache.headers.find(database, source, start, end);
+    return row !== undefined && hasElementRows(row);
   }
 
   /** Makes the reply wait for everything that was evaluated before, not only for the rows that were read. */

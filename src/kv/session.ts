@@ -14,6 +14,7 @@ import type { ByteString } from "../base/index";
 import {
   MAX_KEY_BYTES,
   MetaField,
+  ValueType,
   collectionTombstoneKey,
   companionOf,
   databaseTombstoneKey,
@@ -25,6 +26,7 @@ import {
   mayBeRowKey,
   metaKey,
   rowBound,
+  stringRowKeys,
   tombstoneValue,
   versionBytes,
 } from "../storage/index";
@@ -49,6 +51,8 @@ export const ELEMENT_MAX_BYTES = 16 * 1024 * 1024;
 
 /** A plain row has room for a value of that size, and for the fields around it. */
 const PLAIN_ROW_MAX_BYTES = ELEMENT_MAX_BYTES + 1024;
+
+const DELETED_STRING_MAX_BYTES = 1024 * 1024;
 
 /** Among more unapplied operations, as after a huge HEXPIRE, the search for expired fields would stop the node. They stay for later. */
 const MAX_OPERATIONS_TO_SEARCH = 50_000;
@@ -212,12 +216,16 @@ export class GroupSession extends SessionHeaders<EffectScope & { readonly events
     this.wrote();
   }
 
-  /** Leaves the elements of a replaced header to the sweeper, by a tombstone. */
+  /** Leaves the elements of a replaced header to the sweeper, by a tombstone. The few rows of a string are cheaper to delete at once. */
   abandonElements(database: number, userKey: ByteString, header: ValueHeader): void {
     if (!hasElementRows(header)) return;
     const version = versionBytes(header.versionMs, header.versionCounter);
-    this.hlc.advance();
     const prefix = elementPrefix(database, userKey, version);
+    if (header.type === ValueType.string && header.length <= DELETED_STRING_MAX_BYTES) {
+      for (const key of stringRowKeys(prefix, header)) this.batch.delete(key);
+      return this.wrote();
+    }
+    this.hlc.advance();
     const tombstone = tombstoneValue(this.hlc.ms, this.hlc.counter);
     this.batch.put(collectionTombstoneKey(prefix), tombstone);
     if (hasFieldTimes(header)) this.batch.put(collectionTombstoneKey(companionOf(prefix)), tombstone);

@@ -102,6 +102,16 @@ export type {
   StoredEntry,
 } from "./types";
 export {
+  CHUNK_BYTES,
+  chunkKey,
+  copyPatched,
+  patchBytes,
+  patchesKey,
+  putPatches,
+  stringRowKeys,
+} from "./string-rows";
+export type { ChunkRows } from "./string-rows";
+export {
   INLINE_STRING_MAX_BYTES,
   VALUE_HEADER_MAX_BYTES,
   ValueEncoding,

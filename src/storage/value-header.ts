@@ -40,9 +40,9 @@ export const ValueType = {
   tDigest: 12,
 } as const;
 /**
- * inline: the string's bytes follow the header. chunked: they are in elements of 64 KiB each. elements: a collection with
- * rows of its own. packed: a small collection, whose elements follow the header (packed-strings.ts). The last two are
- * the same for a hash whose fields expire (field-times.ts).
+ * inline: the string's bytes follow the header. chunked: they are in elements of 64 KiB each. patched: these may have patches
+ * (string-rows.ts). elements: a collection with rows of its own. packed: a small collection, whose elements follow the header
+ * (packed-strings.ts). "With times" is the same for a hash whose fields expire (field-times.ts).
  */
 export const ValueEncoding = {
   inline: 0,
@@ -51,14 +51,9 @@ export const ValueEncoding = {
   packed: 3,
   packedWithTimes: 4,
   elementsWithTimes: 5,
+  patched: 6,
 } as const;
-/**
- * Longer strings are stored in chunks. This limit may be lowered: longer inline strings stay readable.
- *
- * **Do not raise it while there is data.** APPEND, SETRANGE and SETBIT would take a string in chunks for an inline one
- * if its length is within the new limit, and lose its bytes. The limit must also not exceed the size of a chunk,
- * because an inline string that grows becomes chunk 0.
- */
+/** Longer strings are stored in chunks. This must not exceed the size of a chunk, because an inline string that grows becomes chunk 0. */
 export const INLINE_STRING_MAX_BYTES = 64 * 1024;
 const EXPIRY_FLAG = 1;
 /** Length of the fields before expiry and length. */
@@ -89,6 +84,7 @@ export interface ValueHeader {
 export function hasElementRows({ encoding }: ValueHeader): boolean {
   return (
     encoding === ValueEncoding.chunked ||
+    encoding === ValueEncoding.patched ||
     encoding === ValueEncoding.elements ||
     encoding === ValueEncoding.elementsWithTimes
   );

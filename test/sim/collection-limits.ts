@@ -1,4 +1,4 @@
-// Makes collections outgrow their header row, and trees their nodes, after a few elements. The limits are constants in src/, and
+// Makes strings and collections outgrow their header row, and trees their nodes, after a few elements. The limits are constants in src/, and
 // readers accept any size. In some runs, names of two bytes count as long. The limits apply to all nodes of a run.
 import { assert } from "../../src/base/index";
 import type { SeededRandom } from "../../src/base/index";
@@ -6,6 +6,7 @@ import * as treeEditor from "../../src/adapters/redis/commands/collections/count
 import * as references from "../../src/adapters/redis/commands/json/references";
 import * as listEnds from "../../src/adapters/redis/commands/lists/list-ends";
 import * as partedRows from "../../src/adapters/redis/commands/sorted-sets/parted-rows";
+import * as stringEdits from "../../src/adapters/redis/commands/strings/string-edits";
 import * as expiredFields from "../../src/kv/hash-fields/expired-fields";
 import * as storage from "../../src/storage/index";
 import * as namedRows from "../../src/storage/named-rows";
@@ -17,6 +18,7 @@ const USUAL = [
   listEnds.END_MAX_ELEMENTS,
 ] as const;
 const DOCUMENT_LIMITS = [references.PACKED_DOCUMENT_BYTES, references.PART_TEXT_BYTES] as const;
+const INLINE_BYTES = stringEdits.CHANGED_INLINE_MAX_BYTES;
 const FIELDS_EXPIRED = expiredFields.FIELDS_EXPIRED_BY_COMMAND;
 /** These belong to the format. They can only change because each run begins without data. */
 const LONG = [namedRows.SHORT_NAME_MAX_BYTES, partedRows.PART_BYTES] as const;
@@ -32,6 +34,7 @@ export function limitCollections(random: SeededRandom): void {
   set(partedRows, "PART_BYTES", part);
   set(storage, "PACKED_MAX_ELEMENTS", packed);
   set(expiredFields, "FIELDS_EXPIRED_BY_COMMAND", packed === USUAL[0] ? FIELDS_EXPIRED : 1);
+  set(stringEdits, "CHANGED_INLINE_MAX_BYTES", packed === USUAL[0] ? INLINE_BYTES : 20);
   set(treeEditor, "LEAF_MAX_ELEMENTS", leaf);
   set(treeEditor, "NODE_MAX_CHILDREN", children);
   set(listEnds, "END_MAX_ELEMENTS", ends);

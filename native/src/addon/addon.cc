@@ -4,6 +4,7 @@
 
 #include "addon/allocator.h"
 #include "addon/engine-object.h"
+#include "addon/kernel-calls.h"
 #include "addon/scripts-object.h"
 #include "addon/sockets-object.h"
 #include "addon/system-calls.h"
@@ -15,6 +16,7 @@ Napi::Object Initialise(Napi::Env env, Napi::Object exports) {
   exports.Set("ScriptState", basalt::ScriptsObject::Define(env));
   exports.Set("Sockets", basalt::SocketsObject::Define(env));
   exports.Set("allocator", basalt::DefineAllocator(env));
+  exports.Set("kernels", basalt::DefineKernels(env));
   exports.Set("system", basalt::DefineSystemCalls(env));
   return exports;
 }

@@ -87,10 +87,12 @@ export const Level = {
   clientMemory: 7,
   /** The row that decides a planned switch. */
   decidedSwitch: 7,
+  /** Strings with patches, and strings in chunks that are not longer than one. */
+  stringPatches: 8,
 } as const;
 
 /** The highest level that this release can run. */
-export const HIGHEST_LEVEL = 7;
+export const HIGHEST_LEVEL = 8;
 
 export interface ClusterLevel {
   /** The level that the cluster has reached, as far as this node knows. It never falls. */

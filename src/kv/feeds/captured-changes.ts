@@ -10,15 +10,20 @@ import {
   Space,
   VERSION_BYTES,
   ValueEncoding,
+  ValueType,
   changedHeader,
+  chunkKey,
+  copyPatched,
   databaseOfKey,
   decodeValueHeader,
+  elementPrefix,
   elementPrefixLength,
   hasElementRows,
   keyExpiryOf,
   owningVersion,
   packStrings,
   parseElementKey,
+  patchesKey,
   userKeyOfHeader,
   versionBytes,
 } from "../../storage/index";
@@ -50,6 +55,8 @@ export interface CaptureScope {
   readonly maxCapturedBytes: number;
   /** The logical database that has a physical id, or -1. */
   logical(physical: number): number;
+  /** The latest value of a string's row, or "" if there is none. */
+  elementOf(key: ByteString): ByteString;
 }
 
 /** The transaction whose end is being evaluated. */
@@ -213,8 +220,12 @@ export class CapturedChanges {
     const header = this.headerOf(db, userKey);
     if (header === null || !hasElementRows(header)) return;
     if (versionBytes(header.versionMs, header.versionCounter) !== owningVersion(version)) return;
+    // The next row of a string changes its value again.
+    const hasValue = header.type === ValueType.string && header.length <= this.scope.list.valueBytes;
+    if (hasValue) this.lastPrefix = undefined;
     if (this.transaction === undefined) return this.add(db, userKey, header, this.cause ?? this.event);
-    if (this.positionOf(userKey, this.scope.logical(db)) !== undefined) return;
+    const at = this.positionOf(userKey, this.scope.logical(db));
+    if (at !== undefined) return hasValue ? this.renew(at, this.textOf(db, userKey, header)) : undefined;
     this.add(db, userKey, header, UNKNOWN_EVENT);
     this.ofElements ??= new Set();
     this.ofElements.add(this.changes.at(-1)!);
@@ -227,8 +238,32 @@ export class CapturedChanges {
     if (header === null)
       return this.join({ kind: "key", database, key, event, type: "none", expiryMs: 0, value: undefined });
     const type = texts?.typeName(header.type) ?? "unknown";
-    const value = list.valueBytes > 0 ? texts?.textOf(header, list.valueBytes) : undefined;
+    const value = list.valueBytes > 0 ? this.textOf(physical, key, header) : undefined;
     this.join({ kind: "key", database, key, event, type, expiryMs: keyExpiryOf(header), value });
+  }
+
+  /** Replaces the value of a change. */
+  private renew(at: number, value: ByteString | undefined): void {
+    const earlier = this.changes[at] as KeyChange;
+    const change = { ...earlier, value };
+    if (this.ofElements?.delete(earlier) === true) this.ofElements.add(change);
+    this.bytes += bytesOf(change) - bytesOf(earlier);
+    this.changes[at] = change;
+  }
+
+  private textOf(physical: number, key: ByteString, header: ValueHeader): ByteString | undefined {
+    const { scope } = this;
+    const { type, encoding, length, versionMs, versionCounter } = header;
+    if (type !== ValueType.string || encoding === ValueEncoding.inline)
+      return scope.texts?.textOf(header, scope.list.valueBytes);
+    // No feed takes more than one chunk.
+    if (length > scope.list.valueBytes) return undefined;
+    const prefix = elementPrefix(physical, key, versionBytes(versionMs, versionCounter));
+    const rowAt = (row: ByteString): Buffer => Buffer.from(scope.elementOf(row), "latin1");
+    const rows = { chunk: rowAt(chunkKey(prefix, 0)), patches: rowAt(patchesKey(prefix, 0)) };
+    const bytes = Buffer.allocUnsafe(length);
+    copyPatched(rows, 0, length, bytes, 0);
+    return bytes.toString("latin1");
   }
 
   private join(change: KeyChange): void {

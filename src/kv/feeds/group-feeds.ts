@@ -82,6 +82,14 @@ export class GroupFeeds implements CaptureScope, OutboxScope {
     return stored === null || stored === notInMemory ? null : decodeValueHeader(stored);
   }
 
+  elementOf(key: ByteString): ByteString {
+    const { overlay, storage, group } = this.scope;
+    const row = overlay.element(key, false);
+    const value = row === undefined ? storage.get(group, key, "anywhere") : overlay.valueOf(row);
+    // A transaction has read the old rows of a string that it changes. The others do not exist.
+    return value === notInMemory ? "" : (value ?? "");
+  }
+
   // ── Leadership ────────────────────────────────────────────────────────────────────────────────────────────────────
 
   leading(): void {

@@ -18,6 +18,7 @@ import {
 } from "../../storage/index";
 import type { FieldRows, SlotSample, ValueHeader } from "../../storage/index";
 import { eachPage } from "../reader";
+import { bytesByGet } from "../reader";
 import type { Announcement, Reader, SlotRange } from "../reader";
 import type { ScanLimits } from "../rows/scan";
 import { allReady, loaded, notReady } from "../steps";
@@ -140,6 +141,10 @@ class FieldFilter implements Reader {
     const ms = timeInRow(all, rows, key.slice(rows.prefix.length));
     if (ms === notReady) return notReady;
     return hasExpired(ms, this.nowMs) ? null : value;
+  }
+
+  bytes(key: ByteString): Buffer | null | NotReady {
+    return bytesByGet(this, key);
   }
 
   scan(lower: ByteString, upper: ByteString, limits: ScanLimits): Page | NotReady {

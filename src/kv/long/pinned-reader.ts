@@ -11,7 +11,7 @@ import { decodeValueHeader, headerKey, mayBeRowKey } from "../../storage/index";
 import type { ScanPage, SlotSample, ValueHeader } from "../../storage/index";
 import type { ReadView } from "./owned-view";
 import type { Announcement, Reader, SlotRange } from "../reader";
-import { isLive } from "../reader";
+import { bytesByGet, isLive } from "../reader";
 import { jobsOf } from "../rows/loads";
 import { scanName } from "../rows/scan";
 import type { ScanLimits } from "../rows/scan";
@@ -114,6 +114,10 @@ export class PinnedReader implements Reader {
     answer.isUsed = true;
     this.bytesRead += answer.value?.length ?? 0;
     return answer.value;
+  }
+
+  bytes(key: ByteString): Buffer | null | NotReady {
+    return bytesByGet(this, key);
   }
 
   scan(lower: ByteString, upper: ByteString, limits: ScanLimits): Page | NotReady {

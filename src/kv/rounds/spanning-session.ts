@@ -195,9 +195,14 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
     return session.get(this.rowIn(session, key));
   }
 
-  elementBytes(key: ByteString, length: number): Buffer | undefined {
+  bytes(key: ByteString, length?: number): Buffer | null | NotReady {
     const session = this.ofRow(key);
-    return session.elementBytes(this.rowIn(session, key), length);
+    return session.bytes(this.rowIn(session, key), length);
+  }
+
+  hadElements(database: number, source: Buffer, start: number, end: number): boolean {
+    const session = this.at(slotOf(source, start, end));
+    return session.hadElements(this.idIn(session, database), source, start, end);
   }
 
   put(key: ByteString, value: ByteString | Uint8Array): void {

@@ -202,10 +202,20 @@ export class Overlay {
   valueOf(row: HeaderRow): ByteString | null {
     const place = longValueOf(row);
     if (place === undefined) return row.value;
+    return this.batchOf(row).bytes.toString("latin1", place.start, place.end);
+  }
+
+  /** The same as a view, for a row that is not a header. */
+  bytesOf(row: HeaderRow): Buffer | null {
+    const place = longValueOf(row);
+    if (place === undefined) return row.elementBytes ?? null;
+    return this.batchOf(row).bytes.subarray(place.start, place.end);
+  }
+
+  /** The batch of a row that is not applied. */
+  private batchOf({ sequence }: HeaderRow): Batch {
     const { open, unapplied } = this;
-    const { sequence } = row;
-    const batch = sequence === open.sequence ? open : unapplied.at(sequence - unapplied.peek()!.sequence)!;
-    return batch.bytes.toString("latin1", place.start, place.end);
+    return sequence === open.sequence ? open : unapplied.at(sequence - unapplied.peek()!.sequence)!;
   }
 
   /** Whether storage alone could give a wrong answer: the key has a row here, or a range deletion covers it. */

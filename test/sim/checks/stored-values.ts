@@ -38,11 +38,8 @@ export function decodeValue(
   unsweptMs = 0,
 ): Value {
   const { type, encoding, expiryMs, length, rest } = header;
-  if (type === ValueType.string) {
-    assert(
-      encoding === ValueEncoding.inline && rest.length === length,
-      `${userKey} has the length in its header`,
-    );
+  if (type === ValueType.string && encoding === ValueEncoding.inline) {
+    assert(rest.length === length, `${userKey} has the length in its header`);
     return { type: "string", value: rest, expiryMs };
   }
   const prefix = elementPrefix(database, userKey, versionBytes(header.versionMs, header.versionCounter));
@@ -52,6 +49,7 @@ export function decodeValue(
     return new Map(found.map(([key, row]) => [key.slice(start.length), row]));
   };
   const own = rowsBehind(prefix);
+  if (type === ValueType.string) return { type: "string", value: chunkedString(header, own), expiryMs };
   if (encoding === ValueEncoding.packedWithTimes || encoding === ValueEncoding.elementsWithTimes) {
     const companion = elementPrefix(
       database,
@@ -75,6 +73,29 @@ export function decodeValue(
   const count = value.type === "list" ? value.items.length : value.fields.size;
   assert(count > 0 && count === length, `${userKey} has ${count} elements, but its header says ${length}`);
   return value;
+}
+
+function chunkedString({ encoding, length }: ValueHeader, rows: Rows): ByteString {
+  const bytes = Buffer.alloc(length);
+  const put = (at: number, text: ByteString): void => {
+    assert(at + text.length <= length, "the rows of a string end with it");
+    bytes.write(text, at, "latin1");
+  };
+  for (const subKey of [...rows.keys()].sort()) {
+    const [start, row] = [Buffer.from(subKey, "latin1").readUInt32BE(0) * 65536, rows.get(subKey)!];
+    if (subKey.length === 4) {
+      put(start, row);
+      continue;
+    }
+    assert(encoding === ValueEncoding.patched && subKey.slice(4) === "\0", "the header announces patches");
+    for (let at = 0; at < row.length;) {
+      const end = at + 4 + row.charCodeAt(at + 2);
+      assert(end <= row.length, "a patch is whole");
+      put(start + row.charCodeAt(at) * 256 + row.charCodeAt(at + 1), row.slice(at + 3, end));
+      at = end;
+    }
+  }
+  return bytes.toString("latin1");
 }
 
 type Elements =

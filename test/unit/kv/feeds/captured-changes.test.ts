@@ -21,6 +21,7 @@ function capture(): CapturedChanges {
     texts: undefined,
     maxCapturedBytes: MAX_CAPTURED_BYTES,
     logical: (physical: number) => physical,
+    elementOf: () => "",
   };
   return new CapturedChanges(scope, () => null);
 }

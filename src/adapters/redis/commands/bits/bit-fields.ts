@@ -1,10 +1,10 @@
 // BITFIELD and BITFIELD_RO read and change several integers within a string. Of a long string, they read only the
 // chunks that hold these integers, a few at a time.
 import type { ByteString } from "../../../../base/index";
-import { loaded, notReady } from "../../../../kv/index";
+import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
-import { ValueType } from "../../../../storage/index";
+import { CHUNK_BYTES, ValueType } from "../../../../storage/index";
 import {
   ERR_BITFIELD_OVERFLOW,
   ERR_BITFIELD_RO,
@@ -17,10 +17,9 @@ import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { countLookup, isWrongType, placeOfKey } from "../lookup";
 import { integerOf } from "../strings/counters";
-import { StringPatch } from "../strings/string-patch";
-import { CHUNK_BYTES } from "../strings/string-values";
 import { fitted, readField, writeField } from "./bit-field";
 import type { FieldType, FieldValue, Overflow } from "./bit-field";
+import { FieldBytes } from "./field-bytes";
 
 /** Chunks that are read and changed together. */
 const CHUNKS_A_STEP = 16;
@@ -105,33 +104,28 @@ function multipliedOffset(text: ByteString, bits: number): number | undefined {
 // ── Commands ────────────────────────────────────────────────────────────────────────────────────────────────────────
 
 export function* bitfield(context: DataContext, isReadOnly: boolean): Steps {
-  const { reader, reply, session } = context;
+  const { reply } = context;
   const operations = yield* operationsOf(context);
   if (typeof operations === "string") return reply.error(operations);
   const hasWrites = operations.some(writes);
   if (hasWrites && isReadOnly) return reply.error(ERR_BITFIELD_RO);
   const place = yield* loaded(() => placeOfKey(context));
-  const { database, key, header } = place;
+  const { key, header } = place;
   if (isWrongType(context, header, ValueType.string)) return;
   if (!hasWrites) countLookup(context, header !== null);
 
-  const patch = new StringPatch(reader, place);
+  const bytes = new FieldBytes(context, place);
   const length = bytesOf(operations);
   let isChanged = false;
   reply.array(operations.length);
   for (let from = 0, to = 0; from < operations.length; from = to) {
     to = endOfStep(operations, from);
     const step = operations.slice(from, to);
-    yield* loaded(() => areOpen(patch, step) || notReady);
+    yield* loaded(() => bytes.open(step.map(rangeOf)));
     for (const operation of step) {
-      if (execute(context, patch, operation, length > (header?.length ?? 0))) isChanged = true;
+      if (execute(context, bytes, operation, length > (header?.length ?? 0))) isChanged = true;
     }
-    if (hasWrites) {
-      yield* loaded(() => session.beforePut(database, key));
-      patch.flush(session, length);
-    } else {
-      patch.close();
-    }
+    if (hasWrites) yield* loaded(() => bytes.flush(length));
     if (to < operations.length) yield "pause";
   }
   if (isChanged) notify(context, NotificationClass.string, "setbit", key);
@@ -154,21 +148,15 @@ function endOfStep(operations: readonly Operation[], from: number): number {
   return Math.max(to, from + 1);
 }
 
-function areOpen(patch: StringPatch, operations: readonly Operation[]): boolean {
-  let areAll = true;
-  for (const { offset, type } of operations) {
-    if (patch.open(Math.floor(offset / 8), Math.ceil((offset + type.bits) / 8)) === notReady) areAll = false;
-  }
-  return areAll;
+/** The bytes in which a field lies. */
+function rangeOf({ offset, type }: Operation): { from: number; to: number } {
+  return { from: Math.floor(offset / 8), to: Math.ceil((offset + type.bits) / 8) };
 }
 
 /** The least length of the string after all writing operations; 0 if there are none. */
 function bytesOf(operations: readonly Operation[]): number {
   let bytes = 0;
-  for (const operation of operations) {
-    const { offset, type } = operation;
-    if (writes(operation)) bytes = Math.max(bytes, Math.ceil((offset + type.bits) / 8));
-  }
+  for (const operation of operations) if (writes(operation)) bytes = Math.max(bytes, rangeOf(operation).to);
   return bytes;
 }
 
@@ -178,12 +166,12 @@ function bytesOf(operations: readonly Operation[]): number {
  */
 function execute(
   { reply }: DataContext,
-  patch: StringPatch,
+  bytes: FieldBytes,
   operation: Operation,
   isLonger: boolean,
 ): boolean {
   const { kind, type, offset, amount, overflow } = operation;
-  const old = readField(patch, type, offset);
+  const old = readField(bytes, type, offset);
   if (kind === "get") {
     reply.integer(old);
     return false;
@@ -193,7 +181,7 @@ function execute(
     reply.null();
     return false;
   }
-  writeField(patch, type, offset, value);
+  writeField(bytes, type, offset, value);
   reply.integer(kind === "set" ? old : value);
   return isLonger || BigInt(value) !== BigInt(old);
 }

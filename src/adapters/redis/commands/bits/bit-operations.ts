@@ -2,25 +2,33 @@
 // so only one window of one source is in memory at a time. The windows of a long result are staged.
 //
 // Shorter sources are extended with zeros. A chunk of the result that contains only zeros is not written.
+import { BitOperation, kernels } from "../../../../addon/index";
 import type { ByteString } from "../../../../base/index";
-import { eachPage, loaded } from "../../../../kv/index";
-import type { Session, Steps } from "../../../../kv/index";
-import { INLINE_STRING_MAX_BYTES, ValueEncoding, ValueType, u32String } from "../../../../storage/index";
+import { loaded } from "../../../../kv/index";
+import type { Reader, Session, Steps } from "../../../../kv/index";
+import {
+  CHUNK_BYTES,
+  INLINE_STRING_MAX_BYTES,
+  ValueEncoding,
+  ValueType,
+  chunkKey,
+} from "../../../../storage/index";
+import type { ValueHeader } from "../../../../storage/index";
 import { ERR_BITOP_NOT, ERR_SYNTAX, ERR_WRONG_TYPE } from "../../errors";
 import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { countQuietLookup, loadHeaders, notifyMiss, pauseForHeaders, tellsMisses } from "../lookup";
 import { isPauseDue } from "../many-arguments";
 import { Pace } from "../pace";
-import { CHUNK_BYTES, chunkNumber, elementsOf } from "../strings/string-values";
+import { eachPart, eachScannedPart } from "../strings/string-chunks";
+import { elementsOf } from "../strings/string-values";
 import { nextHeader } from "../types/stored-value";
 import type { ValuePlace } from "../types/stored-value";
 
 /** Bytes of the result that are computed at a time. */
 const WINDOW_BYTES = 16 * CHUNK_BYTES;
 
-type Operation = "AND" | "OR" | "XOR" | "NOT";
-const OPERATIONS: readonly Operation[] = ["AND", "OR", "XOR", "NOT"];
+const OPERATIONS = ["AND", "OR", "XOR", "NOT"] as const;
 
 export function* bitop(context: DataContext): Steps {
   const { args, reply, session } = context;
@@ -35,16 +43,17 @@ export function* bitop(context: DataContext): Steps {
   }
   const length = sources.reduce((longest, { header }) => Math.max(longest, header?.length ?? 0), 0);
   const target = args.string(2);
-  if (length === 0) {
-    const old = yield* loaded(() => session.header(database, target));
-    if (old !== null) {
-      session.removeHeader(database, target, old);
-      notify(context, NotificationClass.generic, "del", target);
-    }
-    return reply.integer(0);
+  const old = yield* loaded(() => session.header(database, target));
+  if (length > 0) {
+    const header = yield* putResult(session, database, target, sources, BitOperation[operation], length);
+    yield* loaded(() => session.beforePut(database, target));
+    session.putHeader(database, target, header);
+    if (old !== null) session.abandonElements(database, target, old);
+    notify(context, NotificationClass.string, "set", target);
+  } else if (old !== null) {
+    session.removeHeader(database, target, old);
+    notify(context, NotificationClass.generic, "del", target);
   }
-  yield* putResult(session, database, target, sources, operation, length);
-  notify(context, NotificationClass.string, "set", target);
   reply.integer(length);
 }
 
@@ -65,112 +74,62 @@ function* readSources(context: DataContext, database: number): Steps<readonly Va
   return sources;
 }
 
+/** Puts the chunks of the result, and returns the header that will name them. */
 function* putResult(
   session: Session,
   database: number,
   target: ByteString,
   sources: readonly ValuePlace[],
-  operation: Operation,
+  operation: BitOperation,
   length: number,
-): Steps {
+): Steps<ValueHeader> {
   const isInline = length <= INLINE_STRING_MAX_BYTES;
   const encoding = isInline ? ValueEncoding.inline : ValueEncoding.chunked;
   const header = nextHeader(session, null, ValueType.string, encoding, length, "");
-  const prefix = elementsOf(database, target, header);
-  const result = new Words(Math.min(length, WINDOW_BYTES));
-  const operand = new Words(result.bytes.length);
+  const result = Buffer.allocUnsafe(Math.min(length, WINDOW_BYTES));
   const pace = new Pace();
   for (let from = 0; from < length; from += WINDOW_BYTES) {
-    const to = Math.min(length, from + WINDOW_BYTES);
-    for (let i = 0; i < sources.length; i++) {
-      const source = sources[i]!;
-      if (i > 0 && (source.header?.length ?? 0) <= from) {
-        if (operation === "AND") result.clear();
-        if (pace.isSpent(operation === "AND" ? to - from : 1)) yield "pause";
-        continue;
-      }
-      yield* readWindow(session, source, i === 0 ? result : operand, from, to);
-      if (operation === "NOT") result.invert();
-      else if (i > 0) result.combine(operation, operand);
-      if (pace.isSpent(to - from) || isPauseDue(i)) yield "pause";
+    const window = result.subarray(0, Math.min(WINDOW_BYTES, length - from));
+    window.fill(operation === BitOperation.AND ? 0xff : 0);
+    for (const [at, source] of sources.entries()) {
+      const bytes = yield* combine(session, source, operation, window, from);
+      if (pace.isSpent(bytes) || isPauseDue(at)) yield "pause";
     }
-    if (isInline) break;
-    const chunks = putChunks(session, prefix, result, from, to);
-    if (pace.isSpent(chunks * CHUNK_BYTES) && to < length) yield "stage";
+    if (isInline) return { ...header, rest: window.toString("latin1") };
+    const chunks = putChunks(session, elementsOf(database, target, header), window, from);
+    if (pace.isSpent(chunks * CHUNK_BYTES) && from + window.length < length) yield "stage";
   }
-  const rest = isInline ? result.bytes.toString("latin1", 0, length) : "";
-  yield* loaded(() => session.beforePut(database, target));
-  session.putHeader(database, target, { ...header, rest });
+  return header;
 }
 
-/** Fills `window` with the bytes [from, to) of a source. */
-function* readWindow(
-  session: Session,
+/** Combines a source into the window that begins at byte `from`. Returns the number of bytes that it has touched. */
+function* combine(
+  reader: Reader,
   { database, key, header }: ValuePlace,
-  window: Words,
+  operation: BitOperation,
+  window: Buffer,
   from: number,
-  to: number,
-): Steps {
-  window.clear();
-  if (header === null || from >= header.length) return;
-  if (header.encoding === ValueEncoding.inline) {
-    window.bytes.write(header.rest, "latin1");
-    return;
-  }
-  const prefix = elementsOf(database, key, header);
-  const upper = prefix + u32String(Math.ceil(to / CHUNK_BYTES));
-  const lower = prefix + u32String(from / CHUNK_BYTES);
-  yield* eachPage(session, lower, upper, { maxRows: 16, maxBytes: WINDOW_BYTES }, ({ keys, values }) => {
-    keys.forEach((row, i) =>
-      window.bytes.write(values[i]!, chunkNumber(row, key.length) * CHUNK_BYTES - from, "latin1"),
+): Steps<number> {
+  const length = Math.max(0, Math.min(window.length, (header?.length ?? 0) - from));
+  if (header !== null && length > 0) {
+    const each = header.length > WINDOW_BYTES ? eachScannedPart : eachPart;
+    yield* each(reader, { database, key, header }, from, from + length, (part, start) =>
+      kernels().combineBits(operation, part, window, start - from),
     );
-  });
+  }
+  if (operation !== BitOperation.AND) return length;
+  window.fill(0, length);
+  return window.length;
 }
 
 /** Puts the chunks of a window, except those that contain only zeros. Returns their number. */
-function putChunks(session: Session, prefix: ByteString, window: Words, from: number, to: number): number {
+function putChunks(session: Session, prefix: ByteString, window: Buffer, from: number): number {
   let count = 0;
-  for (let at = from; at < to; at += CHUNK_BYTES) {
-    const end = Math.min(to, at + CHUNK_BYTES);
-    if (window.isZero(at - from, end - from)) continue;
-    session.put(prefix + u32String(at / CHUNK_BYTES), window.bytes.toString("latin1", at - from, end - from));
+  for (let at = 0; at < window.length; at += CHUNK_BYTES) {
+    const end = Math.min(window.length, at + CHUNK_BYTES);
+    if (kernels().findOtherByte(window, at, end, 0) === end) continue;
+    session.put(chunkKey(prefix, (from + at) / CHUNK_BYTES), window.subarray(at, end));
     count++;
   }
   return count;
-}
-
-/** A buffer that is processed in words of 32 bits. */
-class Words {
-  readonly bytes: Buffer;
-  private readonly words: Int32Array;
-
-  constructor(length: number) {
-    this.words = new Int32Array(Math.ceil(length / 4));
-    this.bytes = Buffer.from(this.words.buffer);
-  }
-
-  clear(): void {
-    this.words.fill(0);
-  }
-
-  invert(): void {
-    const { words } = this;
-    for (let i = 0; i < words.length; i++) words[i] = ~words[i]!;
-  }
-
-  combine(operation: Operation, { words: others }: Words): void {
-    const { words } = this;
-    if (operation === "AND") for (let i = 0; i < words.length; i++) words[i]! &= others[i]!;
-    else if (operation === "OR") for (let i = 0; i < words.length; i++) words[i]! |= others[i]!;
-    else for (let i = 0; i < words.length; i++) words[i]! ^= others[i]!;
-  }
-
-  /** Whether the bytes [from, to) are all zero. `from` must be a multiple of four. */
-  isZero(from: number, to: number): boolean {
-    const { words, bytes } = this;
-    const lastWord = Math.floor(to / 4);
-    for (let i = from / 4; i < lastWord; i++) if (words[i] !== 0) return false;
-    for (let at = lastWord * 4; at < to; at++) if (bytes[at] !== 0) return false;
-    return true;
-  }
 }

@@ -1,18 +1,22 @@
 // SETBIT, GETBIT, BITCOUNT and BITPOS treat a string as an array of bits. Bit 0 is the highest bit of the first byte.
-import type { ByteString } from "../../../../base/index";
 import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Reader, Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
-import { ValueType } from "../../../../storage/index";
+import { CHUNK_BYTES, ValueType, copyPatched } from "../../../../storage/index";
 import { ERR_BIT_ARGUMENT, ERR_BIT_OFFSET, ERR_BIT_VALUE, ERR_NOT_INTEGER, ERR_SYNTAX } from "../../errors";
 import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { integerWithin, isAbove } from "../integer-arguments";
 import { countLookup, isWrongType, lookUpOr, placeOfKey, placeToChange } from "../lookup";
-import { eachChunk } from "../strings/string-chunks";
-import { CHUNK_BYTES, chunkOf, writeString } from "../strings/string-values";
+import { chunkRowsOf, eachPart } from "../strings/string-chunks";
+import { editString } from "../strings/string-edits";
 import type { ValuePlace } from "../types/stored-value";
-import { BitScanner } from "./bit-scanner";
+import { countBits, findBit } from "./bit-scanner";
+
+/** The kernels pass this much of a cached bitmap in less than a millisecond. */
+const HOT_BITMAP_BYTES = 8 * 1024 * 1024;
+
+const oneByte = Buffer.alloc(1);
 
 // ── Single bits ─────────────────────────────────────────────────────────────────────────────────────────────────────
 
@@ -25,9 +29,12 @@ function bitOffset({ args, server }: DataContext, index: number): number | undef
 
 /** The byte at `at`; 0 beyond the end of the string. */
 function byteAt(reader: Reader, string: ValuePlace, at: number): number | NotReady {
-  if (string.header === null || at >= string.header.length) return 0;
-  const chunk = chunkOf(reader, string, Math.floor(at / CHUNK_BYTES));
-  return chunk === notReady ? notReady : chunk.charCodeAt(at % CHUNK_BYTES) || 0;
+  const rows = chunkRowsOf(reader, string, Math.floor(at / CHUNK_BYTES));
+  if (rows === notReady) return notReady;
+  const offset = at % CHUNK_BYTES;
+  if (rows.patches.length === 0) return offset < rows.chunk.length ? rows.chunk[offset]! : 0;
+  copyPatched(rows, offset, offset + 1, oneByte, 0);
+  return oneByte[0]!;
 }
 
 export function setbit(context: DataContext): void | NotReady {
@@ -38,15 +45,15 @@ export function setbit(context: DataContext): void | NotReady {
   if (bit !== 0 && bit !== 1) return reply.error(ERR_BIT_VALUE);
   const place = placeToChange(context, ValueType.string);
   if (place === notReady || place === undefined) return place;
-  const { database, key, header } = place;
+  const { key, header } = place;
   const at = Math.floor(offset / 8);
   const byte = byteAt(session, place, at);
   if (byte === notReady) return notReady;
   const mask = 0x80 >> (offset % 8);
   const old = (byte & mask) === 0 ? 0 : 1;
   if (old !== bit || header === null || at >= header.length) {
-    const changed = String.fromCharCode(bit === 1 ? byte | mask : byte & ~mask);
-    if (writeString(session, database, key, header, at, changed) === notReady) return notReady;
+    oneByte[0] = bit === 1 ? byte | mask : byte & ~mask;
+    if (editString(context, place, [{ offset: at, bytes: oneByte }]) === notReady) return notReady;
     notify(context, NotificationClass.string, "setbit", key);
   }
   reply.integer(old);
@@ -132,12 +139,11 @@ export function* bitcount(context: DataContext): Steps {
   const range = countedRange(args, string.header.length);
   if (typeof range === "string") return reply.error(range);
   const { from, to } = range;
-  const scanner = new BitScanner();
   let count = 0;
-  yield* eachChunk(reader, string, Math.floor(from / 8), Math.ceil(to / 8), (start, bytes) => {
-    const startBit = start * 8;
-    count += scanner.count(bytes, Math.max(0, from - startBit), Math.min(bytes.length * 8, to - startBit));
-  });
+  const add = (part: Buffer, start: number): void => {
+    count += countBits(part, Math.max(0, from - start * 8), Math.min(part.length * 8, to - start * 8));
+  };
+  yield* eachPart(reader, string, Math.floor(from / 8), Math.ceil(to / 8), add, HOT_BITMAP_BYTES);
   reply.integer(count);
 }
 
@@ -154,24 +160,17 @@ export function* bitpos(context: DataContext): Steps {
   const range = searchedRange(args, header.length);
   if (typeof range === "string") return reply.error(range);
 
-  const scanner = new BitScanner();
   let found = -1;
-  const look = (start: number, bytes: ByteString): boolean => {
-    const startBit = start * 8;
-    const at = scanner.find(
-      bytes,
-      bit,
-      Math.max(0, range.from - startBit),
-      Math.min(CHUNK_BYTES * 8, range.to - startBit),
-    );
-    if (at >= 0) found = startBit + at;
+  const look = (part: Buffer, start: number): boolean => {
+    const at = findBit(part, bit, Math.max(0, range.from - start * 8), range.to - start * 8);
+    if (at >= 0) found = start * 8 + at;
     return found < 0;
   };
   // The bit is often near the beginning, however long the range is.
   const first = Math.floor(range.from / 8);
   const end = Math.ceil(range.to / 8);
   const nearEnd = Math.min(end, (Math.floor(first / CHUNK_BYTES) + 1) * CHUNK_BYTES);
-  yield* eachChunk(reader, string, first, nearEnd, look);
-  if (found < 0) yield* eachChunk(reader, string, nearEnd, end, look);
+  yield* eachPart(reader, string, first, nearEnd, look);
+  if (found < 0) yield* eachPart(reader, string, nearEnd, end, look, HOT_BITMAP_BYTES);
   reply.integer(found < 0 ? notFound(args, bit, header.length, range) : found);
 }

@@ -1,10 +1,10 @@
 // PFADD, PFCOUNT, PFMERGE, PFDEBUG and PFSELFTEST. A HyperLogLog ("sketch") is a string (sketch.ts). PFCOUNT of one key
 // stores its result in the key. So this reading command may have to write, and then runs again in the latest view.
+import { kernels } from "../../../../addon/index";
 import type { ByteString } from "../../../../base/index";
 import { loaded, notReady } from "../../../../kv/index";
-import type { Reader, Session, Steps } from "../../../../kv/index";
-import { INLINE_STRING_MAX_BYTES, ValueEncoding, ValueType, changedHeader } from "../../../../storage/index";
-import type { ValueHeader } from "../../../../storage/index";
+import type { NotReady, Reader, Steps } from "../../../../kv/index";
+import { INLINE_STRING_MAX_BYTES, ValueEncoding, ValueType } from "../../../../storage/index";
 import {
   ERR_CORRUPT_SKETCH,
   ERR_NOT_SKETCH,
@@ -16,65 +16,61 @@ import {
 import type { DataCommand, DataContext } from "../../table/data-context";
 import { Access, Flags, evaluated, inGroup, key, keyAnd, keyRange, local } from "../../table/rows";
 import { NotificationClass, notify } from "../key-events";
-import { areHeadersReady, countLookup, countQuietLookup, notifyMiss, tellsMisses } from "../lookup";
-import { eachWholeChunk } from "../strings/string-chunks";
-import { CHUNK_BYTES, putString, putText } from "../strings/string-values";
+import { countLookup } from "../lookup";
+import { LONG_STRING_BYTES, bytesIn } from "../strings/string-chunks";
+import { editString } from "../strings/string-edits";
+import { putString, putText } from "../strings/string-values";
+import type { ValuePlace } from "../types/stored-value";
 import { REGISTERS, REGISTER_BITS, placeOf } from "./element-hash";
 import { estimateOf } from "./estimate";
 import { selfTest } from "./self-test";
 import { Sketch, histogramOf, isSketch } from "./sketch";
-import { Raised, runTexts } from "./sparse-encoding";
+import { Raised, SKETCH_HEADER_BYTES, runTexts } from "./sparse-encoding";
 
 /** Elements and sketches that are processed between two pauses. */
 const ELEMENTS_AT_ONCE = 1000;
 const SKETCHES_AT_ONCE = 32;
 
-/** A longer string that begins like a sketch is reported as corrupt without reading the rest. */
-const LONG_SKETCH_MAX_BYTES = 1024 * 1024;
-
 /** A key that may hold a sketch. */
-interface Found {
-  readonly header: ValueHeader | null;
-  /** Undefined if the key is absent. */
+interface Found extends ValuePlace {
+  /** Undefined if the key is absent. Its bytes are valid until the next read or pause. */
   readonly sketch: Sketch | undefined;
 }
 
 /** The sketch at a key, or the error to reply with. */
-function* findSketch(reader: Reader, database: number, key: ByteString): Steps<Found | string> {
-  const header = yield* loaded(() => reader.header(database, key));
-  if (header === null) return { header, sketch: undefined };
+function findSketch(reader: Reader, database: number, key: ByteString): Found | string | NotReady {
+  const header = reader.header(database, key);
+  if (header === notReady) return notReady;
+  if (header === null) return { database, key, header, sketch: undefined };
   if (header.type !== ValueType.string) return ERR_WRONG_TYPE;
-  let text = header.rest;
-  if (header.encoding === ValueEncoding.chunked) {
-    // Runs of more than 64 KiB never cover the registers exactly, but Redis notices that only when it reads them. Of a string
-    // far too long, the first chunk is enough.
-    const length = header.length > LONG_SKETCH_MAX_BYTES ? CHUNK_BYTES : header.length;
-    yield* eachWholeChunk(reader, { database, key, header: changedHeader(header, { length }) }, (bytes) => {
-      text += bytes;
-    });
-  }
-  if (!isSketch(text, header.length)) return ERR_NOT_SKETCH;
-  return text.length === header.length ? { header, sketch: Sketch.of(text) } : ERR_CORRUPT_SKETCH;
+  // Runs of more than 64 KiB never cover the registers exactly, but Redis notices that only when it reads them. Of a string
+  // far too long, the beginning is enough.
+  const { length } = header;
+  const bytes = bytesIn(
+    reader,
+    { database, key, header },
+    0,
+    length > LONG_STRING_BYTES ? SKETCH_HEADER_BYTES : length,
+  );
+  if (bytes === notReady) return notReady;
+  if (!isSketch(bytes, length)) return ERR_NOT_SKETCH;
+  return bytes.length === length ? { database, key, header, sketch: new Sketch(bytes) } : ERR_CORRUPT_SKETCH;
 }
 
-function putSketch(
-  session: Session,
-  database: number,
-  key: ByteString,
-  header: ValueHeader | null,
-  sketch: Sketch,
-): void {
-  const rest = sketch.text();
-  const expiryMs = header === null ? 0 : header.expiryMs;
-  const wasChunked = header !== null && header.encoding === ValueEncoding.chunked;
-  if (wasChunked || rest.length > INLINE_STRING_MAX_BYTES) {
-    // Put a new incarnation, because a string in chunks cannot become inline within one incarnation.
-    const source = Buffer.from(key + rest, "latin1");
-    putString(session, database, source, 0, key.length, key.length, source.length, expiryMs);
-    if (header !== null) session.abandonElements(database, key, header);
-    return;
+/** A dense sketch writes only its changed bytes. */
+function putSketch(context: DataContext, place: ValuePlace, sketch: Sketch): void | NotReady {
+  const { session } = context;
+  const { database, key, header } = place;
+  if (session.beforePut(database, key) === notReady) return notReady;
+  const keepsRows = header?.length === sketch.length && header.encoding !== ValueEncoding.inline;
+  if (sketch.edits !== undefined || keepsRows) {
+    const edits = sketch.edits ?? [{ offset: 0, bytes: sketch.bytes.subarray(0, sketch.length) }];
+    return editString(context, place, edits) === notReady ? notReady : undefined;
   }
-  putText(session, database, key, header, rest);
+  if (sketch.length <= INLINE_STRING_MAX_BYTES) return putText(session, database, key, header, sketch.text());
+  const source = Buffer.from(key + sketch.text(), "latin1");
+  putString(session, database, source, 0, key.length, key.length, source.length, header?.expiryMs ?? 0);
+  if (header !== null) session.abandonElements(database, key, header);
 }
 
 // ── PFADD ───────────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -83,9 +79,8 @@ function* pfadd(context: DataContext): Steps {
   const { args, reply, session } = context;
   const database = session.database(context.connection.database);
   const key = args.string(1);
-  const found = yield* findSketch(session, database, key);
+  const found = yield* loaded(() => findSketch(session, database, key));
   if (typeof found === "string") return reply.error(found);
-  const { header } = found;
   const sketch = found.sketch ?? Sketch.empty();
   let changed = found.sketch === undefined;
   const { hllSparseMaxBytes } = context.server.settings;
@@ -94,12 +89,13 @@ function* pfadd(context: DataContext): Steps {
     const raised = sketch.raise(place & (REGISTERS - 1), place >> REGISTER_BITS, hllSparseMaxBytes);
     if (raised === Raised.corrupt) return reply.error(ERR_CORRUPT_SKETCH);
     if (raised === Raised.yes) changed = true;
-    if (i % ELEMENTS_AT_ONCE === 0) yield "pause";
+    if (i % ELEMENTS_AT_ONCE !== 0) continue;
+    sketch.own();
+    yield "pause";
   }
   if (changed) {
     sketch.makeStale();
-    yield* loaded(() => session.beforePut(database, key));
-    putSketch(session, database, key, header, sketch);
+    yield* loaded(() => putSketch(context, found, sketch));
     notify(context, NotificationClass.string, "pfadd", key);
   }
   reply.integer(changed ? 1 : 0);
@@ -107,85 +103,82 @@ function* pfadd(context: DataContext): Steps {
 
 // ── PFCOUNT ─────────────────────────────────────────────────────────────────────────────────────────────────────────
 
-function* pfcount(context: DataContext): Steps {
-  if (context.args.count === 2) return yield* countOne(context);
-  const union = yield* unionOf(context);
-  if (typeof union === "string") return context.reply.error(union);
-  context.reply.integer(estimateOf(histogramOf(union.registers)));
+function pfcount(context: DataContext): void | NotReady | Steps {
+  return context.args.count === 2 ? countOne(context) : countUnion(context);
 }
 
 /**
  * Stores the estimate in the sketch, as Redis does. So this reading command may have to write. Long and stale reads store
  * nothing.
  */
-function* countOne(context: DataContext): Steps {
+function countOne(context: DataContext): void | NotReady {
   const { args, connection, reader, reply, session } = context;
-  const database = reader.database(connection.database);
-  const key = args.string(1);
-  const found = yield* findSketch(reader, database, key);
+  const found = findSketch(reader, reader.database(connection.database), args.string(1));
+  if (found === notReady) return notReady;
   if (typeof found === "string") return reply.error(found);
-  const { header, sketch } = found;
-  countLookup(context, sketch !== undefined);
-  if (sketch === undefined) return reply.integer(0);
-  const known = sketch.cardinality;
-  if (known !== undefined) return reply.integer(known);
-  const isStored = reader === session;
-  if (isStored && !session.mayWrite) yield* loaded(() => session.inLatestView());
-  const histogram = sketch.histogram();
-  if (histogram === undefined) return reply.error(ERR_CORRUPT_SKETCH);
-  const cardinality = estimateOf(histogram);
-  if (isStored) {
-    sketch.keepCardinality(cardinality);
-    putSketch(session, database, key, header, sketch);
+  const { sketch } = found;
+  let cardinality = sketch === undefined ? 0 : sketch.cardinality;
+  if (sketch !== undefined && cardinality === undefined) {
+    const isStored = reader === session;
+    if (isStored && !session.mayWrite) return session.inLatestView();
+    const registers = new Uint8Array(REGISTERS);
+    if (sketch.mergeInto(registers)) cardinality = estimateOf(histogramOf(registers));
+    if (isStored && cardinality !== undefined) {
+      sketch.keepCardinality(cardinality);
+      if (putSketch(context, found, sketch) === notReady) return notReady;
+    }
   }
-  reply.integer(cardinality);
+  countLookup(context, sketch !== undefined);
+  if (cardinality === undefined) reply.error(ERR_CORRUPT_SKETCH);
+  else reply.integer(cardinality);
 }
 
-/**
- * Merges the sketches at the command's keys: each register has the highest value of all. Or returns the error to reply
- * with.
- */
-function* unionOf(
-  context: DataContext,
-): Steps<{ readonly registers: Uint8Array; readonly hasDense: boolean } | string> {
-  const { args, reader } = context;
-  const database = reader.database(context.connection.database);
-  const registers = new Uint8Array(REGISTERS);
-  let hasDense = false;
+function* countUnion(context: DataContext): Steps {
+  const union = yield* unionOf(context);
+  if (typeof union === "string") return context.reply.error(union);
+  context.reply.integer(estimateOf(histogramOf(union.registers)));
+}
+
+interface Union {
+  /** Each register has the highest value of all sketches. */
+  readonly registers: Uint8Array;
+  hasDense: boolean;
+}
+
+/** Merges the sketches at the command's keys, or returns the error to reply with. */
+function* unionOf(context: DataContext): Steps<Union | string> {
+  const { args } = context;
+  const union = { registers: new Uint8Array(REGISTERS), hasDense: false };
   for (let from = 1; from < args.count; from += SKETCHES_AT_ONCE) {
     const to = Math.min(args.count, from + SKETCHES_AT_ONCE);
-    const sketches = yield* loadedSketches(context, database, from, to);
-    for (const found of sketches) {
-      if (typeof found === "string") return found;
-      const { sketch } = found;
-      countQuietLookup(context, sketch !== undefined);
-      if (sketch === undefined) continue;
-      if (sketch.isDense) hasDense = true;
-      if (!sketch.mergeInto(registers)) return ERR_CORRUPT_SKETCH;
-    }
+    const error = yield* loaded(() => merge(context, from, to, union));
+    if (error !== undefined) return error;
     if (to < args.count) yield "pause";
   }
-  return { registers, hasDense };
+  return union;
 }
 
-/** Reads the sketches at the arguments [from, to), up to the first error. Publishes events of missing keys. */
-function* loadedSketches(
-  context: DataContext,
-  database: number,
-  from: number,
-  to: number,
-): Steps<(Found | string)[]> {
-  const { args, reader } = context;
-  yield* loaded(() => areHeadersReady(context, database, from, to) || notReady);
-  const sketches: (Found | string)[] = [];
-  for (let i = from; i < to; i++) {
-    const key = args.string(i);
-    const found = yield* findSketch(reader, database, key);
-    sketches.push(found);
-    if (typeof found === "string") break;
-    if (found.header === null && tellsMisses(context)) notifyMiss(context, key);
+/** Merges the sketches at the arguments [from, to), up to the first error. It does no harm to merge one again after a load. */
+function merge(context: DataContext, from: number, to: number, union: Union): string | undefined | NotReady {
+  const { args, connection, reader } = context;
+  const database = reader.database(connection.database);
+  const areFound: boolean[] = [];
+  let isReady = true;
+  let error: string | undefined;
+  for (let i = from; i < to && error === undefined; i++) {
+    const found = findSketch(reader, database, args.string(i));
+    if (found === notReady) isReady = false;
+    else if (typeof found === "string") error = found;
+    else {
+      const { sketch } = found;
+      areFound.push(sketch !== undefined);
+      if (sketch?.isDense === true) union.hasDense = true;
+      if (sketch?.mergeInto(union.registers) === false) error = ERR_CORRUPT_SKETCH;
+    }
   }
-  return sketches;
+  if (!isReady) return notReady;
+  areFound.forEach((isFound, at) => countLookup(context, isFound, from + at));
+  return error;
 }
 
 // ── PFMERGE ─────────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -196,17 +189,20 @@ function* pfmerge(context: DataContext): Steps {
   if (typeof union === "string") return reply.error(union);
   const database = session.database(context.connection.database);
   const key = args.string(1);
-  const target = yield* findSketch(session, database, key);
+  const target = yield* loaded(() => findSketch(session, database, key));
   if (typeof target === "string") return reply.error(target);
   const sketch = target.sketch ?? Sketch.empty();
-  if (union.hasDense && !sketch.toDense()) return reply.error(ERR_CORRUPT_SKETCH);
-  const { hllSparseMaxBytes } = context.server.settings;
-  for (let register = 0; register < REGISTERS; register++) {
-    const value = union.registers[register]!;
-    if (value > 0) sketch.raise(register, value, hllSparseMaxBytes);
+  const { registers } = union;
+  if (union.hasDense) sketch.setDense(registers);
+  else {
+    const { hllSparseMaxBytes } = context.server.settings;
+    const next = (from: number): number => kernels().findOtherByte(registers, from, REGISTERS, 0);
+    for (let at = next(0); at < REGISTERS; at = next(at + 1))
+      sketch.raise(at, registers[at]!, hllSparseMaxBytes);
   }
   sketch.makeStale();
-  putSketch(session, database, key, target.header, sketch);
+  sketch.own();
+  yield* loaded(() => putSketch(context, target, sketch));
   // Redis publishes "pfadd" for PFMERGE, too.
   notify(context, NotificationClass.string, "pfadd", key);
   reply.ok();
@@ -218,14 +214,14 @@ function* pfdebug(context: DataContext): Steps {
   const { args, reply, session } = context;
   const database = session.database(context.connection.database);
   const key = args.string(2);
-  const found = yield* findSketch(session, database, key);
+  const found = yield* loaded(() => findSketch(session, database, key));
   if (typeof found === "string") return reply.error(found);
-  const { header, sketch } = found;
+  const { sketch } = found;
   if (sketch === undefined) return reply.error(ERR_SKETCH_ABSENT);
   const wasDense = sketch.isDense;
   if (args.isWord(1, "GETREG") || args.isWord(1, "TODENSE")) {
     if (!sketch.toDense()) return reply.error(ERR_CORRUPT_SKETCH);
-    if (!wasDense) putSketch(session, database, key, header, sketch);
+    if (!wasDense) yield* loaded(() => putSketch(context, found, sketch));
     if (args.isWord(1, "TODENSE")) return reply.integer(wasDense ? 0 : 1);
     const registers = new Uint8Array(REGISTERS);
     sketch.mergeInto(registers);

@@ -7,53 +7,64 @@
 //
 // The bytes may come from a client (SET), so they cannot be trusted. Every function that reads runs checks whether
 // these cover all 16,384 registers, and reports it if not.
+import { kernels } from "../../../../addon/index";
 import type { ByteString } from "../../../../base/index";
+import type { Edit } from "../strings/string-edits";
 import { REGISTERS } from "./element-hash";
 import { HISTOGRAM_SIZE } from "./estimate";
-import { Raised, SKETCH_HEADER_BYTES, eachRun, emptyRuns, raiseInRuns } from "./sparse-encoding";
+import { Raised, SKETCH_HEADER_BYTES, emptyRuns, raiseInRuns } from "./sparse-encoding";
 import type { RunBytes } from "./sparse-encoding";
 
 export const DENSE_BYTES = SKETCH_HEADER_BYTES + (REGISTERS * 6) / 8;
-const MAGIC = "HYLL";
+/** "HYLL" */
+const MAGIC = 0x48594c4c;
 const ENCODING_AT = 4;
 const CARDINALITY_AT = 8;
 const DENSE = 0;
 const SPARSE = 1;
 const STALE = 0x80;
+/** A sketch with more changes is written as a whole. */
+const MAX_EDITS = 256;
 
 /** Whether Redis would accept a string of `length` bytes as a HyperLogLog. `beginning` is its first part. */
-export function isSketch(beginning: ByteString, length: number): boolean {
-  if (length < SKETCH_HEADER_BYTES || !beginning.startsWith(MAGIC)) return false;
-  const encoding = beginning.charCodeAt(ENCODING_AT);
+export function isSketch(beginning: Buffer, length: number): boolean {
+  if (length < SKETCH_HEADER_BYTES || beginning.readUInt32BE(0) !== MAGIC) return false;
+  const encoding = beginning[ENCODING_AT];
   return encoding === SPARSE || (encoding === DENSE && length === DENSE_BYTES);
 }
 
 export class Sketch implements RunBytes {
   bytes: Buffer;
   length: number;
+  /** False while `bytes` are those of a row, which must not change. */
+  private isOwned = false;
+  /** The changes of a dense sketch. undefined if there are many, or if it was sparse. */
+  edits: Edit[] | undefined;
   hintAt = SKETCH_HEADER_BYTES;
   hintFirst = 0;
   lastRaised = -1;
 
-  private constructor(bytes: Buffer, length: number) {
+  /** `isSketch` must be true for the bytes. They are copied before their first change. */
+  constructor(bytes: Buffer) {
     this.bytes = bytes;
-    this.length = length;
+    this.length = bytes.length;
+    this.edits = this.isDense ? [] : undefined;
   }
 
   /** An empty sketch. It is sparse, and its cardinality is known. */
   static empty(): Sketch {
     const runs = emptyRuns();
     const bytes = Buffer.alloc(SKETCH_HEADER_BYTES + runs.length);
-    bytes.write(MAGIC, 0, "latin1");
+    bytes.writeUInt32BE(MAGIC, 0);
     bytes[ENCODING_AT] = SPARSE;
     bytes.set(runs, SKETCH_HEADER_BYTES);
-    return new Sketch(bytes, bytes.length);
+    return new Sketch(bytes);
   }
 
-  /** Parses a string for which `isSketch` is true. */
-  static of(text: ByteString): Sketch {
-    const bytes = Buffer.from(text, "latin1");
-    return new Sketch(bytes, bytes.length);
+  /** Call this before a pause, because the bytes of a row do not outlast it. */
+  own(): void {
+    if (!this.isOwned) this.bytes = Buffer.from(this.bytes);
+    this.isOwned = true;
   }
 
   get isDense(): boolean {
@@ -72,11 +83,17 @@ export class Sketch implements RunBytes {
   }
 
   keepCardinality(value: number | bigint): void {
+    this.own();
     this.bytes.writeBigInt64LE(BigInt(value), CARDINALITY_AT);
+    this.edited(CARDINALITY_AT, 8);
   }
 
   makeStale(): void {
+    // Without any edit, the command would not count as a write.
+    if (this.cardinality === undefined && this.edits?.length !== 0) return;
+    this.own();
     this.bytes[CARDINALITY_AT + 7]! |= STALE;
+    this.edited(CARDINALITY_AT + 7, 1);
   }
 
   /**
@@ -85,6 +102,7 @@ export class Sketch implements RunBytes {
    */
   raise(register: number, value: number, sparseMaxBytes: number): Raised {
     if (this.isDense) return this.raiseDense(register, value);
+    this.own();
     const outcome = raiseInRuns(this, register, value, sparseMaxBytes);
     if (outcome !== undefined) return outcome;
     return this.toDense() ? this.raiseDense(register, value) : Raised.corrupt;
@@ -93,59 +111,50 @@ export class Sketch implements RunBytes {
   /** Returns false, without a change, if the runs do not cover all registers. */
   toDense(): boolean {
     if (this.isDense) return true;
-    const dense = Buffer.alloc(DENSE_BYTES);
+    const registers = new Uint8Array(REGISTERS);
+    if (!this.mergeInto(registers)) return false;
+    this.setDense(registers);
+    return true;
+  }
+
+  /** Replaces all registers, and makes the sketch dense. */
+  setDense(registers: Uint8Array): void {
+    const dense = Buffer.allocUnsafe(DENSE_BYTES);
     this.bytes.copy(dense, 0, 0, SKETCH_HEADER_BYTES);
     dense[ENCODING_AT] = DENSE;
-    const covered = eachRun(this, (first, count, value) => {
-      if (value === 0) return;
-      for (let register = first; register < first + count; register++) putDense(dense, register, value);
-    });
-    if (!covered) return false;
-    this.bytes = dense;
-    this.length = DENSE_BYTES;
-    return true;
+    kernels().packDense(registers, dense, SKETCH_HEADER_BYTES);
+    if (!dense.equals(this.bytes)) this.edits = undefined;
+    [this.bytes, this.length, this.isOwned] = [dense, DENSE_BYTES, true];
   }
 
   /** Raises `registers` to the values of this sketch. Returns false if its runs do not cover all registers. */
   mergeInto(registers: Uint8Array): boolean {
-    if (!this.isDense) {
-      return eachRun(this, (first, count, value) => {
-        for (let register = first; register < first + count; register++) {
-          if (value > registers[register]!) registers[register] = value;
-        }
-      });
-    }
-    for (let register = 0; register < REGISTERS; register++) {
-      const value = denseAt(this.bytes, register);
-      if (value > registers[register]!) registers[register] = value;
-    }
+    if (!this.isDense) return kernels().mergeRuns(this.bytes, SKETCH_HEADER_BYTES, this.length, registers);
+    kernels().mergeDense(this.bytes, SKETCH_HEADER_BYTES, registers);
     return true;
-  }
-
-  /** The number of registers with each value; undefined if the runs do not cover all registers. */
-  histogram(): Int32Array | undefined {
-    if (this.isDense) {
-      const registers = new Uint8Array(REGISTERS);
-      this.mergeInto(registers);
-      return histogramOf(registers);
-    }
-    const histogram = new Int32Array(HISTOGRAM_SIZE);
-    const covered = eachRun(this, (_, count, value) => {
-      histogram[value]! += count;
-    });
-    return covered ? histogram : undefined;
   }
 
   private raiseDense(register: number, value: number): Raised {
     if (value <= denseAt(this.bytes, register)) return Raised.no;
+    this.own();
     putDense(this.bytes, register, value);
+    const bit = register * 6;
+    this.edited(SKETCH_HEADER_BYTES + (bit >> 3), (bit & 7) > 2 ? 2 : 1);
     return Raised.yes;
+  }
+
+  private edited(offset: number, length: number): void {
+    if (this.edits?.length === MAX_EDITS) this.edits = undefined;
+    this.edits?.push({ offset, bytes: this.bytes.subarray(offset, offset + length) });
   }
 }
 
+const histogram = new Int32Array(HISTOGRAM_SIZE);
+const histogramBytes = Buffer.from(histogram.buffer);
+
+/** The number of registers with each value. Valid until the next call. */
 export function histogramOf(registers: Uint8Array): Int32Array {
-  const histogram = new Int32Array(HISTOGRAM_SIZE);
-  for (let register = 0; register < registers.length; register++) histogram[registers[register]!]!++;
+  kernels().countRegisters(registers, histogramBytes);
   return histogram;
 }
 

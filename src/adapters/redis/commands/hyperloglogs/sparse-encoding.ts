@@ -73,22 +73,6 @@ function spanAt(bytes: Buffer, at: number, end: number): number {
   return (isLongZeros(opcode) ? (count << 8) | (at + 1 < end ? bytes[at + 1]! : 0) : count) + 1;
 }
 
-/** Calls `run` for each run, until one exceeds the registers. Returns true if the runs cover all registers exactly. */
-export function eachRun(
-  sketch: RunBytes,
-  run: (first: number, count: number, value: number) => void,
-): boolean {
-  const { bytes, length } = sketch;
-  let first = 0;
-  for (let at = SKETCH_HEADER_BYTES; at < length; at += isLongZeros(bytes[at]!) ? 2 : 1) {
-    const count = spanAt(bytes, at, length);
-    if (first + count > REGISTERS) return false;
-    run(first, count, isValue(bytes[at]!) ? valueIn(bytes[at]!) : 0);
-    first += count;
-  }
-  return first === REGISTERS;
-}
-
 /** The runs as PFDEBUG DECODE shows them. They need not cover the registers. */
 export function runTexts({ bytes, length }: RunBytes): string[] {
   const texts: string[] = [];

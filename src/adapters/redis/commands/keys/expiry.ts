@@ -3,11 +3,12 @@
 import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
 import type { NotReady } from "../../../../kv/index";
-import { keyExpiryOf, withKeyExpiry } from "../../../../storage/index";
+import { keyExpiryOf } from "../../../../storage/index";
 import { ERR_EXPIRE_GT_LT, ERR_EXPIRE_NX, unsupportedOption } from "../../errors";
 import type { DataContext, DataFunction } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { countLookup } from "../lookup";
+import { putExpiry } from "../strings/string-edits";
 import { expiryTime } from "./expiry-time";
 import type { TimeUnit } from "./expiry-time";
 
@@ -65,7 +66,7 @@ export function expire(command: ByteString, { unitMs, isRelative }: TimeUnit): D
       session.removeHeader(database, key, header);
       notify(context, NotificationClass.generic, "del", key);
     } else {
-      session.putHeader(database, key, withKeyExpiry(header, expiryMs));
+      if (putExpiry(context, { database, key, header }, expiryMs) === notReady) return notReady;
       notify(context, NotificationClass.generic, "expire", key);
     }
     reply.integer(1);
@@ -94,7 +95,7 @@ export function persist(context: DataContext): void | NotReady {
   const header = session.header(database, key);
   if (header === notReady) return notReady;
   if (header === null || keyExpiryOf(header) === 0) return reply.integer(0);
-  session.putHeader(database, key, withKeyExpiry(header, 0));
+  if (putExpiry(context, { database, key, header }, 0) === notReady) return notReady;
   notify(context, NotificationClass.generic, "persist", key);
   reply.integer(1);
 }

@@ -6,7 +6,7 @@
 // before that, the sweeper reclaims them.
 import type { ByteString } from "../../../../base/index";
 import type { Reader, Steps } from "../../../../kv/index";
-import { ValueEncoding, companionOf, hasElementRows, hasFieldTimes } from "../../../../storage/index";
+import { ValueType, companionOf, hasElementRows, hasFieldTimes } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import type { DataContext } from "../../table/data-context";
 import { STEP_BYTES } from "../pace";
@@ -32,7 +32,7 @@ export function* copyElements(
   const { session } = context;
   const { type, encoding, expiryMs, length, rest } = source;
   if (!hasElementRows(source)) return { type, encoding, expiryMs, length, rest, ...session.newVersion() };
-  const isLarge = length > (encoding === ValueEncoding.chunked ? STEP_BYTES : ROWS_A_TURN);
+  const isLarge = length > (type === ValueType.string ? STEP_BYTES : ROWS_A_TURN);
   if (isLarge) yield "long";
   const copy = { type, encoding, expiryMs, length, rest, ...session.newVersion() };
   const prefix = elementsOf(from.database, from.key, source);

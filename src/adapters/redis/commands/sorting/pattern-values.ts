@@ -7,7 +7,7 @@ import type { DataContext } from "../../table/data-context";
 import { contentOf } from "../collections/named-elements";
 import { countQuietLookup, notifyMiss, tellsMisses } from "../lookup";
 import { Pace } from "../pace";
-import { eachWholeChunk } from "../strings/string-chunks";
+import { eachText } from "../strings/string-chunks";
 import type { StoredValue } from "../types/stored-value";
 import type { KeyPattern } from "./key-pattern";
 
@@ -92,6 +92,6 @@ export function lengthOf(value: PatternValue): number {
 export function* textOfValue({ reader }: DataContext, value: PatternValue): Steps<ByteString | null> {
   if (value === null || typeof value === "string") return value;
   const parts: ByteString[] = [];
-  yield* eachWholeChunk(reader, value, (bytes) => void parts.push(bytes));
+  yield* eachText(reader, value, (bytes) => void parts.push(bytes));
   return parts.join("");
 }

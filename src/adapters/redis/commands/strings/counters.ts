@@ -18,7 +18,14 @@ import type { UseSteps } from "../../table/command";
 import type { DataContext, DataEvaluation } from "../../table/data-context";
 import { NotificationClass, notify, tellsEvents } from "../key-events";
 import { isWrongType, placeToChange } from "../lookup";
-import { LONG_DOUBLE_ZERO, formatLongDouble, longDoubleOf, sumOfLongDoubles } from "./long-double";
+import {
+  LONG_DOUBLE_ZERO,
+  TEXT_MAX_BYTES,
+  formatLongDouble,
+  longDoubleOf,
+  sumOfLongDoubles,
+} from "./long-double";
+import { bytesIn } from "./string-chunks";
 import { putText } from "./string-values";
 
 /**
@@ -127,7 +134,10 @@ export function incrbyfloat(context: DataContext): void | NotReady {
   const place = placeToChange(context, ValueType.string);
   if (place === notReady || place === undefined) return place;
   const { database, key, header } = place;
-  const value = header === null ? LONG_DOUBLE_ZERO : longDoubleOf(header.rest);
+  if (header !== null && header.length > TEXT_MAX_BYTES) return reply.error(ERR_NOT_FLOAT);
+  const old = header === null ? undefined : bytesIn(session, place, 0, header.length);
+  if (old === notReady) return notReady;
+  const value = old === undefined ? LONG_DOUBLE_ZERO : longDoubleOf(old.toString("latin1"));
   const amount = value === undefined ? undefined : longDoubleOf(args.string(2));
   if (value === undefined || amount === undefined) return reply.error(ERR_NOT_FLOAT);
   const sum = sumOfLongDoubles(value, amount);

@@ -18,7 +18,7 @@ import type { StoredValue } from "../types/stored-value";
 import { writeReply } from "../nested-replies";
 import { commonSubsequence, isTooLarge } from "./common-subsequence";
 import type { CommonSubsequence } from "./common-subsequence";
-import { eachChunk } from "./string-chunks";
+import { eachPart } from "./string-chunks";
 
 /** The number of byte comparisons that fit into one turn. */
 const CELLS_AT_ONCE = 4 * 1024 * 1024;
@@ -92,10 +92,8 @@ export function* lcs(context: DataContext): Steps {
 
 function* bytesOf(reader: Reader, string: StoredValue): Steps<Buffer> {
   const { length } = string.header;
-  const bytes = Buffer.alloc(length);
-  yield* eachChunk(reader, string, 0, length, (start, chunk) => {
-    bytes.write(chunk, start, "latin1");
-  });
+  const bytes = Buffer.allocUnsafe(length);
+  yield* eachPart(reader, string, 0, length, (part, start) => bytes.set(part, start));
   return bytes;
 }
 

@@ -23,7 +23,7 @@ const LOWEST_EXPONENT = -16445;
 /** The highest exponent of a mantissa that has 64 bits. */
 const HIGHEST_EXPONENT = 16383 - 63;
 /** The size of the buffer through which Redis parses a number, without the zero byte at its end. */
-const TEXT_MAX_BYTES = 5 * 1024 - 1;
+export const TEXT_MAX_BYTES = 5 * 1024 - 1;
 /** Beyond these decimal exponents, a number is infinite or rounds to zero. */
 const DECIMAL_EXPONENT_MAX = 4934;
 const DECIMAL_EXPONENT_MIN = -4953;

@@ -2,14 +2,16 @@
 // staged: logged ahead of the header that will name them. So a value of hundreds of MB is never in memory twice.
 import type { ByteString } from "../../../../base/index";
 import { loaded, notReady } from "../../../../kv/index";
-import type { NotReady, Session, Steps } from "../../../../kv/index";
+import type { NotReady, Reader, Session, Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
-import { ValueEncoding, changedHeader, u32String } from "../../../../storage/index";
+import { CHUNK_BYTES, ValueEncoding, changedHeader, chunkKey, patchesKey } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import { Pace, STEP_BYTES } from "../pace";
 import type { ValuePlace } from "../types/stored-value";
 import { copyRows } from "../pages";
-import { CHUNK_BYTES, chunkOf, chunkedHeader, elementsOf, putString } from "./string-values";
+import { bytesIn } from "./string-chunks";
+import { CHANGED_INLINE_MAX_BYTES } from "./string-edits";
+import { chunkedHeader, elementsOf, putString } from "./string-values";
 
 /**
  * APPEND and SETRANGE change the present incarnation if the argument is short, or much shorter than the string. All its
@@ -30,9 +32,11 @@ export function* putArgument(
 ): Steps {
   const name = args.string(key);
   if (args.length(value) <= STEP_BYTES) {
-    if (args.length(value) > CHUNK_BYTES) yield* loaded(() => deleteFewChunks(session, database, name));
+    const readsOld = replacesRows(session, database, args, key, value);
+    const old = readsOld ? yield* loaded(() => session.header(database, name)) : null;
     yield* loaded(() => session.beforePut(database, name));
     putShortArgument(session, database, args, key, value, expiryMs);
+    if (old !== null) session.abandonElements(database, name, old);
     return;
   }
   yield "long";
@@ -48,14 +52,17 @@ export function* putArgument(
   session.putHeader(database, name, header);
 }
 
-/** A string in chunks usually replaces another one. Left to the sweeper, the old chunks of busy keys would fill the disk. */
-function deleteFewChunks(session: Session, database: number, key: ByteString): void | NotReady {
-  const header = session.header(database, key);
-  if (header === notReady) return notReady;
-  if (header?.encoding !== ValueEncoding.chunked || header.length > STEP_BYTES) return;
-  const prefix = elementsOf(database, key, header);
-  for (let at = 0; at < header.length; at += CHUNK_BYTES)
-    session.delete(prefix + u32String(at / CHUNK_BYTES));
+/** Whether a put probably replaces a string in chunks. Left to the sweeper's search, the old chunks of busy keys would fill the disk. */
+export function replacesRows(
+  session: Session,
+  database: number,
+  args: Arguments,
+  key: number,
+  value: number,
+): boolean {
+  const length = args.length(value);
+  if (length <= CHANGED_INLINE_MAX_BYTES) return false;
+  return length > CHUNK_BYTES || session.hadElements(database, args.buffer, args.start(key), args.end(key));
 }
 
 export function putShortArgument(
@@ -109,10 +116,11 @@ export function* writeArgument(
   yield "long";
   const valueBytes = args.length(value);
   const length = Math.max(header === null ? 0 : header.length, offset + valueBytes);
-  const isChunked = header !== null && header.encoding === ValueEncoding.chunked;
+  const isChunked = header !== null && header.encoding !== ValueEncoding.inline;
+  const isPatched = header?.encoding === ValueEncoding.patched;
   const isInPlace = isChunked && valueBytes <= Math.max(IN_PLACE_BYTES, length * IN_PLACE_SHARE);
-  const next = isInPlace
-    ? changedHeader(header, { length })
+  const next = isChunked
+    ? changedHeader(header, isInPlace ? { length } : { length, ...session.newVersion() })
     : chunkedHeader(session, length, header === null ? 0 : header.expiryMs);
   const step = isInPlace ? "pause" : "stage";
   const prefix = elementsOf(database, key, next);
@@ -122,18 +130,21 @@ export function* writeArgument(
   const pace = new Pace();
 
   // The first and the last chunk keep some old bytes. A change in place reads both before it writes anything.
-  const firstOld = offset % CHUNK_BYTES === 0 ? "" : yield* loaded(() => chunkOf(session, old, first));
-  const lastOld = yield* loaded(() => chunkOf(session, old, last));
+  const end = offset + valueBytes;
+  const before = yield* loaded(() => textIn(session, old, first * CHUNK_BYTES, offset));
+  const after = yield* loaded(() => textIn(session, old, end, Math.min(length, (last + 1) * CHUNK_BYTES)));
   if (!isInPlace) yield* copyChunks(session, old, prefix, 0, first);
   for (let chunk = first; chunk <= last; chunk++) {
     const start = chunk * CHUNK_BYTES;
     const from = Math.max(offset, start);
-    const to = Math.min(offset + valueBytes, start + CHUNK_BYTES);
+    const to = Math.min(end, start + CHUNK_BYTES);
     const at = args.start(value) - offset;
-    const before = chunk === first ? firstOld.slice(0, from - start).padEnd(from - start, "\0") : "";
-    const after = chunk === last ? lastOld.slice(to - start) : "";
     const bytes = args.buffer.toString("latin1", at + from, at + to);
-    session.put(prefix + u32String(chunk), before + bytes + after);
+    session.put(
+      chunkKey(prefix, chunk),
+      (chunk === first ? before : "") + bytes + (chunk === last ? after : ""),
+    );
+    if (isInPlace && isPatched) session.delete(patchesKey(prefix, chunk));
     if (pace.isSpent(CHUNK_BYTES)) yield step;
   }
   if (!isInPlace) yield* copyChunks(session, old, prefix, last + 1, Math.ceil(length / CHUNK_BYTES));
@@ -141,6 +152,11 @@ export function* writeArgument(
   if (!isInPlace || length !== header.length) session.putHeader(database, key, next);
   if (!isInPlace && header !== null) session.abandonElements(database, key, header);
   return length;
+}
+
+function textIn(reader: Reader, string: ValuePlace, from: number, to: number): ByteString | NotReady {
+  const bytes = bytesIn(reader, string, from, to);
+  return bytes === notReady ? notReady : bytes.toString("latin1");
 }
 
 /** Stages copies of the chunks [from, to) of a string under a prefix that no header names yet. */
@@ -153,13 +169,13 @@ function* copyChunks(
 ): Steps {
   if (header === null || from >= to) return;
   if (header.encoding === ValueEncoding.inline) {
-    if (from === 0 && header.length > 0) session.put(target + u32String(0), header.rest);
+    if (from === 0 && header.length > 0) session.put(chunkKey(target, 0), header.rest);
     return;
   }
   const prefix = elementsOf(database, key, header);
   yield* copyRows(session, session, prefix, target, {
-    lower: prefix + u32String(from),
-    upper: prefix + u32String(to),
+    lower: chunkKey(prefix, from),
+    upper: chunkKey(prefix, to),
   });
   yield "stage";
 }
@@ -175,7 +191,7 @@ export function* putChunks(
   const pace = new Pace();
   let chunk = 0;
   for (let at = from; at < to; at += CHUNK_BYTES) {
-    session.put(prefix + u32String(chunk++), source.subarray(at, Math.min(to, at + CHUNK_BYTES)));
+    session.put(chunkKey(prefix, chunk++), source.subarray(at, Math.min(to, at + CHUNK_BYTES)));
     if (pace.isSpent(CHUNK_BYTES)) yield "stage";
   }
 }

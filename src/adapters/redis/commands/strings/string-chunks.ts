@@ -1,107 +1,160 @@
-// Walks through the bytes of a string. Every command that reads a long string uses this one loop.
+// Reads the bytes of a string, wherever they lie (storage/string-rows.ts). Commands get *parts*: the wanted bytes of one chunk, with their
+// patches and zeros. A part is usually a view of a cached row. It must not be changed, and is valid only until the next read or write.
+//
+// Long values are processed part by part, because V8 has no strings of 512 MiB.
+import { bytesOf } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
-import { loaded, notReady } from "../../../../kv/index";
-import type { NotReady, Page, Reader, Session, Steps } from "../../../../kv/index";
+import { HeaderRow, loaded, notReady } from "../../../../kv/index";
+import type { NotReady, Page, Reader, Steps } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
-import { ValueEncoding, u32String } from "../../../../storage/index";
+import {
+  CHUNK_BYTES,
+  ValueEncoding,
+  chunkKey,
+  copyPatched,
+  getU32String,
+  patchesKey,
+} from "../../../../storage/index";
+import type { ChunkRows, ValueHeader } from "../../../../storage/index";
 import { Pace } from "../pace";
-import type { StoredValue } from "../types/stored-value";
-import { CHUNK_BYTES, CHUNK_PAGE, ZEROS, chunkNumber, elementsOf } from "./string-values";
+import type { StoredValue, ValuePlace } from "../types/stored-value";
+import { elementsOf } from "./string-values";
 
 /** A command that needs more bytes than this of a string takes several turns. */
 export const LONG_STRING_BYTES = 1024 * 1024;
+/** The limits of one read of a long command. */
+const CHUNK_PAGE = { maxRows: 64, maxBytes: 1024 * 1024 } as const;
 
-/** Up to this many chunks are read as single rows, which stay in the hot rows. */
-const FEW_CHUNKS = LONG_STRING_BYTES / CHUNK_BYTES;
+export const NO_BYTES = Buffer.alloc(0);
+const NO_ROWS: ChunkRows = { chunk: NO_BYTES, patches: NO_BYTES };
+const ZEROS = Buffer.alloc(CHUNK_BYTES);
+/** Holds the parts that no row has as they are. The system provides its pages at their first use. */
+const assembled = Buffer.allocUnsafeSlow(LONG_STRING_BYTES);
+const scanned = Buffer.allocUnsafeSlow(CHUNK_BYTES);
 
-/**
- * Receives the chunk that begins at byte `start`. It may be short: zeros follow up to the next chunk. Returning false
- * ends the walk.
- */
-export type ChunkVisitor = (start: number, bytes: ByteString) => boolean | void;
+/** The bytes of an inline string. */
+export function inlineBytes(header: ValueHeader): Buffer {
+  return header instanceof HeaderRow
+    ? header.bytes.subarray(header.restStart, header.restEnd)
+    : bytesOf(header.rest);
+}
 
-/** Visits every chunk that holds some of the bytes [from, to), in order, also those that were never written. */
-export function* eachChunk(
+/** The patches of a chunk. */
+export function patchesOf(
+  reader: Reader,
+  { database, key, header }: ValuePlace,
+  number: number,
+): Buffer | NotReady {
+  if (header?.encoding !== ValueEncoding.patched || number * CHUNK_BYTES >= header.length) return NO_BYTES;
+  return reader.bytes(patchesKey(elementsOf(database, key, header), number)) ?? NO_BYTES;
+}
+
+/** The rows of a chunk, which may lie beyond the end of the string. An inline string counts as chunk 0. */
+export function chunkRowsOf(reader: Reader, string: ValuePlace, number: number): ChunkRows | NotReady {
+  const { database, key, header } = string;
+  const length = header === null ? 0 : Math.min(CHUNK_BYTES, header.length - number * CHUNK_BYTES);
+  if (header === null || length <= 0) return NO_ROWS;
+  if (header.encoding === ValueEncoding.inline) return { chunk: inlineBytes(header), patches: NO_BYTES };
+  const chunk = reader.bytes(chunkKey(elementsOf(database, key, header), number), length) ?? NO_BYTES;
+  const patches = patchesOf(reader, string, number);
+  return chunk === notReady || patches === notReady ? notReady : { chunk, patches };
+}
+
+/** The bytes [from, to) of a chunk. If they have to be assembled, that happens at `at`. */
+export function partOf(rows: ChunkRows, from: number, to: number, at = 0): Buffer {
+  const { chunk, patches } = rows;
+  if (patches.length === 0) {
+    if (to <= chunk.length) return to - from === chunk.length ? chunk : chunk.subarray(from, to);
+    if (from >= chunk.length) return ZEROS.subarray(from, to);
+  }
+  copyPatched(rows, from, to, assembled, at);
+  return assembled.subarray(at, at + to - from);
+}
+
+/** The parts of the bytes [from, to), which are at most LONG_STRING_BYTES. Their rows stay among the hot ones. */
+export function partsOf(reader: Reader, string: ValuePlace, from: number, to: number): Buffer[] | NotReady {
+  const parts: Buffer[] = [];
+  let isReady = true;
+  for (let at = from; at < to;) {
+    const start = at - (at % CHUNK_BYTES);
+    const end = Math.min(to, start + CHUNK_BYTES);
+    const rows = chunkRowsOf(reader, string, start / CHUNK_BYTES);
+    if (rows === notReady) isReady = false;
+    else parts.push(partOf(rows, at - start, end - start, at - from));
+    at = end;
+  }
+  return isReady ? parts : notReady;
+}
+
+/** The same as one part. */
+export function bytesIn(reader: Reader, string: ValuePlace, from: number, to: number): Buffer | NotReady {
+  const parts = partsOf(reader, string, from, to);
+  if (parts === notReady) return notReady;
+  return parts.length === 1 ? parts[0]! : Buffer.concat(parts);
+}
+
+/** Receives the part that begins at byte `start` of the string. Returning false ends the walk. */
+export type PartVisitor = (part: Buffer, start: number) => boolean | void;
+
+/** Visits the parts of the bytes [from, to) in order. Up to `hotBytes` come from the hot rows, and more from a scan. */
+export function* eachPart(
+  reader: Reader,
+  string: StoredValue,
+  from: number,
+  to: number,
+  visit: PartVisitor,
+  hotBytes = LONG_STRING_BYTES,
+): Steps {
+  if (to - from > hotBytes) return yield* eachScannedPart(reader, string, from, to, visit);
+  for (let at = from; at < to;) {
+    const end = Math.min(to, at + LONG_STRING_BYTES);
+    for (const part of yield* loaded(() => partsOf(reader, string, at, end))) {
+      if (visit(part, at) === false) return;
+      at += part.length;
+    }
+    if (at < to) yield "pause";
+  }
+}
+
+/** The same without the hot rows. */
+export function* eachScannedPart(
   reader: Reader,
   { database, key, header }: StoredValue,
   from: number,
   to: number,
-  visit: ChunkVisitor,
+  visit: PartVisitor,
 ): Steps {
-  if (from >= to) return;
-  if (header.encoding === ValueEncoding.inline) {
-    visit(0, header.rest);
-    return;
-  }
-  const prefix = elementsOf(database, key, header);
-  const end = Math.ceil(to / CHUNK_BYTES);
-  let next = Math.floor(from / CHUNK_BYTES);
-  if (end - next <= FEW_CHUNKS + 1) {
-    const chunks = yield* loaded(() => readChunks(reader, prefix, next, end));
-    for (const chunk of chunks) if (visit(next++ * CHUNK_BYTES, chunk) === false) return;
-    return;
-  }
-
   yield "long";
+  const prefix = elementsOf(database, key, header);
+  const upper = chunkKey(prefix, Math.ceil(to / CHUNK_BYTES));
   const pace = new Pace();
-  const upper = prefix + u32String(end);
-  let lower: ByteString | undefined = prefix + u32String(next);
-  while (lower !== undefined) {
-    const bound: ByteString = lower;
-    const page: Page = yield* loaded(() => reader.scan(bound, upper, CHUNK_PAGE));
-    for (let row = 0; row < page.keys.length; row++) {
-      const number = chunkNumber(page.keys[row]!, key.length);
-      while (next <= number) {
-        const bytes = next === number ? page.values[row]! : "";
-        if (visit(next++ * CHUNK_BYTES, bytes) === false) return;
-        if (pace.isSpent(CHUNK_BYTES)) yield "pause";
-      }
+  let page: Page = { keys: [], values: [], next: chunkKey(prefix, Math.floor(from / CHUNK_BYTES)) };
+  let row = 0;
+  for (let at = from; at < to;) {
+    const number = Math.floor(at / CHUNK_BYTES);
+    const texts = { chunk: "", patches: "" };
+    for (;;) {
+      const { keys, values, next } = page;
+      if (row === keys.length && next !== undefined) {
+        page = yield* loaded(() => reader.scan(next, upper, CHUNK_PAGE));
+        row = 0;
+      } else if (row < keys.length && getU32String(keys[row]!, prefix.length) === number) {
+        texts[keys[row]!.length === upper.length ? "chunk" : "patches"] = values[row++]!;
+      } else break;
     }
-    lower = page.next;
-  }
-  while (next < end) {
-    if (visit(next++ * CHUNK_BYTES, "") === false) return;
+    const chunk = scanned.subarray(0, scanned.write(texts.chunk, "latin1"));
+    const start = number * CHUNK_BYTES;
+    const end = Math.min(to, start + CHUNK_BYTES);
+    if (visit(partOf({ chunk, patches: bytesOf(texts.patches) }, at - start, end - start), at) === false)
+      return;
+    at = end;
     if (pace.isSpent(CHUNK_BYTES)) yield "pause";
   }
 }
 
-/** Visits all chunks of a string. Bytes that were never written are filled in. */
-export function eachWholeChunk(
-  reader: Reader,
-  string: StoredValue,
-  visit: (bytes: ByteString, start: number) => boolean | void,
-): Steps {
-  const { length } = string.header;
-  return eachChunk(reader, string, 0, length, (start, bytes) => {
-    const end = Math.min(CHUNK_BYTES, length - start);
-    return visit(bytes.slice(0, end) + ZEROS.slice(bytes.length, end), start);
-  });
-}
-
-function readChunks(reader: Reader, prefix: ByteString, from: number, to: number): ByteString[] | NotReady {
-  const chunks: ByteString[] = [];
-  let isReady = true;
-  for (let number = from; number < to; number++) {
-    const chunk = reader.get(prefix + u32String(number));
-    if (chunk === notReady) isReady = false;
-    else chunks.push(chunk ?? "");
-  }
-  return isReady ? chunks : notReady;
-}
-
-/** The bytes of a string of a few chunks, valid until the evaluation ends. undefined unless all chunks are in memory and full. */
-export function hotChunks(session: Session, { database, key, header }: StoredValue): Buffer[] | undefined {
-  const { length } = header;
-  if (length > LONG_STRING_BYTES) return undefined;
-  const prefix = elementsOf(database, key, header);
-  const chunks: Buffer[] = [];
-  for (let start = 0; start < length; start += CHUNK_BYTES) {
-    const bytes = Math.min(CHUNK_BYTES, length - start);
-    const chunk = session.elementBytes(prefix + u32String(start / CHUNK_BYTES), bytes);
-    if (chunk?.length !== bytes) return undefined;
-    chunks.push(chunk);
-  }
-  return chunks;
+/** Visits all parts of a string as texts. */
+export function eachText(reader: Reader, string: StoredValue, visit: (text: ByteString) => void): Steps {
+  return eachPart(reader, string, 0, string.header.length, (part) => void visit(part.toString("latin1")));
 }
 
 /** Replies with the bytes [from, to) of a string. */
@@ -112,22 +165,10 @@ export function* replyWithString(
   from: number,
   to: number,
 ): Steps {
-  const { header } = string;
-  if (header.encoding === ValueEncoding.inline) {
-    return reply.bulk(to - from === header.length ? header.rest : header.rest.slice(from, to));
-  }
-  let isBegun = false;
-  const begin = (): void => {
-    if (!isBegun) reply.raw(`$${to - from}\r\n`);
-    isBegun = true;
-  };
-  yield* eachChunk(reader, string, from, to, (start, bytes) => {
-    begin();
-    const first = Math.max(from, start) - start;
-    const end = Math.min(to, start + CHUNK_BYTES) - start;
-    reply.raw(bytes.slice(first, end));
-    reply.raw(ZEROS.slice(Math.max(first, bytes.length), end));
+  if (from === to) return reply.bulk("");
+  yield* eachPart(reader, string, from, to, (part, start) => {
+    if (start === from) reply.raw(`$${to - from}\r\n`);
+    reply.bytesFrom(part, 0, part.length);
   });
-  begin();
   reply.raw("\r\n");
 }

@@ -1,11 +1,12 @@
 // GETDEL and GETEX: reads that also delete a string, or change its time to live.
 import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
-import { ValueType, changedHeader } from "../../../../storage/index";
+import { ValueType } from "../../../../storage/index";
 import { ERR_SYNTAX } from "../../errors";
 import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { lookUpOr } from "../lookup";
+import { putExpiry } from "./string-edits";
 import { expiryOf, stringOptionsOf } from "./string-options";
 import { get, replyWithOld } from "./strings";
 
@@ -36,7 +37,7 @@ export function* getex(context: DataContext): Steps {
     session.removeHeader(database, key, header);
     notify(context, NotificationClass.generic, "del", key);
   } else if (hasTime || expiryMs !== header.expiryMs) {
-    session.putHeader(database, key, changedHeader(header, { expiryMs }));
+    yield* loaded(() => putExpiry(context, string, expiryMs));
     notify(context, NotificationClass.generic, hasTime ? "expire" : "persist", key);
   }
 }

@@ -1,7 +1,8 @@
 // APPEND,  GETRANGE (also called SUBSTR) and SETRANGE. On a long string they touch only the chunks that they
 // need.
-import { loaded } from "../../../../kv/index";
-import type { Steps } from "../../../../kv/index";
+import type { ByteString } from "../../../../base/index";
+import { notReady } from "../../../../kv/index";
+import type { NotReady, Steps } from "../../../../kv/index";
 import { ValueType } from "../../../../storage/index";
 import { ERR_NOT_INTEGER, ERR_OFFSET, ERR_STRING_TOO_LONG } from "../../errors";
 import type { DataContext } from "../../table/data-context";
@@ -9,66 +10,80 @@ import { NotificationClass, notify } from "../key-events";
 import { integerWithin } from "../integer-arguments";
 import { lookUpOr, placeToChange } from "../lookup";
 import { STEP_BYTES } from "../pace";
+import type { ValuePlace } from "../types/stored-value";
 import { writeArgument } from "./long-strings";
 import { replyWithString } from "./string-chunks";
-import { putString, writeString } from "./string-values";
+import { editString, putExpiry } from "./string-edits";
+import { putString } from "./string-values";
 
 /** Whether a string of this size exceeds the limit (proto-max-bulk-len). */
 function isTooLong({ server }: DataContext, bytes: number): boolean {
   return bytes > server.settings.maxBulkBytes;
 }
 
-export function* append(context: DataContext): Steps {
+export function append(context: DataContext): void | NotReady | Steps {
   const { args, reply, session } = context;
-  const valueBytes = args.length(2);
-  const place = yield* loaded(() => placeToChange(context, ValueType.string));
-  if (place === undefined) return;
+  const place = placeToChange(context, ValueType.string);
+  if (place === notReady || place === undefined) return place;
   const { database, key, header } = place;
-  const offset = header === null ? 0 : header.length;
-  if (isTooLong(context, offset + valueBytes)) return reply.error(ERR_STRING_TOO_LONG);
-  if (valueBytes > STEP_BYTES) {
-    yield* writeArgument(session, database, key, header, offset, args, 2);
-  } else if (header === null) {
+  const length = (header === null ? 0 : header.length) + args.length(2);
+  if (isTooLong(context, length)) return reply.error(ERR_STRING_TOO_LONG);
+  if (header === null && length <= STEP_BYTES) {
     putString(session, database, args.buffer, args.start(1), args.end(1), args.start(2), args.end(2), 0);
-  } else if (valueBytes === 0) {
+  } else if (header !== null && args.length(2) === 0) {
     // Redis counts this as a write, which aborts transactions that watch the key.
-    session.putHeader(database, key, header);
-  } else {
-    yield* loaded(() => writeString(session, database, key, header, offset, args.string(2)));
-  }
-  notify(context, NotificationClass.string, "append", key);
-  reply.integer(offset + valueBytes);
+    if (putExpiry(context, { database, key, header }, header.expiryMs) === notReady) return notReady;
+  } else return write(context, place, length - args.length(2), "append");
+  answer(context, key, "append", length);
 }
 
-export function* setrange(context: DataContext): Steps {
-  const { args, reply, session } = context;
+export function setrange(context: DataContext): void | NotReady | Steps {
+  const { args, reply } = context;
   const offset = integerWithin(args, 2);
   if (offset === undefined) return reply.error(ERR_NOT_INTEGER);
   if (offset < 0) return reply.error(ERR_OFFSET);
-  const valueBytes = args.length(3);
-  const place = yield* loaded(() => placeToChange(context, ValueType.string));
-  if (place === undefined) return;
-  const { database, key, header } = place;
-  if (valueBytes === 0) return reply.integer(header === null ? 0 : header.length);
-  if (isTooLong(context, offset + valueBytes)) return reply.error(ERR_STRING_TOO_LONG);
-  const length =
-    valueBytes > STEP_BYTES
-      ? yield* writeArgument(session, database, key, header, offset, args, 3)
-      : yield* loaded(() => writeString(session, database, key, header, offset, args.string(3)));
-  notify(context, NotificationClass.string, "setrange", key);
-  reply.integer(length);
+  const place = placeToChange(context, ValueType.string);
+  if (place === notReady || place === undefined) return place;
+  if (args.length(3) === 0) return reply.integer(place.header === null ? 0 : place.header.length);
+  if (isTooLong(context, offset + args.length(3))) return reply.error(ERR_STRING_TOO_LONG);
+  return write(context, place, offset, "setrange");
 }
 
-export function* getrange(context: DataContext): Steps {
+/** Writes the last argument into a string at `offset`, and replies. */
+function write(
+  context: DataContext,
+  place: ValuePlace,
+  offset: number,
+  event: string,
+): void | NotReady | Steps {
+  const { args, session } = context;
+  const { database, key, header } = place;
+  const at = args.count - 1;
+  if (args.length(at) > STEP_BYTES) {
+    return (function* (): Steps {
+      answer(context, key, event, yield* writeArgument(session, database, key, header, offset, args, at));
+    })();
+  }
+  const next = editString(context, place, [
+    { offset, bytes: args.buffer.subarray(args.start(at), args.end(at)) },
+  ]);
+  return next === notReady ? notReady : answer(context, key, event, next.length);
+}
+
+function answer(context: DataContext, key: ByteString, event: string, length: number): void {
+  notify(context, NotificationClass.string, event, key);
+  context.reply.integer(length);
+}
+
+export function getrange(context: DataContext): void | NotReady | Steps {
   const { args, reader, reply } = context;
   const start = integerWithin(args, 2);
   const end = integerWithin(args, 3);
   if (start === undefined || end === undefined) return reply.error(ERR_NOT_INTEGER);
-  const string = yield* loaded(() => lookUpOr(context, ValueType.string, (to) => to.bulk("")));
-  if (string === undefined) return;
+  const string = lookUpOr(context, ValueType.string, (to) => to.bulk(""));
+  if (string === notReady || string === undefined) return string;
   const { from, to } = rangeOf(start, end, string.header.length);
-  if (from === to) return reply.bulk("");
-  yield* replyWithString(reader, reply, string, from, to);
+  return replyWithString(reader, reply, string, from, to);
 }
 
 /**

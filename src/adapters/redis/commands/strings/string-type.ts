@@ -1,5 +1,5 @@
 // The definition of strings, for the commands that work on all types.
-import { INLINE_STRING_MAX_BYTES, ValueEncoding, ValueType } from "../../../../storage/index";
+import { CHUNK_BYTES, INLINE_STRING_MAX_BYTES, ValueEncoding, ValueType } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import { bigIntegerOf } from "../../../../resp/index";
 import { bytesOf } from "../../../../base/index";
@@ -11,8 +11,7 @@ import type { RestoreTarget, RestoredValue, TypeDefinition } from "../types/type
 import { putChunks } from "./long-strings";
 import { STRING_COMMANDS } from "./table";
 import { STRING_DOCUMENTATION } from "./documentation";
-import { CHUNK_BYTES } from "./string-values";
-import { eachWholeChunk } from "./string-chunks";
+import { eachText } from "./string-chunks";
 
 /** The length of the longest 64-bit integer. */
 const INTEGER_MAX_BYTES = 20;
@@ -33,10 +32,16 @@ export const STRING_TYPE: TypeDefinition = {
   canRestore: (rdbType) => kindOf(rdbType) === "string",
   restore: restoredString,
   isValidHeader: ({ encoding, length, rest }) =>
-    encoding === ValueEncoding.inline ? rest.length === length : encoding === ValueEncoding.chunked,
+    encoding === ValueEncoding.inline
+      ? rest.length === length
+      : encoding === ValueEncoding.chunked || encoding === ValueEncoding.patched,
   // Chunks count even if they were never written.
-  rowKinds: (_, { header }) => [{ prefix: "", count: Math.ceil(header.length / CHUNK_BYTES) }],
-  digest: (reader, value, digest) => eachWholeChunk(reader, value, (bytes) => void digest.addBytes(bytes)),
+  rowKinds(_, { header: { encoding, length } }) {
+    return [
+      { prefix: "", count: Math.ceil(length / CHUNK_BYTES) * (encoding === ValueEncoding.patched ? 2 : 1) },
+    ];
+  },
+  digest: (reader, value, digest) => eachText(reader, value, (bytes) => void digest.addBytes(bytes)),
   encodingName(_, { header }) {
     if (storedInteger(header) !== undefined) return "int";
     return header.length <= EMBEDDED_MAX_BYTES ? "embstr" : "raw";
@@ -45,7 +50,7 @@ export const STRING_TYPE: TypeDefinition = {
     const { encoding, length, rest } = value.header;
     if (encoding === ValueEncoding.inline) return output.string(rest);
     output.length(length);
-    yield* eachWholeChunk(value.reader, value, (bytes) => {
+    yield* eachText(value.reader, value, (bytes) => {
       output.raw(bytes);
       flush();
     });

@@ -3,7 +3,7 @@
 import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Reader, Steps } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
-import { ValueEncoding, ValueType, keyExpiryOf } from "../../../../storage/index";
+import { CHUNK_BYTES, ValueEncoding, ValueType, keyExpiryOf } from "../../../../storage/index";
 import { ERR_SYNTAX } from "../../errors";
 import { useSteps } from "../../table/command";
 import type { UseSteps } from "../../table/command";
@@ -13,10 +13,9 @@ import { expiryTime } from "../keys/expiry-time";
 import { areHeadersReady, countLookup, isWrongType, lookUpOr, placeToChange } from "../lookup";
 import { Pace } from "../pace";
 import type { StoredValue } from "../types/stored-value";
-import { putArgument, putShortArgument } from "./long-strings";
-import { LONG_STRING_BYTES, eachWholeChunk, hotChunks, replyWithString } from "./string-chunks";
+import { putArgument, putShortArgument, replacesRows } from "./long-strings";
+import { LONG_STRING_BYTES, eachPart, partsOf, replyWithString } from "./string-chunks";
 import { expiryOf, stringOptionsOf } from "./string-options";
-import { CHUNK_BYTES } from "./string-values";
 
 /** The headers of this many keys are read together. */
 export const KEYS_AT_ONCE = 64;
@@ -40,9 +39,10 @@ export function getShort(context: DataContext): void | NotReady | UseSteps {
     reply.null();
   } else if (!isWrongType(context, header, ValueType.string)) {
     if (header.encoding !== ValueEncoding.inline) {
-      const chunks = hotChunks(session, { database, key: args.string(1), header });
-      if (chunks === undefined) return useSteps;
-      replyWithLarge(context, chunks);
+      if (header.length > LONG_STRING_BYTES) return useSteps;
+      const parts = partsOf(session, { database, key: args.string(1), header }, 0, header.length);
+      if (parts === notReady) return notReady;
+      replyWithLarge(context, parts);
     } else {
       const { segment, restStart, restEnd } = header;
       if (restEnd - restStart < LARGE_REPLY_BYTES) reply.bulkViewed(segment, restStart, restEnd);
@@ -57,7 +57,7 @@ function replyWithLarge({ connection, reply }: DataContext, chunks: readonly Buf
   const length = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
   const head = Buffer.from(`$${length}\r\n`, "latin1");
   const parts = [head, ...chunks, LINE_BREAK];
-  if (connection.sendsDirectly(parts)) return;
+  if (length >= LARGE_REPLY_BYTES && connection.sendsDirectly(parts)) return;
   reply.makeRoom(head.length + length + LINE_BREAK.length);
   for (const part of parts) reply.bytesFrom(part, 0, part.length);
 }
@@ -96,6 +96,8 @@ export function* mget(context: DataContext): Steps {
 export function setShort(context: DataContext): void | NotReady | UseSteps {
   const { args, connection, reply, session } = context;
   if (args.length(2) > CHUNK_BYTES || session.hasLocks || tellsEvents(context)) return useSteps;
+  const database = session.database(connection.database);
+  if (replacesRows(session, database, args, 1, 2)) return useSteps;
   let expiryMs: number | string = 0;
   if (args.count > 3) {
     const options = stringOptionsOf(args, 3, "set");
@@ -105,17 +107,12 @@ export function setShort(context: DataContext): void | NotReady | UseSteps {
     expiryMs = expiryOf(context, options, "set");
     if (typeof expiryMs === "string") return reply.error(expiryMs);
     if (options.onlyIfAbsent) {
-      const header = session.headerOf(
-        session.database(connection.database),
-        args.buffer,
-        args.start(1),
-        args.end(1),
-      );
+      const header = session.headerOf(database, args.buffer, args.start(1), args.end(1));
       if (header === notReady) return notReady;
       if (header !== null) return reply.null();
     }
   }
-  putShortArgument(session, session.database(connection.database), args, 1, 2, expiryMs);
+  putShortArgument(session, database, args, 1, 2, expiryMs);
   reply.ok();
 }
 
@@ -158,9 +155,9 @@ export function* set(context: DataContext): Steps {
 function* isEqual({ args, session }: DataContext, string: StoredValue, at: number): Steps<boolean> {
   let isSame = string.header.length === args.length(at);
   if (!isSame) return false;
-  yield* eachWholeChunk(session, string, (bytes, start) => {
+  yield* eachPart(session, string, 0, args.length(at), (part, start) => {
     const from = args.start(at) + start;
-    isSame = bytes === args.buffer.toString("latin1", from, from + bytes.length);
+    isSame = part.compare(args.buffer, from, from + part.length) === 0;
     return isSame;
   });
   return isSame;

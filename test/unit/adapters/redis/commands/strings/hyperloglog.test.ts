@@ -123,12 +123,12 @@ test.each([1, 2, 3])(
       const count = random.pick([50, 300, REGISTERS]);
       const start = Sketch.empty();
       for (let i = 0; i < 100; i++) start.raise(random.below(count), random.between(1, 2), SPARSE_MAX_BYTES);
-      const resumed = Sketch.of(start.text());
+      const resumed = new Sketch(Buffer.from(start.text(), "latin1"));
       let fresh = start.text();
       for (let register = 0; register < count; register++) {
         if (!random.chance(share)) continue;
         const value = random.between(1, highest);
-        const other = Sketch.of(fresh);
+        const other = new Sketch(Buffer.from(fresh, "latin1"));
         const raised = other.raise(register, value, SPARSE_MAX_BYTES);
         fresh = other.text();
         if (resumed.raise(register, value, SPARSE_MAX_BYTES) !== raised || resumed.text() !== fresh) {

@@ -1,0 +1,10 @@
+// The kernels as JavaScript functions. src/addon/native-kernels.ts declares them.
+#pragma once
+
+#include <napi.h>
+
+namespace basalt {
+
+Napi::Object DefineKernels(Napi::Env env);
+
+}  // namespace basalt
