@@ -4,10 +4,11 @@ import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { PortLogin } from "./api-port";
+import { fitsInto } from "./held-limit";
+import type { HeldLimit } from "./held-limit";
 
-export interface HttpLimits {
-  /** The bodies of all open requests, as far as they are reserved. */
-  readonly heldBytes: number;
+/** The bodies of open requests count as held, as far as they are reserved. */
+export interface HttpLimits extends HeldLimit {
   /** For a reply to make progress. */
   readonly stallMs: number;
   /** For a request to arrive, and between two requests. 0 is no limit. */
@@ -119,8 +120,9 @@ export class HttpConnections<Login extends PortLogin> {
   reserve(request: IncomingMessage, response: ServerResponse, bytes: number): boolean {
     if (bytes <= UNCOUNTED_BYTES) return true;
     const connection = this.of(request);
-    if (connection === undefined || this.heldBytes + bytes > this.limits.heldBytes) return false;
-    heldBy.set(response, (heldBy.get(response) ?? 0) + bytes);
+    const ownBytes = (heldBy.get(response) ?? 0) + bytes;
+    if (connection === undefined || !fitsInto(this.limits, this.heldBytes + bytes, ownBytes)) return false;
+    heldBy.set(response, ownBytes);
     this.hold(connection, bytes);
     return true;
   }

@@ -1,6 +1,8 @@
 // The public interface of ports/.
 export { ApiPort, whyTaken } from "./api-port";
 export type { ApiProtocol, PortLogin } from "./api-port";
+export { fitsInto } from "./held-limit";
+export type { HeldLimit } from "./held-limit";
 export { HTTP_LIMITS, HttpConnections, closeIfStranger } from "./http-connections";
 export type { HttpConnection, HttpLimits } from "./http-connections";
 export { TurnEndReplies, rawReply, sendUncached } from "./http-replies";

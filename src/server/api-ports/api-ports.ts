@@ -40,9 +40,9 @@ function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptio
   const { tracer } = node.operations;
   const managerCalls = new CallStatistics();
   const whyUnhealthy = (): string | undefined => node.storageFailure?.message;
-  const heldBytes = portShare(config);
-  const http = { whyUnhealthy, logger, tracer, limits: { ...HTTP_LIMITS, heldBytes } };
-  const loadDataRoutes = () => router.routes(accessOf(node, clock, "http"), heldBytes);
+  const held = portShare(config);
+  const http = { whyUnhealthy, logger, tracer, limits: { ...HTTP_LIMITS, ...held } };
+  const loadDataRoutes = () => router.routes(accessOf(node, clock, "http"), held);
   return [
     {
       name: "kv",
@@ -53,7 +53,7 @@ function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptio
         // Nodes do not know one another's kv ports, so the refusal names the leader only by its id.
         const refusal = () => notLeading(first.raft.report(), () => "");
         const distribution = { catalog, level: node.options.disk.level, notLeading: refusal };
-        const limits = { ...CALL_LIMITS, heldBytes };
+        const limits = { ...CALL_LIMITS, ...held };
         return kvServer({ keys: node.ordered.keys, distribution, clock, statistics, tracer, limits });
       },
     },
@@ -66,7 +66,7 @@ function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptio
           store: node.tables.scope,
           whyNotReady: () => whyUnhealthy() ?? node.whyNotReady(),
           origins: config.dynamodbOrigins,
-          limits: { ...EXCHANGE_LIMITS, heldBytes, replyBytes: 2 * heldBytes },
+          limits: { ...EXCHANGE_LIMITS, ...held, replyBytes: 2 * held.heldBytes },
           statistics,
           logger,
         });

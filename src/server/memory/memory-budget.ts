@@ -9,6 +9,7 @@
 // Nothing is allocated before it is used. The caches get less when the rest of the process needs it (memory-governor.ts).
 import { totalmem } from "node:os";
 import type { ServerConfig } from "../../config/index";
+import type { HeldLimit } from "../../ports/index";
 
 const MIB = 2 ** 20;
 /** Up to this many write buffers exist at a time. */
@@ -20,7 +21,6 @@ const MAX_HOT_ROWS_BYTES = 2 ** 34;
 const MAX_IN_FLIGHT_BYTES = 32 * MIB;
 /** The entries of one command lie in one buffer, beside its effects. */
 const MAX_FEED_BYTES = 1024 * MIB;
-/** The lower one takes the largest request. */
 const [MIN_PORT_BYTES, MAX_PORT_BYTES] = [64 * MIB, 256 * MIB];
 const WRITE_BUFFER_SHARE = 1 / 32;
 
@@ -52,8 +52,9 @@ export function feedShare({ memory }: Pick<ServerConfig, "memory">): number {
 }
 
 /** The limit for the requests that a port for gRPC or HTTP holds, and for its unread replies. */
-export function portShare({ memory = defaultMemory() }: Pick<ServerConfig, "memory">): number {
-  return Math.max(MIN_PORT_BYTES, Math.min(MAX_PORT_BYTES, wholeMebibytes(memory / 4)));
+export function portShare({ memory = defaultMemory() }: Pick<ServerConfig, "memory">): HeldLimit {
+  const heldBytes = Math.max(MIN_PORT_BYTES, Math.min(MAX_PORT_BYTES, wholeMebibytes(memory / 4)));
+  return { heldBytes, peakBytes: MAX_PORT_BYTES };
 }
 
 /** The part that search takes from the hot rows, while the node has an index. */

@@ -5,6 +5,7 @@ import type { Route } from "../../adapters/http/index";
 import type { Clock } from "../../base/index";
 import type { ServerConfig } from "../../config/index";
 import type { Logger } from "../../observability/index";
+import type { HeldLimit } from "../../ports/index";
 import type { FullNode } from "../../protocols/index";
 import { ClusterRoutes } from "./cluster-routes";
 
@@ -23,8 +24,8 @@ export class NodeRouter {
     this.cluster = new ClusterRoutes(node, options.config, options.clock);
   }
 
-  routes(access: ApiAccess, maxUnreadBytes: number): Promise<readonly Route[]> {
-    this.loaded ??= this.load(access, maxUnreadBytes);
+  routes(access: ApiAccess, unread: HeldLimit): Promise<readonly Route[]> {
+    this.loaded ??= this.load(access, unread);
     return this.loaded;
   }
 
@@ -34,9 +35,9 @@ export class NodeRouter {
       if (client.isRequest && client.isBlocked) client.finishAndClose();
   }
 
-  private async load(access: ApiAccess, maxUnreadBytes: number): Promise<readonly Route[]> {
+  private async load(access: ApiAccess, unread: HeldLimit): Promise<readonly Route[]> {
     const { routerRoutes } = await import("../../adapters/http/index.js");
     const { nodeBackend } = await import("./node-backend.js");
-    return routerRoutes(nodeBackend(this.node, this.cluster, access, this.options.logger), maxUnreadBytes);
+    return routerRoutes(nodeBackend(this.node, this.cluster, access, this.options.logger), unread);
   }
 }

@@ -8,7 +8,8 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { JsonReader, spanOfRequest, within } from "../../../base/index";
 import type { BusySet, ByteString, Clock, Span } from "../../../base/index";
 import type { CallStatistics } from "../../../observability/index";
-import type { TurnEndReplies } from "../../../ports/index";
+import { fitsInto } from "../../../ports/index";
+import type { HeldLimit, TurnEndReplies } from "../../../ports/index";
 import type { NamedAction } from "../actions/all-actions";
 import type { Call, Caller } from "../actions/call";
 import type { DynamoDbApi } from "../dynamodb-api";
@@ -20,10 +21,8 @@ import type { SignedCaller } from "./callers";
 import { checksumOf } from "./checksum";
 import type { ReplyBudget } from "./reply-budget";
 
-export interface ExchangeLimits {
+export interface ExchangeLimits extends HeldLimit {
   readonly openRequests: number;
-  /** Of all requests and replies together. */
-  readonly heldBytes: number;
   /** Reserved for the replies of running requests. */
   readonly replyBytes: number;
   /** For a client to send its body, or to read its reply. */
@@ -150,12 +149,19 @@ export class Exchange {
     );
   }
 
+  private get fits(): boolean {
+    return fitsInto(this.scope.limits, this.scope.heldBytes, this.heldBytes);
+  }
+
   private holdsTooMuch(): boolean {
-    const { heldBytes, strangerBytes, limits } = this.scope;
-    if (heldBytes > limits.heldBytes) return true;
-    return (
-      this.isStranger && this.heldBytes > SMALL_BYTES && strangerBytes > limits.heldBytes * STRANGER_SHARE
-    );
+    if (!this.fits) return true;
+    if (!this.isStranger || this.heldBytes <= SMALL_BYTES) return false;
+    const { strangerBytes, limits } = this.scope;
+    const share = {
+      heldBytes: limits.heldBytes * STRANGER_SHARE,
+      peakBytes: (limits.peakBytes ?? 0) * STRANGER_SHARE,
+    };
+    return !fitsInto(share, strangerBytes, this.heldBytes);
   }
 
   private received(action: NamedAction, caller: Caller | SignedCaller): void {
@@ -201,7 +207,7 @@ export class Exchange {
     for (;;) {
       const body = nextStep(reader);
       this.hold(textBytes + reader.valueBytes);
-      if (this.scope.heldBytes > this.scope.limits.heldBytes) throw overloaded();
+      if (!this.fits) throw overloaded();
       if (body !== undefined) return body;
       yield* task.pause(0);
     }
@@ -220,7 +226,7 @@ export class Exchange {
     // The server has stopped meanwhile.
     if (this.phase !== "running") return release();
     const isLate = scope.clock.monotonicMs() - this.startMs >= scope.limits.stallMs;
-    if (isLate || scope.heldBytes > scope.limits.heldBytes) return done(overloaded());
+    if (isLate || !this.fits) return done(overloaded());
     const { tracer } = scope.store.runner;
     const span =
       tracer && spanOfRequest(tracer, action.name, this.request.headers["traceparent"], SPAN_FACTS);

@@ -7,14 +7,14 @@ import { putU32, spanOfRequest, within } from "../../../base/index";
 import type { BusySet, Clock, Span, Tracer } from "../../../base/index";
 import type { CallStatistics } from "../../../observability/index";
 import type { Call, Method, StatusName } from "./method";
+import { fitsInto } from "../../../ports/index";
+import type { HeldLimit } from "../../../ports/index";
 import { PREFIX_BYTES, RequestReader } from "./request-reader";
 import type { ResetBudget } from "./reset-budget";
 
-export interface CallLimits {
+export interface CallLimits extends HeldLimit {
   /** Of all connections together. */
   readonly openCalls: number;
-  /** Requests and answers of all open calls. */
-  readonly heldBytes: number;
   /** How long a client may take to send its request, or to read a long answer. */
   readonly stallMs: number;
 }
@@ -175,8 +175,8 @@ export class ServerCall implements Call {
 
   mayKeep(bytes: number): boolean {
     const { scope } = this;
-    if (this.heldBytes + bytes > SMALL_BYTES && scope.heldBytes + bytes > scope.limits.heldBytes)
-      return false;
+    const ownBytes = this.heldBytes + bytes;
+    if (ownBytes > SMALL_BYTES && !fitsInto(scope.limits, scope.heldBytes + bytes, ownBytes)) return false;
     scope.heldBytes += bytes;
     this.heldBytes += bytes;
     return true;

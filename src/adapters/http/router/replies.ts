@@ -1,6 +1,7 @@
 // Sends replies that may be large, and limits the memory of those that clients have not read yet.
 import type { Socket } from "node:net";
-import { TurnEndReplies } from "../../../ports/index";
+import { TurnEndReplies, fitsInto } from "../../../ports/index";
+import type { HeldLimit } from "../../../ports/index";
 import { outcomeUnknown, tooManyRequests } from "../server/index";
 import type { Call } from "../server/index";
 
@@ -34,17 +35,17 @@ export class Replies {
   private unreadBytes = 0;
   private readonly unsent = new TurnEndReplies();
 
-  constructor(private readonly maxUnreadBytes = MAX_UNREAD_BYTES) {}
+  constructor(private readonly limit: HeldLimit = { heldBytes: MAX_UNREAD_BYTES }) {}
 
   /** Call this before a request runs, so that a write seldom loses its reply. Throws a 429. */
   admit(): void {
-    if (this.unreadBytes > this.maxUnreadBytes / 2) throw tooManyRequests(UNREAD, RETRY_MS);
+    if (this.unreadBytes > this.limit.heldBytes / 2) throw tooManyRequests(UNREAD, RETRY_MS);
   }
 
   send(call: AnyCall, json: string | Buffer, isRead: boolean, status = 200): void {
     const { length } = json;
     if (length <= SMALL_BYTES) return this.unsent.add(() => call.send(status, json));
-    if (this.unreadBytes + length > this.maxUnreadBytes) {
+    if (!fitsInto(this.limit, this.unreadBytes + length, length)) {
       const lost = `${UNREAD} The request has taken effect. Do not send it again.`;
       return call.fail(isRead ? tooManyRequests(UNREAD, RETRY_MS) : outcomeUnknown(lost));
     }

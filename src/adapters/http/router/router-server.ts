@@ -1,4 +1,5 @@
 // The server of `--router-port`.
+import type { HeldLimit } from "../../../ports/index";
 import { bytesOf, slotOfString } from "../../../base/index";
 import { callbackRoute, probeRoute, route } from "../server/index";
 import type { Call, Route } from "../server/index";
@@ -12,8 +13,8 @@ import { Replies } from "./replies";
 
 export const ROUTER_TITLE = "Basalt router";
 
-export function routerRoutes(backend: RouterBackend, maxUnreadBytes: number): Route[] {
-  const replies = new Replies(maxUnreadBytes);
+export function routerRoutes(backend: RouterBackend, unread: HeldLimit): Route[] {
+  const replies = new Replies(unread);
   const queries = new Queries(backend, replies);
   const counted = <C extends Pick<Call, "request">>(call: C): C => {
     if (call.request.headers[ROUTED_HEADER] !== undefined) backend.countRouted();
