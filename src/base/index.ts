@@ -39,6 +39,7 @@ export type { Eras } from "./time/eras";
 export { HIGHEST_LEVEL, Level } from "./terms/level";
 export type { ClusterLevel } from "./terms/level";
 export { Glob } from "./text/glob";
+export { shortened } from "./text/shortened";
 export { indexOfText } from "./text/text-search";
 export { JsonLimitError, JsonReader } from "./text/json-reader";
 export type { JsonLimits } from "./text/json-reader";

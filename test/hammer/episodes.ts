@@ -1,5 +1,5 @@
 // The things that clients do, one after the other: single commands, pipelines, transactions, subscriptions, slow
-// reading, disconnecting in the middle of a command, and writes to their own keys.
+// reading or none, disconnecting in the middle of a command, and writes to their own keys.
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { ReplyError } from "../../src/resp/index";
@@ -27,6 +27,7 @@ const EPISODES: readonly (readonly [weight: number, episode: Episode])[] = [
   [3, modelledSearch],
   [5, subscription],
   [5, slowReading],
+  [2, neverReading],
   [3, goingAway],
 ];
 const TOTAL_WEIGHT = EPISODES.reduce((sum, [weight]) => sum + weight, 0);
@@ -192,6 +193,18 @@ async function slowReading(client: HammerClient): Promise<void> {
   await sleep(client.random.below(1000));
   connection.resumeReading();
   await Promise.all(answers);
+}
+
+/** Asks for much, subscribes to everything, and leaves without having read a reply. */
+async function neverReading(client: HammerClient): Promise<void> {
+  const commands = await several(client, 200, { isWanted: ({ flags }) => flags.has("readonly") });
+  const connection = await client.connected();
+  connection.isLeaving = true;
+  connection.stopReading();
+  const answer = connection.ask([...commands.map(({ words }) => words), ["PSUBSCRIBE", "*"]]);
+  await sleep(client.random.below(1000));
+  await connection.close();
+  await answer;
 }
 
 async function goingAway(client: HammerClient): Promise<void> {

@@ -20,6 +20,7 @@ import type { ParserLimits } from "../../resp/index";
 import type { Storage } from "../../storage/index";
 import { memoryFigures } from "./accounting/memory-figures";
 import { ClientList } from "./client-list";
+import { LongReadQueue } from "./clients/long-read-queue";
 import { ClientMemory } from "./clients/client-memory";
 import { ClientPause } from "./clients/client-pause";
 import { ClientWatch } from "./clients/client-watch";
@@ -141,6 +142,7 @@ export class RedisServer implements ConnectionServer, Protocol {
   private standIns: StandIns | undefined;
   readonly hotKeys: HotKeys;
   readonly clientMemory: ClientMemory;
+  readonly longReadQueue: LongReadQueue;
   readonly tracer: Tracer | undefined;
   readonly keySampler: KeySampler;
   readonly randomPools = new RandomPools();
@@ -192,6 +194,7 @@ export class RedisServer implements ConnectionServer, Protocol {
     const { clients, statistics } = this;
     const cores = options.cores?.count ?? 1;
     this.clientMemory = new ClientMemory({ settings, clients, statistics, memoryBytes, cores, log });
+    this.longReadQueue = new LongReadQueue(this.clientMemory, clock, options.scheduler);
     this.accounting = new CommandAccounting(settings, clock, options.cores && this.statistics);
     this.scripts = new ScriptEngine(clock, settings, options.scriptLog ?? (() => undefined));
     this.rates = new TrafficRates(clock.monotonicMs());

@@ -1,6 +1,7 @@
 // The log of denied commands and logins, for ACL LOG. Each node has a log of its own clients, in memory.
 //
 // Repeated denials of the same thing share an entry, so that a misconfigured client does not push out everything else.
+import { shortened } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import type { LiveSettings } from "../settings/live-settings";
 
@@ -30,7 +31,12 @@ export class AccessLog {
   constructor(private readonly settings: LiveSettings) {}
 
   add(denied: DeniedAccess, nowMs: number): void {
-    const { reason, context, object, user } = denied;
+    const { reason, context } = denied;
+    const [object, user, client] = [
+      shortened(denied.object),
+      shortened(denied.user),
+      shortened(denied.client),
+    ];
     const at = this.entries
       .slice(0, JOINED_AMONG)
       .findIndex(
@@ -42,7 +48,15 @@ export class AccessLog {
           Math.abs(nowMs - entry.atMs) <= JOINED_WITHIN_MS,
       );
     const [known] = at < 0 ? [] : this.entries.splice(at, 1);
-    this.entries.unshift({ ...denied, count: (known?.count ?? 0) + 1, atMs: nowMs });
+    this.entries.unshift({
+      reason,
+      context,
+      object,
+      user,
+      client,
+      count: (known?.count ?? 0) + 1,
+      atMs: nowMs,
+    });
     if (this.entries.length > this.settings.aclLogMaxEntries) {
       this.entries.length = this.settings.aclLogMaxEntries;
     }

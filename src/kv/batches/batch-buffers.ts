@@ -2,6 +2,8 @@
 import { Batch } from "./batch";
 
 const MIN_BUFFER_BYTES = 1024;
+/** The batch of a transaction has no limit, and none follows it. */
+const MAX_EXPECTED_BYTES = 1024 * 1024;
 /** Batches follow one another in a buffer. So each has room to grow without a copy, and little room is wasted. */
 const BATCHES_IN_BUFFER = 3;
 
@@ -18,7 +20,7 @@ export class BatchBuffers {
   batchAfter(sealed: Batch): Batch {
     const recentBytes = Math.max(sealed.length, this.expectedBytes * 0.75);
     // A full batch exceeds its limit by a part of its last command.
-    const fullBytes = this.maxBatchBytes * 1.25;
+    const fullBytes = Math.min(this.maxBatchBytes, MAX_EXPECTED_BYTES) * 1.25;
     this.expectedBytes = Math.max(MIN_BUFFER_BYTES, Math.min(fullBytes, recentBytes)) | 0;
     const newBytes = this.expectedBytes * BATCHES_IN_BUFFER;
     // The open batch of an idle group must not keep the buffer of a huge one alive.

@@ -72,7 +72,8 @@ export class MemoryGovernor extends Periodic {
     this.agreedMs = options.clock.monotonicMs();
   }
 
-  protected poll(): void {
+  /** Also call this when much memory has become garbage within one turn. */
+  poll(): void {
     const { memoryBytes, process } = this.options;
     const aimBytes = memoryBytes + RUNTIME_BYTES - HEADROOM_BYTES;
     const ownBytes = process.ownBytes();

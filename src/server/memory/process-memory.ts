@@ -31,7 +31,7 @@ export function governorOf(
   const { allocator } = loadAddon();
   const { cacheBytes, hotRowsBytes } = memoryShares(config);
   let collector: (() => void) | undefined;
-  return new MemoryGovernor({
+  const governor = new MemoryGovernor({
     // An option for a single cache may exceed its part.
     memoryBytes: Math.max(config.memory ?? defaultMemory(), cacheBytes + hotRowsBytes),
     hotRows: { bytes: hotRowsBytes, isFixed: config.hotRowsBytes !== undefined },
@@ -52,4 +52,6 @@ export function governorOf(
       limitBlockCache: (bytes) => storage.limitCache?.(bytes) ?? 0,
     },
   });
+  node.redis.clientMemory.onEvicted = () => governor.poll();
+  return governor;
 }

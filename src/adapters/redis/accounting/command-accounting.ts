@@ -6,6 +6,7 @@
 // Reading the clock costs a tenth of a GET, so short commands of a pipeline are timed together and share the time
 // equally. Example: 16 GETs that take 32 µs together are recorded as 2 µs each. If the slow log or the latency monitor
 // needs finer figures, every command is timed alone.
+import { shortened } from "../../../base/index";
 import type { Clock } from "../../../base/index";
 import type { LiveSettings } from "../../../database/index";
 import type { Arguments, ReplyWriter } from "../../../resp/index";
@@ -182,7 +183,7 @@ export class CommandAccounting {
       durationUs: Math.round(elapsedUs),
       words: loggedWords(args),
       client: client.socket.remoteAddress,
-      clientName: client.name,
+      clientName: shortened(client.name),
     });
   }
 }

@@ -30,6 +30,8 @@ export class ClientMemory {
   /** The part of the total that the sockets of slow readers hold. */
   unreadOutputBytes = 0;
   limitBytes = Infinity;
+  /** Is told that much memory has become garbage. A whole burst may pass before any timer runs. */
+  onEvicted: (() => void) | undefined;
   private checkAtBytes = Infinity;
 
   constructor(private readonly scope: ClientMemoryScope) {
@@ -96,13 +98,14 @@ export class ClientMemory {
     for (const client of candidates.sort((one, other) => other.countedBytes - one.countedBytes)) {
       if (freedBytes >= excessBytes) break;
       freedBytes += client.countedBytes;
-      evicted++;
+      if (!client.parser.hasFailed) evicted++;
       // A client that does not read would not see an error.
-      if (2 * client.replies.pendingBytes > client.countedBytes) client.cutOff();
+      if (2 * (client.replies.pendingBytes + client.pausedReadBytes) > client.countedBytes) client.cutOff();
       else client.refuseInput(ERR_EVICTED);
       this.recount(client);
     }
     statistics.evictedClientsTotal += evicted;
+    this.onEvicted?.();
     log?.warn(
       { evicted, totalBytes, limitBytes },
       "clients hold more than maxmemory-clients, so the largest are disconnected",

@@ -43,6 +43,8 @@ export class ClientState {
   acceptsStaleReads = false;
   /** Its part of the memory of all clients (clients/client-memory.ts). */
   countedBytes = 0;
+  /** The rows that a long read keeps while it waits for this client. */
+  pausedReadBytes = 0;
   /** CLIENT NO-EVICT: the client stays, however much that is. */
   noEvict = false;
   /** CLIENT NO-TOUCH. It only changes the output of CLIENT LIST. */

@@ -5,6 +5,7 @@
 //      ├─ no lease ──▶ confirm leadership ───────▶ evaluate again
 //      ├─ a long write holds the group ──▶ wait ─▶ evaluate again
 //      ├─ too long for one turn ──▶ long read or long write ──▶ reply
+//      │                               ├─ many long reads run ──▶ wait ──▶ evaluate again
 //      │                               └─ leadership is lost ──▶ wait for a leader ──▶ evaluate again
 //      ├─ a blocking command finds nothing ──▶ wait for data ──▶ evaluate again
 //      ├─ its groups cannot all take part ──▶ transaction ───▶ reply
@@ -286,9 +287,20 @@ export class CommandEvaluation {
   }
 
   private readLong(command: Command, evaluator: Evaluator, isStale = false): void {
+    const { connection } = this;
+    const { longReadQueue } = connection.server;
+    // The first turn may have left a large, empty block.
+    if (connection.reply.length === 0) connection.reply.discard();
+    if (!longReadQueue.enter(connection)) {
+      return this.execution.suspend(
+        (resume) => longReadQueue.wait(waiting(connection.trace?.span, "wait for memory", resume)),
+        () => this.evaluateAgain(command, 0, evaluator),
+      );
+    }
     this.draws = undefined;
     this.execution.suspendUntilDone(command, (done) =>
-      readLong(this.connection, command, evaluator, isStale, (sequence) => {
+      readLong(connection, command, evaluator, isStale, (sequence) => {
+        longReadQueue.leave(connection);
         this.hasMissedKeys = isStale && sequence < 0;
         done(sequence);
       }),

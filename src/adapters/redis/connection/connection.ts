@@ -1,16 +1,7 @@
 // One client connection. It parses requests and runs them in order. command-execution.ts runs a single command, and
 // reply-stream.ts holds each reply back until it is true.
 //
-// Back-pressure: the connection runs no further command and stops reading its socket while
-// - its present command is suspended: it waits for a load, a long write or a pause, or takes several turns;
-// - its present command may write, but the evaluator is congested because the disk is slow;
-// - this node has lost a leadership, and earlier commands may have to run again;
-// - many replies wait for their batches.
-//
-// Its commands also wait while the client does not read its replies. replies/output-pace.ts says for how long it then goes on reading.
-//
-// Messages from other clients (pub/sub, MONITOR) cannot be held back in this way. A client that does not read them is
-// disconnected at the output limit of its class.
+// input-pace.ts and replies/output-pace.ts bound its memory: they say when it stops reading its socket, and when its commands wait.
 import type { SeededRandom } from "../../../base/index";
 import { laterOf } from "../../../kv/index";
 import type {
@@ -24,7 +15,6 @@ import type {
   Steps,
 } from "../../../kv/index";
 import { CommandParser, ParseStatus } from "../../../resp/index";
-import { ERR_PIPELINE_TOO_LONG } from "../dispatch-errors";
 import type { Arguments, OutputBlockPool, ReplyWriter } from "../../../resp/index";
 import type { User } from "../../../access/index";
 import { CommandRuns } from "../accounting/command-runs";
@@ -33,6 +23,7 @@ import { CommandExecution } from "./command-execution";
 import { CommandIntake } from "./command-intake";
 import type { IntakeClient } from "./command-intake";
 import type { ConnectionServer } from "./executing-client";
+import { InputPace } from "./input-pace";
 import type { ReplyLog } from "../forwarding/reply-log";
 import type { Command, CommandContext, ScriptLimits } from "../table/context";
 import { Recovery } from "./recovery/recovery";
@@ -46,9 +37,6 @@ import { TransactionState } from "./transaction-state";
 import { runInner } from "./inner-steps";
 import { lineOf } from "../clients/client-listing";
 import { refusalInScript } from "../scripting/script-refusal";
-
-/** The most bytes to read from a client that waits for data. */
-const BLOCKED_INPUT_BYTES = 64 * 1024;
 
 /** If more of a value is expected, the socket is told its size, so that it can read the value in one piece. */
 const LARGE_VALUE_BYTES = 64 * 1024;
@@ -87,12 +75,10 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   private quiet: QuietCommand | undefined = undefined;
   private readonly intake: CommandIntake;
   private readonly pace = new OutputPace(this);
+  private readonly reading = new InputPace(this, this.pace);
   /** Short commands that were answered but not timed yet. They share the time that all of them took. */
   readonly timedTogether = new CommandRuns();
   private running = false;
-  private paused = false;
-  /** After `refusePipeline`: the commands that have arrived, and still lack their errors. */
-  private refusedCommands: number | undefined = undefined;
   private closing = false;
   /** After the next command that arrives later than this, the connection ends. */
   private leavesAfterMs = Number.POSITIVE_INFINITY;
@@ -174,15 +160,19 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   }
 
   /** The present command has not ended, so no later one may run. */
-  private get isWaiting(): boolean {
+  get isWaiting(): boolean {
     return this.execution.isSuspended || this.quiet?.command !== undefined;
+  }
+
+  get isRepeating(): boolean {
+    return this.input !== this.parser;
   }
 
   get isQuiet(): boolean {
     const { execution, parser, replies, transaction } = this;
     if (execution.isSuspended || execution.pipeline?.isEmpty === false || this.recovery !== undefined)
       return false;
-    if (this.input !== parser || parser.pendingBytes > 0 || this.reply.length > 0 || this.paused)
+    if (this.isRepeating || parser.pendingBytes > 0 || this.reply.length > 0 || this.reading.isPaused)
       return false;
     if (transaction.isOpen || transaction.hasWatched || !replies.mode.isOn || this.acceptsStaleReads)
       return false;
@@ -191,7 +181,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   }
 
   get isReading(): boolean {
-    return !this.paused;
+    return !this.reading.isPaused;
   }
 
   /** Runs no further command. Replies that are written are still sent, then the connection ends. */
@@ -232,23 +222,11 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   }
 
   refuseInput(error: string): void {
-    // The first refusal has not freed enough.
-    if (this.parser.hasFailed) return this.cutOff();
-    this.parser.refuse(error);
-    this.server.scheduler.atTurnEnd("evaluate", () => {
-      this.execution.waits.cancel();
-      if (!this.isWaiting) this.transaction.discard();
-      this.run();
-    });
+    this.reading.refuse(error);
   }
 
-  /** The client's commands that have not begun get errors, and then the connection ends. After a single error, clients would send all again. */
   refusePipeline(): void {
-    const mayUseParser = this.isWaiting && this.execution.pipeline?.isEmpty !== false;
-    if (mayUseParser || this.input !== this.parser || this.refusedCommands !== undefined)
-      return this.refuseInput(ERR_PIPELINE_TOO_LONG);
-    this.refusedCommands = 0;
-    this.run();
+    this.reading.refusePipeline();
   }
 
   // ── Messages from other clients ───────────────────────────────────────────────────────────────────────────────────
@@ -343,7 +321,6 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     this.server.forget(this);
     this.cancel?.();
     this.pace.count();
-    this.server.clientMemory.count(this);
     this.pace.resume();
   }
 
@@ -377,11 +354,13 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     this.replies.settle();
     this.running = false;
     // A client that is served by the command of another one continues later. Otherwise they could go on for ever.
-    if (this.evaluator.keyWaits.isServing) this.server.scheduler.atTurnEnd("evaluate", () => this.run());
-    else this.run();
+    if (!this.evaluator.keyWaits.isServing) return this.run();
+    this.server.scheduler.atTurnEnd("evaluate", () => this.run());
+    // One entry of a stream may be copied for a thousand clients before that.
+    this.server.clientMemory.count(this);
   }
 
-  private run(nowMs = this.server.clock.monotonicMs()): void {
+  run(nowMs = this.server.clock.monotonicMs()): void {
     if (this.running || this.isClosed) return;
     const { execution, replies } = this;
     this.running = true;
@@ -390,16 +369,15 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     const startedMs = this.commandStartedMs;
     execution.isResumed = false;
     execution.evaluation.momentIsRead = false;
-    if (this.refusedCommands !== undefined)
-      while (this.parser.next() === ParseStatus.command) this.refusedCommands++;
-    while (!this.isWaiting && !this.closing && this.recovery === undefined && this.mayGoOn()) {
+    this.reading.dropRefused();
+    while (!this.isWaiting && !this.closing && this.recovery === undefined && this.pace.mayGoOn()) {
       const status = this.input.next();
       if (status === ParseStatus.needMore) {
-        if (this.input !== this.parser) {
+        if (this.isRepeating) {
           this.endRepetition();
           continue;
         }
-        if (this.refusedCommands !== undefined && this.answersRefused(this.refusedCommands)) continue;
+        if (this.reading.answersRefused()) continue;
         if ((this.inputEnded || this.mayLeave) && execution.pipeline?.isEmpty !== false) this.closing = true;
         const { expectedBytes } = this.parser;
         if (expectedBytes >= LARGE_VALUE_BYTES) this.socket.expect?.(expectedBytes);
@@ -425,23 +403,6 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     this.flush(this.commandStartedMs === startedMs ? undefined : this.commandStartedMs);
   }
 
-  /** Takes one step. Returns false if no error is due. */
-  private answersRefused(count: number): boolean {
-    const { execution, replies } = this;
-    if (execution.pipeline?.isEmpty === false) execution.pipeline.hold();
-    else if (count === 0) {
-      this.closing = this.parser.pendingBytes === 0;
-      return false;
-    } else {
-      this.refusedCommands = count - 1;
-      replies.beginReply();
-      this.reply.error(`ERR ${ERR_PIPELINE_TOO_LONG}`);
-      execution.answered(this.server.protocolErrors, 0);
-      replies.settle();
-    }
-    return true;
-  }
-
   /**
    * Sends all replies that may be sent. Then ends the connection if it is closing and nothing is left, and starts or
    * stops reading. `readMs` is the clock, if it was just read.
@@ -449,46 +410,15 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   flush(readMs?: number): void {
     if (this.isClosed || this.running) return;
     this.replies.send(readMs);
-    this.pace.count();
     if (this.replies.pendingBytes > 0) this.pace.check();
-    this.server.clientMemory.count(this);
+    this.pace.count();
     if (this.isClosed) return;
     if (this.closing && !this.endSent && !this.isBusy) {
       this.endSent = true;
       this.socket.end();
     }
-    this.adjustReading();
+    if (!this.isClosed) this.reading.adjust();
     this.quiet?.review();
-  }
-
-  /** False while the client has to catch up. */
-  private mayGoOn(): boolean {
-    // Sending makes room now. Later, room comes when a batch is committed or the kernel has taken bytes.
-    const { limitBytes } = this.pace;
-    if (this.reply.length >= limitBytes) {
-      this.replies.send();
-      // The socket of a stand-in may end the connection in this call.
-      if (this.closing) return false;
-    }
-    return (
-      this.socket.bufferedBytes < limitBytes && this.reply.length < this.server.settings.outputLimitBytes
-    );
-  }
-
-  private adjustReading(): void {
-    if (this.isClosed) return;
-    // A closing connection still reads, and drops the bytes. Unread bytes would keep the socket from closing.
-    const { execution, isWaiting } = this;
-    // A client that waits for data may leave, which only a reader learns. Most others send nothing before their reply, and need no pause.
-    const holdsBack =
-      (isWaiting && execution.waits.blocked === undefined && this.parser.pendingBytes > 0) ||
-      ((isWaiting || this.recovery !== undefined) && this.parser.pendingBytes >= BLOCKED_INPUT_BYTES);
-    const { pace } = this;
-    const stop = !this.closing && (pace.isBehind ? pace.isFull : holdsBack || pace.isOverLimit);
-    if (stop === this.paused) return;
-    this.paused = stop;
-    if (stop) this.socket.pause?.();
-    else this.socket.resume?.();
   }
 
   /** Runs these commands before the client's next ones. */
@@ -565,7 +495,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   private roomMade(): void {
     if (this.closing) {
       if (!this.running) this.flush();
-    } else if (this.paused && !this.isWaiting) {
+    } else if (this.reading.isPaused && !this.isWaiting) {
       this.server.scheduler.atTurnEnd("evaluate", () => this.run());
     } else {
       this.quiet?.review();

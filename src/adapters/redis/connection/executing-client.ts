@@ -4,6 +4,7 @@ import type { Confirmations } from "../../../database/index";
 import type { CommandParser, ParserLimits } from "../../../resp/index";
 import type { Evaluator, Reader, Session, Site } from "../../../kv/index";
 import type { ClientMemory } from "../clients/client-memory";
+import type { LongReadQueue } from "../clients/long-read-queue";
 import type { Stranger } from "../clients/strangers";
 import type { CommandForwarder } from "../forwarding/command-forwarder";
 import type { PipelinedClient } from "../forwarding/pipeline";
@@ -22,6 +23,7 @@ export interface ConnectionServer extends ServerServices {
   readonly forwarder: CommandForwarder | undefined;
   readonly hotKeys: HotKeys;
   readonly clientMemory: ClientMemory;
+  readonly longReadQueue: LongReadQueue;
   readonly tracer: Tracer | undefined;
   readonly newRepetition: RecoveringClient["server"]["newRepetition"];
   readonly confirmations: Confirmations;

@@ -139,6 +139,12 @@ export class NativeSocket implements ClientSocket {
     return true;
   }
 
+  /** The list of writers may keep this socket for long. It must not keep the connection. */
+  tellClosed(): void {
+    this.handler.closed();
+    this.handler = NO_HANDLER;
+  }
+
   private sendPending(): void {
     if (this.pendingBytes > 0) this.layer.flush();
   }

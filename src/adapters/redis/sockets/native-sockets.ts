@@ -226,7 +226,7 @@ export class NativeSockets implements SocketGroup {
   }
 
   private closed(socket: NativeSocket): void {
-    socket.handler.closed();
+    socket.tellClosed();
     if (--this.connections === 0) this.onEmpty?.();
   }
 }

@@ -24,6 +24,8 @@ const CROWDED_MEMORY_SHARE = 1 / 4;
 const SMALL_INPUT_BYTES = 64 * 1024;
 /** redis-py gives up after five seconds, and then sends its whole pipeline again. */
 const JAMMED_MS = 2500;
+/** A long read keeps the rows of its last two parts. */
+const KEPT_PARTS = 2;
 /** A leader cannot see how fast a client of another node reads. So an answer ends at this size, and that node asks for the rest. */
 export const ENOUGH_ANSWER_BYTES = 1024 * 1024;
 
@@ -79,6 +81,19 @@ export class OutputPace {
     return !server.clientMemory.hasRoom || pendingBytes >= server.settings.maxQueryBytes;
   }
 
+  /** False while the client has to catch up before its next command. */
+  mayGoOn(): boolean {
+    const { client, limitBytes } = this;
+    const { reply } = client;
+    // Sending makes room now. Later, room comes when a batch is committed or the kernel has taken bytes.
+    if (reply.length >= limitBytes) {
+      client.replies.send();
+      // The socket of a stand-in may end the connection in this call.
+      if (client.isClosing) return false;
+    }
+    return client.socket.bufferedBytes < limitBytes && reply.length < client.server.settings.outputLimitBytes;
+  }
+
   /** Call this every second. */
   review(): void {
     const { client } = this;
@@ -99,7 +114,7 @@ export class OutputPace {
     return this.jam !== undefined && nowMs - this.jam.sinceMs >= JAMMED_MS;
   }
 
-  /** Call it when the output in the socket may have changed. */
+  /** Call it when the output may have changed. It may evict any client. */
   count(): void {
     const { isClosed, server, socket } = this.client;
     const heldBytes = isClosed ? 0 : socket.bufferedBytes;
@@ -107,6 +122,7 @@ export class OutputPace {
     const bytes = heldBytes < CROWDED_OUTPUT_BYTES ? 0 : heldBytes;
     server.clientMemory.unreadOutputBytes += bytes - this.countedBytes;
     this.countedBytes = bytes;
+    server.clientMemory.count(this.client);
   }
 
   /** Disconnects the client if it reads its output too slowly. */
@@ -128,12 +144,14 @@ export class OutputPace {
     const { client } = this;
     const { current, isSuspended } = client.execution;
     assert(isSuspended && current !== undefined, "parts are sent by a long read");
-    // Earlier replies may still wait for a commit. Then this part has to wait, too.
-    if (!client.replies.isUngated || client.isClosed) return next();
-    // The written bytes may be the reply to a command of a script. They are for the script, not for the client.
-    if (client.transaction.isRunning) return next();
-    client.replies.sendPart(current);
-    if (!this.isOverLimit && !this.isBehind) return next();
+    // Earlier replies may still wait for a commit. And the reply to a command of a script is for the script, not for the client.
+    const maySend = client.replies.isUngated && !client.isClosed && !client.transaction.isRunning;
+    const partBytes = client.reply.length;
+    if (maySend) client.replies.sendPart(current);
+    const mustWait = maySend && (this.isOverLimit || this.isBehind);
+    if (mustWait) client.pausedReadBytes = KEPT_PARTS * partBytes;
+    this.count();
+    if (!mustWait || client.isClosed) return next();
     const cancel = client.server.scheduler.after(STALLED_CLIENT_MS, () => client.socket.destroy());
     this.caughtUp = () => {
       cancel();
@@ -146,6 +164,7 @@ export class OutputPace {
     const next = this.caughtUp;
     this.jam = undefined;
     this.caughtUp = undefined;
+    this.client.pausedReadBytes = 0;
     next?.();
   }
 }

@@ -94,6 +94,80 @@ test("blocked clients count with their commands, and an evicted one takes no ele
   expect(node.ask("LLEN jobs")).toEqual([evicted.length]);
 });
 
+test("one large entry for many blocked readers is not copied for all of them before some are evicted", () => {
+  const node = smallNode();
+  const clients = Array.from({ length: 50 }, () => deafClient(node, "XREAD BLOCK 0 STREAMS events $"));
+  node.settle();
+  const acquire = node.pool.acquire.bind(node.pool);
+  let peakBytes = 0;
+  jest.spyOn(node.pool, "acquire").mockImplementation((bytes) => {
+    peakBytes = Math.max(peakBytes, node.pool.lentBytes);
+    return acquire(bytes);
+  });
+  node.ask(`XADD events * a ${LARGE}`);
+  expect(clients.filter(hasLeft).length).toBeGreaterThan(20);
+  // Each reply takes a block of 256 KiB.
+  expect(peakBytes).toBeLessThan(25 * 256 * KIB);
+});
+
+test("the logs of slow and of denied commands keep only the start of a long name", () => {
+  const node = smallNode();
+  node.ask("CONFIG SET slowlog-log-slower-than 0");
+  const client = node.client();
+  client.send(`CLIENT SETNAME ${LARGE}`, `AUTH ${LARGE} wrong`);
+  node.settle();
+  for (const log of node.ask("SLOWLOG GET", "ACL LOG")) {
+    expect(JSON.stringify(log)).toMatch(/x{4096}\.\.\. \(\d+ more bytes\)/);
+    expect(JSON.stringify(log)).not.toContain("x".repeat(4097));
+  }
+});
+
+describe("many long reads at once", () => {
+  const VALUE_BYTES = 3 * MIB;
+  function nodeWithValue(memoryBytes: number) {
+    const node = new ConnectionNode({ memoryBytes });
+    for (let at = 0; at < VALUE_BYTES; at += 32 * KIB) node.ask(`APPEND large ${"v".repeat(32 * KIB)}`);
+    return node;
+  }
+  function work(node: ConnectionNode) {
+    for (let round = 0; round < 10; round++) {
+      node.settle();
+      node.loadAll();
+    }
+  }
+  const hasBegun = ({ socket }: TestClient) => socket.bufferedBytes > 0 || socket.received.length > 0;
+
+  test("take turns, so that clients that read are all answered", () => {
+    const node = nodeWithValue(128 * MIB);
+    const clients = Array.from({ length: 30 }, () => deafClient(node));
+    for (const client of clients) client.send("GET large");
+    work(node);
+    expect(clients.map(hasBegun)).toEqual(clients.map((_, at) => at < 8));
+    for (let round = 0; round < 30; round++) {
+      for (const client of clients) client.drain();
+      work(node);
+    }
+    for (const client of clients)
+      expect(client.replies().map((reply) => String(reply).length)).toEqual([VALUE_BYTES]);
+  });
+
+  test("do not wait for clients that do not read, and those are evicted with their rows", () => {
+    const node = nodeWithValue(64 * MIB);
+    const stuck = Array.from({ length: 24 }, () => deafClient(node));
+    const reader = node.client();
+    for (const client of [...stuck, reader]) client.send("GET large");
+    for (let round = 0; round < 4; round++) {
+      work(node);
+      node.clock.monotonic += 100;
+      node.scheduler.pass(100);
+    }
+    work(node);
+    expect(String(reader.replies()[0])).toHaveLength(VALUE_BYTES);
+    // Their output alone would let sixteen stay.
+    expect(stuck.filter((client) => !hasLeft(client)).length).toBeLessThan(8);
+  });
+});
+
 describe("commands that have begun to arrive", () => {
   const command = encodeCommand(["SET", "large", "x".repeat(3 * MIB)]);
   function begin(node: ConnectionNode, ...before: string[]) {
