@@ -5,6 +5,7 @@ import type { Benchmark } from "./harness/index";
 export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
   redis: { title: "One node against Redis", load: () => import("./redis/main.js") },
   apps: { title: "Applications", load: () => import("./apps/main.js") },
+  commands: { title: "The cost of every command", load: () => import("./commands/main.js") },
   disk: { title: "Data beyond memory", load: () => import("./disk/main.js") },
   cluster: { title: "Three nodes", load: () => import("./cluster/main.js") },
   forwarding: {
