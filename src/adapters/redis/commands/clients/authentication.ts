@@ -16,7 +16,7 @@ import {
   helloSyntaxError,
 } from "../../errors";
 import { REDIS_VERSION } from "../../redis-version";
-import { isMaster } from "../cluster/replication";
+import { isMaster, isStandby } from "../cluster/replication";
 import { writeReply } from "../nested-replies";
 import { MODULE_LIST } from "../server/modules";
 import { isPrintable } from "./connection-commands";
@@ -115,7 +115,7 @@ export function hello(context: LoginContext): Steps | void {
     proto: protocol,
     id: connection.id,
     mode: server.settings.clusterMode ? "cluster" : "standalone",
-    role: isMaster(server) ? "master" : "replica",
+    role: isMaster(server) ? "master" : isStandby(server) ? "replica" : "slave",
     modules: MODULE_LIST,
   });
 }

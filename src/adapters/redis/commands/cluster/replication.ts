@@ -14,7 +14,7 @@ export function isMaster(server: ServerWith<"evaluator" | "topology" | "placemen
   return !isStandby(server) && (evaluator.serves || settings.isAlwaysMaster || sharesMachine(self, [leader]));
 }
 
-function isStandby({ placement }: ServerWith<"placement">): boolean {
+export function isStandby({ placement }: ServerWith<"placement">): boolean {
   return placement.readOnly?.isStandby === true;
 }
 

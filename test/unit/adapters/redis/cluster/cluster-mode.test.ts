@@ -273,6 +273,7 @@ describe("descriptions of the cluster", () => {
     cluster.pass(2000);
     expect(client.call("CLUSTER", "NODES")).toMatch(/10.0.0.1:6379@7379 master,fail - .* 0-16383\n/);
     expect(client.call("ROLE")).toEqual(["slave", "10.0.0.1", 6379, "connect", -1]);
+    expect(client.call("HELLO", "2")).toContain("slave");
     expect(client.call("SENTINEL", "MASTER", "mymaster")).toContain("master,s_down,o_down");
   });
 
