@@ -47,6 +47,7 @@ with their keys. The command names what it leaves out.`,
     "--check": "only read the backup; this needs no cluster",
     "--dry-run": "with --into: only show what would be replaced",
     "--keep-expired": "with --keys: keys that have expired since come back, too, without a time to live",
+    "--evict": "with --keys: a live cluster with an eviction policy may evict other keys to make room",
   },
   argument: "DIR",
   async run(call, from) {
@@ -56,7 +57,7 @@ with their keys. The command names what it leaves out.`,
       return (await import("../archive/restore-moment.js")).restoreMoment(call, from).catch(explainFolder);
     }
     const isArchive = from.startsWith("s3://") || existsSync(join(from, "window"));
-    const hasSwitch = switches.has("--keep-expired") || switches.has("--dry-run");
+    const hasSwitch = ["--keep-expired", "--evict", "--dry-run"].some((name) => switches.has(name));
     if (isArchive || hasSwitch || OF_ARCHIVES.some((key) => options[key] !== undefined))
       throw badOption("A restore from an archive needs its moment. Give --at or --before.");
     return withProgress(call, (cluster, progress) => restoreFolder(cluster, from, progress));

@@ -223,7 +223,39 @@ test(
   2 * LIMIT_MS,
 );
 
+test(
+  "a cache gets no keys for which it would evict others, unless it may",
+  async () => {
+    const fill = (prefix: string): Promise<string> =>
+      redis(...Array.from({ length: 100 }, (_, at) => `SET ${prefix}:${at} ${"x".repeat(10_000)}`));
+    await redis("FLUSHALL");
+    await fill("old");
+    await redis("FLUSHALL");
+    await fill("new");
+    await redis("CONFIG SET maxmemory 1500kb maxmemory-policy allkeys-lru");
+    await eventually(LIMIT_MS, "the flushed keys still count", async () => {
+      const used = Number(/used_data:(\d+)/.exec(await redis("INFO memory"))![1]);
+      return (used > 1_000_000 && used < 1_100_000) || undefined;
+    });
+    for (const words of [[], ["--dry-run"]])
+      expect(await undo("FLUSHALL", "old:*", ...words)).toMatch(
+        /^1 [^]*need about 1\.1 MiB, but .* left .*Nothing was changed.*--evict/,
+      );
+    const count = (pattern: string) => redis(["EVAL", "return #redis.call('KEYS', ARGV[1])", "0", pattern]);
+    expect([await count("new:*"), await count("old:*")]).toEqual(["100", "0"]);
+
+    // The second run needs no room, because it replaces the keys of the first.
+    for (let runs = 0; runs < 2; runs++) expect(await undo("FLUSHALL", "old:[1-3]?")).toMatch(/^0 /);
+    expect([await count("new:*"), await count("old:*")]).toEqual(["100", "30"]);
+    expect(await undo("FLUSHALL", "old:*", "--evict")).toMatch(/^0 [^]*100 keys are stored/);
+    await redis("CONFIG SET maxmemory 0 maxmemory-policy noeviction");
+  },
+  3 * LIMIT_MS,
+);
+
 test.each([
+  [["--evict"], "--evict needs --keys"],
+  [["--keys", "*", "--into", "redis://127.0.0.1:6379/5"], "give --db 5"],
   [["--db", "1"], "--db needs --keys"],
   [["--dry-run"], "--dry-run needs --into"],
   [["--keys", "*", "--db", "16"], "numbers from 0 to 15"],

@@ -40,8 +40,8 @@ const CONNECTIONS = 4;
 export function partOf(call: RestoreCall): Part | undefined {
   const { keys, table, into, as, db } = call.options;
   if (keys !== undefined && table !== undefined) throw badOption("Give either --keys or --table.");
-  if (call.switches.has("--keep-expired") && keys === undefined)
-    throw badOption("--keep-expired needs --keys.");
+  for (const name of ["--keep-expired", "--evict"])
+    if (call.switches.has(name) && keys === undefined) throw badOption(`${name} needs --keys.`);
   if (db !== undefined && keys === undefined) throw badOption("--db needs --keys.");
   if (as !== undefined && table === undefined) throw badOption("--as needs --table.");
   if ((into === undefined) !== ((keys ?? table) === undefined))
@@ -58,6 +58,11 @@ export function partOf(call: RestoreCall): Part | undefined {
 
 function keysPart({ options, switches }: RestoreCall, into: string, pattern: string): Part {
   const { db } = options;
+  const named = /\/(\d+)\/?$/.exec(into)?.[1];
+  if (named !== undefined)
+    throw badOption(
+      `--into names no database, because each key returns to its own. To restore only that database, give --db ${named}.`,
+    );
   const address = withLogin(redisAddress(into, readCertificates(options)), options);
   return {
     isLive: true,
@@ -76,6 +81,7 @@ function keysPart({ options, switches }: RestoreCall, into: string, pattern: str
         pattern: Buffer.from(pattern).toString("latin1"),
         databases: db === "all" ? undefined : (db ?? moment.databases),
         keepsExpired: switches.has("--keep-expired"),
+        mayEvict: switches.has("--evict"),
         isDryRun: switches.has("--dry-run"),
       };
       return withPastData(moment, (past) => undoKeys(request, past, progress));

@@ -11,9 +11,10 @@ import { DatabaseMap } from "../../transfer/database-map";
 import { DumpLoad } from "../../transfer/dump-reading";
 import { allKeys } from "../../transfer/key-scan";
 import type { RedisAddress } from "../../transfer/redis-address";
-import { RedisConnection, infoField, timeOf } from "../../transfer/redis-connection";
+import { RedisConnection, timeOf } from "../../transfer/redis-connection";
 import { wholeTarget } from "../../transfer/whole-target";
 import { DryRun } from "./dry-run";
+import { checkRoom } from "./eviction";
 import { liveFeedNames, sayLeftOut } from "./left-out";
 import type { PastData } from "./past-data";
 import { restoreSearch } from "./search-definitions";
@@ -28,6 +29,7 @@ export interface KeysRequest {
   /** Undefined for all. */
   readonly databases: readonly number[] | undefined;
   readonly keepsExpired: boolean;
+  readonly mayEvict: boolean;
   readonly isDryRun: boolean;
 }
 
@@ -41,7 +43,11 @@ export async function undoKeys(
   const target = await wholeTarget(given, progress);
   const choice = await (
     await RedisConnection.open(target.address)
-  ).use((live) => KeyChoice.of(request, past, live, progress));
+  ).use(async (live) => {
+    const chosen = await KeyChoice.of(request, past, live, progress);
+    if (!request.mayEvict) await checkRoom(request, past.address, live);
+    return chosen;
+  });
   const load = request.isDryRun ? new DryRun(target, progress) : new DumpLoad(target, progress);
   const hasFirst = request.databases?.includes(0) ?? true;
   // With SKIPINITIALSCAN, an index gets only later keys. So the indexes come first.
@@ -106,11 +112,6 @@ class KeyChoice {
     const wantsStreams = request.pattern.startsWith(STREAM_PREFIX);
     const isKept = (feed: ByteString): boolean =>
       (feeds?.includes(feed) ?? true) || (!wantsStreams && past.feeds.some(({ name }) => name === feed));
-    const memory = await live.call("INFO", "memory");
-    const field = (name: string): string | undefined =>
-      typeof memory === "string" ? infoField(memory, name) : undefined;
-    if (Number(field("maxmemory")) > 0 && field("maxmemory_policy") !== "noeviction")
-      progress.say("Warning: the live cluster evicts other keys if the restored ones exceed its --max-data.");
     return new KeyChoice(request, progress, aheadMs, isKept);
   }
 
