@@ -7,7 +7,16 @@ import type { BackupCalls } from "../backups/backup-calls";
 import type { RoutePlacement } from "../catalog/route-placement";
 import type { Surroundings } from "../surroundings";
 import { CALL_FORMAT, MOVED_FORMAT, decodeMessage, encodeMessage } from "./move-messages";
-import type { AnswerOf, Ask, CallName, Envelope, RequestOf, MovedKeys, UntilAnswered } from "./move-messages";
+import type {
+  AnswerOf,
+  Ask,
+  CallName,
+  Envelope,
+  MoveStatus,
+  RequestOf,
+  MovedKeys,
+  UntilAnswered,
+} from "./move-messages";
 import { MoveStatistics } from "./move-scope";
 import type { MoveScope } from "./move-scope";
 import { MoveSource } from "./move-source";
@@ -54,6 +63,12 @@ const TIMEOUT_MS = 10_000;
 /** These read all keys of a group. */
 const SLOW_CALLS: readonly CallName[] = ["findEmpty", "findMiddle", "sum"];
 const MOVE_STEPS: readonly CallName[] = ["drive", "begin", "chunk", "validate", "own", "discard", "end"];
+/**
+ * A group that cannot follow the clock of these messages ignores them, so the move waits until the times agree. Otherwise some moments of the
+ * archive would have the keys in neither group. The messages that abort a move always pass, and `own` forces its clock on the target.
+ */
+const ORDERED_REQUESTS: readonly CallName[] = ["drive", "begin", "chunk", "validate", "end"];
+const ORDERED_ANSWERS: readonly CallName[] = ["begin", "chunk", "validate", "own"];
 const NOTHING = Buffer.alloc(0);
 
 export interface BackupServer {
@@ -143,8 +158,12 @@ export class NodeMoves {
       timeoutMs: SLOW_CALLS.includes(name) ? undefined : TIMEOUT_MS,
     });
     if (typeof reached === "string") return null;
-    asker?.hlc.follow(reached.output.clock);
-    return reached.output.answer as AnswerOf<Name>;
+    const { answer, clock } = reached.output;
+    const isOrdered =
+      ORDERED_ANSWERS.includes(name) || (answer as Partial<MoveStatus> | null)?.kind === "moved";
+    if (isOrdered && asker?.hlc.wouldLeap(clock?.ms ?? 0) === true) return null;
+    asker?.hlc.follow(clock);
+    return answer as AnswerOf<Name>;
   }
 
   private siteOf(group: number): Site | undefined {
@@ -171,6 +190,8 @@ export class NodeMoves {
     if (group === undefined || group.scope.tenure.isOver) return { answer: null };
     if (this.options.isRecovering?.() === true && MOVE_STEPS.includes(envelope.name)) return { answer: null };
     const { hlc } = group.scope.tenure.evaluator;
+    if (ORDERED_REQUESTS.includes(envelope.name) && hlc.wouldLeap(envelope.clock?.ms ?? 0))
+      return { answer: null };
     hlc.follow(envelope.clock);
     // Keys leave only after a request. A leader may have got them without taking a chunk.
     const { cache, scope } = group;

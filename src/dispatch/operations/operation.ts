@@ -82,6 +82,8 @@ export interface Operation<In, Out> {
   readonly kind: "read" | "write" | "remove";
   /** It changes keys for a client, so read-only shards refuse it. Upkeep goes on there. */
   readonly isClientWrite?: true;
+  /** A second run does no harm. So it logs no receipt, and its output is encoded only after its commit. */
+  readonly isIdempotent?: true;
   readonly codec: Codec<In, Out>;
   /** If the operation reaches for a row of a further group, it runs again as a transaction. */
   targets(input: In): readonly Target[];

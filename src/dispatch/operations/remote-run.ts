@@ -58,7 +58,7 @@ export function serveOperation<In, Out>(
   nodeReceipts: NodeReceipts,
   done: (answer: ForwardAnswer) => void,
 ): void {
-  const { codec } = operationRequest.operation;
+  const { codec, isIdempotent } = operationRequest.operation;
   let reply: Buffer | undefined;
   let hooks: RunHooks<Out> | undefined;
   if (ticket !== undefined) {
@@ -68,6 +68,7 @@ export function serveOperation<In, Out>(
     hooks = {
       mayRun: () => receipts.mayRun(sender, ticket),
       wrote: (output) => {
+        if (isIdempotent === true) return;
         reply = replyOf("done", codec.encodeOutput(output));
         const kept = reply.length <= MAX_RECEIPT_BYTES ? reply : replyOf("unknown");
         receipts.add(sender, {

@@ -229,3 +229,38 @@ test("evicted keys are changes, and the stream is not evicted", async () => {
   expect(await cluster.send("KEYS *")).toEqual([stream]);
   expect((await cluster.lines(feed)).filter((line) => /^evicted 0 k\d+ none$/.test(line))).toHaveLength(40);
 });
+
+test("an outbox drops a record with a later timestamp than the stream has taken it, although that batch is sealed late", async () => {
+  await start();
+  const { hlc, batches } = cluster.leader(1);
+  const [follow, close] = [hlc.follow.bind(hlc), batches.close.bind(batches)];
+  let sealedMs = Infinity;
+  // Only the delivery brings a clock.
+  hlc.follow = (time) => {
+    follow(time);
+    batches.close = () => {
+      hlc.follow = follow;
+      batches.close = close;
+      sealedMs = hlc.read().ms + 900;
+      hlc.observe(sealedMs, 0);
+      close();
+    };
+  };
+  await cluster.send(`SET ${b} 1`);
+  await cluster.runFor(100);
+  expect(await cluster.report(feed)).toMatchObject({ entries: 1, "backlog-bytes": 0 });
+  expect(cluster.leader(2).hlc.ms).toBeGreaterThanOrEqual(sealedMs);
+});
+
+test.each([1, 2])("records stay in their outbox while the time of group %i is far ahead", async (group) => {
+  await start();
+  const { scripted } = cluster;
+  const { hlc } = cluster.leader(group);
+  hlc.observe(hlc.read().ms + 3_600_000, 0);
+  await cluster.send(`SET ${b} 1`);
+  await cluster.runFor(1000);
+  expect(cluster.leader(2).feeds.outboxes[0]!.bytes).toBeGreaterThan(0);
+  await scripted.until(scripted.process(1).cluster.management.resetTime());
+  await cluster.runFor(2000);
+  expect(await cluster.lines(feed)).toEqual([`set 0 ${b} string 1`]);
+});

@@ -139,3 +139,19 @@ test("a shard whose time is far ahead passes it to no other: not by a transactio
   expect(await cluster.send(1, `COPY ${ofSecond} ${ofThird}`)).toBe(":1");
   expect(await cluster.send(1, `EXISTS ${sessions[0]} ${sessions[2]}`)).toBe(":2");
 });
+
+test("a move to a shard whose time is far ahead waits for the reset, because no archive could order its steps", async () => {
+  const { cluster, world } = await withSessions();
+  const [, ofSecond, ofThird] = keysOf(cluster, "key");
+  const { evaluator } = cluster.process(3).replicas.find(({ group }) => group.id === 3)!;
+  evaluator.hlc.observe(evaluator.hlc.read().ms + YEAR_MS, 0);
+  await cluster.send(3, `SET ${ofThird} x`);
+  const job = await cluster.move(ofSecond!, 3);
+  await world.runFor(5000);
+  expect(world.groupOf(ofSecond!)).toBe(2);
+  expect(await cluster.send(1, `SET ${ofSecond} x`)).toBe("OK");
+
+  await cluster.until(cluster.process(1).cluster.management.resetTime());
+  await cluster.ended(job);
+  expect([world.groupOf(ofSecond!), await cluster.send(1, `GET ${ofSecond}`)]).toEqual([3, "x"]);
+});

@@ -170,7 +170,7 @@ export class Carrier {
     const { evaluator, outbox } = this;
     const count = countWithin(records, cursor - outbox.start, ({ length }) => length);
     const delivered = records.slice(0, count);
-    if (delivered.length === 0) return false;
+    if (delivered.length === 0 || evaluator.hlc.wouldLeap(clock.ms)) return false;
     evaluator.hlc.follow(clock);
     outbox.oldestMs = decodeRecord(records[delivered.length] ?? delivered.at(-1)!).timeMs;
     outbox.release(evaluator.beginLatest(), delivered, cursor);

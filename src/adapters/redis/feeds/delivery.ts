@@ -14,7 +14,7 @@ import { FEED_STATE, stateKey, stateOf } from "./feed-state";
 import type { Source, StreamLimits } from "./feed-state";
 import { FeedStream, breakOf, isUsable } from "./feed-stream";
 
-/** A restore to a moment needs a clock in every message between groups. */
+/** A restore to a moment needs a clock in every message between groups. While one cannot follow the other's clock, the records wait. */
 const CLOCK = Layout.of({ ms: Layout.u48, counter: Layout.u16 });
 
 const DELIVERY = Layout.of({
@@ -54,6 +54,7 @@ export function deliveryOperation(scope: DeliveryScope): Operation<Delivery, Rec
     name: "feed.deliver",
     // It moves bytes that are on disk already, and consumers must hear of the deletions that make room.
     kind: "remove",
+    isIdempotent: true,
     codec: {
       encodeInput: (delivery) => DELIVERY.toMessage(delivery),
       decodeInput: (bytes) => decoded(DELIVERY, bytes),
@@ -63,7 +64,13 @@ export function deliveryOperation(scope: DeliveryScope): Operation<Delivery, Rec
     targets: (delivery) => [{ row: stateKey(delivery) }],
     *run(rows, delivery) {
       const cursor = scope.isRemoved(delivery.group) ? 0 : yield* deliver(rows, delivery, scope);
-      return { cursor, clock: rows.clock };
+      // The clock is read after the commit. The batch gets its timestamp only when it is sealed, and the sender's deletion must follow that.
+      return {
+        cursor,
+        get clock(): Receipt["clock"] {
+          return rows.clock;
+        },
+      };
     },
   };
 }
@@ -78,7 +85,7 @@ function* deliver(
   const stored = yield* loaded(() => rows.get(key));
   const header = yield* loaded(() => session.header(session.database(0), delivery.stream));
   const feed = feeds.list.withId(delivery.feed);
-  if (feed === undefined || !isUsable(header)) return 0;
+  if (feed === undefined || !isUsable(header) || hlc.wouldLeap(delivery.clock.ms)) return 0;
   hlc.follow(delivery.clock);
   const state = stateOf(feed, stored);
   const stream = new FeedStream(session, feed, limitsOf(feed, feeds.list), state, header);
