@@ -55,6 +55,8 @@ export interface Keeper {
   readonly index: number;
   /** The cluster is idle. Unless that ends, the next write follows after this time. */
   readonly restMs?: number | undefined;
+  /** The cluster has stopped this archive, and goes on without it. The next keeper's write removes this mark. */
+  readonly hasStopped?: boolean;
 }
 
 /** An event that has taken moments out of the window. `atMs` has no era. */

@@ -20,7 +20,7 @@ export type { Refused } from "./administration/refusals";
 export { ReplicaDigests } from "./administration/replica-digests";
 export { ArchiveAdministration } from "./archive/archive-administration";
 export type { ArchiveStatus } from "./archive/archive-administration";
-export { SETTING_ROW as ARCHIVE_SETTING, archiveHoldOf } from "./archive/archive-rows";
+export { archiveHoldOf, watchedArchiveOf } from "./archive/archive-rows";
 export type { ArchiveLimits } from "./archive/archive-run";
 export { ARCHIVE_SERVICE, Archiving } from "./archive/archiving";
 export type { ArchivingOptions } from "./archive/archiving";

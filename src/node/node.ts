@@ -1,7 +1,6 @@
 // The life of an assembled node. Its owner calls `start`, opens the ports for clients, calls `listen`, and at last `stop`.
 import {
   ARCHIVE_CAUSES,
-  ARCHIVE_SETTING,
   BalancerSettings,
   STANDBY_CAUSES,
   holdWritesIfReplaced,
@@ -12,6 +11,7 @@ import {
   readJobs,
   refuseIncompleteCheckpoint,
   warnOfHalfTransactions,
+  watchedArchiveOf,
 } from "../cluster/index";
 import type {
   NodeActivity,
@@ -172,7 +172,7 @@ export class Node {
     const { disk, scheduler, standby } = this.options;
     if (standby !== undefined) return false;
     const settings = new BalancerSettings({ ...disk, scheduler, evaluator: this.shards.first.evaluator });
-    if (ARCHIVE_SETTING.read(disk.storage) !== undefined) return true;
+    if (watchedArchiveOf(disk.storage) !== undefined) return true;
     return settings.read().mode === "on" || !readJobs(disk.storage).jobs.every(isFinished);
   }
 

@@ -85,11 +85,11 @@ export function nextGoal(window: ArchiveWindow, place: Place, limitMs: number): 
 export async function breakInStore(
   files: ArchiveFiles,
   window: ArchiveWindow,
-  { positions }: Place,
+  { groups, positions }: Place & { readonly groups: readonly number[] },
   { span, ms }: Goal,
 ): Promise<Break | undefined> {
-  for (const [shard, { history, index }] of positions) {
-    if (!(shard in span.shards)) continue;
+  for (const shard of groups.filter((each) => each in span.shards)) {
+    const { history = 0, index = 0 } = positions.get(shard) ?? { history: span.shards[shard]!.history };
     const { holes } = chainOf(await listingOf(files, shard), window, shard, history);
     if (holes.some(({ last, toMs = Infinity }) => last > index && toMs < ms)) return lostFiles(shard);
   }

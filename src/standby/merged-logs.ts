@@ -1,7 +1,8 @@
 // Merges the logs of all shards by their timestamps, and cuts the result into steps. Every cut is a state that a crash of the primary could
 // have left (cluster/archive/README.md says why).
 import { ShardTail } from "../archive/index";
-import type { ArchivedBatch, Destination } from "../archive/index";
+import type { ArchivedBatch, Destination, TimeRange } from "../archive/index";
+import { timeInEra } from "../base/index";
 import { isLater } from "../kv/index";
 import { PAYLOAD_HEADER_BYTES, readPayloadHeader } from "../storage/index";
 import { CopiedRows } from "./copied-rows";
@@ -14,6 +15,8 @@ export interface Step {
   readonly momentMs: number;
   /** The groups whose next batch may have commit times within the step. */
   readonly timedGroups: readonly number[];
+  /** The next batch must wait. */
+  readonly isHeld?: boolean;
 }
 
 export interface GroupStep {
@@ -62,9 +65,9 @@ export class MergedLogs {
 
   /**
    * The next step towards the millisecond `goalMs`. After a rejection, the batches that it has taken are lost: follow no groups, and then all
-   * of them again.
+   * of them again. It ends before a batch whose time, in whichever era, is `held`.
    */
-  async step(source: Omit<Destination, "moment">, goalMs: number): Promise<Step> {
+  async step(source: Omit<Destination, "moment">, goalMs: number, held?: TimeRange): Promise<Step> {
     const logs = [...this.logs.values()];
     const groups = new Map<number, GroupStep>();
     const cutAt = (momentMs: number): Step => ({
@@ -79,6 +82,9 @@ export class MergedLogs {
       const log = earliestOf(logs);
       if (log?.head === undefined || log.head.moment.ms > goalMs) return cutAt(goalMs);
       const { rows, ...last } = log.head;
+      const timeMs = timeInEra(last.moment.ms);
+      if (held !== undefined && held.fromMs <= timeMs && timeMs <= held.toMs)
+        return { ...cutAt(last.moment.ms - timeMs + held.fromMs - 1), isHeld: true };
       const size = rows.bytes + BYTES_PER_BATCH;
       const maxBytes = last.moment.ms > lastMs ? this.limits.stepBytes : this.limits.maxStepBytes;
       if (bytes > 0 && bytes + size > maxBytes) return cutAt(last.moment.ms - 1);

@@ -3,7 +3,7 @@
 //   planned switch   the primary writes that, after it has handed over (cluster/archive/README.md)
 //   lost primary     the standby writes that, if the window has stopped changing. The write is conditional, so only one standby succeeds
 //
-// Without the store, nothing can be known or recorded. Then the operator's word counts, unless the standby knows of a switch.
+// Without the store, nothing can be known or recorded, and a stopped archive says nothing about its primary. Then only force promotes.
 import { writeWindow } from "../archive/index";
 import type { ArchiveFiles, ArchiveWindow } from "../archive/index";
 import { BasaltError, timeInEra } from "../base/index";
@@ -50,7 +50,8 @@ const LAST_CHANCE_MS = 2000;
 const CLAIM_TRIES = 20;
 const STILL = "The node is still a standby.";
 const FORCE = "To promote it although there may then be two primaries, add --force.";
-const NO_FENCE = "Nothing keeps the old primary or another standby from taking writes, too.";
+export const ARCHIVE_STOPPED =
+  "The primary has stopped this archive, and may run on without it. The standby gets no later changes. If the archive has moved, start the standby in an empty directory, with the new place.";
 export const SWITCH_TEXTS: Readonly<Record<SwitchState, string>> = {
   none: "",
   stopped: "The primary has stopped its writes for a switch, so another standby may be the primary by now.",
@@ -58,10 +59,17 @@ export const SWITCH_TEXTS: Readonly<Record<SwitchState, string>> = {
     "A switch to this standby has not ended. To finish it, run `basalt standby promote --primary` again. To cancel it, run `basalt standby cancel-switch` on the primary. The standby learns of that only through its archive.",
   left: "After a switch or a promotion, another standby is the primary. This one gets no more changes. Start it in an empty directory, with the new primary's archive.",
 };
+const UNKNOWN = "The standby cannot find out whether the primary runs.";
+const UNRECORDED =
+  "The primary is silent, but the standby cannot record its promotion, which keeps the old primary and other standbys from taking writes. That needs the right to write to the archive.";
 const ALIVE = refused(
   "FAILED_PRECONDITION",
   `The primary is running: it still writes its archive. ${STILL} Stop the primary, or switch over with --primary. ${FORCE}`,
 );
+
+function needsForce(reason: string): Refusal {
+  return refused("FAILED_PRECONDITION", `${reason} ${STILL} ${FORCE}`);
+}
 
 export class Promotion {
   private own: Ticket | undefined;
@@ -71,6 +79,11 @@ export class Promotion {
     private readonly follower: Follower,
   ) {
     this.own = readTicket(options.storage);
+  }
+
+  get isArchiveStopped(): boolean {
+    const { window } = this.follower.watch;
+    return window?.cluster === this.follower.cluster && window.keeper?.hasStopped === true;
   }
 
   get switchState(): SwitchState {
@@ -98,13 +111,22 @@ export class Promotion {
     if (attempt !== 0 && attempt < (before?.attempt ?? 0))
       return refused("ABORTED", "A later switch has begun.");
     if (this.switchState === "left") return refused("ABORTED", SWITCH_TEXTS.left);
+    if (this.isArchiveStopped) return refused("FAILED_PRECONDITION", `${ARCHIVE_STOPPED} ${STILL}`);
     const kept = attempt !== 0 && attempt === before?.attempt ? before.ticket : undefined;
     const ticket = this.store({ attempt, stoppedMs: momentMs }, kept);
-    return (await this.reach(Infinity, momentMs)) ?? { value: { ticket, momentMs: this.momentMs } };
+    const refusal = await this.reach(Infinity, momentMs);
+    // Nobody has the ticket, so this standby is no part of the switch. Its archive may never tell it the outcome.
+    if (refusal !== undefined && !this.follower.isOver()) this.store({ attempt, stoppedMs: 0 }, ticket);
+    return refusal ?? { value: { ticket, momentMs: this.momentMs } };
   }
 
-  /** The value is a warning for the operator, or empty. */
-  async decide({ staysPut, untilMs, atLeastMs, isForced }: PromoteStandbyRequest): Promise<Answer<string>> {
+  /** Resolves with undefined if the standby may take over. */
+  async decide({
+    staysPut,
+    untilMs,
+    atLeastMs,
+    isForced,
+  }: PromoteStandbyRequest): Promise<Refusal | undefined> {
     const reach = async (): Promise<Refusal | undefined> =>
       staysPut
         ? this.unlessAt(Math.max(untilMs, atLeastMs))
@@ -112,19 +134,17 @@ export class Promotion {
     // A switch of level 6 names the end of the primary's writes.
     if (isForced || atLeastMs !== 0) {
       const refusal = await reach();
-      if (refusal !== undefined || isForced) return refusal ?? { value: "" };
+      if (refusal !== undefined || isForced) return refusal;
       if (this.areWritesStopped) return this.claimFromStopped();
     }
     // This comes first, because a delayed standby cannot take back what it has applied.
     const silent = await this.awaitSilence();
-    if (silent !== undefined && "refusal" in silent) return silent;
-    const refusal = this.unlessFree() ?? (await reach()) ?? this.unlessFree();
+    if ("refusal" in silent) return silent;
+    // The last changes may begin a switch, or cancel one.
+    const refusal = (await reach()) ?? this.unlessFree();
     if (refusal !== undefined) return refusal;
-    // The store may be back.
-    const last = silent ?? (this.follower.watch.isGone ? undefined : await this.awaitSilence());
-    if (last === undefined)
-      return { value: `The store could not be asked whether the primary runs. ${NO_FENCE}` };
-    return "refusal" in last ? last : ((await this.claim(last)) ?? this.unlessFree() ?? ALIVE);
+    const claimed = await this.claim(silent);
+    return claimed === "changed" ? (this.unlessFree() ?? ALIVE) : claimed;
   }
 
   private get momentMs(): number {
@@ -159,59 +179,65 @@ export class Promotion {
 
   private unlessFree(): Refusal | undefined {
     const { switchState } = this;
+    if (this.isArchiveStopped && switchState !== "left") return needsForce(ARCHIVE_STOPPED);
     return switchState === "none"
       ? undefined
       : refused("ABORTED", `${SWITCH_TEXTS[switchState]} ${STILL} ${FORCE}`);
   }
 
-  /** Resolves with the last window of a primary that has fallen silent, or with undefined if the store is gone. */
-  private async awaitSilence(): Promise<Reading | Refusal | undefined> {
+  /** Resolves with the last window of a primary that has fallen silent. */
+  private async awaitSilence(): Promise<Reading | Refusal> {
     const { watch, cluster, isOver } = this.follower;
     const { scheduler, clock } = this.options;
     const beganMs = clock.monotonicMs();
     for (let first: string | undefined; !isOver(); await eventually(scheduler, POLL_MS, isOver)) {
       const reading = await this.ask(watch.read());
       if (reading instanceof BasaltError) {
-        // A primary of a later release, or one with another key, may well be running.
-        if (reading.code === "ARCHIVE_LEVEL" || reading.code === "ARCHIVE_KEY")
-          return refused("FAILED_PRECONDITION", `${reading.message} ${STILL} ${FORCE}`);
-        if (watch.isGone && clock.monotonicMs() - beganMs >= LAST_CHANCE_MS) return undefined;
+        const isFinal = reading.code === "ARCHIVE_LEVEL" || reading.code === "ARCHIVE_KEY";
+        if (isFinal || (watch.isGone && clock.monotonicMs() - beganMs >= LAST_CHANCE_MS))
+          return this.unlessFree() ?? needsForce(`${UNKNOWN} ${reading.message}`);
         continue;
       }
-      if (reading.window.cluster !== cluster) return undefined;
+      if (reading.window.cluster !== cluster)
+        return needsForce(`${UNKNOWN} Its place has the archive of another cluster.`);
       first ??= reading.text;
-      const refusal = this.unlessFree() ?? (reading.text === first ? undefined : ALIVE);
-      if (refusal !== undefined || reading.isOverdue) return refusal ?? reading;
+      if (reading.text !== first || this.isArchiveStopped || this.switchState === "left")
+        return this.unlessFree() ?? ALIVE;
+      if (reading.isOverdue) return reading;
     }
-    return undefined;
+    return refused("ABORTED", "The standby has stopped.");
   }
 
-  private async claimFromStopped(): Promise<Answer<string>> {
+  private async claimFromStopped(): Promise<Refusal | undefined> {
     for (let tries = 0; tries < CLAIM_TRIES; tries++) {
       const reading = await this.ask(this.follower.watch.read());
       if (reading instanceof BasaltError)
         return refused("FAILED_PRECONDITION", `${reading.message} ${STILL}`);
       if (this.switchState === "left") return this.unlessFree()!;
-      if (this.isChosenBy(reading.window)) return { value: "" };
+      if (this.isChosenBy(reading.window)) return undefined;
       const outcome = await this.claim(reading);
-      if (outcome !== undefined) return outcome;
+      if (outcome !== "changed") return outcome;
     }
     return refused("ABORTED", `The window keeps changing. ${STILL} Try again.`);
   }
 
-  /** Resolves with undefined if somebody else has written the window since this reading. */
-  private async claim({ window, version, text }: Reading): Promise<Answer<string> | undefined> {
+  /** Resolves with undefined if the window names this standby, and with "changed" if somebody else has written it since this reading. */
+  private async claim({ window, version, text }: Reading): Promise<Refusal | "changed" | undefined> {
     const successor = this.store({ attempt: 0, stoppedMs: this.own?.stoppedMs ?? 0 });
     // A store that ignores conditions still shows most changes here.
     const before = await this.ask(this.follower.watch.read());
-    if (!(before instanceof BasaltError) && before.text !== text) return undefined;
+    if (!(before instanceof BasaltError) && before.text !== text) return "changed";
     const isWritten = await this.ask(writeWindow(this.options.files, { ...window, successor }, version));
-    if (isWritten === true) return { value: "" };
-    if (isWritten !== false)
-      return { value: `The promotion is not recorded in the archive: ${isWritten.message} ${NO_FENCE}` };
-    // The answer to a first try may have been lost.
+    if (isWritten === true) return undefined;
+    // The answer may have been lost.
     const after = await this.ask(this.follower.watch.read());
-    return !(after instanceof BasaltError) && this.isChosenBy(after.window) ? { value: "" } : undefined;
+    if (!(after instanceof BasaltError) && this.isChosenBy(after.window)) return undefined;
+    if (isWritten === false) return "changed";
+    const doubt =
+      after instanceof BasaltError
+        ? " If the write has arrived after all, the standby promotes itself when it reads that."
+        : "";
+    return needsForce(`${UNRECORDED} ${isWritten.message}${doubt}`);
   }
 
   /** Waits for as long as the store sends anything. */

@@ -119,7 +119,9 @@ export class StandbyGroups implements Place {
    * then, the rows may show half of one, so no client may be connected.
    */
   async takeOver(): Promise<void> {
-    const { storage } = this.options;
+    const { storage, state } = this.options;
+    // The positions go, but a crash can still make the node start as a standby once more.
+    writeIdleTimes(storage, { momentMs: this.momentMs, closedMs: state.closedTime.ms });
     const writes = this.unfinished.undoneForRecovery();
     for (const { group, evaluator } of this.options.replicas) {
       evaluator.hlc.observe(this.momentMs + 1, 0);

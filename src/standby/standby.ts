@@ -1,6 +1,6 @@
 // A standby polls the window of its archive, and goes towards its newest moment step by step. A promotion ends that.
 import { timesOf } from "../archive/index";
-import type { ArchiveWindow } from "../archive/index";
+import type { ArchiveWindow, TimeRange } from "../archive/index";
 import { BasaltError, timeInEra } from "../base/index";
 import type { Clock } from "../base/index";
 import { Nap, eventually, readStandbyRole, refused, writeStandbyRole } from "../cluster/index";
@@ -20,7 +20,7 @@ import type { Reading } from "./archive-watch";
 import { breakInStore, nextGoal } from "./goals";
 import type { Break, Goal } from "./goals";
 import { MergedLogs } from "./merged-logs";
-import { Promotion, SWITCH_TEXTS } from "./promotion";
+import { ARCHIVE_STOPPED, Promotion, SWITCH_TEXTS } from "./promotion";
 import type { PromotionOptions } from "./promotion";
 import { StandbyGroups } from "./standby-groups";
 import type { StandbyGroupsOptions } from "./standby-groups";
@@ -48,6 +48,11 @@ interface Problem {
   readonly text: string;
 }
 
+/** A goal, and the times of the changes that must wait. */
+type Way = Goal & { readonly held: TimeRange };
+
+/** The clock of a primary that is right may be ahead of the standby's by this much. */
+const MAX_AHEAD_MS = 10_000;
 const RETRY_MS = { store: 1000, rebuild: 10_000 } as const;
 /** As for the archive itself, whose lag is a part of this one. */
 const BEHIND_MS = 15_000;
@@ -145,11 +150,11 @@ export class Standby implements StandbyControl {
     this.phase = "promoting";
     // It must not pass the wanted moment while the promotion asks the store.
     if (staysPut || untilMs !== 0) this.wishedMs = timeInEra(this.groups.momentMs);
-    const decision = await this.promotion.decide(request);
+    const refusal = await this.promotion.decide(request);
     if (this.isOver) return refused("ABORTED", "The standby has stopped.");
     const { window } = this.watch;
     // The primary may have handed over meanwhile.
-    if ("refusal" in decision && !(window && this.promotion.isChosenBy(window))) return this.resume(decision);
+    if (refusal !== undefined && !(window && this.promotion.isChosenBy(window))) return this.resume(refusal);
     const lack =
       staysPut || this.obstacle === undefined
         ? ""
@@ -157,7 +162,7 @@ export class Standby implements StandbyControl {
     await this.stop();
     const { status } = this;
     this.takeOver(status.momentMs);
-    return { value: { ...status, problem: `${lack} ${"value" in decision ? decision.value : ""}`.trim() } };
+    return { value: { ...status, problem: lack } };
   }
 
   async prepareSwitch(request: PrepareRequest): ReturnType<StandbyControl["prepareSwitch"]> {
@@ -178,8 +183,9 @@ export class Standby implements StandbyControl {
 
   private problemWith(switchState: Promotion["switchState"]): Problem | undefined {
     const { obstacle } = this;
-    if (switchState === "none") return obstacle;
     if (switchState === "left") return { cause: "left", text: SWITCH_TEXTS.left };
+    if (this.promotion.isArchiveStopped) return obstacle ?? { cause: "archive", text: ARCHIVE_STOPPED };
+    if (switchState === "none") return obstacle;
     return {
       cause: obstacle?.cause ?? "switch",
       text: `${obstacle?.text ?? ""} ${SWITCH_TEXTS[switchState]}`.trim(),
@@ -304,12 +310,15 @@ export class Standby implements StandbyControl {
       return void this.takeOver(timeInEra(this.groups.momentMs));
     }
     const limitMs = wishedMs ?? (delayMs === 0 ? Infinity : Math.floor(clock.wallMs()) - delayMs);
+    // A goal in a new era says nothing about the times of the last changes before it. Times in the future come from a wrong clock.
+    const held = { fromMs: limitMs + 1, toMs: clock.wallMs() + MAX_AHEAD_MS };
     for (let goal = nextGoal(window, this.groups, limitMs); goal !== undefined && isWanted();) {
       // The window's copy may be from before the standby's history.
       if ("reason" in goal && lostWindow !== undefined) break;
       if ("reason" in goal) return this.startAgain(goal.reason, window, limitMs, isWanted);
       if (this.options.isDiskShort()) return DISK;
-      goal = (await this.advanceOrBreak(window, goal, isWanted)) ?? nextGoal(window, this.groups, limitMs);
+      const end = await this.advanceOrBreak(window, { ...goal, held }, isWanted);
+      goal = end === "held" ? undefined : (end ?? nextGoal(window, this.groups, limitMs));
     }
     if (lostWindow !== undefined) return { cause: "archive", text: lostWindow.message };
     const isOutrun =
@@ -319,12 +328,11 @@ export class Standby implements StandbyControl {
 
   private async advanceOrBreak(
     window: ArchiveWindow,
-    goal: Goal,
+    goal: Way,
     isWanted: () => boolean,
-  ): Promise<Break | undefined> {
+  ): Promise<Break | "held" | undefined> {
     try {
-      await this.advance(window, goal, isWanted);
-      return undefined;
+      return await this.advance(window, goal, isWanted);
     } catch (error) {
       if (!(error instanceof BasaltError) || error.code !== "ARCHIVE_MISSING") throw error;
       this.logs.follow([], this.groups.positions);
@@ -334,20 +342,26 @@ export class Standby implements StandbyControl {
     }
   }
 
-  private async advance(window: ArchiveWindow, { span, ms }: Goal, isWanted: () => boolean): Promise<void> {
+  private async advance(
+    window: ArchiveWindow,
+    { span, ms, held }: Way,
+    isWanted: () => boolean,
+  ): Promise<"held" | undefined> {
     const { groups, logs, options } = this;
     logs.extend();
     while (groups.momentMs < ms && !options.isDiskShort()) {
       logs.follow(groups.groups, groups.positions);
-      const step = await logs.step({ files: options.files, window, span }, ms);
-      if (!isWanted()) return logs.follow([], groups.positions);
+      const step = await logs.step({ files: options.files, window, span }, ms, held);
+      if (!isWanted()) return void logs.follow([], groups.positions);
       this.applying = groups.apply(step, span).catch(this.fail);
       await this.applying;
       this.watch.worked();
       this.note(undefined);
       // The reads that have waited go first.
       await new Promise<void>((resume) => options.scheduler.after(0, resume));
+      if (step.isHeld === true) return "held";
     }
+    return undefined;
   }
 
   /** The old data stay until the new ones are complete. So the standby can be read and promoted meanwhile. */

@@ -63,6 +63,14 @@ LINKED = f"shard-1/segments/h{HISTORY:016}-{2:016}-1-{MS}-0-{len(ENTRIES)}"
 NAMED_SPAN = {**SPAN, "shards": {"1": {"history": HISTORY, "lastIndex": 2, "lastMs": MS}}}
 NAMED_WINDOW = {"cluster": "00112233aabbccdd", "level": 6, "spans": [NAMED_SPAN], "keeper": {"id": "k", "term": 2, "index": 2}}
 NAMED_CHAIN = {**CHAIN, "history": HISTORY, "lastMs": MS + 3}
+# Cluster level 7: a resting keeper whose archive was stopped, a promoted standby, and a node that a recovery has given up.
+FENCED_WINDOW = {
+    **NAMED_WINDOW,
+    "level": 7,
+    "keeper": {**NAMED_WINDOW["keeper"], "restMs": 9000, "hasStopped": True},
+    "successor": "c0de",
+    "bans": [{"node": 3, "incarnation": MS - 9000}],
+}
 
 vectors = {
     "key": KEY.decode(),
@@ -75,6 +83,8 @@ vectors = {
         "window": sealed("window", [json.dumps(NAMED_WINDOW, separators=(",", ":")).encode()]),
         LINKED: sealed(LINKED, [ENTRIES]),
     },
+    "fenced": {"window": sealed("window", [json.dumps(FENCED_WINDOW, separators=(",", ":")).encode()])},
+    "unmarkedKey": "003801",
     "setting": {"row": SETTING, "hex": setting_row.hex()},
     "chain": {"row": CHAIN, "hex": chain_row.hex()},
     "namedChain": {"row": NAMED_CHAIN, "hex": (b"\x02" + chain_row[1:] + u48(HISTORY) + u48(MS + 3)).hex()},

@@ -132,11 +132,11 @@ function settingText({ target, keepMs, keyFile, maxWaitingBytes }: ArchiveStatus
   );
 }
 
-function stopText({ target, windows, isBehind, problems }: ArchiveStatus): string {
+function stopText({ target, windows, isBehind, problems, notes }: ArchiveStatus): string {
   if (target === "") return "Continuous backup was off already.\n";
   const missing =
     "The last changes have not reached the archive, and cannot be restored from it. To save them, run: basalt backup DIR";
-  const lines = [`Continuous backup is off. The files stay in ${target}.`, windowText(windows)];
+  const lines = [`Continuous backup is off. The files stay in ${target}.`, windowText(windows), ...notes];
   return linesOf(isBehind ? [...lines, ...problems, missing] : lines);
 }
 

@@ -134,7 +134,7 @@ async function switchFrom(
   if (before.isBehind || (before.problem !== "" && before.cause !== "switch"))
     throw new BasaltError(
       "STANDBY_BEHIND",
-      `${standbyText(before)}Nothing was changed. Try again when it has caught up.`,
+      `${standbyText(before)}Nothing was changed. Try again when it has caught up with the primary.`,
     );
   let last!: Switched;
   await withCluster({ ...call, options: { ...call.options, address } }, { ifOlder }, async (primary) => {

@@ -8,6 +8,8 @@ import { STORE_TIMEOUT_MS } from "./archive-command";
 
 /** A standby that is far behind catches up first. */
 export const PROMOTION_MS = 24 * 3_600_000;
+const NOT_ARCHIVED =
+  "The archive is behind, so the standbys may not know that yet, and refuse a promotion. See: basalt archive status";
 const FORCED = "If a standby has been promoted, there are two primaries now: stop one of them.";
 
 export interface Switched {
@@ -58,15 +60,18 @@ export async function switchOver(
 
 /** Resolves with the text for the operator. */
 export async function cancelSwitch(primary: ClusterClient, isForced: boolean, attempt = 0): Promise<string> {
-  const answer = await primary.askLeader("cancelSwitch", { isForced, attempt }).catch(reasonOf);
+  const answer = await primary
+    .askLeader("cancelSwitch", { isForced, attempt }, STORE_TIMEOUT_MS)
+    .catch(reasonOf);
+  const lack = answer instanceof BasaltError || !answer.isBehind ? "" : `${NOT_ARCHIVED}\n`;
   if (answer instanceof BasaltError) {
     if (answer.code !== "UNIMPLEMENTED") throw answer;
     if (!isForced) throw new BasaltError("FAILED_PRECONDITION", `${OUTCOME_UNKNOWN} ${FORCE_ADVICE}`);
     await primary.askLeader("resumeWrites", {});
-  } else if (!answer.wasStopped) return "No switch is under way. The cluster takes writes.\n";
+  } else if (!answer.wasStopped) return `No switch is under way. The cluster takes writes.\n${lack}`;
   return isForced
-    ? `The cluster takes writes. ${FORCED}\n`
-    : "The switch is cancelled, and the cluster takes writes.\n";
+    ? `The cluster takes writes. ${FORCED}\n${lack}`
+    : `The switch is cancelled, and the cluster takes writes.\n${lack}`;
 }
 
 /** A primary that does not learn the outcome is forced only by the command that has stopped it, whose standby is certainly not promoted. */

@@ -7,7 +7,7 @@ import { Message, emptyValue, field, repeated } from "../administration/message"
 import type { ValueOf } from "../administration/message";
 import { BELOW_LEVEL, refused } from "../administration/refusals";
 import { eventually } from "../membership/membership-change";
-import { SETTING_ROW } from "./archive-rows";
+import { SETTING_ROW, UNMARKED_ROW } from "./archive-rows";
 import type { ArchiveSetting } from "./archive-rows";
 import type { Archiving, ArchivingOptions } from "./archiving";
 import { claimPlace } from "./first-claim";
@@ -56,6 +56,8 @@ export const SLOW_STORE_MS = 600_000;
 const MIN_KEEP_MS = 1000;
 const MAX_KEEP_MS = 3650 * 24 * 3_600_000;
 const MAX_TEXT_LENGTH = 1024;
+const UNMARKED =
+  "The archive does not know yet that it is stopped, so its standbys take this cluster for lost: promote none of them. The cluster keeps trying to tell it.";
 const NOT_CONFIRMED = refused(
   "UNKNOWN",
   "The leader could not confirm the change. See: basalt archive status",
@@ -133,8 +135,13 @@ export class ArchiveAdministration {
       const isBehind = !(await this.hasAllSoFar(STORE_WAIT_MS.stop, SLOW_STORE_MS));
       const last = await this.status();
       if ("refusal" in last || !last.value.isOn) return last;
+      const { setting } = this.archiving;
+      if (!(await UNMARKED_ROW.write(this.options.evaluator, setting))) return NOT_CONFIRMED;
       const stored = await this.store(undefined);
-      return "refusal" in stored ? stored : { value: { ...last.value, isOn: false, isBehind } };
+      if ("refusal" in stored) return stored;
+      const isMarked = await this.awaitMark(isBehind ? WAIT_MS / 5 : STORE_WAIT_MS.start);
+      const notes = isMarked ? last.value.notes : [...last.value.notes, UNMARKED];
+      return { value: { ...last.value, isOn: false, isBehind, notes } };
     });
   }
 
@@ -149,6 +156,16 @@ export class ArchiveAdministration {
     const { archiving } = this;
     archiving.poll();
     return archiving.setting === undefined || (await archiving.keeper?.passesNow(heldUpMs, limitMs)) === true;
+  }
+
+  private async awaitMark(limitMs: number): Promise<boolean> {
+    const { stopped } = this.archiving;
+    await eventually(
+      this.options.scheduler,
+      limitMs,
+      () => stopped.unmarked === undefined || stopped.problem !== "",
+    );
+    return stopped.unmarked === undefined;
   }
 
   private async change(make: () => Promise<Answer<ArchiveStatus>>): Promise<Answer<ArchiveStatus>> {

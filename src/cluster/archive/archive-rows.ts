@@ -27,6 +27,17 @@ export const SETTING_ROW = new GroupRow(
   SETTING.format(1),
   "The setting of the archive",
 );
+/** The setting of a stopped archive, until its window says so. Nodes of level 6 ignore this row. */
+export const UNMARKED_ROW = new GroupRow(
+  `${SETTING_ROW.key}\x01`,
+  SETTING.format(1),
+  "The setting of a stopped archive",
+);
+
+/** The archive that the cluster writes, or still has to mark as stopped. */
+export function watchedArchiveOf(storage: Pick<Storage, "get">): ArchiveSetting | undefined {
+  return SETTING_ROW.read(storage) ?? UNMARKED_ROW.read(storage);
+}
 
 /** A chain is a base and the segments that follow it without a hole. */
 const CHAIN = Layout.of({

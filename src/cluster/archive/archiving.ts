@@ -14,6 +14,7 @@ import { LastWrites } from "./last-writes";
 import type { StopQuestion, StopReply } from "./last-writes";
 import { ShardArchiver } from "./shard-archiver";
 import type { Upload } from "./shard-archiver";
+import { StoppedArchive } from "./stopped-archive";
 import { SwitchState } from "./switch-state";
 import { WindowKeeper } from "./window-keeper";
 import type { KeeperRequest, ShardReport, WindowKeeperOptions } from "./window-keeper";
@@ -53,6 +54,7 @@ export class Archiving extends Periodic {
   readonly statistics = new ArchiveStatistics();
   readonly switchState: SwitchState;
   readonly lastWrites: LastWrites;
+  readonly stopped: StoppedArchive;
   private run: ArchiveRun | undefined;
   private windowKeeper: WindowKeeper | undefined;
   private readonly archivers = new Map<number, ShardArchiver>();
@@ -60,6 +62,7 @@ export class Archiving extends Periodic {
   constructor(private readonly options: ArchivingOptions) {
     super(options.scheduler, POLL_MS);
     this.switchState = new SwitchState(options);
+    this.stopped = new StoppedArchive(options, this.switchState);
     this.lastWrites = new LastWrites({
       ...options,
       keeper: () => {
@@ -83,6 +86,7 @@ export class Archiving extends Periodic {
 
   override stop(): void {
     super.stop();
+    this.stopped.end();
     this.endRun();
   }
 
@@ -90,6 +94,7 @@ export class Archiving extends Periodic {
   poll(): void {
     const { options, setting } = this;
     if (setting?.startedMs !== this.run?.setting.startedMs) this.endRun();
+    if (!this.isStopped) this.stopped.poll();
     if (setting === undefined) return this.dropForeignRows();
     this.run ??= new ArchiveRun(options, setting, this.statistics);
     const run = this.run;

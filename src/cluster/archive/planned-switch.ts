@@ -38,16 +38,23 @@ export interface Stopped {
   readonly attempt: number;
 }
 
+export interface Cancelled {
+  readonly wasStopped: boolean;
+  /** The archive lacks the end of the switch. */
+  readonly isBehind: boolean;
+}
+
 const MAX_TICKET_LENGTH = 64;
 const NODE_MS = 2000;
 const ARCHIVE_MS = 20_000;
+const CANCEL_MS = { heldUp: 3000, slowStore: 60_000 } as const;
 /** A write that the first lock has turned away runs before the second. */
 const LOCKS = 2;
 const LEADER_CHANGED = refused(
   "UNKNOWN",
   "The leader of shard 1 has changed. Writes may or may not be stopped.",
 );
-
+const NO_ARCHIVE = refused("FAILED_PRECONDITION", "The primary has no archive, so no standby follows it.");
 const HANDED_OVER = refused(
   "FAILED_PRECONDITION",
   "This cluster has handed over to a standby, which is the primary now, or becomes it as soon as it reads the archive.",
@@ -66,8 +73,7 @@ export class PlannedSwitch {
     if (!evaluator.available) return notLeading();
     archiving.poll();
     if (archiving.switchState.applied.phase === "handedOver") return HANDED_OVER;
-    if (archiving.setting === undefined)
-      return refused("FAILED_PRECONDITION", "The primary has no archive, so no standby follows it.");
+    if (archiving.setting === undefined) return NO_ARCHIVE;
     if (archiving.setting.cluster !== cluster)
       return refused("FAILED_PRECONDITION", "The standby follows another cluster than this one.");
     if (!level.use(Level.standby)) return BELOW_LEVEL;
@@ -86,8 +92,10 @@ export class PlannedSwitch {
     readonly attempt: number;
     readonly ticket: string;
   }): Promise<Answer<object>> {
-    const { evaluator, notLeading, logger } = this.options;
+    const { evaluator, notLeading, logger, archiving } = this.options;
     if (!evaluator.available) return notLeading();
+    if (archiving.setting === undefined && archiving.switchState.applied.phase !== "handedOver")
+      return NO_ARCHIVE;
     if (!/^\w+$/.test(ticket) || ticket.length > MAX_TICKET_LENGTH)
       return refused("INVALID_ARGUMENT", "The ticket must be the one that prepareSwitch has returned.");
     const after = await this.change((before) =>
@@ -103,10 +111,11 @@ export class PlannedSwitch {
     return { value: {} };
   }
 
-  /** With an `attempt`, it leaves any other one alone. */
-  async cancel({ attempt = 0, isForced = false }): Promise<Answer<{ wasStopped: boolean }>> {
+  /** With an `attempt`, it leaves any other one alone. It waits for the archive, because the standbys learn of it only there. */
+  async cancel({ attempt = 0, isForced = false }): Promise<Answer<Cancelled>> {
     const { evaluator, notLeading, archiving, logger } = this.options;
     if (!evaluator.available) return notLeading();
+    archiving.poll();
     if (isForced) archiving.switchState.dismiss(archiving.keeper?.window?.successor);
     let wasStopped = false;
     const after = await this.change((before) => {
@@ -121,7 +130,8 @@ export class PlannedSwitch {
     const reason = after.phase === "handedOver" ? HANDED_OVER.refusal.reason : OUTCOME_UNKNOWN;
     if (after.isClosed) return refused("FAILED_PRECONDITION", `${reason} ${FORCE_ADVICE}`);
     if (wasStopped) logger.warn({ isForced }, "writes are allowed again");
-    return { value: { wasStopped } };
+    const isBehind = (await archiving.keeper?.passesNow(CANCEL_MS.heldUp, CANCEL_MS.slowStore)) === false;
+    return { value: { wasStopped, isBehind } };
   }
 
   /** Resolves with the attempt. A stop that a caller of level 6 has seen has none, because its standby needs no handover. */

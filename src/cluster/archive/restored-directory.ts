@@ -14,6 +14,7 @@ import { ALL_CHANGE_ROWS, changeKey, encodeChange, rowsOfCatalog } from "../cata
 import { storedCatalog, unplaced } from "../catalog/shard-catalog";
 import { NodeLevel } from "../level/node-level";
 import { chunkOf, encodeOperation } from "../moves/chunk";
+import { UNMARKED_ROW } from "./archive-rows";
 import { reopeningRows } from "./switch-state";
 
 export interface DirectoryRestore extends Destination {
@@ -37,7 +38,7 @@ export const FIELDS_OF_OLD_CLUSTER: readonly number[] = [
   archiveChain,
   plannedSwitch,
 ];
-const OF_OLD_CLUSTER = FIELDS_OF_OLD_CLUSTER.map(metaKey);
+const OF_OLD_CLUSTER = [...FIELDS_OF_OLD_CLUSTER.map(metaKey), UNMARKED_ROW.key];
 
 /** Resolves with the number of shards. Rejects with a BasaltError that names a file if it is missing or damaged. */
 export async function restoreDirectory(restore: DirectoryRestore): Promise<number> {

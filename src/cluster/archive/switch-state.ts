@@ -16,7 +16,7 @@ import type { Storage } from "../../storage/index";
 import type { Needs } from "../cluster-scope";
 import { GroupRow } from "../group-rows";
 import type { Tenure } from "../moves/tenure";
-import { SETTING_ROW } from "./archive-rows";
+import { watchedArchiveOf } from "./archive-rows";
 
 const SWITCH = Layout.of({
   phase: Layout.u8.choice(["serving", "stopped", "handedOver"] as const),
@@ -148,7 +148,7 @@ export interface StartingNode extends Needs<"storage" | "readOnly" | "scheduler"
 /** A standby may have been promoted while this node was down, or its directory may be from before a switch. Call this before clients connect. */
 export async function holdWritesIfReplaced(node: StartingNode): Promise<void> {
   const { storage, readOnly, scheduler, logger, clusterId } = node;
-  const [setting, known] = [SETTING_ROW.read(storage), SWITCH_ROW.read(storage)?.successor];
+  const [setting, known] = [watchedArchiveOf(storage), SWITCH_ROW.read(storage)?.successor];
   if (setting?.cluster !== clusterId || readOnly.isAll) return;
   try {
     const files = await node.openArchive(setting);

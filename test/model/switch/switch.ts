@@ -1,5 +1,6 @@
 // One primary, its archive, some standbys, and an operator who runs any commands at once, interrupts them, restarts machines and puts the
-// primary's directory back. No command has --force. src/cluster/archive/README.md describes the protocol.
+// primary's directory back. The archive may be stopped and started, and a standby may be unable to read or write it. No command has --force.
+// src/cluster/archive/README.md describes the protocol.
 //
 // Ctrl-C needs no step of its own: a command may stop after any step, and the next one may be late for ever. Clients write before each attempt,
 // so a standby has all writes if it has those of the last attempt. A primary that runs is never cut off from its store for long.
@@ -14,6 +15,9 @@ export const SWITCH_RULES = {
   promotionWaitsForSilence: true,
   claimIsConditional: true,
   startAsksTheWindow: true,
+  stopMarksTheWindow: true,
+  promotionReadsTheStore: true,
+  promotionIsRecorded: true,
 } as const;
 type Rules = Readonly<Record<keyof typeof SWITCH_RULES, boolean>>;
 
@@ -23,6 +27,8 @@ export interface SwitchBounds {
   readonly commands: number;
   /** The directory of the first standby may be copied over that of the last, between two switches. */
   readonly hasCopies: boolean;
+  /** The operator may stop the archive. A move is a stop for good, as far as these standbys know. */
+  readonly hasStops: boolean;
 }
 
 /** An empty ticket is none. */
@@ -52,7 +58,8 @@ interface State {
   readonly isUp: boolean;
   readonly row: Row;
   readonly attempts: number;
-  readonly window: { readonly writes: number; readonly successor: string };
+  readonly archive: "on" | "unmarked" | "off";
+  readonly window: { readonly writes: number; readonly successor: string; readonly hasStopped: boolean };
   readonly standbys: readonly Standby[];
   readonly commands: readonly Command[];
   readonly started: number;
@@ -70,7 +77,8 @@ export function switchModel(bounds: SwitchBounds, rules: Rules): Model<State> {
       isUp: true,
       row: SERVING,
       attempts: 0,
-      window: { writes: 0, successor: "" },
+      archive: "on",
+      window: { writes: 0, successor: "", hasStopped: false },
       standbys: Array<Standby>(bounds.standbys).fill(FOLLOWER),
       commands: [],
       started: 0,
@@ -109,15 +117,14 @@ function heard(row: Row, successor: string): Row {
 
 /** A start and the keeper's first write are one step here. */
 function startSteps(state: State, rules: Rules): Step<State>[] {
-  const start = (row: Row): State =>
-    withWindow(
-      { ...state, isUp: true, row: rules.startAsksTheWindow ? heard(row, state.window.successor) : row },
-      state.window,
-      rules,
-    );
+  const start = (row: Row, archive: State["archive"]): State => {
+    const asks = rules.startAsksTheWindow && archive !== "off";
+    const next = { ...state, isUp: true, archive, row: asks ? heard(row, state.window.successor) : row };
+    return archive === "off" ? next : withWindow(next, { ...state.window, hasStopped: false }, rules);
+  };
   return [
-    { name: "the primary starts", next: start(state.row) },
-    { name: "the primary starts from an old copy", next: start(SERVING), helps: false },
+    { name: "the primary starts", next: start(state.row, state.archive) },
+    { name: "the primary starts from an old copy", next: start(SERVING, "on"), helps: false },
   ];
 }
 
@@ -126,13 +133,17 @@ function primarySteps(state: State, bounds: SwitchBounds, rules: Rules): Step<St
   const steps: Step<State>[] = [{ name: "the primary stops", next: { ...state, isUp: false }, helps: false }];
   const known = heard(row, window.successor);
   const successor = known.phase === "handedOver" ? known.successor : "";
-  steps.push({
-    name: "the keeper writes",
-    next: withWindow({ ...state, row: known }, { writes: state.attempts, successor }, rules),
-  });
+  const written = (archive: State["archive"], hasStopped: boolean): State =>
+    withWindow({ ...state, row: known, archive }, { writes: state.attempts, successor, hasStopped }, rules);
+  if (state.archive === "on") steps.push({ name: "the keeper writes", next: written("on", false) });
+  else steps.push({ name: "archive start", next: written("on", false) });
+  if (state.archive === "on" && bounds.hasStops)
+    steps.push({ name: "archive stop", next: { ...state, archive: "unmarked" }, helps: false });
+  if (state.archive === "unmarked")
+    steps.push({ name: "the window is marked", next: written("off", rules.stopMarksTheWindow) });
   if (row.phase === "stopped" || (row.phase === "handedOver" && !rules.cancelFailsAfterHandover))
     steps.push({ name: "cancel-switch", next: { ...state, row: { ...row, phase: "serving" } } });
-  if (row.phase === "handedOver" || state.started === bounds.commands) return steps;
+  if (row.phase === "handedOver" || state.archive !== "on" || state.started === bounds.commands) return steps;
   const attempt = row.phase === "stopped" ? row.attempt : state.attempts + 1;
   for (const standby of state.standbys.keys()) {
     const commands = [...state.commands, { standby, attempt, ticket: "", hasAll: false }];
@@ -168,6 +179,7 @@ function commandSteps(state: State, at: number, rules: Rules): Step<State>[] {
   }
   if (
     !state.isUp ||
+    state.archive !== "on" ||
     row.phase !== "stopped" ||
     (rules.handoverNamesItsAttempt && row.attempt !== command.attempt)
   )
@@ -192,9 +204,14 @@ function standbySteps(state: State, at: number, bounds: SwitchBounds, rules: Rul
     rules.standbyWaitsForTheWindow || row.phase !== "handedOver" ? window.successor : row.successor;
   if (chosen !== "" && chosen === own.ticket)
     add("is promoted", withStandby(state, at, { isPrimary: true, hasFoundSilence: false }));
-  if (window.successor === "" && (!isUp || !rules.promotionWaitsForSilence))
+  const isSilent = !isUp || state.archive === "off" || !rules.promotionWaitsForSilence;
+  if (window.successor === "" && isSilent && !window.hasStopped)
     add("finds the primary silent", withStandby(state, at, { hasFoundSilence: true }), false);
+  if (!rules.promotionReadsTheStore)
+    add("is promoted while its store is away", withStandby(state, at, { isPrimary: true }), false);
   if (own.hasFoundSilence) {
+    const isPrimary = !rules.promotionIsRecorded;
+    add("cannot write the window", withStandby(state, at, { isPrimary, hasFoundSilence: false }), false);
     const ticket = `${at} by itself`;
     const claimed = withWindow(state, { ...window, successor: ticket }, rules);
     add("claims the window", withStandby(claimed, at, { ticket, attempt: 0, hasFoundSilence: false }), false);

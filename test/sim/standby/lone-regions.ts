@@ -46,8 +46,7 @@ export class LoneRegions {
     let isDone = false;
     agenda.begin(async () => {
       await regions.startPrimary();
-      const request = { target: TARGET, endpoint: "", keyFile: "", keepMs: RUN_MS, maxWaitingBytes: 1 << 30 };
-      valueOf(await regions.administer(({ archive }) => archive.start(request)));
+      await regions.startArchive();
       await script(regions);
       isDone = true;
     });
@@ -62,6 +61,11 @@ export class LoneRegions {
   async startPrimary(): Promise<void> {
     const openFor = (life: Scheduler) => () => Promise.resolve(this.filesFor(life, this.link));
     await this.primary.start({ shards: this.shards, archive: { limits: LIMITS, openFor } });
+  }
+
+  async startArchive(): Promise<void> {
+    const request = { target: TARGET, endpoint: "", keyFile: "", keepMs: RUN_MS, maxWaitingBytes: 1 << 30 };
+    valueOf(await this.administer(({ archive }) => archive.start(request)));
   }
 
   administer<T>(work: (node: AdministeredNode) => Promise<T>): Promise<T> {

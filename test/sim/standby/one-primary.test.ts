@@ -132,6 +132,14 @@ describe("a planned switch", () => {
     expect(outcomes.sort()).toEqual([expect.stringContaining("another standby is the primary"), "promoted"]);
   });
 
+  scripted("that fails to reach its standby does not stay in its status", async (regions) => {
+    const machine = await regions.addStandby();
+    regions.link.mood = "away";
+    const stop = { attempt: 1, momentMs: statusOf(machine).momentMs + 60_000 };
+    expect(await machine.ask(({ standby }) => standby!.prepareSwitch(stop))).toHaveProperty("refusal");
+    expect(statusOf(machine).switchState).toBe("none");
+  });
+
   scripted("waits for a store that needs seconds for each request", async (regions) => {
     const standby = await regions.addStandby();
     for (const { link } of [regions, standby]) link.requestMs = 7000;
@@ -194,7 +202,9 @@ describe("a promotion", () => {
       for (const mood of ["away", "hang"] as const) {
         cutOff.link.mood = mood;
         await regions.pause(1500);
-        expect(await regions.promote(cutOff)).toMatch(/^The archive has later changes.*--at current/);
+        expect(await regions.promote(cutOff, { isForced: true })).toMatch(
+          /^The archive has later changes.*--at current/,
+        );
       }
       slow.link.requestMs = 8000;
       expect(await regions.promote(slow)).toBe("promoted");
@@ -203,14 +213,82 @@ describe("a promotion", () => {
   );
 
   describe.each(["away", "hang", "readOnly"] as const)("with a store that is %s", (mood) =>
-    scripted("says that it is not recorded", async (regions) => {
-      const standby = await regions.addStandby();
-      regions.primary.losePower();
+    scripted("needs force, and without that succeeds when the store is back", async (regions) => {
+      const [standby, forced] = [await regions.addStandby(), await regions.addStandby()];
       await regions.pause(2000);
-      standby.link.mood = mood;
-      expect(await regions.promote(standby)).toMatch(/^promoted .*Nothing keeps the old primary/);
+      for (const { link } of [standby, forced]) link.mood = mood;
+      expect(await regions.promote(standby)).toMatch(/still a standby.*--force/);
+      regions.primary.losePower();
+      const reason = mood === "readOnly" ? "cannot record its promotion" : "cannot find out whether";
+      await regions.pause(5000);
+      for (const staysPut of [false, true])
+        expect(await regions.promote(standby, { staysPut })).toMatch(new RegExp(`${reason}.*--force`));
+      expect(await regions.promote(forced, { isForced: true })).toMatch(/^promoted/);
+      standby.link.mood = "well";
+      expect(await regions.promote(standby)).toBe("promoted");
     }),
   );
+
+  scripted(
+    "needs no force right after a switch was cancelled, if the primary is lost then",
+    async (regions) => {
+      const standby = await regions.addStandby();
+      await prepared(regions, standby);
+      regions.link.requestMs = 500;
+      expect(valueOf(await cancel(regions))).toEqual({ wasStopped: true, isBehind: false });
+      regions.primary.losePower();
+      expect(await regions.promote(standby)).toBe("promoted");
+    },
+  );
+});
+
+describe("an archive that is stopped", () => {
+  const stop = async (regions: LoneRegions) =>
+    valueOf(await regions.administer(({ archive }) => archive.stop())).notes;
+  const STOPPED = /^The primary has stopped this archive/;
+
+  scripted("promotes no standby without force, until it is started again", async (regions) => {
+    const standby = await regions.addStandby();
+    const request = await prepared(regions, standby);
+    expect(await stop(regions)).toEqual([]);
+    expect(await handOver(regions, request)).toHaveProperty("refusal");
+    valueOf(await cancel(regions));
+    await regions.pause(30_000);
+    expect(statusOf(standby).problem).toMatch(STOPPED);
+    expect(await regions.promote(standby)).toMatch(/has stopped this archive.*--force/);
+    await regions.startArchive();
+    await regions.until(() => standby.running !== undefined && statusOf(standby).problem === "");
+    regions.primary.losePower();
+    expect(await regions.promote(standby)).toBe("promoted");
+  });
+
+  scripted("while its store is away gets the mark later, also after a restart", async (regions) => {
+    const standby = await regions.addStandby();
+    regions.link.mood = "away";
+    expect(await stop(regions)).toEqual([expect.stringContaining("promote none of them")]);
+    regions.primary.losePower();
+    await regions.startPrimary();
+    regions.link.mood = "well";
+    await regions.until(() => STOPPED.test(statusOf(standby).problem));
+    expect(await takesWrites(regions.primary)).toBe(true);
+    await regions.pause(1000);
+    const { requests } = regions;
+    standby.crash();
+    await regions.pause(60_000);
+    expect(regions.requests).toBe(requests);
+  });
+
+  scripted("while its store is away still tells the primary of a promotion", async (regions) => {
+    const standby = await regions.addStandby();
+    regions.link.mood = "away";
+    await stop(regions);
+    regions.primary.losePower();
+    expect(await regions.promote(standby)).toBe("promoted");
+    regions.link.mood = "well";
+    await regions.startPrimary();
+    for (let seconds = 0; seconds < 40; seconds++, await regions.pause(1000))
+      expect(await takesWrites(regions.primary)).toBe(false);
+  });
 });
 
 describe.each([10, 4000])("with %i ms for each request", (requestMs) =>

@@ -7,18 +7,22 @@ import {
   existingWindow,
   listingOf,
   pagesOf,
+  restOf,
   verify,
   writeWindow,
 } from "../../../src/archive/index";
-import { CHAIN_ROW, SETTING_ROW } from "../../../src/cluster/archive/archive-rows";
+import { CHAIN_ROW, SETTING_ROW, UNMARKED_ROW } from "../../../src/cluster/archive/archive-rows";
 import { MemoryObjects } from "../../sim/storage/memory-objects";
 import { textOf, vectorsFolder } from "../vectors";
 
 const VECTORS = JSON.parse(readFileSync(join(vectorsFolder(), "archive.json"), "utf8")) as Record<
-  "plain" | "encrypted" | "named",
+  "plain" | "encrypted" | "named" | "fenced",
   Record<string, string>
 > &
-  Record<"setting" | "chain" | "namedChain", { row: never; hex: string }> & { key: string };
+  Record<"setting" | "chain" | "namedChain", { row: never; hex: string }> & {
+    key: string;
+    unmarkedKey: string;
+  };
 const KEY = { key: Buffer.from(VECTORS.key), randomBytes: (length: number) => Buffer.alloc(length, 7) };
 
 function archiveOf(files: Record<string, string>, key?: typeof KEY) {
@@ -81,7 +85,19 @@ test.each([
   await expect(existingWindow(archiveOf(VECTORS[kind], key).files)).rejects.toThrow(problem);
 });
 
+test("the window's rest, mark, successor and bans have fixed names", async () => {
+  const { window } = await existingWindow(archiveOf(VECTORS.fenced).files);
+  const [ban] = window.bans!;
+  expect([restOf(window), window.keeper!.hasStopped, window.successor]).toEqual([9000, true, "c0de"]);
+  expect([ban!.node, ban!.incarnation]).toEqual([3, 1798466578000]);
+  const copy = archiveOf({});
+  await writeWindow(copy.files, window, undefined);
+  expect(copy.objects.get("window")!.toString("hex")).toBe(VECTORS.fenced["window"]);
+});
+
 test("the rows have fixed formats", () => {
+  expect(UNMARKED_ROW.key).toBe(textOf(VECTORS.unmarkedKey));
+  expect(UNMARKED_ROW.encode(VECTORS.setting.row)).toBe(textOf(VECTORS.setting.hex));
   expect(SETTING_ROW.encode(VECTORS.setting.row)).toBe(textOf(VECTORS.setting.hex));
   expect(SETTING_ROW.decode(textOf(VECTORS.setting.hex))).toEqual(VECTORS.setting.row);
   for (const { row, hex } of [VECTORS.chain, VECTORS.namedChain]) {

@@ -15,8 +15,12 @@ function windowOf(spans: readonly Span[], losses: readonly Loss[] = []): Archive
   return { cluster: "c", level: 6, spans, losses };
 }
 
-function at(momentMs: number, index = 10, history = 0): Place {
-  return { momentMs, positions: new Map([[1, { history, index, ms: momentMs, momentMs, closedMs: 0 }]]) };
+function at(momentMs: number, index = 10, history = 0): Place & { groups: number[] } {
+  return {
+    momentMs,
+    groups: [1],
+    positions: new Map([[1, { history, index, ms: momentMs, momentMs, closedMs: 0 }]]),
+  };
 }
 
 /** The goal's time, or the reason for a new start. */
@@ -104,4 +108,6 @@ test("it starts again for entries that the store lacks although the window names
   expect(nextGoal(window, at(600), Infinity)).toEqual(goal);
   expect((await breakInStore(files, window, at(600), goal))?.reason).toMatch(/lost files of shard 1/);
   expect(await breakInStore(files, window, at(600, 50), goal)).toBeUndefined();
+  const withNewShard = { ...at(600), positions: new Map() };
+  expect((await breakInStore(files, window, withNewShard, goal))?.reason).toMatch(/lost files of shard 1/);
 });

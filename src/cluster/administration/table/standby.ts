@@ -72,7 +72,14 @@ export const STANDBY = service("standby.proto", "basalt.standby.v1.Standby", {
       attempt: field(1, "uint64", "0 for any."),
       isForced: field(2, "bool", "The cluster takes writes even if that may make two primaries."),
     }),
-    output: new Message("SwitchCancelled", { wasStopped: field(1, "bool") }),
+    output: new Message("SwitchCancelled", {
+      wasStopped: field(1, "bool"),
+      isBehind: field(
+        2,
+        "bool",
+        "The archive does not have the end of the switch yet, so no standby knows of it.",
+      ),
+    }),
     audit: () => ["cluster.resume_writes"],
     run: ({ plannedSwitch }, request) => plannedSwitch.cancel(request),
   }),
