@@ -68,8 +68,19 @@ export class GroupTimes extends Periodic implements Eras {
 
   /** Takes a group into the cluster's era, or heals its time. A new leader needs this before its first write. */
   catchUp(evaluator: Evaluator, era = this.beginnings.length): void {
-    const { hlc, group, available } = evaluator;
+    const { groups, isOneMachine } = this.options;
+    const { hlc } = evaluator;
     hlc.observe(era * ERA_MS, 0);
+    this.heal(evaluator);
+    if (eraOf(hlc.ms) <= era || !isOneMachine()) return;
+    // The other groups follow at once. Otherwise their next writes would come before this group's earlier ones in the archive.
+    for (const { evaluator: other } of groups().filter((each) => each.evaluator.hlc.eraMs < hlc.eraMs)) {
+      this.heal(other);
+      other.hlc.observe(hlc.eraMs, 0);
+    }
+  }
+
+  private heal({ hlc, group, available }: Evaluator): void {
     const next = eraOf(hlc.ms) + 1;
     if (!available || !hlc.isFarAhead || !this.mayBegin(next)) return;
     const { clock, logger } = this.options;
@@ -88,12 +99,11 @@ export class GroupTimes extends Periodic implements Eras {
     return isOneMachine() && level.use(Level.eras);
   }
 
-  /** Takes group 1 into the era that other groups of the machine have begun. All remaining groups follow its row. */
+  /** Takes group 1 into the era that groups on other cores have begun. All remaining groups follow its row. */
   private followHealed(): void {
-    const { clock, groups, isAheadElsewhere, isOneMachine } = this.options;
+    const { clock, isAheadElsewhere, isOneMachine } = this.options;
     const { first } = this;
     if (!first.available || !isOneMachine()) return;
-    for (const { evaluator } of groups()) first.hlc.observe(evaluator.hlc.eraMs, 0);
     const [era, nowMs] = [eraOf(first.hlc.ms), clock.monotonicMs()];
     if (era !== this.lastEra.era) this.lastEra = { era, sinceMs: nowMs };
     if (nowMs - this.lastEra.sinceMs < REPORT_LAG_MS || !isAheadElsewhere() || !this.mayBegin(era + 1))

@@ -2,6 +2,7 @@
 
 import { Level, bytesOf } from "../../base/index";
 import type { ByteString } from "../../base/index";
+import { atOneStep } from "../../kv/index";
 import type { Steps } from "../../kv/index";
 import type { AggregateRequest, SearchRequest } from "../language/requests";
 import { decodeJson, encodeJson } from "../language/values";
@@ -27,10 +28,12 @@ export interface Asking extends Pick<ShardQuestion, "readable" | "isProfiled" | 
   readonly search: NodeSearch;
   readonly name: ByteString;
   readonly client: { readonly hasLeft: boolean };
+  /** The query keeps a standby at one step over several questions. */
+  readonly hasStep?: boolean;
 }
 
 export function ask(
-  { search, name, client, readable, isProfiled, wantsDefinition }: Asking,
+  { search, name, client, readable, isProfiled, wantsDefinition, hasStep }: Asking,
   question: Pick<ShardQuestion, "kind" | "timeoutMs" | "page" | "knowsLists">,
   words: readonly ByteString[],
 ): Steps<readonly Answer[]> {
@@ -39,6 +42,7 @@ export function ask(
     { kind, timeoutMs, readable, isProfiled, wantsDefinition, knowsLists, page },
     [name, ...words],
     client,
+    hasStep,
   );
 }
 
@@ -94,19 +98,35 @@ export function* findPage(
     }
   }
   while (clock.monotonicMs() < endMs) {
-    const found = yield* askForHits(asking, [...words, "NOCONTENT"], request, endMs - clock.monotonicMs());
-    const keys = found.page.hits.map(({ key }) => key);
-    if (keys.length === 0) return found;
-    const narrowed = [...words, "LIMIT", "0", String(keys.length), "INKEYS", String(keys.length), ...keys];
-    const { page } = yield* askForHits(
-      { ...asking, isProfiled: undefined },
-      narrowed,
-      { ...request, offset: 0 },
-      endMs - clock.monotonicMs(),
+    const found = yield* atOneStep(placement.standby, () =>
+      askForKeysFirst({ ...asking, hasStep: true }, words, request, endMs),
     );
-    if (page.hits.length === keys.length) return { ...found, page: { ...page, total: found.page.total } };
+    if (found !== undefined) return found;
   }
   throw timeout();
+}
+
+/** Undefined if a key of the page no longer matches. */
+function* askForKeysFirst(
+  asking: Asking,
+  words: readonly ByteString[],
+  request: SearchRequest,
+  endMs: number,
+): Steps<FoundPage | undefined> {
+  const { clock } = asking.search.options;
+  const found = yield* askForHits(asking, [...words, "NOCONTENT"], request, endMs - clock.monotonicMs());
+  const keys = found.page.hits.map(({ key }) => key);
+  if (keys.length === 0) return found;
+  const narrowed = [...words, "LIMIT", "0", String(keys.length), "INKEYS", String(keys.length), ...keys];
+  const { page } = yield* askForHits(
+    { ...asking, isProfiled: undefined },
+    narrowed,
+    { ...request, offset: 0 },
+    endMs - clock.monotonicMs(),
+  );
+  return page.hits.length === keys.length
+    ? { ...found, page: { ...page, total: found.page.total } }
+    : undefined;
 }
 
 /** The rows of an aggregation, at once or in pages. */
@@ -130,7 +150,7 @@ export class Aggregation implements FurtherRows {
   /** Without a cursor, these are all. */
   *first(): Steps<Uint8Array> {
     const { cursor, steps, timeoutMs } = this.request;
-    const { clock, level } = this.asking.search.options;
+    const { clock, level, placement } = this.asking.search.options;
     const paging = level.understands(Level.searchPages) ? pagingOf(steps) : undefined;
     const endMs = clock.monotonicMs() + timeoutMs;
     if (paging !== undefined && cursor !== undefined) {
@@ -147,7 +167,9 @@ export class Aggregation implements FurtherRows {
       // Only the rows before a late window may have been too large.
       if (!isTooLarge(error) || paging === undefined || paging.window[0] === 0) throw error;
     }
-    const lines = yield* this.next(Infinity, MAX_ANSWER_BYTES, endMs);
+    this.asking = { ...this.asking, hasStep: true };
+    const lines = yield* atOneStep(placement.standby, () => this.next(Infinity, MAX_ANSWER_BYTES, endMs));
+    if (lines === undefined) throw timeout();
     if (!this.isOver) throw tooLarge();
     return lines;
   }

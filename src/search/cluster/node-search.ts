@@ -5,7 +5,7 @@ import type { ByteString, ClusterLevel, SeededRandom } from "../../base/index";
 import { LONGEST_PAUSE_MS } from "../../dispatch/index";
 import type { LeaderWaits, PeerCalls } from "../../dispatch/index";
 import { answerOf, answersOf, atOneStep } from "../../kv/index";
-import type { Site, Steps } from "../../kv/index";
+import type { Placement, Site, Steps } from "../../kv/index";
 import { KeySet, coverAllSlots } from "../../routing/index";
 import { isSearchError, noSuchIndex, timeout } from "../language/words";
 import { runSteps } from "../replicas/background-steps";
@@ -156,12 +156,13 @@ export class NodeSearch {
 
   /**
    * The answers of all shards, when they have the same index and own each slot exactly once. `words` begin with the name of the index.
-   * Throws a BasaltError.
+   * Throws a BasaltError. With `hasStep`, the caller already keeps a standby at one step.
    */
   *gather(
     question: Omit<ShardQuestion, "group" | "isOnly">,
     words: readonly ByteString[],
     client: { readonly hasLeft: boolean },
+    hasStep = false,
   ): Steps<readonly Answer[]> {
     const { kind, readable, isProfiled, wantsDefinition, knowsLists, page } = question;
     const { placement, clock, level, leaderWaits, isStopped } = this.options;
@@ -189,7 +190,8 @@ export class NodeSearch {
         return this.ask(site.leader, { head, strings: words }, timeoutMs + RETRY_MS.most, site);
       });
       const isLeaderless = sites.some(({ leader }) => leader === 0);
-      const given = isLeaderless ? [] : yield* atOneStep(placement.standby, () => answersOf(asks));
+      const standby = hasStep ? undefined : placement.standby;
+      const given = isLeaderless ? [] : yield* atOneStep(standby, () => answersOf(asks));
       const answers = (given ?? []).filter((answer) => answer !== undefined);
       const failure = answers.find(({ head }) => head.failure !== undefined)?.head.failure;
       if (failure !== undefined) throw new BasaltError(failure.code, failure.message);
@@ -198,17 +200,9 @@ export class NodeSearch {
         answers.length === sites.length &&
         placement.isCurrent !== false &&
         sites.every((site, at) => site === placement.all[at]);
-      if (
-        areAll &&
-        placement.all.length === sites.length &&
-        answers.every(({ head }) => head.index === answers[0]!.head.index)
-      ) {
-        if (answers[0]!.head.index === undefined) throw noSuchIndex();
-        const views = answers.map(({ head }, at) => ({
-          group: sites[at]!.group,
-          owned: head.owned && KeySet.from(head.owned),
-        }));
-        if (coverAllSlots(views, slotRoutes)) return answers;
+      if (areAll && placement.all.length === sites.length) {
+        const complete = completeAnswers(answers, sites, slotRoutes);
+        if (complete !== undefined) return complete;
       }
       if (client.hasLeft || isStopped() || clock.monotonicMs() + pauseMs >= endMs)
         throw isLeaderless ? new BasaltError("SEARCH_NO_LEADER", "A shard has no leader") : timeout();
@@ -221,4 +215,25 @@ export class NodeSearch {
     this.cursors.clear();
     return this.indexes.close();
   }
+}
+
+/** Undefined if the shards must be asked again. A new shard gets the list of indexes only after its start, and has no keys until then. */
+export function completeAnswers(
+  answers: readonly Answer[],
+  sites: readonly Pick<Site, "group">[],
+  routes: Placement["slotRoutes"],
+): readonly Answer[] | undefined {
+  const indexed = answers.filter(({ head }) => head.index !== undefined);
+  if (indexed.length === 0) throw noSuchIndex();
+  if (indexed.some(({ head }) => head.index !== indexed[0]!.head.index)) return undefined;
+  const views = answers.map(({ head }, at) => {
+    const { group } = sites[at]!;
+    const isEmpty = head.index === undefined && routes?.every((route) => route.group !== group) === true;
+    return {
+      group,
+      isKnown: isEmpty || head.index !== undefined,
+      owned: isEmpty ? KeySet.EMPTY : head.owned && KeySet.from(head.owned),
+    };
+  });
+  return views.every(({ isKnown }) => isKnown) && coverAllSlots(views, routes) ? indexed : undefined;
 }
