@@ -3,7 +3,7 @@
 // transaction, so the order on which restores rest is checked for each one.
 import type { Entry } from "../../../src/adapters/grpc/ordered/index";
 import { ArchiveFiles, spanAt, timesOf, verify } from "../../../src/archive/index";
-import type { ArchiveWindow, OpenArchive } from "../../../src/archive/index";
+import type { ArchiveWindow, OpenArchive, TimeRange } from "../../../src/archive/index";
 import { assert, timeInEra } from "../../../src/base/index";
 import type { Scheduler, SeededRandom } from "../../../src/base/index";
 import type { ArchiveAdministration, ArchiveStatus } from "../../../src/cluster/index";
@@ -21,6 +21,7 @@ const MOMENTS = 6;
 const SAMPLE_MS = 50;
 const ASK_MS = 12_000;
 const NOTICE_MS = 8000;
+const APART_MS = 10_000;
 
 export class ShardArchive {
   readonly limits;
@@ -31,6 +32,7 @@ export class ShardArchive {
   readonly samples: { readonly ms: number; readonly step: number; readonly acknowledged: number }[] = [];
   /** By attempt and group, the time of the group when it prepared. */
   private readonly prepares = new Map<string, Map<number, number>>();
+  private readonly torn: TimeRange[] = [];
   private readonly losesFiles: boolean;
   private hasLost = false;
   private awayUntilMs = 0;
@@ -91,11 +93,30 @@ export class ShardArchive {
       };
       records.end = (transaction, isCommitted, unfinished): number => {
         const times = isCommitted ? this.prepares.get(nameOf(transaction.record.attempt)) : undefined;
-        for (const ms of times?.values() ?? [])
-          assert(hlc.read().ms >= ms || hlc.wouldLeap(ms), "a commit has a later time than all its prepares");
+        // A commit carries only the latest of these times.
+        const ms = Math.max(0, ...(times?.values() ?? []));
+        assert(hlc.read().ms >= ms || hlc.wouldLeap(ms), "a commit has a later time than all its prepares");
+        if (times !== undefined) this.noteApart([hlc.read().ms, ...[...times.keys()].flatMap(this.clockOf)]);
         return end(transaction, isCommitted, unfinished);
       };
     });
+  }
+
+  private readonly clockOf = (group: number): number[] =>
+    this.world.processes
+      .flatMap(({ replicas }) => replicas)
+      .filter((replica) => replica.group.id === group && replica.evaluator.available)
+      .map(({ evaluator }) => evaluator.hlc.read().ms);
+
+  private noteApart(clocks: readonly number[]): void {
+    const times = clocks.map(timeInEra);
+    if (Math.max(...times) - Math.min(...times) > APART_MS)
+      this.torn.push({ fromMs: Math.min(...clocks) - 1, toMs: Math.max(...clocks) });
+  }
+
+  /** docs/archive.md allows half a transaction that has committed while the times of its shards were over ten seconds apart. */
+  mayBeTorn(ms: number): boolean {
+    return this.torn.some(({ fromMs, toMs }) => fromMs <= ms && ms <= toMs);
   }
 
   start(): void {
@@ -128,7 +149,9 @@ export class ShardArchive {
       .flatMap(({ replicas }) => replicas)
       .filter(({ evaluator }) => evaluator.available && evaluator.isCurrent);
     const groups = processes.flatMap(({ placement }) => placement.all);
-    if (!groups.every(({ group }) => leaders.some((leader) => leader.group.id === group))) return;
+    const isLed = ({ group }: { group: number }): boolean =>
+      leaders.some((leader) => leader.group.id === group);
+    if (groups.length === 0 || !groups.every(isLed)) return;
     const ms = Math.max(this.samples.at(-1)?.ms ?? 0, ...leaders.map(({ evaluator }) => evaluator.hlc.ms));
     this.samples.push({ ms, step: this.world.agenda.step, acknowledged: bank.ledger.committed.length });
   }

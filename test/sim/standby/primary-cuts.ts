@@ -92,6 +92,11 @@ export class PrimaryCuts {
     this.cuts.set(shown, cut);
   }
 
+  /** The next state must still include the one before this. */
+  skip(shown: Shown): void {
+    this.cuts.set(shown, this.cuts.get(shown.before)!);
+  }
+
   private include(cut: Cut, { operation, needs }: Write, shown: Shown): void {
     const { id, invoked, nowMs = 0 } = operation;
     // A step may end within a millisecond. A new era may begin with an earlier time.

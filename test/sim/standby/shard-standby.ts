@@ -136,7 +136,11 @@ export class ShardStandby {
       // The writers of feeds and of documents are not in the history.
       for (const each of this.world.onlyClients === undefined ? shown : []) {
         this.world.trace.step = each.step;
-        cuts.check(each);
+        if (!this.world.archive!.mayBeTorn(each.momentMs)) cuts.check(each);
+        else {
+          cuts.skip(each);
+          this.count("states that may have half a transaction");
+        }
       }
     };
     this.stopped?.check(cuts.writers);

@@ -12,7 +12,8 @@ const RETRY_MS = 50;
 /** A stopped cluster stores no script, and refuses only some calls of a script in MULTI. The model knows neither. */
 const UNKNOWN_TO_MODEL = { anywhere: /^(SCRIPT|EVALSHA)$/, queued: /^(SCRIPT|EVAL|FCALL|CONFIG)/ };
 
-const READS = /^(GET|HGET|SISMEMBER|ZSCORE|EXISTS|LLEN|HLEN|SCARD|ZCARD)$/;
+const READS =
+  /^(GET|HGET|HGETALL|SISMEMBER|SMEMBERS|ZSCORE|ZRANK|ZRANGE|LINDEX|EXISTS|LLEN|HLEN|SCARD|ZCARD)$/;
 
 /** Whether each step of a script was a read, was skipped or was refused. */
 function hasOnlyRead({ words }: Operation, reply: string): boolean {
