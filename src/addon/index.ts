@@ -3,6 +3,7 @@ export type { AppliedRecord, GroupLogState, HardStateRecord } from "./group-reco
 export { Event, NOT_IN_MEMORY_ANSWER, Tier, asBasaltError, kernels, loadAddon } from "./native-addon";
 export type {
   Allocator,
+  AllocatorUsage,
   NativeEngine,
   NativeGet,
   NativeGetBehind,

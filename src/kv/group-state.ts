@@ -114,7 +114,6 @@ export abstract class GroupState {
   /** Gives the group to a long write, or takes it back. */
   hold(isHeld: boolean): void {
     this.busy = isHeld;
-    this.cache.headers.reuses = !isHeld;
     // The stages of a long write may have deleted expired keys.
     if (!isHeld) this.recentChanges.touchAll();
   }

@@ -47,6 +47,8 @@ export interface Snapshot {
   release(): void;
 }
 
+export type RowFilter = (text: ByteString, keyAt: number, valueAt: number) => boolean;
+
 export interface ScanRequest {
   /** The first key of the range, included. */
   readonly lower: ByteString;
@@ -59,6 +61,11 @@ export interface ScanRequest {
   readonly reverse?: boolean;
   /** The rows are read only once, so they should not push others out of the cache. */
   readonly isBulk?: boolean;
+  /**
+   * A hint from a caller that retains no key or value, so these may share their memory. A loaded page may leave out any row for which
+   * this is false, except its last one. The row's key is [keyAt, valueAt) of `text`, and its value follows.
+   */
+  readonly wants?: RowFilter;
   /** Return only the first bytes of each value, up to this number. Default: whole values. */
   readonly valuePrefixBytes?: number;
   readonly snapshot?: Snapshot;

@@ -4,6 +4,8 @@ import { assert } from "../../src/base/index";
 import type { SeededRandom } from "../../src/base/index";
 import * as treeEditor from "../../src/adapters/redis/commands/collections/counted-tree/tree-editor";
 import * as references from "../../src/adapters/redis/commands/json/references";
+import { ROW_PAGE } from "../../src/adapters/redis/commands/pages";
+import * as preparedWrites from "../../src/adapters/redis/connection/prepared-writes";
 import * as listEnds from "../../src/adapters/redis/commands/lists/list-ends";
 import * as partedRows from "../../src/adapters/redis/commands/sorted-sets/parted-rows";
 import * as stringEdits from "../../src/adapters/redis/commands/strings/string-edits";
@@ -19,6 +21,7 @@ const USUAL = [
 ] as const;
 const DOCUMENT_LIMITS = [references.PACKED_DOCUMENT_BYTES, references.PART_TEXT_BYTES] as const;
 const INLINE_BYTES = stringEdits.CHANGED_INLINE_MAX_BYTES;
+const STAGING = [preparedWrites.HOLD_MS, ROW_PAGE.maxRows] as const;
 const FIELDS_EXPIRED = expiredFields.FIELDS_EXPIRED_BY_COMMAND;
 /** These belong to the format. They can only change because each run begins without data. */
 const LONG = [namedRows.SHORT_NAME_MAX_BYTES, partedRows.PART_BYTES] as const;
@@ -38,6 +41,9 @@ export function limitCollections(random: SeededRandom): void {
   set(treeEditor, "LEAF_MAX_ELEMENTS", leaf);
   set(treeEditor, "NODE_MAX_CHILDREN", children);
   set(listEnds, "END_MAX_ELEMENTS", ends);
+  // A copy takes several pages, and others write between them.
+  set(preparedWrites, "HOLD_MS", packed === 2 ? 0 : STAGING[0]);
+  set(ROW_PAGE, "maxRows", packed === 2 ? 2 : STAGING[1]);
   limitDocuments(packed === 2);
 }
 

@@ -19,6 +19,7 @@ import type { Evaluator, Placement } from "../../kv/index";
 import type { ParserLimits } from "../../resp/index";
 import type { Storage } from "../../storage/index";
 import { memoryFigures } from "./accounting/memory-figures";
+import { ProcessSampler } from "./accounting/process-sampler";
 import { ClientList } from "./client-list";
 import { LongReadQueue } from "./clients/long-read-queue";
 import { ClientMemory } from "./clients/client-memory";
@@ -156,6 +157,7 @@ export class RedisServer implements ConnectionServer, Protocol {
   standInRepliesTotal = 0;
   /** The highest memory use that was measured. */
   peakMemoryBytes = 0;
+  readonly sampler: ProcessSampler = new ProcessSampler(this);
   resultBytes = 0;
   /** Count unknown commands, rejected commands and protocol errors. */
   readonly unknownCommands = placeholderCommand("unknown");

@@ -19,6 +19,7 @@ interface Part {
 }
 
 const NO_PARTS: readonly Part[] = [];
+const PROBED_TOKENS = 8;
 
 export class Glob {
   /** The pattern is "*", which matches every text. */
@@ -78,6 +79,21 @@ export class Glob {
       if (found < 0 || place > end) return false;
     }
     return true;
+  }
+
+  /** False if [start, end) of a text certainly does not match. Looks at the head, the tail, and the first tokens between stars. */
+  mayMatch(text: ByteString, start: number, end: number): boolean {
+    const { headLength, tailLength, parts } = this;
+    const { length } = this.parsed.tokens;
+    if (end - start < (tailLength < 0 ? length : length - parts.length - 1)) return false;
+    if (this.matchedAt(0, headLength, text, start) < headLength) return false;
+    if (this.matchedAt(length - tailLength, length, text, end - tailLength) < tailLength) return false;
+    if (parts.length === 0) return true;
+    const { from, to } = parts[0]!;
+    const tokens = Math.min(to - from, PROBED_TOKENS);
+    for (let place = start + headLength; place + tokens <= end; place++)
+      if (this.matchedAt(from, from + tokens, text, place) === tokens) return true;
+    return false;
   }
 
   /** How many of the tokens [from, to) match in a row. The text must be long enough. */

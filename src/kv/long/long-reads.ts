@@ -88,7 +88,9 @@ export class LongReads {
   }
 }
 
-export class LongRead {
+export class LongRead implements StepScope {
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
   private reader: PinnedReader | undefined;
   private runner: StepRunner | undefined;
   private timeIsLogged = false;
@@ -99,7 +101,10 @@ export class LongRead {
     private readonly client: LongReadClient,
     /** Receives 0 when the reply is complete, or `effectsNotProposed`. */
     private readonly done: (sequence: number) => void,
-  ) {}
+  ) {
+    this.clock = evaluator.clock;
+    this.scheduler = evaluator.scheduler;
+  }
 
   start(steps: (reader: PinnedReader) => Steps): void {
     const { client, evaluator } = this;
@@ -107,8 +112,8 @@ export class LongRead {
       if (view === undefined) return this.done(effectsNotProposed);
       const reader = new PinnedReader(new OwnedView(view), (announcement) => client.announce(announcement));
       this.reader = reader;
-      if (client.hasLeft) return this.end(reader);
-      this.runner = new StepRunner(this.scopeOf(reader), steps(reader));
+      if (client.hasLeft) return this.ended();
+      this.runner = new StepRunner(this, steps(reader));
       this.runner.advance();
     });
   }
@@ -118,26 +123,31 @@ export class LongRead {
     this.reader?.view.cancel();
   }
 
-  private scopeOf(reader: PinnedReader): StepScope {
-    const { client, evaluator } = this;
-    return {
-      clock: evaluator.clock,
-      scheduler: evaluator.scheduler,
-      get mustEnd() {
-        return client.hasLeft;
-      },
-      turnBegins: () => undefined,
-      turnEnds: () => undefined,
-      load: (_loads, arrived) => reader.load(arrived),
-      pause: (_request, resume) => this.logTimeIfNeeded(reader, () => client.sendPart(resume)),
-      ended: () => this.end(reader),
-    };
+  // As the getter of an object literal, this would keep the read and its pages alive until a full garbage collection.
+  get mustEnd(): boolean {
+    return this.client.hasLeft;
   }
 
-  private end(reader: PinnedReader): void {
+  turnBegins(): void {
+    // The read uses no hot rows.
+  }
+
+  turnEnds(): void {
+    // The same.
+  }
+
+  load(_loads: number, arrived: () => void): void {
+    this.reader!.load(arrived);
+  }
+
+  pause(_request: unknown, resume: () => void): void {
+    this.logTimeIfNeeded(this.reader!, () => this.client.sendPart(resume));
+  }
+
+  ended(): void {
     this.release();
     if (this.client.hasLeft) this.done(0);
-    else this.logTimeIfNeeded(reader, () => this.done(0));
+    else this.logTimeIfNeeded(this.reader!, () => this.done(0));
   }
 
   /** Calls `next` when the written part of the reply may be sent. */

@@ -100,6 +100,7 @@ export class LongWrites {
     const runner = new StepRunner(this.scope, start(session));
     this.current = { runner, done };
     evaluator.hold(true);
+    this.keepHeaders();
     runner.advance();
   }
 
@@ -108,7 +109,15 @@ export class LongWrites {
     const { versionMs, versionCounter } = this.session.newVersion();
     const staging = { version: versionBytes(versionMs, versionCounter) };
     this.stagings.add(staging);
-    return () => void this.stagings.delete(staging);
+    return () => {
+      this.stagings.delete(staging);
+      this.keepHeaders();
+    };
+  }
+
+  /** A command may keep the headers that it has read, also between its long writes. So their records must not be used again. */
+  private keepHeaders(): void {
+    this.evaluator.overlay.cache.headers.reuses = this.current === undefined && this.stagings.size === 0;
   }
 
   /** Whether rows of this version may still get their header. */
@@ -188,6 +197,7 @@ export class LongWrites {
     if (current === undefined) return;
     this.current = undefined;
     this.evaluator.hold(false);
+    this.keepHeaders();
     current.done(sequence);
     for (const resume of this.idle.splice(0)) resume();
   }

@@ -7,7 +7,7 @@ import { bytesOf, getU64 } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import type { RowKeys, ValueReceiver } from "../row-keys";
 import type { ExpiringPage, RowCount, Tally } from "../tallies";
-import type { Garbage, ScanPage, SlotSample, StoredEntry } from "../types";
+import type { Garbage, RowFilter, ScanPage, SlotSample, StoredEntry } from "../types";
 
 /** The length of a value that does not exist. */
 const ABSENT = 0xffff_ffff;
@@ -51,6 +51,24 @@ export function unpackPage(packed: Buffer): ScanPage {
     at = valueEnd;
   }
   return { keys, values, done: packed.readUInt32LE(4) === 1 };
+}
+
+/** The same for the wanted rows and the last one, as slices of one text. That is cheaper, but each slice keeps the whole text alive. */
+export function unpackWanted(packed: Buffer, wants: RowFilter): ScanPage {
+  const rows = packed.readUInt32LE(0);
+  const lengths = new DataView(packed.buffer, packed.byteOffset + 8, rows * 8);
+  const text = packed.toString("latin1", 8 + rows * 8);
+  const page: ScanPage = { keys: [], values: [], done: packed.readUInt32LE(4) === 1 };
+  for (let row = 0, at = 0; row < rows; row++) {
+    const valueAt = at + lengths.getUint32(row * 8, true);
+    const end = valueAt + lengths.getUint32(row * 8 + 4, true);
+    if (wants(text, at, valueAt) || row === rows - 1) {
+      page.keys.push(text.slice(at, valueAt));
+      page.values.push(text.slice(valueAt, end));
+    }
+    at = end;
+  }
+  return page;
 }
 
 /** Decodes the values of a page without keys. */

@@ -39,6 +39,7 @@ import {
   unpackSlotSamples,
   unpackTallies,
   unpackValues,
+  unpackWanted,
 } from "./native-packing";
 import { NativeSnapshots } from "./native-snapshots";
 import { MAX_ROW_KEY_BYTES, checkRange, checkRowKey } from "../row-limits";
@@ -276,7 +277,10 @@ export class NativeStorage implements Storage {
   }
 
   loadScan(group: number, request: ScanRequest, done: (page: ScanPage) => void): void {
-    const load = this.addLoad((packed) => done(unpackPage(packed)), true);
+    const { wants } = request;
+    const unpack = (packed: Buffer): ScanPage =>
+      wants === undefined ? unpackPage(packed) : unpackWanted(packed, wants);
+    const load = this.addLoad((packed) => done(unpack(packed)), true);
     if (load !== undefined) this.engine.loadScan(load, ...this.scanArguments(group, request));
   }
 

@@ -127,7 +127,11 @@ export abstract class MemoryReads {
   }
 
   loadScan(group: number, request: ScanRequest, done: (page: ScanPage) => void): void {
-    this.load(request.snapshot, (image) => scanRows(image, u32String(group), request), done);
+    this.load(
+      request.snapshot,
+      (image) => wantedRows(scanRows(image, u32String(group), request), request),
+      done,
+    );
   }
 
   readTallies(group: number, space: number): Tally[] {
@@ -189,4 +193,12 @@ export abstract class MemoryReads {
       cancelled = true;
     };
   }
+}
+
+function wantedRows({ keys, values, done }: ScanPage, { wants }: ScanRequest): ScanPage {
+  const isKept = (_: ByteString, at: number): boolean =>
+    wants === undefined ||
+    at === keys.length - 1 ||
+    wants(` ${keys[at]}${values[at]}`, 1, 1 + keys[at]!.length);
+  return { keys: keys.filter(isKept), values: values.filter(isKept), done };
 }

@@ -1,6 +1,6 @@
 // A command that only the simulator has: STAGEHASH key FIRST|LAST field value … replaces the key by a hash of these
 // fields. The fields are staged one by one, and the header publishes them at the end. FIRST looks at the old value
-// before it stages, LAST afterwards.
+// before it stages, LAST afterwards. FIRST lets others write at any pause.
 //
 // It stands for all commands that write more than memory should hold, and tests their staging with little data.
 import { loaded } from "../../../src/kv/index";
@@ -45,7 +45,7 @@ function* stageHash({ args, connection, reply, session }: CommandContext): Steps
     length: fields.size,
     rest: "",
   });
-  yield "pause";
+  if (!looksFirst) yield "pause";
   reply.integer(fields.size);
 }
 
@@ -57,5 +57,9 @@ export const STAGED_HASH: CommandSpec = {
   keyAccess: ["OW", "insert"],
   categories: ["write", "slow"],
   group: "hash",
-  function: { kind: "evaluated", run: stageHash },
+  function: {
+    kind: "evaluated",
+    run: stageHash,
+    sharesGroup: (args) => (args.string(2) === "FIRST" ? "at any pause" : "at stages"),
+  },
 };

@@ -1,13 +1,13 @@
 // Breaks down the memory of the process: V8's heap, memory outside the heap, Lua, and RocksDB's caches and memtables.
 //
 // Every byte is counted once in the sum. Hot rows, parser input and replies lie inside other figures, so
-// their figures are shown separately and not added. Gathering all figures takes about 0.1 ms.
+// their figures are shown separately and not added.
 import { getHeapStatistics } from "node:v8";
 import type { ServerWith } from "../table/context";
 import { groupFigures } from "./group-figures";
 
 type MeasuredServer = ServerWith<
-  "clients" | "peakMemoryBytes" | "placement" | "scripts" | "search" | "storage"
+  "clients" | "peakMemoryBytes" | "placement" | "sampler" | "scripts" | "search"
 >;
 
 export interface MemoryFigures {
@@ -43,11 +43,14 @@ export interface MemoryFigures {
 }
 
 export function memoryFigures(server: MeasuredServer): MemoryFigures {
-  const { storage, scripts } = server;
+  const { scripts } = server;
   const { hotRowsBytes, inFlightBytes } = groupFigures(server.placement);
-  const { rss, external } = process.memoryUsage();
-  const { used_heap_size: heapBytes, total_heap_size: heapCommittedBytes } = getHeapStatistics();
-  const figures = storage.memory();
+  const { storage: figures, residentBytes } = server.sampler.recent;
+  const {
+    used_heap_size: heapBytes,
+    total_heap_size: heapCommittedBytes,
+    external_memory: external,
+  } = getHeapStatistics();
   const luaBytes = scripts.stateBytes;
   const { cacheBytes = 0, threadBytes = 0 } = server.search.figures ?? {};
   const searchBytes = cacheBytes + threadBytes;
@@ -71,13 +74,16 @@ export function memoryFigures(server: MeasuredServer): MemoryFigures {
     heapBytes,
     heapCommittedBytes,
     externalBytes: external,
-    ...figures,
+    blockCacheBytes: figures.blockCacheBytes,
+    memtableBytes: figures.memtableBytes,
+    tableReaderBytes: figures.tableReaderBytes,
+    heldLogBytes: figures.heldLogBytes,
     luaBytes,
     searchBytes,
     socketBytes,
     usedBytes,
     peakBytes: server.peakMemoryBytes,
-    residentBytes: rss,
+    residentBytes,
     hotRowsBytes,
     inFlightBytes,
     clientBytes,

@@ -27,7 +27,7 @@ import { holdingOf, runStepsInTurn, tooLong } from "./first-turn";
 import type { TooLong } from "./first-turn";
 import { missKeysAhead, readsOneMember } from "./keys-ahead";
 import { readLong, readOverGroups, writeLong } from "./long-forms";
-import { PreparedWrite, earlierPreparation } from "./prepared-writes";
+import { PreparedWrite, earlierPreparation, isPrepared } from "./prepared-writes";
 import { readOnlyRefusal } from "./read-only";
 
 /** About three commands. For fewer, a job costs the JavaScript thread more than the reads. */
@@ -126,7 +126,11 @@ export class CommandEvaluation {
       // A transaction over several groups has no snapshot, but nothing else runs on its evaluator.
       if (isRead && !this.execution.isSpanning) this.readLong(command, evaluator);
       else
-        this.writeLong(command, evaluator, definition.preparesWrite === true && !this.execution.isSpanning);
+        this.writeLong(
+          command,
+          evaluator,
+          isPrepared(definition, connection.args) && !this.execution.isSpanning,
+        );
       return;
     }
     if (connection.reachesFar || (sites !== undefined && connection.awaited !== undefined)) {
@@ -322,11 +326,11 @@ export class CommandEvaluation {
     return true;
   }
 
-  private writeLong(command: Command, evaluator: Evaluator, isPrepared: boolean): void {
+  private writeLong(command: Command, evaluator: Evaluator, prepares: boolean): void {
     const { connection } = this;
     this.draws = undefined;
     this.execution.suspendUntilDone(command, (done) =>
-      isPrepared
+      prepares
         ? new PreparedWrite(connection, command, evaluator, done).begin()
         : writeLong(connection, command, evaluator, done),
     );

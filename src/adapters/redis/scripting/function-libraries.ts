@@ -9,7 +9,7 @@
 import { BasaltError, prefixEnd } from "../../../base/index";
 import type { ByteString } from "../../../base/index";
 import { eachPage, loaded } from "../../../kv/index";
-import type { Reader, Session, Steps } from "../../../kv/index";
+import type { Evaluator, Reader, Session, Steps } from "../../../kv/index";
 import {
   MetaField,
   metaKey,
@@ -58,6 +58,15 @@ export class FunctionLibraries {
     let bytes = 0;
     for (const { code } of this.byName.values()) bytes += code.length;
     return bytes;
+  }
+
+  /** Whether this copy is that of a leader's latest view. It does not wait for the disk, and says no instead. */
+  areThoseOf({ available, group, overlay, storage }: Evaluator): boolean {
+    if (!available) return false;
+    const row = overlay.element(VERSION, false);
+    return (
+      (row === undefined ? storage.get(group, VERSION, "memory") : overlay.valueOf(row)) === this.version
+    );
   }
 
   /** All libraries, as the reader sees them. */

@@ -26,6 +26,8 @@ import type { GroupView } from "../keyspace/group-view";
 export const useSteps: unique symbol = Symbol("use steps");
 export type UseSteps = typeof useSteps;
 
+export type Sharing = "at any pause" | "at stages";
+
 /** A command with `preparesWrite` yields this between its reads and its writes, if it reads a snapshot. */
 export const BEFORE_WRITING = (resume: () => void): void => resume();
 
@@ -52,6 +54,15 @@ export interface Evaluation<Context> {
    * Others may write at each "stage" after that, so it keeps no header of the session beyond one.
    */
   readonly preparesWrite?: boolean;
+  /**
+   * When others may write during a long command with these arguments (connection/prepared-writes.ts). It must read only its own keys,
+   * and begin its reply after the last of these moments.
+   * - `"at any pause"`: before its last pause, it writes nothing but rows of new incarnations.
+   * - `"at stages"`: at each "stage", and while it has written nothing.
+   */
+  readonly sharesGroup?: (args: Arguments) => Sharing | undefined;
+  /** Where a command with `sharesGroup` writes, if that is not in the client's database. */
+  readonly targetDatabase?: (args: Arguments) => number | undefined;
   /** Is tried first, on any node. Returns true if it has run the command, which then needs no evaluation. */
   readonly withoutLeader?: (context: Context) => boolean;
   /** Is tried first, on the client's node. If it gives a reply, the command needs no evaluation. */
@@ -267,6 +278,8 @@ const BLANK_FUNCTION = blank<EvaluatedFunction<never>>([
   "holdsHeaders",
   "onlyReads",
   "preparesWrite",
+  "sharesGroup",
+  "targetDatabase",
   "withoutLeader",
   "askFirst",
   "inParts",

@@ -4,6 +4,7 @@
 //   type SlowLogContext = AllCoresContext & ContextWith<"name", "clock">;
 //
 // Commands import these types instead of the classes `RedisServer` and `Connection`, which avoids import cycles.
+import type { ProcessSampler } from "../accounting/process-sampler";
 import type { SearchLoader } from "../../../search/index";
 import type * as generic from "./command";
 import type { Database, Feeds } from "../../../database/index";
@@ -103,9 +104,9 @@ export interface ServerServices extends DataServer, NodeServices, ClusterService
 /** A write that is being prepared (connection/prepared-writes.ts), and the commands that wait for its end. */
 export interface Preparation {
   readonly evaluator: Evaluator;
-  readonly database: number;
+  readonly databases: readonly number[];
   readonly keys: ReadonlySet<ByteString>;
-  /** A change of a key has made it begin again. So all writes of its keys wait. */
+  /** All writes of its keys wait, because it would have to begin again. */
   readonly isContested: boolean;
   readonly waiters: (() => void)[];
 }
@@ -165,6 +166,7 @@ interface Reports {
   readonly rates: TrafficRates;
   /** The highest memory use that was measured. */
   peakMemoryBytes: number;
+  readonly sampler: ProcessSampler;
   resetStatistics(): void;
 }
 

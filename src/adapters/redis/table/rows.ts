@@ -107,6 +107,16 @@ export function evaluated<Context>(
   return { name, arity, flags, ...keys, ...extras, function: { kind: "evaluated", ...evaluation } };
 }
 
+/** A command that builds its result as a new incarnation, whatever its arguments are. */
+export function staging<Context>(run: Evaluation<Context>["run"]): Evaluation<Context> {
+  return { run, sharesGroup: () => "at any pause" };
+}
+
+/** A command that may search a large value for long, or stage a new one, before it changes anything in place. */
+export function sharing<Context>(run: Evaluation<Context>["run"]): Evaluation<Context> {
+  return { run, sharesGroup: () => "at stages" };
+}
+
 /** A command that concerns this node or this client. */
 export function local<Context>(
   name: string,

@@ -89,6 +89,13 @@ test("long parts with many near misses match as regular expressions do", () => {
   expect(results.size).toBe(2);
 });
 
+test.each(["user:*", "*.json", "*cart*", "item"])(
+  "%s rules out a part of a text, whatever surrounds it",
+  (pattern) => {
+    expect(new Glob(pattern).mayMatch("user:cart/something else/cart.json", 9, 25)).toBe(false);
+  },
+);
+
 test("random patterns match the same keys as redis-server's KEYS", async () => {
   const redis = await ReferenceServer.start();
   if (redis === undefined) {
@@ -110,6 +117,10 @@ test("random patterns match the same keys as redis-server's KEYS", async () => {
       const glob = new Glob(pattern);
       const found = itemsOf(replies[i]!).map((item) => String(item.value));
       expect([pattern, found.sort()]).toEqual([pattern, keys.filter((key) => glob.matches(key)).sort()]);
+      expect([pattern, found.filter((key) => !glob.mayMatch(`a${key}b`, 1, 1 + key.length))]).toEqual([
+        pattern,
+        [],
+      ]);
     });
   } finally {
     await client.close();

@@ -35,6 +35,18 @@ beforeEach(async () => {
   );
 });
 
+test("a loaded page has the wanted rows, and its last one", async () => {
+  const wants = (text: ByteString, keyAt: number, valueAt: number): boolean =>
+    text.slice(keyAt, valueAt) === row("03") || text.startsWith("value 5", valueAt);
+  const request = { ...ALL_HEADERS, lower: row("00"), maxRows: 10, maxBytes: 1000, wants };
+  const page = await new Promise<ScanPage>((resolve) => node.storage.loadScan(GROUP, request, resolve));
+  expect(page).toEqual({
+    keys: ["03", "05", "09"].map((key) => row(key)),
+    values: ["value 3", "value 5", "value 9"],
+    done: false,
+  });
+});
+
 test("values of any length and content are read back", () => {
   expect(node.get(row("long"))).toBe(long);
   expect(node.get(row("empty"))).toBe("");

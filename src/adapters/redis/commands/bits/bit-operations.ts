@@ -11,6 +11,7 @@ import {
   INLINE_STRING_MAX_BYTES,
   ValueEncoding,
   ValueType,
+  changedHeader,
   chunkKey,
 } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
@@ -20,6 +21,7 @@ import { NotificationClass, notify } from "../key-events";
 import { countQuietLookup, loadHeaders, notifyMiss, pauseForHeaders, tellsMisses } from "../lookup";
 import { isPauseDue } from "../many-arguments";
 import { Pace } from "../pace";
+import { SpareBytes } from "../spare-bytes";
 import { eachPart, eachScannedPart } from "../strings/string-chunks";
 import { elementsOf } from "../strings/string-values";
 import { nextHeader } from "../types/stored-value";
@@ -27,6 +29,8 @@ import type { ValuePlace } from "../types/stored-value";
 
 /** Bytes of the result that are computed at a time. */
 const WINDOW_BYTES = 16 * CHUNK_BYTES;
+
+const WINDOW = new SpareBytes(WINDOW_BYTES);
 
 const OPERATIONS = ["AND", "OR", "XOR", "NOT"] as const;
 
@@ -86,7 +90,7 @@ function* putResult(
   const isInline = length <= INLINE_STRING_MAX_BYTES;
   const encoding = isInline ? ValueEncoding.inline : ValueEncoding.chunked;
   const header = nextHeader(session, null, ValueType.string, encoding, length, "");
-  const result = Buffer.allocUnsafe(Math.min(length, WINDOW_BYTES));
+  const result = WINDOW.take();
   const pace = new Pace();
   for (let from = 0; from < length; from += WINDOW_BYTES) {
     const window = result.subarray(0, Math.min(WINDOW_BYTES, length - from));
@@ -95,11 +99,12 @@ function* putResult(
       const bytes = yield* combine(session, source, operation, window, from);
       if (pace.isSpent(bytes) || isPauseDue(at)) yield "pause";
     }
-    if (isInline) return { ...header, rest: window.toString("latin1") };
+    if (isInline) break;
     const chunks = putChunks(session, elementsOf(database, target, header), window, from);
     if (pace.isSpent(chunks * CHUNK_BYTES) && from + window.length < length) yield "stage";
   }
-  return header;
+  WINDOW.give(result);
+  return isInline ? changedHeader(header, { rest: result.toString("latin1", 0, length) }) : header;
 }
 
 /** Combines a source into the window that begins at byte `from`. Returns the number of bytes that it has touched. */

@@ -1,6 +1,6 @@
 // The table of commands for bitmaps.
 import type { DataCommand } from "../../table/data-context";
-import { Access, Flags, evaluated, inGroup, key, keyAnd, keyRange } from "../../table/rows";
+import { Access, Flags, evaluated, inGroup, key, keyAnd, keyRange, staging } from "../../table/rows";
 import { bitcount, bitpos, getbit, setbit } from "./bitmaps";
 import { bitfield } from "./bit-fields";
 import { bitop } from "./bit-operations";
@@ -19,5 +19,5 @@ export const BITMAP_COMMANDS: readonly DataCommand[] = inGroup("bitmap", [
     { keyNotes: "This command allows both access and modification of the key" },
   ),
   evaluated("bitfield_ro", -2, Flags.fastRead, key(Access.read), (context) => bitfield(context, true)),
-  evaluated("bitop", -4, Flags.add, keyAnd(Access.overwrite, keyRange(Access.read, 3), 2), bitop),
+  evaluated("bitop", -4, Flags.add, keyAnd(Access.overwrite, keyRange(Access.read, 3), 2), staging(bitop)),
 ]);

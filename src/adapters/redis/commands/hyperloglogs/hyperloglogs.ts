@@ -24,7 +24,7 @@ import type { ValuePlace } from "../types/stored-value";
 import { REGISTERS, REGISTER_BITS, placeOf } from "./element-hash";
 import { estimateOf } from "./estimate";
 import { selfTest } from "./self-test";
-import { Sketch, histogramOf, isSketch } from "./sketch";
+import { REGISTER_ROOM, Sketch, histogramOf, isSketch } from "./sketch";
 import { Raised, SKETCH_HEADER_BYTES, runTexts } from "./sparse-encoding";
 
 /** Elements and sketches that are processed between two pauses. */
@@ -98,6 +98,7 @@ function* pfadd(context: DataContext): Steps {
     yield* loaded(() => putSketch(context, found, sketch));
     notify(context, NotificationClass.string, "pfadd", key);
   }
+  sketch.release();
   reply.integer(changed ? 1 : 0);
 }
 
@@ -121,11 +122,13 @@ function countOne(context: DataContext): void | NotReady {
   if (sketch !== undefined && cardinality === undefined) {
     const isStored = reader === session;
     if (isStored && !session.mayWrite) return session.inLatestView();
-    const registers = new Uint8Array(REGISTERS);
+    const registers = REGISTER_ROOM.take().fill(0);
     if (sketch.mergeInto(registers)) cardinality = estimateOf(histogramOf(registers));
+    REGISTER_ROOM.give(registers);
     if (isStored && cardinality !== undefined) {
       sketch.keepCardinality(cardinality);
       if (putSketch(context, found, sketch) === notReady) return notReady;
+      sketch.release();
     }
   }
   countLookup(context, sketch !== undefined);
@@ -137,18 +140,19 @@ function* countUnion(context: DataContext): Steps {
   const union = yield* unionOf(context);
   if (typeof union === "string") return context.reply.error(union);
   context.reply.integer(estimateOf(histogramOf(union.registers)));
+  REGISTER_ROOM.give(union.registers);
 }
 
 interface Union {
   /** Each register has the highest value of all sketches. */
-  readonly registers: Uint8Array;
+  readonly registers: Buffer;
   hasDense: boolean;
 }
 
 /** Merges the sketches at the command's keys, or returns the error to reply with. */
 function* unionOf(context: DataContext): Steps<Union | string> {
   const { args } = context;
-  const union = { registers: new Uint8Array(REGISTERS), hasDense: false };
+  const union = { registers: REGISTER_ROOM.take().fill(0), hasDense: false };
   for (let from = 1; from < args.count; from += SKETCHES_AT_ONCE) {
     const to = Math.min(args.count, from + SKETCHES_AT_ONCE);
     const error = yield* loaded(() => merge(context, from, to, union));
@@ -200,9 +204,11 @@ function* pfmerge(context: DataContext): Steps {
     for (let at = next(0); at < REGISTERS; at = next(at + 1))
       sketch.raise(at, registers[at]!, hllSparseMaxBytes);
   }
-  sketch.makeStale();
+  REGISTER_ROOM.give(registers);
   sketch.own();
+  sketch.makeStale();
   yield* loaded(() => putSketch(context, target, sketch));
+  sketch.release();
   // Redis publishes "pfadd" for PFMERGE, too.
   notify(context, NotificationClass.string, "pfadd", key);
   reply.ok();

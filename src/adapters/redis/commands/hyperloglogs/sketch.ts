@@ -9,6 +9,7 @@
 // these cover all 16,384 registers, and reports it if not.
 import { kernels } from "../../../../addon/index";
 import type { ByteString } from "../../../../base/index";
+import { SpareBytes } from "../spare-bytes";
 import type { Edit } from "../strings/string-edits";
 import { REGISTERS } from "./element-hash";
 import { HISTOGRAM_SIZE } from "./estimate";
@@ -26,6 +27,10 @@ const STALE = 0x80;
 /** A sketch with more changes is written as a whole. */
 const MAX_EDITS = 256;
 
+const SKETCH_ROOM = new SpareBytes(DENSE_BYTES);
+export const REGISTER_ROOM = new SpareBytes(REGISTERS);
+const packed = Buffer.alloc(DENSE_BYTES);
+
 /** Whether Redis would accept a string of `length` bytes as a HyperLogLog. `beginning` is its first part. */
 export function isSketch(beginning: Buffer, length: number): boolean {
   if (length < SKETCH_HEADER_BYTES || beginning.readUInt32BE(0) !== MAGIC) return false;
@@ -36,8 +41,8 @@ export function isSketch(beginning: Buffer, length: number): boolean {
 export class Sketch implements RunBytes {
   bytes: Buffer;
   length: number;
-  /** False while `bytes` are those of a row, which must not change. */
-  private isOwned = false;
+  /** undefined while `bytes` are those of a row, which must not change. */
+  private room: Buffer | undefined;
   /** The changes of a dense sketch. undefined if there are many, or if it was sparse. */
   edits: Edit[] | undefined;
   hintAt = SKETCH_HEADER_BYTES;
@@ -63,8 +68,16 @@ export class Sketch implements RunBytes {
 
   /** Call this before a pause, because the bytes of a row do not outlast it. */
   own(): void {
-    if (!this.isOwned) this.bytes = Buffer.from(this.bytes);
-    this.isOwned = true;
+    if (this.room !== undefined) return;
+    this.room = SKETCH_ROOM.take();
+    const own = this.length <= DENSE_BYTES ? this.room : Buffer.allocUnsafe(this.length);
+    own.set(this.bytes);
+    this.bytes = own;
+  }
+
+  /** The sketch is not used any more. */
+  release(): void {
+    if (this.room !== undefined) SKETCH_ROOM.give(this.room);
   }
 
   get isDense(): boolean {
@@ -119,12 +132,13 @@ export class Sketch implements RunBytes {
 
   /** Replaces all registers, and makes the sketch dense. */
   setDense(registers: Uint8Array): void {
-    const dense = Buffer.allocUnsafe(DENSE_BYTES);
-    this.bytes.copy(dense, 0, 0, SKETCH_HEADER_BYTES);
-    dense[ENCODING_AT] = DENSE;
-    kernels().packDense(registers, dense, SKETCH_HEADER_BYTES);
-    if (!dense.equals(this.bytes)) this.edits = undefined;
-    [this.bytes, this.length, this.isOwned] = [dense, DENSE_BYTES, true];
+    this.own();
+    this.bytes.copy(packed, 0, 0, SKETCH_HEADER_BYTES);
+    packed[ENCODING_AT] = DENSE;
+    kernels().packDense(registers, packed, SKETCH_HEADER_BYTES);
+    if (!packed.equals(this.bytes)) this.edits = undefined;
+    [this.bytes, this.length] = [this.room!, DENSE_BYTES];
+    this.bytes.set(packed);
   }
 
   /** Raises `registers` to the values of this sketch. Returns false if its runs do not cover all registers. */

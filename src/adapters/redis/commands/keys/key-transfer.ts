@@ -2,6 +2,7 @@
 // elements. An old value at the target is replaced in O(1), or forbids the transfer.
 import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady } from "../../../../kv/index";
+import type { Arguments } from "../../../../resp/index";
 import type { ValueHeader } from "../../../../storage/index";
 import {
   ERR_COPY_IN_CLUSTER,
@@ -66,6 +67,18 @@ function renamePlan(replaces: boolean): Plan {
     else return { from, source, to, replaced: target, answer, keepsSource: false };
     return undefined;
   };
+}
+
+/** The database that an argument names; undefined if it names none. */
+export function databaseIn(args: Arguments, at: number): number | undefined {
+  const logical = args.safeInteger(at);
+  return logical !== undefined && isDatabase(logical) ? logical : undefined;
+}
+
+/** The database in the last option DB of a COPY. */
+export function copiedTo(args: Arguments): number | undefined {
+  for (let at = args.count - 2; at >= 3; at--) if (args.isWord(at, "DB")) return databaseIn(args, at + 1);
+  return undefined;
 }
 
 /** COPY source destination [DB database] [REPLACE] */

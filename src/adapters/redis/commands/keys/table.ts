@@ -1,9 +1,9 @@
 // The table of commands for keys of any type.
 import type { DataCommand } from "../../table/data-context";
-import { Access, Flags, Tips, evaluated, inGroup, key, keyRange, twoKeys } from "../../table/rows";
+import { Access, Flags, Tips, evaluated, inGroup, key, keyRange, twoKeys, staging } from "../../table/rows";
 import { del, exists, type, withoutUse } from "./keys";
 import { expire, persist, ttl } from "./expiry";
-import { copy, move, rename, renamenx } from "./key-transfer";
+import { copiedTo, copy, databaseIn, move, rename, renamenx } from "./key-transfer";
 import { OBJECT } from "./object";
 import { TIME_UNITS } from "./expiry-time";
 
@@ -22,9 +22,15 @@ export const KEY_COMMANDS: readonly DataCommand[] = inGroup("generic", [
   evaluated("pttl", 2, Flags.fastRead, key(Access.read), withoutUse(ttl(TIME_UNITS.PX)), Tips.varying),
   evaluated("expiretime", 2, Flags.fastRead, key(Access.read), withoutUse(ttl(TIME_UNITS.EXAT))),
   evaluated("pexpiretime", 2, Flags.fastRead, key(Access.read), withoutUse(ttl(TIME_UNITS.PXAT))),
-  evaluated("rename", 3, Flags.write, twoKeys(Access.take, Access.overwrite), rename),
-  evaluated("renamenx", 3, Flags.fastWrite, twoKeys(Access.take, Access.create), renamenx),
-  evaluated("copy", -3, Flags.add, twoKeys(Access.read, Access.overwrite), copy),
-  evaluated("move", 3, Flags.fastWrite, key(Access.modify), move),
+  evaluated("rename", 3, Flags.write, twoKeys(Access.take, Access.overwrite), staging(rename)),
+  evaluated("renamenx", 3, Flags.fastWrite, twoKeys(Access.take, Access.create), staging(renamenx)),
+  evaluated("copy", -3, Flags.add, twoKeys(Access.read, Access.overwrite), {
+    ...staging(copy),
+    targetDatabase: copiedTo,
+  }),
+  evaluated("move", 3, Flags.fastWrite, key(Access.modify), {
+    ...staging(move),
+    targetDatabase: (args) => databaseIn(args, 2),
+  }),
   OBJECT,
 ]);

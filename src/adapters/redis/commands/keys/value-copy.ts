@@ -12,15 +12,13 @@ import type { DataContext } from "../../table/data-context";
 import { STEP_BYTES } from "../pace";
 import { readPinned } from "../pinned-read";
 import { elementsOf } from "../strings/string-values";
-import { copyRows } from "../pages";
+import { ROW_PAGE, copyRows } from "../pages";
 
 export interface KeyPlace {
   /** The physical id. */
   readonly database: number;
   readonly key: ByteString;
 }
-
-const ROWS_A_TURN = 1000;
 
 /** Puts copies of a value's elements, and returns the header that will name them. */
 export function* copyElements(
@@ -32,7 +30,7 @@ export function* copyElements(
   const { session } = context;
   const { type, encoding, expiryMs, length, rest } = source;
   if (!hasElementRows(source)) return { type, encoding, expiryMs, length, rest, ...session.newVersion() };
-  const isLarge = length > (type === ValueType.string ? STEP_BYTES : ROWS_A_TURN);
+  const isLarge = length > (type === ValueType.string ? STEP_BYTES : ROW_PAGE.maxRows);
   if (isLarge) yield "long";
   const copy = { type, encoding, expiryMs, length, rest, ...session.newVersion() };
   const prefix = elementsOf(from.database, from.key, source);

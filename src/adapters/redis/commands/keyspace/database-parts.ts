@@ -1,6 +1,6 @@
 // A logical database, of which each group has a part. The keys of all parts have one common order: by slot, then by hash.
 import { allReady, loaded } from "../../../../kv/index";
-import type { Page, Reader, ScanLimits, Steps } from "../../../../kv/index";
+import type { NotReady, Page, Reader, ScanLimits, Steps } from "../../../../kv/index";
 import type { GroupView } from "../../keyspace/group-view";
 import { keyAtCursor } from "./scan-cursor";
 
@@ -21,11 +21,18 @@ export function scanParts(
   to: number,
   limits: ScanLimits,
 ): Steps<readonly Page[]> {
-  return loaded(() =>
-    allReady(
-      parts.map(({ reader, database }) =>
-        reader.scan(keyAtCursor(database, from), keyAtCursor(database, to), limits),
-      ),
+  return loaded(() => pagesOfParts(parts, from, to, limits));
+}
+
+export function pagesOfParts(
+  parts: readonly DatabasePart[],
+  from: number,
+  to: number,
+  limits: ScanLimits,
+): readonly Page[] | NotReady {
+  return allReady(
+    parts.map(({ reader, database }) =>
+      reader.scan(keyAtCursor(database, from), keyAtCursor(database, to), limits),
     ),
   );
 }

@@ -2,15 +2,30 @@
 // string.
 import type { ByteString, Glob } from "../../../../base/index";
 import { isLive } from "../../../../kv/index";
-import type { Page, Reader } from "../../../../kv/index";
-import { VALUE_HEADER_MAX_BYTES, decodeValueHeader, userKeyOfHeader } from "../../../../storage/index";
+import type { Page, Reader, ScanLimits } from "../../../../kv/index";
+import {
+  HEADER_KEY_PREFIX_BYTES,
+  VALUE_HEADER_MAX_BYTES,
+  decodeValueHeader,
+  userKeyOfHeader,
+} from "../../../../storage/index";
 import { typeName } from "../types/value-types";
 
 export const HEADER_PAGE = {
   maxRows: 1000,
   maxBytes: 256 * 1024,
+  wants: () => true,
   valuePrefixBytes: VALUE_HEADER_MAX_BYTES,
 } as const;
+
+/** The pages of a search. Most keys that do not match may be missing, so `keysOf` is still needed. */
+export function pagesFor(glob: Glob | undefined): ScanLimits {
+  if (glob === undefined || glob.matchesAll) return HEADER_PAGE;
+  return {
+    ...HEADER_PAGE,
+    wants: (text, keyAt, valueAt) => glob.mayMatch(text, keyAt + HEADER_KEY_PREFIX_BYTES, valueAt),
+  };
+}
 
 /** The live keys of a page that match a pattern and a type. */
 export function keysOf(

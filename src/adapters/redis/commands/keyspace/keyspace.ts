@@ -1,7 +1,7 @@
 // Commands on whole databases. FLUSHDB, FLUSHALL and SWAPDB take the same time for any amount of data, because they
 // only change the map from logical to physical databases.
 import type { ByteString } from "../../../../base/index";
-import { LOGICAL_DATABASES, eachPage, notReady } from "../../../../kv/index";
+import { LOGICAL_DATABASES, appliedKeyCounts, eachPage, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
 import { Space, databaseRange } from "../../../../storage/index";
@@ -15,13 +15,14 @@ import {
 } from "../../errors";
 import type { GroupView } from "../../keyspace/group-view";
 import { dropIndexes } from "../../../../search/index";
-import type { Evaluation } from "../../table/command";
+import { useSteps } from "../../table/command";
+import type { Evaluation, UseSteps } from "../../table/command";
 import type { ContextWith } from "../../table/context";
 import type { DataContext, DataFunction } from "../../table/data-context";
 import { patternOf } from "../patterns";
 import { int32Of, isDatabase } from "../integer-arguments";
 import { FOUND_MAX_BYTES, FoundItems, bulksOf } from "./found-items";
-import { HEADER_PAGE, keysOf } from "./header-page";
+import { keysOf, pagesFor } from "./header-page";
 
 /**
  * The reply begins with the number of keys. They stay in memory until all are counted. If they take too much memory,
@@ -33,7 +34,7 @@ export function* keys({ args, connection, reply }: DataContext, views: readonly 
   const eachMatch = function* (take: (keys: readonly ByteString[]) => void): Steps {
     for (const { reader } of views) {
       const { lower, upper } = databaseRange(Space.header, reader.database(connection.database));
-      yield* eachPage(reader, lower, upper, HEADER_PAGE, (page) => {
+      yield* eachPage(reader, lower, upper, pagesFor(glob), (page) => {
         take(keysOf(reader, page, glob, undefined));
       });
       yield "pause";
@@ -47,6 +48,16 @@ export function* keys({ args, connection, reply }: DataContext, views: readonly 
   if (!found.areDropped) return yield* found.replyWith(reply);
   reply.array(found.count);
   yield* eachMatch((page) => reply.raw(bulksOf(page)));
+}
+
+/** DBSIZE of a server with one group, if all writes that the reply must show are applied. */
+export function dbsizeShort({ connection, reply, server, session }: KeyspaceContext): void | UseSteps {
+  const { evaluator, placement } = connection;
+  if (placement !== server.placement || placement.only === undefined) return useSteps;
+  const { appliedSequence, committedSequence } = evaluator.overlay;
+  if (session.mayWrite || session.hasLocks || appliedSequence < committedSequence) return useSteps;
+  const counts = appliedKeyCounts(evaluator, server.storage);
+  return counts === undefined ? useSteps : reply.integer(counts[connection.database]!.keys);
 }
 
 export function* dbsize({ connection, reply }: DataContext, views: readonly GroupView[]): Steps {
@@ -90,7 +101,7 @@ export function swapdb({ args, reply, server, session }: DataContext): void | No
   reply.ok();
 }
 
-export type KeyspaceContext = ContextWith<"evaluator" | "placement", "keySampler" | "placement">;
+export type KeyspaceContext = ContextWith<"evaluator" | "placement", "keySampler" | "placement" | "storage">;
 
 /**
  * The function of SCAN, KEYS, DBSIZE or RANDOMKEY. `run` receives a view of each group, and joins what it finds there. In a

@@ -1,12 +1,18 @@
 // RANDOMKEY. key-sampler.ts explains how a key is drawn.
 import { SLOT_COUNT } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
-import { eachPage } from "../../../../kv/index";
+import { allReady, eachPage, loaded } from "../../../../kv/index";
 import type { Page, Steps } from "../../../../kv/index";
-import { Space, databaseRange, decodeValueHeader, userKeyOfHeader } from "../../../../storage/index";
-import type { SlotSample } from "../../../../storage/index";
+import {
+  Space,
+  databaseRange,
+  decodeValueHeader,
+  expiryInText,
+  userKeyOfHeader,
+} from "../../../../storage/index";
+import type { RowFilter, SlotSample } from "../../../../storage/index";
 import type { GroupView } from "../../keyspace/group-view";
-import { partsOf, scanParts } from "./database-parts";
+import { pagesOfParts, partsOf, scanParts } from "./database-parts";
 import type { DatabasePart } from "./database-parts";
 import { HEADER_PAGE } from "./header-page";
 import { HASHES_A_SLOT, RANGE_MAX_KEYS } from "./key-density";
@@ -17,6 +23,10 @@ import { CURSOR_END } from "./scan-cursor";
 
 /** After this many tries, the draw reads the whole database. */
 const MAX_TRIES = 1000;
+const SINGLE_TRIES = 8;
+const MAX_TRIES_AT_ONCE = 128;
+/** That read takes pages of this many rows, of which only the live ones become strings. */
+const LONG_PAGE = { ...HEADER_PAGE, maxRows: 8192, maxBytes: 1024 * 1024 };
 /**
  * After this many outgrown ranges, all slots are measured again. After twice as many, the draw reads the whole
  * database.
@@ -55,17 +65,23 @@ class Draw {
     }
     if (operationsTotal === undefined) return yield* this.readAll();
     yield* this.bringUpToDate(operationsTotal);
-    for (let tries = 0; tries < MAX_TRIES; tries++) {
-      const range = known.range(sampler.random.below(known.rangeCount));
-      const pages = yield* scanParts(parts, range.from, range.to, RANGE);
-      const rows = pages.reduce((sum, { keys }) => sum + keys.length, 0);
-      if (rows > RANGE_MAX_KEYS || pages.some(({ next }) => next !== undefined)) {
-        if (++this.outgrown === 2 * MAX_OUTGROWN) break;
-        yield* this.measureOutgrown(range, operationsTotal);
-        continue;
+    for (let tries = 0; tries < MAX_TRIES && this.outgrown < 2 * MAX_OUTGROWN;) {
+      // Each read takes a turn, and turns are long while many keys expire. So after some failures, several tries share one.
+      const length = Math.min(MAX_TRIES_AT_ONCE, Math.max(1, tries - SINGLE_TRIES));
+      const ranges = Array.from({ length }, () => known.range(sampler.random.below(known.rangeCount)));
+      const all = yield* loaded(() =>
+        allReady(ranges.map(({ from, to }) => pagesOfParts(parts, from, to, RANGE))),
+      );
+      for (const [at, pages] of all.entries()) {
+        tries++;
+        const rows = pages.reduce((sum, { keys }) => sum + keys.length, 0);
+        if (rows > RANGE_MAX_KEYS || pages.some(({ next }) => next !== undefined)) {
+          if (++this.outgrown < 2 * MAX_OUTGROWN) yield* this.measureOutgrown(ranges[at]!, operationsTotal);
+          break;
+        }
+        const key = this.liveKeyAt(pages, sampler.random.below(RANGE_MAX_KEYS));
+        if (key !== undefined) return key;
       }
-      const key = this.liveKeyAt(pages, sampler.random.below(RANGE_MAX_KEYS));
-      if (key !== undefined) return key;
     }
     return yield* this.readAll();
   }
@@ -151,7 +167,8 @@ class Draw {
     const drawn: { key?: ByteString } = {};
     for (const [part, { database, reader }] of this.parts.entries()) {
       const { lower, upper } = databaseRange(Space.header, database);
-      yield* eachPage(reader, lower, upper, HEADER_PAGE, (page) => {
+      const wants: RowFilter = (text, _, valueAt) => (expiryInText(text, valueAt) || Infinity) > reader.nowMs;
+      yield* eachPage(reader, lower, upper, { ...LONG_PAGE, wants }, (page) => {
         page.keys.forEach((key, row) => {
           if (this.isLive(part, page, row) && this.sampler.random.below(++live) === 0) drawn.key = key;
         });

@@ -9,14 +9,14 @@
 //   group 2      ▪       ▪ ▪  ▪  ▪▪  reads 6 keys, up to place 29
 //                        └ the last two thirds of group 2's keys are read again in the next round, which begins at place 16
 import { eachPage } from "../../../../kv/index";
-import type { Page, Steps } from "../../../../kv/index";
+import type { Page, ScanLimits, Steps } from "../../../../kv/index";
 import { ERR_CURSOR } from "../../errors";
 import type { GroupView } from "../../keyspace/group-view";
 import type { DataContext } from "../../table/data-context";
 import { partsOf, scanParts } from "./database-parts";
 import type { DatabasePart } from "./database-parts";
 import { FOUND_MAX_BYTES, FoundItems } from "./found-items";
-import { HEADER_PAGE, keysOf } from "./header-page";
+import { HEADER_PAGE, keysOf, pagesFor } from "./header-page";
 import { CURSOR_END, cursorBehind, cursorOf, keyAtCursor } from "./scan-cursor";
 import { scanOptionsOf } from "./scan-options";
 
@@ -30,11 +30,16 @@ export function* scan({ args, connection, reply }: DataContext, views: readonly 
   const parts = partsOf(views, connection.database);
   const found = new FoundItems();
   let from = cursor;
+  const limits = pagesFor(glob);
   for (let rowsLeft = count; from < CURSOR_END && rowsLeft > 0;) {
-    from = yield* nextRound(parts, from, rowsLeft, ({ reader }, page) => {
-      rowsLeft -= page.keys.length;
+    const maxRows = Math.min(HEADER_PAGE.maxRows, Math.ceil(rowsLeft / parts.length));
+    let rows = 0;
+    from = yield* nextRound(parts, from, { ...limits, maxRows }, ({ reader }, page) => {
+      rows += page.keys.length;
       found.add(keysOf(reader, page, glob, type));
     });
+    // A page for a pattern does not show all rows that were read.
+    rowsLeft -= limits === HEADER_PAGE ? rows : maxRows * parts.length;
     if (found.bytes >= FOUND_MAX_BYTES) break;
     yield "pause";
   }
@@ -43,15 +48,14 @@ export function* scan({ args, connection, reply }: DataContext, views: readonly 
   yield* found.replyWith(reply);
 }
 
-/** Visits all rows from one place up to another, which it returns. There are about `wanted`, if there are so many. */
+/** Visits all rows from one place up to another, which it returns. */
 function* nextRound(
   parts: readonly DatabasePart[],
   from: number,
-  wanted: number,
+  limits: ScanLimits,
   visit: (part: DatabasePart, page: Page) => void,
 ): Steps<number> {
-  const maxRows = Math.min(HEADER_PAGE.maxRows, Math.ceil(wanted / parts.length));
-  const pages = yield* scanParts(parts, from, CURSOR_END, { ...HEADER_PAGE, maxRows });
+  const pages = yield* scanParts(parts, from, CURSOR_END, limits);
   // Keys of one place are always returned together, so that the next page can begin behind that place.
   const reached = pages.map(({ next }) => (next === undefined ? CURSOR_END : cursorBehind(next)));
   const end = Math.min(...reached);

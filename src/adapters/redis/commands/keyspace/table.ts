@@ -1,7 +1,7 @@
 // The table of commands for whole databases.
 import type { CommandSpec } from "../../table/command";
 import { Flags, NO_KEYS, Tips, evaluated, inGroup } from "../../table/rows";
-import { dbsize, flushing, keys, overAllKeys, swapdb } from "./keyspace";
+import { dbsize, dbsizeShort, flushing, keys, overAllKeys, swapdb } from "./keyspace";
 import type { KeyspaceContext } from "./keyspace";
 import { scan } from "./scan";
 import { randomkey } from "./random-key";
@@ -20,10 +20,17 @@ export const KEYSPACE_COMMANDS: readonly CommandSpec<KeyspaceContext>[] = [
     }),
   ]),
   ...inGroup("server", [
-    evaluated("dbsize", 1, Flags.fastRead, NO_KEYS, overAllKeys(dbsize), {
-      tips: ["request_policy:all_shards", "response_policy:agg_sum"],
-      categories: ["keyspace"],
-    }),
+    evaluated(
+      "dbsize",
+      1,
+      Flags.fastRead,
+      NO_KEYS,
+      { ...overAllKeys(dbsize), short: dbsizeShort },
+      {
+        tips: ["request_policy:all_shards", "response_policy:agg_sum"],
+        categories: ["keyspace"],
+      },
+    ),
     evaluated("flushdb", -1, Flags.write, NO_KEYS, flushing(false), {
       ...Tips.allShards,
       categories: ["keyspace", "dangerous"],

@@ -1,7 +1,17 @@
 // The table of commands for lists.
 import { ValueType } from "../../../../storage/index";
 import type { DataCommand } from "../../table/data-context";
-import { Access, Flags, countedKeys, evaluated, inGroup, key, keyRange, twoKeys } from "../../table/rows";
+import {
+  Access,
+  Flags,
+  countedKeys,
+  evaluated,
+  inGroup,
+  key,
+  keyRange,
+  twoKeys,
+  sharing,
+} from "../../table/rows";
 import { lengthCommand } from "../lookup";
 import { blockingPop, multiPop } from "../collections/multi-pops";
 import { LISTS, pop, push } from "./lists";
@@ -24,9 +34,9 @@ export const LIST_COMMANDS: readonly DataCommand[] = inGroup("list", [
   evaluated("lindex", 3, Flags.read, key(Access.read), lindex),
   evaluated("lpos", -3, Flags.read, key(Access.read), lpos),
   evaluated("lset", 4, Flags.add, key(Access.update), lset),
-  evaluated("linsert", 5, Flags.add, key(Access.insert), linsert),
-  evaluated("lrem", 4, Flags.write, key(Access.delete), lrem),
-  evaluated("ltrim", 4, Flags.write, key(Access.delete), ltrim),
+  evaluated("linsert", 5, Flags.add, key(Access.insert), sharing(linsert)),
+  evaluated("lrem", 4, Flags.write, key(Access.delete), sharing(lrem)),
+  evaluated("ltrim", 4, Flags.write, key(Access.delete), sharing(ltrim)),
   evaluated("lmove", 5, Flags.add, twoKeys(Access.take, Access.insert), lmove),
   evaluated("rpoplpush", 3, Flags.add, twoKeys(Access.take, Access.insert), rpoplpush),
   evaluated("lmpop", -4, Flags.write, countedKeys(Access.take, 1), multiPop(LISTS, false)),

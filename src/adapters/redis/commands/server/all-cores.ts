@@ -12,7 +12,7 @@ import { ERR_CORE_SILENT } from "../../dispatch-errors";
 import type { ContextWith, ServerServices } from "../../table/context";
 import type { Redirected } from "../../tracking/tracking";
 import { infoText } from "./info-report";
-import type { KeyspaceFigures } from "./info-report";
+import type { KeyspaceFigures } from "./info-keyspace";
 
 export type AllCoresContext = ContextWith<"socket", "answer" | "cores" | "ports">;
 

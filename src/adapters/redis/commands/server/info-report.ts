@@ -6,6 +6,7 @@ import type { ServerServices } from "../../table/context";
 import { clusterLines, replicationLines } from "../cluster/replication";
 import { searchLines } from "../search/index-info";
 import { commandLines, errorLines, latencyLines, statisticsLines } from "./info-activity";
+import type { KeyspaceFigures } from "./info-keyspace";
 import {
   clientLines,
   cpuLines,
@@ -16,13 +17,6 @@ import {
   storageLines,
 } from "./info-state";
 import { moduleLines } from "./modules";
-
-export interface KeyspaceFigures {
-  readonly database: number;
-  readonly keys: number;
-  /** Keys with a time to live. */
-  readonly expires: number;
-}
 
 const DEFAULT_SECTIONS = [
   "server",
@@ -78,7 +72,11 @@ export function infoText(
   ];
   const parts = report
     .filter(([title]) => sections.has(title.toLowerCase()))
-    .map(([title, lines]) => [`# ${title}`, ...lines()].map((line) => `${line}\r\n`).join(""));
+    .map(([title, lines]) => {
+      let text = `# ${title}\r\n`;
+      for (const line of lines()) text += `${line}\r\n`;
+      return text;
+    });
   return parts.join("\r\n");
 }
 

@@ -1,6 +1,5 @@
 // The sections of INFO that describe the present state: Server, Clients, Memory, Persistence, CPU, Storage.
 import * as os from "node:os";
-import { residentMemory } from "../../../../observability/index";
 import * as path from "node:path";
 import { shownClients } from "../../cluster/cores";
 import { groupFigures } from "../../accounting/group-figures";
@@ -8,10 +7,11 @@ import { memoryFigures } from "../../accounting/memory-figures";
 import type { MemoryFigures } from "../../accounting/memory-figures";
 import type { ServerServices } from "../../table/context";
 import { REDIS_VERSION } from "../../redis-version";
-import type { Program } from "../../program";
 import { shownText } from "../../../../database/index";
 
 type Lines = readonly string[];
+
+const SYSTEM = `${os.type()} ${os.release()} ${os.machine()}`;
 
 export function serverLines(server: ServerServices): Lines {
   const nowMs = server.clock.wallMs();
@@ -23,7 +23,7 @@ export function serverLines(server: ServerServices): Lines {
     `basalt_version:${server.program.version}`,
     `basalt_level:${server.level.current}`,
     `redis_mode:${server.settings.clusterMode ? "cluster" : "standalone"}`,
-    `os:${os.type()} ${os.release()} ${os.machine()}`,
+    `os:${SYSTEM}`,
     "arch_bits:64",
     `multiplexing_api:${server.ports.api}`,
     `node_version:${process.versions.node}`,
@@ -82,7 +82,6 @@ export function clientLines(server: ServerServices): Lines {
 export function memoryLines(server: ServerServices): Lines {
   const memory = memoryFigures(server);
   const { usedBytes, peakBytes, residentBytes } = memory;
-  const total = os.totalmem();
   const both = (name: string, bytes: number): string[] => [
     `${name}:${bytes}`,
     `${name}_human:${human(bytes)}`,
@@ -106,12 +105,12 @@ export function memoryLines(server: ServerServices): Lines {
     `used_memory_in_flight:${memory.inFlightBytes}`,
     `used_memory_key_usage:${server.database.dataLimit.usageBytes}`,
     ...residentLines(server, memory),
-    ...both("total_system_memory", total),
+    ...both("total_system_memory", server.sampler.recent.systemBytes),
     ...scriptLines(server, memory),
     ...both("used_data", server.database.dataLimit.usedBytes),
     ...both("maxmemory", server.settings.maxDataBytes),
     `maxmemory_policy:${server.settings.evictionPolicy}`,
-    ...allocatorLines(server.program),
+    ...allocatorLines(server),
     `mem_fragmentation_ratio:${(residentBytes / usedBytes).toFixed(2)}`,
     `mem_fragmentation_bytes:${residentBytes - usedBytes}`,
     "mem_not_counted_for_evict:0",
@@ -127,10 +126,9 @@ export function memoryLines(server: ServerServices): Lines {
 }
 
 /** With `used_memory`, these add up to the resident memory. */
-function residentLines({ program }: ServerServices, memory: MemoryFigures): Lines {
-  const { mappedBytes } = residentMemory();
-  const freeBytes =
-    (program.allocator?.usage()?.freeBytes ?? 0) + memory.heapCommittedBytes - memory.heapBytes;
+function residentLines({ sampler }: ServerServices, memory: MemoryFigures): Lines {
+  const { allocator, mappedBytes } = sampler.recent;
+  const freeBytes = (allocator?.freeBytes ?? 0) + memory.heapCommittedBytes - memory.heapBytes;
   const restBytes = Math.max(0, memory.residentBytes - memory.usedBytes - mappedBytes);
   return [
     `resident_mapped_files:${mappedBytes}`,
@@ -139,8 +137,8 @@ function residentLines({ program }: ServerServices, memory: MemoryFigures): Line
   ];
 }
 
-function allocatorLines({ allocator }: Program): Lines {
-  const usage = allocator?.usage();
+function allocatorLines({ sampler }: ServerServices): Lines {
+  const usage = sampler.recent.allocator;
   if (usage === undefined) return [];
   return [
     `allocator_allocated:${usage.allocatedBytes}`,
@@ -170,8 +168,8 @@ function scriptLines({ scripts }: ServerServices, memory: MemoryFigures): Lines 
 }
 
 /** Every acknowledged write is synced. In Redis's terms this is an append-only file with `appendfsync always`. */
-export function persistenceLines({ checkpoints, diskSpace, settings, storage }: ServerServices): Lines {
-  const figures = storage.statistics();
+export function persistenceLines({ checkpoints, diskSpace, sampler, settings }: ServerServices): Lines {
+  const { logBytes } = sampler.recent;
   return [
     "loading:0",
     "async_loading:0",
@@ -190,7 +188,7 @@ export function persistenceLines({ checkpoints, diskSpace, settings, storage }: 
     "aof_current_rewrite_time_sec:-1",
     "aof_last_bgrewrite_status:ok",
     "aof_last_write_status:ok",
-    ...(figures["walBytes"] === undefined ? [] : [`aof_current_size:${figures["walBytes"]}`]),
+    ...(logBytes === undefined ? [] : [`aof_current_size:${logBytes}`]),
     "module_fork_in_progress:0",
     ...(diskSpace.freeBytes === undefined ? [] : [`disk_free_bytes:${diskSpace.freeBytes}`]),
     `disk_min_free_bytes:${settings.minFreeDiskBytes}`,

@@ -8,8 +8,9 @@ import type { Row } from "../../table/rows";
 import { container } from "../introspection/containers";
 import { usage } from "../keys/memory-usage";
 import { double, writeReply } from "../nested-replies";
+import { countAllKeys } from "./info-keyspace";
 import { human } from "./info-state";
-import { countAllKeys, refreshLibraries } from "./server-commands";
+import { refreshLibraries } from "./server-commands";
 import type { InfoContext } from "./server-commands";
 
 /** MEMORY STATS: uses Redis's names for figures that mean the same, and adds Basalt's own. */
@@ -109,6 +110,7 @@ function mallocStats({ reply, server }: InfoContext): void {
 
 function* purge({ reply, server }: InfoContext): Steps {
   yield (resume) => server.storage.releaseMemory(resume);
+  server.sampler.forget();
   reply.ok();
 }
 

@@ -1,15 +1,14 @@
 // INFO, TIME and LOLWUT.
-import { LOGICAL_DATABASES } from "../../../../kv/index";
-import type { Reader, Steps } from "../../../../kv/index";
+import type { Steps } from "../../../../kv/index";
 import type { ContextWith } from "../../table/context";
 import { ERR_NOT_INTEGER } from "../../errors";
 import { clusterShownTo } from "../cluster/shown-cluster";
 import { writeReply } from "../nested-replies";
-import { readAllGroups, readSteps } from "../read-steps";
+import { readSteps } from "../read-steps";
 import { onAllCores } from "./all-cores";
 import { summedInfo } from "./info-sums";
 import { sectionsOf } from "./info-report";
-import type { KeyspaceFigures } from "./info-report";
+import { countAllKeys } from "./info-keyspace";
 import { drawing } from "./lolwut";
 import type { AllCoresContext } from "./all-cores";
 import type { ReadContext } from "../read-steps";
@@ -18,7 +17,15 @@ export type InfoContext = AllCoresContext &
   ReadContext &
   ContextWith<
     "isRequest" | "libraryName" | "name",
-    "clients" | "clock" | "peakMemoryBytes" | "program" | "scripts" | "search" | "storage" | "topology"
+    | "clients"
+    | "clock"
+    | "peakMemoryBytes"
+    | "sampler"
+    | "program"
+    | "scripts"
+    | "search"
+    | "storage"
+    | "topology"
   >;
 
 export function* info(context: InfoContext): Steps {
@@ -38,33 +45,10 @@ export function* info(context: InfoContext): Steps {
 
 /** Another node may have changed the function libraries. The figures of memory describe the copy of this node. */
 export function* refreshLibraries(context: InfoContext): Steps {
-  yield* readSteps(context, (reader) => context.server.scripts.libraries.all(reader));
-}
-
-/** Counts the keys of all databases that have any. Returns undefined if they cannot be counted now. */
-export function* countAllKeys(context: InfoContext): Steps<readonly KeyspaceFigures[] | undefined> {
-  // Clients in cluster mode add up the figures of all masters.
-  const isPart = context.server.settings.clusterMode && !context.connection.isRequest;
-  const counts = yield* readAllGroups(context, countKeyspace, isPart ? "ledApplied" : "applied");
-  if (counts === undefined || counts.length === 1) return counts?.[0];
-  const keyspace: KeyspaceFigures[] = [];
-  for (let database = 0; database < LOGICAL_DATABASES; database++) {
-    const parts = counts.flat().filter((figures) => figures.database === database);
-    const sumOf = (name: "keys" | "expires"): number => parts.reduce((sum, part) => sum + part[name], 0);
-    if (parts.length > 0) keyspace.push({ database, keys: sumOf("keys"), expires: sumOf("expires") });
-  }
-  return keyspace;
-}
-
-function* countKeyspace(reader: Reader): Steps<readonly KeyspaceFigures[]> {
-  const keyspace: KeyspaceFigures[] = [];
-  for (let database = 0; database < LOGICAL_DATABASES; database++) {
-    const keys = yield* reader.countKeys(database, "live");
-    if (keys === 0) continue;
-    const lasting = yield* reader.countKeys(database, "lasting");
-    keyspace.push({ database, keys, expires: keys - lasting });
-  }
-  return keyspace;
+  const { libraries } = context.server.scripts;
+  const { connection } = context;
+  if (!connection.transaction.isRunning && libraries.areThoseOf(connection.evaluator)) return;
+  yield* readSteps(context, (reader) => libraries.all(reader));
 }
 
 /** TIME: seconds and microseconds, from a clock that counts milliseconds. */

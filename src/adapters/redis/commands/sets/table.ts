@@ -12,6 +12,7 @@ import {
   keyAnd,
   keyRange,
   twoKeys,
+  staging,
 } from "../../table/rows";
 import { lengthCommand } from "../lookup";
 import { sadd, sismember, smismember, smove, srem } from "./sets";
@@ -37,21 +38,21 @@ export const SET_COMMANDS: readonly DataCommand[] = inGroup("set", [
     -3,
     Flags.add,
     keyAnd(Access.update, keyRange(Access.read, 2)),
-    storing(intersection, "sinterstore"),
+    staging(storing(intersection, "sinterstore")),
   ),
   evaluated(
     "sunionstore",
     -3,
     Flags.add,
     keyAnd(Access.overwrite, keyRange(Access.read, 2)),
-    storing(union, "sunionstore"),
+    staging(storing(union, "sunionstore")),
   ),
   evaluated(
     "sdiffstore",
     -3,
     Flags.add,
     keyAnd(Access.overwrite, keyRange(Access.read, 2)),
-    storing(difference, "sdiffstore"),
+    staging(storing(difference, "sdiffstore")),
   ),
   evaluated("sintercard", -3, Flags.read, countedKeys(Access.read, 1), sintercard),
   evaluated(

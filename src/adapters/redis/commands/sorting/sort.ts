@@ -166,6 +166,11 @@ const SORT_RO_KEYS: Keys = { keys: [1, 1, 1], keySpecifications: [COLLECTION, LO
 const SORT: Evaluation<SortContext> = {
   run: sorting(true),
   onlyReads: (args) => sortKeys(args, 0).length === 1,
+  sharesGroup(args) {
+    for (let at = 2; at < args.count; at++)
+      if (args.isWord(at, "BY") || args.isWord(at, "GET")) return undefined;
+    return sortKeys(args, 0).length > 1 ? "at any pause" : undefined;
+  },
 };
 const EXTRAS = { categories: ["set", "sortedset", "list", "dangerous"] };
 

@@ -1,7 +1,7 @@
 // The table of commands for streams and their consumer groups.
 import { ValueType } from "../../../../storage/index";
 import type { DataCommand } from "../../table/data-context";
-import { Access, Flags, Tips, evaluated, inGroup, key } from "../../table/rows";
+import { Access, Flags, Tips, evaluated, inGroup, key, sharing } from "../../table/rows";
 import { lengthCommand } from "../lookup";
 import { XADD } from "./additions";
 import { range } from "./ranges";
@@ -26,7 +26,7 @@ export const STREAM_COMMANDS: readonly DataCommand[] = inGroup("stream", [
   evaluated("xdel", -3, Flags.fastWrite, key(Access.delete), xdel),
   evaluated("xdelex", -5, Flags.fastWrite, key(Access.delete), deleting(false)),
   evaluated("xackdel", -6, Flags.fastWrite, key(["RW", "update", "delete"]), deleting(true)),
-  evaluated("xtrim", -4, Flags.write, key(Access.delete), xtrim, Tips.varying),
+  evaluated("xtrim", -4, Flags.write, key(Access.delete), sharing(xtrim), Tips.varying),
   evaluated("xsetid", -3, Flags.fastAdd, key(Access.update), xsetid),
   evaluated("xread", -4, ["readonly", "blocking"], streamKeys(1), xread),
   XGROUP,

@@ -11,7 +11,7 @@ import type { DataContext, DataFunction } from "../../table/data-context";
 import { NotificationClass, notify, tellsEvents } from "../key-events";
 import { expiryTime } from "../keys/expiry-time";
 import { areHeadersReady, countLookup, isWrongType, lookUpOr, placeToChange } from "../lookup";
-import { Pace } from "../pace";
+import { ELEMENTS_A_TURN, Pace, STEP_BYTES } from "../pace";
 import type { StoredValue } from "../types/stored-value";
 import { putArgument, putShortArgument, replacesRows } from "./long-strings";
 import { LONG_STRING_BYTES, eachPart, partsOf, replyWithString } from "./string-chunks";
@@ -67,6 +67,33 @@ export function* get(context: DataContext): Steps {
   const string = yield* loaded(() => lookUpOr(context, ValueType.string, (to) => to.null()));
   if (string === undefined) return;
   yield* replyWithString(context.reader, context.reply, string, 0, string.header.length);
+}
+
+/** MGET of short strings whose headers are in memory. It creates no text of a key or a value. */
+export function mgetShort(context: DataContext): void | UseSteps {
+  const { args, connection, reply, server, session } = context;
+  if (args.count > ELEMENTS_A_TURN || tellsEvents(context)) return useSteps;
+  const database = session.database(connection.database);
+  const mark = reply.length;
+  let misses = 0;
+  reply.array(args.count - 1);
+  for (let i = 1; i < args.count; i++) {
+    const header = session.headerOf(database, args.buffer, args.start(i), args.end(i));
+    if (header === null) misses++;
+    if (header === null || (header !== notReady && header.type !== ValueType.string)) reply.null();
+    else if (
+      header !== notReady &&
+      header.encoding === ValueEncoding.inline &&
+      reply.length - mark < STEP_BYTES
+    )
+      reply.bulkViewed(header.segment, header.restStart, header.restEnd);
+    else {
+      reply.rollback(mark);
+      return useSteps;
+    }
+  }
+  server.statistics.keyspaceMissesTotal += misses;
+  server.statistics.keyspaceHitsTotal += args.count - 1 - misses;
 }
 
 export function* mget(context: DataContext): Steps {

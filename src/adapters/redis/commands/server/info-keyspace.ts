@@ -1,0 +1,80 @@
+// Counts the keys for INFO and MEMORY STATS.
+import { LOGICAL_DATABASES, PinnedReader, answersOf, appliedKeyCounts } from "../../../../kv/index";
+import type { KeyCount, Reader, Steps } from "../../../../kv/index";
+import type { ContextWith } from "../../table/context";
+import { readAllGroups } from "../read-steps";
+import type { ReadContext } from "../read-steps";
+
+export interface KeyspaceFigures extends KeyCount {
+  readonly database: number;
+}
+
+export type CountContext = ReadContext & ContextWith<"isRequest", "placement" | "storage">;
+
+/** For each logical database. */
+type GroupCounts = readonly KeyCount[];
+
+const DATABASES = [...Array(LOGICAL_DATABASES).keys()];
+
+/** Counts the keys of all databases that have any. Returns undefined if they cannot be counted now. */
+export function* countAllKeys(context: CountContext): Steps<readonly KeyspaceFigures[] | undefined> {
+  // Clients in cluster mode add up the figures of all masters.
+  const isPart = context.server.settings.clusterMode && !context.connection.isRequest;
+  const groups =
+    (yield* countByTallies(context)) ??
+    (yield* readAllGroups(context, countByReads, isPart ? "ledApplied" : "applied"));
+  if (groups === undefined) return undefined;
+  const sums = DATABASES.map((database) => ({ database, keys: 0, expires: 0 }));
+  for (const counts of groups) {
+    for (const sum of sums) {
+      sum.keys += counts[sum.database]!.keys;
+      sum.expires += counts[sum.database]!.expires;
+    }
+  }
+  return sums.filter(({ keys }) => keys > 0);
+}
+
+/** If this node leads all groups, it only has to wait until their writes are applied. */
+function* countByTallies({ connection, server }: CountContext): Steps<readonly GroupCounts[] | undefined> {
+  const { placement } = server;
+  const evaluators = placement.all.flatMap(({ evaluator }) =>
+    evaluator?.available === true ? evaluator : [],
+  );
+  const areAll = (): boolean =>
+    placement.isCurrent !== false &&
+    placement.all.length === evaluators.length &&
+    placement.all.every((site, at) => site.evaluator === evaluators[at]);
+  if (connection.transaction.isRunning || placement.standby !== undefined || !areAll()) return undefined;
+  const points = yield* answersOf<unknown>(
+    evaluators.map(
+      ({ views }) =>
+        (done) =>
+          views.locate(done),
+    ),
+  );
+  if (points.includes(undefined) || !areAll()) return undefined;
+  const groups = evaluators.map((evaluator) => appliedKeyCounts(evaluator, server.storage));
+  return groups.every((counts) => counts !== undefined) ? groups : undefined;
+}
+
+function* countByReads(reader: Reader): Steps<GroupCounts> {
+  const live = yield* countEach(reader, DATABASES, "live");
+  const used = DATABASES.filter((database) => live[database]! > 0);
+  const lasting = yield* countEach(reader, used, "lasting");
+  return live.map((keys, database) => ({ keys, expires: keys - (lasting[used.indexOf(database)] ?? 0) }));
+}
+
+/** A view takes all questions at once. */
+function* countEach(
+  reader: Reader,
+  databases: readonly number[],
+  which: "live" | "lasting",
+): Steps<readonly number[]> {
+  if (reader instanceof PinnedReader)
+    return yield* answersOf<number>(
+      databases.map((database) => (done) => reader.view.count(database, which, done)),
+    );
+  const counts: number[] = [];
+  for (const database of databases) counts.push(yield* reader.countKeys(database, which));
+  return counts;
+}
