@@ -121,7 +121,6 @@ export {
   corruptRow,
   decodeValueHeader,
   encodeValueHeader,
-  expiryInText,
   expiryOfValue,
   hasElementRows,
   lengthOfValue,

@@ -47,7 +47,7 @@ export interface Snapshot {
   release(): void;
 }
 
-export type RowFilter = (text: ByteString, keyAt: number, valueAt: number) => boolean;
+export type RowFilter = (bytes: Buffer, keyAt: number, valueAt: number) => boolean;
 
 export interface ScanRequest {
   /** The first key of the range, included. */
@@ -63,7 +63,7 @@ export interface ScanRequest {
   readonly isBulk?: boolean;
   /**
    * A hint from a caller that retains no key or value, so these may share their memory. A loaded page may leave out any row for which
-   * this is false, except its last one. The row's key is [keyAt, valueAt) of `text`, and its value follows.
+   * this is false, except its last one. The row's key is [keyAt, valueAt) of `bytes`, and its value follows.
    */
   readonly wants?: RowFilter;
   /** Return only the first bytes of each value, up to this number. Default: whole values. */

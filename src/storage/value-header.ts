@@ -150,14 +150,6 @@ export function expiryOfValue(source: Uint8Array, start: number): number {
   return source[start + 3]! & EXPIRY_FLAG ? getU64(source, start + FIXED_BYTES) : 0;
 }
 
-/** The same in a text, without any check. */
-export function expiryInText(text: ByteString, start: number): number {
-  if ((text.charCodeAt(start + 3) & EXPIRY_FLAG) === 0) return 0;
-  return (
-    getU32String(text, start + FIXED_BYTES) * 0x1_0000_0000 + getU32String(text, start + FIXED_BYTES + 4)
-  );
-}
-
 /** Reads the length of the header at `start`, which `restOfValue` has checked. */
 export function lengthOfValue(source: Uint8Array, start: number): number {
   let at = start + FIXED_BYTES + (source[start + 3]! & EXPIRY_FLAG ? EXPIRY_BYTES : 0);
@@ -187,7 +179,7 @@ export function decodeValueHeader(row: ByteString): ValueHeader {
   let at = 12;
   let expiryMs = 0;
   if (flags & EXPIRY_FLAG) {
-    expiryMs = expiryInText(row, 0);
+    expiryMs = ((row.charCodeAt(12) << 8) | row.charCodeAt(13)) * 0x1_0000_0000_0000 + u48At(row, 14);
     at = 20;
   }
   let length = 0;

@@ -81,19 +81,26 @@ export class Glob {
     return true;
   }
 
-  /** False if [start, end) of a text certainly does not match. Looks at the head, the tail, and the first tokens between stars. */
-  mayMatch(text: ByteString, start: number, end: number): boolean {
+  /** False if the bytes [start, end) certainly do not match. Looks at the head, the tail, and the first tokens between stars. */
+  mayMatch(bytes: Uint8Array, start: number, end: number): boolean {
     const { headLength, tailLength, parts } = this;
     const { length } = this.parsed.tokens;
     if (end - start < (tailLength < 0 ? length : length - parts.length - 1)) return false;
-    if (this.matchedAt(0, headLength, text, start) < headLength) return false;
-    if (this.matchedAt(length - tailLength, length, text, end - tailLength) < tailLength) return false;
+    if (!this.standAt(0, headLength, bytes, start)) return false;
+    if (!this.standAt(length - tailLength, length, bytes, end - tailLength)) return false;
     if (parts.length === 0) return true;
     const { from, to } = parts[0]!;
     const tokens = Math.min(to - from, PROBED_TOKENS);
     for (let place = start + headLength; place + tokens <= end; place++)
-      if (this.matchedAt(from, from + tokens, text, place) === tokens) return true;
+      if (this.standAt(from, from + tokens, bytes, place)) return true;
     return false;
+  }
+
+  /** Whether the tokens [from, to) match the bytes from `place` on. */
+  private standAt(from: number, to: number, bytes: Uint8Array, place: number): boolean {
+    const { parsed } = this;
+    for (let at = from; at < to; at++) if (!parsed.accepts(parsed.tokens[at]!, bytes[place++]!)) return false;
+    return true;
   }
 
   /** How many of the tokens [from, to) match in a row. The text must be long enough. */

@@ -13,6 +13,7 @@ import type { Garbage, RowFilter, ScanPage, SlotSample, StoredEntry } from "../t
 const ABSENT = 0xffff_ffff;
 /** The length of a value that was left out. */
 const TOO_LONG = 0xffff_fffe;
+const FEW_ROWS = 32;
 
 /** Packs keys: first all lengths, then all bytes. */
 export function packKeys(keys: readonly ByteString[]): Buffer {
@@ -53,18 +54,19 @@ export function unpackPage(packed: Buffer): ScanPage {
   return { keys, values, done: packed.readUInt32LE(4) === 1 };
 }
 
-/** The same for the wanted rows and the last one, as slices of one text. That is cheaper, but each slice keeps the whole text alive. */
+/** The same for the wanted rows and the last one. If these are many, they are slices of one text: that is cheaper, but each keeps all alive. */
 export function unpackWanted(packed: Buffer, wants: RowFilter): ScanPage {
   const rows = packed.readUInt32LE(0);
   const lengths = new DataView(packed.buffer, packed.byteOffset + 8, rows * 8);
-  const text = packed.toString("latin1", 8 + rows * 8);
   const page: ScanPage = { keys: [], values: [], done: packed.readUInt32LE(4) === 1 };
-  for (let row = 0, at = 0; row < rows; row++) {
+  let text: ByteString | undefined;
+  for (let row = 0, at = 8 + rows * 8; row < rows; row++) {
     const valueAt = at + lengths.getUint32(row * 8, true);
     const end = valueAt + lengths.getUint32(row * 8 + 4, true);
-    if (wants(text, at, valueAt) || row === rows - 1) {
-      page.keys.push(text.slice(at, valueAt));
-      page.values.push(text.slice(valueAt, end));
+    if (wants(packed, at, valueAt) || row === rows - 1) {
+      if (page.keys.length === FEW_ROWS) text = packed.toString("latin1");
+      page.keys.push(text?.slice(at, valueAt) ?? packed.toString("latin1", at, valueAt));
+      page.values.push(text?.slice(valueAt, end) ?? packed.toString("latin1", valueAt, end));
     }
     at = end;
   }

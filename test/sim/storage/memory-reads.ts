@@ -199,6 +199,6 @@ function wantedRows({ keys, values, done }: ScanPage, { wants }: ScanRequest): S
   const isKept = (_: ByteString, at: number): boolean =>
     wants === undefined ||
     at === keys.length - 1 ||
-    wants(` ${keys[at]}${values[at]}`, 1, 1 + keys[at]!.length);
+    wants(Buffer.from(` ${keys[at]}${values[at]}`, "latin1"), 1, 1 + keys[at]!.length);
   return { keys: keys.filter(isKept), values: values.filter(isKept), done };
 }

@@ -92,7 +92,7 @@ test("long parts with many near misses match as regular expressions do", () => {
 test.each(["user:*", "*.json", "*cart*", "item"])(
   "%s rules out a part of a text, whatever surrounds it",
   (pattern) => {
-    expect(new Glob(pattern).mayMatch("user:cart/something else/cart.json", 9, 25)).toBe(false);
+    expect(new Glob(pattern).mayMatch(Buffer.from("user:cart/something else/cart.json"), 9, 25)).toBe(false);
   },
 );
 
@@ -117,7 +117,7 @@ test("random patterns match the same keys as redis-server's KEYS", async () => {
       const glob = new Glob(pattern);
       const found = itemsOf(replies[i]!).map((item) => String(item.value));
       expect([pattern, found.sort()]).toEqual([pattern, keys.filter((key) => glob.matches(key)).sort()]);
-      expect([pattern, found.filter((key) => !glob.mayMatch(`a${key}b`, 1, 1 + key.length))]).toEqual([
+      expect([pattern, found.filter((key) => !glob.mayMatch(Buffer.from(`a${key}b`, "latin1"), 1, 1 + key.length))]).toEqual([
         pattern,
         [],
       ]);

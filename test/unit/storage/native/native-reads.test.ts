@@ -36,8 +36,8 @@ beforeEach(async () => {
 });
 
 test("a loaded page has the wanted rows, and its last one", async () => {
-  const wants = (text: ByteString, keyAt: number, valueAt: number): boolean =>
-    text.slice(keyAt, valueAt) === row("03") || text.startsWith("value 5", valueAt);
+  const wants = (bytes: Buffer, keyAt: number, valueAt: number): boolean =>
+    bytes.toString("latin1", keyAt, valueAt) === row("03") || bytes.toString("latin1", valueAt).startsWith("value 5");
   const request = { ...ALL_HEADERS, lower: row("00"), maxRows: 10, maxBytes: 1000, wants };
   const page = await new Promise<ScanPage>((resolve) => node.storage.loadScan(GROUP, request, resolve));
   expect(page).toEqual({
@@ -45,6 +45,14 @@ test("a loaded page has the wanted rows, and its last one", async () => {
     values: ["value 3", "value 5", "value 9"],
     done: false,
   });
+});
+
+test("many wanted rows are the same as without a filter", async () => {
+  await node.write(...Array.from({ length: 100 }, (_, at) => put(row(`many ${at}`), "\xff".repeat(at))));
+  const request = { ...ALL_HEADERS, maxRows: 1000, maxBytes: 1_000_000, valuePrefixBytes: 50 };
+  const load = (extra: object): Promise<ScanPage> =>
+    new Promise((resolve) => node.storage.loadScan(GROUP, { ...request, ...extra }, resolve));
+  expect(await load({ wants: () => true })).toEqual(await load({}));
 });
 
 test("values of any length and content are read back", () => {

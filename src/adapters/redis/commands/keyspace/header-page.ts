@@ -23,7 +23,7 @@ export function pagesFor(glob: Glob | undefined): ScanLimits {
   if (glob === undefined || glob.matchesAll) return HEADER_PAGE;
   return {
     ...HEADER_PAGE,
-    wants: (text, keyAt, valueAt) => glob.mayMatch(text, keyAt + HEADER_KEY_PREFIX_BYTES, valueAt),
+    wants: (bytes, keyAt, valueAt) => glob.mayMatch(bytes, keyAt + HEADER_KEY_PREFIX_BYTES, valueAt),
   };
 }
 
