@@ -1,4 +1,4 @@
-// For commands with `preparesWrite` (connection/prepared-writes.ts).
+// For commands with `preparesWrite` or `sharesGroup` (connection/prepared-writes.ts).
 
 import type { Steps } from "../../../kv/index";
 import { BEFORE_WRITING } from "../table/command";
@@ -10,6 +10,8 @@ const ROW_BYTES = 512;
 const MAX_BYTES_IN_PLACE = 12 * 1024 * 1024;
 /** A copy may be this many times as large as the changes. */
 const MAX_COPY_FACTOR = 16;
+/** A rebuilt collection may have this many times as many elements as are removed. */
+const MAX_REBUILD_FACTOR = 32;
 
 /** After this, `context.session` may be used, and it is also the reader. */
 export function* beforeWriting(context: DataContext): Steps {
@@ -30,4 +32,10 @@ export function isWorthCopying(
   return (
     context.reader !== context.session && bytes > Math.max(MAX_BYTES_IN_PLACE, valueBytes / MAX_COPY_FACTOR)
   );
+}
+
+/** The same for a command with `sharesGroup` that removes some elements of a collection. */
+export function isWorthRebuilding({ connection }: DataContext, removed: number, length: number): boolean {
+  const most = Math.max(MAX_BYTES_IN_PLACE / ROW_BYTES, length / MAX_REBUILD_FACTOR);
+  return removed > most && removed < length && !connection.transaction.isRunning;
 }

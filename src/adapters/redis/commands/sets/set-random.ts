@@ -15,7 +15,9 @@ import { ElementLottery, eachOfRandomElements } from "../collections/random-elem
 import { NotificationClass, notify } from "../key-events";
 import { isWrongType, lookUpOr } from "../lookup";
 import { ELEMENTS_A_TURN, Pace } from "../pace";
+import { isWorthRebuilding } from "../prepared-write";
 import type { StoredValue } from "../types/stored-value";
+import { popByRebuilding } from "./many-pops";
 
 /** SPOP takes up to this many members from a prepared pool. */
 const MEMBERS_FROM_POOL = 100;
@@ -108,18 +110,21 @@ export function* spop(context: DataContext): Steps {
   if (set === undefined) return;
   const count = Math.min(Number(wanted), set.header.length);
   if (count > ELEMENTS_A_TURN) yield "long";
+  if (count === 0) return reply.set(0);
+  const rebuilds = isWorthRebuilding(context, count, set.header.length);
+  const members = yield* (rebuilds ? popByRebuilding : chosenMembers)(context, set, count);
   reply.set(count);
-  if (count === 0) return;
-  const members = yield* chosenMembers(context, set, count);
   for (const member of members) reply.bulk(member);
-  take(context, set, members);
+  if (rebuilds) notify(context, NotificationClass.set, "spop", set.key);
+  else take(context, set, members);
 }
 
 /** Removes the members that the reply shows. */
 function take(context: DataContext, set: StoredValue, members: readonly ByteString[]): void {
   const { key, header } = set;
   const isEmpty = members.length === header.length;
-  removePresent(context.session, set, new Set(members));
+  if (isEmpty) context.session.removeHeader(set.database, key, header);
+  else removePresent(context.session, set, new Set(members));
   notify(context, NotificationClass.set, "spop", key);
   if (isEmpty) notify(context, NotificationClass.generic, "del", key);
 }

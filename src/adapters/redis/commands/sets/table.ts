@@ -12,6 +12,7 @@ import {
   keyAnd,
   keyRange,
   twoKeys,
+  sharing,
   staging,
 } from "../../table/rows";
 import { lengthCommand } from "../lookup";
@@ -60,7 +61,7 @@ export const SET_COMMANDS: readonly DataCommand[] = inGroup("set", [
     -2,
     Flags.fastWrite,
     key(Access.take),
-    { mayChangeHeld: ({ count }) => count === 2, short: spopShort, run: spop },
+    { ...sharing(spop), mayChangeHeld: ({ count }) => count === 2, short: spopShort },
     Tips.varying,
   ),
   evaluated("srandmember", -2, Flags.read, key(Access.read), srandmember, Tips.varying),

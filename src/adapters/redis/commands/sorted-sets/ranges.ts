@@ -9,6 +9,7 @@ import type { DataContext, DataFunction } from "../../table/data-context";
 import { integerWithin } from "../integer-arguments";
 import { FIRST_PAGE_ELEMENTS } from "../collections/counted-tree/counted-tree";
 import { ELEMENTS_A_TURN } from "../pace";
+import { isWorthRebuilding } from "../prepared-write";
 import { replyWithPart } from "../collections/packed-elements";
 import { rangeOf } from "./element-ranges";
 import type { ElementRange, RangeKind, Ranks } from "./element-ranges";
@@ -185,7 +186,7 @@ export function removeRange(kind: RangeKind): DataFunction {
     const { from, to } = set.exists ? yield* loaded(() => elementRange(set)) : { from: 0, to: 0 };
     if (from >= to) return reply.integer(0);
     if (Math.min(to - from, set.length - to + from) > ELEMENTS_A_TURN) yield "long";
-    yield* set.removeRange(from, to);
+    yield* set.removeRange(from, to, isWorthRebuilding(context, to - from, set.length));
     saveShortened(context, set, event);
     reply.integer(to - from);
   };

@@ -163,7 +163,7 @@ export class SortedSetEditor extends SortedSetView<BusyTreeEditor> implements He
   }
 
   /** Removes the elements with the ranks [from, to). Costs as much as the smaller part: what goes, or what stays. */
-  *removeRange(from: number, to: number): Steps {
+  *removeRange(from: number, to: number, rebuilds = false): Steps {
     const removed = to - from;
     const { length, tree, packed, session, prefix } = this;
     // If nothing is left, `save` deletes the key, and no element has to be read.
@@ -171,7 +171,7 @@ export class SortedSetEditor extends SortedSetView<BusyTreeEditor> implements He
       if (tree === undefined) {
         const start = offsetOf(packed, from);
         this.packed = packed.slice(0, start) + packed.slice(start + offsetOf(packed.slice(start), removed));
-      } else if (removed > length / 2) {
+      } else if (rebuilds || removed > length / 2) {
         yield* this.rebuildWithout(from, to);
       } else {
         yield* tree.eachPage(from, to, false, (elements) => {

@@ -20,7 +20,7 @@ class Scene {
 
   /** Returns when the command has let go of its group for the first time. */
   constructor(setup: readonly Words[], words: (client: CommandClient) => Words) {
-    for (const each of setup) this.other.call(...each);
+    for (const each of setup) this.other.pipeline(each);
     const command = words(this.other);
     // Every step of a command seems to take long.
     const { clock } = this.node.kv;
@@ -73,6 +73,29 @@ test.each<[string, Words, (client: CommandClient) => Words, Words, Reply]>([
   scene.replyOf(scene.slow);
   expect(scene.other.call(...question)).toEqual(answer);
   expect(scene.node.server.preparations.size).toBe(0);
+});
+
+test("very many elements are removed from a copy, which keeps the time to live", () => {
+  const members = Array.from({ length: 52_000 }, (_, at) => `m${at}`);
+  const popping = new Scene(
+    [
+      ["SADD", "k", ...members],
+      ["EXPIRE", "k", 1000],
+    ],
+    () => ["SPOP", "k", 25_000],
+  );
+  expect([popping.other.call("SET", "unrelated", 1), popping.slow.taken()]).toEqual(["OK", []]);
+  const popped = popping.replyOf(popping.slow) as string[];
+  const [rest, count, ttl] = popping.other.pipeline(["SMEMBERS", "k"], ["SCARD", "k"], ["TTL", "k"]);
+  expect([popped.length, count, new Set([...popped, ...(rest as string[])]).size]).toEqual([
+    25_000, 27_000, 52_000,
+  ]);
+  expect(ttl).toBeGreaterThan(0);
+
+  const sorted = ["ZADD", "k", ...members.flatMap((member, at) => [at, member])];
+  const trimming = new Scene([sorted], () => ["ZREMRANGEBYSCORE", "k", 1, 25_000]);
+  expect(trimming.replyOf(trimming.slow)).toBe(25_000);
+  expect(trimming.other.call("ZRANGE", "k", 0, 1)).toEqual(["m0", "m25001"]);
 });
 
 test("readers see the old state until the end, and writers of both keys wait for it", () => {
