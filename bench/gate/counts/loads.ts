@@ -25,6 +25,89 @@ const set = (number: number): Words => ["SET", `key:${number % KEYS}`, VALUE];
 const get = (number: number): Words => ["GET", `key:${number % KEYS}`];
 const script = (number: number): Words => ["EVAL", QUEUE_SCRIPT, "1", "tasks", "worker", String(number % 50)];
 const word = (number: number): string => `word${number % 37}`;
+/** Too many for a packed value, and too few for a long read. */
+const ELEMENTS = 300;
+const members = (first = 0, count = ELEMENTS): Words => times(count, (at) => `member:${first + at}`);
+/** The commands take turns. They receive the number of their turn. */
+const inTurn =
+  (...commands: readonly ((turn: number) => Words)[]) =>
+  (number: number): Words =>
+    commands[number % commands.length]!(Math.floor(number / commands.length));
+
+/** One load for each way in which a command on a value in memory can become many times as costly as in Redis. */
+const VALUE_LOADS: Readonly<Record<string, CountedLoad>> = {
+  "range-reads": {
+    on: "one node",
+    pipeline: 4,
+    data: [
+      ["HSET", "catalog", ...members().flatMap((member) => [member, "value"])],
+      ["SADD", "these", ...members()],
+      ["SADD", "those", ...members(ELEMENTS / 2)],
+    ],
+    request: inTurn(
+      (turn) => ["HSET", "catalog", `member:${turn % ELEMENTS}`, word(turn)],
+      () => ["HGETALL", "catalog"],
+      () => ["SINTER", "these", "those"],
+      () => ["SRANDMEMBER", "these"],
+    ),
+  },
+  "small-changes": {
+    on: "one node",
+    pipeline: 3,
+    data: [
+      ["SET", "bits", VALUE.repeat(2000)],
+      ["HSET", "profile", ...members(0, 80).flatMap((member) => [member, VALUE])],
+    ],
+    request: inTurn(
+      (turn) => ["BITFIELD", "bits", "INCRBY", "u1", String((turn * 7919) % 1_000_000), "1"],
+      () => ["HINCRBY", "profile", "visits", "1"],
+      (turn) => ["EXPIRE", "profile", String(90_000 + turn)],
+    ),
+  },
+  "byte-loops": {
+    on: "one node",
+    pipeline: 4,
+    data: [
+      ["PFADD", "monday", ...members(0, 5000)],
+      ["PFADD", "tuesday", ...members(2500, 5000)],
+      ["SET", "flags", VALUE.repeat(1000)],
+      ["RPUSH", "order", ...members()],
+      ["SADD", "names", ...members(0, 100)],
+    ],
+    request: inTurn(
+      () => ["PFCOUNT", "monday", "tuesday"],
+      () => ["BITCOUNT", "flags"],
+      () => ["LPOS", "order", `member:${ELEMENTS - 1}`],
+      () => ["SSCAN", "names", "0", "MATCH", "*:7?", "COUNT", "100"],
+    ),
+  },
+  "several-values": {
+    on: "one node",
+    pipeline: 20,
+    data: [
+      ["ZADD", "delayed", ...members().flatMap((member) => ["0", member])],
+      ["XGROUP", "CREATE", "jobs", "workers", "$", "MKSTREAM"],
+    ],
+    request: inTurn(
+      (turn) => ["ZADD", "delayed", String(turn + 1), `job:${turn}`],
+      (turn) => ["XADD", "jobs", "MAXLEN", "50", `${turn + 1}-0`, "job", VALUE],
+      () => ["ZPOPMAX", "delayed"],
+      () => ["XREADGROUP", "GROUP", "workers", "one", "STREAMS", "jobs", ">"],
+      (turn) => ["XACK", "jobs", "workers", `${turn + 1}-0`],
+    ),
+  },
+  "stored-result": {
+    on: "one node",
+    pipeline: 1,
+    data: times(2, (at) => [
+      "ZADD",
+      `votes:${at}`,
+      ...members(at * 50, 150).flatMap((member) => ["1", member]),
+    ]),
+    request: () => ["ZUNIONSTORE", "totals", "2", "votes:0", "votes:1"],
+  },
+  info: { on: "one node", pipeline: 1, request: () => ["INFO"] },
+};
 
 export const COUNTED_LOADS: Readonly<Record<string, CountedLoad>> = {
   set: { on: "one node", pipeline: 1, request: set },
@@ -43,6 +126,7 @@ export const COUNTED_LOADS: Readonly<Record<string, CountedLoad>> = {
     request: (at) => ["ZADD", "ranks", String((at * 7919) % 2003), `member:${(at * 31) % 2000}`],
   },
   script: { on: "one node", pipeline: 4, request: script },
+  ...VALUE_LOADS,
   "disk-pipeline": {
     on: "one node",
     pipeline: 16,
