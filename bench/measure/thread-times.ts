@@ -2,8 +2,9 @@
 import { readFileSync, readdirSync } from "node:fs";
 
 export interface ThreadTimes {
-  readonly totalUs: number;
-  /** The part of threads that still have the name of their process, except the main one. In Node.js these compile code and collect garbage. */
+  /** Of all threads but the helpers. */
+  readonly workUs: number;
+  /** Of the threads that still have the name of their process, except the main one. In Node.js these compile code and collect garbage. */
   readonly helpersUs: number;
 }
 
@@ -14,13 +15,13 @@ export class ThreadClock {
 
   read(): ThreadTimes {
     const main = String(this.pid);
-    let [totalUs, helpersUs] = [0, 0];
+    let [workUs, helpersUs] = [0, 0];
     for (const thread of readdirSync(`/proc/${main}/task`)) {
       const us = Number.parseInt(this.fileOf(thread, "schedstat") ?? "0", 10) / 1000;
-      totalUs += us;
       if (thread !== main && this.nameOf(thread) === this.nameOf(main)) helpersUs += us;
+      else workUs += us;
     }
-    return { totalUs, helpersUs };
+    return { workUs, helpersUs };
   }
 
   private nameOf(thread: string): string {
