@@ -15,8 +15,8 @@ import {
 } from "../../errors";
 import type { DataCommand, DataContext } from "../../table/data-context";
 import { Access, Flags, evaluated, inGroup, key, keyAnd, keyRange, local } from "../../table/rows";
-import { NotificationClass, notify } from "../key-events";
-import { countLookup } from "../lookup";
+import { NotificationClass, notify, tellsEvents } from "../key-events";
+import { areHeadersReady, countLookup } from "../lookup";
 import { LONG_STRING_BYTES, bytesIn } from "../strings/string-chunks";
 import { editString } from "../strings/string-edits";
 import { putString, putText } from "../strings/string-values";
@@ -147,42 +147,42 @@ interface Union {
   /** Each register has the highest value of all sketches. */
   readonly registers: Buffer;
   hasDense: boolean;
+  /** The arguments before this one are merged. */
+  next: number;
 }
 
 /** Merges the sketches at the command's keys, or returns the error to reply with. */
 function* unionOf(context: DataContext): Steps<Union | string> {
   const { args } = context;
-  const union = { registers: REGISTER_ROOM.take().fill(0), hasDense: false };
-  for (let from = 1; from < args.count; from += SKETCHES_AT_ONCE) {
-    const to = Math.min(args.count, from + SKETCHES_AT_ONCE);
-    const error = yield* loaded(() => merge(context, from, to, union));
+  const union = { registers: REGISTER_ROOM.take().fill(0), hasDense: false, next: 1 };
+  while (union.next < args.count) {
+    const to = Math.min(args.count, union.next + SKETCHES_AT_ONCE);
+    const error = yield* loaded(() => merge(context, union, to));
     if (error !== undefined) return error;
     if (to < args.count) yield "pause";
   }
   return union;
 }
 
-/** Merges the sketches at the arguments [from, to), up to the first error. It does no harm to merge one again after a load. */
-function merge(context: DataContext, from: number, to: number, union: Union): string | undefined | NotReady {
+/** Merges the sketches up to the argument `to`, or up to the first error. */
+function merge(context: DataContext, union: Union, to: number): string | undefined | NotReady {
   const { args, connection, reader } = context;
   const database = reader.database(connection.database);
-  const areFound: boolean[] = [];
-  let isReady = true;
-  let error: string | undefined;
-  for (let i = from; i < to && error === undefined; i++) {
-    const found = findSketch(reader, database, args.string(i));
-    if (found === notReady) isReady = false;
-    else if (typeof found === "string") error = found;
-    else {
-      const { sketch } = found;
-      areFound.push(sketch !== undefined);
-      if (sketch?.isDense === true) union.hasDense = true;
-      if (sketch?.mergeInto(union.registers) === false) error = ERR_CORRUPT_SKETCH;
+  for (; union.next < to; union.next++) {
+    const found = findSketch(reader, database, args.string(union.next));
+    if (typeof found === "string") return found;
+    if (found === notReady) {
+      // The rows of the others load at the same time. Reading their headers could publish events too early.
+      if (areHeadersReady(context, database, union.next, to) && !tellsEvents(context))
+        for (let at = union.next + 1; at < to; at++) findSketch(reader, database, args.string(at));
+      return notReady;
     }
+    const { sketch } = found;
+    countLookup(context, sketch !== undefined, union.next);
+    if (sketch?.isDense === true) union.hasDense = true;
+    if (sketch?.mergeInto(union.registers) === false) return ERR_CORRUPT_SKETCH;
   }
-  if (!isReady) return notReady;
-  areFound.forEach((isFound, at) => countLookup(context, isFound, from + at));
-  return error;
+  return undefined;
 }
 
 // ── PFMERGE ─────────────────────────────────────────────────────────────────────────────────────────────────────────

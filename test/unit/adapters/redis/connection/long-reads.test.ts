@@ -126,6 +126,8 @@ test("a key that a long reply left out as expired stays expired, even if the clo
 test("DBSIZE does not wait for the end of another client's long write", () => {
   const { node, client } = populated();
   const { clock, evaluator } = node.kv;
+  // Without an expired key, DBSIZE would read nothing.
+  client.call("SET", "expired", "x", "PX", 5);
   clock.wall += 10;
   client.send(["SET", "new", "x"]);
   clock.wall += 10;
@@ -143,7 +145,9 @@ test("DBSIZE does not wait for the end of another client's long write", () => {
 });
 
 test.each(["DBSIZE", "INFO"])("%s stops counting when its client disconnects", (command) => {
-  const { node } = populated();
+  const { node, client } = populated();
+  client.call("SET", "expired", "x", "PX", 5);
+  node.kv.clock.wall += 10;
   const gone = node.connect();
   gone.send([command]);
   expect(node.kv.storage.statistics()["pinnedSnapshots"]).toBe(1);

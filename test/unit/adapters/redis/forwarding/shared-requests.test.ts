@@ -366,21 +366,21 @@ describe("runs", () => {
 
   test("a declined command takes the rest of its run to a stand-in, and no other run", () => {
     const { cluster, leader, messages } = ledByOne();
-    leader.call("SET", "long", "v".repeat(2_000_000));
+    leader.call("SETRANGE", "long", 9_000_000, "v");
     const [declined, other] = [cluster.connect(2), cluster.connect(2)];
     declined.sendAll(["INCR", "n"], ["BITCOUNT", "long"], ["INCR", "n"]);
     other.sendAll(["MULTI"], ["INCR", "n"], ["EXEC"]);
-    expect(repliesOf(cluster, [declined, other])).toEqual([1, 10_000_000, 3, "OK", "QUEUED", [2]]);
+    expect(repliesOf(cluster, [declined, other])).toEqual([1, 5, 3, "OK", "QUEUED", [2]]);
     expect(kindsOf(messages)).toEqual([SHARED_SERVICE, "usual"]);
   });
 
   test("a declined EXEC leaves nothing queued for the next run", () => {
     const { cluster, leader } = ledByOne();
-    leader.call("SET", "long", "v".repeat(2_000_000));
+    leader.call("SETRANGE", "long", 9_000_000, "v");
     const [declined, other] = [cluster.connect(2), cluster.connect(2)];
     declined.sendAll(["MULTI"], ["INCR", "n"], ["BITCOUNT", "long"], ["EXEC"]);
     other.send("INCR", "n");
-    expect(repliesOf(cluster, [declined, other]).slice(3)).toEqual([[2, 10_000_000], 1]);
+    expect(repliesOf(cluster, [declined, other]).slice(3)).toEqual([[2, 5], 1]);
   });
 
   test("the first call of a script goes to a stand-in, which waits until all nodes know the script", () => {
