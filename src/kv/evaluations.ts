@@ -3,7 +3,7 @@ import { assert, timeInEra } from "../base/index";
 import { effectsNotProposed, effectsTooLarge } from "./batches/batch";
 import type { BatchPipeline } from "./batches/batch-pipeline";
 import type { Doubt } from "./batches/doubt";
-import type { Holding } from "./batches/held-value";
+import type { Holding } from "./batches/held-changes";
 import type { ReleaseWaiter } from "./batches/release";
 import { GroupState } from "./group-state";
 import { isLater } from "./hlc-time";

@@ -4,7 +4,7 @@ import type { GroupHandle } from "../raft/host/index";
 import type { RowStorage } from "../storage/index";
 import { Awaiting } from "./batches/awaiting";
 import { firstBatch } from "./batches/batch-buffers";
-import type { RowWriter } from "./batches/held-value";
+import type { RowWriter } from "./batches/held-changes";
 import { Databases } from "./databases";
 import { limitsOf } from "./evaluator-options";
 import type { EvaluatorLimits, EvaluatorOptions, GroupTransactions } from "./evaluator-options";
@@ -29,7 +29,7 @@ export abstract class GroupState {
   readonly storage: RowStorage;
   readonly hlc: HybridClock;
   protected readonly cache: RowCache;
-  protected readonly memory: NodeMemory;
+  readonly memory: NodeMemory;
   readonly usage: KeyUsage;
   /** Uses of keys before this time are unknown, because another leader has served them. */
   leadsSinceMs = 0;
@@ -101,7 +101,8 @@ export abstract class GroupState {
     this.statistics = options.statistics ?? new EvaluatorStatistics();
     this.hlc = new HybridClock(clock);
     this.locks = new KeyLocks(scheduler);
-    this.cache = new RowCache(() => memory.allowanceUsed());
+    // The rows of a transaction come from other nodes, and are read once.
+    this.cache = new RowCache(() => memory.allowanceUsed(), options.claimAllKeys === undefined);
     this.cache.headers.admitsAll = !memory.hasHotRows;
     this.overlay = new Overlay(this.cache, firstBatch());
   }

@@ -10,6 +10,7 @@
 import { assert } from "../base/index";
 import { KeyUsage } from "./eviction/key-usage";
 import { Allowance } from "./feeds/allowance";
+import { Rewrites } from "./values/rewrites";
 
 export interface NodeMemoryLimits {
   readonly hotRowsBytes: number;
@@ -38,15 +39,22 @@ export interface AgingRows {
   readonly isDue: boolean;
   /** Begins a new generation now, or as soon as that is possible. */
   age(): void;
+  /** How much of the hot rows may be parts of values on the JavaScript heap. */
+  shareHeap(bytes: number): void;
 }
 
 /** The node is full when less than this part of the limit is left. Otherwise allowances would become tiny. */
 const LEAST_ROOM = 1 / 64;
+/** V8 ends the process at a heap of 2 GiB or 4 GiB. */
+const HEAP_MAX_BYTES = 512 * 1024 * 1024;
+/** For one group: room for a few runs. */
+const HEAP_MIN_BYTES = 16 * 1024;
 
 export class NodeMemory {
   /** Effects in flight of all groups. */
   inFlightBytes = 0;
   readonly usage = new KeyUsage();
+  readonly rewrites = new Rewrites();
   readonly feeds: Allowance;
   private readonly groups = new Set<InFlightGroup>();
   /** The groups whose adapters wait. */
@@ -144,6 +152,10 @@ export class NodeMemory {
 
   private shareRoom(): void {
     const share = Math.max(0, this.roomBytes) / this.rows.size;
-    for (const rows of this.rows) rows.allowedBytes = rows.isDue ? 0 : rows.bytes + share;
+    const heapBytes = Math.min(this.limits.hotRowsBytes / 2, HEAP_MAX_BYTES) / this.rows.size;
+    for (const rows of this.rows) {
+      rows.allowedBytes = rows.isDue ? 0 : rows.bytes + share;
+      rows.shareHeap(this.hasHotRows ? Math.max(heapBytes, HEAP_MIN_BYTES) : 0);
+    }
   }
 }

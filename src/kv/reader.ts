@@ -1,11 +1,13 @@
 // The reading half of a session. Commands that only read use this interface. So the same code serves a short read in
 // one turn, a long read over a pinned view, and a read inside a transaction.
-import { bytesOf } from "../base/index";
+import { bytesOf, prefixEnd } from "../base/index";
 import type { ByteString } from "../base/index";
 import type { SlotSample, SlotSampleRequest, ValueHeader } from "../storage/index";
 import type { AwaitedBatch } from "./batches/release";
+import { Run } from "./values/run";
+import type { Gap, NamedRows } from "./values/run";
 import type { ScanLimits } from "./rows/scan";
-import { loaded } from "./steps";
+import { loaded, notReady } from "./steps";
 import type { NotReady, Page, Steps } from "./steps";
 
 /** Receives the batch that must be committed before the announced event is true; undefined if it is true already. */
@@ -28,8 +30,12 @@ export interface Reader {
   get(key: ByteString): ByteString | null | NotReady;
   /** The same for an element, usually without a copy. Valid until the evaluation ends. A long row loads faster if its `length` is foreseen. */
   bytes(key: ByteString, length?: number): Buffer | null | NotReady;
+  /** The same as `get` of `nodeKey(prefix, number)`, but faster. Only this finds the nodes that `Session.putNode` has put. */
+  getNode(prefix: ByteString, number: number): ByteString | null | NotReady;
   /** A page of rows in [lower, upper), in key order. Header rows may have expired: check them with `isLive`. */
   scan(lower: ByteString, upper: ByteString, limits: ScanLimits): Page | NotReady;
+  /** The run that covers a sub-key, if it is in memory or worth keeping there. Most commands use `runFrom`. */
+  cachedRun(rows: NamedRows, subKey: ByteString): Run | Gap | NotReady;
   /** The number of live keys in a logical database, or of those without a time to live. */
   countKeys(logical: number, which: "live" | "lasting"): Steps<number>;
   /** The first `maxRows` headers of each slot in a range, to estimate how many keys the slot has. */
@@ -59,6 +65,23 @@ export function isLive(reader: Reader, { expiryMs }: ValueHeader): boolean {
   if (expiryMs === 0 || expiryMs > reader.nowMs) return true;
   reader.fixTime();
   return false;
+}
+
+/** The elements of a hash or set from a sub-key on. If they are not in memory as a run, a scan with these limits makes one. */
+export function runFrom(
+  reader: Reader,
+  rows: NamedRows,
+  from: ByteString,
+  limits: ScanLimits,
+): Run | NotReady {
+  const found = reader.cachedRun(rows, from);
+  if (found === notReady) return notReady;
+  if (found instanceof Run) return found.from(from);
+  const { prefix } = rows;
+  const upper = found.next === undefined ? prefixEnd(prefix)! : prefix + found.next;
+  const page = reader.scan(prefix + from, upper, limits);
+  if (page === notReady) return notReady;
+  return Run.of(rows, page, [0, page.keys.length], from, page.next?.slice(prefix.length) ?? found.next);
 }
 
 /** Visits the rows of [lower, upper) page by page, with a pause after each page. `visit` returns false to end early. */

@@ -1,9 +1,8 @@
 // The life of an evaluation: where its effects begin in the open batch, how they are taken back, and its announcements.
-import { assert } from "../base/index";
 import type { ReadTier } from "../storage/index";
 import type { Batch, ChangeListener } from "./batches/batch";
-import { HeldHeaders } from "./batches/held-headers";
-import type { HeldValue, Holding } from "./batches/held-value";
+import { HeldChanges } from "./batches/held-changes";
+import type { Holding } from "./batches/held-changes";
 import type { ReleaseSource } from "./batches/release";
 import type { EvaluatorLimits, EvaluatorOptions } from "./evaluator-options";
 import { CapturedChanges } from "./feeds/captured-changes";
@@ -12,6 +11,7 @@ import type { HybridClock } from "./hybrid-clock";
 import type { Announcement } from "./reader";
 import { SessionReads } from "./session-reads";
 import type { ReadScope } from "./session-reads";
+import type { Rewrites } from "./values/rewrites";
 
 /** A position within an evaluation, for `rollbackTo`. */
 export interface Savepoint {
@@ -22,7 +22,7 @@ export interface Savepoint {
   readonly required: boolean;
   readonly announcements: number;
   readonly observedSequence: number;
-  readonly heldHeaders: number;
+  readonly held: number;
   readonly captured: number;
   /** The positions in the further groups of a spanning session. */
   readonly guests: readonly Savepoint[] | undefined;
@@ -33,6 +33,7 @@ export interface EffectScope extends ReadScope {
   readonly options: Pick<EvaluatorOptions, "claimAllKeys" | "isVoid">;
   readonly limits: Pick<EvaluatorLimits, "maxEffectsBytes">;
   readonly hlc: HybridClock;
+  readonly memory: { readonly rewrites: Rewrites };
   readonly feeds: GroupFeeds;
   readonly events: { readonly wantsCreated: boolean } | undefined;
 }
@@ -48,14 +49,10 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
   private markWaiters = 0;
   private markRequired = false;
   protected hasTooLargeValue = false;
-  /** This evaluation may change the held value of the open batch, or leave one to it. */
-  protected mayHold = false;
-  /** The value that this evaluation has left to the batch. */
-  protected left: HeldValue | undefined;
-  /** The held headers of the open batch, if this evaluation uses them. */
-  protected heldHeaders: HeldHeaders | undefined;
-  /** False from the moment at which this evaluation needs all headers in the batch. */
-  protected holdsFurtherHeaders = false;
+  /** "nothing" from the moment at which this evaluation needs all headers in the batch. */
+  protected holding: Holding = "nothing";
+  /** The held changes of the open batch, if it has some and this evaluation uses them. */
+  protected held: HeldChanges | undefined = undefined;
   private readonly announcements: Announcement[] = [];
   /** The session that makes this one's announcements. They keep their order over all groups of a command. */
   private host: SessionEffects<EffectScope> = this;
@@ -75,18 +72,19 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
   begin(committed: boolean, tier: ReadTier, nowMs: number, holding: Holding = "nothing"): void {
     this.beginReading(committed, tier, nowMs);
     this.eraMs = this.hlc.eraMs;
-    this.mayHold = holding === "value";
-    this.heldHeaders = undefined;
-    this.left = undefined;
+    // Events of new keys ask the overlay.
+    this.holding = committed || this.scope.events?.wantsCreated === true ? "nothing" : holding;
+    this.held = undefined;
     this.host = this;
     this.captured = undefined;
     // The committed view writes nothing, so it has nothing to take back.
     if (!committed) {
       const { open } = this.overlay;
-      if (holding !== "value") open.writeHeld();
-      // Events of new keys ask the overlay.
-      if (holding === "headers" && this.scope.events?.wantsCreated !== true) this.holdHeaders(open);
-      else if (open.heldHeaders !== undefined) open.writeHeldHeaders();
+      if (open.held !== undefined) {
+        if (this.holding === "nothing" || open.held.isFull) open.writeHeld();
+        else open.held.begin();
+        this.held = open.held;
+      }
       this.mark();
       if (!this.scope.feeds.list.isEmpty) this.beginCapture();
     }
@@ -98,7 +96,7 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
   protected beginCapture(): CapturedChanges {
     const { feeds } = this.scope;
     this.lastCaptured ??= new CapturedChanges(feeds, (database, key) => {
-      const held = this.heldHeaders?.find(database, key)?.header;
+      const held = this.held?.find(database, key)?.header;
       return held === undefined ? feeds.headerOf(database, key) : held;
     });
     this.lastCaptured.clear();
@@ -111,24 +109,22 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
     this.captured?.beginCommand(event);
   }
 
-  private holdHeaders(open: Batch): void {
-    if (open.heldHeaders?.isFull === true) open.writeHeldHeaders();
-    open.heldHeaders ??= new HeldHeaders();
-    open.heldHeaders.begin();
-    this.heldHeaders = open.heldHeaders;
-    this.holdsFurtherHeaders = true;
+  protected beginHolding(): HeldChanges {
+    this.held ??= new HeldChanges(this.batch, this.overlay.cache.nodes);
+    this.batch.held = this.held;
+    return this.held;
   }
 
   /** Call this before anything that reads or changes headers without naming their keys. */
-  protected releaseHeaders(): void {
-    this.heldHeaders?.releaseAll(this.batch);
-    this.holdsFurtherHeaders = false;
+  protected releaseAll(): void {
+    this.held?.releaseHeaders();
+    this.held?.releaseNodes(() => true);
+    this.holding = "nothing";
   }
 
   /** Begins to take part in the evaluation of another group. */
   beginAsGuest(host: SessionEffects<EffectScope>): void {
-    const holds = host.heldHeaders !== undefined && this.locks.count === 0;
-    this.begin(host.committed, host.tier, host.nowMs, holds ? "headers" : "nothing");
+    this.begin(host.committed, host.tier, host.nowMs, this.locks.count === 0 ? host.holding : "nothing");
     this.host = host;
     if (host.captured !== undefined) this.nameChanges(host.captured.event);
   }
@@ -154,16 +150,13 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
     return (
       batch.operationCount !== this.markCount ||
       batch.required !== this.markRequired ||
-      this.left !== undefined ||
-      (this.heldHeaders !== undefined && this.heldHeaders.mark > 0) ||
+      (this.held !== undefined && this.held.mark > 0) ||
       this.hasTooLargeValue
     );
   }
 
   /** False if this evaluation's operations are too large for a batch. */
   get fits(): boolean {
-    // Only short commands change a held value. The operations may include earlier changes of it.
-    if (this.left !== undefined) return true;
     return !this.hasTooLargeValue && this.batch.length - this.markLength <= this.scope.limits.maxEffectsBytes;
   }
 
@@ -182,19 +175,17 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
    */
   tellChanges(listener: ChangeListener): void {
     // No header is held after a change of the databases, so these changes came before any such one.
-    this.heldHeaders?.eachChanged((database, key) => listener.keyChanged(database, key, true, true));
+    this.held?.eachChanged((database, key) => listener.keyChanged(database, key, true, true));
     this.batch.tellChanges(this.markLength, this.markCount, listener);
-    if (this.left !== undefined) listener.keyChanged(this.left.database, this.left.key, true, true);
   }
 
   rollback(): void {
-    assert(this.left === undefined, "a change of a held value cannot be taken back");
     this.announcements.length = 0;
     this.observedSequence = 0;
     if (this.committed) return;
     const batch = this.batch;
+    this.held?.rollback(0, batch.length !== this.markLength);
     if (batch.length !== this.markLength) this.overlay.rollback(this.markLength, this.markCount);
-    this.heldHeaders?.rollback(0);
     this.captured?.clear();
     batch.waiters.length = this.markWaiters;
     batch.required = this.markRequired;
@@ -231,7 +222,7 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
       required: batch.required,
       announcements: this.announcements.length,
       observedSequence: this.observedSequence,
-      heldHeaders: this.heldHeaders === undefined ? 0 : this.heldHeaders.mark,
+      held: this.held === undefined ? 0 : this.held.mark,
       captured: this.captured === undefined ? 0 : this.captured.mark(),
       guests,
     };
@@ -242,8 +233,8 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
     const { batch } = this;
     this.observedSequence = savepoint.observedSequence;
     this.announcements.length = announcements;
+    this.held?.rollback(savepoint.held, batch.length !== length);
     if (batch.length !== length) this.overlay.rollback(length, count);
-    this.heldHeaders?.rollback(savepoint.heldHeaders);
     this.captured?.rollback(savepoint.captured);
     batch.waiters.length = waiters;
     batch.required = required;

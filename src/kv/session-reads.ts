@@ -25,6 +25,9 @@ import type { Announcement, Reader, SlotRange } from "./reader";
 import type { Ownership } from "./ownership/ownership";
 import type { HeaderRow } from "./rows/header-row";
 import type { Overlay } from "./rows/overlay";
+import type { Gap, NamedRows, Run } from "./values/run";
+import { Wanted, findRun, keepRuns, limitsForRuns } from "./values/runs";
+import type { RunView } from "./values/runs";
 import { mergeScan } from "./rows/scan";
 import type { ScanLimits, ScanResult } from "./rows/scan";
 import { notReady } from "./steps";
@@ -76,6 +79,12 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
   countsUse = true;
   /** A command that reads a key and then writes it has used it once. */
   private lastUsed = 0;
+  private readonly runView: RunView = {
+    kind: "latest",
+    shown: 0,
+    mayShow: 0,
+    observe: (sequence) => this.observe(sequence),
+  };
 
   constructor(protected readonly scope: Scope) {
     this.overlay = scope.overlay;
@@ -273,8 +282,7 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
 
   /** Makes the reply wait for everything that was evaluated before, not only for the rows that were read. */
   observeAll(): void {
-    const { open } = this.overlay;
-    this.observe(open.isEmpty ? open.sequence - 1 : open.sequence);
+    this.observe(this.overlay.newestSequence);
   }
 
   /**
@@ -287,18 +295,39 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
       this.awaits(this.locks.inRange(from, to, this.passesReadLocks, !this.committed))
     )
       return notReady;
+    const result = this.scanIn(this.committed, from, to, limits);
+    if (result === notReady) return notReady;
+    this.observe(result.observedSequence);
+    const { ownership } = this.scope;
+    return ownership.row === undefined ? result : ownership.visible(result);
+  }
+
+  private scanIn(
+    committed: boolean,
+    from: ByteString,
+    to: ByteString,
+    limits: ScanLimits,
+  ): ScanResult | NotReady {
     const { storage, group } = this.scope;
     const lower = rowBound(from);
     const upper = rowBound(to);
     const page = storage.scan(group, { lower, upper, ...limits }, this.tier);
-    if (page === notInMemory) {
-      this.missingScans.push({ lower, upper, ...limits });
-      return notReady;
-    }
-    const result = mergeScan(this.overlay, this.committed, lower, upper, limits, page);
-    this.observe(result.observedSequence);
-    const { ownership } = this.scope;
-    return ownership.row === undefined ? result : ownership.visible(result);
+    if (page !== notInMemory) return mergeScan(this.overlay, committed, lower, upper, limits, page);
+    this.missingScans.push({ lower, upper, ...limits });
+    return notReady;
+  }
+
+  cachedRun(rows: NamedRows, subKey: ByteString): Run | Gap | NotReady {
+    const { overlay, runView } = this;
+    runView.kind = this.committed ? "committed" : "latest";
+    runView.shown = overlay.committedSequence;
+    runView.mayShow = overlay.committedSequence;
+    const found = findRun(overlay, runView, rows, subKey);
+    if (!(found instanceof Wanted)) return found;
+    const page = this.scanIn(true, found.lower, found.upper, limitsForRuns(1));
+    if (page === notReady) return notReady;
+    keepRuns(overlay, runView, found, page);
+    return findRun(overlay, runView, rows, subKey);
   }
 
   /** Keeps the rows of a page in memory. It must come from `scan` just now, with whole values. */
@@ -320,6 +349,7 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
     return sampleByPages(this, range);
   }
 
+  abstract getNode(prefix: ByteString, number: number): ByteString | null | NotReady;
   abstract expireFields(hash: StoredHash): ValueHeader | NotReady;
   abstract fixTime(): void;
   abstract announce(announcement: Announcement): void;

@@ -14,6 +14,7 @@ import type { ByteString } from "../base/index";
 import {
   MAX_KEY_BYTES,
   MetaField,
+  Space,
   ValueType,
   collectionTombstoneKey,
   companionOf,
@@ -25,6 +26,7 @@ import {
   keyExpiryOf,
   mayBeRowKey,
   metaKey,
+  nodeKey,
   rowBound,
   stringRowKeys,
   tombstoneValue,
@@ -32,7 +34,6 @@ import {
 } from "../storage/index";
 import type { ValueHeader } from "../storage/index";
 import type { Splice } from "./batches/batch";
-import type { HeldValue } from "./batches/held-value";
 import { PLAIN_PHYSICAL } from "./databases";
 import { usageHash } from "./eviction/key-usage";
 import type { ValueTexts } from "./feeds/captured-changes";
@@ -42,9 +43,10 @@ import type { StoredHash } from "./hash-fields/stored-fields";
 import { authorRow } from "./key-events/key-changes";
 import type { HeaderRow } from "./rows/header-row";
 import type { EffectScope } from "./session-effects";
-import { SessionHeaders } from "./session-headers";
+import { SessionHeld } from "./session-held";
 import { notReady } from "./steps";
 import type { NotReady } from "./steps";
+import { NODE_MAX_BYTES } from "./values/node-table";
 
 /** The largest value of one element. It must fit into a Raft entry. */
 export const ELEMENT_MAX_BYTES = 16 * 1024 * 1024;
@@ -104,7 +106,7 @@ type OfOneGroup =
 /** The session of a command on Redis keys. It may span several groups (rounds/spanning-session.ts). */
 export type Session = Omit<GroupSession, OfOneGroup>;
 
-export class GroupSession extends SessionHeaders<EffectScope & { readonly events: KeyEvents | undefined }> {
+export class GroupSession extends SessionHeld<EffectScope & { readonly events: KeyEvents | undefined }> {
   /** Puts a string as a new incarnation, straight from the bytes of the arguments, without reading the key. */
   putInlineString(
     database: number,
@@ -123,7 +125,7 @@ export class GroupSession extends SessionHeaders<EffectScope & { readonly events
     }
     // The new version tells the time of this use.
     if (this.scope.usage.counting !== undefined) this.use(database, keyHash(source, keyStart, keyEnd), true);
-    if (this.heldHeaders !== undefined) this.releaseHeader(database, textOf(source, keyStart, keyEnd));
+    if (this.held !== undefined) this.releaseHeader(database, textOf(source, keyStart, keyEnd));
     hlc.advance();
     batch.putInlineString(
       database,
@@ -152,16 +154,23 @@ export class GroupSession extends SessionHeaders<EffectScope & { readonly events
     this.wrote();
   }
 
-  /** False while the open batch holds changes, which rows do not show yet. */
-  get maySplice(): boolean {
-    return this.batch.held === undefined && this.heldHeaders === undefined;
-  }
-
   /** Changes the header that `headerOf` has just returned. Ask `maySplice` before that call. */
   putSpliced(row: HeaderRow, splice: Splice): void {
     this.batch.putSpliced(row, splice);
     this.captured?.touched(row.database, row.userKey);
     this.wrote();
+  }
+
+  /** A small change is about to write a long header again. Returns true if that has happened often, so that its elements should move to rows. */
+  isOftenRewritten(
+    database: number,
+    userKey: ByteString,
+    { versionMs, versionCounter }: ValueHeader,
+  ): boolean {
+    // The batch writes that header anyway.
+    if (this.held?.find(database, userKey)?.isChanged === true) return false;
+    const version = Math.imul(versionMs + versionCounter, 0x9e37_79b1);
+    return this.scope.memory.rewrites.isOften(keyHashOfString(userKey) ^ version);
   }
 
   /** Gives a key that was just put the idle time or the counter that it had elsewhere. */
@@ -207,9 +216,6 @@ export class GroupSession extends SessionHeaders<EffectScope & { readonly events
    * collection.
    */
   removeHeader(database: number, userKey: ByteString, header: ValueHeader): void {
-    const { held } = this.batch;
-    // The changed rows of the deleted value need not be written.
-    if (held?.key === userKey && held.database === database) this.batch.dropHeld();
     this.writeHeader(database, userKey, null);
     this.abandonElements(database, userKey, header);
     this.scope.usage.forget(usageHash(database, keyHashOfString(userKey)));
@@ -253,11 +259,24 @@ export class GroupSession extends SessionHeaders<EffectScope & { readonly events
   put(key: ByteString, value: ByteString | Uint8Array): void {
     const maxBytes = isPlainRow(key) ? PLAIN_ROW_MAX_BYTES : ELEMENT_MAX_BYTES;
     if (value.length > maxBytes || !mayBeRowKey(key)) return this.refuseAsTooLarge();
-    this.beforeRows(key);
+    this.beforeRow(key);
     if (typeof value === "string") this.batch.put(key, value);
     else this.batch.putBytes(key, value);
     this.captureRow(key, value);
     this.wrote();
+  }
+
+  /** Puts a row of a counted tree, or deletes it with null. The evaluation must also write another row of the same key. */
+  putNode(prefix: ByteString, number: number, value: ByteString | null): void {
+    const held = this.holding === "nothing" ? undefined : this.beginHolding();
+    if (held !== undefined && !held.isFull && (value === null || value.length <= NODE_MAX_BYTES)) {
+      held.changeNode(prefix, number, value);
+      return this.wrote();
+    }
+    held?.changeNode(prefix, number, undefined);
+    this.overlay.cache.nodes.replace(prefix, number, undefined);
+    if (value === null) this.delete(nodeKey(prefix, number));
+    else this.put(nodeKey(prefix, number), value);
   }
 
   /**
@@ -269,7 +288,7 @@ export class GroupSession extends SessionHeaders<EffectScope & { readonly events
   }
 
   delete(key: ByteString): void {
-    this.beforeRows(key);
+    this.beforeRow(key);
     if (mayBeRowKey(key)) this.batch.delete(key);
     this.captureRow(key, null);
     this.wrote();
@@ -281,7 +300,8 @@ export class GroupSession extends SessionHeaders<EffectScope & { readonly events
    */
   append(operations: Buffer, count: number, isUnread = false): void {
     const { batch } = this;
-    this.releaseHeaders();
+    this.releaseAll();
+    this.overlay.cache.nodes.clear();
     if (isUnread) this.overlay.indexAll();
     batch.append(operations, count);
     if (isUnread) [batch.indexedLength, batch.indexedCount] = [batch.length, batch.operationCount];
@@ -290,7 +310,9 @@ export class GroupSession extends SessionHeaders<EffectScope & { readonly events
 
   /** Deletes the rows in [lower, upper). The range lies in one space. */
   deleteRange(lower: ByteString, upper: ByteString): void {
-    this.beforeRows(lower);
+    this.beforeRange(lower, upper);
+    if (this.batch.garbage?.has(lower) !== true && lower.charCodeAt(0) === Space.element)
+      this.overlay.cache.nodes.clear();
     this.batch.deleteRange(rowBound(lower), rowBound(upper));
     this.wrote();
   }
@@ -303,41 +325,6 @@ export class GroupSession extends SessionHeaders<EffectScope & { readonly events
     this.batch.garbage ??= new Set();
     this.batch.garbage.add(lower);
     this.deleteRange(lower, upper);
-  }
-
-  /** Runs `write`. Its changes do not fail a transaction that watches the key. */
-  withoutWatches(write: () => void): void {
-    this.releaseHeaders();
-    this.batch.withoutWatches(write);
-  }
-
-  /**
-   * The value that earlier commands have left to the batch, if it is that of this key. Otherwise its rows are written
-   * now. Call this before anything is read or written. batches/held-value.ts has the rules.
-   */
-  held(database: number, userKey: ByteString): HeldValue | undefined {
-    const { batch } = this;
-    const { held } = batch;
-    if (held === undefined || !this.mayHold) return undefined;
-    const isAlive = held.expiryMs === 0 || held.expiryMs > this.nowMs;
-    if (isAlive && held.key === userKey && held.database === database) {
-      this.observe(batch.hasHeldChanges ? batch.sequence : batch.sequence - 1);
-      this.use(database, keyHashOfString(userKey), false);
-      return held;
-    }
-    batch.writeHeld();
-    this.mark();
-    return undefined;
-  }
-
-  /** Leaves the rows of a changed value to the open batch. Returns false if the command has to write them itself. */
-  hold(value: HeldValue): boolean {
-    if (!this.mayHold) return false;
-    this.left = value;
-    this.batch.hold(value);
-    this.captured?.held(value.database, value.key);
-    this.wrote();
-    return true;
   }
 
   /**
@@ -364,7 +351,7 @@ export class GroupSession extends SessionHeaders<EffectScope & { readonly events
    */
   flushDatabases(logical: readonly number[]): boolean {
     if (!this.scope.databases.canReplace(logical.length)) return false;
-    this.releaseHeaders();
+    this.releaseAll();
     this.captured?.flushed(logical, this.database(0));
     const { replaced, row } = this.scope.databases.replace(logical, this.batch.sequence);
     this.batch.put(metaKey(MetaField.databases), row);
@@ -378,7 +365,7 @@ export class GroupSession extends SessionHeaders<EffectScope & { readonly events
 
   /** Exchanges the contents of two logical databases. */
   swapDatabases(first: number, second: number): void {
-    this.releaseHeaders();
+    this.releaseAll();
     this.captured?.swapped(first, second, this.database(0));
     const row = this.scope.databases.swap(first, second, this.batch.sequence);
     this.batch.put(metaKey(MetaField.databases), row);

@@ -38,8 +38,11 @@ const LONGEST_BULK_FRAME = 15;
 /** Integers up to this value are written with 32-bit arithmetic. */
 const MAX_INT32 = 0x7fff_ffff;
 const NINE_DIGITS = 1_000_000_000;
-/** Up to this length, `bulkPart` copies by a loop. */
-const LOOP_PART_BYTES = 32;
+/** The first four bytes of the head of a short bulk string, such as "$12\r", by its length. */
+const SHORT_HEADS = Int32Array.from({ length: 100 }, (_, length) =>
+  Buffer.from(`$${length}\r\n`).readInt32LE(),
+);
+const LINE_END = CARRIAGE_RETURN | (LINE_FEED << 8);
 /** A buffer has at most 4 GiB. */
 const MAX_DOUBLED_BYTES = 3 * 2 ** 30;
 const LINE_BREAKS = /[\r\n]/g;
@@ -151,53 +154,47 @@ export class ReplyWriter {
     bytes[end + 1] = LINE_FEED;
   }
 
-  /** A bulk string with the characters [start, end) of `text`. Short ones are copied without a string of their own. */
-  bulkPart(text: ByteString, start: number, end: number): void {
-    const length = end - start;
-    if (length > LOOP_PART_BYTES) return this.bulk(text.slice(start, end));
-    this.head(DOLLAR, length);
-    const at = this.reserve(length + 2) - start;
-    const bytes = this.bytes;
-    for (let i = start; i < end; i++) bytes[at + i] = text.charCodeAt(i);
-    bytes[at + end] = CARRIAGE_RETURN;
-    bytes[at + end + 1] = LINE_FEED;
-  }
-
   /**
    * Bulk strings from `count` packed ones, each of which is its length (varint) and its bytes. They are the characters
    * [start, end) of `packed`. One native call copies all of them behind their places, and each then moves forward:
    *
    *   ………………………… 3 foo 3 bar   →   $3 foo …… 3 bar   →   $3 foo $3 bar
    *
-   * The first `dropped` bytes of each string are left out.
+   * The first `dropped` bytes of each string are left out. With a `step` of 2, so is every other string, beginning with the second.
    */
-  packedBulks(packed: ByteString, start: number, end: number, count: number, dropped = 0): void {
-    const room = end - start + count * LONGEST_BULK_FRAME;
-    const first = this.reserve(room + LONGEST_INTEGER_LINE);
+  packedBulks(packed: ByteString, start: number, end: number, count: number, dropped = 0, step = 1): void {
+    const room = end - start + (count + 1) * LONGEST_BULK_FRAME;
+    let at = this.reserve(room + LONGEST_INTEGER_LINE);
     const { bytes } = this;
-    const block = this.block!;
-    let from = first + room - (end - start);
+    const { view } = this.block!;
+    let from = at + room - (end - start);
     writeText(start === 0 && end === packed.length ? packed : packed.slice(start, end), bytes, from);
-    this.position = first;
-    for (let left = count; left > 0; left--) {
-      let length = 0;
-      let byte: number;
-      let scale = 1;
-      do {
-        byte = bytes[from++]!;
-        length += (byte & 0x7f) * scale;
-        scale *= 0x80;
-      } while (byte >= 0x80);
-      from += dropped;
-      length -= dropped;
-      this.head(DOLLAR, length);
-      copyWords(block, from, length, block, this.position);
-      from += length;
-      const at = this.position + length;
-      bytes[at] = CARRIAGE_RETURN;
-      bytes[at + 1] = LINE_FEED;
-      this.position = at + 2;
+    for (let index = 0; index < count; index++) {
+      let length = bytes[from++]!;
+      for (let scale = 0x80; bytes[from - 1]! >= 0x80; scale *= 0x80) length += (bytes[from++]! - 1) * scale;
+      const next = from + length;
+      if ((index & (step - 1)) === 0) {
+        from += dropped;
+        length -= dropped;
+        if (length < SHORT_HEADS.length) {
+          // Whole words may reach beyond a string. The bytes there are written next.
+          view.setInt32(at, SHORT_HEADS[length]!, true);
+          at += length < 10 ? 4 : 5;
+          bytes[at - 1] = LINE_FEED;
+          for (let done = 0; done < length; done += 4)
+            view.setInt32(at + done, view.getInt32(from + done, true), true);
+        } else {
+          this.position = at;
+          this.head(DOLLAR, length);
+          at = this.position;
+          bytes.copyWithin(at, from, next);
+        }
+        view.setInt16(at + length, LINE_END, true);
+        at += length + 2;
+      }
+      from = next;
     }
+    this.position = at;
   }
 
   /** A bulk string with a copy of the bytes [start, end). */
@@ -265,7 +262,14 @@ export class ReplyWriter {
   }
 
   double(value: number): void {
-    if (this.protocol === 3) this.line(COMMA, formatFloat(value));
+    if (value > 0 && Number.isSafeInteger(value)) {
+      // Most scores are whole numbers, whose digits need no string. The colon of the integer is overwritten.
+      if (this.protocol === 2) this.head(DOLLAR, digitsOf(value));
+      const at = this.position - Number(this.protocol === 2);
+      this.position = at;
+      this.integer(value);
+      this.bytes[at] = this.protocol === 2 ? LINE_FEED : COMMA;
+    } else if (this.protocol === 3) this.line(COMMA, formatFloat(value));
     else this.bulk(formatFloat(value));
   }
 
@@ -395,12 +399,9 @@ export class ReplyWriter {
   }
 }
 
-/** The number of decimal digits of an integer from 1,000 to 2^31 - 1. */
+/** The number of decimal digits of a positive safe integer. */
 function digitsOf(value: number): number {
-  if (value < 10_000) return 4;
-  if (value < 100_000) return 5;
-  if (value < 1_000_000) return 6;
-  if (value < 10_000_000) return 7;
-  if (value < 100_000_000) return 8;
-  return value < 1_000_000_000 ? 9 : 10;
+  let digits = 1;
+  for (let limit = 10; value >= limit; limit *= 10) digits++;
+  return digits;
 }

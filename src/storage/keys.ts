@@ -108,6 +108,24 @@ export function hashedSubKey(member: ByteString): ByteString {
   return u32String(keyHashOfString(member)) + member;
 }
 
+/**
+ * The key of a row of a counted tree. Twice the number of a node names its leaf or its children, and the next number its counts. A number
+ * is found faster than a key.
+ */
+export function nodeKey(prefix: ByteString, number: number): ByteString {
+  const key = prefix + u32String(Math.floor(number / 2));
+  return number % 2 === 0 ? key : `${key}\0`;
+}
+
+/** The ways in which `nodeKey` may have made a key. */
+export function nodeOfKey(key: ByteString): readonly { prefix: ByteString; number: number }[] {
+  const ofKind = (kind: number): { prefix: ByteString; number: number } => {
+    const at = key.length - 4 - kind;
+    return { prefix: key.slice(0, at), number: 2 * getU32String(key, at) + kind };
+  };
+  return key.endsWith("\0") ? [ofKind(0), ofKind(1)] : [ofKind(0)];
+}
+
 /** The range [lower, upper) of all rows of a physical database in one space. */
 export function databaseRange(space: number, db: number): { lower: ByteString; upper: ByteString } {
   const lower = String.fromCharCode(space) + u32String(db);

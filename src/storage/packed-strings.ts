@@ -14,6 +14,24 @@ export const PACKED_MAX_ELEMENTS = 128;
 /** The same for the bytes of all elements, with their lengths. */
 export const PACKED_MAX_BYTES = 8 * 1024;
 
+/** A collection that is rewritten often for small changes moves to rows beyond this size. */
+export const BUSY_PACKED_BYTES = 1024;
+/**
+ * The result of a command such as ZUNIONSTORE is usually read a few times, and then replaced. It stays packed up to this many times the
+ * number of elements, and up to this size, because a row for each element costs ten times as much as computing it.
+ */
+const RESULT_FACTOR = 16;
+const RESULT_MAX_BYTES = 48 * 1024;
+
+export function fitsResult(elements: number, bytes: number): boolean {
+  return elements <= RESULT_FACTOR * PACKED_MAX_ELEMENTS && bytes <= RESULT_MAX_BYTES;
+}
+
+/** Whether a collection that is being changed stays in its header row. */
+export function fitsHeader(elements: number, bytes: number): boolean {
+  return elements <= PACKED_MAX_ELEMENTS && bytes <= PACKED_MAX_BYTES;
+}
+
 /** Encodes one string. Concatenate the results to pack several. */
 export function packString(text: ByteString): ByteString {
   let { length } = text;
@@ -42,9 +60,15 @@ export class PackedCursor {
   at = 0;
   /** The bytes of the present string are [start, end). */
   start = 0;
-  end = 0;
+  end: number;
 
-  constructor(readonly packed: ByteString) {}
+  /** The first string begins at `from`. */
+  constructor(
+    readonly packed: ByteString,
+    from = 0,
+  ) {
+    this.end = from;
+  }
 
   /** Moves to the next string. Returns false behind the last one. Throws BasaltError CORRUPT_ROW. */
   next(): boolean {
@@ -67,14 +91,29 @@ export class PackedCursor {
     return true;
   }
 
+  /** Passes over strings that exist. */
+  skip(count: number): void {
+    const { packed } = this;
+    for (let left = count; left > 0; left--) {
+      const length = packed.charCodeAt(this.end);
+      if (length < 0x80) this.end += 1 + length;
+      else this.next();
+    }
+  }
+
   get text(): ByteString {
     return this.packed.slice(this.start, this.end);
   }
 
   /** Whether the present string equals `text`. */
   is(text: ByteString): boolean {
-    const { packed, start } = this;
-    if (this.end - start !== text.length) return false;
+    return this.end - this.start === text.length && this.endsWith(text);
+  }
+
+  /** The present string must not be shorter than `text`. */
+  endsWith(text: ByteString): boolean {
+    const { packed } = this;
+    const start = this.end - text.length;
     // Names of the same length usually differ at their ends.
     for (let at = text.length - 1; at >= 0; at--)
       if (packed.charCodeAt(start + at) !== text.charCodeAt(at)) return false;

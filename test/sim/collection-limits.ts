@@ -10,8 +10,10 @@ import * as listEnds from "../../src/adapters/redis/commands/lists/list-ends";
 import * as partedRows from "../../src/adapters/redis/commands/sorted-sets/parted-rows";
 import * as stringEdits from "../../src/adapters/redis/commands/strings/string-edits";
 import * as expiredFields from "../../src/kv/hash-fields/expired-fields";
+import * as runs from "../../src/kv/values/runs";
 import * as storage from "../../src/storage/index";
 import * as namedRows from "../../src/storage/named-rows";
+import * as packedStrings from "../../src/storage/packed-strings";
 
 const USUAL = [
   storage.PACKED_MAX_ELEMENTS,
@@ -36,6 +38,8 @@ export function limitCollections(random: SeededRandom): void {
   set(namedRows, "SHORT_NAME_MAX_BYTES", shortName);
   set(partedRows, "PART_BYTES", part);
   set(storage, "PACKED_MAX_ELEMENTS", packed);
+  set(packedStrings, "PACKED_MAX_ELEMENTS", packed);
+  limitRuns(packed);
   set(expiredFields, "FIELDS_EXPIRED_BY_COMMAND", packed === USUAL[0] ? FIELDS_EXPIRED : 1);
   set(stringEdits, "CHANGED_INLINE_MAX_BYTES", packed === USUAL[0] ? INLINE_BYTES : 20);
   set(treeEditor, "LEAF_MAX_ELEMENTS", leaf);
@@ -47,18 +51,27 @@ export function limitCollections(random: SeededRandom): void {
   limitDocuments(packed === 2);
 }
 
+export function limitRuns(rows: number): void {
+  set(runs, "RUN_ROWS", rows);
+}
+
 /** With `areTiny`, nearly every array and object of a JSON document gets rows of its own. */
 export function limitDocuments(areTiny: boolean): void {
   set(references, "PACKED_DOCUMENT_BYTES", areTiny ? 24 : DOCUMENT_LIMITS[0]);
   set(references, "PART_TEXT_BYTES", areTiny ? 8 : DOCUMENT_LIMITS[1]);
 }
 
-const originals = new Map<string, () => void>();
+const originals: (() => void)[] = [];
 // Later test files of the same worker use the same modules. Outside Jest, each run sets all limits.
-process.on("testFileEnded", () => originals.forEach((restore) => restore()));
+process.on("testFileEnded", () =>
+  originals
+    .splice(0)
+    .reverse()
+    .forEach((restore) => restore()),
+);
 
 function set(module: object, name: string, value: number): void {
   const original: unknown = Reflect.get(module, name);
-  if (!originals.has(name)) originals.set(name, () => Reflect.set(module, name, original));
+  originals.push(() => Reflect.set(module, name, original));
   assert(Reflect.set(module, name, value), `the limit ${name} can be changed`);
 }

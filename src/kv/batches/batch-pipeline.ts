@@ -18,7 +18,7 @@ import type { Awaiting } from "./awaiting";
 import type { Batch } from "./batch";
 import { BatchBuffers, firstBatch } from "./batch-buffers";
 import { Doubt } from "./doubt";
-import type { RowWriter } from "./held-value";
+import type { RowWriter } from "./held-changes";
 import { Proposals } from "./proposals";
 import type { ReleaseSource, ReleaseWaiter } from "./release";
 import { SealTiming } from "./seal-timing";
@@ -131,8 +131,7 @@ export class BatchPipeline implements RoundMember {
     assert(this.owner.options.standby === undefined, "a standby logs only the rows of its primary");
     const batch = this.overlay.open;
     this.timing.stopLingering();
-    batch.writeHeldHeaders();
-    const held = batch.writeHeld();
+    batch.writeHeld();
     const { hlc, owner } = this;
     owner.beforeSeal?.(batch);
     owner.feeds.seal();
@@ -147,7 +146,6 @@ export class BatchPipeline implements RoundMember {
     this.proposals.waiting.push(batch);
     this.timing.sealed(batch);
     this.overlay.sealed(this.buffers.batchAfter(batch));
-    this.overlay.open.held = held;
   }
 
   private count({ operationCount, length }: Batch): void {

@@ -29,10 +29,8 @@ import type { ValueHeader } from "../../storage/index";
 import type { HybridClock } from "../hybrid-clock";
 import type { Round } from "../rounds/round";
 import type { HeaderRow } from "../rows/header-row";
-import type { HeldHeaders } from "./held-headers";
+import type { HeldChanges } from "./held-changes";
 import type { ReleaseWaiter } from "./release";
-import { HELD_CHANGE_BYTES, HELD_MAX_BYTES } from "./held-value";
-import type { HeldValue } from "./held-value";
 import { latestOperations } from "./latest-operations";
 import type { EncodedOperations } from "./latest-operations";
 import { ChangedElements } from "../rows/changed-elements";
@@ -82,7 +80,7 @@ export class Batch implements ViewedBytes {
   length = PAYLOAD_HEADER_BYTES;
   operationCount = 0;
   /** The operations that WATCH ignores, in ranges [from, to). */
-  private readonly unwatched: { readonly from: number; readonly to: number }[] = [];
+  private unwatched: { readonly from: number; readonly to: number }[] = [];
   /** The lower bounds of range deletions whose rows nothing can name any more. */
   garbage: Set<ByteString> | undefined = undefined;
   /** The batch must be proposed even without operations, because its clock value is the effect. */
@@ -113,12 +111,8 @@ export class Batch implements ViewedBytes {
   /** Monotonic time at which the batch was sealed. */
   sealedAtMs = 0;
   readonly waiters: ReleaseWaiter[] = [];
-  /** A value that commands change in memory (held-value.ts). */
-  held: HeldValue | undefined;
-  /** The estimated size of its changes that are not written yet. */
-  private heldBytes = 0;
-  /** Headers that scripts change in memory (held-headers.ts). */
-  heldHeaders: HeldHeaders | undefined;
+  /** Headers and nodes that commands change in memory. */
+  held: HeldChanges | undefined = undefined;
   private readonly copier = new WordCopier();
 
   /** `room` is the first buffer, or its size. */
@@ -139,38 +133,14 @@ export class Batch implements ViewedBytes {
   }
 
   get isEmpty(): boolean {
-    if (this.heldHeaders !== undefined && this.heldHeaders.changedCount > 0) return false;
-    return this.operationCount === 0 && !this.required && !this.hasHeldChanges && this.round === undefined;
+    if (this.held !== undefined && this.held.changedCount > 0) return false;
+    return this.operationCount === 0 && !this.required && this.round === undefined;
   }
 
-  get hasHeldChanges(): boolean {
-    return this.heldBytes > 0;
-  }
-
-  /** A command has changed the value in memory. Its rows are written later. */
-  hold(value: HeldValue): void {
-    if (this.held !== value) this.heldBytes = 0;
-    this.held = value;
-    this.heldBytes += HELD_CHANGE_BYTES;
-    if (this.heldBytes > HELD_MAX_BYTES) this.writeHeld();
-  }
-
-  /** Writes the changed rows of the held value. Returns the value, which the batch does not hold any more. */
-  writeHeld(): HeldValue | undefined {
-    const { held, hasHeldChanges } = this;
-    this.dropHeld();
-    if (hasHeldChanges) held?.writeRows(this);
-    return held;
-  }
-
-  writeHeldHeaders(): void {
-    this.heldHeaders?.writeAll(this);
-    this.heldHeaders = undefined;
-  }
-
-  dropHeld(): void {
+  /** Ends the holding, between two evaluations. */
+  writeHeld(): void {
+    this.held?.writeAll();
     this.held = undefined;
-    this.heldBytes = 0;
   }
 
   put(key: ByteString, value: ByteString): void {
@@ -356,7 +326,8 @@ export class Batch implements ViewedBytes {
     this.length = length;
     this.operationCount = operationCount;
     this.changedElements?.truncate(length, operationCount);
-    while ((this.unwatched.at(-1)?.from ?? -1) >= operationCount) this.unwatched.pop();
+    if (this.unwatched.length > 0)
+      this.unwatched = this.unwatched.filter(({ from }) => from < operationCount);
   }
 
   /** Runs `write`. WATCH ignores its changes. */

@@ -11,7 +11,6 @@ import {
   VERSION_BYTES,
   ValueEncoding,
   ValueType,
-  changedHeader,
   chunkKey,
   copyPatched,
   databaseOfKey,
@@ -38,8 +37,6 @@ import type { FeedList } from "./feed-list";
 const CHANGE_BYTES = 128;
 /** The event of a change whose command is unknown. */
 export const UNKNOWN_EVENT = "change";
-/** Hides the value of a header that is not current. */
-const OUTDATED = { encoding: ValueEncoding.elements, rest: "" } as const;
 
 /** The protocol's words for values. */
 export interface ValueTexts {
@@ -140,12 +137,6 @@ export class CapturedChanges {
   /** A write that does not bring its header. */
   touched(physical: number, key: ByteString): void {
     if (this.scope.list.matches(key)) this.add(physical, key, this.headerOf(physical, key), this.event);
-  }
-
-  /** A change of a large value whose header is written later. */
-  held(physical: number, key: ByteString): void {
-    const header = this.scope.list.matches(key) ? this.headerOf(physical, key) : null;
-    if (header !== null) this.add(physical, key, changedHeader(header, OUTDATED), this.event);
   }
 
   /** SET's way, which creates no string for most keys that do not match. */

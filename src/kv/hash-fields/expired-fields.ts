@@ -13,7 +13,7 @@ import {
   packedExpiries,
 } from "../../storage/index";
 import type { HashContents, ValueHeader } from "../../storage/index";
-import type { RowWriter } from "../batches/held-value";
+import type { RowWriter } from "../batches/held-changes";
 import type { Reader } from "../reader";
 import { notReady } from "../steps";
 import type { NotReady, Page } from "../steps";

@@ -11,7 +11,7 @@ import {
   withFieldTime,
 } from "../../storage/index";
 import type { HashContents } from "../../storage/index";
-import type { RowWriter } from "../batches/held-value";
+import type { RowWriter } from "../batches/held-changes";
 import { fitsHeader, packFields, writeTime } from "./stored-fields";
 import type { Field } from "./stored-fields";
 

@@ -20,6 +20,8 @@ import type { FieldRows, SlotSample, ValueHeader } from "../../storage/index";
 import { eachPage } from "../reader";
 import { bytesByGet } from "../reader";
 import type { Announcement, Reader, SlotRange } from "../reader";
+import { WHOLE_GAP } from "../values/run";
+import type { Gap } from "../values/run";
 import type { ScanLimits } from "../rows/scan";
 import { allReady, loaded, notReady } from "../steps";
 import type { NotReady, Page, Steps } from "../steps";
@@ -155,6 +157,15 @@ class FieldFilter implements Reader {
     if (times === notReady) return notReady;
     const isLive = (_: ByteString, at: number): boolean => !hasExpired(times[at]!, this.nowMs);
     return { keys: page.keys.filter(isLive), values: page.values.filter(isLive), next: page.next };
+  }
+
+  getNode(prefix: ByteString, number: number): ByteString | null | NotReady {
+    return this.all.getNode(prefix, number);
+  }
+
+  /** Runs have the expired fields, too. */
+  cachedRun(): Gap {
+    return WHOLE_GAP;
   }
 
   database(logical: number): number {

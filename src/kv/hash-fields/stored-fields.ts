@@ -15,7 +15,7 @@ import {
   withoutFieldTimes,
 } from "../../storage/index";
 import type { HashContents, ValueHeader } from "../../storage/index";
-import type { RowWriter } from "../batches/held-value";
+import type { RowWriter } from "../batches/held-changes";
 import type { Reader } from "../reader";
 import type { NotReady } from "../steps";
 

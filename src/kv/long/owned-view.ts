@@ -15,6 +15,7 @@ import type { OwnershipRow } from "../ownership/ownership-row";
 import type { SlotRange } from "../reader";
 import type { ScanLimits } from "../rows/scan";
 import type { PinnedView } from "./pinned-view";
+import type { ViewMemory } from "./view-memory";
 
 /** One moment of a group's data, on this node or on another one. Every read answers on a later turn. */
 export interface ReadView {
@@ -23,6 +24,8 @@ export interface ReadView {
   readonly databases: readonly number[];
   /** undefined if the group has never taken part in a move. Then it owns what the catalog says. */
   readonly owned: KeySet | undefined;
+  /** Only a view of this node's leader has it. */
+  readonly memory?: ViewMemory | undefined;
   scan(lower: ByteString, upper: ByteString, limits: ScanLimits, done: (page: ScanPage) => void): void;
   rows(keys: readonly ByteString[], done: (values: readonly (ByteString | null)[]) => void): void;
   count(logical: number, which: "live" | "lasting", done: (count: number) => void): void;
@@ -41,6 +44,10 @@ export class OwnedView implements ReadView {
   constructor(private readonly view: PinnedView) {
     this.nowMs = view.nowMs;
     this.databases = view.databases;
+  }
+
+  get memory(): ViewMemory | undefined {
+    return this.view.memory;
   }
 
   get owned(): KeySet | undefined {

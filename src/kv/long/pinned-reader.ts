@@ -1,4 +1,4 @@
-// Reads from a pinned view, for long commands. The rows are read on storage threads. So a read first returns `notReady`
+// Reads from a pinned view, for long commands. Rows that are not hot (view-memory.ts) are read on storage threads. Such a read first returns `notReady`
 // and records its request. `load` fetches all recorded requests. The repeated read then finds its answer here.
 //
 // An answer is kept until the second `load` after its last use. A command may therefore need several rows at once:
@@ -7,12 +7,15 @@
 //   b = header(y)  → not asked            b = header(y)  → missing
 import { BusyMap } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import { decodeValueHeader, headerKey, mayBeRowKey } from "../../storage/index";
+import { decodeValueHeader, headerKey, mayBeRowKey, nodeKey } from "../../storage/index";
 import type { ScanPage, SlotSample, ValueHeader } from "../../storage/index";
 import type { ReadView } from "./owned-view";
 import type { Announcement, Reader, SlotRange } from "../reader";
 import { bytesByGet, isLive } from "../reader";
 import { jobsOf } from "../rows/loads";
+import { WHOLE_GAP } from "../values/run";
+import type { Gap, NamedRows, Run } from "../values/run";
+import { Wanted, limitsForRuns } from "../values/runs";
 import { scanName } from "../rows/scan";
 import type { ScanLimits } from "../rows/scan";
 import { answerOf, notReady } from "../steps";
@@ -37,6 +40,9 @@ interface RowAnswer extends Answer {
 interface PageAnswer extends Answer {
   readonly page: ScanPage;
 }
+
+/** Each scan takes a trip to another thread. */
+const RUNS_A_SCAN = 8;
 
 export class PinnedReader implements Reader {
   readonly nowMs: number;
@@ -68,7 +74,11 @@ export class PinnedReader implements Reader {
     if (waiting === 0) return arrived();
     for (const keys of jobs) {
       view.rows(keys, (values) => {
-        keys.forEach((key, at) => rows.set(key, { key, value: values[at]!, isUsed: false }));
+        keys.forEach((key, at) => {
+          const value = values[at]!;
+          rows.set(key, { key, value, isUsed: false });
+          if (value !== null) view.memory?.keepElement(key, value);
+        });
         if (--waiting === 0) arrived();
       });
     }
@@ -106,6 +116,11 @@ export class PinnedReader implements Reader {
 
   get(key: ByteString): ByteString | null | NotReady {
     if (!mayBeRowKey(key)) return null;
+    const hot = this.view.memory?.element(key);
+    if (hot !== undefined) {
+      this.bytesRead += hot?.length ?? 0;
+      return hot;
+    }
     const answer = this.rows.get(key);
     if (answer === undefined) {
       this.missingRows.add(key);
@@ -120,6 +135,13 @@ export class PinnedReader implements Reader {
     return bytesByGet(this, key);
   }
 
+  getNode(prefix: ByteString, number: number): ByteString | null | NotReady {
+    const hot = this.view.memory?.node(prefix, number);
+    if (hot === undefined) return this.get(nodeKey(prefix, number));
+    this.bytesRead += hot.length;
+    return hot;
+  }
+
   scan(lower: ByteString, upper: ByteString, limits: ScanLimits): Page | NotReady {
     const name = scanName(lower, upper, limits);
     const answer = this.pages.get(name);
@@ -132,6 +154,17 @@ export class PinnedReader implements Reader {
     const last = keys[keys.length - 1];
     if (done || last === undefined) return { keys, values, next: undefined };
     return { keys, values, next: limits.reverse === true ? last : last + "\0" };
+  }
+
+  cachedRun(rows: NamedRows, subKey: ByteString): Run | Gap | NotReady {
+    const { memory } = this.view;
+    if (memory === undefined) return WHOLE_GAP;
+    const found = memory.findRun(rows, subKey);
+    if (!(found instanceof Wanted)) return found;
+    const page = this.scan(found.lower, found.upper, limitsForRuns(RUNS_A_SCAN));
+    if (page === notReady) return notReady;
+    memory.keepRuns(found, page);
+    return memory.findRun(rows, subKey);
   }
 
   countKeys(logical: number, which: "live" | "lasting"): Steps<number> {

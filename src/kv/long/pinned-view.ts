@@ -27,6 +27,7 @@ import { decodeOwnership } from "../ownership/ownership-row";
 import type { OwnershipRow } from "../ownership/ownership-row";
 import type { SlotRange } from "../reader";
 import type { ScanLimits } from "../rows/scan";
+import type { ViewMemory } from "./view-memory";
 
 /** The offset of the log index in the applied record, after the format byte (src/storage/README.md, "Key spaces"). */
 const APPLIED_INDEX_OFFSET = 1;
@@ -63,6 +64,7 @@ export class PinnedView {
     private readonly group: number,
     nowMsAt: (appliedIndex: number) => number,
     private readonly decoded: DecodedOwnership = { value: null, row: undefined },
+    readonly memory?: ViewMemory,
   ) {
     this.snapshot = storage.pinSnapshot();
     // Read both rows from the snapshot itself: storage may have applied more entries by now.

@@ -8,6 +8,7 @@ import type { RowStorage } from "../../storage/index";
 import type { KeyLocks } from "../locks/key-locks";
 import { PinnedView } from "./pinned-view";
 import type { DecodedOwnership } from "./pinned-view";
+import { ViewMemory } from "./view-memory";
 
 /** The part of the evaluator that pinned views need. */
 export interface ViewScope {
@@ -53,8 +54,10 @@ export class PinnedViews {
    * leadership was lost. The receiver must release it.
    */
   pin(ready: (view: PinnedView | undefined) => void): void {
-    const { storage, group } = this.scope;
-    this.whenShown((judgedMs) => new PinnedView(storage, group, judgedMs, this.ownership), ready);
+    const { storage, group, overlay } = this.scope;
+    const make = (judgedMs: TimeAt): PinnedView =>
+      new PinnedView(storage, group, judgedMs, this.ownership, new ViewMemory(overlay));
+    this.whenShown(make, ready);
   }
 
   /** Waits like `pin`, but gives only the entry and the time of the view. That saves a snapshot and its reads. */

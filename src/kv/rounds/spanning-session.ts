@@ -8,12 +8,12 @@ import type { ByteString } from "../../base/index";
 import { getU32String, slotOffset, slotOfRow, u32String } from "../../storage/index";
 import type { SlotSample, ValueHeader } from "../../storage/index";
 import type { Splice } from "../batches/batch";
-import type { HeldValue } from "../batches/held-value";
 import type { StoredHash } from "../hash-fields/stored-fields";
 import type { HybridClock } from "../hybrid-clock";
 import type { KeyLock } from "../locks/key-locks";
 import type { Announcement } from "../reader";
 import type { HeaderRow } from "../rows/header-row";
+import type { Gap, NamedRows, Run } from "../values/run";
 import type { ScanLimits, ScanResult } from "../rows/scan";
 import type { GroupSession, Session } from "../session";
 import type { Savepoint } from "../session-effects";
@@ -146,8 +146,9 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
     session.putInlineString(id, source, keyStart, keyEnd, value, valueStart, valueEnd, expiryMs);
   }
 
-  get maySplice(): boolean {
-    return this.groups.every(({ session }) => session.maySplice);
+  maySplice(database: number, source: Buffer, start: number, end: number): boolean {
+    const session = this.at(slotOf(source, start, end));
+    return session.maySplice(this.idIn(session, database), source, start, end);
   }
 
   putSpliced(row: HeaderRow, splice: Splice): void {
@@ -167,6 +168,11 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
   expireFields(hash: StoredHash, maxFields?: number): ValueHeader | NotReady {
     const session = this.ofKey(hash.key);
     return session.expireFields({ ...hash, database: this.idIn(session, hash.database) }, maxFields);
+  }
+
+  isOftenRewritten(database: number, userKey: ByteString, header: ValueHeader): boolean {
+    const session = this.ofKey(userKey);
+    return session.isOftenRewritten(this.idIn(session, database), userKey, header);
   }
 
   usageOf(hash: StoredHash, nowMs: number): { idleMs: number; frequency: number } {
@@ -193,6 +199,16 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
   get(key: ByteString): ByteString | null | NotReady {
     const session = this.ofRow(key);
     return session.get(this.rowIn(session, key));
+  }
+
+  getNode(prefix: ByteString, number: number): ByteString | null | NotReady {
+    const session = this.ofRow(prefix);
+    return session.getNode(this.rowIn(session, prefix), number);
+  }
+
+  putNode(prefix: ByteString, number: number, value: ByteString | null): void {
+    const session = this.ofRow(prefix);
+    session.putNode(this.rowIn(session, prefix), number, value);
   }
 
   bytes(key: ByteString, length?: number): Buffer | null | NotReady {
@@ -233,6 +249,11 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
     if (page === notReady || lower === from) return page;
     const back = (key: ByteString): ByteString => withDatabase(key, databaseOf(from));
     return { ...page, keys: page.keys.map(back), next: page.next && back(page.next) };
+  }
+
+  cachedRun({ prefix, hasContents }: NamedRows, subKey: ByteString): Run | Gap | NotReady {
+    const session = this.ofRow(prefix);
+    return session.cachedRun({ prefix: this.rowIn(session, prefix), hasContents }, subKey);
   }
 
   keepPage(page: Page): void {
@@ -329,14 +350,6 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
   }
 
   // ── Left to a transaction over all groups ─────────────────────────────────────────────────────────────────────────
-
-  held(): HeldValue | undefined {
-    return undefined;
-  }
-
-  hold(): boolean {
-    return false;
-  }
 
   claimAllKeys(): boolean {
     return false;

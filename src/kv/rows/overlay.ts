@@ -51,6 +51,7 @@ import type { RowCache } from "./row-cache";
 import { HeaderRow } from "./header-row";
 import { longValueOf } from "./element-table";
 import type { RecordTable } from "./record-table";
+import { overlaps } from "../values/run-table";
 
 /** Limits for the applied batches that wait for the index. */
 const BACKLOG_MAX_OPERATIONS = 4096;
@@ -84,6 +85,8 @@ export interface OverlayRow {
 export class Overlay {
   committedSequence = 0;
   appliedSequence = 0;
+  /** Rises with each `clear`. */
+  leadershipsTotal = 0;
   /** Sealed batches that are not applied, oldest first. */
   private readonly unapplied = new RingQueue<Batch>();
   /** Sealed batches that are not indexed to their end, oldest first. Some may be applied. */
@@ -138,6 +141,7 @@ export class Overlay {
 
   /** Leadership was lost: drops all effects that are not applied, and the cache. */
   clear(open: Batch): void {
+    this.leadershipsTotal++;
     this.unapplied.clear();
     this.unindexed.clear();
     this.backlogOperations = 0;
@@ -302,6 +306,16 @@ export class Overlay {
     return count;
   }
 
+  /** The last batch that has effects so far. */
+  get newestSequence(): number {
+    return this.open.isEmpty ? this.open.sequence - 1 : this.open.sequence;
+  }
+
+  /** Whether a range deletion that is not applied may cover rows of the collection with this prefix. */
+  deletesRangeOf(prefix: ByteString): boolean {
+    return this.ranges.some(({ lower, upper }) => overlaps(prefix, lower, upper));
+  }
+
   get hasRanges(): boolean {
     return this.ranges.length > 0;
   }
@@ -373,10 +387,12 @@ export class Overlay {
         const lower = buffer.toString("latin1", keyStart, keyEnd);
         const upper = buffer.toString("latin1", reader.valueStart, reader.valueEnd);
         this.ranges.push({ lower, upper, sequence, order, isGarbage: batch.garbage?.has(lower) === true });
+        this.cache.runs.deleted(lower, upper, collectionOf(lower, upper) !== undefined);
         continue;
       }
       const { valueStart, valueEnd } = reader;
       const isHeader = buffer[keyStart] === Space.header;
+      if (!isHeader) this.cache.runs.changed(buffer, keyStart, keyEnd, sequence);
       if (!isHeader && valueEnd - valueStart > LONG_VALUE_BYTES) {
         this.indexLong(batch, keyStart, keyEnd, valueStart, valueEnd, order);
         continue;

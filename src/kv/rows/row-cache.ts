@@ -17,17 +17,21 @@ import { ElementTable } from "./element-table";
 import { HeaderTable } from "./header-table";
 import { Misses } from "./misses";
 import type { RowBudget } from "./record-table";
+import { NodeTable } from "../values/node-table";
+import { RunTable } from "../values/run-table";
 import { WholeCollections } from "./whole-collections";
 
 function newBudget(): RowBudget {
   return { youngBytes: 0, youngMaxSequence: 0, oldMaxSequence: 0 };
 }
 
-/** All rows of a group in memory. Headers and other rows have a table each, and age together. */
+/** All rows of a group in memory. Headers, other rows, runs and nodes have a table each, and age together. */
 export class RowCache implements AgingRows {
   private readonly budget = newBudget();
   readonly headers = new HeaderTable(this.budget);
   readonly elements = new ElementTable(this.budget);
+  readonly runs = new RunTable(this.budget);
+  readonly nodes = new NodeTable(this.budget);
   readonly whole = new WholeCollections();
   /**
    * Rows of batches up to this one may have been forgotten. A load that began before that batch was applied is not
@@ -41,8 +45,11 @@ export class RowCache implements AgingRows {
   readonly statistics = { hitsTotal: 0, missesTotal: 0, rotationsTotal: 0 };
   readonly misses = new Misses(this.statistics);
 
-  /** `allowanceUsed` is called when the rows need more than `allowedBytes`. */
-  constructor(private readonly allowanceUsed: () => void) {}
+  /** `allowanceUsed` is called when the rows need more than `allowedBytes`. Without `keepsValues`, there are no runs and nodes. */
+  constructor(
+    private readonly allowanceUsed: () => void,
+    private readonly keepsValues = true,
+  ) {}
 
   /** Bytes of the young generation, about half of the total. */
   get bytes(): number {
@@ -51,7 +58,14 @@ export class RowCache implements AgingRows {
 
   /** All memory of both generations, including what waits to be used again. */
   get heldBytes(): number {
-    return this.headers.heldBytes + this.elements.heldBytes;
+    return this.headers.heldBytes + this.elements.heldBytes + this.runs.heldBytes + this.nodes.heldBytes;
+  }
+
+  /** Runs and nodes may each take half of this. */
+  shareHeap(bytes: number): void {
+    if (!this.keepsValues) return;
+    this.runs.maxBytes = bytes / 2;
+    this.nodes.maxBytes = bytes / 2;
   }
 
   get rows(): number {
@@ -70,6 +84,8 @@ export class RowCache implements AgingRows {
   rotateWhenFull(): void {
     this.headers.limitRecent();
     this.elements.limitRecent();
+    if (this.runs.isFull && this.runs.heldBytes > 0) this.runs.rotate();
+    if (this.nodes.isFull && this.nodes.heldBytes > 0) this.nodes.rotate();
     if (this.bytes < this.allowedBytes || !this.mayAge) return;
     if (this.isDue) this.age();
     this.allowanceUsed();
@@ -84,6 +100,8 @@ export class RowCache implements AgingRows {
     this.forgot(budget.oldMaxSequence);
     budget.oldMaxSequence = budget.youngMaxSequence;
     budget.youngMaxSequence = 0;
+    this.runs.rotate();
+    this.nodes.rotate();
     budget.youngBytes = 0;
     this.headers.rotate();
     this.elements.rotate();
@@ -98,6 +116,8 @@ export class RowCache implements AgingRows {
   clear(sequence: number): void {
     this.headers.clear();
     this.elements.clear();
+    this.runs.clear();
+    this.nodes.clear();
     this.whole.clear();
     Object.assign(this.budget, newBudget());
     this.forgot(sequence);

@@ -41,6 +41,8 @@ class Rows implements AgingRows {
     this.memory.allowanceUsed();
   }
 
+  shareHeap(): void {}
+
   age(): void {
     this.isDue = this.isHeld;
     if (this.isDue) return;
@@ -100,7 +102,14 @@ describe("writes in flight", () => {
     one.propose(499);
     memory.awaitRelief(one);
     one.apply(998);
-    memory.leave(one, { bytes: 0, allowedBytes: 0, heldBytes: 0, isDue: false, age: () => undefined });
+    memory.leave(one, {
+      bytes: 0,
+      allowedBytes: 0,
+      heldBytes: 0,
+      isDue: false,
+      age: () => undefined,
+      shareHeap: () => undefined,
+    });
     expect(memory.isCongested(other)).toBe(false);
   });
 });

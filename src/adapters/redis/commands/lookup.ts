@@ -1,7 +1,7 @@
 // Shared by commands on single keys: the check of the type, and the statistics and events of lookups.
 import type { ByteString } from "../../../base/index";
 import { loaded, notReady } from "../../../kv/index";
-import type { HeldValue, NotReady, Session, Steps } from "../../../kv/index";
+import type { NotReady, Session, Steps } from "../../../kv/index";
 import type { ReplyWriter } from "../../../resp/index";
 import type { ValueHeader } from "../../../storage/index";
 import { ERR_WRONG_TYPE } from "../errors";
@@ -163,14 +163,12 @@ type EditorClass<Editor> = new (
   header: ValueHeader | null,
 ) => Editor;
 
-/** Opens an editor for argument `keyAt`, or finds the held one (kv/batches/held-value.ts). Returns undefined after replying that the key holds another type. */
-export function opener<Editor extends HeldValue>(type: number, Editor: EditorClass<Editor>) {
+/** Opens an editor for argument `keyAt`. Returns undefined after replying that the key holds another type. */
+export function opener<Editor>(type: number, Editor: EditorClass<Editor>) {
   return (context: DataContext, keyAt = 1): Editor | undefined | NotReady => {
     const { args, connection, session } = context;
     const database = session.database(connection.database);
     const key = args.string(keyAt);
-    const held = session.held(database, key);
-    if (held !== undefined && held instanceof Editor) return held;
     const header = session.header(database, key);
     if (header === notReady) return notReady;
     return isWrongType(context, header, type) ? undefined : new Editor(session, database, key, header);

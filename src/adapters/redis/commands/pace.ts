@@ -10,6 +10,12 @@ const ITEM_BYTES = 1024;
 /** A command that visits more elements than this begins as a long one. */
 export const ELEMENTS_A_TURN = 1000;
 
+/** The same for a command that only copies or compares packed elements. If they are not in memory, its first turn ends by time. */
+export const COPIED_A_TURN = 10_000;
+
+/** A command that has read this much is a long one, whose reply is sent in parts. */
+export const BYTES_A_TURN = 512 * 1024;
+
 export class Pace {
   private bytes = 0;
 

@@ -202,12 +202,7 @@ export class CommandEvaluation {
     const { statistics } = connection.server;
     const { keyspaceHitsTotal, keyspaceMissesTotal } = statistics;
     if (committed) evaluator.beginCommitted(attempt, this.momentIsRead);
-    else
-      evaluator.beginLatest(
-        attempt,
-        this.momentIsRead,
-        holdingOf(connection, definition, sites !== undefined),
-      );
+    else evaluator.beginLatest(attempt, this.momentIsRead, holdingOf(connection, definition));
     if (!committed) evaluator.session.nameChanges(command.event);
     if (defers) {
       evaluator.session.defersHeaders = true;

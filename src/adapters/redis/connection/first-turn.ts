@@ -18,9 +18,6 @@ const SPANNING_SLICE_MS = 10;
  */
 const MAX_RESTARTS = 2;
 
-/** A longer command does not change a held value. */
-const HELD_MAX_COMMAND_BYTES = 4096;
-
 /** The command takes more than one turn. */
 export const tooLong: unique symbol = Symbol("too long");
 export type TooLong = typeof tooLong;
@@ -47,15 +44,7 @@ export function runStepsInTurn(
   }
 }
 
-/** A long argument may exceed the limit of a row. The changes of a client with a mark must be told from those of others. */
-export function holdingOf(
-  { args, author }: ClientContext,
-  { holdsHeaders, mayChangeHeld }: EvaluatedFunction,
-  isSpanning: boolean,
-): Holding {
-  if (author !== undefined) return "nothing";
-  if (holdsHeaders === true) return "headers";
-  if (mayChangeHeld === undefined || isSpanning) return "nothing";
-  const isShort = args.end(args.count - 1) - args.start(0) <= HELD_MAX_COMMAND_BYTES;
-  return isShort && mayChangeHeld(args) ? "value" : "nothing";
+/** The changes of a client with a mark must be told from those of others. */
+export function holdingOf({ author }: ClientContext, { holdsHeaders }: EvaluatedFunction): Holding {
+  return author !== undefined ? "nothing" : holdsHeaders === true ? "all" : "collections";
 }

@@ -39,12 +39,7 @@ export interface Evaluation<Context> {
   readonly run: (context: Context) => void | NotReady | Steps;
   /** A second, faster form of the usual case. Written only where a benchmark justifies it (perf-reports/README.md). */
   readonly short?: (context: Context) => void | NotReady | UseSteps;
-  /**
-   * Whether the command may change the held value of the open batch (kv/batches/held-value.ts). With these arguments, it must
-   * read everything that it needs before it changes anything.
-   */
-  readonly mayChangeHeld?: (args: Arguments) => boolean;
-  /** The command uses many keys, and usually the same ones as its last call. So their headers stay decoded (kv/batches/held-headers.ts). */
+  /** The command uses many keys, and usually the same ones as its last call. So their headers stay decoded (kv/batches/held-changes.ts). */
   readonly holdsHeaders?: boolean;
   /** Whether a write command changes nothing with these arguments. Then it can be a long read, whose reply is sent in parts. */
   readonly onlyReads?: (args: Arguments) => boolean;
@@ -274,7 +269,6 @@ const BLANK_FUNCTION = blank<EvaluatedFunction<never>>([
   "kind",
   "run",
   "short",
-  "mayChangeHeld",
   "holdsHeaders",
   "onlyReads",
   "preparesWrite",

@@ -4,18 +4,10 @@
 //
 // Like Redis, this returns a hash or set whole if Redis would store that as an integer set or a listpack. Here this ends
 // at 1,000 elements, whatever the parameters say. A collection in its header row is always returned whole.
-import { prefixEnd } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import { liveHashOf, loaded } from "../../../../kv/index";
-import type { LiveHash, Page, Reader, Steps } from "../../../../kv/index";
-import {
-  ValueEncoding,
-  ValueType,
-  contentInRow,
-  getU32String,
-  nameInRow,
-  u32String,
-} from "../../../../storage/index";
+import type { LiveHash, NamedRows, Reader, Run, Steps } from "../../../../kv/index";
+import { ValueEncoding, ValueType, PackedCursor, u32String } from "../../../../storage/index";
 import { ERR_CURSOR } from "../../errors";
 import type { DataContext, DataFunction } from "../../table/data-context";
 import { FOUND_MAX_BYTES, FoundItems } from "../keyspace/found-items";
@@ -27,7 +19,7 @@ import type { TypeDefinition } from "../types/type-definition";
 import { writeReply } from "../nested-replies";
 import { ROW_PAGE } from "../pages";
 import { ELEMENTS_A_TURN } from "../pace";
-import { eachNamedElement } from "./named-elements";
+import { eachNamedElement, eachRun } from "./named-runs";
 
 /** One more than the highest hash. */
 const HASHES_END = 0x1_0000_0000;
@@ -83,8 +75,9 @@ export function scanCommand(kind: Scannable): DataFunction {
     };
     const value = yield* loaded(() => liveHashOf(reader, stored));
     const prefix = elementsOf(value.database, value.key, value.header) + kind.namedRows;
+    const rows = { prefix, hasContents: kind.shown !== undefined };
     const isWhole = yield* kind.whole(context, value, count, add);
-    const next = isWhole ? HASHES_END : yield* findElements(value.reader, prefix, cursor, count, found, add);
+    const next = isWhole ? HASHES_END : yield* findElements(value.reader, rows, cursor, count, found, add);
     reply.array(2);
     reply.bulk(next >= HASHES_END ? "0" : String(next));
     yield* found.replyWith(reply);
@@ -94,30 +87,33 @@ export function scanCommand(kind: Scannable): DataFunction {
 /** Finds about `count` elements from a hash on. Returns the hash at which the next page begins. */
 function* findElements(
   reader: Reader,
-  prefix: ByteString,
-  cursor: number,
+  rows: NamedRows,
+  first: number,
   count: number,
   found: FoundItems,
   add: Found,
 ): Steps<number> {
-  const rowAt = (hash: number): ByteString =>
-    hash >= HASHES_END ? prefixEnd(prefix)! : prefix + u32String(hash);
-  let rowsLeft = count;
-  let end = HASHES_END;
-  let lower = rowAt(cursor);
-  if (cursor >= end) return end;
-  for (;;) {
-    const maxRows = rowsLeft > 0 ? Math.min(ROW_PAGE.maxRows, rowsLeft) : ROW_PAGE.maxRows;
-    const page: Page = yield* loaded(() => reader.scan(lower, rowAt(end), { ...ROW_PAGE, maxRows }));
-    add(
-      page.keys.map((row, i) => nameInRow(row, prefix.length, page.values[i]!)),
-      page.keys.map((row, i) => contentInRow(row, prefix.length, page.values[i]!)),
-    );
-    rowsLeft -= page.keys.length;
-    if (page.next === undefined) return end;
-    lower = page.next;
-    // The page is full. Only elements with the same hash as the last one still belong to it.
-    if (rowsLeft <= 0 || found.bytes >= FOUND_MAX_BYTES) end = getU32String(lower, prefix.length) + 1;
-    yield "pause";
-  }
+  let next = HASHES_END;
+  if (first >= next) return next;
+  let [left, lastHash] = [count, -1];
+  const visit = (run: Run): boolean => {
+    const [names, contents]: [ByteString[], ByteString[]] = [[], []];
+    if (found.bytes >= FOUND_MAX_BYTES) left = 0;
+    const cursor = new PackedCursor(run.packed);
+    for (let rank = 0; cursor.next(); rank++, left--) {
+      // If the page is full, only elements with the same hash as the last one still belong to it.
+      if (left <= 0 && run.hashAt(rank) !== lastHash) {
+        next = lastHash + 1;
+        break;
+      }
+      lastHash = run.hashAt(rank);
+      names.push(cursor.text);
+      if (rows.hasContents && cursor.next()) contents.push(cursor.text);
+    }
+    add(names, contents);
+    return next === HASHES_END;
+  };
+  const maxRows = Math.min(ROW_PAGE.maxRows, count + 1);
+  yield* eachRun(reader, rows, u32String(first), visit, { ...ROW_PAGE, maxRows });
+  return next;
 }

@@ -3,11 +3,10 @@
 import type { ByteString } from "../../../../base/index";
 import type { Session } from "../../../../kv/index";
 import {
-  PACKED_MAX_BYTES,
-  PACKED_MAX_ELEMENTS,
   PackedCursor,
   ValueEncoding,
   ValueType,
+  fitsHeader,
   nameSubKey,
   namedValue,
   packString,
@@ -24,6 +23,7 @@ export class NamedBuilder {
     private readonly type: number,
     /** Begins the keys of all element rows. */
     private readonly prefix: ByteString,
+    private readonly staysPacked = fitsHeader,
   ) {}
 
   /** Adds an element that the collection does not have yet. A set's member has no content. */
@@ -31,9 +31,7 @@ export class NamedBuilder {
     this.length++;
     if (!this.hasRows) {
       const text = this.type === ValueType.hash ? packString(name) + packString(content) : packString(name);
-      const isSmall =
-        this.length <= PACKED_MAX_ELEMENTS && this.packed.length + text.length <= PACKED_MAX_BYTES;
-      if (isSmall) {
+      if (this.staysPacked(this.length, this.packed.length + text.length)) {
         this.packed += text;
         return;
       }

@@ -5,28 +5,25 @@
 //
 // A collection that outgrows its header row gets element rows, in the same incarnation. It keeps them until it is deleted
 // or replaced. The length in the header is the number of elements, and a collection without elements does not exist.
-import { assert, prefixEnd } from "../../../../base/index";
+import { prefixEnd } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
-import { eachPage, notReady } from "../../../../kv/index";
-import type { NotReady, Page, Reader, Session, Steps } from "../../../../kv/index";
+import { notReady } from "../../../../kv/index";
+import type { NotReady, Page, Reader, Session } from "../../../../kv/index";
 import {
-  PACKED_MAX_BYTES,
+  BUSY_PACKED_BYTES,
   PACKED_MAX_ELEMENTS,
   ValueEncoding,
   ValueType,
   changedHeader,
-  contentInRow,
   contentOfName,
+  fitsHeader,
   hasLongName,
-  nameInRow,
   nameSubKey,
   namedValue,
 } from "../../../../storage/index";
 import { elementsOf } from "../strings/string-values";
 import { nextHeader } from "../types/stored-value";
 import type { StoredValue, ValuePlace } from "../types/stored-value";
-import { ROW_PAGE, eachPageInSteps } from "../pages";
-import { putLength } from "./held-length";
 import { contentIn, contentsIn, packedWith, packedWithout, unpackElements } from "./packed-elements";
 
 /** The size of a row is not known before it is loaded. So a read that minds the size of its result asks for few at once. */
@@ -98,7 +95,10 @@ export function putElements(
     const { packed, count } = packedWith(type, rest, names, contents);
     const length = oldLength + count;
     if (type === ValueType.set && count === 0) return 0;
-    if (length <= PACKED_MAX_ELEMENTS && packed.length <= PACKED_MAX_BYTES) {
+    if (
+      fitsHeader(length, packed.length) &&
+      !(count === 0 && isBusy(session, { database, key, header: header! }, contents))
+    ) {
       session.putHeader(
         database,
         key,
@@ -141,9 +141,31 @@ export function putElements(
     if (!isSet || isPacked || fresh.has(row)) session.put(row, content);
   }
   const length = oldLength + fresh.size;
-  if (isPacked) session.putHeader(database, key, changedHeader(next, { length }));
-  else if (fresh.size > 0) putLength(session, { database, key, header }, length);
+  if (isPacked || fresh.size > 0) session.putHeader(database, key, changedHeader(next, { length }));
   return fresh.size;
+}
+
+/** Whether a packed hash in which these contents replace others should move to rows. Its fields then lose the order in which they were added. */
+function isBusy(
+  session: Session,
+  { database, key, header }: StoredValue,
+  contents: readonly ByteString[],
+): boolean {
+  const { length } = header.rest;
+  return (
+    length > BUSY_PACKED_BYTES &&
+    contents.length * 4 < header.length &&
+    session.isOftenRewritten(database, key, header)
+  );
+}
+
+/** Gives the elements of a packed hash or set rows of their own, and puts its header. */
+export function spreadElements(session: Session, { database, key, header }: StoredValue): void {
+  const prefix = elementsOf(database, key, header);
+  session.beginElements(prefix);
+  for (const [name, content] of unpackElements(header.type, header.rest))
+    session.put(prefix + nameSubKey(name), namedValue(name, content));
+  session.putHeader(database, key, changedHeader(header, { encoding: ValueEncoding.elements, rest: "" }));
 }
 
 /** The usual case of a collection with element rows. */
@@ -158,7 +180,7 @@ function putOneRow(
   if (old === notReady) return notReady;
   if (old === null || header.type !== ValueType.set) session.put(row, namedValue(name, content));
   if (old !== null) return 0;
-  putLength(session, { database, key, header }, header.length + 1);
+  session.putHeader(database, key, changedHeader(header, { length: header.length + 1 }));
   return 1;
 }
 
@@ -195,47 +217,13 @@ export function removePresent(
   const length = header.length - names.size;
   if (header.encoding === ValueEncoding.packed) {
     const rest = packedWithout(header.type, header.rest, names);
-    return session.putHeader(database, key, changedHeader(header, { length, rest }));
+    const next = changedHeader(header, { length, rest });
+    if (fitsHeader(length, rest.length)) return session.putHeader(database, key, next);
+    return spreadElements(session, { database, key, header: next });
   }
   const prefix = elementsOf(database, key, header);
   for (const name of names) session.delete(prefix + nameSubKey(name));
-  putLength(session, { database, key, header }, length);
-}
-
-/** Visits every element: those in the header row in the order in which they were added, others in the order of rows. */
-export function* eachNamedElement(
-  reader: Reader,
-  { database, key, header }: StoredValue,
-  visit: (name: ByteString, content: ByteString) => void,
-): Steps {
-  if (header.encoding === ValueEncoding.packed) {
-    for (const [name, content] of unpackElements(header.type, header.rest)) visit(name, content);
-    return;
-  }
-  const prefix = elementsOf(database, key, header);
-  let rows = 0;
-  yield* eachPage(reader, prefix, prefixEnd(prefix)!, ROW_PAGE, ({ keys, values }) => {
-    const at = prefix.length;
-    keys.forEach((row, i) => visit(nameInRow(row, at, values[i]!), contentInRow(row, at, values[i]!)));
-    rows += keys.length;
-  });
-  assert(rows === header.length, "a collection has as many rows as its header says");
-}
-
-/** Visits the members of a set page by page. `visit` can wait. It returns false to end early. */
-export function* eachPageOfNames(
-  reader: Reader,
-  { database, key, header }: StoredValue,
-  visit: (names: readonly ByteString[]) => Steps<boolean | void>,
-): Steps {
-  if (header.encoding === ValueEncoding.packed) {
-    yield* visit([...unpackElements(header.type, header.rest).keys()]);
-    return;
-  }
-  const prefix = elementsOf(database, key, header);
-  yield* eachPageInSteps(reader, { lower: prefix, upper: prefixEnd(prefix)! }, ROW_PAGE, ({ keys, values }) =>
-    visit(keys.map((row, i) => nameInRow(row, prefix.length, values[i]!))),
-  );
+  session.putHeader(database, key, changedHeader(header, { length }));
 }
 
 /**

@@ -4,7 +4,7 @@ import type { ByteString } from "../../../../base/index";
 import type { ReplyWriter } from "../../../../resp/index";
 import { PackedCursor, ValueEncoding, ValueType, packString } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import type { LeafPart } from "./counted-tree/counted-tree";
+import type { LeafPart } from "./counted-tree/leaf-parts";
 
 /** The elements by name. The content of a set's member is empty. */
 export type Elements = Map<ByteString, ByteString>;
@@ -16,7 +16,8 @@ export interface PackedChange {
 }
 
 /** Up to this many names are compared with each element. For more, a `Map` is faster. */
-const FEW_NAMES = 8;
+const FEW_NAMES = 16;
+const COPIED_BYTES = 1024;
 
 function hasContents(type: number): boolean {
   return type === ValueType.hash;
@@ -41,17 +42,18 @@ function packElements(type: number, elements: Elements): ByteString {
   return packed;
 }
 
-/** Writes every `step`th packed string to the reply, from that with the index `first` on. Creates no strings. */
-export function replyWithPacked(reply: ReplyWriter, packed: ByteString, first: number, step: number): void {
+/** Writes every `step`th of `count` packed strings to the reply, from that with the index `first` on. Creates no strings. */
+export function replyWithPacked(
+  reply: ReplyWriter,
+  packed: ByteString,
+  count: number,
+  first = 0,
+  step: 1 | 2 = 1,
+): void {
+  if (count === 0) return;
   const cursor = new PackedCursor(packed);
-  if (step === 1) {
-    let count = 0;
-    while (cursor.next()) count++;
-    return reply.packedBulks(packed, 0, packed.length, count);
-  }
-  for (let at = 0; cursor.next(); at++) {
-    if (at % step === first) reply.bulkPart(packed, cursor.start, cursor.end);
-  }
+  cursor.skip(first);
+  reply.packedBulks(packed, cursor.end, packed.length, count - first, 0, step);
 }
 
 /** Moves behind the name of an element. Returns false if there is no such element. */
@@ -105,28 +107,35 @@ function areDistinct(names: readonly ByteString[]): boolean {
   return true;
 }
 
-/** The usual case. It replaces contents in place, and creates no strings for the other elements. */
+/** The usual case. It passes once over the elements, and creates no strings for those that stay. */
 function packedWithFew(
   type: number,
   packed: ByteString,
   names: readonly ByteString[],
   contents: readonly ByteString[],
 ): PackedChange {
-  let kept = packed;
-  let added = "";
-  let count = 0;
-  for (let at = 0; at < names.length; at++) {
-    const name = names[at]!;
-    const cursor = new PackedCursor(kept);
-    if (!findName(type, cursor, name)) {
-      added += hasContents(type) ? packString(name) + packString(contents[at]!) : packString(name);
-      count++;
-    } else if (hasContents(type)) {
-      cursor.next();
-      kept = kept.slice(0, cursor.at) + packString(contents[at]!) + kept.slice(cursor.end);
-    }
+  const cursor = new PackedCursor(packed);
+  let [result, keptTo] = ["", 0];
+  // A bit for each name that was not found yet.
+  let missing = 2 ** names.length - 1;
+  while (missing !== 0 && cursor.next()) {
+    let at = 0;
+    while (at < names.length && !cursor.is(names[at]!)) at++;
+    if (hasContents(type)) cursor.next();
+    if (at === names.length) continue;
+    missing &= ~(1 << at);
+    if (!hasContents(type)) continue;
+    result += packed.slice(keptTo, cursor.at) + packString(contents[at]!);
+    keptTo = cursor.end;
   }
-  return { packed: kept + added, count };
+  result += packed.slice(keptTo);
+  let count = 0;
+  for (let at = 0; missing !== 0; at++, missing >>= 1) {
+    if ((missing & 1) === 0) continue;
+    result += hasContents(type) ? packString(names[at]!) + packString(contents[at]!) : packString(names[at]!);
+    count++;
+  }
+  return { packed: result, count };
 }
 
 /** The packed elements without those that are named. */
@@ -164,8 +173,9 @@ export function isValidCollection({ encoding, length, rest }: ValueHeader, width
 /** Writes a part of packed elements, without a string for each. The first `dropped` bytes of each element are left out. */
 export function replyWithPart(reply: ReplyWriter, { packed, skipped, taken }: LeafPart, dropped = 0): void {
   const cursor = new PackedCursor(packed);
-  for (let at = 0; at < skipped; at++) cursor.next();
+  cursor.skip(skipped);
   const start = cursor.end;
-  for (let at = 0; at < taken; at++) cursor.next();
-  reply.packedBulks(packed, start, cursor.end, taken, dropped);
+  // Finding the end of a short leaf takes longer than copying it.
+  if (packed.length - start > COPIED_BYTES) cursor.skip(taken);
+  reply.packedBulks(packed, start, cursor.end > start ? cursor.end : packed.length, taken, dropped);
 }

@@ -3,7 +3,7 @@
 // The element rows lie in the order of 32-bit hashes, so a range of hashes holds about as many elements as any other of
 // the same width. The hashes are divided into ranges of 16 elements on average. One draw:
 //
-//   1. Choose a range, and read its n elements.
+//   1. Choose a range, and count its n elements: in its run (kv/values/run.ts), or else by a scan.
 //   2. Choose a place from 0 to 39. If it is below n, return the element there. Otherwise begin again.
 //
 // So an element in a full range has the same chance as one in an almost empty range. This takes 2.5 tries on average.
@@ -14,14 +14,21 @@
 // order, up to a random place.
 import { assert, prefixEnd } from "../../../../base/index";
 import type { ByteString, SeededRandom } from "../../../../base/index";
-import { eachPage, loaded } from "../../../../kv/index";
-import type { Page, Reader, ScanLimits, Steps } from "../../../../kv/index";
-import { ValueEncoding, getU32String, hasLongName, nameInRow, u32String } from "../../../../storage/index";
-import { elementsOf } from "../strings/string-values";
+import { Run, eachPage, loaded } from "../../../../kv/index";
+import type { NamedRows, Page, Reader, ScanLimits, Steps } from "../../../../kv/index";
+import {
+  PackedCursor,
+  ValueEncoding,
+  ValueType,
+  getU32String,
+  hasLongName,
+  nameInRow,
+  u32String,
+} from "../../../../storage/index";
 import type { StoredValue } from "../types/stored-value";
 import { ELEMENTS_A_TURN } from "../pace";
-import { contentOf, eachNamedElement } from "./named-elements";
-import { unpackElements } from "./packed-elements";
+import { contentOf } from "./named-elements";
+import { eachNamedElement, namedRowsOf } from "./named-runs";
 
 const HASHES = 0x1_0000_0000;
 const RANGE_ELEMENTS = 16;
@@ -37,8 +44,10 @@ const SEVERAL = 512;
 /** `several` reads this number of neighbouring ranges at once, because each scan has a cost of its own. */
 const RANGES_TOGETHER = 4;
 const RANGES = { ...RANGE, maxRows: 2 * RANGES_TOGETHER * RANGE_ELEMENTS } as const;
-/** A draw costs as much as reading about this many elements in order. */
-const ELEMENTS_A_DRAW = 50;
+/** The scan of a range costs as much as reading about this many elements in order. */
+const ELEMENTS_A_SCAN = 40;
+/** The same for a draw from runs in memory. */
+const ELEMENTS_A_DRAW = 10;
 /** The names of a collection are kept in memory only up to this size. */
 const MAX_NAMES_BYTES = 64 * 1024 * 1024;
 /** The overhead of one name in memory. */
@@ -46,16 +55,17 @@ const NAME_BYTES = 40;
 
 /** Draws names from a collection that does not change meanwhile. A name may come several times. */
 export class ElementLottery {
+  private readonly namedRows: NamedRows;
   private readonly prefix: ByteString;
-  /** The names of a packed collection. */
-  private readonly packedNames: readonly ByteString[] | undefined;
+  /** The elements of a packed collection. */
+  private readonly packed: ByteString | undefined;
   /** The keys of all rows, if there are few, or if many are drawn. A long name is read only when its row is drawn. */
   private rows: readonly ByteString[] | undefined;
   /** No element has a lower hash. */
   private lowestHash = 0;
   private ranges: number;
   private triesTotal = 0;
-  private drawsTotal = 0;
+  private scansTotal = 0;
 
   /** `visit` receives the rows from which names are drawn, without their values, unless one of them has a long name. */
   constructor(
@@ -64,16 +74,21 @@ export class ElementLottery {
     private readonly random: SeededRandom,
     private readonly visit?: (page: Page) => void,
   ) {
-    const { database, key, header } = value;
-    this.prefix = elementsOf(database, key, header);
+    const { header } = value;
+    this.namedRows = namedRowsOf(value);
+    this.prefix = this.namedRows.prefix;
     this.ranges = Math.ceil(header.length / RANGE_ELEMENTS);
-    if (header.encoding === ValueEncoding.packed)
-      this.packedNames = [...unpackElements(header.type, header.rest).keys()];
+    this.packed = header.encoding === ValueEncoding.packed ? header.rest : undefined;
   }
 
   *draw(): Steps<ByteString> {
-    const { packedNames, prefix, random, reader } = this;
-    if (packedNames !== undefined) return random.pick(packedNames);
+    const { packed, prefix, random, reader } = this;
+    if (packed !== undefined) {
+      const cursor = new PackedCursor(packed);
+      cursor.skip(random.below(this.value.header.length) * (this.namedRows.hasContents ? 2 : 1));
+      cursor.next();
+      return cursor.text;
+    }
     const row = yield* this.drawRow();
     const value = hasLongName(row, prefix.length) ? yield* loaded(() => reader.get(row)) : "";
     assert(value !== null, "a drawn element exists");
@@ -83,22 +98,49 @@ export class ElementLottery {
   private *drawRow(): Steps<ByteString> {
     const { random, value } = this;
     const { length } = value.header;
-    if (this.rows === undefined && length <= RANGE_MAX_ELEMENTS)
-      this.rows = yield* this.rowsIn(0, HASHES, RANGE_MAX_ELEMENTS);
-    // By now, the draws have cost as much as reading all names.
-    const isManyDraws = ++this.drawsTotal === Math.ceil(length / ELEMENTS_A_DRAW) + 1;
-    if (this.rows === undefined && isManyDraws) this.rows = yield* this.allRows();
-    if (this.rows !== undefined) return random.pick(this.rows);
     for (let tries = 0; tries < MAX_TRIES; tries++) {
+      if (this.rows !== undefined) return random.pick(this.rows);
       if (++this.triesTotal % TRIES_A_STEP === 0) yield "pause";
-      const rows = yield* this.rowsOf(random.below(this.ranges), RANGE_MAX_ELEMENTS);
-      if (rows.length > RANGE_MAX_ELEMENTS) yield* this.divide();
-      else {
-        const at = random.below(RANGE_MAX_ELEMENTS);
-        if (at < rows.length) return rows[at]!;
+      const range = random.below(this.ranges);
+      const place = random.below(RANGE_MAX_ELEMENTS);
+      const row = this.rowInRuns(range, place);
+      if (row === null) continue;
+      if (row !== undefined) return row;
+      // By now, the scans have cost as much as reading all names.
+      if (++this.scansTotal === Math.ceil(length / ELEMENTS_A_SCAN)) {
+        this.rows = yield* this.allRows();
+        if (this.rows !== undefined) continue;
       }
+      const rows = yield* this.rowsOf(range, RANGE_MAX_ELEMENTS);
+      if (rows.length > RANGE_MAX_ELEMENTS) yield* this.divide();
+      else if (place < rows.length) return rows[place]!;
     }
     return yield* this.rowAt(random.below(length));
+  }
+
+  /** The row at a place of a range, or null if there is none. Undefined if the range is crowded, or not in memory as runs. */
+  private rowInRuns(range: number, place: number): ByteString | null | undefined {
+    const [lower, upper] = [this.startOf(range), this.startOf(range + 1)];
+    let row: ByteString | null = null;
+    let count = 0;
+    for (let from = u32String(lower); count <= RANGE_MAX_ELEMENTS;) {
+      const run = this.reader.cachedRun(this.namedRows, from);
+      if (!(run instanceof Run)) return undefined;
+      const [first, end] = [run.countBelow(lower), run.countBelow(upper)];
+      const rank = first + place - count;
+      if (rank >= first && rank < end) row = this.prefix + run.subKeyAt(rank);
+      count += end - first;
+      if (run.next === undefined || getU32String(run.next, 0) >= upper)
+        return count <= RANGE_MAX_ELEMENTS ? row : undefined;
+      from = run.next;
+    }
+    return undefined;
+  }
+
+  /** The lowest hash of a range. */
+  private startOf(range: number): number {
+    const { lowestHash, ranges } = this;
+    return range >= ranges ? HASHES : lowestHash + Math.floor((range * (HASHES - lowestHash)) / ranges);
   }
 
   /**
@@ -152,10 +194,7 @@ export class ElementLottery {
 
   /** The keys of the rows in a range, or in `together` neighbouring ones. */
   private rowsOf(range: number, max: number, together = 1, limits: ScanLimits = RANGE): Steps<ByteString[]> {
-    const width = (HASHES - this.lowestHash) / this.ranges;
-    const [first, end] = [range * together, (range + 1) * together];
-    const to = end >= this.ranges ? HASHES : this.lowestHash + Math.floor(end * width);
-    return this.rowsIn(this.lowestHash + Math.floor(first * width), to, max, limits);
+    return this.rowsIn(this.startOf(range * together), this.startOf((range + 1) * together), max, limits);
   }
 
   /** The keys of the rows in a range of hashes. If there are more than `max`, these are not all of them, but more than `max`. */
@@ -215,7 +254,7 @@ export function* eachOfRandomElements(
   random: SeededRandom,
   visit: (name: ByteString, content: ByteString) => void,
 ): Steps {
-  const { length, encoding } = value.header;
+  const { length, encoding, type } = value.header;
   if (encoding === ValueEncoding.packed || count * ELEMENTS_A_DRAW >= length) {
     if (length > ELEMENTS_A_TURN) yield "long";
     let missing = Math.min(count, length);
@@ -233,7 +272,7 @@ export function* eachOfRandomElements(
     const name = yield* lottery.draw();
     if (drawn.has(name)) continue;
     drawn.add(name);
-    const content = yield* loaded(() => contentOf(reader, value, name));
+    const content = type === ValueType.set ? "" : yield* loaded(() => contentOf(reader, value, name));
     assert(content !== null, "a drawn element exists");
     visit(name, content);
   }

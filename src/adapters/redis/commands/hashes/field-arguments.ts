@@ -19,9 +19,8 @@ import {
   onlyOneExpiry,
   unknownArgument,
 } from "../../errors";
-import type { Conditions } from "../keys/expiry";
+import type { Conditions, TimeUnit } from "../keys/expiry-time";
 import { TIME_UNITS, expiryTime } from "../keys/expiry-time";
-import type { TimeUnit } from "../keys/expiry-time";
 
 /** The fields among the arguments. Each takes `width` arguments, of which the first is its name. */
 export interface FieldList {

@@ -4,7 +4,7 @@ import type { ByteString } from "../../../../base/index";
 import { expiriesOf, loaded } from "../../../../kv/index";
 import type { FieldEditor, Steps } from "../../../../kv/index";
 import type { DataContext, DataFunction } from "../../table/data-context";
-import { permitted } from "../keys/expiry";
+import { permitted } from "../keys/expiry-time";
 import { belowLevel } from "../level";
 import type { TimeUnit } from "../keys/expiry-time";
 import { expireOptions, fieldTime, onlyFields } from "./field-arguments";

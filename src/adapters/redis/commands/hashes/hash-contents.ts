@@ -1,24 +1,22 @@
 // HGETALL, HKEYS, HVALS and HSCAN, which return a whole hash.
-import type { ByteString } from "../../../../base/index";
 import { counted, notReady } from "../../../../kv/index";
 import type { LiveHash, NotReady, Reader, Steps } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
 import { ValueEncoding, ValueType, hasFieldTimes, withoutFieldTimes } from "../../../../storage/index";
 import type { LiveSettings } from "../../../../database/index";
 import type { DataContext, DataFunction } from "../../table/data-context";
-import { eachNamedElement, smallElements } from "../collections/named-elements";
+import { smallElements } from "../collections/named-elements";
+import { replyWithElements } from "../collections/named-runs";
 import { replyWithPacked } from "../collections/packed-elements";
 import { scanCommand, wholeIfCompact } from "../collections/element-scan";
 import type { StoredValue } from "../types/stored-value";
-import { ELEMENTS_A_TURN } from "../pace";
 import { lookUpHash } from "./hash-access";
 
 interface WholeHashReply {
   readonly head: (reply: ReplyWriter, length: number) => void;
-  readonly element: (reply: ReplyWriter, field: ByteString, value: ByteString) => void;
-  /** The part of a packed hash that the reply shows: every `step`th string from the index `first` on. */
+  /** The part of the packed fields and values that the reply shows: every `step`th string from the index `first` on. */
   readonly first: number;
-  readonly step: number;
+  readonly step: 1 | 2;
 }
 
 function wholeHash(form: WholeHashReply): DataFunction {
@@ -30,35 +28,28 @@ function wholeHash(form: WholeHashReply): DataFunction {
     const { encoding, length, rest } = hash.header;
     if (encoding !== ValueEncoding.packed) return largeHash(context, hash, form);
     form.head(reply, length);
-    replyWithPacked(reply, rest, form.first, form.step);
+    replyWithPacked(reply, rest, 2 * length, form.first, form.step);
   };
 }
 
 function* largeHash({ reply }: DataContext, found: LiveHash, form: WholeHashReply): Steps {
-  if (found.header.length > ELEMENTS_A_TURN) yield "long";
   const hash = yield* counted(found);
   form.head(reply, hash.header.length);
-  yield* eachNamedElement(hash.reader, hash, (field, value) => form.element(reply, field, value));
+  yield* replyWithElements(reply, hash.reader, hash, form.first, form.step);
 }
 
 export const hgetall = wholeHash({
   head: (reply, length) => reply.map(length),
-  element: (reply, field, value) => {
-    reply.bulk(field);
-    reply.bulk(value);
-  },
   first: 0,
   step: 1,
 });
 export const hkeys = wholeHash({
   head: (reply, length) => reply.array(length),
-  element: (reply, field) => reply.bulk(field),
   first: 0,
   step: 2,
 });
 export const hvals = wholeHash({
   head: (reply, length) => reply.array(length),
-  element: (reply, _field, value) => reply.bulk(value),
   first: 1,
   step: 2,
 });

@@ -9,7 +9,8 @@ import { packedAsObject } from "../types/feed-texts";
 import type { RestoreTarget, RestoredValue, TypeDefinition } from "../types/type-definition";
 import { DistinctNames, restoredNames } from "../collections/restored-names";
 import { isValidCollection } from "../collections/packed-elements";
-import { eachNamedElement } from "../collections/named-elements";
+import { spreadElements } from "../collections/named-elements";
+import { eachNamedElement } from "../collections/named-runs";
 import { HASH_COMMANDS } from "./table";
 import { HASH_DOCUMENTATION } from "./documentation";
 import { hashEncoding } from "./hash-contents";
@@ -27,6 +28,7 @@ export const HASH_TYPE: TypeDefinition = {
       : restoredNames(target, ValueType.hash, input, rdbType),
   isValidHeader: (header) => isValidCollection(header, 2),
   rowKinds: (_, { header }) => [{ prefix: "", count: header.length }],
+  spread: spreadElements,
   encodingName: hashEncoding,
   *digest(reader, value, digest) {
     if (!hasFieldTimes(value.header))

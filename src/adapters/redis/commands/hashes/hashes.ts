@@ -9,7 +9,6 @@ import { ValueType, hasFieldTimes } from "../../../../storage/index";
 import { ERR_TOO_LARGE, wrongArity } from "../../dispatch-errors";
 import type { DataContext, DataFunction } from "../../table/data-context";
 import { ELEMENTS_A_CHUNK, removeNamed, writeInChunks } from "../collections/chunked-write";
-import { headerToChange } from "../collections/held-length";
 import { refusesNames } from "../collections/long-names";
 import { MAX_LOADED_ROWS, contentOf, contentsOf } from "../collections/named-elements";
 import { NotificationClass, notify } from "../key-events";
@@ -30,7 +29,7 @@ function putFields(context: DataContext, command: string, done: Done): void | No
   }
   const database = session.database(connection.database);
   const key = args.string(1);
-  const header = headerToChange(session, database, key);
+  const header = session.header(database, key);
   if (header === notReady) return notReady;
   if (isWrongType(context, header, ValueType.hash) || refusesNames(context, 2, 2)) return;
   if (args.count - 2 > 2 * ELEMENTS_A_CHUNK) return putManyFields(context, database, key, done);

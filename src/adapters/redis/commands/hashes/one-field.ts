@@ -3,7 +3,13 @@ import { putVarint } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
 import type { NotReady } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
-import { PACKED_MAX_BYTES, PACKED_MAX_ELEMENTS, ValueEncoding, ValueType } from "../../../../storage/index";
+import {
+  BUSY_PACKED_BYTES,
+  PACKED_MAX_BYTES,
+  PACKED_MAX_ELEMENTS,
+  ValueEncoding,
+  ValueType,
+} from "../../../../storage/index";
 import { useSteps } from "../../table/command";
 import type { UseSteps } from "../../table/command";
 import type { DataContext } from "../../table/data-context";
@@ -17,19 +23,18 @@ const source = Buffer.allocUnsafeSlow(MAX_BYTES + 4);
 export function hsetShort(context: DataContext): void | NotReady | UseSteps {
   const { args, connection, reply, session } = context;
   if (args.count !== 4 || args.length(2) + args.length(3) > MAX_BYTES) return useSteps;
-  if (!session.maySplice || tellsEvents(context)) return useSteps;
-  const row = session.headerOf(
-    session.database(connection.database),
-    args.buffer,
-    args.start(1),
-    args.end(1),
-  );
+  const database = session.database(connection.database);
+  if (!session.maySplice(database, args.buffer, args.start(1), args.end(1)) || tellsEvents(context))
+    return useSteps;
+  const row = session.headerOf(database, args.buffer, args.start(1), args.end(1));
   if (row === notReady) return notReady;
   if (row?.type !== ValueType.hash || row.encoding !== ValueEncoding.packed) return useSteps;
   const { bytes, restStart, restEnd } = row;
   if (restEnd - restStart > MAX_BYTES) return useSteps;
   const valueAt = valueOfField(bytes, restStart, restEnd, args);
   const isNew = valueAt < 0;
+  // The other form counts such changes.
+  if (!isNew && restEnd - restStart > BUSY_PACKED_BYTES) return useSteps;
   const from = isNew ? restEnd : valueAt;
   const to = isNew ? restEnd : endOf(bytes, valueAt);
   const end = pack(args, 3, isNew ? pack(args, 2, 0) : 0);

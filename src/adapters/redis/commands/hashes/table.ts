@@ -12,7 +12,6 @@ import { hgetdel, hgetex, hsetex } from "./timed-fields";
 
 export const HASH_COMMANDS: readonly DataCommand[] = inGroup("hash", [
   evaluated("hset", -4, Flags.fastAdd, key(Access.update), {
-    mayChangeHeld: () => true,
     short: hsetShort,
     run: hset,
   }),

@@ -11,7 +11,7 @@ import type { Container, Json, Member, Work } from "../../../../json/index";
 import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { u32String } from "../../../../storage/index";
-import { childrenRow, rowKey } from "../collections/counted-tree/counted-tree";
+import { childrenRow, writeNode } from "../collections/counted-tree/counted-tree";
 import type { Place, TreeRows } from "../collections/counted-tree/counted-tree";
 import { LEAF_MAX_BYTES, TreeEditor } from "../collections/counted-tree/tree-editor";
 import { ROOT } from "../collections/counted-tree/tree-nodes";
@@ -152,7 +152,7 @@ export class StoredContainer implements Container {
   *drop(): Steps {
     yield* this.remove(0, this.length);
     this.tree.flush();
-    this.document.rows.delete(this.id + rowKey(childrenRow(ROOT)));
+    writeNode(this.document.rows, this.id, childrenRow(ROOT), null);
   }
 
   close(): Json {

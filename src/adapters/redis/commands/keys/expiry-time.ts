@@ -48,3 +48,19 @@ export const TIME_UNITS = {
   EXAT: { unitMs: 1000, isRelative: false },
   PXAT: { unitMs: 1, isRelative: false },
 } as const;
+
+export interface Conditions {
+  onlyWithout: boolean;
+  onlyWith: boolean;
+  onlyLater: boolean;
+  onlyEarlier: boolean;
+}
+
+/** Whether the options allow the change. The key or field now expires at `presentMs`; 0 means never. */
+export function permitted(conditions: Conditions, presentMs: number, newMs: number): boolean {
+  if (conditions.onlyWithout && presentMs !== 0) return false;
+  if (conditions.onlyWith && presentMs === 0) return false;
+  if (conditions.onlyLater && (presentMs === 0 || newMs <= presentMs)) return false;
+  if (conditions.onlyEarlier && presentMs !== 0 && newMs >= presentMs) return false;
+  return true;
+}

@@ -2,22 +2,17 @@
 // key.
 import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
-import type { NotReady } from "../../../../kv/index";
-import { keyExpiryOf } from "../../../../storage/index";
+import type { NotReady, Session } from "../../../../kv/index";
+import { BUSY_PACKED_BYTES, ValueEncoding, keyExpiryOf, withKeyExpiry } from "../../../../storage/index";
 import { ERR_EXPIRE_GT_LT, ERR_EXPIRE_NX, unsupportedOption } from "../../errors";
 import type { DataContext, DataFunction } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { countLookup } from "../lookup";
 import { putExpiry } from "../strings/string-edits";
-import { expiryTime } from "./expiry-time";
-import type { TimeUnit } from "./expiry-time";
-
-export interface Conditions {
-  onlyWithout: boolean;
-  onlyWith: boolean;
-  onlyLater: boolean;
-  onlyEarlier: boolean;
-}
+import type { StoredValue } from "../types/stored-value";
+import { definitionOf } from "../types/value-types";
+import { expiryTime, permitted } from "./expiry-time";
+import type { Conditions, TimeUnit } from "./expiry-time";
 
 /** The options after the time, or the error to reply with. */
 function conditionsOf(context: DataContext): Conditions | string {
@@ -34,15 +29,6 @@ function conditionsOf(context: DataContext): Conditions | string {
   if (onlyWithout && (onlyWith || onlyLater || onlyEarlier)) return ERR_EXPIRE_NX;
   if (onlyLater && onlyEarlier) return ERR_EXPIRE_GT_LT;
   return conditions;
-}
-
-/** Whether the options allow the change. The key or field now expires at `presentMs`; 0 means never. */
-export function permitted(conditions: Conditions, presentMs: number, newMs: number): boolean {
-  if (conditions.onlyWithout && presentMs !== 0) return false;
-  if (conditions.onlyWith && presentMs === 0) return false;
-  if (conditions.onlyLater && (presentMs === 0 || newMs <= presentMs)) return false;
-  if (conditions.onlyEarlier && presentMs !== 0 && newMs >= presentMs) return false;
-  return true;
 }
 
 export function expire(command: ByteString, { unitMs, isRelative }: TimeUnit): DataFunction {
@@ -66,11 +52,22 @@ export function expire(command: ByteString, { unitMs, isRelative }: TimeUnit): D
       session.removeHeader(database, key, header);
       notify(context, NotificationClass.generic, "del", key);
     } else {
-      if (putExpiry(context, { database, key, header }, expiryMs) === notReady) return notReady;
+      const value = { database, key, header };
+      if (!spreadsWith(session, value, expiryMs) && putExpiry(context, value, expiryMs) === notReady)
+        return notReady;
       notify(context, NotificationClass.generic, "expire", key);
     }
     reply.integer(1);
   };
+}
+
+/** A collection whose time is renewed again and again should not be written whole each time. Returns true if it has moved to rows, with the new time. */
+function spreadsWith(session: Session, { database, key, header }: StoredValue, expiryMs: number): boolean {
+  if (header.encoding !== ValueEncoding.packed || header.rest.length <= BUSY_PACKED_BYTES) return false;
+  const type = definitionOf(header);
+  if (type.spread === undefined || !session.isOftenRewritten(database, key, header)) return false;
+  type.spread(session, { database, key, header: withKeyExpiry(header, expiryMs) });
+  return true;
 }
 
 /** TTL and its variants. Seconds are rounded. */

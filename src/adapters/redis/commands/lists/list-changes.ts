@@ -5,7 +5,7 @@ import { ERR_INDEX, ERR_NOT_INTEGER, ERR_NO_SUCH_KEY, ERR_SYNTAX } from "../../e
 import type { DataContext } from "../../table/data-context";
 import { integerWithin } from "../integer-arguments";
 import { NotificationClass, notify } from "../key-events";
-import { ELEMENTS_A_TURN, LookupPace } from "../pace";
+import { COPIED_A_TURN, LookupPace } from "../pace";
 import { openList, saveShortened } from "./list-editor";
 import type { ListEditor } from "./list-editor";
 import { indexesOf, rangeWithin } from "./list-search";
@@ -35,7 +35,7 @@ export function* linsert(context: DataContext): Steps {
   const list = yield* loaded(() => openList(context));
   if (list === undefined) return;
   if (!list.exists) return reply.integer(0);
-  if (list.length > ELEMENTS_A_TURN) yield "long";
+  if (list.length > COPIED_A_TURN) yield "long";
   const [pivotAt] = yield* indexesOf(list, args.string(3), { limit: 1 });
   if (pivotAt === undefined) return reply.integer(-1);
   yield* loaded(() => list.insert(isAfter ? pivotAt + 1 : pivotAt, args.string(4)));
@@ -62,7 +62,7 @@ export function lrem(context: DataContext): void | NotReady | Steps {
 
 function* removeEqual(context: DataContext, list: ListEditor, count: number): Steps {
   const { args, reply } = context;
-  if (list.length > ELEMENTS_A_TURN) yield "long";
+  if (list.length > COPIED_A_TURN) yield "long";
   const limit = count === 0 ? Infinity : Math.abs(count);
   const isReversed = count < 0;
   const found = yield* indexesOf(list, args.string(3), { limit, isReversed });

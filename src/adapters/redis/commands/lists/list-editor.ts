@@ -1,8 +1,8 @@
 // Changes a list within one evaluation. Nothing is written before `save`.
 import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
-import type { HeldValue, NotReady, RowWriter, Session, Steps } from "../../../../kv/index";
-import { ValueType, changedHeader } from "../../../../storage/index";
+import type { NotReady, Session, Steps } from "../../../../kv/index";
+import { ValueType } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import type { DataContext } from "../../table/data-context";
 import { TreeBuilder } from "../collections/counted-tree/tree-builder";
@@ -15,13 +15,13 @@ import { EMPTY_RUN } from "./list-ends";
 import { partsOf } from "./list-view";
 import { SequenceEditor } from "./sequence-editor";
 
-export class ListEditor extends SequenceEditor implements HeldValue {
+export class ListEditor extends SequenceEditor {
   constructor(
     private readonly session: Session,
     readonly database: number,
     readonly key: ByteString,
     /** null if the key does not exist yet. */
-    private header: ValueHeader | null,
+    private readonly header: ValueHeader | null,
   ) {
     const prefix = elementsLater(database, key, header);
     super(
@@ -49,41 +49,29 @@ export class ListEditor extends SequenceEditor implements HeldValue {
     this.setRun(end, EMPTY_RUN);
   }
 
-  get expiryMs(): number {
-    return this.header === null ? 0 : this.header.expiryMs;
-  }
-
-  /** Writes the changes, or deletes the key if no element is left. A long list may be held instead. */
+  /** Writes the changes, or deletes the key if no element is left. */
   save(): void {
     const { session, database, key, header, length } = this;
     if (length === 0) {
       if (header !== null) session.removeHeader(database, key, header);
-    } else if (this.isLong && header !== null && session.hold(this)) {
-      // The header's row may go when this turn has ended.
-      this.header = changedHeader(header, { rest: "" });
-    } else {
-      this.writeRows(session);
+      return;
     }
-  }
-
-  writeRows(rows: RowWriter): void {
-    const { session, database, key, header, length, expiryMs } = this;
     const { versionMs, versionCounter } = header ?? session.newVersion();
 
     const build = (): TreeBuilder =>
       new TreeBuilder(session, elementsOf(database, key, { versionMs, versionCounter }), false);
-    const { encoding, rest, decoded } = this.whereAfter(rows, build);
+    const { encoding, rest, decoded } = this.whereAfter(build);
     const saved = {
       type: ValueType.list,
       encoding,
-      expiryMs,
+      expiryMs: header?.expiryMs ?? 0,
       versionMs,
       versionCounter,
       length,
       rest,
       decoded,
     };
-    rows.putHeader(database, key, saved);
+    session.putHeader(database, key, saved);
   }
 }
 

@@ -24,7 +24,7 @@ export interface LongList {
 }
 
 /**
- * The header of a list or a stream. An editor that has made it leaves `decoded` in it. While the header is held (kv/batches/held-headers.ts),
+ * The header of a list or a stream. An editor that has made it leaves `decoded` in it. While the header is held (kv/batches/held-changes.ts),
  * the next editor then need not read `rest`, which would make V8 copy all its pieces into one string.
  */
 export interface SequenceHeader extends Pick<ValueHeader, "length" | "encoding" | "rest"> {

@@ -1,7 +1,7 @@
 // Commands that read elements of a list: LRANGE, LINDEX and LPOS.
 import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
-import type { Arguments } from "../../../../resp/index";
+import type { Arguments, ReplyWriter } from "../../../../resp/index";
 import { ValueType } from "../../../../storage/index";
 import {
   ERR_COUNT_NEGATIVE,
@@ -12,17 +12,15 @@ import {
   ERR_SYNTAX,
 } from "../../errors";
 import type { DataContext } from "../../table/data-context";
+import { eachParts } from "../collections/counted-tree/leaf-parts";
+import { replyWithPart } from "../collections/packed-elements";
 import { integerWithin } from "../integer-arguments";
 import { lookUp } from "../lookup";
-import { ELEMENTS_A_TURN, STEP_BYTES } from "../pace";
+import { COPIED_A_TURN } from "../pace";
 import { writeReply } from "../nested-replies";
 import { indexesOf, rangeWithin } from "./list-search";
 import { viewOf } from "./list-view";
 import type { ListView } from "./list-view";
-
-/** The parts in which a short range is written. */
-const FIRST_PART_ELEMENTS = 16;
-const PART_ELEMENTS = 128;
 
 /** The list in argument 1; null if there is none. Returns undefined after replying that the key holds another type. */
 function viewedList(context: DataContext): ListView | null | undefined | NotReady {
@@ -41,25 +39,14 @@ export function lrange(context: DataContext): void | NotReady | Steps {
   if (list === undefined) return;
   if (list === null) return reply.array(0);
   const { from, to } = rangeWithin(list.length, first, last);
-  if (to - from > ELEMENTS_A_TURN) return longRange(context, list, from, to);
+  return replyWithRange(reply, list, from, to);
+}
+
+function* replyWithRange(reply: ReplyWriter, list: ListView, from: number, to: number): Steps {
+  if (to - from > COPIED_A_TURN) yield "long";
   reply.array(to - from);
-  // The first part is short, because the elements may be long.
-  const fullAt = reply.length + STEP_BYTES / 4;
-  for (let at = from, size = FIRST_PART_ELEMENTS; at < to; at += size, size = PART_ELEMENTS) {
-    if (reply.length > fullAt || list.write(reply, at, Math.min(to, at + size)) === notReady)
-      return restOfRange(context, list, at, to);
-  }
-}
-
-function* longRange(context: DataContext, list: ListView, from: number, to: number): Steps {
-  yield "long";
-  context.reply.array(to - from);
-  yield* restOfRange(context, list, from, to);
-}
-
-function restOfRange({ reply }: DataContext, list: ListView, from: number, to: number): Steps {
-  return list.eachPage(from, to, false, (elements) => {
-    for (const element of elements) reply.bulk(element);
+  yield* eachParts(list, from, to, false, (parts) => {
+    for (const part of parts) replyWithPart(reply, part);
   });
 }
 
@@ -126,7 +113,7 @@ export function* lpos(context: DataContext): Steps {
   const { count, maxCompared } = options;
   let found: readonly number[] = [];
   if (list !== null) {
-    if (Math.min(list.length, maxCompared) > ELEMENTS_A_TURN) yield "long";
+    if (Math.min(list.length, maxCompared) > COPIED_A_TURN) yield "long";
     found = yield* indexesOf(list, args.string(2), { ...options, limit: count ?? 1 });
   }
   if (count !== undefined) {

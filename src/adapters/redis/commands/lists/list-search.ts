@@ -1,6 +1,8 @@
 // Finds elements by their index or their bytes.
 import type { ByteString } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
+import { PackedCursor } from "../../../../storage/index";
+import { eachParts } from "../collections/counted-tree/leaf-parts";
 import type { ListView } from "./list-view";
 
 /** The elements from index `from` up to, but not including, `to`. */
@@ -35,12 +37,18 @@ export function* indexesOf(list: ListView, element: ByteString, search: Search):
   const found: number[] = [];
   const from = isReversed ? Math.max(0, length - maxCompared) : 0;
   const to = isReversed ? length : Math.min(length, maxCompared);
-  let passed = 0;
-  yield* list.eachPage(from, to, isReversed, (elements) => {
-    for (const each of elements) {
-      if (each === element && skipped-- <= 0) found.push(isReversed ? to - 1 - passed : passed);
-      if (found.length >= limit) return false;
-      passed++;
+  yield* eachParts(list, from, to, isReversed, (parts, first) => {
+    const indexes: number[] = [];
+    let index = first;
+    for (const part of parts) {
+      const cursor = new PackedCursor(part.packed);
+      cursor.skip(part.skipped);
+      for (let at = 0; at < part.taken && cursor.next(); at++)
+        if (cursor.is(element)) indexes.push(index + at);
+      index += part.taken;
+    }
+    for (const at of isReversed ? indexes.reverse() : indexes) {
+      if (skipped-- <= 0 && found.push(at) >= limit) return false;
     }
     return true;
   });

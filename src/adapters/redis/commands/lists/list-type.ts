@@ -8,7 +8,7 @@ import { RdbType, elementPages, kindOf } from "../../../../rdb/index";
 import type { RdbInput } from "../../../../rdb/index";
 import { ValueType } from "../../../../storage/index";
 import { ERR_BAD_DATA } from "../../errors";
-import { MAX_HEAVY_ROWS } from "../collections/counted-tree/counted-tree";
+import { MAX_HEAVY_ROWS } from "../collections/counted-tree/leaf-parts";
 import { packedAsArray } from "../types/feed-texts";
 import type { RestoreTarget, RestoredValue, TypeDefinition } from "../types/type-definition";
 import { treeRows } from "../types/stored-value";

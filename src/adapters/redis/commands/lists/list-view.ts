@@ -4,14 +4,13 @@ import { assert } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
 import type { NotReady, Reader, Steps } from "../../../../kv/index";
-import type { ReplyWriter } from "../../../../resp/index";
 import { PackedCursor, ValueEncoding } from "../../../../storage/index";
-import { CountedTree, eachSlice } from "../collections/counted-tree/counted-tree";
-import type { LeafPart, PageVisitor } from "../collections/counted-tree/counted-tree";
+import { CountedTree } from "../collections/counted-tree/counted-tree";
+import { eachSlice, elementsIn } from "../collections/counted-tree/leaf-parts";
+import type { LeafPart, PageVisitor } from "../collections/counted-tree/leaf-parts";
 import { comparePart, decodeRoot } from "../collections/counted-tree/tree-nodes";
 import { elementsOf } from "../strings/string-values";
 import type { StoredValue } from "../types/stored-value";
-import { replyWithPart } from "../collections/packed-elements";
 import { EMPTY_RUN, decodeLongList, elementsBetween } from "./list-ends";
 import type { Run, SequenceHeader } from "./list-ends";
 
@@ -90,16 +89,19 @@ export class ListView<Tree extends CountedTree = CountedTree> {
 
   /** The elements from index `from` up to, but not including, `to`. */
   slice(from: number, to: number): ByteString[] | NotReady {
+    const parts = this.parts(from, to);
+    return parts === notReady ? notReady : elementsIn(parts);
+  }
+
+  /** The same elements, packed. */
+  parts(from: number, to: number): readonly LeafPart[] | NotReady {
     const { front, back, backAt } = this;
-    if (to <= front.count) return elementsBetween(front, from, to);
-    let middle: ByteString[] | NotReady = [];
-    if (this.isLong && from < backAt) {
-      middle = this.tree.slice(Math.max(0, from - front.count), Math.min(to, backAt) - front.count);
-      if (middle === notReady) return notReady;
-      if (from >= front.count && to <= backAt) return middle;
+    let middle: readonly LeafPart[] | NotReady = [];
+    if (this.isLong && to > front.count && from < backAt) {
+      middle = this.tree.parts(Math.max(0, from - front.count), Math.min(to, backAt) - front.count);
+      if (middle === notReady || (from >= front.count && to <= backAt)) return middle;
     }
-    const first = elementsBetween(front, from, to);
-    return first.concat(middle, elementsBetween(back, from - backAt, to - backAt));
+    return partOf(front, from, to).concat(middle, partOf(back, from - backAt, to - backAt));
   }
 
   /** See `CountedTree.isLight`. */
@@ -112,31 +114,11 @@ export class ListView<Tree extends CountedTree = CountedTree> {
   }
 
   /**
-   * Writes the elements from index `from` up to, but not including, `to` to the reply, without a string for each. Writes
-   * nothing if it returns `notReady`.
-   */
-  write(reply: ReplyWriter, from: number, to: number): void | NotReady {
-    const { front, back, backAt } = this;
-    let middle: readonly LeafPart[] | NotReady = [];
-    if (this.isLong && to > front.count && from < backAt) {
-      middle = this.tree.parts(Math.max(0, from - front.count), Math.min(to, backAt) - front.count);
-      if (middle === notReady) return notReady;
-    }
-    writeRun(reply, front, from, to);
-    for (const part of middle) replyWithPart(reply, part);
-    writeRun(reply, back, from - backAt, to - backAt);
-  }
-
-  /**
    * Visits the elements from index `from` up to, but not including, `to`. The last one comes first if `isReversed`. Pauses
    * after `ELEMENTS_A_TURN` elements.
    */
-  *eachPage(from: number, to: number, isReversed: boolean, visit: PageVisitor): Steps {
-    if (this.isLong) {
-      return yield* eachSlice(this, from, to, isReversed, visit);
-    }
-    const elements = elementsBetween(this.front, from, to);
-    visit(isReversed ? elements.reverse() : elements);
+  eachPage(from: number, to: number, isReversed: boolean, visit: PageVisitor): Steps {
+    return eachSlice(this, from, to, isReversed, visit);
   }
 }
 
@@ -147,10 +129,10 @@ function countBelow({ packed }: Run, key: ByteString): number {
   return count;
 }
 
-function writeRun(reply: ReplyWriter, { packed, count }: Run, from: number, to: number): void {
+function partOf({ packed, count }: Run, from: number, to: number): LeafPart[] {
   const skipped = Math.max(0, from);
   const taken = Math.min(to, count) - skipped;
-  if (taken > 0) replyWithPart(reply, { packed, skipped, taken });
+  return taken > 0 ? [{ packed, skipped, taken }] : [];
 }
 
 /** Reads the parts of a list from its header. `open` opens the tree with the given root. */

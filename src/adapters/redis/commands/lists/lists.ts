@@ -4,7 +4,7 @@ import type { NotReady, Steps } from "../../../../kv/index";
 import { ValueType } from "../../../../storage/index";
 import { wrongArity } from "../../dispatch-errors";
 import { ERR_NOT_POSITIVE } from "../../errors";
-import type { DataContext, DataEvaluation } from "../../table/data-context";
+import type { DataContext, DataFunction } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import type { Poppable } from "../collections/multi-pops";
 import { writeReply } from "../nested-replies";
@@ -15,19 +15,16 @@ import { POP_EVENT, PUSH_EVENT } from "./list-end";
 import type { ListEnd } from "./list-end";
 
 /** LPUSH key element [element …], or LPUSHX, which adds nothing to a key that does not exist. */
-export function push(end: ListEnd, needsList: boolean): DataEvaluation {
-  return {
-    mayChangeHeld: ({ count }) => count === 3,
-    run(context): void | NotReady | Steps {
-      const { args, reply } = context;
-      const list = openList(context);
-      if (list === notReady) return notReady;
-      if (list === undefined) return;
-      if (needsList && !list.exists) return reply.integer(0);
-      if (args.count > ELEMENTS_A_TURN) return pushMany(context, list, end);
-      for (let i = 2; i < args.count; i++) if (list.push(end, args.string(i)) === notReady) return notReady;
-      pushed(context, list, end);
-    },
+export function push(end: ListEnd, needsList: boolean): DataFunction {
+  return (context): void | NotReady | Steps => {
+    const { args, reply } = context;
+    const list = openList(context);
+    if (list === notReady) return notReady;
+    if (list === undefined) return;
+    if (needsList && !list.exists) return reply.integer(0);
+    if (args.count > ELEMENTS_A_TURN) return pushMany(context, list, end);
+    for (let i = 2; i < args.count; i++) if (list.push(end, args.string(i)) === notReady) return notReady;
+    pushed(context, list, end);
   };
 }
 
@@ -47,25 +44,22 @@ function pushed(context: DataContext, list: ListEditor, end: ListEnd): void {
 }
 
 /** LPOP key [count] */
-export function pop(end: ListEnd): DataEvaluation {
-  return {
-    mayChangeHeld: ({ count }) => count === 2,
-    run(context): void | NotReady | Steps {
-      const { args, reply } = context;
-      if (args.count > 3) return reply.error(wrongArity(end === "left" ? "lpop" : "rpop"));
-      const hasCount = args.count === 3;
-      const count = hasCount ? args.bigInteger(2) : 1n;
-      if (count === undefined || count < 0n) return reply.error(ERR_NOT_POSITIVE);
-      const list = openList(context);
-      if (list === notReady) return notReady;
-      if (list === undefined) return;
-      if (!list.exists) return hasCount ? reply.nullArray() : reply.null();
-      if (hasCount) return popMany(context, list, end, Number(count));
-      const element = list.pop(end);
-      if (element === notReady) return notReady;
-      reply.bulk(element);
-      saveShortened(context, list, POP_EVENT[end]);
-    },
+export function pop(end: ListEnd): DataFunction {
+  return (context): void | NotReady | Steps => {
+    const { args, reply } = context;
+    if (args.count > 3) return reply.error(wrongArity(end === "left" ? "lpop" : "rpop"));
+    const hasCount = args.count === 3;
+    const count = hasCount ? args.bigInteger(2) : 1n;
+    if (count === undefined || count < 0n) return reply.error(ERR_NOT_POSITIVE);
+    const list = openList(context);
+    if (list === notReady) return notReady;
+    if (list === undefined) return;
+    if (!list.exists) return hasCount ? reply.nullArray() : reply.null();
+    if (hasCount) return popMany(context, list, end, Number(count));
+    const element = list.pop(end);
+    if (element === notReady) return notReady;
+    reply.bulk(element);
+    saveShortened(context, list, POP_EVENT[end]);
   };
 }
 

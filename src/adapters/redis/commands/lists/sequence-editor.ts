@@ -2,7 +2,7 @@
 // a command may give up with `notReady` at any time before that.
 import type { ByteString } from "../../../../base/index";
 import { loaded, notReady } from "../../../../kv/index";
-import type { NotReady, RowWriter, Steps } from "../../../../kv/index";
+import type { NotReady, Steps } from "../../../../kv/index";
 import { PACKED_MAX_ELEMENTS, PackedCursor, ValueEncoding, packString } from "../../../../storage/index";
 import type { Place } from "../collections/counted-tree/counted-tree";
 import type { TreeBuilder } from "../collections/counted-tree/tree-builder";
@@ -177,15 +177,11 @@ export class SequenceEditor extends ListView<TreeEditor> {
    * Writes the rows of the tree, and returns the parts of the header that say where the elements are. `build` begins a tree for
    * a list that has become long.
    */
-  protected whereAfter(
-    rows: RowWriter,
-    build: () => TreeBuilder,
-    mustBeLong = false,
-  ): Omit<SequenceHeader, "length"> {
+  protected whereAfter(build: () => TreeBuilder, mustBeLong = false): Omit<SequenceHeader, "length"> {
     const { length, front, back, openedTree } = this;
     const encoding = ValueEncoding.elements;
     if (this.isLong) {
-      const decoded = { front, back, root: openedTree?.flush(rows) ?? this.root };
+      const decoded = { front, back, root: openedTree?.flush() ?? this.root };
       return { encoding, rest: encodeLongList(decoded), decoded };
     }
     if (!mustBeLong && length <= PACKED_MAX_ELEMENTS && front.packed.length <= SHORT_LIST_BYTES) {

@@ -10,7 +10,8 @@ import { coversKey, fitsFields, mayNotFit, membership, refusal, shown } from "..
 import type { Definition, Document, DocumentSource, Found, Pairs } from "../../../../search/index";
 import { ValueType } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import { contentsOf, eachNamedElement } from "../collections/named-elements";
+import { contentsOf } from "../collections/named-elements";
+import { eachNamedElement } from "../collections/named-runs";
 import { StoredDocument, documentText } from "../json/stored-document";
 import type { StoredValue } from "../types/stored-value";
 

@@ -4,7 +4,7 @@ import type { Reader, Steps } from "../../../../kv/index";
 import { ValueType, changedHeader } from "../../../../storage/index";
 import type { DataContext } from "../../table/data-context";
 import { NamedBuilder } from "../collections/named-builder";
-import { eachPageOfNames } from "../collections/named-elements";
+import { eachPageOfNames } from "../collections/named-runs";
 import { readPinned } from "../pinned-read";
 import { elementsOf } from "../strings/string-values";
 import type { StoredValue } from "../types/stored-value";

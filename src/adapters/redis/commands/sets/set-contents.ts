@@ -8,11 +8,11 @@ import { bigIntegerOf } from "../../../../resp/index";
 import type { LiveSettings } from "../../../../database/index";
 import type { DataContext } from "../../table/data-context";
 import { scanCommand, wholeIfCompact } from "../collections/element-scan";
-import { eachNamedElement, smallElements } from "../collections/named-elements";
+import { smallElements } from "../collections/named-elements";
+import { replyWithElements } from "../collections/named-runs";
 import { replyWithPacked } from "../collections/packed-elements";
 import { lookUpOr } from "../lookup";
 import type { StoredValue } from "../types/stored-value";
-import { ELEMENTS_A_TURN } from "../pace";
 
 export function smembers(context: DataContext): void | NotReady | Steps {
   const { reply } = context;
@@ -20,16 +20,9 @@ export function smembers(context: DataContext): void | NotReady | Steps {
   if (set === notReady) return notReady;
   if (set === undefined) return;
   const { encoding, length, rest } = set.header;
-  if (encoding !== ValueEncoding.packed) return largeSet(context, set);
   reply.set(length);
-  replyWithPacked(reply, rest, 0, 1);
-}
-
-function* largeSet({ reader, reply }: DataContext, set: StoredValue): Steps {
-  const { length } = set.header;
-  if (length > ELEMENTS_A_TURN) yield "long";
-  reply.set(length);
-  yield* eachNamedElement(reader, set, (member) => reply.bulk(member));
+  if (encoding !== ValueEncoding.packed) return replyWithElements(reply, context.reader, set);
+  replyWithPacked(reply, rest, length);
 }
 
 export const sscan = scanCommand({ type: ValueType.set, namedRows: "", whole: wholeIfCompact(setEncoding) });

@@ -2,7 +2,7 @@
 import { loaded } from "../../../../kv/index";
 import type { Reader, Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
-import { ValueType, isLongName } from "../../../../storage/index";
+import { ValueType, fitsResult, isLongName } from "../../../../storage/index";
 import { ERR_KEY_COUNT, ERR_KEY_COUNT_TOO_HIGH, ERR_LIMIT_NEGATIVE, ERR_SYNTAX } from "../../errors";
 import type { DataContext, DataFunction } from "../../table/data-context";
 import { NamedBuilder } from "../collections/named-builder";
@@ -13,14 +13,14 @@ import { readPinned } from "../pinned-read";
 import { elementsOf } from "../strings/string-values";
 import type { StoredValue } from "../types/stored-value";
 import { storeResult } from "../collections/stored-result";
-import { ELEMENTS_A_TURN } from "../pace";
+import { COPIED_A_TURN, ELEMENTS_A_TURN } from "../pace";
 import { intersection } from "./set-algebra";
 import type { SetOperation } from "./set-algebra";
 
 type Sets = readonly (StoredValue | undefined)[];
 
-function haveManyMembers(sets: Sets): boolean {
-  return sets.some((set) => set !== undefined && set.header.length > ELEMENTS_A_TURN);
+function haveManyMembers(sets: Sets, max: number): boolean {
+  return sets.some((set) => set !== undefined && set.header.length > max);
 }
 
 /**
@@ -32,7 +32,7 @@ export function showing(operation: SetOperation): DataFunction {
     const { args, reader, reply } = context;
     const sets = yield* lookUpAll(context, [ValueType.set], 1, args.count);
     if (sets === undefined) return;
-    if (haveManyMembers(sets)) yield "long";
+    if (haveManyMembers(sets, COPIED_A_TURN / 2)) yield "long";
     const found = new FoundItems();
     yield* operation(reader, sets, function* (members) {
       found.add(members);
@@ -51,13 +51,13 @@ export function storing(operation: SetOperation, event: string): DataFunction {
     const { args, connection } = context;
     const sets = yield* lookUpAll(context, [ValueType.set], 2, args.count);
     if (sets === undefined) return;
-    const isLong = haveManyMembers(sets);
+    const isLong = haveManyMembers(sets, ELEMENTS_A_TURN);
     if (isLong) yield "long";
     const { session } = context;
     const database = session.database(connection.database);
     const key = args.string(1);
     const version = session.newVersion();
-    const builder = new NamedBuilder(session, ValueType.set, elementsOf(database, key, version));
+    const builder = new NamedBuilder(session, ValueType.set, elementsOf(database, key, version), fitsResult);
     const build = (reader: Reader): Steps =>
       operation(reader, sets, function* (members) {
         for (const member of members) builder.add(member);

@@ -8,7 +8,6 @@ import { ERR_NOT_POSITIVE, ERR_SYNTAX } from "../../errors";
 import { useSteps } from "../../table/command";
 import type { UseSteps } from "../../table/command";
 import type { DataContext } from "../../table/data-context";
-import { headerToChange } from "../collections/held-length";
 import { removePresent } from "../collections/named-elements";
 import { randomCountOf } from "../collections/random-count";
 import { ElementLottery, eachOfRandomElements } from "../collections/random-elements";
@@ -56,7 +55,7 @@ function* poppedSet(context: DataContext, absent: () => void): Steps<StoredValue
   const { args, connection } = context;
   const database = context.session.database(connection.database);
   const key = args.string(1);
-  const header = yield* loaded(() => headerToChange(context.session, database, key));
+  const header = yield* loaded(() => context.session.header(database, key));
   if (header === null) absent();
   return header === null || isWrongType(context, header, ValueType.set)
     ? undefined
@@ -83,7 +82,7 @@ export function spopShort(context: DataContext): void | NotReady | UseSteps {
   if (args.count !== 2) return useSteps;
   const database = session.database(connection.database);
   const key = args.string(1);
-  const header = headerToChange(session, database, key);
+  const header = session.header(database, key);
   if (header === notReady) return notReady;
   if (header?.type !== ValueType.set || header.encoding !== ValueEncoding.elements) return useSteps;
   const set = { database, key, header };

@@ -7,7 +7,6 @@ import type { NotReady, Steps } from "../../../../kv/index";
 import { ValueType } from "../../../../storage/index";
 import type { DataContext } from "../../table/data-context";
 import { removeNamed, writeInChunks } from "../collections/chunked-write";
-import { headerToChange } from "../collections/held-length";
 import { refusesNames } from "../collections/long-names";
 import { contentOf, contentsOf, putElements, removePresent } from "../collections/named-elements";
 import { NotificationClass, notify } from "../key-events";
@@ -36,7 +35,7 @@ export function sadd(context: DataContext): void | NotReady | Steps {
   const { args, connection, reply, session } = context;
   const database = session.database(connection.database);
   const key = args.string(1);
-  const header = headerToChange(session, database, key);
+  const header = session.header(database, key);
   if (header === notReady) return notReady;
   if (isWrongType(context, header, ValueType.set) || refusesNames(context, 2, 1)) return;
   const add = (from: number, to: number): number | NotReady => {

@@ -23,7 +23,7 @@ import { difference, intersection, union } from "./set-algebra";
 import { spop, spopShort, srandmember } from "./set-random";
 
 export const SET_COMMANDS: readonly DataCommand[] = inGroup("set", [
-  evaluated("sadd", -3, Flags.fastAdd, key(Access.insert), { mayChangeHeld: () => true, run: sadd }),
+  evaluated("sadd", -3, Flags.fastAdd, key(Access.insert), sadd),
   evaluated("srem", -3, Flags.fastWrite, key(Access.delete), srem),
   evaluated("smove", 4, Flags.fastWrite, twoKeys(Access.take, Access.insert), smove),
   evaluated("sismember", 3, Flags.fastRead, key(Access.inspect), sismember),
@@ -61,7 +61,7 @@ export const SET_COMMANDS: readonly DataCommand[] = inGroup("set", [
     -2,
     Flags.fastWrite,
     key(Access.take),
-    { ...sharing(spop), mayChangeHeld: ({ count }) => count === 2, short: spopShort },
+    { ...sharing(spop), short: spopShort },
     Tips.varying,
   ),
   evaluated("srandmember", -2, Flags.read, key(Access.read), srandmember, Tips.varying),

@@ -11,7 +11,7 @@ import {
   ERR_ZADD_INCR,
   ERR_ZADD_NX_XX,
 } from "../../errors";
-import type { DataContext, DataEvaluation } from "../../table/data-context";
+import type { DataContext, DataFunction } from "../../table/data-context";
 import { refusesNames } from "../collections/long-names";
 import { NotificationClass, notify } from "../key-events";
 import { ELEMENTS_A_TURN, LookupPace } from "../pace";
@@ -132,13 +132,10 @@ class Adding {
   }
 }
 
-export function adding(implied: ReadonlySet<Option>): DataEvaluation {
-  return {
-    mayChangeHeld: ({ count }) => count === 4,
-    run(context) {
-      const given = givenOf(context.args, implied);
-      return typeof given === "string" ? context.reply.error(given) : addGiven(context, given, scoreBefore);
-    },
+export function adding(implied: ReadonlySet<Option>): DataFunction {
+  return (context) => {
+    const given = givenOf(context.args, implied);
+    return typeof given === "string" ? context.reply.error(given) : addGiven(context, given, scoreBefore);
   };
 }
 

@@ -14,7 +14,7 @@ import { eachInSteps, isPauseDue } from "../many-arguments";
 import { ELEMENTS_A_TURN, Pace } from "../pace";
 import { NO_MEMBERS, sourceOf } from "./member-source";
 import type { MemberSource, ScoredMember } from "./member-source";
-import { replyCount, replyElements } from "./ranges";
+import { replyCount, replyElements } from "./element-replies";
 import { eachSorted } from "./result-order";
 import { withResultSize } from "./result-size";
 import type { ResultSize } from "./result-size";

@@ -13,7 +13,7 @@ import { floatOf, isDecimal } from "../../../../resp/index";
 import type { Arguments } from "../../../../resp/index";
 import { ERR_NOT_INTEGER, ERR_RANGE_MEMBER, ERR_RANGE_SCORE } from "../../errors";
 import { integerWithin } from "../integer-arguments";
-import { MAX_HEAVY_ROWS } from "../collections/counted-tree/counted-tree";
+import { MAX_HEAVY_ROWS } from "../collections/counted-tree/leaf-parts";
 import { SCORE_BYTES, bytesAfter, memberOf, storedScore } from "./scores";
 import type { SortedSetView } from "./sorted-set-view";
 

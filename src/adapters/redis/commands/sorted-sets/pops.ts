@@ -3,10 +3,10 @@ import { notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
 import { ValueType } from "../../../../storage/index";
 import { ERR_NOT_POSITIVE, ERR_SYNTAX } from "../../errors";
-import type { DataContext, DataEvaluation } from "../../table/data-context";
+import type { DataContext, DataFunction } from "../../table/data-context";
 import type { Poppable } from "../collections/multi-pops";
 import { ELEMENTS_A_TURN } from "../pace";
-import { replyElements } from "./ranges";
+import { replyElements } from "./element-replies";
 import { openSortedSet, saveShortened } from "./sorted-set-editor";
 import type { SortedSetEditor } from "./sorted-set-editor";
 
@@ -49,21 +49,18 @@ function* popMany(
 }
 
 /** ZPOPMIN key [count], and ZPOPMAX */
-export function pop(end: SetEnd): DataEvaluation {
-  return {
-    mayChangeHeld: ({ count }) => count === 2,
-    run(context): void | NotReady | Steps {
-      const { args, reply } = context;
-      if (args.count > 3) return reply.error(ERR_SYNTAX);
-      const count = args.count === 3 ? args.bigInteger(2) : undefined;
-      if (args.count === 3 && (count === undefined || count < 0n)) return reply.error(ERR_NOT_POSITIVE);
-      const set = openSortedSet(context);
-      if (set === notReady) return notReady;
-      if (set === undefined) return;
-      if (!set.exists) return reply.array(0);
-      if (count !== undefined) return popMany(context, set, end, Number(count), reply.protocol === 3);
-      return popOne(context, set, end, () => reply.array(2));
-    },
+export function pop(end: SetEnd): DataFunction {
+  return (context): void | NotReady | Steps => {
+    const { args, reply } = context;
+    if (args.count > 3) return reply.error(ERR_SYNTAX);
+    const count = args.count === 3 ? args.bigInteger(2) : undefined;
+    if (args.count === 3 && (count === undefined || count < 0n)) return reply.error(ERR_NOT_POSITIVE);
+    const set = openSortedSet(context);
+    if (set === notReady) return notReady;
+    if (set === undefined) return;
+    if (!set.exists) return reply.array(0);
+    if (count !== undefined) return popMany(context, set, end, Number(count), reply.protocol === 3);
+    return popOne(context, set, end, () => reply.array(2));
   };
 }
 

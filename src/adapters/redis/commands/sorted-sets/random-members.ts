@@ -1,16 +1,12 @@
 // ZRANDMEMBER draws ranks, so it costs O(log N) for each member of a large set.
-//
-// A large set is read as a long read. A short command starts again when rows are not in memory. It would then draw other
-// members, and those in memory would come up more often.
 import type { ByteString, SeededRandom } from "../../../../base/index";
 import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
-import { PACKED_MAX_ELEMENTS } from "../../../../storage/index";
 import type { DataContext } from "../../table/data-context";
 import { ELEMENTS_A_TURN, Pace } from "../pace";
-import { MAX_HEAVY_ROWS } from "../collections/counted-tree/counted-tree";
+import { MAX_HEAVY_ROWS } from "../collections/counted-tree/leaf-parts";
 import { pairsRefusal, randomCountOf } from "../collections/random-count";
-import { replyCount, replyElements } from "./ranges";
+import { replyCount, replyElements } from "./element-replies";
 import { memberOf } from "./scores";
 import { readSortedSet } from "./sorted-set-view";
 import type { SortedSetView } from "./sorted-set-view";
@@ -31,7 +27,7 @@ export function* zrandmember(context: DataContext): Steps {
   const set = yield* loaded(() => readSortedSet(context));
   if (set === undefined) return;
   if (set === null) return hasCount ? reply.array(0) : reply.null();
-  if (set.length > PACKED_MAX_ELEMENTS || Math.abs(count) > ELEMENTS_A_TURN) yield "long";
+  if (Math.abs(count) > ELEMENTS_A_TURN) yield "long";
   if (!hasCount) {
     const rank = random.below(set.length);
     const [element] = yield* loaded(() => set.slice(rank, rank + 1));

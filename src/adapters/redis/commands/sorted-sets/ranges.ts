@@ -1,19 +1,17 @@
 // ZRANGE and its older forms, ZRANGESTORE, and the commands that remove a range. A range in the middle of a large set is
 // found in O(log N).
-import type { ByteString } from "../../../../base/index";
 import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
-import type { Arguments, ReplyWriter } from "../../../../resp/index";
+import type { Arguments } from "../../../../resp/index";
 import { ERR_BYLEX_SCORES, ERR_NOT_INTEGER, ERR_RANK_LIMIT, ERR_SYNTAX } from "../../errors";
 import type { DataContext, DataFunction } from "../../table/data-context";
 import { integerWithin } from "../integer-arguments";
-import { FIRST_PAGE_ELEMENTS } from "../collections/counted-tree/counted-tree";
-import { ELEMENTS_A_TURN } from "../pace";
+import { FIRST_PAGE_ELEMENTS, eachParts } from "../collections/counted-tree/leaf-parts";
+import { COPIED_A_TURN, ELEMENTS_A_TURN } from "../pace";
+import { replyCount, replyWithParts } from "./element-replies";
 import { isWorthRebuilding } from "../prepared-write";
-import { replyWithPart } from "../collections/packed-elements";
 import { rangeOf } from "./element-ranges";
 import type { ElementRange, RangeKind, Ranks } from "./element-ranges";
-import { SCORE_BYTES, memberOf, scoreOf } from "./scores";
 import { storeSortedSet } from "./sorted-set-builder";
 import { openSortedSet, saveShortened } from "./sorted-set-editor";
 import { readSortedSet } from "./sorted-set-view";
@@ -94,33 +92,6 @@ function selectedRanks(
   return taken === 0 ? { from: 0, to: 0 } : { from: start, to: start + taken };
 }
 
-/** Announces `count` elements. In RESP3, each element with its score is an array of two. */
-export function replyCount(reply: ReplyWriter, count: number, withScores: boolean): void {
-  reply.array(withScores && reply.protocol === 2 ? 2 * count : count);
-}
-
-export function replyElements(
-  reply: ReplyWriter,
-  elements: readonly ByteString[],
-  withScores: boolean,
-  isNested = withScores && reply.protocol === 3,
-): void {
-  for (const element of elements) {
-    if (isNested) reply.array(2);
-    reply.bulk(memberOf(element));
-    if (withScores) reply.double(scoreOf(element));
-  }
-}
-
-/** Replies with the members alone, in their order. */
-function replyMembers(reply: ReplyWriter, set: SortedSetView, { from, to }: Ranks): void | NotReady {
-  if (from >= to) return reply.array(0);
-  const parts = set.parts(from, to);
-  if (parts === notReady) return notReady;
-  reply.array(to - from);
-  for (const part of parts) replyWithPart(reply, part, SCORE_BYTES);
-}
-
 export function range(kind?: RangeKind, isReversed?: boolean): DataFunction {
   const form = { kind, isReversed };
   return (context): void | NotReady | Steps => {
@@ -138,11 +109,10 @@ export function range(kind?: RangeKind, isReversed?: boolean): DataFunction {
     const isShort = to - from <= ELEMENTS_A_TURN && set.isLight(from, to, FIRST_PAGE_ELEMENTS);
     if (isShort === notReady) return notReady;
     if (!isShort) return replyInPages(context, set, ranks, selection);
-    if (!isReversed && !withScores) return replyMembers(reply, set, ranks);
-    const elements = set.slice(from, to);
-    if (elements === notReady) return notReady;
+    const parts = from < to ? set.parts(from, to) : [];
+    if (parts === notReady) return notReady;
     replyCount(reply, to - from, withScores);
-    replyElements(reply, isReversed ? elements.reverse() : elements, withScores);
+    replyWithParts(reply, parts, isReversed, withScores);
   };
 }
 
@@ -152,9 +122,11 @@ function* replyInPages(
   { from, to }: Ranks,
   { isReversed, withScores }: Selection,
 ): Steps {
-  if (to - from > ELEMENTS_A_TURN) yield "long";
+  if (to - from > COPIED_A_TURN / 2) yield "long";
   replyCount(reply, to - from, withScores);
-  yield* set.eachPage(from, to, isReversed, (elements) => replyElements(reply, elements, withScores));
+  yield* eachParts(set, from, to, isReversed, (parts) =>
+    replyWithParts(reply, parts, isReversed, withScores),
+  );
 }
 
 /** ZRANGESTORE destination source min max [BYSCORE | BYLEX] [REV] [LIMIT offset count] */

@@ -48,8 +48,14 @@ export function storedScore(score: number): ByteString {
 
 /** The score in the first 8 bytes of an element. */
 export function scoreOf(element: ByteString): number {
-  const high = getU32String(element, 0) | 0;
-  const low = getU32String(element, 4);
+  return scoreOfWords(getU32String(element, 0) | 0, getU32String(element, 4));
+}
+
+export function scoreAt(view: DataView, at: number): number {
+  return scoreOfWords(view.getInt32(at), view.getInt32(at + 4));
+}
+
+function scoreOfWords(high: number, low: number): number {
   const isPositive = high < 0;
   WORDS[1] = isPositive ? high & 0x7fff_ffff : ~high;
   WORDS[0] = isPositive ? low : ~low;

@@ -5,11 +5,11 @@ import { loaded } from "../../../../kv/index";
 import type { Session, Steps } from "../../../../kv/index";
 import {
   MEMBER_ROWS,
-  PACKED_MAX_BYTES,
-  PACKED_MAX_ELEMENTS,
   PackedCursor,
   ValueEncoding,
   ValueType,
+  fitsHeader,
+  fitsResult,
   nameSubKey,
   namedValue,
   packString,
@@ -35,15 +35,14 @@ export class SortedSetBuilder {
   constructor(
     private readonly session: Session,
     readonly prefix: ByteString,
+    private readonly staysPacked = fitsHeader,
   ) {}
 
   /** Adds an element: score ‖ member. */
   add(element: ByteString): void {
     if (this.tree === undefined) {
       const text = packString(element);
-      const isSmall =
-        this.length < PACKED_MAX_ELEMENTS && this.packed.length + text.length <= PACKED_MAX_BYTES;
-      if (isSmall) {
+      if (this.staysPacked(this.length + 1, this.packed.length + text.length)) {
         this.packed += text;
         this.length++;
         return;
@@ -89,7 +88,7 @@ export function* storeSortedSet(
   const database = session.database(connection.database);
   const header = yield* loaded(() => session.header(database, key));
   const version = session.newVersion();
-  const builder = new SortedSetBuilder(session, elementsOf(database, key, version));
+  const builder = new SortedSetBuilder(session, elementsOf(database, key, version), fitsResult);
   yield* staged(addAll(builder));
   const result = { type: ValueType.sortedSet, ...version, length: builder.length, ...builder.finish() };
   storeResult(context, { database, key, header }, result, NotificationClass.sortedSet, event);

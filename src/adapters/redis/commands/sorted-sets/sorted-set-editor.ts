@@ -4,23 +4,27 @@
 // the same arguments, and it goes on where it stopped.
 import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
-import type { HeldValue, NotReady, RowWriter, Session, Steps } from "../../../../kv/index";
+import type { NotReady, Session, Steps } from "../../../../kv/index";
 import {
   MEMBER_ROWS,
-  PACKED_MAX_BYTES,
-  PACKED_MAX_ELEMENTS,
   PackedCursor,
   ValueEncoding,
   ValueType,
-  changedHeader,
+  fitsHeader,
   nameSubKey,
   namedValue,
   packString,
 } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import type { DataContext } from "../../table/data-context";
-import { BusyTreeEditor } from "../collections/counted-tree/busy-tree-editor";
-import { EMPTY_TREE, comparePart, encodeRoot } from "../collections/counted-tree/tree-nodes";
+import { LEAF_MAX_BYTES, LEAF_MAX_ELEMENTS, TreeEditor } from "../collections/counted-tree/tree-editor";
+import type { PackedElements } from "../collections/counted-tree/tree-editor";
+import {
+  EMPTY_TREE,
+  comparePart,
+  encodeRoot,
+  separatorBetween,
+} from "../collections/counted-tree/tree-nodes";
 import { NotificationClass, notify } from "../key-events";
 import { opener } from "../lookup";
 import { elementsOf } from "../strings/string-values";
@@ -30,7 +34,7 @@ import { SortedSetBuilder, staged } from "./sorted-set-builder";
 import type { Version } from "./sorted-set-builder";
 import { SortedSetView, TREE_ROWS } from "./sorted-set-view";
 
-export class SortedSetEditor extends SortedSetView<BusyTreeEditor> implements HeldValue {
+export class SortedSetEditor extends SortedSetView<TreeEditor> {
   /** Undefined until a new set needs it. */
   private version: Version | undefined;
   /** A member whose old element has left the tree. Its new one has yet to follow. */
@@ -42,7 +46,7 @@ export class SortedSetEditor extends SortedSetView<BusyTreeEditor> implements He
     readonly database: number,
     readonly key: ByteString,
     /** null if the key does not exist yet. */
-    private header: ValueHeader | null,
+    private readonly header: ValueHeader | null,
   ) {
     const isLarge = header !== null && header.encoding === ValueEncoding.elements;
     const prefix = isLarge ? elementsOf(database, key, header) : "";
@@ -64,9 +68,7 @@ export class SortedSetEditor extends SortedSetView<BusyTreeEditor> implements He
       if (this.putPacked(member, old, element)) return;
       this.spread();
     }
-    const isPut =
-      this.moving !== member && this.tree!.putQuickly(element, old === null ? undefined : old + member);
-    if (isPut === notReady || (!isPut && this.putInTree(member, old, element) === notReady)) return notReady;
+    if (this.putInTree(member, old, element) === notReady) return notReady;
     if (old === null) this.length++;
     this.putScore(member, element);
   }
@@ -75,8 +77,11 @@ export class SortedSetEditor extends SortedSetView<BusyTreeEditor> implements He
     const tree = this.tree!;
     if (old !== null && this.moving !== member) {
       const place = tree.find(old + member, false);
-      // The new place is searched for only to have its rows in memory, so that the change cannot stop half way.
-      if (place === notReady || tree.find(element, false) === notReady) return notReady;
+      if (place === notReady) {
+        // The rows of both places are loaded together.
+        tree.find(element, false);
+        return notReady;
+      }
       tree.remove(place);
       this.moving = member;
     }
@@ -93,8 +98,8 @@ export class SortedSetEditor extends SortedSetView<BusyTreeEditor> implements He
   /** Returns false if the set has to become a large one. */
   private putPacked(member: ByteString, old: ByteString | null, element: ByteString): boolean {
     const text = packString(element);
-    if (old === null && this.length === PACKED_MAX_ELEMENTS) return false;
-    if (old === null && this.packed.length + text.length > PACKED_MAX_BYTES) return false;
+    const added = Number(old === null);
+    if (!fitsHeader(this.length + added, this.packed.length + added * text.length)) return false;
     if (old !== null) this.removePacked(member);
     const { packed } = this;
     const cursor = new PackedCursor(packed);
@@ -110,20 +115,21 @@ export class SortedSetEditor extends SortedSetView<BusyTreeEditor> implements He
   }
 
   /** Gives a packed set rows of its own. */
-  private spread(): void {
-    const { session, packed } = this;
+  spread(): void {
+    const { session } = this;
     this.version ??= session.newVersion();
     this.prefix = elementsOf(this.database, this.key, this.version);
     session.beginElements(this.prefix);
     const tree = treeOf(this.nodes, this.prefix, encodeRoot(EMPTY_TREE));
     this.tree = tree;
-    const cursor = new PackedCursor(packed);
-    while (cursor.next()) {
-      const { text } = cursor;
+    let last = "";
+    for (const leaf of leavesOf(this.packed)) {
       // The tree is new, so all its rows are in memory.
-      const place = tree.at(tree.length);
-      if (place !== notReady) tree.insert(place, text);
-      this.putScore(memberOf(text), text);
+      tree.addLeaf("last", leaf, last === "" ? "" : separatorBetween(last, firstOf(leaf.packed)));
+      for (const cursor = new PackedCursor(leaf.packed); cursor.next();) {
+        last = cursor.text;
+        this.putScore(memberOf(last), last);
+      }
     }
     this.packed = "";
   }
@@ -203,52 +209,55 @@ export class SortedSetEditor extends SortedSetView<BusyTreeEditor> implements He
     this.packed = isLarge ? "" : rest;
   }
 
-  get expiryMs(): number {
-    return this.header === null ? 0 : this.header.expiryMs;
-  }
-
-  /** Writes the changes, or deletes the key if no element is left. A large set may be held instead. */
+  /** Writes the changes, or deletes the key if no element is left. */
   save(): void {
-    const { session, database, key, header, length, tree } = this;
+    const { session, database, key, header, length } = this;
     if (length === 0) {
       if (header !== null) session.removeHeader(database, key, header);
       return;
     }
-    if (tree !== undefined && header !== null && this.version === header && session.hold(this)) {
-      // The header's row may go when this turn has ended.
-      this.header = changedHeader(header, { encoding: ValueEncoding.elements, rest: "" });
-      this.version = this.header;
-      return;
-    }
+    if (this.tree === undefined && !fitsHeader(length, this.packed.length)) this.spread();
     if (header !== null && this.version !== header) session.abandonElements(database, key, header);
     this.version ??= session.newVersion();
-    this.writeRows(session);
-  }
-
-  writeRows(rows: RowWriter): void {
-    const { database, key, length, tree } = this;
-    const { versionMs, versionCounter } = this.version!;
-    this.nodes.writer = rows;
-    rows.putHeader(database, key, {
+    const { tree, version } = this;
+    session.putHeader(database, key, {
       type: ValueType.sortedSet,
       encoding: tree === undefined ? ValueEncoding.packed : ValueEncoding.elements,
-      expiryMs: this.expiryMs,
-      versionMs,
-      versionCounter,
+      expiryMs: header?.expiryMs ?? 0,
+      versionMs: version.versionMs,
+      versionCounter: version.versionCounter,
       length,
       rest: tree === undefined ? this.packed : tree.flush(),
     });
   }
 }
 
-function treeOf(nodes: PartedRows, prefix: ByteString, root: ByteString): BusyTreeEditor {
-  return new BusyTreeEditor(nodes, prefix + TREE_ROWS, root, true);
+function treeOf(nodes: PartedRows, prefix: ByteString, root: ByteString): TreeEditor {
+  return new TreeEditor(nodes, prefix + TREE_ROWS, root, true);
+}
+
+/** Cuts packed elements into full leaves. */
+function leavesOf(packed: ByteString): PackedElements[] {
+  const leaves: PackedElements[] = [];
+  let [start, count] = [0, 0];
+  for (const cursor = new PackedCursor(packed); cursor.next(); count++) {
+    if (count === 0 || (count < LEAF_MAX_ELEMENTS && cursor.end - start <= LEAF_MAX_BYTES)) continue;
+    leaves.push({ packed: packed.slice(start, cursor.at), count });
+    [start, count] = [cursor.at, 0];
+  }
+  return count === 0 ? leaves : [...leaves, { packed: packed.slice(start), count }];
+}
+
+function firstOf(packed: ByteString): ByteString {
+  const cursor = new PackedCursor(packed);
+  cursor.next();
+  return cursor.text;
 }
 
 /** Where the packed element with this rank begins. */
 function offsetOf(packed: ByteString, rank: number): number {
   const cursor = new PackedCursor(packed);
-  while (rank-- > 0) cursor.next();
+  cursor.skip(rank);
   return cursor.end;
 }
 

@@ -18,8 +18,9 @@ import {
 } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import type { DataContext } from "../../table/data-context";
-import { CountedTree, eachSlice } from "../collections/counted-tree/counted-tree";
-import type { LeafPart, PageVisitor } from "../collections/counted-tree/counted-tree";
+import { CountedTree } from "../collections/counted-tree/counted-tree";
+import { eachSlice, elementsIn } from "../collections/counted-tree/leaf-parts";
+import type { LeafPart, PageVisitor } from "../collections/counted-tree/leaf-parts";
 import { comparePart } from "../collections/counted-tree/tree-nodes";
 import { lookUp } from "../lookup";
 import { elementsOf } from "../strings/string-values";
@@ -74,7 +75,7 @@ export class SortedSetView<Tree extends CountedTree = CountedTree> {
     const bytes = SCORE_BYTES + member.length;
     while (cursor.next()) {
       if (cursor.end - cursor.start !== bytes) continue;
-      if (cursor.packed.startsWith(member, cursor.start + SCORE_BYTES)) return cursor;
+      if (cursor.endsWith(member)) return cursor;
     }
     return undefined;
   }
@@ -93,13 +94,8 @@ export class SortedSetView<Tree extends CountedTree = CountedTree> {
 
   /** The elements with the ranks [from, to). */
   slice(from: number, to: number): ByteString[] | NotReady {
-    if (this.tree === undefined) {
-      const elements: ByteString[] = [];
-      const cursor = new PackedCursor(this.packed);
-      for (let rank = 0; rank < to && cursor.next(); rank++) if (rank >= from) elements.push(cursor.text);
-      return elements;
-    }
-    return this.tree.slice(from, to);
+    const parts = this.parts(from, to);
+    return parts === notReady ? notReady : elementsIn(parts);
   }
 
   /** The same elements as `slice`, packed. Reading them this way creates no strings. */

@@ -6,7 +6,7 @@ import type { Arguments } from "../../../../resp/index";
 import { packString } from "../../../../storage/index";
 import { ERR_STREAM_FULL, ERR_STREAM_ID, ERR_STREAM_ID_NOT_ABOVE, ERR_STREAM_ID_ZERO } from "../../errors";
 import { wrongArity } from "../../dispatch-errors";
-import type { DataContext, DataEvaluation } from "../../table/data-context";
+import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { ITEMS_A_STEP, MAX_ARGUMENTS_AT_ONCE } from "../many-arguments";
 import { openStream } from "./stream-editor";
@@ -80,7 +80,7 @@ function newId({ id, isWithoutNumber }: Addition, lastId: StreamId, nowMs: numbe
 }
 
 /** XADD key [NOMKSTREAM] [KEEPREF | DELREF | ACKED] [MAXLEN | MINID [= | ~] threshold [LIMIT count]] * | id field value [field value …] */
-function xadd(context: DataContext): void | NotReady | Steps {
+export function xadd(context: DataContext): void | NotReady | Steps {
   const { args, reply } = context;
   const addition = additionOf(args);
   if (typeof addition === "string") return reply.error(addition);
@@ -116,7 +116,7 @@ function add(context: DataContext, addition: Addition, fields: ByteString): void
   const { trimming } = addition;
   if (trimming.isWanted && trimming.mayRemove(context, stream))
     return trimmed(context, stream, trimming, added.id);
-  stream.saveOrHold();
+  stream.save();
   notify(context, NotificationClass.stream, "xadd", stream.key);
   reply.bulk(idText(added.id));
 }
@@ -128,9 +128,3 @@ function* trimmed(context: DataContext, stream: StreamEditor, trimming: Trimming
   if (removed > 0) notify(context, NotificationClass.stream, "xtrim", stream.key);
   context.reply.bulk(idText(id));
 }
-
-export const XADD: DataEvaluation = {
-  // Without options, because trimming may have to load rows after the entry was added.
-  mayChangeHeld: (args) => args.isWord(2, "*"),
-  run: xadd,
-};

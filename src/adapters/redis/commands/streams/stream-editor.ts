@@ -2,8 +2,8 @@
 // `notReady` at any time before that. A stream without entries still exists.
 import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
-import type { HeldValue, NotReady, RowWriter, Session } from "../../../../kv/index";
-import { PackedCursor, ValueType, changedHeader } from "../../../../storage/index";
+import type { NotReady, Session } from "../../../../kv/index";
+import { PackedCursor, ValueType } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import { TreeBuilder } from "../collections/counted-tree/tree-builder";
 import { TreeEditor } from "../collections/counted-tree/tree-editor";
@@ -37,7 +37,7 @@ interface StreamHeader extends ValueHeader, SequenceHeader {
   readonly firstEntryBytes?: number | undefined;
 }
 
-export class StreamEditor extends SequenceEditor implements HeldValue {
+export class StreamEditor extends SequenceEditor {
   protected override readonly endMaxBytes = LEAF_BYTES;
   /** The facts without the last `appended` entries, of which the newest has `appendedId`. */
   private earlierFacts: ByteString;
@@ -51,7 +51,7 @@ export class StreamEditor extends SequenceEditor implements HeldValue {
     readonly database: number,
     readonly key: ByteString,
     /** null if the key does not exist yet. */
-    private header: StreamHeader | null,
+    private readonly header: StreamHeader | null,
   ) {
     const prefix = elementsLater(database, key, header);
     const open = (root: ByteString): TreeEditor =>
@@ -123,43 +123,23 @@ export class StreamEditor extends SequenceEditor implements HeldValue {
     return true;
   }
 
-  get expiryMs(): number {
-    return this.header === null ? 0 : this.header.expiryMs;
-  }
-
-  /** Like `save`, but a long stream may be held instead. */
-  saveOrHold(): void {
-    const { header } = this;
-    if (!this.isLong || header === null || !this.session.hold(this)) this.save();
-    // The header's row may go when this turn has ended.
-    else this.header = changedHeader(header, { rest: "" });
-  }
-
-  writeRows(rows: RowWriter): void {
-    this.put(rows, false);
-  }
-
   /**
    * Writes the changes, and returns the new header. Open the stream again to change it further. With `withRows`, even a small
    * stream gets rows of its own, as consumer groups need.
    */
   save(withRows = false): ValueHeader {
-    return this.put(this.session, withRows);
-  }
-
-  private put(rows: RowWriter, withRows: boolean): ValueHeader {
-    const { session, database, key, header, length, expiryMs } = this;
+    const { session, database, key, header, length } = this;
     const { versionMs, versionCounter } = header ?? session.newVersion();
 
     const build = (): TreeBuilder =>
       new TreeBuilder(session, elementsOf(database, key, { versionMs, versionCounter }) + ENTRY_TREE, true);
-    const { encoding, rest, decoded } = this.whereAfter(rows, build, withRows);
+    const { encoding, rest, decoded } = this.whereAfter(build, withRows);
     const facts = this.encodedFacts.slice(0, FACTS_BYTES);
     const hasAllEntries = header !== null && length === header.length + this.appended;
     const saved = {
       type: ValueType.stream,
       encoding,
-      expiryMs,
+      expiryMs: header?.expiryMs ?? 0,
       versionMs,
       versionCounter,
       length,
@@ -168,7 +148,7 @@ export class StreamEditor extends SequenceEditor implements HeldValue {
       facts,
       firstEntryBytes: hasAllEntries ? this.firstBytes : undefined,
     };
-    rows.putHeader(database, key, saved);
+    session.putHeader(database, key, saved);
     return saved;
   }
 }

@@ -66,12 +66,11 @@ export function idOfEntry(entry: ByteString): StreamId {
 
 /** Replies with the id and an array of the fields and values. */
 export function replyEntry(reply: ReplyWriter, entry: ByteString): void {
-  const fields = new PackedCursor(entry.slice(ID_BYTES));
+  const fields = new PackedCursor(entry, ID_BYTES);
   let count = 0;
   while (fields.next()) count++;
   reply.array(2);
   reply.bulk(idText(entry));
   reply.array(count);
-  const cursor = new PackedCursor(fields.packed);
-  while (cursor.next()) reply.bulkPart(cursor.packed, cursor.start, cursor.end);
+  reply.packedBulks(entry, ID_BYTES, entry.length, count);
 }

@@ -3,7 +3,7 @@ import { ValueType } from "../../../../storage/index";
 import type { DataCommand } from "../../table/data-context";
 import { Access, Flags, Tips, evaluated, inGroup, key, sharing } from "../../table/rows";
 import { lengthCommand } from "../lookup";
-import { XADD } from "./additions";
+import { xadd } from "./additions";
 import { range } from "./ranges";
 import { xdel, xsetid, xtrim } from "./removals";
 import { streamKeys } from "./read-options";
@@ -16,7 +16,7 @@ import { deleting } from "./groups/deletions";
 import { XINFO } from "./groups/information";
 
 export const STREAM_COMMANDS: readonly DataCommand[] = inGroup("stream", [
-  evaluated("xadd", -5, Flags.fastAdd, key(Access.update), XADD, {
+  evaluated("xadd", -5, Flags.fastAdd, key(Access.update), xadd, {
     ...Tips.varying,
     keyNotes: "UPDATE instead of INSERT because of the optional trimming feature",
   }),

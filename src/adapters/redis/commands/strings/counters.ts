@@ -94,13 +94,10 @@ export function decrby(context: DataContext): void | NotReady {
 /** Changes an existing counter within the safe integers. Creates no string: the new digits come from the reply. */
 function addShort(context: DataContext, amount: number): void | NotReady | UseSteps {
   const { args, connection, reply, session } = context;
-  if (!session.maySplice || tellsEvents(context)) return useSteps;
-  const row = session.headerOf(
-    session.database(connection.database),
-    args.buffer,
-    args.start(1),
-    args.end(1),
-  );
+  const database = session.database(connection.database);
+  if (!session.maySplice(database, args.buffer, args.start(1), args.end(1)) || tellsEvents(context))
+    return useSteps;
+  const row = session.headerOf(database, args.buffer, args.start(1), args.end(1));
   if (row === notReady) return notReady;
   if (row?.type !== ValueType.string) return useSteps;
   const { restStart: from, restEnd: to } = row;

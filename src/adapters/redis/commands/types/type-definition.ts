@@ -7,7 +7,7 @@ import type { ByteString } from "../../../../base/index";
 import type { DataCommand, DataContext } from "../../table/data-context";
 import type { ModuleCommand } from "../../table/rows";
 import type { DocumentationRow } from "../../documentation/documented-command";
-import type { PageVisitor } from "../collections/counted-tree/counted-tree";
+import type { PageVisitor } from "../collections/counted-tree/leaf-parts";
 import type { RowKind, StoredValue } from "./stored-value";
 import type { Digest } from "./digest";
 
@@ -46,6 +46,8 @@ export interface TypeDefinition {
    * from the end.
    */
   eachElement?(reader: Reader, value: StoredValue, range: ElementIndexes, visit: PageVisitor): Steps;
+  /** Gives the elements of a packed value rows of their own, and puts its header. Without this member, a value stays packed. */
+  spread?(session: Session, value: StoredValue): void;
   /** For feeds: the text of a value that lies wholly in the `rest` of its header. Without this member, entries have no value. */
   feedText?(rest: ByteString): ByteString;
 }

@@ -123,7 +123,8 @@ describe.each<[string, (at: number) => string, string, (at: number) => unknown]>
 ])("a large collection that %s has filled", (add, wordsOf, read, replyOf) => {
   function filled(memory: { holds: boolean }): ConnectionNode {
     const node = new ConnectionNode({ hotRowsBytes: 1 << 20, isInMemory: () => memory.holds });
-    node.ask(`${add} large ${range(1000).map(wordsOf).join(" ")}`, "EXISTS large");
+    node.ask(`${add} large ${range(1000).map(wordsOf).join(" ")}`);
+    node.ask("EXISTS large");
     flood(node, 0);
     return node;
   }

@@ -122,7 +122,7 @@ test("a claim whose reply cannot fit is refused before that is written", () => {
   const client = node.connect();
   populate(client);
   const { writer } = [...node.server.clients.values()][0]!.replies;
-  const write = jest.spyOn(writer, "bulkPart");
+  const write = jest.spyOn(writer, "packedBulks");
   slowDown(node);
   const claim = ["XCLAIM", "stream", "group", "other", "0", ...repeated("1-1")];
   expect([client.call(...claim), write.mock.calls.length]).toEqual([TOO_LARGE, 0]);

@@ -1,9 +1,9 @@
-// Tests scripts that change the same keys many times in a turn. Their headers are then held (src/kv/batches/held-headers.ts).
+// Tests scripts that change the same keys many times in a turn. Their headers are then held (src/kv/batches/held-changes.ts).
 //
 // The same commands run on a second server in transactions, where nothing is held. Both servers must give the same replies, and
 // must store the same data.
 import { SeededRandom } from "../../../../../src/base/index";
-import { HeldHeaders } from "../../../../../src/kv/batches/held-headers";
+import { HeldChanges } from "../../../../../src/kv/batches/held-changes";
 import type { Reply } from "../../../../../src/resp/index";
 import { ReplyError } from "../../../../../src/resp/index";
 import { RedisNode } from "../redis-node";
@@ -73,7 +73,7 @@ test.each([1, 2, 3])("scripts with held headers do the same as transactions, see
   const random = new SeededRandom(seed);
   const nodes = [new RedisNode(), new RedisNode()];
   const [held, plain] = nodes.map((node) => node.connect());
-  const changes = jest.spyOn(HeldHeaders.prototype, "change");
+  const changes = jest.spyOn(HeldChanges.prototype, "change");
   for (const client of [held!, plain!]) client.call("CONFIG", "SET", "stream-node-max-entries", 4);
   for (let turn = 0; turn < 120; turn++) {
     const runs = Array.from({ length: 6 }, () =>
@@ -115,7 +115,7 @@ test.each<Words>([["PING"], ["GET", "n"], ["DBSIZE"], ["SET", "n", 50]])(
   "a script that is taken back after %s leaves the changes of earlier scripts",
   (...between) => {
     const { client } = queueNode();
-    const undone = jest.spyOn(HeldHeaders.prototype, "rollback");
+    const undone = jest.spyOn(HeldChanges.prototype, "rollback");
     // So many fields make a long write, which begins again.
     const long = ["HSET", "large", ...Array.from({ length: 2100 }, (_, at) => at)];
     const replies = client.pipeline(

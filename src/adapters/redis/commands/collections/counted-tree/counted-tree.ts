@@ -16,14 +16,18 @@
 // A read returns `notReady` if a row is not in memory, as the reads of a session do. A place is void after the next change.
 import { assert } from "../../../../../base/index";
 import type { ByteString } from "../../../../../base/index";
-import { loaded, notReady } from "../../../../../kv/index";
-import type { NotReady, Reader, Session, Steps } from "../../../../../kv/index";
-import { PackedCursor, u32String } from "../../../../../storage/index";
+import { notReady } from "../../../../../kv/index";
+import type { NotReady, Reader, RowWriter, Session, Steps } from "../../../../../kv/index";
+import { PackedCursor, nodeKey } from "../../../../../storage/index";
+import { eachSlice, elementsIn } from "./leaf-parts";
+import type { LeafPart, PageVisitor } from "./leaf-parts";
 import { CountCursor, ROOT, childFor, childNode, childrenOf, comparePart, decodeRoot } from "./tree-nodes";
 import type { TreeRoot } from "./tree-nodes";
 
-/** The part of a session through which a tree is changed. */
-export type TreeRows = Pick<Session, "get" | "put" | "delete">;
+/** The part of a reader through which a tree is read. Without `getNode`, its rows are found by their keys. */
+export type TreeReader = Pick<Reader, "get"> & Partial<Pick<Reader, "getNode">>;
+/** The same for a session. */
+export type TreeRows = TreeReader & Pick<RowWriter, "put" | "delete"> & Partial<Pick<Session, "putNode">>;
 
 /** An inner node on the way to an element, and the child that leads there. */
 export interface Step {
@@ -54,16 +58,6 @@ export interface Place {
   readonly element: ByteString | undefined;
 }
 
-/** Packed elements, of which some are wanted. */
-export interface LeafPart {
-  readonly packed: ByteString;
-  readonly skipped: number;
-  readonly taken: number;
-}
-
-/** Receives elements that follow one another. Returns false to end the visit. */
-export type PageVisitor = (elements: readonly ByteString[]) => boolean | void;
-
 export interface Descent {
   readonly steps: readonly Step[];
   readonly leaf: number;
@@ -71,22 +65,12 @@ export interface Descent {
   readonly before: number;
 }
 
-/** The bytes of elements that a step of a long read may hold, and their number. */
-const PAGE_BYTES = 256 * 1024;
-const PAGE_ELEMENTS = 1000;
-export const FIRST_PAGE_ELEMENTS = 16;
-/** The most rows that a command reads at once if each may have 16 MiB. */
-export const MAX_HEAVY_ROWS = 64;
-
-/** A tree, or a collection that may have one. */
-export type Sliceable = Pick<CountedTree, "slice" | "isLight">;
-
 export class CountedTree {
   protected readonly root: TreeRoot;
 
   /** `prefix` begins the keys of all rows of this tree. `root` comes from the header. */
   constructor(
-    protected readonly rows: Pick<Reader, "get">,
+    protected readonly rows: TreeReader,
     protected readonly prefix: ByteString,
     root: ByteString,
   ) {
@@ -108,7 +92,7 @@ export class CountedTree {
     if (packed === notReady) return notReady;
     const cursor = new PackedCursor(packed);
     const index = rank - descent.before;
-    for (let passed = 0; passed < index; passed++) cursor.next();
+    cursor.skip(index);
     return placeOf(descent, cursor, index);
   }
 
@@ -133,14 +117,7 @@ export class CountedTree {
   /** The elements with the ranks [from, to). */
   slice(from: number, to: number): ByteString[] | NotReady {
     const parts = this.parts(from, to);
-    if (parts === notReady) return notReady;
-    const elements: ByteString[] = [];
-    for (const { packed, skipped, taken } of parts) {
-      const cursor = new PackedCursor(packed);
-      for (let at = 0; at < skipped; at++) cursor.next();
-      for (let at = 0; at < taken && cursor.next(); at++) elements.push(cursor.text);
-    }
-    return elements;
+    return parts === notReady ? notReady : elementsIn(parts);
   }
 
   /** The leaves with the ranks [from, to). Asks for all of them first, so that missing ones are loaded together. */
@@ -220,7 +197,7 @@ export class CountedTree {
     let before = 0;
     if (counts === "") return { steps, leaf: ROOT, before };
     for (let level = this.root.height; level > 0; level--) {
-      const children = this.row(childrenRow(node), true);
+      const children = this.row(childrenRow(node));
       if (children === notReady) return notReady;
       const wanted = element === undefined ? -1 : childFor(children, element);
       // This loop runs for many children, so it decodes their counts itself.
@@ -245,7 +222,7 @@ export class CountedTree {
       steps.push({ node, children, counts, child, count, countStart, countEnd });
       node = childNode(children, child);
       if (level === 1) break;
-      const next = this.row(countsRow(node), true);
+      const next = this.row(countsRow(node));
       if (next === notReady) return notReady;
       counts = next;
     }
@@ -256,57 +233,26 @@ export class CountedTree {
     return steps.length === 0 ? "" : this.row(childrenRow(leaf));
   }
 
-  /** A row of the tree. `number` comes from `childrenRow` or `countsRow`. `isInner` is set on the way to a leaf. */
-  protected row(number: number, _isInner = false): ByteString | NotReady {
-    const row = this.rows.get(this.prefix + rowKey(number));
+  /** A row of the tree. `number` comes from `childrenRow` or `countsRow`. */
+  protected row(number: number): ByteString | NotReady {
+    const row = readNode(this.rows, this.prefix, number);
     assert(row !== null, "every node of a counted tree has its rows");
     return row;
   }
 }
 
-/**
- * Visits the elements with the ranks [from, to) in pages, backwards if `isReversed`. Pauses after about
- * 1,000 elements, so a command that visits more yields "long" first. `visit` may return steps, too.
- */
-export function* eachSlice(
-  source: Sliceable,
-  from: number,
-  to: number,
-  isReversed: boolean,
-  visit: PageVisitor | ((elements: readonly ByteString[]) => Steps<boolean>),
-): Steps {
-  // The first page is small, because elements may be long.
-  let size = FIRST_PAGE_ELEMENTS;
-  let [elements, bytes] = [0, 0];
-  for (let done = 0; from + done < to;) {
-    const taken = Math.min(size, to - from - done);
-    const start = isReversed ? to - done - taken : from + done;
-    if (
-      taken > MAX_HEAVY_ROWS &&
-      !(yield* loaded(() => source.isLight(start, start + taken, MAX_HEAVY_ROWS)))
-    ) {
-      size = MAX_HEAVY_ROWS;
-      continue;
-    }
-    const page: ByteString[] = yield* loaded(() => source.slice(start, start + taken));
-    if (isReversed) page.reverse();
-    const answer = visit(page);
-    if ((typeof answer === "object" ? yield* answer : answer) === false) return;
-    done += taken;
-    let pageBytes = 1;
-    for (const element of page) pageBytes += element.length;
-    size = Math.max(1, Math.min(PAGE_ELEMENTS, size * 8, Math.floor((PAGE_BYTES * taken) / pageBytes)));
-    elements += taken;
-    bytes += pageBytes;
-    if (from + done < to && (elements >= PAGE_ELEMENTS || bytes >= PAGE_BYTES)) {
-      elements = 0;
-      bytes = 0;
-      yield "pause";
-    }
-  }
+export function readNode(rows: TreeReader, prefix: ByteString, number: number): ByteString | null | NotReady {
+  return rows.getNode === undefined ? rows.get(nodeKey(prefix, number)) : rows.getNode(prefix, number);
 }
 
-/** Names the row of a leaf, or that with the children of an inner node. A number is found faster than a key. */
+/** null deletes the row. */
+export function writeNode(rows: TreeRows, prefix: ByteString, number: number, row: ByteString | null): void {
+  if (rows.putNode !== undefined) rows.putNode(prefix, number, row);
+  else if (row === null) rows.delete(nodeKey(prefix, number));
+  else rows.put(nodeKey(prefix, number), row);
+}
+
+/** Names the row of a leaf, or that with the children of an inner node. */
 export function childrenRow(node: number): number {
   return node * 2;
 }
@@ -314,12 +260,6 @@ export function childrenRow(node: number): number {
 /** Names the row with the counts of an inner node other than the root. */
 export function countsRow(node: number): number {
   return node * 2 + 1;
-}
-
-/** The key of a row, behind the prefix of the tree. */
-export function rowKey(number: number): ByteString {
-  const node = u32String(Math.floor(number / 2));
-  return number % 2 === 0 ? node : `${node}\0`;
 }
 
 function placeOf(descent: Descent, cursor: PackedCursor, index: number): Place {

@@ -1,8 +1,8 @@
 // Builds a counted tree from elements in their final order, and writes every node once. A command that stores a large
 // result adds its elements and yields "stage" from time to time. The header, which names the root, comes last.
 import type { ByteString } from "../../../../../base/index";
-import { packString } from "../../../../../storage/index";
-import { childrenRow, countsRow, rowKey } from "./counted-tree";
+import { nodeKey, packString } from "../../../../../storage/index";
+import { childrenRow, countsRow } from "./counted-tree";
 import type { TreeRows } from "./counted-tree";
 import { LEAF_MAX_BYTES, LEAF_MAX_ELEMENTS, cutChildren } from "./tree-editor";
 import { ROOT, encodeChildren, encodeCounts, encodeRoot, separatorBetween } from "./tree-nodes";
@@ -46,13 +46,13 @@ export class TreeBuilder {
     const { levels } = this;
     for (let level = 0; level < levels.length - 1; level++) this.finishNode(level, levels[level]!);
     const top = levels[levels.length - 1]!;
-    this.session.put(this.prefix + rowKey(childrenRow(ROOT)), encodeChildren(top));
+    this.session.put(nodeKey(this.prefix, childrenRow(ROOT)), encodeChildren(top));
     return encodeRoot({ height: levels.length, nextNode: this.nextNode, counts: encodeCounts(top) });
   }
 
   private finishLeaf(): void {
     const node = this.nextNode++;
-    this.session.put(this.prefix + rowKey(childrenRow(node)), this.leaf);
+    this.session.put(nodeKey(this.prefix, childrenRow(node)), this.leaf);
     this.addChild(0, { node, count: this.count, separator: this.separator });
     this.leaf = "";
     this.count = 0;
@@ -70,8 +70,8 @@ export class TreeBuilder {
 
   private finishNode(level: number, children: readonly Child[]): void {
     const node = this.nextNode++;
-    this.session.put(this.prefix + rowKey(childrenRow(node)), encodeChildren(children));
-    this.session.put(this.prefix + rowKey(countsRow(node)), encodeCounts(children));
+    this.session.put(nodeKey(this.prefix, childrenRow(node)), encodeChildren(children));
+    this.session.put(nodeKey(this.prefix, countsRow(node)), encodeCounts(children));
     const count = children.reduce((sum, child) => sum + child.count, 0);
     this.addChild(level + 1, { node, count, separator: children[0]!.separator });
   }

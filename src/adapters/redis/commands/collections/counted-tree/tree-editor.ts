@@ -16,9 +16,9 @@
 // - An inner node goes when it is empty. The root takes over the children of an only child.
 import type { ByteString } from "../../../../../base/index";
 import { loaded, notReady } from "../../../../../kv/index";
-import type { NotReady, RowWriter, Steps } from "../../../../../kv/index";
+import type { NotReady, Steps } from "../../../../../kv/index";
 import { PackedCursor, packString } from "../../../../../storage/index";
-import { CountedTree, childrenRow, countsRow, rowKey } from "./counted-tree";
+import { CountedTree, childrenRow, countsRow, writeNode } from "./counted-tree";
 import type { Place, Step, TreeRows } from "./counted-tree";
 import {
   CHILD_COST_BYTES,
@@ -42,15 +42,13 @@ import type { Child, NodeRows } from "./tree-nodes";
 export const LEAF_MAX_ELEMENTS = 64;
 export const LEAF_MAX_BYTES = 512;
 /** Smaller leaves join a neighbour. */
-export const SMALL_LEAF_ELEMENTS = LEAF_MAX_ELEMENTS / 4;
-export const SMALL_LEAF_BYTES = LEAF_MAX_BYTES / 4;
+const SMALL_LEAF_ELEMENTS = LEAF_MAX_ELEMENTS / 4;
+const SMALL_LEAF_BYTES = LEAF_MAX_BYTES / 4;
 export const NODE_MAX_CHILDREN = 128;
 /** Longer rows would not stay in memory. */
-export const NODE_MAX_BYTES = 4000;
+const NODE_MAX_BYTES = 4000;
 /** About a millisecond of work. */
 const LEAVES_A_TURN = 500;
-/** The most rows of inner nodes that an editor keeps after `flush`. They take about 2 MiB. */
-const MAX_KEPT_ROWS = 2048;
 
 export interface PackedElements {
   readonly packed: ByteString;
@@ -64,9 +62,7 @@ export class TreeEditor extends CountedTree {
   private readonly session: TreeRows;
   private readonly isOrdered: boolean;
   /** New rows by their numbers. null for a deleted one. */
-  protected changes = new Map<number, ByteString | null>();
-  /** Rows of inner nodes as they were last read or written. A held collection needs them again and again. */
-  private readonly unchanged = new Map<number, ByteString>();
+  private changes = new Map<number, ByteString | null>();
 
   constructor(
     session: TreeRows,
@@ -81,16 +77,10 @@ export class TreeEditor extends CountedTree {
   }
 
   /** Puts the changed rows, and returns the root for the header. The editor may be used again. */
-  flush(to: Pick<RowWriter, "put" | "delete"> = this.session): ByteString {
-    for (const [number, row] of this.changes) {
-      const key = this.prefix + rowKey(number);
-      if (row === null) to.delete(key);
-      else to.put(key, row);
-      if (row === null || row.length > NODE_MAX_BYTES) this.unchanged.delete(number);
-      else if (this.unchanged.has(number)) this.unchanged.set(number, row);
-    }
-    this.changes = new Map();
-    if (this.unchanged.size > MAX_KEPT_ROWS) this.unchanged.clear();
+  flush(): ByteString {
+    const { changes, session, prefix } = this;
+    if (changes.size > 0) this.changes = new Map();
+    for (const [number, row] of changes) writeNode(session, prefix, number, row);
     return encodeRoot(this.root);
   }
 
@@ -418,12 +408,8 @@ export class TreeEditor extends CountedTree {
     return this.root.nextNode++;
   }
 
-  protected override row(number: number, isInner = false): ByteString | NotReady {
-    const known = this.changes.get(number) ?? this.unchanged.get(number);
-    if (known !== undefined) return known;
-    const row = super.row(number);
-    if (isInner && row !== notReady && row.length <= NODE_MAX_BYTES) this.unchanged.set(number, row);
-    return row;
+  protected override row(number: number): ByteString | NotReady {
+    return this.changes.get(number) ?? super.row(number);
   }
 }
 

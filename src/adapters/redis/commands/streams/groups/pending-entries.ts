@@ -10,7 +10,7 @@ import type { ByteString } from "../../../../../base/index";
 import { notReady } from "../../../../../kv/index";
 import type { NotReady, Steps } from "../../../../../kv/index";
 import { getU32String, u32String } from "../../../../../storage/index";
-import type { CountedTree } from "../../collections/counted-tree/counted-tree";
+import type { CountedTree, Place } from "../../collections/counted-tree/counted-tree";
 import { TreeEditor } from "../../collections/counted-tree/tree-editor";
 import { CountCursor, encodeCount } from "../../collections/counted-tree/tree-nodes";
 import { ID_BYTES, LOWEST_ID } from "../stream-ids";
@@ -58,7 +58,7 @@ export class PendingEntries<Tree extends CountedTree = CountedTree> {
   }
 
   of(id: StreamId): Delivery | undefined | NotReady {
-    const place = this.tree.find(BY_ID + id);
+    const place = this.tree.find(BY_ID + id, false);
     if (place === notReady) return notReady;
     return place.element?.startsWith(BY_ID + id) === true ? decodeDelivery(place.element) : undefined;
   }
@@ -127,8 +127,8 @@ export class PendingEditor extends PendingEntries<TreeEditor> {
   /** Adds an entry, or replaces `old`, which is the present delivery of the same entry. */
   put(delivery: Delivery, old: Delivery | undefined): void | NotReady {
     const { id, consumer } = delivery;
-    if (!this.isReady(id, consumer, old?.consumer ?? consumer)) return notReady;
-    const place = this.placeOf(BY_ID + id);
+    const place = this.firstPlace(id, consumer, old?.consumer);
+    if (place === notReady) return notReady;
     if (old === undefined) this.tree.insert(place, encodeDelivery(delivery));
     else this.tree.replace(place, encodeDelivery(delivery));
     if (old?.consumer === consumer) return;
@@ -138,21 +138,23 @@ export class PendingEditor extends PendingEntries<TreeEditor> {
   }
 
   remove({ id, consumer }: Pick<Delivery, "id" | "consumer">): void | NotReady {
-    if (!this.isReady(id, consumer, consumer)) return notReady;
-    this.tree.remove(this.placeOf(BY_ID + id));
+    const place = this.firstPlace(id, consumer);
+    if (place === notReady) return notReady;
+    this.tree.remove(place);
     this.tree.remove(this.placeOf(ofConsumer(consumer, id)));
   }
 
-  /** Whether all rows are in memory that the change of an entry needs. */
-  private isReady(id: StreamId, ...consumers: readonly number[]): boolean {
-    const keys = [BY_ID + id, ...consumers.map((consumer) => ofConsumer(consumer, id))];
-    let isReady = true;
-    for (const key of keys) if (this.tree.find(key) === notReady) isReady = false;
-    return isReady;
+  /** The place of an entry by its id, if all rows are in memory that its change needs. */
+  private firstPlace(id: StreamId, consumer: number, earlier = consumer): Place | NotReady {
+    const { tree } = this;
+    const place = tree.find(BY_ID + id, false);
+    const second = tree.find(ofConsumer(consumer, id), false);
+    const third = earlier === consumer ? second : tree.find(ofConsumer(earlier, id), false);
+    return second === notReady || third === notReady ? notReady : place;
   }
 
-  private placeOf(key: ByteString): Exclude<ReturnType<TreeEditor["find"]>, NotReady> {
-    const place = this.tree.find(key);
+  private placeOf(key: ByteString): Place {
+    const place = this.tree.find(key, false);
     assert(place !== notReady, "the rows of a change were read before it began");
     return place;
   }

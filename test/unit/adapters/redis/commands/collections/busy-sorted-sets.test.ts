@@ -1,6 +1,5 @@
-// Tests a sorted set that gets thousands of changes in a row, so that the inner nodes of its tree stay decoded.
+// Tests a sorted set that gets thousands of changes in a row, so that the nodes of its tree are held.
 import { SeededRandom } from "../../../../../../src/base/index";
-import { BusyTreeEditor } from "../../../../../../src/adapters/redis/commands/collections/counted-tree/busy-tree-editor";
 import { RedisNode } from "../../redis-node";
 
 // Long members make small leaves, and so a tree with several levels.
@@ -15,7 +14,6 @@ test.each([
   const model = new Map<string, number>();
   const sorted = (): string[] =>
     [...model].sort(([a, x], [b, y]) => x - y || (a < b ? -1 : 1)).map(([member]) => member);
-  const quickly = jest.spyOn(BusyTreeEditor.prototype, "putQuickly");
   for (let turn = 1; turn <= 40; turn++) {
     const commands = Array.from({ length: 200 }, () => {
       const [member, score] = [String(random.below(4000)).padEnd(memberBytes, "x"), random.below(scores) - 1];
@@ -32,6 +30,4 @@ test.each([
     const ranks = Array.from({ length: 50 }, () => random.below(members.length));
     expect(client.pipeline(...ranks.map((rank) => ["ZRANK", "z", members[rank]!]))).toEqual(ranks);
   }
-  expect(quickly.mock.results.filter(({ value }) => value === true).length).toBeGreaterThan(500);
-  quickly.mockRestore();
 });

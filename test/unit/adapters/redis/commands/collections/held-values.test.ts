@@ -1,7 +1,7 @@
 // Tests commands that change one large collection many times in a turn. Its rows are then written together
-// (src/kv/batches/held-value.ts).
+// (src/kv/batches/held-changes.ts).
 //
-// The same commands run on a second server, each in a transaction of its own, where nothing is held. Both servers must give the
+// The same commands run on a second server, each in a batch of its own, and without any cache. Both servers must give the
 // same replies, and must hold the same data after a change of leadership.
 import { SeededRandom } from "../../../../../../src/base/index";
 import { ReplyError } from "../../../../../../src/resp/index";
@@ -112,7 +112,7 @@ function alone(client: CommandClient, commands: readonly Words[]): Reply[] {
 test.each([1, 2, 3])("a value that is held between commands stays right (seed %i)", (seed) => {
   const random = new SeededRandom(seed);
   const node = new RedisNode({ hotRowsBytes: random.pick([1, 50_000, 1 << 20]) });
-  const reference = new RedisNode();
+  const reference = new RedisNode({ hotRowsBytes: 0 });
   const rows = new SeededRandom(seed + 100);
   node.isInMemory = () => rows.chance(0.9);
   const [client, other, compared] = [node.connect(), node.connect(), reference.connect()];
@@ -146,29 +146,13 @@ test.each([1, 2, 3])("a value that is held between commands stays right (seed %i
 test.each([4, 5])("a value that is held from batch to batch stays right (seed %i)", (seed) => {
   const random = new SeededRandom(seed);
   const node = new RedisNode({ hotRowsBytes: seed === 4 ? 1 : 1 << 20 });
-  const [client, compared] = [node.connect(), new RedisNode().connect()];
+  const [client, compared] = [node.connect(), new RedisNode({ hotRowsBytes: 0 }).connect()];
   for (const each of [client, compared]) each.pipeline(...preloads());
   for (let round = 0; round < 6; round++) {
     const commands = commandsOf(random);
     expect(commands.flatMap((words) => client.pipeline(words))).toEqual(alone(compared, commands));
   }
   expect(client.pipeline(...contents())).toEqual(compared.pipeline(...contents()));
-});
-
-test("a value that an earlier batch has written is not read again, and is written again only if it changes", () => {
-  const node = new RedisNode();
-  const client = node.connect();
-  const { evaluator } = node.kv;
-  client.pipeline(...preloads());
-  client.call("SADD", "set", "new");
-  const headersRead = (): number =>
-    evaluator.cacheStatistics.hitsTotal + evaluator.cacheStatistics.missesTotal;
-  const [read, written] = [headersRead(), evaluator.statistics.operationsTotal];
-  expect(client.call("SADD", "set", "new")).toBe(0);
-  expect(evaluator.statistics.operationsTotal).toBe(written);
-  expect(client.call("SADD", "set", "newer")).toBe(1);
-  expect(headersRead()).toBe(read);
-  expect(client.call("SCARD", "set")).toBe(FIRST_ELEMENTS + 2);
 });
 
 test.each(["LPUSH", "RPUSH"])("%s of one element at a time keeps the order over many leaves", (command) => {

@@ -109,9 +109,66 @@ test("a set of up to 128 members needs no rows of its own", () => {
   expect(node.rows(ELEMENTS)).toHaveLength(0);
   add(client, "s", 128, 129);
   expect(node.rows(ELEMENTS)).toHaveLength(129);
-  client.call("SINTERSTORE", "same", "s", "s");
-  expect(node.rows(ELEMENTS)).toHaveLength(258);
 });
+
+test.each([
+  ["SINTERSTORE", ["same", "s", "s"], ["SREM", "same", "m1"], ["SCARD", "same"]],
+  ["SUNIONSTORE", ["same", "s"], ["SPOP", "same"], ["SCARD", "same"]],
+  ["ZUNIONSTORE", ["same", 1, "s"], ["ZPOPMIN", "same"], ["ZCOUNT", "same", 1, 1]],
+  ["ZINTERSTORE", ["same", 1, "s"], ["ZINCRBY", "same", 1, "m1"], ["ZCOUNT", "same", 1, 1]],
+])(
+  "the result of %s stays packed up to 2,048 members, until it is changed",
+  (command, words, change, count) => {
+    const node = new RedisNode();
+    const client = node.connect();
+    add(client, "s", 0, 2048);
+    expect(client.call(command, ...words)).toBe(2048);
+    expect(node.rows(ELEMENTS)).toHaveLength(2048);
+    client.call(...change);
+    expect(node.rows(ELEMENTS).length).toBeGreaterThan(4094);
+    expect(client.call(...count)).toBe(2047);
+    add(client, "s", 2048, 2049);
+    const before = node.rows(ELEMENTS).length;
+    expect(client.call(command, ...words)).toBe(2049);
+    expect(node.rows(ELEMENTS).length).toBeGreaterThan(before + 2048);
+  },
+);
+
+test.each([
+  [
+    "HSET",
+    (at: number) => [`field ${at}`, "v".repeat(50)],
+    ["HINCRBY", "key", "field 0", 0],
+    ["HGETALL", "key"],
+  ],
+  [
+    "HSET",
+    (at: number) => [`field ${at}`, "v".repeat(50)],
+    ["HSET", "key", "field 0", 0],
+    ["HGETALL", "key"],
+  ],
+  ["HSET", (at: number) => [`field ${at}`, "v".repeat(50)], ["EXPIRE", "key", 100], ["HGETALL", "key"]],
+  ["SADD", (at: number) => [String(at).padEnd(50)], ["EXPIRE", "key", 100], ["SMEMBERS", "key"]],
+  ["ZADD", (at: number) => [at, String(at).padEnd(50)], ["EXPIRE", "key", 100], ["ZRANGE", "key", 0, -1]],
+])(
+  "a packed value of %s with 6 KB writes little if small changes go on (%#)",
+  (command, wordsOf, change, read) => {
+    const node = new RedisNode();
+    const client = node.connect();
+    for (let at = 0; at < 100; at++)
+      client.call(command, "key", ...(at === 0 && command === "HSET" ? ["field 0", 0] : wordsOf(at)));
+    client.call("EXPIRE", "key", 100);
+    const contents = (client.call(...read) as string[]).sort();
+    expect(node.rows(ELEMENTS)).toHaveLength(0);
+    for (let time = 0; time < 8; time++) client.call(...change);
+    const { statistics } = node.kv.evaluator;
+    const before = statistics.bytesTotal;
+    client.call(...change);
+    expect(statistics.bytesTotal - before).toBeLessThan(200);
+    expect((client.call(...read) as string[]).sort()).toEqual(contents);
+    expect(client.call("TTL", "key")).toBe(100);
+  },
+);
 
 test("OBJECT ENCODING names the encoding of Redis 7.2", () => {
   const client = new RedisNode().connect();
