@@ -89,7 +89,6 @@ type OfOneGroup =
   | "beforeRowChange"
   | "begin"
   | "beginAsGuest"
-  | "deleteGarbage"
   | "dropEffects"
   | "expiredKeys"
   | "hasMissed"
@@ -318,7 +317,7 @@ export class GroupSession extends SessionHeld<EffectScope & { readonly events: K
   }
 
   /**
-   * The same for rows that will never be read or written again: those of an incarnation or a physical database that nothing
+   * The same for rows that will never be read or written again: those of an incarnation, a consumer group or a physical database that nothing
    * names. Their copies may stay in memory, which saves a search among the hot rows.
    */
   deleteGarbage(lower: ByteString, upper: ByteString): void {

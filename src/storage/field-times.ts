@@ -7,6 +7,7 @@
 //
 //   version     field a → "1"      field b → "2"
 //   companion   time of b → 1500   (1500, b) → nothing      the second kind is sorted by time
+import { putU64, textOf } from "../base/index";
 import type { ByteString } from "../base/index";
 import { VERSION_BYTES, getU32String, u32String } from "./keys";
 import { ValueEncoding, ValueType, changedHeader, corruptRow } from "./value-header";
@@ -129,12 +130,18 @@ export function packedHash(
   keyExpiryMs: number,
 ): HashContents {
   const { length } = expiries;
-  const times = expiries.reduce(
-    (all, ms) => (ms === 0 ? all : withFieldTime(all, ms)),
-    noFieldTimes(keyExpiryMs),
-  );
-  if (times.count > 0)
-    return withTimes(ValueEncoding.packedWithTimes, length, times, expiries.map(timeBytes).join("") + packed);
+  let [firstMs, lastMs, count] = [0, 0, 0];
+  for (const ms of expiries) {
+    firstMs = earlierOf(firstMs, ms);
+    lastMs = Math.max(lastMs, ms);
+    count += Number(ms !== 0);
+  }
+  if (count > 0) {
+    const bytes = Buffer.allocUnsafe(length * TIME_BYTES);
+    expiries.forEach((ms, at) => putU64(bytes, at * TIME_BYTES, ms));
+    const times = { firstMs, firstHash: 0, lastMs, lastHash: 0, keyExpiryMs, count };
+    return withTimes(ValueEncoding.packedWithTimes, length, times, textOf(bytes, 0, bytes.length) + packed);
+  }
   return {
     type: ValueType.hash,
     encoding: ValueEncoding.packed,
@@ -154,7 +161,9 @@ export function hashInRows(length: number, times: FieldTimes): HashContents {
 /** The time or 0 for each field of a hash that lies in its header row. */
 export function packedExpiries({ encoding, length, rest }: ValueHeader): number[] {
   const hasTimes = encoding === ValueEncoding.packedWithTimes;
-  return Array.from({ length }, (_, i) => (hasTimes ? timeIn(rest, At.end + i * TIME_BYTES) : 0));
+  const expiries: number[] = [];
+  for (let at = 0; at < length; at++) expiries.push(hasTimes ? timeIn(rest, At.end + at * TIME_BYTES) : 0);
+  return expiries;
 }
 
 /** The header that the hash would have if no field had a time. It includes the fields that have expired. */

@@ -67,6 +67,7 @@ export {
   fitsHeader,
   fitsResult,
   packString,
+  packedLength,
   packStrings,
   unpackStrings,
 } from "./packed-strings";

@@ -6,6 +6,7 @@
 //   04 6e616d65 03 616461 03 616765 02 3336        "name" "ada" "age" "36"
 //
 // The meaning of the strings depends on the type of the value. README.md, "Packed collections", lists them.
+import { varintLength } from "../base/index";
 import type { ByteString } from "../base/index";
 import { corruptRow } from "./value-header";
 
@@ -39,6 +40,11 @@ export function packString(text: ByteString): ByteString {
   let head = "";
   for (; length >= 0x80; length >>>= 7) head += String.fromCharCode((length & 0x7f) | 0x80);
   return head + String.fromCharCode(length) + text;
+}
+
+/** The size of a packed string with this many bytes. */
+export function packedLength(bytes: number): number {
+  return varintLength(bytes) + bytes;
 }
 
 export function packStrings(texts: readonly ByteString[]): ByteString {

@@ -4,13 +4,14 @@ import {
   FieldRows,
   PACKED_MAX_BYTES,
   PACKED_MAX_ELEMENTS,
+  PackedCursor,
   elementPrefix,
   packString,
   packedExpiries,
   packedHash,
+  packedLength,
   timeBytes,
   timeIn,
-  unpackStrings,
   versionBytes,
   withoutFieldTimes,
 } from "../../storage/index";
@@ -42,11 +43,14 @@ export function rowsOf({ database, key, header }: StoredHash): FieldRows {
 
 /** The fields of a hash that lies in its header row, without those that have expired. */
 export function unpackFields(header: ValueHeader, nowMs: number): Map<ByteString, Field> {
-  const strings = unpackStrings(withoutFieldTimes(header).rest);
+  const cursor = new PackedCursor(withoutFieldTimes(header).rest);
   const fields = new Map<ByteString, Field>();
-  packedExpiries(header).forEach((expiryMs, at) => {
-    if (!hasExpired(expiryMs, nowMs)) fields.set(strings[2 * at]!, { value: strings[2 * at + 1]!, expiryMs });
-  });
+  for (const expiryMs of packedExpiries(header)) {
+    cursor.next();
+    const name = cursor.text;
+    cursor.next();
+    if (!hasExpired(expiryMs, nowMs)) fields.set(name, { value: cursor.text, expiryMs });
+  }
   return fields;
 }
 
@@ -64,7 +68,7 @@ export function packFields(fields: ReadonlyMap<ByteString, Field>, keyExpiryMs: 
 export function fitsHeader(fields: ReadonlyMap<ByteString, Field>): boolean {
   if (fields.size > PACKED_MAX_ELEMENTS) return false;
   let bytes = 0;
-  for (const [name, { value }] of fields) bytes += packString(name).length + packString(value).length;
+  for (const [name, { value }] of fields) bytes += packedLength(name.length) + packedLength(value.length);
   return bytes <= PACKED_MAX_BYTES;
 }
 

@@ -236,6 +236,11 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
     session.deleteRange(this.rowIn(session, lower), this.rowIn(session, upper));
   }
 
+  deleteGarbage(lower: ByteString, upper: ByteString): void {
+    const session = this.ofRow(lower);
+    session.deleteGarbage(this.rowIn(session, lower), this.rowIn(session, upper));
+  }
+
   beginElements(prefix: ByteString): void {
     const session = this.ofRow(prefix);
     session.beginElements(this.rowIn(session, prefix));

@@ -13,12 +13,12 @@ import { copyBytes, getU32, keyHash, putU32 } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { ELEMENT_KEY_PREFIX_BYTES, HEADER_KEY_PREFIX_BYTES, Space, VERSION_BYTES } from "../../storage/index";
 import type { ReadTier } from "../../storage/index";
-import { UNIT_BITS, UNIT_MASK } from "./generation";
+import { KEY_TEXT, UNIT_BITS, UNIT_MASK } from "./generation";
 import type { Generation } from "./generation";
 import { RECORD_HEAD_BYTES, RecordWord } from "./header-row";
 import type { HeaderRow } from "./header-row";
 import type { RowReader } from "./header-table";
-import { KEY, KEY_TEXT, RecordTable } from "./record-table";
+import { KEY, RecordTable } from "./record-table";
 import type { RowBudget } from "./record-table";
 
 /** The type of a row whose value is in the buffer of its batch. */

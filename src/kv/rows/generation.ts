@@ -1,6 +1,7 @@
 // One generation of rows: a hash table with open addressing, whose slots lead to records in segments.
 // record-table.ts explains slots, records and references, and owns the generations.
 import { assert } from "../../base/index";
+import { MAX_ROW_KEY_BYTES } from "../../storage/index";
 import { HeaderRow, RECORD_HEAD_BYTES, RecordDouble, RecordWord, Segment } from "./header-row";
 
 /** The lowest 15 bits of a reference are the position in the segment, in units of 8 bytes. A reference is never 0. */
@@ -15,6 +16,10 @@ const SEGMENT_MIN_BYTES = 4096;
 const FIRST_SLOTS = 64;
 /** The row was removed. The slot is not free, because a search that passes it must go on. */
 const REMOVED = -1;
+
+/** Receives the bytes of a key that is given as a string, and up to 16 bytes more. Only used within one call. The key begins at 0. */
+export const KEY_TEXT = Buffer.allocUnsafeSlow(MAX_ROW_KEY_BYTES + 16);
+const KEY_WORDS = new Int32Array(KEY_TEXT.buffer, 0, KEY_TEXT.length >> 2);
 
 const NO_LISTS = new Int32Array(0);
 
@@ -57,7 +62,9 @@ export class Generation {
       if (
         words[word + RecordWord.database] === (database | 0) &&
         words[word + RecordWord.keyBytes] === end - start &&
-        equalBytes(segment.bytes, at + RECORD_HEAD_BYTES, source, start, end)
+        (source === KEY_TEXT
+          ? equalWords(segment, at + RECORD_HEAD_BYTES, end)
+          : equalBytes(segment.bytes, at + RECORD_HEAD_BYTES, source, start, end))
       ) {
         return slot;
       }
@@ -189,4 +196,12 @@ function placeOf(hash: number, database: number): number {
 function equalBytes(bytes: Buffer, at: number, source: Uint8Array, start: number, end: number): boolean {
   for (let i = start; i < end; i++, at++) if (bytes[at] !== source[i]) return false;
   return true;
+}
+
+/** The same for the key in `KEY_TEXT`. The keys of elements are long, and both begin at a whole word. */
+function equalWords({ bytes, words }: Segment, at: number, end: number): boolean {
+  const first = at >>> 2;
+  for (let word = (end >>> 2) - 1; word >= 0; word--)
+    if (words[first + word] !== KEY_WORDS[word]) return false;
+  return equalBytes(bytes, at + (end & ~3), KEY_TEXT, end & ~3, end);
 }

@@ -8,10 +8,10 @@ import {
   putHeaderKey,
 } from "../../storage/index";
 import type { RowKeys, ReadTier, Storage } from "../../storage/index";
-import { UNIT_BITS, UNIT_MASK } from "./generation";
+import { KEY_TEXT, UNIT_BITS, UNIT_MASK } from "./generation";
 import { RECORD_HEAD_BYTES } from "./header-row";
 import type { HeaderRow } from "./header-row";
-import { KEY_TEXT, RecordTable } from "./record-table";
+import { RecordTable } from "./record-table";
 import type { RowBudget } from "./record-table";
 
 /** The part of the storage that answers `read`. */

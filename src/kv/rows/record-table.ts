@@ -39,7 +39,7 @@ import {
   MAX_KEY_BYTES,
   MAX_ROW_KEY_BYTES,
 } from "../../storage/index";
-import { Generation, SEGMENT_MAX_BYTES, UNIT_BITS, UNIT_MASK, sizeFor } from "./generation";
+import { Generation, KEY_TEXT, SEGMENT_MAX_BYTES, UNIT_BITS, UNIT_MASK, sizeFor } from "./generation";
 import { Ghosts } from "./ghosts";
 import { RECORD_HEAD_BYTES, RecordDouble, RecordWord, noteElement, noteRecord } from "./header-row";
 import type { HeaderRow, Segment } from "./header-row";
@@ -58,8 +58,6 @@ const RECENT_EPOCH = -1;
 /** About 1 MiB, which fits into the processor's cache. */
 const RECENT_MAX_SEGMENTS = 10;
 
-/** Receives the bytes of a key that is given as a string, and up to 16 bytes more. Only used within one call. */
-export const KEY_TEXT = Buffer.allocUnsafeSlow(MAX_ROW_KEY_BYTES + 16);
 export const KEY: ViewedBytes = { bytes: KEY_TEXT, view: new DataView(KEY_TEXT.buffer) };
 
 export abstract class RecordTable {

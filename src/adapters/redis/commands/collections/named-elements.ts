@@ -44,7 +44,11 @@ export function contentOf(
 }
 
 /** The same for a collection whose rows begin with `prefix`. */
-function contentBehind(reader: Reader, prefix: ByteString, name: ByteString): ByteString | null | NotReady {
+export function contentBehind(
+  reader: Reader,
+  prefix: ByteString,
+  name: ByteString,
+): ByteString | null | NotReady {
   const value = reader.get(prefix + nameSubKey(name));
   return typeof value === "string" ? contentOfName(name, value) : value;
 }

@@ -90,12 +90,26 @@ export function* replyWithElements(
   );
 }
 
-/** Visits the members of a set page by page, with their run if the set has rows. `visit` can wait. It returns false to end early. */
+/** Some members of a set or a sorted set. */
+export interface MemberPage {
+  readonly names: readonly ByteString[];
+  /** It has the same members. Undefined if the collection is packed. */
+  readonly run: Run | undefined;
+  /** The number of members in the whole collection. */
+  readonly total: number;
+}
+
+/** Visits the members of a set page by page. `visit` can wait. It returns false to end early. */
 export function* eachPageOfNames(
   reader: Reader,
   value: StoredValue,
-  visit: (names: readonly ByteString[], run?: Run) => Steps<boolean | void>,
+  visit: (names: readonly ByteString[], page: MemberPage) => Steps<boolean | void>,
 ): Steps {
-  if (value.header.encoding === ValueEncoding.packed) yield* visit(unpackStrings(value.header.rest));
-  else yield* eachRun(reader, namedRowsOf(value), "", (run) => visit(unpackStrings(run.packed), run));
+  const { encoding, length: total } = value.header;
+  const visitPacked = (packed: ByteString, run?: Run): Steps<boolean | void> => {
+    const names = unpackStrings(packed);
+    return visit(names, { names, run, total });
+  };
+  if (encoding === ValueEncoding.packed) yield* visitPacked(value.header.rest);
+  else yield* eachRun(reader, namedRowsOf(value), "", (run) => visitPacked(run.packed, run));
 }

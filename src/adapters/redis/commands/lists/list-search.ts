@@ -3,6 +3,7 @@ import type { ByteString } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
 import { PackedCursor } from "../../../../storage/index";
 import { eachParts } from "../collections/counted-tree/leaf-parts";
+import type { LeafPart } from "../collections/counted-tree/leaf-parts";
 import type { ListView } from "./list-view";
 
 /** The elements from index `from` up to, but not including, `to`. */
@@ -41,10 +42,7 @@ export function* indexesOf(list: ListView, element: ByteString, search: Search):
     const indexes: number[] = [];
     let index = first;
     for (const part of parts) {
-      const cursor = new PackedCursor(part.packed);
-      cursor.skip(part.skipped);
-      for (let at = 0; at < part.taken && cursor.next(); at++)
-        if (cursor.is(element)) indexes.push(index + at);
+      findIn(part, element, index, indexes);
       index += part.taken;
     }
     for (const at of isReversed ? indexes.reverse() : indexes) {
@@ -53,4 +51,28 @@ export function* indexesOf(list: ListView, element: ByteString, search: Search):
     return true;
   });
   return found;
+}
+
+/** Adds the indexes of the elements that equal `element`. The first one of the part has the index `first`. */
+function findIn(
+  { packed, skipped, taken }: LeafPart,
+  element: ByteString,
+  first: number,
+  indexes: number[],
+): void {
+  const { length } = element;
+  const last = element.charCodeAt(length - 1);
+  const cursor = new PackedCursor(packed);
+  cursor.skip(skipped);
+  // Most elements are passed by their length and their last byte, without the cursor.
+  for (let [at, end] = [0, cursor.end]; at < taken; at++) {
+    const bytes = packed.charCodeAt(end);
+    if (bytes < 0x80 && (bytes !== length || (bytes > 0 && packed.charCodeAt(end + bytes) !== last))) {
+      end += 1 + bytes;
+      continue;
+    }
+    cursor.end = end;
+    if (cursor.next() && cursor.is(element)) indexes.push(first + at);
+    ({ end } = cursor);
+  }
 }

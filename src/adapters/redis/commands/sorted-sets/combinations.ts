@@ -3,17 +3,17 @@
 // ZINTER and ZDIFF read one input and look its members up in the others. ZUNION reads all of them. The result is sorted in
 // memory before it is sent or stored, so its size is limited.
 import type { ByteString } from "../../../../base/index";
-import { loaded, notReady } from "../../../../kv/index";
-import type { NotReady, Steps } from "../../../../kv/index";
+import type { Reader, Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
 import { ValueType } from "../../../../storage/index";
 import { ERR_LIMIT_NEGATIVE, ERR_NOT_INTEGER, ERR_SYNTAX, ERR_WEIGHT, noInputKeys } from "../../errors";
 import type { DataContext, DataFunction } from "../../table/data-context";
+import { contentsAmong } from "../collections/member-lookup";
 import { lookUpAll } from "../lookup";
 import { eachInSteps, isPauseDue } from "../many-arguments";
-import { ELEMENTS_A_TURN, Pace } from "../pace";
-import { NO_MEMBERS, sourceOf } from "./member-source";
-import type { MemberSource, ScoredMember } from "./member-source";
+import { COPIED_A_TURN, ELEMENTS_A_TURN, Pace } from "../pace";
+import { MemberSource, scoreIn } from "./member-source";
+import type { ScoredMember } from "./member-source";
 import { replyCount, replyElements } from "./element-replies";
 import { eachSorted } from "./result-order";
 import { withResultSize } from "./result-size";
@@ -33,9 +33,6 @@ const AGGREGATES: Readonly<Record<string, Aggregate>> = {
   MIN: (total, score) => (score < total ? score : total),
   MAX: (total, score) => (score > total ? score : total),
 };
-
-/** Each member of the first input may be looked up in all others. */
-const LOOKUPS_A_STEP = 4000;
 
 function numberOr0(score: number): number {
   return Number.isNaN(score) ? 0 : score;
@@ -100,76 +97,55 @@ function* unionOf(
   const pace = new Pace();
   for (const { source, weight } of inputs) {
     if (isTooLarge) return undefined;
-    if (pace.isSpentByItem(0)) yield "pause";
-    yield* source.eachPage(function* (members) {
-      for (const { member, score } of members) {
-        const weighted = numberOr0(weight * score);
+    if (pace.isSpentByItem(0, 1 + source.length)) yield "pause";
+    yield* source.eachPage(({ names, scores }) => {
+      names.forEach((member, at) => {
+        const weighted = numberOr0(weight * scores[at]!);
         const known = found.get(member);
         if (known !== undefined) known.score = aggregate(known.score, weighted);
         else found.set(member, { member, score: weighted });
         if (known === undefined && !size.add(member)) isTooLarge = true;
-      }
-      if (isTooLarge) return false;
-      if (pace.isSpentByItem(0, members.length)) yield "pause";
-      return true;
+      });
+      return !isTooLarge;
     });
   }
   return isTooLarge ? undefined : [...found.values()];
 }
 
-/** Visits the members of the first input that `judge` accepts, with the score that it returns. */
-function* eachAccepted(
-  inputs: readonly Input[],
-  judge: (candidate: ScoredMember) => number | undefined | NotReady,
+/**
+ * Visits the members of the first input that all others have, with their common score. Without `aggregate`, it visits those that no other
+ * input has, with their own score.
+ */
+function eachAccepted(
+  reader: Reader,
+  [first, ...others]: readonly Input[],
+  aggregate: Aggregate | undefined,
   visit: (member: ByteString, score: number) => boolean | void,
 ): Steps {
   const pace = new Pace();
-  const membersAStep = Math.ceil(LOOKUPS_A_STEP / inputs.length);
-  yield* inputs[0]!.source.eachPage(function* (page) {
-    for (let from = 0; from < page.length; from += membersAStep) {
-      const members = page.slice(from, from + membersAStep);
-      const scores = yield* loaded(() => {
-        const judged = members.map(judge);
-        return judged.includes(notReady) ? notReady : (judged as (number | undefined)[]);
+  return first!.source.eachPage(function* (page) {
+    const totals = page.scores.map((score) =>
+      aggregate === undefined ? score : numberOr0(first!.weight * score),
+    );
+    let left = totals.map((_, rank) => rank);
+    for (const { source, weight } of others) {
+      if (left.length === 0) break;
+      const contents = yield* contentsAmong(reader, page, left, source.members);
+      if (pace.isSpentByItem(0, left.length)) yield "pause";
+      left = left.filter((rank, at) => {
+        const content = contents[at]!;
+        if (aggregate !== undefined && content !== null)
+          totals[rank] = aggregate(totals[rank]!, weight * scoreIn(content));
+        return (content === null) === (aggregate === undefined);
       });
-      for (let i = 0; i < members.length; i++) {
-        const score = scores[i];
-        if (score !== undefined && visit(members[i]!.member, score) === false) return false;
-      }
-      if (pace.isSpentByItem(0, members.length * inputs.length)) yield "pause";
     }
-    return true;
+    return left.every((rank) => visit(page.names[rank]!, totals[rank]!) !== false);
   });
-}
-
-/** The score of a member that all inputs have; undefined if one lacks it. */
-function commonScore(
-  { member, score }: ScoredMember,
-  [first, ...others]: readonly Input[],
-  aggregate: Aggregate,
-): number | undefined | NotReady {
-  let total = numberOr0(first!.weight * score);
-  for (const { source, weight } of others) {
-    const other = source.scoreOf(member);
-    if (other === notReady) return notReady;
-    if (other === null) return undefined;
-    total = aggregate(total, weight * other);
-  }
-  return total;
-}
-
-/** The score of a member that no other input has. */
-function ownScore({ member, score }: ScoredMember, others: readonly Input[]): number | undefined | NotReady {
-  for (const { source } of others) {
-    const other = source.scoreOf(member);
-    if (other === notReady) return notReady;
-    if (other !== null) return undefined;
-  }
-  return score;
 }
 
 /** Returns undefined if the result is too large. */
 function* resultOf(
+  reader: Reader,
   operation: Operation,
   inputs: readonly Input[],
   { aggregate }: Options,
@@ -184,12 +160,9 @@ function* resultOf(
     isTooLarge = !size.add(member);
     return !isTooLarge;
   };
-  if (operation === "inter") {
-    yield* eachAccepted(sorted, (each) => commonScore(each, sorted, aggregate), add);
-  } else {
-    const others = inputs.slice(1);
-    yield* eachAccepted(inputs, (each) => ownScore(each, others), add);
-  }
+  yield* operation === "inter"
+    ? eachAccepted(reader, sorted, aggregate, add)
+    : eachAccepted(reader, inputs, undefined, add);
   return isTooLarge ? undefined : result;
 }
 
@@ -199,17 +172,12 @@ function byLength(inputs: readonly Input[]): Input[] {
 }
 
 function* replyWithCount(
-  { reply }: DataContext,
+  { reader, reply }: DataContext,
   inputs: readonly Input[],
   { limit, aggregate }: Options,
 ): Steps {
-  const sorted = byLength(inputs);
   let count = 0;
-  yield* eachAccepted(
-    sorted,
-    (each) => commonScore(each, sorted, aggregate),
-    () => ++count !== limit,
-  );
+  yield* eachAccepted(reader, byLength(inputs), aggregate, () => ++count !== limit);
   reply.integer(count);
 }
 
@@ -242,14 +210,15 @@ export function combination(operation: Operation, outcome: Outcome): DataFunctio
     if (values === undefined) return;
     const inputs: Input[] = [];
     yield* eachInSteps(values, (value) =>
-      inputs.push({ source: value === undefined ? NO_MEMBERS : sourceOf(context.reader, value), weight: 1 }),
+      inputs.push({ source: new MemberSource(context.reader, value), weight: 1 }),
     );
     const options = yield* optionsOf(args, optionsAt, inputs, operation, outcome);
     if (typeof options === "string") return reply.error(options);
-    if (workOf(operation, inputs) > ELEMENTS_A_TURN) yield "long";
+    if (workOf(operation, inputs) > (operation === "union" ? ELEMENTS_A_TURN : COPIED_A_TURN / 2))
+      yield "long";
     if (outcome === "count") return yield* replyWithCount(context, inputs, options);
     yield* withResultSize(context.server, function* (size) {
-      const result = yield* resultOf(operation, inputs, options, size);
+      const result = yield* resultOf(context.reader, operation, inputs, options, size);
       if (result === undefined) return reply.error(size.error);
       if (outcome === "reply") return yield* replyWith(context, result, options.withScores);
       yield* storeSortedSet(context, args.string(1), name, (builder) =>

@@ -1,65 +1,86 @@
 // The inputs of ZUNION, ZINTER and ZDIFF: sorted sets, and sets whose members count as having the score 1.
 import type { ByteString } from "../../../../base/index";
-import { notReady } from "../../../../kv/index";
-import type { NotReady, Reader, Steps } from "../../../../kv/index";
-import { ValueType } from "../../../../storage/index";
-import { eachSlice } from "../collections/counted-tree/leaf-parts";
-import { contentOf } from "../collections/named-elements";
-import { eachPageOfNames } from "../collections/named-runs";
+import type { Reader, Steps } from "../../../../kv/index";
+import { MEMBER_ROWS, PackedCursor, ValueType, hasElementRows } from "../../../../storage/index";
+import type { Members } from "../collections/member-lookup";
+import { eachRun } from "../collections/named-runs";
+import type { MemberPage } from "../collections/named-runs";
+import { elementsOf } from "../strings/string-values";
 import type { StoredValue } from "../types/stored-value";
-import { memberOf, scoreOf } from "./scores";
-import { viewOf } from "./sorted-set-view";
+import { SCORE_BYTES, scoreFrom, scoreOf } from "./scores";
 
 export interface ScoredMember {
   readonly member: ByteString;
   readonly score: number;
 }
 
-/** Returns false to end the visit. */
-export type MemberVisitor = (members: readonly ScoredMember[]) => Steps<boolean>;
+export interface ScoredPage extends MemberPage {
+  readonly scores: readonly number[];
+}
 
-export interface MemberSource {
+/** The score in the content of a member. That of a set's member is empty. */
+export function scoreIn(content: ByteString): number {
+  return content === "" ? 1 : scoreOf(content);
+}
+
+export class MemberSource {
   readonly length: number;
-  /** null if the member is not in the set. */
-  scoreOf(member: ByteString): number | null | NotReady;
-  eachPage(visit: MemberVisitor): Steps;
-}
+  private known: Members | undefined;
 
-export const NO_MEMBERS: MemberSource = {
-  length: 0,
-  scoreOf: () => null,
-  *eachPage() {},
-};
+  /** `value` is a sorted set or a set. Undefined if the key does not exist. */
+  constructor(
+    private readonly reader: Reader,
+    private readonly value: StoredValue | undefined,
+  ) {
+    this.length = value?.header.length ?? 0;
+  }
 
-/** `value` is a sorted set or a set. */
-export function sourceOf(reader: Reader, value: StoredValue): MemberSource {
-  return value.header.type === ValueType.set ? setSource(reader, value) : sortedSetSource(reader, value);
-}
+  /** For lookups. */
+  get members(): Members {
+    const { value, length } = this;
+    if (this.known !== undefined) return this.known;
+    if (value !== undefined && hasElementRows(value.header)) {
+      const hasContents = value.header.type === ValueType.sortedSet;
+      const prefix = elementsOf(value.database, value.key, value.header) + (hasContents ? MEMBER_ROWS : "");
+      this.known = { rows: { prefix, hasContents }, length };
+    } else {
+      const contents = new Map<ByteString, ByteString>();
+      this.eachPacked((name, content) => contents.set(name, content));
+      this.known = contents;
+    }
+    return this.known;
+  }
 
-function sortedSetSource(reader: Reader, value: StoredValue): MemberSource {
-  const set = viewOf(reader, value);
-  const { length } = set;
-  return {
-    length,
-    scoreOf(member) {
-      const score = set.scoreOf(member);
-      return score === notReady || score === null ? score : scoreOf(score);
-    },
-    eachPage: (visit) =>
-      eachSlice(set, 0, length, false, (elements) =>
-        visit(elements.map((element) => ({ member: memberOf(element), score: scoreOf(element) }))),
-      ),
-  };
-}
+  /** Visits the members in no particular order. `visit` returns false to end early. */
+  *eachPage(visit: (page: ScoredPage) => boolean | Steps<boolean>): Steps {
+    const { value, length: total } = this;
+    const members = value !== undefined && hasElementRows(value.header) ? this.members : undefined;
+    if (members !== undefined && "rows" in members) {
+      return yield* eachRun(this.reader, members.rows, "", (run) => {
+        const [names, scores]: [ByteString[], number[]] = [[], []];
+        for (const cursor = new PackedCursor(run.packed); cursor.next();) {
+          names.push(cursor.text);
+          scores.push(run.hasContents && cursor.next() ? scoreFrom(run.packed, cursor.start) : 1);
+        }
+        return visit({ names, run, total, scores });
+      });
+    }
+    const [names, scores]: [ByteString[], number[]] = [[], []];
+    this.eachPacked((name, content) => {
+      names.push(name);
+      scores.push(scoreIn(content));
+    });
+    const answer = visit({ names, run: undefined, total, scores });
+    if (typeof answer === "object") yield* answer;
+  }
 
-function setSource(reader: Reader, value: StoredValue): MemberSource {
-  return {
-    length: value.header.length,
-    scoreOf(member) {
-      const content = contentOf(reader, value, member);
-      return content === notReady || content === null ? content : 1;
-    },
-    eachPage: (visit) =>
-      eachPageOfNames(reader, value, (names) => visit(names.map((member) => ({ member, score: 1 })))),
-  };
+  private eachPacked(visit: (name: ByteString, content: ByteString) => void): void {
+    const header = this.value?.header;
+    const packed = header?.rest ?? "";
+    const scoreBytes = header?.type === ValueType.sortedSet ? SCORE_BYTES : 0;
+    for (const cursor = new PackedCursor(packed); cursor.next();) {
+      const nameAt = cursor.start + scoreBytes;
+      visit(packed.slice(nameAt, cursor.end), packed.slice(cursor.start, nameAt));
+    }
+  }
 }

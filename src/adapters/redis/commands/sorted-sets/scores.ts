@@ -48,7 +48,11 @@ export function storedScore(score: number): ByteString {
 
 /** The score in the first 8 bytes of an element. */
 export function scoreOf(element: ByteString): number {
-  return scoreOfWords(getU32String(element, 0) | 0, getU32String(element, 4));
+  return scoreFrom(element, 0);
+}
+
+export function scoreFrom(text: ByteString, at: number): number {
+  return scoreOfWords(getU32String(text, at) | 0, getU32String(text, at + 4));
 }
 
 export function scoreAt(view: DataView, at: number): number {

@@ -136,6 +136,7 @@ export class SortedSetEditor extends SortedSetView<TreeEditor> {
 
   /** Removes a member. `old` is its score, as `scoreOf` returns it. */
   remove(member: ByteString, old: ByteString): void | NotReady {
+    if (this.tree === undefined && !fitsHeader(this.length, this.packed.length)) this.spread();
     if (this.tree === undefined) {
       this.removePacked(member);
     } else {

@@ -14,7 +14,9 @@ import {
   ValueEncoding,
   ValueType,
   contentOfName,
+  fitsHeader,
   nameSubKey,
+  unpackStrings,
 } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import type { DataContext } from "../../table/data-context";
@@ -26,9 +28,10 @@ import { lookUp } from "../lookup";
 import { elementsOf } from "../strings/string-values";
 import type { StoredValue } from "../types/stored-value";
 import { PartedReader } from "./parted-rows";
-import { SCORE_BYTES } from "./scores";
+import { SCORE_BYTES, memberOf } from "./scores";
 
 export const TREE_ROWS = "\x02";
+const FEW_LOOKUPS = 16;
 
 export class SortedSetView<Tree extends CountedTree = CountedTree> {
   length: number;
@@ -36,6 +39,9 @@ export class SortedSetView<Tree extends CountedTree = CountedTree> {
   protected packed: ByteString;
   /** The member whose row was named last. */
   private named: { readonly member: ByteString; readonly row: ByteString } | undefined;
+  private lookups = 0;
+  /** For many lookups in the packed result of a command, which gets rows before a member is added or removed. */
+  private scores: ReadonlyMap<ByteString, ByteString> | undefined;
 
   constructor(
     protected readonly rows: Pick<Reader, "get">,
@@ -64,6 +70,12 @@ export class SortedSetView<Tree extends CountedTree = CountedTree> {
     if (this.tree !== undefined) {
       const value = this.rows.get(this.rowOf(member));
       return typeof value === "string" ? contentOfName(member, value) : value;
+    }
+    if (++this.lookups > FEW_LOOKUPS && !fitsHeader(this.length, this.packed.length)) {
+      this.scores ??= new Map(
+        unpackStrings(this.packed).map((element) => [memberOf(element), element.slice(0, SCORE_BYTES)]),
+      );
+      return this.scores.get(member) ?? null;
     }
     const cursor = this.packedMember(member);
     return cursor === undefined ? null : cursor.packed.slice(cursor.start, cursor.start + SCORE_BYTES);

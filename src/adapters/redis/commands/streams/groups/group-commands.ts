@@ -135,7 +135,7 @@ function destroy(context: DataContext): void | NotReady {
   session.withoutWatches(() => {
     session.delete(group.keys.group(group.name));
     const rows = group.keys.allOf(group.number);
-    session.deleteRange(rows, prefixEnd(rows)!);
+    session.deleteGarbage(rows, prefixEnd(rows)!);
     // A change of the header wakes the clients that wait for entries of this group. They get an error.
     session.putHeader(stream.database, stream.key, stream.header);
   });
