@@ -228,6 +228,20 @@ export class ReplyWriter {
     this.raw("]\r\n");
   }
 
+  /** A bulk string of two safe integers that are not negative, with a hyphen between them. */
+  bulkOfTwo(first: number, second: number): void {
+    this.head(DOLLAR, digitsOf(first) + 1 + digitsOf(second));
+    const start = this.position - 1;
+    // The colon and the line break of each integer are overwritten.
+    this.position = start;
+    this.integer(first);
+    const middle = this.position - 2;
+    this.position = middle;
+    this.integer(second);
+    this.bytes[start] = LINE_FEED;
+    this.bytes[middle] = MINUS;
+  }
+
   /** The null reply of a command that returns a bulk string: "$-1", or "_" in RESP3. */
   null(): void {
     this.noValue(DOLLAR);
@@ -399,7 +413,7 @@ export class ReplyWriter {
   }
 }
 
-/** The number of decimal digits of a positive safe integer. */
+/** The number of decimal digits of a safe integer that is not negative. */
 function digitsOf(value: number): number {
   let digits = 1;
   for (let limit = 10; value >= limit; limit *= 10) digits++;

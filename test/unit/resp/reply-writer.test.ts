@@ -25,6 +25,12 @@ test.each<[string, (writer: ReplyWriter) => void, resp2: string, resp3: string]>
   ["empty bulk", (w) => w.bulk(""), "$0\r\n\r\n", "$0\r\n\r\n"],
   ["bulkFrom", (w) => w.bulkFrom(BYTES, 65, 68), "$3\r\nABC\r\n", "$3\r\nABC\r\n"],
   [
+    "bulkOfTwo",
+    (w) => w.bulkOfTwo(1798675200123, 0),
+    "$15\r\n1798675200123-0\r\n",
+    "$15\r\n1798675200123-0\r\n",
+  ],
+  [
     "packedBulks",
     (w) => w.packedBulks("\x01a\x03foo\0\x01b", 2, 7, 2),
     "$3\r\nfoo\r\n$0\r\n\r\n",

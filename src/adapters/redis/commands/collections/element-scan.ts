@@ -39,9 +39,9 @@ export interface Scannable {
 
 /** `Scannable.whole` of hashes and sets. */
 export function wholeIfCompact(encodingName: TypeDefinition["encodingName"]): Scannable["whole"] {
-  return function* ({ reader, server }, value, _count, found) {
+  return function* ({ reader, server }, value, count, found) {
     const { length } = value.stored;
-    if (length > ELEMENTS_A_TURN) yield "long";
+    if (Math.min(length, count) > ELEMENTS_A_TURN) yield "long";
     const isWhole =
       value.header.encoding === ValueEncoding.packed ||
       (length <= ELEMENTS_A_TURN &&

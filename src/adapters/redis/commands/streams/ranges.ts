@@ -1,6 +1,8 @@
 // Commands that read entries by their ids: XRANGE and XREVRANGE.
 import { loaded } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
+import type { ReplyWriter } from "../../../../resp/index";
+import { PackedCursor } from "../../../../storage/index";
 import {
   ERR_NOT_INTEGER,
   ERR_STREAM_ID,
@@ -11,8 +13,11 @@ import {
 import type { DataContext, DataFunction } from "../../table/data-context";
 import { integerWithin } from "../integer-arguments";
 import type { ListView } from "../lists/list-view";
-import { ELEMENTS_A_TURN } from "../pace";
-import { HIGHEST_ID, idAfter, noSuchId, rangeEndOf } from "./stream-ids";
+import { BORDERS, LEAF, copyLeaf } from "../collections/copied-leaf";
+import { eachParts, elementsIn } from "../collections/counted-tree/leaf-parts";
+import type { LeafPart } from "../collections/counted-tree/leaf-parts";
+import { COPIED_A_TURN } from "../pace";
+import { ID_BYTES, HIGHEST_ID, idAfter, noSuchId, rangeEndOf, idText } from "./stream-ids";
 import type { StreamId } from "./stream-ids";
 import { readStream, replyEntry } from "./stream-view";
 
@@ -68,14 +73,38 @@ export function* replyEntries(
   to: number,
   isReversed = false,
 ): Steps<number> {
-  if (to - from > ELEMENTS_A_TURN) yield "long";
+  if (to - from > COPIED_A_TURN / 5) yield "long";
   reply.array(to - from);
   let bytes = 0;
-  yield* stream.eachPage(from, to, isReversed, (entries) => {
-    for (const entry of entries) {
-      replyEntry(reply, entry);
-      bytes += entry.length;
+  yield* eachParts(stream, from, to, isReversed, (parts) => {
+    for (const part of isReversed ? [...parts].reverse() : parts) {
+      bytes += part.packed.length;
+      if (copyLeaf(part, isReversed)) replyWithLeaf(reply, part);
+      else
+        for (const entry of isReversed ? elementsIn([part]).reverse() : elementsIn([part]))
+          replyEntry(reply, entry);
     }
   });
   return bytes;
+}
+
+/** The same as `replyEntry` for each entry of a leaf that was just copied. */
+function replyWithLeaf(reply: ReplyWriter, { packed, taken }: LeafPart): void {
+  const { view } = LEAF;
+  const u64At = (at: number): number => view.getUint32(at) * 2 ** 32 + view.getUint32(at + 4);
+  const cursor = new PackedCursor(packed);
+  for (let place = 0; place < 2 * taken; place += 2) {
+    const start = BORDERS[place]!;
+    const end = BORDERS[place + 1]!;
+    const ms = u64At(start);
+    const number = u64At(start + ID_BYTES / 2);
+    reply.array(2);
+    if (Math.max(ms, number) <= Number.MAX_SAFE_INTEGER) reply.bulkOfTwo(ms, number);
+    else reply.bulk(idText(packed.slice(start, start + ID_BYTES)));
+    let count = 0;
+    for (cursor.end = start + ID_BYTES; cursor.end < end; count++) cursor.skip(1);
+    reply.array(count);
+    for (cursor.end = start + ID_BYTES; cursor.end < end && cursor.next();)
+      reply.bulkViewed(LEAF, cursor.start, cursor.end);
+  }
 }
