@@ -61,7 +61,7 @@ export function bytesByGet(reader: Reader, key: ByteString): Buffer | null | Not
 }
 
 /** Whether a scanned header is live. Leaving out an expired one makes the reply depend on the time. */
-export function isLive(reader: Reader, { expiryMs }: ValueHeader): boolean {
+export function isLive(reader: Pick<Reader, "nowMs" | "fixTime">, { expiryMs }: ValueHeader): boolean {
   if (expiryMs === 0 || expiryMs > reader.nowMs) return true;
   reader.fixTime();
   return false;

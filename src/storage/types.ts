@@ -62,7 +62,7 @@ export interface ScanRequest {
   /** The rows are read only once, so they should not push others out of the cache. */
   readonly isBulk?: boolean;
   /**
-   * A hint from a caller that retains no key or value, so these may share their memory. A loaded page may leave out any row for which
+   * A hint from a caller that retains no key or value, so these may share their memory. A page may leave out any row for which
    * this is false, except its last one. The row's key is [keyAt, valueAt) of `bytes`, and its value follows.
    */
   readonly wants?: RowFilter;

@@ -12,6 +12,9 @@
 namespace basalt {
 namespace {
 
+/** A scan in memory gives up after this many deleted keys in a row. */
+constexpr uint64_t kMaxSkippedHeaders = 1024;
+
 using rocksdb::PinnableSlice;
 using rocksdb::ReadOptions;
 
@@ -134,6 +137,8 @@ ReadResult Reader::Walk(const ScanRequest& request, Tier tier, Page* page) const
   options.iterate_upper_bound = &upper_bound;
   options.snapshot = request.snapshot.get();
   options.fill_cache = !request.is_bulk;
+  // Millions of deleted keys may lie between two live ones. A loader thread passes them, and learns the gap.
+  if (tier == Tier::kMemory && request.lower[0] == space::kHeader) options.max_skippable_internal_keys = kMaxSkippedHeaders;
   if (tier == Tier::kAnywhere && request.max_bytes >= kReadAheadThresholdBytes && !request.reverse) {
     options.readahead_size = std::min<size_t>(request.max_bytes, request.is_bulk ? kBulkReadAheadBytes : kMaxReadAheadBytes);
   }
@@ -162,7 +167,7 @@ ReadResult Reader::Walk(const ScanRequest& request, Tier tier, Page* page) const
       rows->Next();
     }
   }
-  if (rows->status().IsBusy()) return ReadResult::kNotInMemory;
+  if (rows->status().IsBusy() || rows->status().IsIncomplete()) return ReadResult::kNotInMemory;
   if (!rows->status().ok()) return Failed(rows->status());
   page->set_done(!rows->Valid());
   return ReadResult::kFound;

@@ -80,6 +80,10 @@ function tierOf(tier: ReadTier): number {
   return tier === "memory" ? Tier.memory : Tier.anywhere;
 }
 
+function pageOf(packed: Buffer, { wants }: ScanRequest): ScanPage {
+  return wants === undefined ? unpackPage(packed) : unpackWanted(packed, wants);
+}
+
 /**
  * Opens a data directory, and creates it if it does not exist. Blocks while RocksDB recovers. Throws BasaltError
  * ADDON_MISSING, DIR_IN_USE, DIR_FORMAT, DIR_NODE_ID, DIR_NOT_WRITABLE, STORAGE_CORRUPT or STORAGE_OPEN_FAILED.
@@ -229,7 +233,7 @@ export class NativeStorage implements Storage {
     const scanArguments = this.scanArguments(group, request);
     const packed = this.guard(() => this.usable.scan(tierOf(tier), ...scanArguments));
     if (packed === NOT_IN_MEMORY_ANSWER) return notInMemory;
-    return unpackPage(typeof packed === "number" ? this.result.subarray(0, packed) : packed);
+    return pageOf(typeof packed === "number" ? this.result.subarray(0, packed) : packed, request);
   }
 
   pinSnapshot(): Snapshot {
@@ -277,10 +281,7 @@ export class NativeStorage implements Storage {
   }
 
   loadScan(group: number, request: ScanRequest, done: (page: ScanPage) => void): void {
-    const { wants } = request;
-    const unpack = (packed: Buffer): ScanPage =>
-      wants === undefined ? unpackPage(packed) : unpackWanted(packed, wants);
-    const load = this.addLoad((packed) => done(unpack(packed)), true);
+    const load = this.addLoad((packed) => done(pageOf(packed, request)), true);
     if (load !== undefined) this.engine.loadScan(load, ...this.scanArguments(group, request));
   }
 

@@ -10,7 +10,7 @@ import {
 } from "../../../../src/storage/index";
 import type { ScanPage } from "../../../../src/storage/index";
 import { rowsOf } from "../../../support/rows-of";
-import { put, removeRange } from "../log-builder";
+import { put, remove, removeRange } from "../log-builder";
 import { ALL_HEADERS, GROUP, NativeNode, TEST_ADDON, TemporaryDirectory, row } from "./native-node";
 
 let directory: TemporaryDirectory;
@@ -37,7 +37,8 @@ beforeEach(async () => {
 
 test("a loaded page has the wanted rows, and its last one", async () => {
   const wants = (bytes: Buffer, keyAt: number, valueAt: number): boolean =>
-    bytes.toString("latin1", keyAt, valueAt) === row("03") || bytes.toString("latin1", valueAt).startsWith("value 5");
+    bytes.toString("latin1", keyAt, valueAt) === row("03") ||
+    bytes.toString("latin1", valueAt).startsWith("value 5");
   const request = { ...ALL_HEADERS, lower: row("00"), maxRows: 10, maxBytes: 1000, wants };
   const page = await new Promise<ScanPage>((resolve) => node.storage.loadScan(GROUP, request, resolve));
   expect(page).toEqual({
@@ -53,6 +54,17 @@ test("many wanted rows are the same as without a filter", async () => {
   const load = (extra: object): Promise<ScanPage> =>
     new Promise((resolve) => node.storage.loadScan(GROUP, { ...request, ...extra }, resolve));
   expect(await load({ wants: () => true })).toEqual(await load({}));
+});
+
+test("a scan in memory leaves a long run of deleted keys to a loader thread", async () => {
+  const keys = Array.from({ length: 5000 }, (_, at) => row(`gone ${at}`));
+  await node.write(...keys.map((key) => put(key, "")));
+  await node.write(...keys.map((key) => remove(key)));
+  const request = { ...ALL_HEADERS, lower: row("gone"), maxRows: 1, maxBytes: 100, valuePrefixBytes: 4 };
+  expect(node.storage.scan(GROUP, request, "memory")).toBe(notInMemory);
+  const page = await new Promise<ScanPage>((resolve) => node.storage.loadScan(GROUP, request, resolve));
+  expect(page.keys).toEqual([row("long")]);
+  expect(node.storage.scan(GROUP, request, "memory")).toEqual(page);
 });
 
 test("values of any length and content are read back", () => {

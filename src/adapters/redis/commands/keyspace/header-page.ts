@@ -29,7 +29,7 @@ export function pagesFor(glob: Glob | undefined): ScanLimits {
 
 /** The live keys of a page that match a pattern and a type. */
 export function keysOf(
-  reader: Reader,
+  reader: Pick<Reader, "nowMs" | "fixTime">,
   page: Page,
   glob: Glob | undefined,
   type: ByteString | undefined,

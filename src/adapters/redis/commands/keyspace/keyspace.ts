@@ -50,12 +50,20 @@ export function* keys({ args, connection, reply }: DataContext, views: readonly 
   yield* eachMatch((page) => reply.raw(bulksOf(page)));
 }
 
-/** DBSIZE of a server with one group, if all writes that the reply must show are applied. */
-export function dbsizeShort({ connection, reply, server, session }: KeyspaceContext): void | UseSteps {
-  const { evaluator, placement } = connection;
-  if (placement !== server.placement || placement.only === undefined) return useSteps;
-  const { appliedSequence, committedSequence } = evaluator.overlay;
-  if (session.mayWrite || session.hasLocks || appliedSequence < committedSequence) return useSteps;
+/** Whether the session shows the committed state of all keys: the server has one group, and no transaction has locked any. */
+export function seesCommittedKeys({ connection, server, session }: KeyspaceContext): boolean {
+  const { placement } = connection;
+  return (
+    placement === server.placement && placement.only !== undefined && !session.mayWrite && !session.hasLocks
+  );
+}
+
+/** DBSIZE by the tallies, if all committed writes are applied. */
+export function dbsizeShort(context: KeyspaceContext): void | UseSteps {
+  const { connection, reply, server } = context;
+  if (!seesCommittedKeys(context)) return useSteps;
+  const { evaluator } = connection;
+  if (evaluator.overlay.appliedSequence < evaluator.overlay.committedSequence) return useSteps;
   const counts = appliedKeyCounts(evaluator, server.storage);
   return counts === undefined ? useSteps : reply.integer(counts[connection.database]!.keys);
 }

@@ -7,18 +7,55 @@
 //
 //   group 1   ▪ ▪  ▪▪ ▪ ▪            reads 6 keys, up to place 15
 //   group 2      ▪       ▪ ▪  ▪  ▪▪  reads 6 keys, up to place 29
-//                        └ the last two thirds of group 2's keys are read again in the next round, which begins at place 16
-import { eachPage } from "../../../../kv/index";
+//                        └ the last two thirds of group 2's keys are read again in the next round, which begins at place 15
+import { eachPage, notReady } from "../../../../kv/index";
 import type { Page, ScanLimits, Steps } from "../../../../kv/index";
 import { ERR_CURSOR } from "../../errors";
 import type { GroupView } from "../../keyspace/group-view";
+import { useSteps } from "../../table/command";
+import type { UseSteps } from "../../table/command";
 import type { DataContext } from "../../table/data-context";
 import { partsOf, scanParts } from "./database-parts";
 import type { DatabasePart } from "./database-parts";
 import { FOUND_MAX_BYTES, FoundItems } from "./found-items";
 import { HEADER_PAGE, keysOf, pagesFor } from "./header-page";
+import { seesCommittedKeys } from "./keyspace";
+import type { KeyspaceContext } from "./keyspace";
 import { CURSOR_END, cursorBehind, cursorOf, keyAtCursor } from "./scan-cursor";
 import { scanOptionsOf } from "./scan-options";
+
+/** A session's scan sorts through all operations that are not applied. */
+const MAX_UNAPPLIED_OPERATIONS = 1000;
+
+/** A SCAN of one page, on a server with one group, if the rows are in memory. A long read would cost more than a small page. */
+export function scanShort(context: KeyspaceContext): void | UseSteps {
+  const { args, connection, reply, session } = context;
+  if (!seesCommittedKeys(context) || connection.evaluator.overlay.operationCount > MAX_UNAPPLIED_OPERATIONS)
+    return useSteps;
+  const cursor = cursorOf(args.string(1), CURSOR_END);
+  const options = scanOptionsOf(args, 2, "TYPE");
+  if (cursor === undefined || typeof options === "string" || options.count > HEADER_PAGE.maxRows)
+    return useSteps;
+  const database = session.database(connection.database);
+  const limits = { ...pagesFor(options.glob), maxRows: options.count + 1 };
+  const page = session.scan(keyAtCursor(database, cursor), keyAtCursor(database, CURSOR_END), limits);
+  if (page === notReady) return useSteps;
+  const end = placeReached(page, limits);
+  // A reply that leaves out an expired key has to log the time.
+  const time = {
+    nowMs: session.nowMs,
+    isFixed: false,
+    fixTime(): void {
+      this.isFixed = true;
+    },
+  };
+  const keys = keysOf(time, pageBefore(page, end), options.glob, options.type);
+  if (end <= cursor || time.isFixed) return useSteps;
+  reply.array(2);
+  reply.bulk(end >= CURSOR_END ? "0" : String(end));
+  reply.array(keys.length);
+  for (const key of keys) reply.bulk(key);
+}
 
 export function* scan({ args, connection, reply }: DataContext, views: readonly GroupView[]): Steps {
   const cursor = cursorOf(args.string(1), CURSOR_END);
@@ -31,16 +68,17 @@ export function* scan({ args, connection, reply }: DataContext, views: readonly 
   const found = new FoundItems();
   let from = cursor;
   const limits = pagesFor(glob);
-  for (let rowsLeft = count; from < CURSOR_END && rowsLeft > 0;) {
-    const maxRows = Math.min(HEADER_PAGE.maxRows, Math.ceil(rowsLeft / parts.length));
+  for (let rowsLeft = count; from < CURSOR_END;) {
+    const maxRows = Math.min(HEADER_PAGE.maxRows, Math.max(1, Math.floor(rowsLeft / parts.length)));
     let rows = 0;
-    from = yield* nextRound(parts, from, { ...limits, maxRows }, ({ reader }, page) => {
+    from = yield* nextRound(parts, from, { ...limits, maxRows: maxRows + 1 }, ({ reader }, page) => {
       rows += page.keys.length;
       found.add(keysOf(reader, page, glob, type));
     });
     // A page for a pattern does not show all rows that were read.
     rowsLeft -= limits === HEADER_PAGE ? rows : maxRows * parts.length;
-    if (found.bytes >= FOUND_MAX_BYTES) break;
+    // A round may return a key of each part.
+    if (rowsLeft < parts.length || found.bytes >= FOUND_MAX_BYTES) break;
     yield "pause";
   }
   reply.array(2);
@@ -56,13 +94,13 @@ function* nextRound(
   visit: (part: DatabasePart, page: Page) => void,
 ): Steps<number> {
   const pages = yield* scanParts(parts, from, CURSOR_END, limits);
-  // Keys of one place are always returned together, so that the next page can begin behind that place.
-  const reached = pages.map(({ next }) => (next === undefined ? CURSOR_END : cursorBehind(next)));
-  const end = Math.min(...reached);
+  const reached = pages.map((page) => placeReached(page, limits));
+  const end = Math.max(from + 1, Math.min(...reached));
   for (const [at, part] of parts.entries()) {
     const page = pages[at]!;
-    visit(part, reached[at] === end ? page : pageBefore(page, end));
-    if (page.next === undefined || reached[at]! > end) continue;
+    visit(part, pageBefore(page, end));
+    if (page.next === undefined || reached[at]! >= end) continue;
+    // The whole page has one place.
     yield* eachPage(part.reader, page.next, keyAtCursor(part.database, end), HEADER_PAGE, (rest) =>
       visit(part, rest),
     );
@@ -70,9 +108,15 @@ function* nextRound(
   return end;
 }
 
+/** Keys of one place are always returned together. A full page may lack some at its last place, so the next one begins there. */
+function placeReached({ keys, next }: Page, { maxRows }: ScanLimits): number {
+  const last = next ?? keys[maxRows - 1];
+  return last === undefined ? CURSOR_END : cursorBehind(last) - 1;
+}
+
 /** The rows of a page whose places are before `end`. */
 function pageBefore({ keys, values }: Page, end: number): Page {
-  const behind = keys.findIndex((key) => cursorBehind(key) > end);
-  const length = behind < 0 ? keys.length : behind;
+  let { length } = keys;
+  while (length > 0 && cursorBehind(keys[length - 1]!) > end) length--;
   return { keys: keys.slice(0, length), values: values.slice(0, length), next: undefined };
 }

@@ -3,7 +3,7 @@ import type { CommandSpec } from "../../table/command";
 import { Flags, NO_KEYS, Tips, evaluated, inGroup } from "../../table/rows";
 import { dbsize, dbsizeShort, flushing, keys, overAllKeys, swapdb } from "./keyspace";
 import type { KeyspaceContext } from "./keyspace";
-import { scan } from "./scan";
+import { scan, scanShort } from "./scan";
 import { randomkey } from "./random-key";
 
 export const KEYSPACE_COMMANDS: readonly CommandSpec<KeyspaceContext>[] = [
@@ -12,9 +12,16 @@ export const KEYSPACE_COMMANDS: readonly CommandSpec<KeyspaceContext>[] = [
       tips: ["request_policy:all_shards", "nondeterministic_output_order"],
       categories: ["keyspace", "dangerous"],
     }),
-    evaluated("scan", -2, Flags.read, NO_KEYS, overAllKeys(scan), {
-      tips: ["nondeterministic_output", "request_policy:special"],
-    }),
+    evaluated(
+      "scan",
+      -2,
+      Flags.read,
+      NO_KEYS,
+      { ...overAllKeys(scan), short: scanShort },
+      {
+        tips: ["nondeterministic_output", "request_policy:special"],
+      },
+    ),
     evaluated("randomkey", 1, Flags.read, NO_KEYS, overAllKeys(randomkey), {
       tips: ["request_policy:all_shards", "nondeterministic_output"],
     }),
