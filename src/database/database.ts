@@ -42,7 +42,13 @@ export interface DatabaseOptions {
   /** Leads to the groups in which transactions take part. Absent if there is only one group. */
   readonly transactions?: Pick<CoordinatorOptions, "processNumber" | "transport">;
   /** Absent if there is no other node. */
-  readonly network?: { readonly forwarder: Forwarder; readonly view: ClusterView } | undefined;
+  readonly network?:
+    | {
+        readonly forwarder: Forwarder;
+        readonly view: ClusterView;
+        readonly links?: { unsentReplyBytes(node: number): number };
+      }
+    | undefined;
   /** They may change at any time. Read them when they are used. */
   readonly settings: LiveSettings;
   /** Further parameters, which need more than the settings. */

@@ -302,7 +302,7 @@ function newDatabase(
     diskSpace: cluster?.space ?? shared.diskSpace,
     parameters: parametersOf(config.core?.server ?? config, logger),
     rewriteConfig: configRewriter(config),
-    network: cluster && { forwarder: cluster.forwarder, view: cluster.view },
+    network: cluster && { forwarder: cluster.forwarder, view: cluster.view, links: cluster.links },
   });
 }
 

@@ -88,6 +88,11 @@ export class NodeLinks implements PeerTransport, PeerLinks {
     return [...this.peers.values()].reduce((sum, peer) => sum + peer.lane(lane).queueLength, 0);
   }
 
+  /** The replies to forwarded commands that wait for the network. */
+  unsentReplyBytes(node: number): number {
+    return this.peers.get(node)?.commands.waitingReplyBytes ?? 0;
+  }
+
   /** True if all lanes to the node are connected. */
   isConnected(node: number): boolean {
     return this.peers.get(node)?.isConnected === true;

@@ -22,6 +22,7 @@ import { memoryFigures } from "./accounting/memory-figures";
 import { ProcessSampler } from "./accounting/process-sampler";
 import { ClientList } from "./client-list";
 import { LongReadQueue } from "./clients/long-read-queue";
+import { ReplyBacklog } from "./clients/reply-backlog";
 import { ClientMemory } from "./clients/client-memory";
 import { ClientPause } from "./clients/client-pause";
 import { ClientWatch } from "./clients/client-watch";
@@ -144,6 +145,7 @@ export class RedisServer implements ConnectionServer, Protocol {
   readonly hotKeys: HotKeys;
   readonly clientMemory: ClientMemory;
   readonly longReadQueue: LongReadQueue;
+  readonly replyBacklog: ReplyBacklog;
   readonly tracer: Tracer | undefined;
   readonly keySampler: KeySampler;
   readonly randomPools = new RandomPools();
@@ -197,6 +199,7 @@ export class RedisServer implements ConnectionServer, Protocol {
     const cores = options.cores?.count ?? 1;
     this.clientMemory = new ClientMemory({ settings, clients, statistics, memoryBytes, cores, log });
     this.longReadQueue = new LongReadQueue(this.clientMemory, clock, options.scheduler);
+    this.replyBacklog = new ReplyBacklog(this.clientMemory, options.scheduler, options.network?.links);
     this.accounting = new CommandAccounting(settings, clock, options.cores && this.statistics);
     this.scripts = new ScriptEngine(clock, settings, options.scriptLog ?? (() => undefined));
     this.rates = new TrafficRates(clock.monotonicMs());

@@ -26,6 +26,7 @@ const LONE_LINKS: Links = {
   requestTransaction: unreachable,
   send: unreachable,
   queueLength: () => 0,
+  unsentReplyBytes: () => 0,
   isConnected: () => false,
   setAddress: nothing,
   removeNode: nothing,

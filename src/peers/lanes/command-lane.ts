@@ -40,7 +40,7 @@ export interface CommandLaneOptions extends CommandListener {
 export class CommandLane extends RequestLane<CommandEvent, ForwardAnswer> {
   protected readonly unknown = { kind: "unknown" } as const;
   protected readonly encode = encodeEvents;
-  private waitingReplyBytes = 0;
+  waitingReplyBytes = 0;
   private waitingBroadcastBytes = 0;
 
   constructor(

@@ -9,17 +9,25 @@ import type { Clock, Scheduler } from "../../../base/index";
 /** Of `maxmemory-clients`, for each place. */
 const READ_BYTES = 8 * 1024 * 1024;
 const LEAST_PLACES = 8;
+const STAND_IN_PLACES = 3;
 const STALLED_MS = 100;
 const LONGEST_MS = 1000;
 
 interface ReadingClient {
   readonly lastInteractionMs: number;
+  /** It never waits for its client. It gathers the whole reply, which is then copied for the network. */
+  readonly isStandIn: boolean;
+}
+
+function placesOf({ isStandIn }: ReadingClient): number {
+  return isStandIn ? STAND_IN_PLACES : 1;
 }
 
 export class LongReadQueue {
   /** The reads that have a place, and since when. */
   private readonly active = new BusyMap<ReadingClient, { client: ReadingClient; sinceMs: number }>();
   private readonly waiters = new RingQueue<() => void>();
+  private takenPlaces = 0;
   private isWaking = false;
   private hasTimer = false;
 
@@ -33,11 +41,12 @@ export class LongReadQueue {
   enter(client: ReadingClient): boolean {
     if (!this.hasPlace || (this.waiters.length > 0 && !this.isWaking)) return false;
     this.active.set(client, { client, sinceMs: this.clock.monotonicMs() });
+    this.takenPlaces += placesOf(client);
     return true;
   }
 
   leave(client: ReadingClient): void {
-    this.active.delete(client);
+    this.free(client);
     if (this.waiters.length > 0) this.scheduler.atTurnEnd("evaluate", () => this.wake());
   }
 
@@ -48,7 +57,11 @@ export class LongReadQueue {
   }
 
   private get hasPlace(): boolean {
-    return this.active.size < Math.max(LEAST_PLACES, this.memory.limitBytes / READ_BYTES);
+    return this.takenPlaces < Math.max(LEAST_PLACES, this.memory.limitBytes / READ_BYTES);
+  }
+
+  private free(client: ReadingClient): void {
+    if (this.active.delete(client)) this.takenPlaces -= placesOf(client);
   }
 
   private wake(): void {
@@ -64,8 +77,8 @@ export class LongReadQueue {
       this.hasTimer = false;
       const nowMs = this.clock.monotonicMs();
       for (const { client, sinceMs } of this.active.values()) {
-        const stalledMs = nowMs - Math.max(sinceMs, client.lastInteractionMs);
-        if (stalledMs >= STALLED_MS || nowMs - sinceMs >= LONGEST_MS) this.active.delete(client);
+        const stalledMs = client.isStandIn ? 0 : nowMs - Math.max(sinceMs, client.lastInteractionMs);
+        if (stalledMs >= STALLED_MS || nowMs - sinceMs >= LONGEST_MS) this.free(client);
       }
       this.wake();
       this.checkLater();

@@ -3,6 +3,7 @@
 //   evaluate ── ends in this turn ───────────────────────────▶ reply
 //      ├─ rows are not in memory ──▶ load them ──▶ evaluate again
 //      ├─ no lease ──▶ confirm leadership ───────▶ evaluate again
+//      ├─ many replies to the client's node are unsent ──▶ wait ──▶ evaluate again
 //      ├─ a long write holds the group ──▶ wait ─▶ evaluate again
 //      ├─ too long for one turn ──▶ long read or long write ──▶ reply
 //      │                               ├─ many long reads run ──▶ wait ──▶ evaluate again
@@ -96,7 +97,9 @@ export class CommandEvaluation {
       this.hasMissedKeys = false;
       return readsHere ? this.readLong(command, evaluator, true) : this.execution.forwarding.forward(command);
     }
-    const { replyLog } = connection;
+    const { homeNode, replyLog } = connection;
+    if (homeNode !== undefined && command.isRead && connection.server.replyBacklog.isFull(homeNode))
+      return this.evaluateWhenSent(command, attempt, evaluator, homeNode);
     if (replyLog !== undefined && !replyLog.mayRun(command, evaluator)) return this.execution.notRun(command);
     if (connection.server.preparations.size > 0 && this.awaitsPreparation(command, evaluator)) return;
     if (!confirmed && !evaluator.isCurrent) return this.evaluateConfirmed(command, attempt, evaluator);
@@ -248,12 +251,20 @@ export class CommandEvaluation {
     else this.evaluate(command, 0);
   }
 
-  // The next three are separate methods, so that `evaluate` creates no closures. Every command passes through it.
+  // The next four are separate methods, so that `evaluate` creates no closures. Every command passes through it.
 
   private evaluateConfirmed(command: Command, attempt: number, evaluator: Evaluator): void {
     this.execution.suspend(
       (resume) => evaluator.confirm(waiting(this.connection.trace?.span, "confirm leadership", resume)),
       () => this.evaluateAgain(command, attempt, evaluator, true),
+    );
+  }
+
+  private evaluateWhenSent(command: Command, attempt: number, evaluator: Evaluator, node: number): void {
+    const { server, trace } = this.connection;
+    this.execution.suspend(
+      (resume) => server.replyBacklog.wait(node, waiting(trace?.span, "wait for memory", resume)),
+      () => this.evaluateAgain(command, attempt, evaluator),
     );
   }
 

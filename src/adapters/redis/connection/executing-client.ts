@@ -5,6 +5,7 @@ import type { CommandParser, ParserLimits } from "../../../resp/index";
 import type { Evaluator, Reader, Session, Site } from "../../../kv/index";
 import type { ClientMemory } from "../clients/client-memory";
 import type { LongReadQueue } from "../clients/long-read-queue";
+import type { ReplyBacklog } from "../clients/reply-backlog";
 import type { Stranger } from "../clients/strangers";
 import type { CommandForwarder } from "../forwarding/command-forwarder";
 import type { PipelinedClient } from "../forwarding/pipeline";
@@ -24,6 +25,7 @@ export interface ConnectionServer extends ServerServices {
   readonly hotKeys: HotKeys;
   readonly clientMemory: ClientMemory;
   readonly longReadQueue: LongReadQueue;
+  readonly replyBacklog: ReplyBacklog;
   readonly tracer: Tracer | undefined;
   readonly newRepetition: RecoveringClient["server"]["newRepetition"];
   readonly confirmations: Confirmations;

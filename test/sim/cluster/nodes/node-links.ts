@@ -150,6 +150,10 @@ export class NodeLinks implements Links {
     throw new Error("a simulated process ends without closing its connections");
   }
 
+  unsentReplyBytes(): number {
+    return 0;
+  }
+
   queueLength(): number {
     return 0;
   }

@@ -122,7 +122,9 @@ export class OutputPace {
     const bytes = heldBytes < CROWDED_OUTPUT_BYTES ? 0 : heldBytes;
     server.clientMemory.unreadOutputBytes += bytes - this.countedBytes;
     this.countedBytes = bytes;
-    server.clientMemory.count(this.client);
+    if (!this.client.isStandIn) server.clientMemory.count(this.client);
+    // This node's own stand-ins run transactions. One that waited for the reply of another might hold the locks that it needs.
+    else if (this.client.homeNode !== server.nodeId) server.replyBacklog.count(this.client);
   }
 
   /** Disconnects the client if it reads its output too slowly. */

@@ -168,6 +168,45 @@ describe("many long reads at once", () => {
   });
 });
 
+test("the reads of another node's clients wait while many replies to that node are unsent, and keep their order", () => {
+  const node = smallNode();
+  const unsent = new Map([[2, MIB]]);
+  Object.assign(node.server.replyBacklog, {
+    links: { unsentReplyBytes: (to: number) => unsent.get(to) ?? 0 },
+  });
+  const [behind, other] = [2, 3].map((homeNode) => {
+    const client = node.client();
+    Object.assign(client["handler"], { homeNode });
+    client.send(`INCR n${homeNode}`, `GET n${homeNode}`, `INCR n${homeNode}`);
+    return client;
+  });
+  node.settle();
+  node.scheduler.pass(100);
+  node.settle();
+  expect([behind!.replies(), other!.replies()]).toEqual([[1], [1, "1", 2]]);
+  unsent.clear();
+  node.scheduler.pass(100);
+  node.settle();
+  expect(behind!.replies().slice(-2)).toEqual(["1", 2]);
+});
+
+test("large replies to another node that wait for their commit hold its reads back, too", () => {
+  const node = smallNode();
+  const standIns = Array.from({ length: 10 }, () => node.client());
+  node.client().send(`XADD events * a ${LARGE} b ${LARGE}`);
+  for (const client of standIns) {
+    Object.assign(client["handler"], { homeNode: 2, isStandIn: true });
+    client.send("XREAD BLOCK 0 STREAMS events 0");
+  }
+  expect(node.pool.lentBytes).toBeLessThan(MIB);
+  for (let round = 0; round < 10; round++) {
+    node.settle();
+    node.loadAll();
+    node.scheduler.pass(10);
+  }
+  for (const client of standIns) expect(client.text().length).toBeGreaterThan(2 * LARGE.length);
+});
+
 describe("commands that have begun to arrive", () => {
   const command = encodeCommand(["SET", "large", "x".repeat(3 * MIB)]);
   function begin(node: ConnectionNode, ...before: string[]) {
