@@ -28,6 +28,23 @@ export function keepLostRows(evaluator: Evaluator): void {
 
 export const CANARIES: readonly Canary[] = [
   {
+    name: "a write leaves the run of its row as it is",
+    withinSeeds: 400,
+    sabotage: { evaluator: ({ overlay }) => void (overlay.cache.runs.changed = (): void => undefined) },
+  },
+  {
+    name: "the committed view takes a cached node that is not committed",
+    withinSeeds: 400,
+    sabotage: {
+      evaluator: ({ overlay }) => {
+        const { nodes } = overlay.cache;
+        const replace = nodes.replace.bind(nodes);
+        nodes.replace = (prefix, number, node): void =>
+          replace(prefix, number, node && { ...node, sequence: 0 });
+      },
+    },
+  },
+  {
     name: "a write is acknowledged when it is written to the log, before the sync",
     withinSeeds: 200,
     sabotage: { fsync: "never" },

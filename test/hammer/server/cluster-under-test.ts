@@ -5,6 +5,7 @@ import { ProcessCluster } from "../../cluster/process-cluster";
 import { temporaryDirectory } from "../../integration/support/basalt-process";
 import type { Alarm } from "../alarm";
 import type { KeyMover } from "./key-mover";
+import { cacheFlags } from "./server-under-test";
 import type { ServerUnderTest, ServingNode } from "./server-under-test";
 
 export class ClusterUnderTest implements ServerUnderTest {
@@ -34,7 +35,7 @@ export class ClusterUnderTest implements ServerUnderTest {
       this.cluster = await ProcessCluster.found({
         size: ids.length,
         shards,
-        flagsOf: (node) => ["--config", this.configFileOf(node)],
+        flagsOf: (node) => ["--config", this.configFileOf(node), ...cacheFlags(node + 1)],
         surprised: (surprise) => alarm.raise(surprise),
       });
       return;

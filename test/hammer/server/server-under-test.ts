@@ -39,8 +39,14 @@ export interface ServerUnderTest {
 
 const OUTPUT_SHOWN = 4000;
 
+/** Every other start, and every other node, has so few hot rows that runs and cached nodes come and go all the time. */
+export function cacheFlags(number: number): string[] {
+  return number % 2 === 0 ? [] : ["--hot-rows-bytes", "300000"];
+}
+
 /** One server, started with the users' command line. It has a configuration file, because CONFIG REWRITE needs one. */
 export class SingleServer implements ServerUnderTest {
+  private starts = 0;
   readonly isCluster = false;
   private process: BasaltProcess | undefined;
   private isEndExpected = false;
@@ -62,7 +68,15 @@ export class SingleServer implements ServerUnderTest {
     this.isEndExpected = false;
     const started = await BasaltProcess.start({
       directory: this.data,
-      flags: ["--config", this.configFile, "--shards", String(this.shards), "--cores", String(this.cores)],
+      flags: [
+        "--config",
+        this.configFile,
+        "--shards",
+        String(this.shards),
+        "--cores",
+        String(this.cores),
+        ...cacheFlags(this.starts++),
+      ],
       environment: this.adminPort === undefined ? {} : { BASALT_ADMIN_PORT: String(this.adminPort) },
     });
     this.process = started;
