@@ -129,7 +129,7 @@ export class LongRead implements StepScope {
   }
 
   turnBegins(): void {
-    // The read uses no hot rows.
+    // The read copies from hot rows, and holds none.
   }
 
   turnEnds(): void {

@@ -49,6 +49,8 @@ export interface RowBudget {
   youngBytes: number;
   youngMaxSequence: number;
   oldMaxSequence: number;
+  /** Runs or nodes may have filled their own share (values/aging-map.ts). */
+  hasFullShare: boolean;
 }
 
 /** Bytes that the budget counts for the slot of a row. */

@@ -22,7 +22,7 @@ import { RunTable } from "../values/run-table";
 import { WholeCollections } from "./whole-collections";
 
 function newBudget(): RowBudget {
-  return { youngBytes: 0, youngMaxSequence: 0, oldMaxSequence: 0 };
+  return { youngBytes: 0, youngMaxSequence: 0, oldMaxSequence: 0, hasFullShare: false };
 }
 
 /** All rows of a group in memory. Headers, other rows, runs and nodes have a table each, and age together. */
@@ -64,6 +64,7 @@ export class RowCache implements AgingRows {
   /** Runs and nodes may each take half of this. */
   shareHeap(bytes: number): void {
     if (!this.keepsValues) return;
+    this.budget.hasFullShare ||= bytes < 2 * this.runs.maxBytes;
     this.runs.maxBytes = bytes / 2;
     this.nodes.maxBytes = bytes / 2;
   }
@@ -84,11 +85,15 @@ export class RowCache implements AgingRows {
   rotateWhenFull(): void {
     this.headers.limitRecent();
     this.elements.limitRecent();
-    if (this.runs.isFull && this.runs.heldBytes > 0) this.runs.rotate();
-    if (this.nodes.isFull && this.nodes.heldBytes > 0) this.nodes.rotate();
+    if (this.budget.hasFullShare) this.rotateValues();
     if (this.bytes < this.allowedBytes || !this.mayAge) return;
     if (this.isDue) this.age();
     this.allowanceUsed();
+  }
+
+  private rotateValues(): void {
+    this.budget.hasFullShare = false;
+    for (const values of [this.runs, this.nodes]) if (values.isFull) values.rotate();
   }
 
   /** The young generations become the old ones, and the old ones are dropped. */

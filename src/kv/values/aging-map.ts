@@ -59,6 +59,7 @@ export class AgingMap<Key, Value extends { readonly bytes: number }> {
     }
     this.youngBytes += bytes;
     this.budget.youngBytes += bytes;
+    if (this.isFull) this.budget.hasFullShare = true;
   }
 
   rotate(): void {

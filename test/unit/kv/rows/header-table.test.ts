@@ -32,7 +32,7 @@ function headerOf(rest: string, expiryMs = 0): ValueHeader {
 
 /** A table to which every operation is written as a batch of its own. */
 class Rows {
-  readonly budget = { youngBytes: 0, youngMaxSequence: 0, oldMaxSequence: 0 };
+  readonly budget = { youngBytes: 0, youngMaxSequence: 0, oldMaxSequence: 0, hasFullShare: false };
   readonly table = new HeaderTable(this.budget);
   committed = 0;
   sequence = 0;
