@@ -3,11 +3,13 @@
 // together. An element that exists throughout the scan is returned at least once.
 //
 // Like Redis, this returns a hash or set whole if Redis would store that as an integer set or a listpack. Here this ends
-// at 1,000 elements, whatever the parameters say. A collection in its header row is always returned whole.
+// at 1,000 elements, whatever the parameters say. A small collection in its header row is always returned whole.
+import { keyHashOfString } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import { liveHashOf, loaded } from "../../../../kv/index";
 import type { LiveHash, NamedRows, Reader, Run, Steps } from "../../../../kv/index";
 import { ValueEncoding, ValueType, PackedCursor, u32String } from "../../../../storage/index";
+import type { ValueHeader } from "../../../../storage/index";
 import { ERR_CURSOR } from "../../errors";
 import type { DataContext, DataFunction } from "../../table/data-context";
 import { FOUND_MAX_BYTES, FoundItems } from "../keyspace/found-items";
@@ -33,8 +35,15 @@ export interface Scannable {
   readonly namedRows: ByteString;
   /** The content of an element in the reply. Absent if only names are shown. */
   readonly shown?: (content: ByteString) => ByteString;
+  /** The name and the content of an element of a packed result, which is one packed string. */
+  readonly partsOf?: (element: ByteString) => readonly [name: ByteString, content: ByteString];
   /** Visits all elements and returns true if the reply is to have them all. */
   whole(context: DataContext, value: LiveHash, count: number, found: Found): Steps<boolean>;
+}
+
+/** False for a collection with rows, and for the packed result of a STORE command that would have them otherwise. */
+export function isSmall({ encoding, length, rest }: ValueHeader): boolean {
+  return encoding === ValueEncoding.packed && fitsHeader(length, rest.length);
 }
 
 /** `Scannable.whole` of hashes and sets. */
@@ -43,7 +52,7 @@ export function wholeIfCompact(encodingName: TypeDefinition["encodingName"]): Sc
     const { length } = value.stored;
     if (Math.min(length, count) > ELEMENTS_A_TURN) yield "long";
     const isWhole =
-      value.header.encoding === ValueEncoding.packed ||
+      isSmall(value.header) ||
       (length <= ELEMENTS_A_TURN &&
         !value.isFiltered &&
         (yield* loaded(() => encodingName(reader, value, server.settings))) !== "hashtable");
@@ -77,7 +86,13 @@ export function scanCommand(kind: Scannable): DataFunction {
     const prefix = elementsOf(value.database, value.key, value.header) + kind.namedRows;
     const rows = { prefix, hasContents: kind.shown !== undefined };
     const isWhole = yield* kind.whole(context, value, count, add);
-    const next = isWhole ? HASHES_END : yield* findElements(value.reader, rows, cursor, count, found, add);
+    let next = HASHES_END;
+    if (!isWhole) {
+      next =
+        value.header.encoding === ValueEncoding.packed
+          ? findPacked(kind, value.header.rest, cursor, count, add)
+          : yield* findElements(value.reader, rows, cursor, count, found, add);
+    }
     reply.array(2);
     reply.bulk(next >= HASHES_END ? "0" : String(next));
     yield* found.replyWith(reply);
@@ -115,5 +130,25 @@ function* findElements(
   };
   const maxRows = Math.min(ROW_PAGE.maxRows, count + 1);
   yield* eachRun(reader, rows, u32String(first), visit, { ...ROW_PAGE, maxRows });
+  return next;
+}
+
+/** The same for a packed result. Its cursors stay valid when it moves to rows. */
+function findPacked(
+  { partsOf }: Scannable,
+  packed: ByteString,
+  first: number,
+  count: number,
+  add: Found,
+): number {
+  const elements = unpackStrings(packed).map((element) => partsOf?.(element) ?? ([element, ""] as const));
+  const hashes = Uint32Array.from(elements, ([name]) => keyHashOfString(name));
+  const left = hashes.filter((hash) => hash >= first).sort();
+  const next = count < left.length ? left[count - 1]! + 1 : HASHES_END;
+  const page = elements.filter((_, at) => hashes[at]! >= first && hashes[at]! < next);
+  add(
+    page.map(([name]) => name),
+    page.map(([, content]) => content),
+  );
   return next;
 }

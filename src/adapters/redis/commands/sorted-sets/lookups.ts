@@ -1,13 +1,13 @@
 // Commands that find members or count them:  ZSCORE, ZMSCORE, ZRANK, ZREVRANK, ZCOUNT, ZLEXCOUNT and ZSCAN.
 import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
-import { MEMBER_ROWS, ValueEncoding, ValueType } from "../../../../storage/index";
+import { MEMBER_ROWS, ValueType } from "../../../../storage/index";
 import { formatFloat } from "../../../../resp/index";
 import { wrongArity } from "../../dispatch-errors";
 import { ERR_SYNTAX } from "../../errors";
 import type { DataContext, DataFunction } from "../../table/data-context";
 import { eachPart } from "../many-arguments";
-import { scanCommand } from "../collections/element-scan";
+import { isSmall, scanCommand } from "../collections/element-scan";
 import { ELEMENTS_A_TURN } from "../pace";
 import { rangeOf } from "./element-ranges";
 import type { RangeKind } from "./element-ranges";
@@ -92,8 +92,9 @@ export const zscan = scanCommand({
   type: ValueType.sortedSet,
   namedRows: MEMBER_ROWS,
   shown: (score) => formatFloat(scoreOf(score)),
+  partsOf: (element) => [memberOf(element), element],
   *whole({ reader }, value, count, found) {
-    if (value.header.encoding !== ValueEncoding.packed) {
+    if (!isSmall(value.header)) {
       if (count > ELEMENTS_A_TURN) yield "long";
       return false;
     }

@@ -170,6 +170,28 @@ test.each([
   },
 );
 
+test.each([
+  ["SSCAN", ["SUNIONSTORE", "same", "s"], ["SADD", "same", "new"], 1],
+  ["ZSCAN", ["ZUNIONSTORE", "same", 1, "s"], ["ZADD", "same", 1, "new"], 2],
+])(
+  "%s of a packed result has pages, also while the result moves to rows",
+  (command, store, change, width) => {
+    const client = new RedisNode().connect();
+    add(client, "s", 0, 1500);
+    client.call(...store);
+    const found: string[] = [];
+    let cursor = "0";
+    do {
+      const [next, page] = client.call(command, "same", cursor, "COUNT", 100) as [string, string[]];
+      expect(page.length).toBeLessThanOrEqual(101 * width);
+      found.push(...page.filter((name, at) => at % width === 0 && name !== "new"));
+      if (found.length === 500) client.call(...change);
+      cursor = next;
+    } while (cursor !== "0");
+    expect(found.sort()).toEqual((client.call("SMEMBERS", "s") as string[]).sort());
+  },
+);
+
 test("OBJECT ENCODING names the encoding of Redis 7.2", () => {
   const client = new RedisNode().connect();
   const encodingOf = (...members: string[]): unknown => {
