@@ -161,13 +161,9 @@ export class GroupSession extends SessionHeld<EffectScope & { readonly events: K
   }
 
   /** A small change is about to write a long header again. Returns true if that has happened often, so that its elements should move to rows. */
-  isOftenRewritten(
-    database: number,
-    userKey: ByteString,
-    { versionMs, versionCounter }: ValueHeader,
-  ): boolean {
-    // The batch writes that header anyway.
-    if (this.held?.find(database, userKey)?.isChanged === true) return false;
+  isOftenRewritten(userKey: ByteString, { versionMs, versionCounter }: ValueHeader): boolean {
+    // Feeds report the value of a collection only while it is packed.
+    if (this.captured !== undefined) return false;
     const version = Math.imul(versionMs + versionCounter, 0x9e37_79b1);
     return this.scope.memory.rewrites.isOften(keyHashOfString(userKey) ^ version);
   }

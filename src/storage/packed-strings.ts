@@ -15,7 +15,7 @@ export const PACKED_MAX_ELEMENTS = 128;
 /** The same for the bytes of all elements, with their lengths. */
 export const PACKED_MAX_BYTES = 8 * 1024;
 
-/** A collection that is rewritten often for small changes moves to rows beyond this size. */
+/** A hash that is rewritten often for small changes moves to rows beyond this size. */
 export const BUSY_PACKED_BYTES = 1024;
 /**
  * The result of a command such as ZUNIONSTORE is usually read a few times, and then replaced. It stays packed up to this many times the

@@ -170,9 +170,8 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
     return session.expireFields({ ...hash, database: this.idIn(session, hash.database) }, maxFields);
   }
 
-  isOftenRewritten(database: number, userKey: ByteString, header: ValueHeader): boolean {
-    const session = this.ofKey(userKey);
-    return session.isOftenRewritten(this.idIn(session, database), userKey, header);
+  isOftenRewritten(userKey: ByteString, header: ValueHeader): boolean {
+    return this.ofKey(userKey).isOftenRewritten(userKey, header);
   }
 
   usageOf(hash: StoredHash, nowMs: number): { idleMs: number; frequency: number } {

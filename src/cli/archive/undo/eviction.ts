@@ -2,6 +2,7 @@
 import { BasaltError } from "../../../base/index";
 import type { ByteString } from "../../../base/index";
 import { ReplyError } from "../../../resp/index";
+import { fitsHeader, fitsResult } from "../../../storage/index";
 import { size } from "../../texts";
 import { databasesOf, keyPages } from "../../transfer/key-scan";
 import type { RedisAddress } from "../../transfer/redis-address";
@@ -15,6 +16,8 @@ interface Selection {
 
 /** A restored value may be stored in another form than it had. */
 const MARGIN = 1.1;
+/** The bytes of a row besides its key and its member, at most. */
+const ROW_BYTES = 40;
 
 /** Throws BasaltError REFUSED if the live cluster would evict keys. */
 export async function checkRoom(
@@ -51,11 +54,31 @@ async function growthOf(
     // The load names the keys of a database that the live cluster lacks.
     if ((await live.call("SELECT", database)) instanceof ReplyError) continue;
     for await (const names of keyPages(source, { match: pattern })) {
-      const [then, now] = await Promise.all([sizesOf(source, names), sizesOf(live, names)]);
+      const [then, now] = await Promise.all([restoredSizesOf(source, names), sizesOf(live, names)]);
       for (const [at, bytes] of then.entries()) growth += Math.max(0, bytes - now[at]!);
     }
   }
   return growth;
+}
+
+/** The result of a STORE command may be packed in the archive, while the live cluster gives each of its members a row. */
+async function restoredSizesOf(source: RedisConnection, names: readonly ByteString[]): Promise<number[]> {
+  const sizes = await sizesOf(source, names);
+  const lengths = await source.pipeline(
+    names.flatMap((name) => [
+      ["SCARD", name],
+      ["ZCARD", name],
+    ]),
+  );
+  return sizes.map((bytes, at) => {
+    const [members, scored] = [lengths[2 * at], lengths[2 * at + 1]];
+    const length = typeof members === "number" ? members : typeof scored === "number" ? scored : 0;
+    const { length: keyBytes } = names[at]!;
+    if (length === 0 || fitsHeader(length, bytes) || !fitsResult(length, bytes - keyBytes - ROW_BYTES))
+      return bytes;
+    // A sorted set has each member twice.
+    return (typeof scored === "number" ? 2 : 1) * bytes + length * (keyBytes + ROW_BYTES);
+  });
 }
 
 /** 0 for a key that is missing, or whose size the server does not tell. */

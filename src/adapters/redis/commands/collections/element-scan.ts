@@ -8,7 +8,14 @@ import { keyHashOfString } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import { liveHashOf, loaded } from "../../../../kv/index";
 import type { LiveHash, NamedRows, Reader, Run, Steps } from "../../../../kv/index";
-import { ValueEncoding, ValueType, PackedCursor, u32String } from "../../../../storage/index";
+import {
+  PackedCursor,
+  ValueEncoding,
+  ValueType,
+  fitsHeader,
+  u32String,
+  unpackStrings,
+} from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import { ERR_CURSOR } from "../../errors";
 import type { DataContext, DataFunction } from "../../table/data-context";

@@ -10,7 +10,6 @@ import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
 import type { NotReady, Page, Reader, Session } from "../../../../kv/index";
 import {
-  BUSY_PACKED_BYTES,
   PACKED_MAX_ELEMENTS,
   ValueEncoding,
   ValueType,
@@ -99,10 +98,7 @@ export function putElements(
     const { packed, count } = packedWith(type, rest, names, contents);
     const length = oldLength + count;
     if (type === ValueType.set && count === 0) return 0;
-    if (
-      fitsHeader(length, packed.length) &&
-      !(count === 0 && isBusy(session, { database, key, header: header! }, contents))
-    ) {
+    if (fitsHeader(length, packed.length)) {
       session.putHeader(
         database,
         key,
@@ -147,20 +143,6 @@ export function putElements(
   const length = oldLength + fresh.size;
   if (isPacked || fresh.size > 0) session.putHeader(database, key, changedHeader(next, { length }));
   return fresh.size;
-}
-
-/** Whether a packed hash in which these contents replace others should move to rows. Its fields then lose the order in which they were added. */
-function isBusy(
-  session: Session,
-  { database, key, header }: StoredValue,
-  contents: readonly ByteString[],
-): boolean {
-  const { length } = header.rest;
-  return (
-    length > BUSY_PACKED_BYTES &&
-    contents.length * 4 < header.length &&
-    session.isOftenRewritten(database, key, header)
-  );
 }
 
 /** Gives the elements of a packed hash or set rows of their own, and puts its header. */

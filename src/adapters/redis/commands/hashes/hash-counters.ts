@@ -18,7 +18,7 @@ import { NotificationClass, notify } from "../key-events";
 import { placeToChange } from "../lookup";
 import { integerOf, sumOf } from "../strings/counters";
 import { LONG_DOUBLE_ZERO, formatLongDouble, longDoubleOf, sumOfLongDoubles } from "../strings/long-double";
-import { changeValue } from "./hash-access";
+import { changeValue, spreadIfBusy } from "./hash-access";
 
 /**
  * Replaces the value of the field by the result of `change`, which gets null for a missing field. It returns undefined if
@@ -36,6 +36,7 @@ function changeField(
 
   const value = changeValue(session, hash, args.string(2), change);
   if (value === notReady || value === undefined) return value;
+  spreadIfBusy(context, hash, 1);
   notify(context, NotificationClass.hash, event, hash.key);
   return value;
 }

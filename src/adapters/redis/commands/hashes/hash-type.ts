@@ -9,7 +9,6 @@ import { packedAsObject } from "../types/feed-texts";
 import type { RestoreTarget, RestoredValue, TypeDefinition } from "../types/type-definition";
 import { DistinctNames, restoredNames } from "../collections/restored-names";
 import { isValidCollection } from "../collections/packed-elements";
-import { spreadElements } from "../collections/named-elements";
 import { eachNamedElement } from "../collections/named-runs";
 import { HASH_COMMANDS } from "./table";
 import { HASH_DOCUMENTATION } from "./documentation";
@@ -28,7 +27,6 @@ export const HASH_TYPE: TypeDefinition = {
       : restoredNames(target, ValueType.hash, input, rdbType),
   isValidHeader: (header) => isValidCollection(header, 2),
   rowKinds: (_, { header }) => [{ prefix: "", count: header.length }],
-  spread: spreadElements,
   encodingName: hashEncoding,
   *digest(reader, value, digest) {
     if (!hasFieldTimes(value.header))

@@ -2,15 +2,13 @@
 // key.
 import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
-import type { NotReady, Session } from "../../../../kv/index";
-import { BUSY_PACKED_BYTES, ValueEncoding, keyExpiryOf, withKeyExpiry } from "../../../../storage/index";
+import type { NotReady } from "../../../../kv/index";
+import { keyExpiryOf } from "../../../../storage/index";
 import { ERR_EXPIRE_GT_LT, ERR_EXPIRE_NX, unsupportedOption } from "../../errors";
 import type { DataContext, DataFunction } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { countLookup } from "../lookup";
 import { putExpiry } from "../strings/string-edits";
-import type { StoredValue } from "../types/stored-value";
-import { definitionOf } from "../types/value-types";
 import { expiryTime, permitted } from "./expiry-time";
 import type { Conditions, TimeUnit } from "./expiry-time";
 
@@ -52,22 +50,11 @@ export function expire(command: ByteString, { unitMs, isRelative }: TimeUnit): D
       session.removeHeader(database, key, header);
       notify(context, NotificationClass.generic, "del", key);
     } else {
-      const value = { database, key, header };
-      if (!spreadsWith(session, value, expiryMs) && putExpiry(context, value, expiryMs) === notReady)
-        return notReady;
+      if (putExpiry(context, { database, key, header }, expiryMs) === notReady) return notReady;
       notify(context, NotificationClass.generic, "expire", key);
     }
     reply.integer(1);
   };
-}
-
-/** A collection whose time is renewed again and again should not be written whole each time. Returns true if it has moved to rows, with the new time. */
-function spreadsWith(session: Session, { database, key, header }: StoredValue, expiryMs: number): boolean {
-  if (header.encoding !== ValueEncoding.packed || header.rest.length <= BUSY_PACKED_BYTES) return false;
-  const type = definitionOf(header);
-  if (type.spread === undefined || !session.isOftenRewritten(database, key, header)) return false;
-  type.spread(session, { database, key, header: withKeyExpiry(header, expiryMs) });
-  return true;
 }
 
 /** TTL and its variants. Seconds are rounded. */

@@ -2,7 +2,7 @@
 import { loaded } from "../../../../kv/index";
 import type { Reader, Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
-import { ValueType, fitsResult, isLongName } from "../../../../storage/index";
+import { ValueType, isLongName } from "../../../../storage/index";
 import { ERR_KEY_COUNT, ERR_KEY_COUNT_TOO_HIGH, ERR_LIMIT_NEGATIVE, ERR_SYNTAX } from "../../errors";
 import type { DataContext, DataFunction } from "../../table/data-context";
 import { NamedBuilder } from "../collections/named-builder";
@@ -12,7 +12,7 @@ import { lookUpAll } from "../lookup";
 import { readPinned } from "../pinned-read";
 import { elementsOf } from "../strings/string-values";
 import type { StoredValue } from "../types/stored-value";
-import { storeResult } from "../collections/stored-result";
+import { resultLimit, storeResult } from "../collections/stored-result";
 import { COPIED_A_TURN, ELEMENTS_A_TURN } from "../pace";
 import { intersection } from "./set-algebra";
 import type { SetOperation } from "./set-algebra";
@@ -57,7 +57,12 @@ export function storing(operation: SetOperation, event: string): DataFunction {
     const database = session.database(connection.database);
     const key = args.string(1);
     const version = session.newVersion();
-    const builder = new NamedBuilder(session, ValueType.set, elementsOf(database, key, version), fitsResult);
+    const builder = new NamedBuilder(
+      session,
+      ValueType.set,
+      elementsOf(database, key, version),
+      resultLimit(context),
+    );
     const build = (reader: Reader): Steps =>
       operation(reader, sets, function* (members) {
         for (const member of members) builder.add(member);

@@ -5,7 +5,6 @@ import { packedAsArray } from "../types/feed-texts";
 import type { TypeDefinition } from "../types/type-definition";
 import { restoredNames } from "../collections/restored-names";
 import { isValidCollection } from "../collections/packed-elements";
-import { spreadElements } from "../collections/named-elements";
 import { eachNamedElement, eachPageOfNames } from "../collections/named-runs";
 import { SET_COMMANDS } from "./table";
 import { SET_DOCUMENTATION } from "./documentation";
@@ -21,7 +20,6 @@ export const SET_TYPE: TypeDefinition = {
   restore: (target, input, rdbType) => restoredNames(target, ValueType.set, input, rdbType),
   isValidHeader: isValidCollection,
   rowKinds: (_, { header }) => [{ prefix: "", count: header.length }],
-  spread: spreadElements,
   encodingName: setEncoding,
   digest: (reader, value, digest) =>
     eachNamedElement(reader, value, (member) => digest.addUnordered(member, "")),

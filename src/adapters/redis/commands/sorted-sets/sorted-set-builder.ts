@@ -9,7 +9,6 @@ import {
   ValueEncoding,
   ValueType,
   fitsHeader,
-  fitsResult,
   nameSubKey,
   namedValue,
   packString,
@@ -19,7 +18,7 @@ import type { DataContext } from "../../table/data-context";
 import { TreeBuilder } from "../collections/counted-tree/tree-builder";
 import { NotificationClass } from "../key-events";
 import { elementsOf } from "../strings/string-values";
-import { storeResult } from "../collections/stored-result";
+import { resultLimit, storeResult } from "../collections/stored-result";
 import { PartedRows } from "./parted-rows";
 import { SCORE_BYTES, memberOf } from "./scores";
 import { TREE_ROWS } from "./sorted-set-view";
@@ -88,7 +87,7 @@ export function* storeSortedSet(
   const database = session.database(connection.database);
   const header = yield* loaded(() => session.header(database, key));
   const version = session.newVersion();
-  const builder = new SortedSetBuilder(session, elementsOf(database, key, version), fitsResult);
+  const builder = new SortedSetBuilder(session, elementsOf(database, key, version), resultLimit(context));
   yield* staged(addAll(builder));
   const result = { type: ValueType.sortedSet, ...version, length: builder.length, ...builder.finish() };
   storeResult(context, { database, key, header }, result, NotificationClass.sortedSet, event);

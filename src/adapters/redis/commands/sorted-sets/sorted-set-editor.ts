@@ -115,7 +115,7 @@ export class SortedSetEditor extends SortedSetView<TreeEditor> {
   }
 
   /** Gives a packed set rows of its own. */
-  spread(): void {
+  private spread(): void {
     const { session } = this;
     this.version ??= session.newVersion();
     this.prefix = elementsOf(this.database, this.key, this.version);

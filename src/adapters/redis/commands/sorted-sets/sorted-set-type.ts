@@ -14,7 +14,6 @@ import { isValidCollection } from "../collections/packed-elements";
 import { treeRows } from "../types/stored-value";
 import { DistinctNames } from "../collections/restored-names";
 import { SCORE_BYTES, memberOf, scoreOf, storedScore } from "./scores";
-import { SortedSetEditor } from "./sorted-set-editor";
 import { TREE_ROWS, viewOf } from "./sorted-set-view";
 import { SORTED_SET_COMMANDS } from "./table";
 import { SORTED_SET_DOCUMENTATION } from "./documentation";
@@ -67,11 +66,6 @@ export const SORTED_SET_TYPE: TypeDefinition = {
     );
   },
 
-  spread(session, { database, key, header }) {
-    const set = new SortedSetEditor(session, database, key, header);
-    set.spread();
-    set.save();
-  },
   encodingName(reader, value, { zsetMaxListpackEntries, zsetMaxListpackValue }) {
     const set = viewOf(reader, value);
     if (set.length > zsetMaxListpackEntries) return "skiplist";

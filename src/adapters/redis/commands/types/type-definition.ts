@@ -46,8 +46,6 @@ export interface TypeDefinition {
    * from the end.
    */
   eachElement?(reader: Reader, value: StoredValue, range: ElementIndexes, visit: PageVisitor): Steps;
-  /** Gives the elements of a packed value rows of their own, and puts its header. Without this member, a value stays packed. */
-  spread?(session: Session, value: StoredValue): void;
   /** For feeds: the text of a value that lies wholly in the `rest` of its header. Without this member, entries have no value. */
   feedText?(rest: ByteString): ByteString;
 }

@@ -134,41 +134,36 @@ test.each([
   },
 );
 
-test.each([
-  [
-    "HSET",
-    (at: number) => [`field ${at}`, "v".repeat(50)],
-    ["HINCRBY", "key", "field 0", 0],
-    ["HGETALL", "key"],
-  ],
-  [
-    "HSET",
-    (at: number) => [`field ${at}`, "v".repeat(50)],
-    ["HSET", "key", "field 0", 0],
-    ["HGETALL", "key"],
-  ],
-  ["HSET", (at: number) => [`field ${at}`, "v".repeat(50)], ["EXPIRE", "key", 100], ["HGETALL", "key"]],
-  ["SADD", (at: number) => [String(at).padEnd(50)], ["EXPIRE", "key", 100], ["SMEMBERS", "key"]],
-  ["ZADD", (at: number) => [at, String(at).padEnd(50)], ["EXPIRE", "key", 100], ["ZRANGE", "key", 0, -1]],
-])(
-  "a packed value of %s with 6 KB writes little if small changes go on (%#)",
-  (command, wordsOf, change, read) => {
+describe("a packed hash of 6 KB", () => {
+  function changedOften(change: readonly (string | number)[], ...first: (string | number)[][]): RedisNode {
     const node = new RedisNode();
     const client = node.connect();
-    for (let at = 0; at < 100; at++)
-      client.call(command, "key", ...(at === 0 && command === "HSET" ? ["field 0", 0] : wordsOf(at)));
+    for (const words of first) expect(client.call(...words)).toBe("OK");
+    client.call("HSET", "key", "hits", 0);
+    for (let at = 0; at < 100; at++) client.call("HSET", "key", `field ${at}`, "v".repeat(50));
     client.call("EXPIRE", "key", 100);
-    const contents = (client.call(...read) as string[]).sort();
+    const contents = (client.call("HGETALL", "key") as string[]).sort();
     expect(node.rows(ELEMENTS)).toHaveLength(0);
     for (let time = 0; time < 8; time++) client.call(...change);
+    expect((client.call("HGETALL", "key") as string[]).sort()).toEqual(contents);
+    expect(client.call("TTL", "key")).toBe(100);
+    return node;
+  }
+
+  test.each(["HINCRBY", "HSET"])("writes little if %s of one field goes on", (command) => {
+    const node = changedOften([command, "key", "hits", 0]);
     const { statistics } = node.kv.evaluator;
     const before = statistics.bytesTotal;
-    client.call(...change);
+    node.connect().pipeline([command, "key", "hits", 1], ["EXPIRE", "key", 50]);
     expect(statistics.bytesTotal - before).toBeLessThan(200);
-    expect((client.call(...read) as string[]).sort()).toEqual(contents);
-    expect(client.call("TTL", "key")).toBe(100);
-  },
-);
+  });
+
+  test("keeps its order under EXPIRE, and its size under a limit", () => {
+    expect(changedOften(["EXPIRE", "key", 100]).rows(ELEMENTS)).toHaveLength(0);
+    const limit = ["CONFIG", "SET", "maxmemory", "1gb"];
+    expect(changedOften(["HINCRBY", "key", "hits", 0], limit).rows(ELEMENTS)).toHaveLength(0);
+  });
+});
 
 test.each([
   ["SSCAN", ["SUNIONSTORE", "same", "s"], ["SADD", "same", "new"], 1],
