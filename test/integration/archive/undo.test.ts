@@ -253,6 +253,20 @@ test(
   3 * LIMIT_MS,
 );
 
+test(
+  "a packed result needs the room of the rows that it will get",
+  async () => {
+    const members = Array.from({ length: 2000 }, (_, at) => `${at} m${at}`).join(" ");
+    await redis("FLUSHALL", `ZADD {r}source ${members}`);
+    await redis(...Array.from({ length: 10 }, (_, at) => `ZUNIONSTORE {r}result:${at} 1 {r}source`));
+    await redis("FLUSHALL");
+    await redis("CONFIG SET maxmemory 700kb maxmemory-policy allkeys-lru");
+    expect(await undo("FLUSHALL", "{r}result:*")).toMatch(/^1 [^]*need about 1\.\d MiB/);
+    await redis("CONFIG SET maxmemory 0 maxmemory-policy noeviction");
+  },
+  3 * LIMIT_MS,
+);
+
 test.each([
   [["--evict"], "--evict needs --keys"],
   [["--keys", "*", "--into", "redis://127.0.0.1:6379/5"], "give --db 5"],
