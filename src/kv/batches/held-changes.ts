@@ -183,7 +183,6 @@ export class HeldChanges {
       this.batch.withoutWatches(() => {
         for (const [number, value] of nodes) {
           this.writeNode(prefix, number, value);
-          this.cache.replace(prefix, number, undefined);
           this.changeNode(prefix, number, undefined);
         }
       });
@@ -194,13 +193,8 @@ export class HeldChanges {
 
   /** Ends the holding, between two evaluations. This cannot be taken back. */
   writeAll(): void {
-    const { sequence } = this.batch;
-    for (const [prefix, nodes] of this.trees) {
-      for (const [number, value] of nodes) {
-        this.writeNode(prefix, number, value);
-        this.cache.replace(prefix, number, value === null ? undefined : { value, sequence });
-      }
-    }
+    for (const [prefix, nodes] of this.trees)
+      for (const [number, value] of nodes) this.writeNode(prefix, number, value);
     for (const held of this.byKey.values()) if (held.isChanged) this.write(held);
   }
 
@@ -255,6 +249,7 @@ export class HeldChanges {
   }
 
   private writeNode(prefix: ByteString, number: number, value: ByteString | null): void {
+    this.cache.replace(prefix, number, undefined);
     if (value === null) this.batch.delete(nodeKey(prefix, number));
     else this.batch.put(nodeKey(prefix, number), value);
   }

@@ -39,6 +39,7 @@ export class CollectionRuns implements NamedRows {
   bytes = 0;
   /** A row was too long for a run. No further runs are loaded. */
   hasLongRows = false;
+  writesSinceRead = 0;
   private readonly sections: Section[] = [];
   /** The section that was found last. Most reads go on with the next one. */
   private last = 0;
@@ -73,11 +74,18 @@ export class CollectionRuns implements NamedRows {
     return this.sections[position + 1]?.lower;
   }
 
+  /** Marks have cost as much since the last read as loading all runs again would. */
+  get isOnlyWritten(): boolean {
+    return this.writesSinceRead > GAP_MAX_MARKS + this.sections.length * RUN_MAX_MARKS;
+  }
+
   /** A batch changes a row. */
   mark(key: ByteString, sequence: number): void {
+    this.writesSinceRead++;
     const position = this.find(key.slice(this.prefix.length));
     const { run, marks } = this.at(position);
-    if (marks.some((mark) => mark.key === key)) return;
+    // A repeated mark does no harm. Comparing with all of them would take longer than the write.
+    if (marks.at(-1)?.key === key) return;
     if (marks.length >= (run === undefined ? GAP_MAX_MARKS : RUN_MAX_MARKS))
       return this.drop(position, sequence);
     marks.push({ key, sequence });

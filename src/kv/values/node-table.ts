@@ -2,8 +2,8 @@
 // twenty times as slow. One command on a large list or sorted set reads up to some hundred nodes.
 //
 // A node here is the newest one that a batch has, and says which batch that is. A view that does not show that batch asks the hot rows.
-// Nodes come from the hot rows, and from a batch when it writes those that it holds (batches/held-changes.ts). Any other write forgets
-// the node. So nothing here can be taken back.
+// Nodes come from the hot rows of sealed batches, so nothing here can be taken back. A write forgets its node. Keeping the new one would be
+// slower: it outlives V8's young generation, and is soon replaced again.
 import type { ByteString } from "../../base/index";
 import { nodeKey, nodeOfKey } from "../../storage/index";
 import type { HeaderRow } from "../rows/header-row";

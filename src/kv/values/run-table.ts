@@ -42,6 +42,7 @@ export class RunTable extends AgingMap<number, CollectionRuns> {
     if (collection === undefined) return;
     const key = textOf(source, start, end);
     if (!key.startsWith(collection.prefix)) return;
+    if (collection.isOnlyWritten) return this.delete(id);
     const { bytes } = collection;
     collection.mark(key, sequence);
     this.grown(collection.bytes - bytes, id);

@@ -52,6 +52,7 @@ export function findRun(overlay: Overlay, view: RunView, rows: NamedRows, from: 
   const { cache } = overlay;
   const collection = cache.runs.find(rows.prefix) ?? cache.runs.admit(rows, from, overlay.newestSequence);
   if (collection === undefined) return WHOLE_GAP;
+  collection.writesSinceRead = 0;
   const position = collection.find(from);
   const { run, sequence, marks } = collection.at(position);
   const next = collection.endOf(position);

@@ -199,6 +199,7 @@ test("a reply from a run or a node waits for the batch that has changed it, and 
 });
 
 test("runs stay within their share of the hot rows, and a collection that is read once gets none", () => {
+  limitRuns(128);
   const node = new KvNode({ hotRowsBytes: 400_000 });
   const { evaluator } = node;
   const { runs } = evaluator.overlay.cache;
