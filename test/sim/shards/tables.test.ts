@@ -29,19 +29,24 @@ test.each([
   ["stream records are lost", "put", Space.streamRecord, /image of the last one|replaying the stream/],
 ] as const)("a run fails if %s", async (_, method, space, message) => {
   let calls = 0;
-  const world = new ShardWorld({
-    seed: 1,
-    hasTables: true,
-    sabotage: ({ assembled }) => {
-      const operation = assembled.tables.scope.operations.writeItems;
-      const run = operation.run.bind(operation);
-      operation.run = (rows, input) => {
-        const change: Rows["put"] = rows[method].bind(rows);
-        rows[method] = (key: string, value?: string | Uint8Array) =>
-          void (key.charCodeAt(0) === space && ++calls % 5 !== 0 ? undefined : change(key, value ?? ""));
-        return run(rows, input);
-      };
-    },
-  });
-  await expect(world.run()).rejects.toThrow(message);
+  const worldOf = (seed: number): ShardWorld =>
+    new ShardWorld({
+      seed,
+      hasTables: true,
+      sabotage: ({ assembled }) => {
+        const operation = assembled.tables.scope.operations.writeItems;
+        const run = operation.run.bind(operation);
+        operation.run = (rows, input) => {
+          const change: Rows["put"] = rows[method].bind(rows);
+          rows[method] = (key: string, value?: string | Uint8Array) =>
+            void (key.charCodeAt(0) === space && ++calls % 5 !== 0 ? undefined : change(key, value ?? ""));
+          return run(rows, input);
+        };
+      },
+    });
+  // A later write of the same item may mend the damage.
+  const runAll = async (): Promise<void> => {
+    for (let seed = 1; seed <= 6; seed++) await worldOf(seed).run();
+  };
+  await expect(runAll()).rejects.toThrow(message);
 });
