@@ -30,7 +30,11 @@ export const CANARIES: readonly Canary[] = [
   {
     name: "a write leaves the run of its row as it is",
     withinSeeds: 400,
-    sabotage: { evaluator: ({ overlay }) => void (overlay.cache.runs.changed = (): void => undefined) },
+    sabotage: {
+      evaluator: ({ overlay }) => {
+        overlay.cache.runs.changed = (): void => undefined;
+      },
+    },
   },
   {
     name: "the committed view takes a cached node that is not committed",

@@ -117,10 +117,10 @@ test("random patterns match the same keys as redis-server's KEYS", async () => {
       const glob = new Glob(pattern);
       const found = itemsOf(replies[i]!).map((item) => String(item.value));
       expect([pattern, found.sort()]).toEqual([pattern, keys.filter((key) => glob.matches(key)).sort()]);
-      expect([pattern, found.filter((key) => !glob.mayMatch(Buffer.from(`a${key}b`, "latin1"), 1, 1 + key.length))]).toEqual([
+      expect([
         pattern,
-        [],
-      ]);
+        found.filter((key) => !glob.mayMatch(Buffer.from(`a${key}b`, "latin1"), 1, 1 + key.length)),
+      ]).toEqual([pattern, []]);
     });
   } finally {
     await client.close();

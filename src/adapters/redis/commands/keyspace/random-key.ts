@@ -167,7 +167,8 @@ class Draw {
     const drawn: { key?: ByteString } = {};
     for (const [part, { database, reader }] of this.parts.entries()) {
       const { lower, upper } = databaseRange(Space.header, database);
-      const wants: RowFilter = (bytes, _, valueAt) => (expiryOfValue(bytes, valueAt) || Infinity) > reader.nowMs;
+      const wants: RowFilter = (bytes, _, valueAt) =>
+        (expiryOfValue(bytes, valueAt) || Infinity) > reader.nowMs;
       yield* eachPage(reader, lower, upper, { ...LONG_PAGE, wants }, (page) => {
         page.keys.forEach((key, row) => {
           if (this.isLive(part, page, row) && this.sampler.random.below(++live) === 0) drawn.key = key;
