@@ -17,7 +17,7 @@ import type { ValueHeader } from "../../storage/index";
 import type { NodeTable } from "../values/node-table";
 
 /**
- * What an evaluation leaves to the open batch. "collections" are their changed headers and nodes. A script uses many keys, and usually
+ * The changes that the open batch holds for an evaluation. "collections" means their changed headers and nodes. A script uses many keys, and usually
  * the same ones as its last call, so it holds "all" headers that it reads or writes.
  */
 export type Holding = "nothing" | "collections" | "all";
