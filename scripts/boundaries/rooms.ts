@@ -30,6 +30,8 @@ function room(folder: string, purity: Purity, ...mayImport: string[]): Omit<Room
 const TABLE: readonly Line[] = [
   // These two use only the public APIs, so they stand where they can import nothing of the server.
   { rooms: [room("client", "free")] },
+  // It runs in the user's program, which must not have to load the server.
+  { rooms: [room("embedded", "free", "node:*")] },
   { rooms: [room("base", "deterministic"), room("console", "free", "preact", "preact/hooks", "uplot")] },
   {
     rooms: [

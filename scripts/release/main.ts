@@ -10,7 +10,7 @@
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { machine, tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { errorText } from "../../src/base/index";
 import { allocatorLibrary, bundleLibrary, neededLibraries } from "./libraries";
 
@@ -45,9 +45,13 @@ const FILES = [
   "build/src",
   "docs",
   "scripts/basalt",
+  "scripts/check-system.js",
   "scripts/deploy",
   "scripts/monitoring",
   "scripts/node",
+  "src/embedded/entry.d.ts",
+  "src/embedded/entry.js",
+  "src/embedded/serve-options.d.ts",
   "src/proto",
 ];
 
@@ -91,7 +95,9 @@ function makePlatformPackage(work: string, source: Manifest): string {
 }
 
 function makeMainPackage(folder: string, source: Manifest, platformFolder: string): void {
-  const options = { recursive: true, filter: (path: string) => !UNREAD.some((form) => form.test(path)) };
+  const isRead = (path: string): boolean =>
+    FILES.includes(relative(ROOT, path)) || !UNREAD.some((form) => form.test(path));
+  const options = { recursive: true, filter: isRead };
   for (const name of FILES) cpSync(join(ROOT, name), join(folder, name), options);
   // `npm pack` takes only those that the bundled dependencies need.
   for (const path of run(ROOT, "npm", "ls", "--omit=dev", "--all", "--parseable")

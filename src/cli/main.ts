@@ -1,19 +1,10 @@
 // The program's entry point, started by scripts/basalt. It connects the command line to the real process. The server
 // is loaded only for `serve`, so that help and version appear at once.
-import { performance } from "node:perf_hooks";
 import { packageVersion, withoutLogins } from "../config/index";
 import { createLogger, flushLogger } from "../observability/index";
 import { runCommandLine } from "./command-line";
 import { hideSecrets, keepFilesPrivate, protectData } from "./privacy";
-import { ExitCode, run, serve } from "./serve";
-import type { ProcessPort } from "./serve";
-
-const processPort: ProcessPort = {
-  on: (event: string, handler: (error: unknown) => void) => process.on(event, handler),
-  exit: (code) => process.exit(code),
-  complain: (sentence) => process.stderr.write(`${sentence}\n`),
-  monotonicMs: () => performance.now(),
-};
+import { ExitCode, REAL_PROCESS, run, serve } from "./serve";
 
 function untilSignalled(): AbortSignal {
   const signalled = new AbortController();
@@ -36,7 +27,7 @@ async function main(): Promise<number> {
       return undefined;
     },
     print: (text) => process.stdout.write(text),
-    complain: (sentence) => processPort.complain(sentence),
+    complain: (sentence) => REAL_PROCESS.complain(sentence),
     async serve(config, standby) {
       const logger = createLogger(config.logLevel);
       if (hasSecrets && process.env["npm_lifecycle_event"] === "start") {
@@ -50,7 +41,7 @@ async function main(): Promise<number> {
         standby === undefined
           ? startCores
           : async () => (await loadStandby())(config, standby, logger, untilSignalled());
-      const code = await serve({ config, startServer, logger, version, process: processPort });
+      const code = await serve({ config, startServer, logger, version, process: REAL_PROCESS });
       await flushLogger(logger);
       return code;
     },
@@ -58,7 +49,7 @@ async function main(): Promise<number> {
       const logger = createLogger(config.logLevel);
       const { startRouter } = await import("../server/index.js");
       const start = () => startRouter(config, logger);
-      const code = await run(start, { host: config.host }, { logger, version, process: processPort });
+      const code = await run(start, { host: config.host }, { logger, version, process: REAL_PROCESS });
       await flushLogger(logger);
       return code;
     },
@@ -71,7 +62,7 @@ for (const stream of [process.stdout, process.stderr]) stream.on("error", () => 
 main().then(
   (code) => process.exit(code),
   (error: unknown) => {
-    processPort.complain(
+    REAL_PROCESS.complain(
       `Basalt stopped because of an unexpected error: ${withoutLogins(String(error), process.argv)}`,
     );
     process.exit(ExitCode.failed);

@@ -29,6 +29,13 @@ export interface ProcessPort {
   monotonicMs(): number;
 }
 
+export const REAL_PROCESS: ProcessPort = {
+  on: (event: string, handler: (error: unknown) => void) => process.on(event, handler),
+  exit: (code) => process.exit(code),
+  complain: (sentence) => process.stderr.write(`${sentence}\n`),
+  monotonicMs: () => performance.now(),
+};
+
 interface RunOptions {
   readonly logger: Logger;
   readonly version: string;

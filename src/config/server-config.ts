@@ -12,6 +12,7 @@ import type { ConfigSources } from "./parsing/option-values";
 import { unusedSecretFiles, withSecretFiles } from "./files/secrets";
 import { serverOptions } from "./options/server-options";
 import { badOption, readEnvironment, readFile } from "./parsing/sources";
+import type { GivenValue } from "./parsing/sources";
 import { unknownVariables } from "./parsing/unknown-variables";
 
 /** The value of every option, by key, and the parts of the file that are not options. Frozen. */
@@ -43,10 +44,16 @@ interface CoreConfig {
   readonly redisTlsPort: number;
 }
 
-export function loadServerConfig({ flags, environment }: ConfigSources): ServerConfig {
+interface ServerSources extends ConfigSources {
+  /** These replace the defaults of the table. */
+  readonly defaults?: readonly GivenValue[];
+}
+
+export function loadServerConfig({ flags, environment, defaults = [] }: ServerSources): ServerConfig {
   const path = flags.find(({ key }) => key === "config")?.text ?? (environment["BASALT_CONFIG"] || undefined);
   const file = path === undefined ? undefined : readFile(serverOptions, path);
   const bySource = [
+    defaults,
     file?.values ?? [],
     readEnvironment(serverOptions, environment),
     flags.filter(({ key }) => key !== "config"),

@@ -3,6 +3,8 @@ import type { startStandby } from "./standby/standby-server";
 
 export type { StandbySource } from "./standby/standby-server";
 export { defaultMemory } from "./memory/memory-budget";
+export type { NodeControls } from "./node-controls";
+export { apisUseTls } from "./redis-tls";
 export { startServer } from "./start-server";
 export type { RunningServer } from "./start-server";
 export { startRouter } from "./router/start-router";

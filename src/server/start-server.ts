@@ -44,6 +44,8 @@ import { apisUseTls, redisCertificates } from "./redis-tls";
 import { configuredUsers, warnOfUnusedAccess } from "./redis-users";
 import { CatalogMirror } from "./mirror/catalog-mirror";
 import { openMirror } from "./mirror/open-mirror";
+import { controlsOf } from "./node-controls";
+import type { NodeControls } from "./node-controls";
 import { servePasswordResets } from "./password-resets";
 import { NodeRouter } from "./router/node-router";
 import { standbyStateOf } from "./standby/directory-role";
@@ -53,6 +55,8 @@ export interface RunningServer {
   /** Open ports by name. */
   readonly ports: Readonly<Record<string, number>>;
   readonly consoleUrl?: string | undefined;
+  /** A router has none. */
+  readonly controls?: NodeControls;
   /** Stops accepting connections, finishes the commands under way and closes the data directory. */
   stop(): Promise<void>;
   /**
@@ -67,6 +71,7 @@ export interface RunningServer {
 /** With the parts that the process of a core needs. */
 export interface RunningNode extends RunningServer {
   readonly node: FullNode;
+  readonly controls: NodeControls;
   readonly metrics: Metrics | undefined;
   readonly listeners: ReadonlyMap<string, OwnPort>;
   /** Ends the connections of clients after their replies. `stop` must follow. */
@@ -238,7 +243,19 @@ export async function startServer(
     await Promise.all([apis.close(), redis.drain()]);
     if (node.whyNotReady() === undefined) await node.access.audit.flush();
   };
-  return { ports, consoleUrl, stop: stopForGood, failed, stopRequested, node, metrics, listeners, drain };
+  const controls = controlsOf(node);
+  return {
+    ports,
+    consoleUrl,
+    controls,
+    stop: stopForGood,
+    failed,
+    stopRequested,
+    node,
+    metrics,
+    listeners,
+    drain,
+  };
 }
 
 async function loadTracer(

@@ -105,7 +105,12 @@ export function clientSource(): string {
     export class ManagerCalls extends Calls {
       ${methods.join("\n")}
     }`;
+  return formatted(CLIENT_SOURCE, input);
+}
+
+/** The source as the formatter would leave it in a file of this path. */
+export function formatted(path: string, input: string): string {
   const formatter = join(dirname(require.resolve("oxfmt")), "cli.js");
-  const options = { input, cwd: dirname(CLIENT_SOURCE), encoding: "utf8" } as const;
-  return execFileSync(process.execPath, [formatter, "--stdin-filepath", CLIENT_SOURCE], options);
+  const options = { input, cwd: dirname(path), encoding: "utf8" } as const;
+  return execFileSync(process.execPath, [formatter, "--stdin-filepath", path], options);
 }

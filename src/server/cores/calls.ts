@@ -29,6 +29,9 @@ export type CoreCalls = {
   settle(wanted: { readonly hasShard: boolean }): Promise<void>;
   adopt(port: SharedPort, connection: TcpHandle | undefined): void;
   answer(question: Question): unknown;
+  isReady(): Promise<boolean>;
+  leads(key: string | undefined): Promise<boolean>;
+  reset(): Promise<void>;
   /** Ends the connections of its clients, but goes on serving other cores. */
   drain(): Promise<void>;
   stop(): void;

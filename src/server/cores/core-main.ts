@@ -42,6 +42,9 @@ class Core {
       if (question.kind === "redis") return [node.redis.answer(question)];
       return question.kind === "metrics" ? metrics?.text() : (node.whyNotReady() ?? "");
     },
+    isReady: async () => (await this.server?.controls.isReady()) === true,
+    leads: async (key) => (await this.server?.controls.leads(key)) === true,
+    reset: () => this.server!.controls.reset(),
     drain: () => this.server!.drain(),
     stop: () => void this.server!.stop().then(() => this.exit(CoreExit.stopped), this.fail),
   } satisfies CoreCalls);

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { BasaltError, MAX_NODE_WITH_CORES } from "../../base/index";
 import type { ServerConfig } from "../../config/index";
 import type { Logger } from "../../observability/index";
+import type { NodeControls } from "../node-controls";
 import { startServer } from "../start-server";
 import type { RunningServer } from "../start-server";
 import { CoreExit } from "./calls";
@@ -81,11 +82,25 @@ class Supervisor {
     return {
       ports: { ...withoutGrpc, ...(!first.isPrivate && { grpc: grpc! }), ...this.ports.numbers },
       consoleUrl: first.consoleUrl,
+      controls: this.controls,
       failed: this.failed,
       stopRequested: this.stopRequested,
       stop: async () => {
         await this.stop();
         if (this.failure !== undefined) throw this.failure;
+      },
+    };
+  }
+
+  private get controls(): NodeControls {
+    const ask = (name: "isReady" | "leads", key?: string): Promise<boolean[]> =>
+      Promise.all(this.processes.map(({ channel }) => channel.call(name, key)));
+    return {
+      isReady: async () => this.isOpen && !(await ask("isReady")).includes(false),
+      leads: async (key) => (await ask("leads", key)).includes(true),
+      reset: async () => {
+        const cores = this.config.clusterMode === "yes" ? this.processes : this.processes.slice(0, 1);
+        for (const { channel } of cores) await channel.call("reset");
       },
     };
   }

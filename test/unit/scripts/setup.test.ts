@@ -18,7 +18,9 @@ import { delimiter, dirname, join } from "node:path";
 const REPOSITORY = join(__dirname, "..", "..", "..", "..");
 /** Tools that the script itself uses. All other programs are stubs or missing. */
 const TOOLS =
-  "bash cat cmp comm cp cut dirname env find flock grep mkdir readlink rm sed sh sleep sort tail".split(" ");
+  "bash cat cmp comm cp cut dirname env find flock grep mkdir mv readlink rm sed sh sleep sort tail".split(
+    " ",
+  );
 const REAL_NODE = `exec '${process.execPath}' "$@"`;
 
 let checkout: string;
@@ -53,6 +55,7 @@ beforeEach(() => {
   chmodSync(join(checkout, "scripts", "build-native"), 0o755);
   file("scripts/build-console", "#!/bin/sh\nmkdir -p build/console\n: > build/console/index.html\n");
   chmodSync(join(checkout, "scripts", "build-console"), 0o755);
+  file("scripts/bundle-server.mjs", "");
   file("src/client/index.ts", "");
   file("package.json", "{}");
   file("package-lock.json", "one");
