@@ -239,7 +239,7 @@ export const serverOptions = {
   sweepRate: option(
     integerKind(1, 1e9, "ROWS"),
     20_000,
-    "rows per second that the sweeper may examine to reclaim space",
+    "rows per second that the sweeper may examine to reclaim space; a hundredth while it finds nothing",
   ),
   maxClients: option(
     integerKind(1, 1e6),

@@ -26,9 +26,9 @@ export class GarbagePass {
   ) {}
 
   /** Adds one answer of storage. The last answer of a pass has no `next`. */
-  met({ orphans, databases, next }: Garbage): void {
-    if (orphans.length > 0 || databases.length > 0) this.hasCandidates = true;
-    this.isOver = next === undefined;
+  met(garbage: Garbage): void {
+    if (hasCandidates(garbage)) this.hasCandidates = true;
+    this.isOver = garbage.next === undefined;
   }
 
   /** Whether another pass would find nothing under the given conditions. */
@@ -36,4 +36,8 @@ export class GarbagePass {
     if (!this.isOver || this.hasCandidates) return false;
     return appliedIndex === this.appliedIndex && databases === this.databases;
   }
+}
+
+export function hasCandidates({ orphans, databases }: Garbage): boolean {
+  return orphans.length > 0 || databases.length > 0;
 }

@@ -5,8 +5,9 @@
 // 2. The sweeper checks each candidate again in the latest view.
 // 3. It deletes the real garbage through the log, like any other write.
 //
-// Storage never removes anything by itself. Tombstones only help to find garbage sooner. After a pass that found
-// nothing the sweeper rests until something has changed (garbage-pass.ts).
+// Storage never removes anything by itself. Tombstones only help to find garbage sooner: a pass begins with them, and a long pass
+// returns to them twice a second. While a pass finds nothing, it goes slowly, because it would never end on a busy node. After a pass
+// that found nothing the sweeper rests until something has changed (garbage-pass.ts).
 import type { ByteString } from "../../base/index";
 import { prefixEnd } from "../../base/index";
 import {
@@ -22,7 +23,7 @@ import type { Evaluator } from "../evaluator";
 import type { NotReady } from "../steps";
 import { CandidateChecks } from "./candidate-checks";
 import { Expirer } from "./expirer";
-import { GarbagePass } from "./garbage-pass";
+import { GarbagePass, hasCandidates } from "./garbage-pass";
 import { deleteOrphans } from "./orphans";
 import type { SharedPause } from "./shared-pause";
 import { IDLE_MS, SweeperStatistics, idlePause } from "./sweeper-options";
@@ -32,9 +33,18 @@ import type { SweeperOptions } from "./sweeper-options";
 const STEP_MS = 100;
 /** The longest rest. If the rule for resting were ever wrong, garbage would still be found after this time. */
 const REST_MAX_MS = 60_000;
+/** A step after one without candidates examines this share of the rows that the rate allows, or so many rows. */
+const SLOW_SHARE = 1 / 100;
+const SLOW_MIN_ROWS = 20;
+const STEPS_BETWEEN_TOMBSTONES = IDLE_MS / STEP_MS;
 
 export class Sweeper {
   private next: ByteString | undefined = undefined;
+  private isFruitful = false;
+  /** Where a return to the tombstones continues. */
+  private nextTombstone: ByteString | undefined = undefined;
+  /** The steps and the applied index since the tombstones were last examined. */
+  private sinceTombstones = { steps: 0, appliedIndex: 0 };
   /** The current pass, or the last one. The first value stands for a pass that never ends. */
   private pass = new GarbagePass(0, []);
   private restedMs = 0;
@@ -105,7 +115,7 @@ export class Sweeper {
 
   private step(): void {
     const { evaluator } = this;
-    const { storage, group, rowsPerSecond, isHeld } = this.options;
+    const { isHeld } = this.options;
     if (!evaluator.available) return this.schedule(IDLE_MS);
     if (evaluator.congested || isHeld?.() === true || this.checks.loading > 0) return this.schedule(STEP_MS);
     if (this.next === undefined) {
@@ -115,17 +125,45 @@ export class Sweeper {
       }
       this.restedMs = 0;
       this.pass = new GarbagePass(this.appliedIndex, evaluator.databases.all());
+      this.sinceTombstones = { steps: 0, appliedIndex: this.appliedIndex };
     }
-    const maxRows = Math.max(1, Math.floor((rowsPerSecond * STEP_MS) / 1000));
-    const request = { from: this.next, maxRows, databases: evaluator.databases.all() };
-    storage.findGarbage(group, request, (garbage) => evaluator.whenFree(() => this.endStep(garbage)));
+    if (!this.returnsToTombstones())
+      return this.search(this.next, this.isFruitful, (garbage) => this.endStep(garbage));
+    this.search(this.nextTombstone, this.nextTombstone !== undefined, ({ next }) => {
+      this.nextTombstone = isTombstone(next) ? next : undefined;
+      this.schedule(STEP_MS);
+    });
+  }
+
+  private returnsToTombstones(): boolean {
+    if (this.nextTombstone !== undefined) return true;
+    const since = this.sinceTombstones;
+    if (this.next === undefined || isTombstone(this.next) || ++since.steps < STEPS_BETWEEN_TOMBSTONES)
+      return false;
+    this.sinceTombstones = { steps: 0, appliedIndex: this.appliedIndex };
+    return this.sinceTombstones.appliedIndex !== since.appliedIndex;
+  }
+
+  private search(from: ByteString | undefined, isFast: boolean, then: (garbage: Garbage) => void): void {
+    const { evaluator } = this;
+    const { storage, group, rowsPerSecond } = this.options;
+    const allowed = Math.max(1, Math.floor((rowsPerSecond * STEP_MS) / 1000));
+    const maxRows = isFast
+      ? allowed
+      : Math.min(allowed, Math.max(SLOW_MIN_ROWS, Math.floor(allowed * SLOW_SHARE)));
+    storage.findGarbage(group, { from, maxRows, databases: evaluator.databases.all() }, (garbage) =>
+      evaluator.whenFree(() => {
+        if (this.stopped) return;
+        this.statistics.rowsExaminedTotal += garbage.rowsExamined;
+        if (evaluator.available) this.reclaim(garbage);
+        then(garbage);
+      }),
+    );
   }
 
   private endStep(garbage: Garbage): void {
-    if (this.stopped) return;
-    this.statistics.rowsExaminedTotal += garbage.rowsExamined;
     this.pass.met(garbage);
-    if (this.evaluator.available) this.reclaim(garbage);
+    this.isFruitful = hasCandidates(garbage);
     this.next = garbage.next;
     if (this.next !== undefined) return this.schedule(STEP_MS);
     this.statistics.passesTotal++;
@@ -158,4 +196,8 @@ export class Sweeper {
     this.statistics.databasesTotal++;
     return true;
   }
+}
+
+function isTombstone(key: ByteString | undefined): boolean {
+  return key?.charCodeAt(0) === Space.tombstone;
 }

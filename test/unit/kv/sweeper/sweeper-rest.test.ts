@@ -50,6 +50,31 @@ test("a pass that takes several steps also allows a rest", () => {
   expect(figures(node)).toEqual({ passes: 1, rows: 61 });
 });
 
+describe("a long pass", () => {
+  function searching(): SweptNode {
+    const node = new SweptNode({ rowsPerSecond: 20_000 });
+    for (let i = 0; i < 1000; i++) node.ask(`HSET k${i} a ${LONG}`);
+    node.live(700);
+    return node;
+  }
+
+  test("goes slowly while it finds nothing, and still reclaims a deleted key at once", () => {
+    const node = searching();
+    node.ask(`DEL ${node.keyAt(999)}`);
+    node.live(SOON_MS);
+    expect(node.spaces).toMatchObject({ elements: 999, tombstones: 0 });
+    expect(figures(node).passes).toBe(0);
+    expect(figures(node).rows).toBeLessThanOrEqual(400);
+  });
+
+  test("uses the whole rate while it finds garbage", () => {
+    const node = searching();
+    node.ask(...Array.from({ length: 1000 }, (_, i) => `SET k${i} blind`));
+    node.live(SOON_MS);
+    expect(node.spaces.elements).toBe(0);
+  });
+});
+
 test("keys and fields go at their time, and other keys are not examined", () => {
   const node = resting({ rowsPerSecond: 10 });
   node.ask(...Array.from({ length: 500 }, (_, i) => `SET long${i} 1 EX 86400`));
@@ -135,7 +160,7 @@ test("a pass does not allow a rest if an entry was applied meanwhile, because it
   node.ask(...Array.from({ length: 60 }, (_, i) => `HSET k${i} a ${LONG}`));
   node.live(800);
   expect(figures(node).passes).toBe(0);
-  node.ask(`SET ${node.firstKey} blind`);
+  node.ask(`SET ${node.keyAt(8)} blind`);
   node.live(600);
   expect([figures(node).passes, node.spaces.elements]).toEqual([1, 60]);
   node.live(SOON_MS + 1200);

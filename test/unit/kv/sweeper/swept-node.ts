@@ -51,9 +51,9 @@ export class SweptNode extends ConnectionNode {
     return page.keys;
   }
 
-  /** The user key of the header that a pass examines first. */
-  get firstKey(): ByteString {
-    return userKeyOfHeader(this.rows(Space.header)[0]!);
+  /** The user key of a header, by the order in which a pass examines them. */
+  keyAt(rank: number): ByteString {
+    return userKeyOfHeader(this.rows(Space.header)[rank]!);
   }
 
   get spaces(): { headers: number; elements: number; tombstones: number } {
