@@ -82,29 +82,33 @@ export class PackedCursor {
     let at = this.end;
     this.at = at;
     if (at === packed.length) return false;
-    let length = 0;
-    let byte: number;
-    let scale = 1;
-    do {
+    let byte = packed.charCodeAt(at++);
+    let length = byte & 0x7f;
+    for (let scale = 0x80; byte >= 0x80; scale *= 0x80) {
       byte = packed.charCodeAt(at++);
       length += (byte & 0x7f) * scale;
-      scale *= 0x80;
-    } while (byte >= 0x80);
+    }
     this.start = at;
     this.end = at + length;
-    // A varint that is cut short has made `length` NaN, which fails this comparison, too.
-    if (!(this.end <= packed.length)) throw corruptRow("a packed collection is cut short");
+    if (this.end > packed.length) throw corruptRow("a packed collection is cut short");
     return true;
   }
 
   /** Passes over strings that exist. */
   skip(count: number): void {
     const { packed } = this;
+    let { end } = this;
     for (let left = count; left > 0; left--) {
-      const length = packed.charCodeAt(this.end);
-      if (length < 0x80) this.end += 1 + length;
-      else this.next();
+      const length = packed.charCodeAt(end);
+      if (length < 0x80) {
+        end += 1 + length;
+        continue;
+      }
+      this.end = end;
+      this.next();
+      ({ end } = this);
     }
+    this.end = end;
   }
 
   get text(): ByteString {

@@ -3,8 +3,25 @@
 #include <bit>
 
 namespace basalt {
+namespace {
+
+#ifdef __x86_64__
+/** The loader cannot choose by this instruction, so CountBits does. */
+__attribute__((target("avx512vpopcntdq,avx512vl"))) uint64_t CountByVectors(ReadBytes bytes) {
+  uint64_t sum = 0;
+  size_t at = 0;
+  for (; at + 8 <= bytes.size(); at += 8) sum += std::popcount(Unaligned<uint64_t>(&bytes[at]));
+  for (; at < bytes.size(); at++) sum += std::popcount(bytes[at]);
+  return sum;
+}
+#endif
+
+}  // namespace
 
 BASALT_FOR_PROCESSORS("popcnt") uint64_t CountBits(ReadBytes bytes) {
+#ifdef __x86_64__
+  if (__builtin_cpu_supports("avx512vpopcntdq") && __builtin_cpu_supports("avx512vl")) return CountByVectors(bytes);
+#endif
   // Four sums, so that no addition waits for the one before it.
   uint64_t sums[4] = {};
   size_t at = 0;

@@ -2,66 +2,136 @@
 //
 // A packed collection is unpacked once. Large ones all have the same order of hashes, so they are merged. If the other one is far larger,
 // the members of a page are looked up in it together.
-import type { ByteString } from "../../../../base/index";
+import { writeText } from "../../../../base/index";
+import type { ByteString, ViewedBytes } from "../../../../base/index";
 import { allReady, loaded } from "../../../../kv/index";
 import type { NamedRows, Reader, Run, Steps } from "../../../../kv/index";
 import { PackedCursor, u32String } from "../../../../storage/index";
 import { contentBehind } from "./named-elements";
-import { eachRun } from "./named-runs";
+import { eachRun, ranksOf } from "./named-runs";
 import type { MemberPage } from "./named-runs";
 
 /** In a collection that is more than this many times as large, lookups are faster than a merge. */
 const MAX_MERGED_RATIO = 8;
+
+let copied = roomFor(8192);
 
 /** The contents of a packed collection by their names, or the rows of a large one. */
 export type Members =
   | ReadonlyMap<ByteString, ByteString>
   | { readonly rows: NamedRows; readonly length: number };
 
-/** For some names of a page, by their ranks in it: the content that `members` has for each, or null. */
-export function* contentsAmong(
-  reader: Reader,
-  { names, run, total }: MemberPage,
-  ranks: readonly number[],
-  members: Members,
-): Steps<readonly (ByteString | null)[]> {
-  if (!("rows" in members)) return ranks.map((rank) => members.get(names[rank]!) ?? null);
-  const { rows, length } = members;
-  // Members with equal hashes are all compared with one another. So a run that has nothing else is not merged.
-  if (run === undefined || length > MAX_MERGED_RATIO * total || run.hashAt(0) === run.hashAt(run.count - 1))
-    return yield* loaded(() =>
-      allReady(ranks.map((rank) => contentBehind(reader, rows.prefix, names[rank]!))),
-    );
-  const found = names.map((): ByteString | null => null);
-  yield* eachRun(reader, rows, u32String(run.hashAt(0)), (other) => merge(run, names, other, found));
-  return ranks.length === names.length ? found : ranks.map((rank) => found[rank]!);
+/** The members of a page that another collection has, too: their ranks in ascending order, and its content for each. */
+export interface Matches {
+  readonly ranks: number[];
+  readonly contents: ByteString[];
 }
 
-/** Notes the contents that `other` has for the names of `run`. Returns false if later runs have none. */
-function merge(run: Run, names: readonly ByteString[], other: Run, found: (ByteString | null)[]): boolean {
+/** Looks for the members with these ranks, or for all. */
+export function* matchesAmong(
+  reader: Reader,
+  page: MemberPage,
+  ranks: readonly number[] | undefined,
+  members: Members,
+): Steps<Matches> {
+  const { count, run, total } = page;
+  // Members with equal hashes are all compared with one another. So a run that has nothing else is not merged.
+  const isMerged = run !== undefined && run.hashAt(0) !== run.hashAt(count - 1);
+  if (isMerged && "rows" in members && members.length <= MAX_MERGED_RATIO * total) {
+    const found: Matches = { ranks: [], contents: [] };
+    yield* eachRun(reader, members.rows, u32String(run.hashAt(0)), (other) => merge(run, other, found));
+    if (ranks === undefined) return found;
+    const wanted = new Set(ranks);
+    return present(
+      found.ranks,
+      found.contents.map((content, at) => (wanted.has(found.ranks[at]!) ? content : null)),
+    );
+  }
+  const asked = ranks ?? ranksOf(page);
+  const names = page.namesAt(asked);
+  if (!("rows" in members))
+    return present(
+      asked,
+      names.map((name) => members.get(name) ?? null),
+    );
+  const { prefix } = members.rows;
+  return present(
+    asked,
+    yield* loaded(() => allReady(names.map((name) => contentBehind(reader, prefix, name)))),
+  );
+}
+
+function present(ranks: readonly number[], contents: readonly (ByteString | null)[]): Matches {
+  return {
+    ranks: ranks.filter((_, at) => contents[at] !== null),
+    contents: contents.filter((content) => content !== null),
+  };
+}
+
+/** The ranks for which `matchesAmong` has found nothing. */
+export function unmatched(
+  page: MemberPage,
+  ranks: readonly number[] | undefined,
+  matches: Matches,
+): number[] {
+  let next = 0;
+  return (ranks ?? ranksOf(page)).filter((rank) => {
+    const isMatch = matches.ranks[next] === rank;
+    if (isMatch) next++;
+    return !isMatch;
+  });
+}
+
+/** Adds the members of `run` that `other` has. Returns false if later runs have none. */
+function merge(run: Run, other: Run, found: Matches): boolean {
   const { count } = run;
   const otherCount = other.count;
   if (otherCount === 0) return true;
-  const width = other.hasContents ? 2 : 1;
-  const cursor = new PackedCursor(other.packed);
-  let passed = 0;
-  let [own, rank] = [run.countBelow(other.hashAt(0)), 0];
-  while (own < count && rank < otherCount) {
-    const hash = other.hashAt(rank);
-    const order = run.hashAt(own) - hash;
-    if (order !== 0) {
+  const hashes = hashesOf(run, other);
+  const hashAt = (rank: number): number => hashes.getUint32(rank * 4);
+  const cursor = new PackedCursor(run.packed);
+  const otherCursor = new PackedCursor(other.packed);
+  let own = run.countBelow(other.hashAt(0));
+  for (let rank = 0, passed = 0, otherPassed = 0; own < count && rank < otherCount;) {
+    const hash = hashAt(count + rank);
+    const ownHash = hashAt(own);
+    if (ownHash !== hash) {
       // Without a branch, which the processor could not predict.
-      own += Number(order < 0);
-      rank += Number(order > 0);
+      const isLower = Number(ownHash < hash);
+      own += isLower;
+      rank += 1 - isLower;
       continue;
     }
-    cursor.skip(width * (rank - passed));
-    cursor.next();
-    let equal = own;
-    while (equal < count && run.hashAt(equal) === hash && !cursor.is(names[equal]!)) equal++;
-    if (width === 2) cursor.next();
-    if (equal < count && run.hashAt(equal) === hash) found[equal] = width === 2 ? cursor.text : "";
-    passed = ++rank;
+    cursor.skip((own - passed) << Number(run.hasContents));
+    otherCursor.skip((rank - otherPassed) << Number(other.hasContents));
+    otherCursor.next();
+    const name = otherCursor.text;
+    const content = other.hasContents && otherCursor.next() ? otherCursor.text : "";
+    const candidate = new PackedCursor(run.packed, cursor.end);
+    for (let equal = own; equal < count && hashAt(equal) === hash; equal++) {
+      if (candidate.next() && candidate.is(name)) {
+        // Equal hashes are in the order of the rows' keys in both runs.
+        found.ranks.push(equal);
+        found.contents.push(content);
+      }
+      if (run.hasContents) candidate.next();
+    }
+    passed = own;
+    otherPassed = ++rank;
   }
   return own < count;
+}
+
+/** The hashes of both runs, one behind the other. They are read from a string four times as slowly. Valid until the next call. */
+function hashesOf(run: Run, other: Run): DataView {
+  const size = run.hashes.length + other.hashes.length;
+  if (size > copied.bytes.length) copied = roomFor(size);
+  writeText(run.hashes, copied.bytes, 0);
+  writeText(other.hashes, copied.bytes, run.hashes.length);
+  return copied.view;
+}
+
+function roomFor(size: number): ViewedBytes {
+  const bytes = Buffer.allocUnsafeSlow(size);
+  return { bytes, view: new DataView(bytes.buffer) };
 }

@@ -5,7 +5,7 @@ import type { ByteString } from "../../../../base/index";
 import { notReady, runFrom } from "../../../../kv/index";
 import type { NamedRows, Reader, Run, ScanLimits, Steps } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
-import { PackedCursor, ValueEncoding, ValueType, unpackStrings } from "../../../../storage/index";
+import { PackedCursor, ValueEncoding, ValueType } from "../../../../storage/index";
 import { BYTES_A_TURN, COPIED_A_TURN, Pace } from "../pace";
 import { ROW_PAGE } from "../pages";
 import { elementsOf } from "../strings/string-values";
@@ -90,9 +90,11 @@ export function* replyWithElements(
   );
 }
 
-/** Some members of a set or a sorted set. */
+/** Some members of a set or a sorted set. Most members of an intersection are never needed as strings. */
 export interface MemberPage {
-  readonly names: readonly ByteString[];
+  readonly count: number;
+  /** The ranks ascend. */
+  namesAt(ranks: readonly number[]): ByteString[];
   /** It has the same members. Undefined if the collection is packed. */
   readonly run: Run | undefined;
   /** The number of members in the whole collection. */
@@ -100,16 +102,39 @@ export interface MemberPage {
 }
 
 /** Visits the members of a set page by page. `visit` can wait. It returns false to end early. */
-export function* eachPageOfNames(
+export function* eachMemberPage(
   reader: Reader,
   value: StoredValue,
-  visit: (names: readonly ByteString[], page: MemberPage) => Steps<boolean | void>,
+  visit: (page: MemberPage) => Steps<boolean | void>,
 ): Steps {
   const { encoding, length: total } = value.header;
-  const visitPacked = (packed: ByteString, run?: Run): Steps<boolean | void> => {
-    const names = unpackStrings(packed);
-    return visit(names, { names, run, total });
-  };
-  if (encoding === ValueEncoding.packed) yield* visitPacked(value.header.rest);
-  else yield* eachRun(reader, namedRowsOf(value), "", (run) => visitPacked(run.packed, run));
+  const visitPacked = (packed: ByteString, count: number, run?: Run): Steps<boolean | void> =>
+    visit({ count, namesAt: (ranks) => stringsAt(packed, ranks), run, total });
+  if (encoding === ValueEncoding.packed) yield* visitPacked(value.header.rest, total);
+  else yield* eachRun(reader, namedRowsOf(value), "", (run) => visitPacked(run.packed, run.count, run));
+}
+
+export function eachPageOfNames(
+  reader: Reader,
+  value: StoredValue,
+  visit: (names: readonly ByteString[]) => Steps<boolean | void>,
+): Steps {
+  return eachMemberPage(reader, value, (page) => visit(page.namesAt(ranksOf(page))));
+}
+
+export function ranksOf({ count }: MemberPage): number[] {
+  const ranks: number[] = [];
+  for (let rank = 0; rank < count; rank++) ranks.push(rank);
+  return ranks;
+}
+
+function stringsAt(packed: ByteString, ranks: readonly number[]): ByteString[] {
+  const cursor = new PackedCursor(packed);
+  let passed = 0;
+  return ranks.map((rank) => {
+    cursor.skip(rank - passed);
+    cursor.next();
+    passed = rank + 1;
+    return cursor.text;
+  });
 }

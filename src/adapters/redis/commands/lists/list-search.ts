@@ -2,6 +2,7 @@
 import type { ByteString } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
 import { PackedCursor } from "../../../../storage/index";
+import { LEAF, copyBytesOfLeaf } from "../collections/copied-leaf";
 import { eachParts } from "../collections/counted-tree/leaf-parts";
 import type { LeafPart } from "../collections/counted-tree/leaf-parts";
 import type { ListView } from "./list-view";
@@ -64,11 +65,13 @@ function findIn(
   const last = element.charCodeAt(length - 1);
   const cursor = new PackedCursor(packed);
   cursor.skip(skipped);
+  const isCopied = copyBytesOfLeaf(packed);
+  const { bytes } = LEAF;
   // Most elements are passed by their length and their last byte, without the cursor.
-  for (let [at, end] = [0, cursor.end]; at < taken; at++) {
-    const bytes = packed.charCodeAt(end);
-    if (bytes < 0x80 && (bytes !== length || (bytes > 0 && packed.charCodeAt(end + bytes) !== last))) {
-      end += 1 + bytes;
+  for (let at = 0, { end } = cursor; at < taken; at++) {
+    const size = isCopied ? bytes[end]! : 0x80;
+    if (size < 0x80 && (size !== length || (size > 0 && bytes[end + size] !== last))) {
+      end += 1 + size;
       continue;
     }
     cursor.end = end;

@@ -10,9 +10,9 @@
 import type { ByteString } from "../../../../base/index";
 import type { Reader, Steps } from "../../../../kv/index";
 import { hasElementRows, unpackStrings } from "../../../../storage/index";
-import { contentsAmong } from "../collections/member-lookup";
-import type { Members } from "../collections/member-lookup";
-import { eachPageOfNames, namedRowsOf } from "../collections/named-runs";
+import { matchesAmong, unmatched } from "../collections/member-lookup";
+import type { Matches, Members } from "../collections/member-lookup";
+import { eachMemberPage, namedRowsOf, ranksOf } from "../collections/named-runs";
 import type { MemberPage } from "../collections/named-runs";
 import { unpackElements } from "../collections/packed-elements";
 import { Pace } from "../pace";
@@ -46,16 +46,16 @@ function* selected(
   others: readonly Members[],
   isWanted: boolean,
 ): Steps<readonly ByteString[]> {
-  // The ranks of the names that are left.
-  let left = page.names.map((_, rank) => rank);
+  // The ranks of the names that are left. At first, all are.
+  let left: readonly number[] | undefined;
   const pace = new Pace();
   for (const other of others) {
-    if (left.length === 0) break;
-    if (pace.isSpentByItem(0, left.length)) yield "pause";
-    const contents = yield* contentsAmong(reader, page, left, other);
-    left = left.filter((_, at) => (contents[at] !== null) === isWanted);
+    if (left?.length === 0) break;
+    if (pace.isSpentByItem(0, left?.length ?? page.count)) yield "pause";
+    const matches: Matches = yield* matchesAmong(reader, page, left, other);
+    left = isWanted ? matches.ranks : unmatched(page, left, matches);
   }
-  return left.map((rank) => page.names[rank]!);
+  return page.namesAt(left ?? ranksOf(page));
 }
 
 export const intersection: SetOperation = function* (reader, sets, visit) {
@@ -63,7 +63,7 @@ export const intersection: SetOperation = function* (reader, sets, visit) {
   if (present.length < sets.length) return;
   const [smallest, ...others] = present.sort((a, b) => a.header.length - b.header.length);
   const members = yield* membersOf(others);
-  yield* eachPageOfNames(reader, smallest!, function* (_, page) {
+  yield* eachMemberPage(reader, smallest!, function* (page) {
     return yield* visit(yield* selected(reader, page, members, true));
   });
 };
@@ -71,7 +71,7 @@ export const intersection: SetOperation = function* (reader, sets, visit) {
 export const difference: SetOperation = function* (reader, [first, ...others], visit) {
   if (first === undefined) return;
   const members = yield* membersOf(others.filter((set) => set !== undefined));
-  yield* eachPageOfNames(reader, first, function* (_, page) {
+  yield* eachMemberPage(reader, first, function* (page) {
     return yield* visit(yield* selected(reader, page, members, false));
   });
 };
@@ -90,7 +90,7 @@ export const union: SetOperation = function* (reader, sets, visit) {
   const visited: Members[] = small.size === 0 ? [] : [small];
   for (const set of present) {
     if (!hasElementRows(set.header)) continue;
-    yield* eachPageOfNames(reader, set, function* (_, page) {
+    yield* eachMemberPage(reader, set, function* (page) {
       return yield* visit(yield* selected(reader, page, visited, false));
     });
     visited.push({ rows: namedRowsOf(set), length: set.header.length });

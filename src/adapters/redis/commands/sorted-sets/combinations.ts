@@ -8,7 +8,9 @@ import type { Arguments } from "../../../../resp/index";
 import { ValueType } from "../../../../storage/index";
 import { ERR_LIMIT_NEGATIVE, ERR_NOT_INTEGER, ERR_SYNTAX, ERR_WEIGHT, noInputKeys } from "../../errors";
 import type { DataContext, DataFunction } from "../../table/data-context";
-import { contentsAmong } from "../collections/member-lookup";
+import { matchesAmong, unmatched } from "../collections/member-lookup";
+import type { Matches } from "../collections/member-lookup";
+import { ranksOf } from "../collections/named-runs";
 import { lookUpAll } from "../lookup";
 import { eachInSteps, isPauseDue } from "../many-arguments";
 import { COPIED_A_TURN, ELEMENTS_A_TURN, Pace } from "../pace";
@@ -127,19 +129,18 @@ function eachAccepted(
     const totals = page.scores.map((score) =>
       aggregate === undefined ? score : numberOr0(first!.weight * score),
     );
-    let left = totals.map((_, rank) => rank);
+    let left: readonly number[] | undefined;
     for (const { source, weight } of others) {
-      if (left.length === 0) break;
-      const contents = yield* contentsAmong(reader, page, left, source.members);
-      if (pace.isSpentByItem(0, left.length)) yield "pause";
-      left = left.filter((rank, at) => {
-        const content = contents[at]!;
-        if (aggregate !== undefined && content !== null)
-          totals[rank] = aggregate(totals[rank]!, weight * scoreIn(content));
-        return (content === null) === (aggregate === undefined);
+      if (left?.length === 0) break;
+      const matches: Matches = yield* matchesAmong(reader, page, left, source.members);
+      if (pace.isSpentByItem(0, left?.length ?? page.count)) yield "pause";
+      left = aggregate === undefined ? unmatched(page, left, matches) : matches.ranks;
+      if (aggregate === undefined) continue;
+      left.forEach((rank, at) => {
+        totals[rank] = aggregate(totals[rank]!, weight * scoreIn(matches.contents[at]!));
       });
     }
-    return left.every((rank) => visit(page.names[rank]!, totals[rank]!) !== false);
+    return (left ?? ranksOf(page)).every((rank) => visit(page.names[rank]!, totals[rank]!) !== false);
   });
 }
 

@@ -53,25 +53,24 @@ function scoreRange(args: Arguments, minAt: number, maxAt: number): ElementRange
   const min = scoreBoundAt(args, minAt);
   const max = scoreBoundAt(args, maxAt);
   if (min === undefined || max === undefined) return ERR_RANGE_SCORE;
-  const lower = storedScore(min.score);
-  const upper = storedScore(max.score);
-  return ranksBetween(
-    min.isExclusive ? bytesAfter(lower) : lower,
-    max.isExclusive ? upper : bytesAfter(upper),
-  );
-}
-
-function ranksBetween(lower: ByteString, upper: ByteString): ElementRange {
   return (set) => {
-    const from = set.countBefore(lower);
-    const to = set.countBefore(upper);
+    const from = countBelowScore(set, min.score, min.isExclusive);
+    const to = countBelowScore(set, max.score, !max.isExclusive);
     return from === notReady || to === notReady ? notReady : { from, to };
   };
 }
 
+/** The number of elements with a lower score. Includes those with this score if `withBound`. */
+function countBelowScore(set: SortedSetView, score: number, withBound: boolean): number | NotReady {
+  if (score === (withBound ? Infinity : -Infinity)) return withBound ? set.length : 0;
+  return set.countBefore(withBound ? bytesAfter(storedScore(score)) : storedScore(score));
+}
+
 function scoreBoundAt(args: Arguments, at: number): ReturnType<typeof scoreBound> {
   const score = args.safeInteger(at);
-  return score === undefined ? scoreBound(args.string(at)) : { score, isExclusive: false };
+  if (score !== undefined) return { score, isExclusive: false };
+  if (args.isWord(at, "-INF")) return { score: -Infinity, isExclusive: false };
+  return args.isWord(at, "+INF") ? { score: Infinity, isExclusive: false } : scoreBound(args.string(at));
 }
 
 const LEADING_SPACE = /^[ \t-\r]+/;

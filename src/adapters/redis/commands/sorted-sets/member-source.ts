@@ -1,6 +1,6 @@
 // The inputs of ZUNION, ZINTER and ZDIFF: sorted sets, and sets whose members count as having the score 1.
 import type { ByteString } from "../../../../base/index";
-import type { Reader, Steps } from "../../../../kv/index";
+import type { Reader, Run, Steps } from "../../../../kv/index";
 import { MEMBER_ROWS, PackedCursor, ValueType, hasElementRows } from "../../../../storage/index";
 import type { Members } from "../collections/member-lookup";
 import { eachRun } from "../collections/named-runs";
@@ -15,7 +15,19 @@ export interface ScoredMember {
 }
 
 export interface ScoredPage extends MemberPage {
+  readonly names: readonly ByteString[];
   readonly scores: readonly number[];
+}
+
+function pageOf(names: ByteString[], scores: number[], run: Run | undefined, total: number): ScoredPage {
+  return {
+    count: names.length,
+    namesAt: (ranks) => ranks.map((rank) => names[rank]!),
+    run,
+    total,
+    names,
+    scores,
+  };
 }
 
 /** The score in the content of a member. That of a set's member is empty. */
@@ -62,7 +74,7 @@ export class MemberSource {
           names.push(cursor.text);
           scores.push(run.hasContents && cursor.next() ? scoreFrom(run.packed, cursor.start) : 1);
         }
-        return visit({ names, run, total, scores });
+        return visit(pageOf(names, scores, run, total));
       });
     }
     const [names, scores]: [ByteString[], number[]] = [[], []];
@@ -70,7 +82,7 @@ export class MemberSource {
       names.push(name);
       scores.push(scoreIn(content));
     });
-    const answer = visit({ names, run: undefined, total, scores });
+    const answer = visit(pageOf(names, scores, undefined, total));
     if (typeof answer === "object") yield* answer;
   }
 

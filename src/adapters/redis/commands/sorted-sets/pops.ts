@@ -20,7 +20,7 @@ function popOne(
   end: SetEnd,
   before: () => void,
 ): void | NotReady {
-  const element = set.pop(end === "max");
+  const element = set.removeAt(end === "max" ? set.length - 1 : 0);
   if (element === notReady) return notReady;
   before();
   replyElements(context.reply, [element], true, false);

@@ -14,8 +14,12 @@ import { rangeOf } from "./element-ranges";
 import type { ElementRange, RangeKind, Ranks } from "./element-ranges";
 import { storeSortedSet } from "./sorted-set-builder";
 import { openSortedSet, saveShortened } from "./sorted-set-editor";
+import type { SortedSetEditor } from "./sorted-set-editor";
 import { readSortedSet } from "./sorted-set-view";
 import type { SortedSetView } from "./sorted-set-view";
+
+/** A capped set or a sliding window loses about one element at a time. */
+const REMOVED_ONE_BY_ONE = 3;
 
 /** The options that follow from the name of a command. ZRANGE and ZRANGESTORE take them as arguments. */
 interface Form {
@@ -40,14 +44,18 @@ function selectionOf(
   mayReplyScores: boolean,
 ): Selection | string {
   let { kind, isReversed } = form;
-  let [withScores, offset, limit] = [false, 0, -1];
+  let withScores = false;
+  let offset = 0;
+  let limit = -1;
   for (let i = keyAt + 3; i < args.count; i++) {
     if (mayReplyScores && args.isWord(i, "WITHSCORES")) {
       withScores = true;
     } else if (args.isWord(i, "LIMIT") && i + 2 < args.count) {
-      const [first, count] = [integerWithin(args, i + 1), integerWithin(args, i + 2)];
+      const first = integerWithin(args, i + 1);
+      const count = integerWithin(args, i + 2);
       if (first === undefined || count === undefined) return ERR_NOT_INTEGER;
-      [offset, limit] = [first, count];
+      offset = first;
+      limit = count;
       i += 2;
     } else if (isReversed === undefined && args.isWord(i, "REV")) {
       isReversed = true;
@@ -149,17 +157,26 @@ export function* zrangestore(context: DataContext): Steps {
 /** ZREMRANGEBYRANK, ZREMRANGEBYSCORE and ZREMRANGEBYLEX */
 export function removeRange(kind: RangeKind): DataFunction {
   const event = `zremrangeby${kind === "member" ? "lex" : kind}`;
-  return function* (context) {
+  return (context): void | NotReady | Steps => {
     const { args, reply } = context;
     const elementRange = rangeOf(kind, args, 2, 3);
     if (typeof elementRange === "string") return reply.error(elementRange);
-    const set = yield* loaded(() => openSortedSet(context));
-    if (set === undefined) return;
-    const { from, to } = set.exists ? yield* loaded(() => elementRange(set)) : { from: 0, to: 0 };
-    if (from >= to) return reply.integer(0);
-    if (Math.min(to - from, set.length - to + from) > ELEMENTS_A_TURN) yield "long";
-    yield* set.removeRange(from, to, isWorthRebuilding(context, to - from, set.length));
+    const set = openSortedSet(context);
+    if (set === notReady || set === undefined) return set;
+    const ranks = set.exists ? elementRange(set) : { from: 0, to: 0 };
+    if (ranks === notReady) return notReady;
+    const count = ranks.to - ranks.from;
+    if (count <= 0) return reply.integer(0);
+    if (count > REMOVED_ONE_BY_ONE) return removeMany(context, set, ranks, event);
+    for (let left = count; left > 0; left--) if (set.removeAt(ranks.from) === notReady) return notReady;
     saveShortened(context, set, event);
-    reply.integer(to - from);
+    reply.integer(count);
   };
+}
+
+function* removeMany(context: DataContext, set: SortedSetEditor, { from, to }: Ranks, event: string): Steps {
+  if (Math.min(to - from, set.length - to + from) > ELEMENTS_A_TURN) yield "long";
+  yield* set.removeRange(from, to, isWorthRebuilding(context, to - from, set.length));
+  saveShortened(context, set, event);
+  context.reply.integer(to - from);
 }

@@ -148,10 +148,9 @@ export class SortedSetEditor extends SortedSetView<TreeEditor> {
     this.length--;
   }
 
-  /** Removes the element with the lowest or the highest score, and returns it. The set must not be empty. */
-  pop(isHighest: boolean): ByteString | NotReady {
+  /** Removes the element with this rank, and returns it. */
+  removeAt(rank: number): ByteString | NotReady {
     const { tree, packed } = this;
-    const rank = isHighest ? this.length - 1 : 0;
     if (tree === undefined) {
       const start = offsetOf(packed, rank);
       const cursor = new PackedCursor(start === 0 ? packed : packed.slice(start));

@@ -15,7 +15,7 @@ import type { ValueHeader } from "../../../../storage/index";
 import { nextHeader } from "../types/stored-value";
 
 /** The prefix that `elementsOf` has returned last. Many commands in a row often use the same collection. */
-const last = { database: -1, key: "", versionMs: 0, versionCounter: 0, prefix: "" };
+let last = { database: -1, key: "", versionMs: 0, versionCounter: 0, prefix: "" };
 
 /** The prefix of all row keys of a value. */
 export function elementsOf(
@@ -30,7 +30,7 @@ export function elementsOf(
     key === last.key;
   if (!isLast) {
     const prefix = elementPrefix(database, key, versionBytes(versionMs, versionCounter));
-    Object.assign(last, { database, key, versionMs, versionCounter, prefix });
+    last = { database, key, versionMs, versionCounter, prefix };
   }
   return last.prefix;
 }

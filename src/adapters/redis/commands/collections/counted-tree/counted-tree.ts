@@ -201,7 +201,10 @@ export class CountedTree {
       if (children === notReady) return notReady;
       const wanted = element === undefined ? -1 : childFor(children, element);
       // This loop runs for many children, so it decodes their counts itself.
-      let [child, count, countStart, countEnd] = [0, 0, 0, 0];
+      let child = 0;
+      let count: number;
+      let countStart: number;
+      let countEnd = 0;
       // Small counts have one byte each.
       if (!withRank && counts.length === childrenOf(children)) {
         child = wanted;

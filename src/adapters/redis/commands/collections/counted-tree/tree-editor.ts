@@ -24,7 +24,9 @@ import {
   CHILD_COST_BYTES,
   CountCursor,
   ROOT,
+  childAt,
   childNode,
+  childrenOf,
   decodeChildren,
   encodeChildren,
   encodeCount,
@@ -41,9 +43,11 @@ import type { Child, NodeRows } from "./tree-nodes";
 // small leaves make writes cheap.
 export const LEAF_MAX_ELEMENTS = 64;
 export const LEAF_MAX_BYTES = 512;
-/** Smaller leaves join a neighbour. */
-const SMALL_LEAF_ELEMENTS = LEAF_MAX_ELEMENTS / 4;
-const SMALL_LEAF_BYTES = LEAF_MAX_BYTES / 4;
+/**
+ * A leaf below half of this share joins a neighbour, if both together stay within it. In a tree with an order, new elements will fill the gaps.
+ * The middle of a list only shrinks, and is searched as a whole.
+ */
+const JOINED_SHARE = { ordered: 1 / 2, unordered: 1 } as const;
 export const NODE_MAX_CHILDREN = 128;
 /** Longer rows would not stay in memory. */
 const NODE_MAX_BYTES = 4000;
@@ -236,11 +240,16 @@ export class TreeEditor extends CountedTree {
       this.changes.set(childrenRow(leaf), null);
       return this.replaceChildren(steps, level, step.child, 1, [], -removed, "middle");
     }
-    const isSmall = count < SMALL_LEAF_ELEMENTS && row.length < SMALL_LEAF_BYTES;
-    const isAtEnd = steps.every(({ child }) => child === 0) || steps.every(isLastChild);
-    if (isSmall && !isAtEnd && this.joinLeaves(steps, leaf, row, count, removed)) return;
+    const isSmall = this.fitsJoined(2 * count + 1, 2 * row.length + 1);
+    const mayJoin = isSmall && !steps.every(({ child }) => child === 0) && !steps.every(isLastChild);
+    if (mayJoin && this.joinLeaves(steps, leaf, row, count, removed)) return;
     this.changes.set(childrenRow(leaf), row);
     this.addToCounts(steps, -removed);
+  }
+
+  private fitsJoined(elements: number, bytes: number): boolean {
+    const share = this.isOrdered ? JOINED_SHARE.ordered : JOINED_SHARE.unordered;
+    return elements <= share * LEAF_MAX_ELEMENTS && bytes <= share * LEAF_MAX_BYTES;
   }
 
   /** Joins a leaf with the next one, or else with the one before, under the same parent. False if that cannot be. */
@@ -253,13 +262,12 @@ export class TreeEditor extends CountedTree {
   ): boolean {
     const level = steps.length - 1;
     const { child, children, counts } = steps[level]!;
-    const siblings = decodeChildren(children, counts);
-    if (siblings.length === 1) return false;
-    const isBefore = child + 1 < siblings.length;
-    const other = siblings[isBefore ? child + 1 : child - 1]!;
-    if (other.count + count > LEAF_MAX_ELEMENTS / 2) return false;
+    if (childrenOf(children) === 1) return false;
+    const isBefore = child + 1 < childrenOf(children);
+    const other = childAt({ children, counts }, isBefore ? child + 1 : child - 1);
+    if (!this.fitsJoined(other.count + count, 0)) return false;
     const otherRow = this.row(childrenRow(other.node));
-    if (otherRow === notReady || otherRow.length + row.length > LEAF_MAX_BYTES / 2) return false;
+    if (otherRow === notReady || !this.fitsJoined(0, otherRow.length + row.length)) return false;
     this.changes.set(childrenRow(leaf), isBefore ? row + otherRow : otherRow + row);
     this.changes.set(childrenRow(other.node), null);
     const joined = { node: leaf, count: count + other.count, separator: "" };

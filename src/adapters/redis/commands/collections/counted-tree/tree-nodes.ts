@@ -172,10 +172,16 @@ export function withoutChildren(rows: NodeRows, from: number, to: number): NodeR
   if (to - from === childrenOf(rows.children)) return undefined;
   // A neighbour replaces itself and the removed children.
   const neighbour = from === 0 ? to : from - 1;
-  const cursor = new CountCursor(rows.counts);
-  for (let child = 0; child <= neighbour; child++) cursor.next();
-  const kept = { node: childNode(rows.children, neighbour), count: cursor.count, separator: "" };
-  return withReplacedChildren(rows, Math.min(from, neighbour), Math.max(to, neighbour + 1), [kept]);
+  return withReplacedChildren(rows, Math.min(from, neighbour), Math.max(to, neighbour + 1), [
+    childAt(rows, neighbour),
+  ]);
+}
+
+/** A child without its separator. */
+export function childAt({ children, counts }: NodeRows, child: number): Child {
+  const cursor = new CountCursor(counts);
+  for (let passed = 0; passed <= child; passed++) cursor.next();
+  return { node: childNode(children, child), count: cursor.count, separator: "" };
 }
 
 function withReplacedCounts(
