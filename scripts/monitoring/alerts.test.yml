@@ -119,3 +119,15 @@ tests:
       - expr: *firing
         eval_time: 8m
         exp_samples: []
+
+  - name: a certificate comes within two weeks of its end
+    interval: 1m
+    input_series:
+      - { series: 'basalt_certificate_expiry_timestamp_seconds{instance="a", option="tls-cert"}', values: 1209900x10 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 7m
+        exp_samples: [{ labels: '{alertname="BasaltCertificateExpires", instance="a"}', value: 1 }]

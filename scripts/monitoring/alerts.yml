@@ -65,6 +65,13 @@ groups:
           summary: "The clock of {{ $labels.instance }} is wrong"
           description: Correct the machine's clock, and check its time service.
 
+      - alert: BasaltCertificateExpires
+        expr: basalt_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "A certificate in the file of --{{ $labels.option }} on {{ $labels.instance }} expires within two weeks, or has expired"
+          description: Replace the file. A node reads it within a minute, without a restart.
+
       - alert: BasaltIsUnhealthy
         expr: max by (job) (basalt_cluster_problems{health="unhealthy"}) > 0
         for: 1m

@@ -68,3 +68,4 @@ export {
 } from "./terms/core-id";
 export { listenFailure } from "./listen-failure";
 export { RaftState } from "./terms/raft-state";
+export { withoutIpv4Mapping } from "./text/mapped-addresses";

@@ -1,6 +1,6 @@
 // Calls the unary services of another node, for the command line.
-import { ChannelCredentials, status as Status } from "@grpc/grpc-js";
-import type { Metadata, ServiceError } from "@grpc/grpc-js";
+import { ChannelCredentials, Metadata, status as Status } from "@grpc/grpc-js";
+import type { ServiceError } from "@grpc/grpc-js";
 import { BasaltError } from "../base/index";
 import { protoFiles } from "../cluster/index";
 import type { OperationMethods } from "../cluster/index";
@@ -12,12 +12,11 @@ import {
   NODE_HEADER,
   adminSchemas,
   channelCredentials,
-  secretMetadata,
 } from "../peers/index";
+import type { ClusterSecrets } from "../peers/index";
 import type { ServiceMethod } from "../proto/index";
 
-export interface AdminClientOptions {
-  readonly secret: string;
+export interface AdminClientOptions extends ClusterSecrets {
   readonly tls: TlsFiles | undefined;
   /** For an admin port with TLS that asks for no certificate. The port's certificate must have the name of its host. */
   readonly authority?: Buffer | undefined;
@@ -46,17 +45,16 @@ export class NoAnswer extends BasaltError {
 /** Connections to the nodes of one cluster. */
 export class AdminClient {
   private readonly methods: ReadonlyMap<string, ServiceMethod>;
-  private readonly metadata: Metadata;
+  private readonly metadata = new Metadata();
   private readonly calls: AdminCalls;
 
   constructor(protected readonly options: AdminClientOptions) {
-    const { secret, tls, authority, login } = options;
+    const { tls, authority, login } = options;
     const { "grpc.ssl_target_name_override": _, ...checkingNames } = CLIENT_OPTIONS;
     this.calls =
       authority === undefined
-        ? new AdminCalls(channelCredentials(tls))
-        : new AdminCalls(ChannelCredentials.createSsl(authority), checkingNames);
-    this.metadata = secretMetadata(secret);
+        ? new AdminCalls(options, channelCredentials(tls))
+        : new AdminCalls(options, ChannelCredentials.createSsl(authority), checkingNames);
     this.metadata.set(CLIENT_HEADER, "cli");
     if (login !== undefined) {
       const encoded = Buffer.from(`${login.user}:${login.password}`).toString("base64");

@@ -6,7 +6,13 @@ import { connect } from "node:tls";
 import { BasaltError } from "../base/index";
 import { endpointOf } from "../cluster/index";
 import type { OpenPorts } from "../cluster/index";
-import { DEFAULT_ADMIN_PORT, DEFAULT_GRPC_PORT, readAuthority, readTlsFiles } from "../config/index";
+import {
+  DEFAULT_ADMIN_PORT,
+  DEFAULT_GRPC_PORT,
+  clusterSecretsOf,
+  readAuthority,
+  readTlsFiles,
+} from "../config/index";
 import type { ValuesOf, clusterOptions } from "../config/index";
 import { SECRET_HEADER } from "../peers/index";
 import { AdminClient, NoAnswer } from "./admin-client";
@@ -38,10 +44,10 @@ export class EntranceClient extends AdminClient {
     ifOlder?: AdminClientOptions["ifOlder"],
     defaults = DEFAULTS,
   ) {
-    const { address, clusterSecret: secret, user, password, tlsCert, tlsKey, tlsCa } = given;
+    const { address, user, password, tlsCert, tlsKey, tlsCa } = given;
     const hasOwnCertificate = (tlsCert ?? tlsKey) !== undefined;
     super({
-      secret,
+      ...clusterSecretsOf(given),
       tls: hasOwnCertificate ? readTlsFiles(given, Date.now()) : undefined,
       authority: hasOwnCertificate ? undefined : readAuthority("--tls-ca", tlsCa),
       login: user === "default" && password === "" ? undefined : { user, password },

@@ -156,7 +156,6 @@ export { firstLevelOf } from "./level/first-level";
 export { closedPort, clusterStart, grpcPortOf } from "./start/cluster-start";
 export type { ClusterStart, StartSurroundings } from "./start/cluster-start";
 export { FirstMeeting, messageOf } from "./start/first-meeting";
-export type { AskToJoin } from "./start/joining";
 export { completeRestoring, refuseIncompleteCheckpoint, warnOfHalfTransactions } from "./start/restoring";
 export { GroupTimes, timeLog } from "./time/group-times";
 export { readStandbyRole, writeStandbyRole } from "./start/standby-role";

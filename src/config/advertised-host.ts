@@ -33,6 +33,11 @@ export function advertised(
   return { ...chosen, cluster: new Map(cluster).set(nodeId, host + own.slice(own.lastIndexOf(":"))) };
 }
 
+/** `::` means all addresses of both families. On a machine without IPv6, such a port may not open, so IPv4 takes its place. */
+export function listeningHost(host: string, interfaces: () => readonly NetworkInterfaceInfo[]): string {
+  return host === "::" && !interfaces().some(({ family }) => family === "IPv6") ? "0.0.0.0" : host;
+}
+
 function ownAddress(
   given: Advertising,
   interfaces: readonly NetworkInterfaceInfo[],

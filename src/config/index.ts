@@ -1,7 +1,7 @@
 // The public interface of config/.
 export { loadServerConfig, startWarnings } from "./server-config";
 export type { ServerConfig } from "./server-config";
-export { readAuthority, readOwnCertificate, readTlsFiles } from "./files/certificate-files";
+export { readAuthority, readOwnCertificate, readTlsFiles, validityEndsOf } from "./files/certificate-files";
 export type { OwnCertificate, TlsCertificates, TlsFiles } from "./files/certificate-files";
 export { rewriteConfigFile, tomlText } from "./files/file-rewrite";
 export { badOption, unknownName } from "./parsing/sources";
@@ -29,7 +29,7 @@ export {
   importOptions,
 } from "./options/transfer-options";
 export type { LeftOut } from "./options/transfer-options";
-export { withoutLogins, withoutSecrets } from "./files/secrets";
+export { clusterSecretsOf, withoutLogins, withoutSecrets } from "./files/secrets";
 export { RESET_FORMAT, resetFilesIn } from "./files/password-reset";
 export type { ResetAnswer, ResetRequest } from "./files/password-reset";
 export { nearest } from "./parsing/nearest-name";

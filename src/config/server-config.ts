@@ -4,7 +4,7 @@
 // even if a stronger source overrides that value: a mistake in the file should show at the first start,
 // not when the flag is removed.
 import { networkInterfaces } from "node:os";
-import { advertised } from "./advertised-host";
+import { advertised, listeningHost } from "./advertised-host";
 import { optionName } from "./parsing/option-table";
 import type { OptionTable, ValuesOf } from "./parsing/option-table";
 import { resolveOptions } from "./parsing/option-values";
@@ -64,9 +64,8 @@ export function loadServerConfig({ flags, environment, defaults = [] }: ServerSo
   );
   const places = new Map(given.map(({ key, place }) => [key, place]));
   const values = resolveOptions(serverOptions, given) as ServerConfig;
-  const { warning, ...addresses } = advertised(values, () =>
-    Object.values(networkInterfaces()).flatMap((each) => each ?? []),
-  );
+  const interfaces = () => Object.values(networkInterfaces()).flatMap((each) => each ?? []);
+  const { warning, ...addresses } = advertised(values, interfaces);
   const warnings = [
     ...(file?.warnings ?? []),
     ...doubts,
@@ -77,12 +76,17 @@ export function loadServerConfig({ flags, environment, defaults = [] }: ServerSo
   const config: ServerConfig = {
     ...values,
     ...addresses,
+    host: listeningHost(values.host, interfaces),
     ...(warnings.length > 0 && { warnings }),
     configFile: path,
     redisParameters: file?.redisParameters,
     redisUsers: file?.redisUsers,
   };
   refuseSharedPorts(config, (key) => places.get(key) ?? `--${optionName(key)}`);
+  if (config.redisTlsClientsUser !== "off" && config.redisTlsCa === undefined)
+    throw badOption(
+      "--redis-tls-clients-user needs --redis-tls-ca, the authority that issues certificates for clients.",
+    );
   if (config.socketLayer === "net" && (config.ioThreads ?? 0) > 0)
     throw badOption("--socket-layer net has no I/O threads. Remove it, or --io-threads.");
   return Object.freeze(config);
@@ -93,6 +97,10 @@ export function startWarnings(config: ServerConfig): string[] {
   const dangers = Object.entries<OptionTable[string]>(serverOptions).flatMap(([key, { warning }]) =>
     warning !== undefined && config[key as keyof ServerConfig] === warning.value ? [warning.sentence] : [],
   );
+  if (config.previousClusterSecret !== undefined)
+    dangers.push(
+      "--previous-cluster-secret still gives access: remove it when all nodes have the current secret",
+    );
   return [...(config.warnings ?? []), ...dangers];
 }
 

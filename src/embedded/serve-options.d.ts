@@ -28,6 +28,8 @@ export interface ServeOptions {
   readonly redisTlsCa?: string | undefined;
   /** with --redis-tls-ca: whether clients need a certificate */
   readonly redisTlsClients?: "required" | "optional" | undefined;
+  /** log a Redis client in as the user that this field of its certificate names */
+  readonly redisTlsClientsUser?: "off" | "CN" | "URI" | undefined;
   /** Unix socket for Redis clients */
   readonly unixSocket?: string | undefined;
   /** who may connect to that socket; 770 lets its group in */
@@ -76,12 +78,18 @@ export interface ServeOptions {
   readonly clusterSecret?: string | undefined;
   /** file that has the value of --cluster-secret, so that no process list shows it */
   readonly clusterSecretFile?: string | undefined;
+  /** while the secret changes: the one that other nodes may still have */
+  readonly previousClusterSecret?: string | undefined;
+  /** file that has the value of --previous-cluster-secret; it may be missing */
+  readonly previousClusterSecretFile?: string | undefined;
   /** certificate for the gRPC port, issued by the cluster's authority */
   readonly tlsCert?: string | undefined;
   /** private key of that certificate */
   readonly tlsKey?: string | undefined;
   /** certificate of the cluster's authority; connections need one that it has issued */
   readonly tlsCa?: string | undefined;
+  /** warn this long before a certificate expires */
+  readonly certificateWarning?: number | string | undefined;
   /** yes: send clients to the leader, as Redis Cluster does; no: forward their commands */
   readonly clusterMode?: boolean | "yes" | "no" | undefined;
   /** yes: call this node a master even if it does not lead, for clients that refuse replicas */
@@ -94,6 +102,8 @@ export interface ServeOptions {
   readonly orderedPipelines?: boolean | "yes" | "no" | undefined;
   /** ask the cluster of this node to add the one that starts */
   readonly join?: string | undefined;
+  /** yes: with an empty directory, join the cluster of --cluster or --join if it exists, and replace an earlier node with this id */
+  readonly rejoin?: boolean | "yes" | "no" | undefined;
   /** port for the router's HTTP API */
   readonly routerPort?: number | "off" | undefined;
   /** port for the manager's HTTP API and the console */

@@ -33,6 +33,8 @@ export interface NodeOptions {
   readonly disk: NodeDisk;
   /** Absent if the node is alone and listens for no others. */
   readonly network: NodeNetwork | undefined;
+  /** undefined unless a certificate in use is about to expire, or has. */
+  readonly certificates?: () => "expiring" | "expired" | undefined;
   /** The memory for cached rows of all groups. */
   readonly hotRowsBytes: number;
   readonly maxInFlightBytes: number;

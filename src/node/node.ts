@@ -197,6 +197,7 @@ export class Node {
       values.map((value) => ({ kind, value }));
     const unless0 = (kind: TroubleKind, value: number): Trouble[] => each(kind, value === 0 ? [] : [value]);
     const standby = this.standby?.status;
+    const certificates = this.options.certificates?.();
     const { readOnly } = this.shards.placement;
     return [
       ...unless0(TroubleKind.wrongClock, Math.ceil(Math.abs(host.clockErrorMs) / 1000)),
@@ -221,6 +222,8 @@ export class Node {
       ),
       ...(this.diskHealth?.troubles ?? []),
       ...each(TroubleKind.recovering, this.shards.bans.isUnfinished ? [0] : []),
+      ...each(TroubleKind.certificateExpires, certificates === "expiring" ? [0] : []),
+      ...each(TroubleKind.certificateExpired, certificates === "expired" ? [0] : []),
       ...unless0(TroubleKind.crashes, this.crashes.ofLoop),
       ...(damage === undefined ? [] : each(TroubleKind[damage], [0])),
     ];

@@ -6,9 +6,9 @@ export {
   NODE_HEADER,
   SECRET_HEADER,
   isAuthorized,
-  isSameSecret,
-  secretMetadata,
+  admitsCaller,
 } from "./admin/cluster-secret";
+export type { ClusterSecrets } from "./admin/cluster-secret";
 export { AdminCalls } from "./admin/admin-calls";
 export { adminSchemas, definitionOf, portServiceOf, readSchema, schemaText } from "./admin/schema-file";
 export type { PortService } from "./admin/schema-file";

@@ -5,7 +5,8 @@ import type { ServerUnaryCall, ServiceError, sendUnaryData } from "@grpc/grpc-js
 import { BasaltError, errorText } from "../base/index";
 import { decodeIntroduction, encodeIntroduction } from "../proto/index";
 import type { IntroductionMessage } from "../proto/index";
-import { whyStranger } from "./connecting/handshake";
+import type { ClusterSecrets } from "./admin/cluster-secret";
+import { SECRETS_DIFFER, whyStranger } from "./connecting/handshake";
 import type { Identity } from "./connecting/handshake";
 import { CLIENT_OPTIONS, PEER_SERVICE, passBytes } from "./transport/peer-service";
 import { channelCredentials } from "./transport/tls";
@@ -38,10 +39,22 @@ export function introduce(
   address: string,
   purpose: IntroductionPurpose,
   introduction: Introduction,
-  { secret, tls }: { readonly secret: string; readonly tls: TlsFiles | undefined },
+  { secret, previousSecret, tls }: ClusterSecrets & { readonly tls: TlsFiles | undefined },
+): Promise<Introduction> {
+  return send(address, purpose, { ...introduction, secret }, tls).catch((error: unknown) => {
+    if (previousSecret === undefined || errorText(error) !== SECRETS_DIFFER) throw error;
+    return send(address, purpose, { ...introduction, secret: previousSecret }, tls);
+  });
+}
+
+function send(
+  address: string,
+  purpose: IntroductionPurpose,
+  introduction: Omit<IntroductionMessage, "formatVersion">,
+  tls: TlsFiles | undefined,
 ): Promise<Introduction> {
   const client = new Client(address, channelCredentials(tls), CLIENT_OPTIONS);
-  const request = encodeIntroduction({ ...introduction, secret });
+  const request = encodeIntroduction(introduction);
   const options = { deadline: Date.now() + TIMEOUT_MS[purpose] };
   return new Promise((resolve, reject) => {
     const done = (error: ServiceError | null, answer?: Buffer): void => {
@@ -82,7 +95,10 @@ export function introductionHandler(
       const stranger = whyStranger(introduction, identity);
       if (stranger !== undefined) throw new BasaltError("INTRODUCTION_REFUSED", stranger);
       admit(call.getPeer());
-      return encodeIntroduction({ ...(await introduced(introduction, purpose)), secret: identity.secret });
+      return encodeIntroduction({
+        ...(await introduced(introduction, purpose)),
+        secret: introduction.secret,
+      });
     };
     void reply().then(
       (bytes) => answer(null, bytes),

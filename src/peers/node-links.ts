@@ -15,6 +15,8 @@ import { CHECK_EVERY_MS, Peer } from "./peer";
 import { openGrpcPort } from "./transport/peer-port";
 import type { OpenPort, PeerPort } from "./transport/peer-port";
 import type { Relay } from "./connecting/route";
+import { SecretChoice } from "./connecting/secret-choice";
+import type { SignTarget } from "./busy/busy-call";
 import { socketWires } from "./transport/socket-wires";
 import type { Wires } from "./transport/wires";
 
@@ -28,6 +30,7 @@ export class NodeLinks implements PeerTransport, PeerLinks {
   };
   private readonly peers = new Map<number, Peer>();
   private readonly identity: Identity;
+  private readonly secrets: SecretChoice;
   private readonly admission: Admission;
   private readonly peerPort: PeerPort;
   private cancelCheck: (() => void) | undefined;
@@ -43,9 +46,11 @@ export class NodeLinks implements PeerTransport, PeerLinks {
     const { secret = "", logger, clock } = options;
     const identity = { ...options, secret };
     this.identity = identity;
+    this.secrets = new SecretChoice(identity);
     const strangerLog = new LinkLog(undefined, logger, clock, () => false);
     const admission = new Admission({
       identity,
+      secrets: this.secrets,
       wires,
       strangerLog,
       laneTo: (node, name) => {
@@ -62,8 +67,8 @@ export class NodeLinks implements PeerTransport, PeerLinks {
       peer.excuse();
       options.busy(node);
     };
-    const addressesForSigns = (): string[] => this.addressesForSigns();
-    this.peerPort = openPort(options, { identity, admission, strangerLog, busy, addressesForSigns });
+    const signTargets = (): SignTarget[] => this.signTargets();
+    this.peerPort = openPort(options, { identity, admission, strangerLog, busy, signTargets });
   }
 
   /** Opens the port. Resolves when other nodes can connect. Connections to them are opened in the background. */
@@ -170,9 +175,12 @@ export class NodeLinks implements PeerTransport, PeerLinks {
     return isDirect && URL.canParse(`http://${peer.address ?? ""}`) ? peer.address : undefined;
   }
 
-  private addressesForSigns(): string[] {
+  private signTargets(): SignTarget[] {
     if (this.options.levels().clusterLevel < Level.busySigns) return [];
-    return [...this.peers.values()].flatMap((peer) => this.directAddressOf(peer) ?? []);
+    return [...this.peers].flatMap(([node, peer]) => {
+      const address = this.directAddressOf(peer);
+      return address === undefined ? [] : [{ address, secret: this.secrets.of(node) }];
+    });
   }
 
   private relaysTo(target: number): Relay[] {
@@ -187,7 +195,12 @@ export class NodeLinks implements PeerTransport, PeerLinks {
   private peer(node: number): Peer {
     let peer = this.peers.get(node);
     if (peer === undefined) {
-      const reach = { identity: this.identity, wires: this.wires, relays: () => this.relaysTo(node) };
+      const reach = {
+        identity: this.identity,
+        secrets: this.secrets,
+        wires: this.wires,
+        relays: () => this.relaysTo(node),
+      };
       peer = new Peer(node, reach, this.options, this.statistics);
       this.peers.set(node, peer);
     }

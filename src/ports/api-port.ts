@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 import type { AddressInfo, Server, Socket } from "node:net";
 import type { TlsCertificates } from "../config/index";
-import { errorText, listenFailure } from "../base/index";
+import { errorText, listenFailure, withoutIpv4Mapping } from "../base/index";
 import type { Logger } from "../observability/index";
 import { rawReply } from "./http-replies";
 import { Strangers } from "./strangers";
@@ -108,7 +108,7 @@ export class ApiPort<Login extends PortLogin> {
       this.strangers.leave(socket);
       this.sockets.delete(socket);
     });
-    const login = newLogin(remoteAddress, () => this.strangers.leave(socket));
+    const login = newLogin(withoutIpv4Mapping(remoteAddress), () => this.strangers.leave(socket));
     if (login.isKnown && this.tls === undefined) void this.serve(socket, login);
     else this.strangers.enter(socket, remoteAddress, () => this.serve(socket, login));
   }

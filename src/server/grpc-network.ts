@@ -1,9 +1,10 @@
 // Loads `src/peers`, the network between nodes. A node alone does not need it.
 import type { Clock } from "../base/index";
-import { badOption, readTlsFiles } from "../config/index";
+import { badOption, clusterSecretsOf, readTlsFiles } from "../config/index";
 import type { ServerConfig } from "../config/index";
 import type { NodeNetwork } from "../node/index";
 import type { Logger } from "../observability/index";
+import type { CertificateExpiry } from "./certificate-expiry";
 import { renewed } from "./certificate-renewal";
 import { closedPort, grpcPortOf, isLoopback } from "../cluster/index";
 import type { ClusterStart, Introduce } from "../cluster/index";
@@ -12,8 +13,11 @@ import type { ClusterStart, Introduce } from "../cluster/index";
 export async function loadNetwork(
   config: ServerConfig,
   start: ClusterStart,
-  clock: Clock,
-  logger: Logger,
+  {
+    clock,
+    logger,
+    expiry,
+  }: { readonly clock: Clock; readonly logger: Logger; readonly expiry: CertificateExpiry },
 ): Promise<NodeNetwork | undefined> {
   const isAlone = start.kind === "member" && start.isAlone;
   const port = grpcPortOf(config, isAlone);
@@ -25,18 +29,21 @@ export async function loadNetwork(
   const { adminServices } = await import("../adapters/grpc/index.js");
   const given = readTlsFiles(config, clock.wallMs());
   const tls = given && renewed(() => readTlsFiles(config, clock.wallMs()) ?? given, logger);
-  const secret = config.clusterSecret;
+  expiry.watch("tls-cert", () => tls?.certificate);
+  expiry.watch("tls-ca", () => tls?.authority);
+  const secrets = clusterSecretsOf(config);
   checkProtection(config);
   return {
     port,
     createLinks: (options, administered) =>
-      new GrpcLinks({ ...options, secret, tls, services: adminServices(administered, secret) }),
+      new GrpcLinks({ ...options, ...secrets, tls, services: adminServices(administered, secrets) }),
   };
 }
 
 /** Throws a BasaltError if strangers could use the port for nodes. */
-export function checkProtection({ host, clusterSecret, tlsCa }: ServerConfig): void {
-  if (isLoopback(host) || clusterSecret !== "" || tlsCa !== undefined) return;
+export function checkProtection({ host, clusterSecret, previousClusterSecret, tlsCa }: ServerConfig): void {
+  if (isLoopback(host) || (clusterSecret !== "" && previousClusterSecret !== "") || tlsCa !== undefined)
+    return;
   throw badOption(
     `Other machines could reach the port for nodes on ${host}. Protect it: give all nodes the same --cluster-secret, or use TLS (--tls-cert, --tls-key, --tls-ca).`,
   );
@@ -44,6 +51,6 @@ export function checkProtection({ host, clusterSecret, tlsCa }: ServerConfig): v
 
 export async function loadIntroduce(config: ServerConfig, clock: Clock): Promise<Introduce> {
   const { introduce } = await import("../peers/index.js");
-  const access = { secret: config.clusterSecret, tls: readTlsFiles(config, clock.wallMs()) };
+  const access = { ...clusterSecretsOf(config), tls: readTlsFiles(config, clock.wallMs()) };
   return (address, purpose, introduction) => introduce(address, purpose, introduction, access);
 }

@@ -62,6 +62,8 @@ async function checkRedisSettings(config: ServerConfig, startAlone: StartAlone):
       dataDir,
       unixSocket: undefined,
       join: undefined,
+      cluster: undefined,
+      rejoin: "no",
       core: undefined,
     });
     await server.stop();

@@ -4,6 +4,7 @@ import { badOption, readAuthority, readOwnCertificate } from "../config/index";
 import type { ServerConfig } from "../config/index";
 import type { Logger } from "../observability/index";
 import type { TlsCertificates } from "../adapters/redis/index";
+import type { CertificateExpiry } from "./certificate-expiry";
 import { renewed } from "./certificate-renewal";
 
 /** Unless the user says otherwise, an upgrade must not open a plain port on a node whose clients all need TLS. */
@@ -14,8 +15,11 @@ export function apisUseTls({ apiTls, redisPort, redisTlsPort }: ServerConfig): b
 /** Returns undefined if no port needs them. Throws BasaltError BAD_OPTION if the files cannot work now. */
 export function redisCertificates(
   config: ServerConfig,
-  clock: Clock,
-  logger: Logger,
+  {
+    clock,
+    logger,
+    expiry,
+  }: { readonly clock: Clock; readonly logger: Logger; readonly expiry: CertificateExpiry },
 ): TlsCertificates | undefined {
   const { redisTlsPort, redisTlsCert, redisTlsKey, redisTlsCa, redisTlsClients, tlsCert, tlsKey } = config;
   if (redisTlsPort === "off" && !apisUseTls(config)) return undefined;
@@ -31,6 +35,10 @@ export function redisCertificates(
     ...readOwnCertificate(prefix, certificate, key, clock.wallMs()),
     clientAuthority: readAuthority("--redis-tls-ca", redisTlsCa),
     needsClientCertificate: redisTlsCa !== undefined && redisTlsClients === "required",
+    userField: config.redisTlsClientsUser === "off" ? undefined : config.redisTlsClientsUser,
   });
-  return renewed(read, logger);
+  const files = renewed(read, logger);
+  expiry.watch(isOwn ? "redis-tls-cert" : "tls-cert", () => files.certificate);
+  expiry.watch("redis-tls-ca", () => files.clientAuthority);
+  return files;
 }

@@ -9,7 +9,7 @@ import { loadAddon } from "../addon/index";
 import { SeededRandom, coreOf } from "../base/index";
 import type { Clock, Scheduler, Tracer } from "../base/index";
 import { NodeLevel, addressOf, clusterStart, routesPage, grpcPortOf } from "../cluster/index";
-import type { AskToJoin, NodeActivity } from "../cluster/index";
+import type { Introduce, NodeActivity } from "../cluster/index";
 import { mirrorUrlOf, packageVersion } from "../config/index";
 import type { ServerConfig } from "../config/index";
 import { assembleNode } from "../node/index";
@@ -23,6 +23,7 @@ import { openNativeStorage } from "../storage/index";
 import type { NativeStorageOptions, Storage } from "../storage/index";
 import { ApiPorts } from "./api-ports/api-ports";
 import { readArchivedItems } from "./archived-items";
+import { CertificateExpiry } from "./certificate-expiry";
 import { LOOPBACK, withPrivatePeers } from "./cores/core-config";
 import { coresForRedis, metricsOfCores, whyCoresAreNotReady } from "./cores/one-server";
 import type { AskCores } from "./cores/one-server";
@@ -98,6 +99,7 @@ interface Surroundings {
   readonly askCores: AskCores | undefined;
   readonly tuning: NodeTuning;
   readonly mayFollow: boolean;
+  readonly expiry: CertificateExpiry;
 }
 
 /** Tests pass `openStorage` to replace RocksDB. */
@@ -111,6 +113,8 @@ export async function startServer(
 ): Promise<RunningNode> {
   const config = { ...given, maxClients: clientsThatFit(given, logger) };
   const tracer = await loadTracer(config, logger);
+  const clock = new SystemClock();
+  const expiry = new CertificateExpiry(config.certificateWarning, clock, logger);
   const surroundings = {
     config,
     logger,
@@ -118,10 +122,11 @@ export async function startServer(
     askCores,
     tuning,
     mayFollow: follow !== undefined,
-    clock: new SystemClock(),
+    clock,
+    expiry,
     scheduler: new EventLoopScheduler(),
   };
-  const certificates = redisCertificates(config, surroundings.clock, logger);
+  const certificates = redisCertificates(config, surroundings);
   let requestStop = (): void => undefined;
   const stopRequested = new Promise<void>((resolve) => {
     requestStop = resolve;
@@ -167,6 +172,7 @@ export async function startServer(
     mirror?.stop();
     stopping.abort();
     scrubber.stop();
+    expiry.stop();
     governor.stop();
     repair.stopFollowing();
     await metricsServer?.close();
@@ -183,7 +189,7 @@ export async function startServer(
     await standby?.start();
     warnOfUnusedAccess(config, node.database, logger);
     if ((config.core?.server ?? config).routerMetricsPort !== "off")
-      metrics = nodeMetrics(node, { apis, governor, mirror, scrubber });
+      metrics = nodeMetrics(node, { apis, governor, mirror, scrubber, expiry });
     if (config.routerMetricsPort !== "off") {
       const listener = { ...config, port: config.routerMetricsPort, certificates, logger };
       metricsServer = await startMetricsServer({ ...listener, ...monitored(node, metrics!, askCores) });
@@ -297,7 +303,7 @@ async function openNode(
   repair: Repair,
   shutdown: () => void,
 ): Promise<FullNode> {
-  const { config, logger, clock } = surroundings;
+  const { config, logger } = surroundings;
   const { nodeId, fsync, dataDir } = config;
   const { cacheBytes, writeBufferBytes, hotRowsBytes } = memoryShares(config);
   const users = configuredUsers(config, logger);
@@ -334,7 +340,8 @@ async function openNode(
       },
       disk,
       standby,
-      network: standby === undefined ? await loadNetwork(withPeers, disk.start, clock, logger) : undefined,
+      network: standby === undefined ? await loadNetwork(withPeers, disk.start, surroundings) : undefined,
+      certificates: () => surroundings.expiry.state,
       hotRowsBytes,
       maxInFlightBytes: inFlightShare(config),
       feedBytes: feedShare(config),
@@ -356,17 +363,16 @@ async function diskOf(
 ): Promise<NodeDisk> {
   const { config, logger, clock } = surroundings;
   const level = new NodeLevel(storage, logger);
-  const loadAskToJoin = async (): Promise<AskToJoin> => {
+  const checkAndLoad = async (): Promise<Introduce> => {
     // Core 1 has started with the same settings.
     if (coreOf(config.nodeId) === 1)
       await checkBeforeJoining(config, (alone) =>
         startServer(alone, logger.child({}, { level: "silent" }), openStorage),
       );
-    const introduce = await loadIntroduce(config, clock);
-    return (address, introduction) => introduce(address, "join", introduction);
+    return loadIntroduce(config, clock);
   };
-  const { returning } = repair;
-  const start = await clusterStart(config, { ...surroundings, storage, level, loadAskToJoin, returning });
+  const joining = { loadIntroduce: checkAndLoad, returnsTo: repair.returnsTo, isStopping: repair.isStopping };
+  const start = await clusterStart(config, { ...surroundings, storage, level, ...joining });
   const readSpace = (): Promise<DiskReading> => readDisk(config.dataDir);
   const keepReserve = (reading: DiskReading): void => reserve.adjust(reading, storage.memory().memtableBytes);
   return { storage, level, start, readSpace, keepReserve, damage: () => repair.state };

@@ -2,7 +2,7 @@
 import type { Problem } from "../../src/cluster/health/problems";
 import { ArchiveFiles } from "../../src/archive/index";
 import type { Scheduler } from "../../src/base/index";
-import { BareCluster } from "../sim/recovery/bare-cluster";
+import { BareCluster, isShortage } from "../sim/recovery/bare-cluster";
 import type { BareOptions } from "../sim/recovery/bare-cluster";
 import { MemoryObjects } from "../sim/storage/memory-objects";
 
@@ -71,7 +71,8 @@ export function simulated({ kind, advice, problem, options, cause }: SimulatedCa
       await follow();
       await cluster.until(
         () => `the problem is gone: ${shown()}`,
-        () => scene.problems().length === 0,
+        // Advice that removes nodes leads to the next problem, which has cases of its own.
+        () => scene.problems().every((each) => kind !== "fewNodes" && isShortage(each)),
         GONE_MS,
       );
       await cluster.untilHealthy();

@@ -67,6 +67,38 @@ export const NODE_CASES = [
     },
   }),
   simulated({
+    kind: "fewNodes",
+    problem: /only 2 of 3 copies/,
+    advice: "Let another node join",
+    async cause({ cluster }) {
+      stop(cluster, 3);
+      await cluster.remove(3);
+      return () => cluster.member(3).join(cluster.member(1));
+    },
+  }),
+  simulated({
+    kind: "fewNodes",
+    problem: /only 1 of 3 copies/,
+    advice: "basalt replicas set 1",
+    async cause({ cluster }) {
+      stop(cluster, 2, 3);
+      await cluster.sleep(2000);
+      await recover(cluster, cluster.member(1));
+      return () => cluster.member(1).inProcess((node) => node.cluster!.replicaControl.setFactor(1));
+    },
+  }),
+  ...(["expiring", "expired"] as const).map((certificates) =>
+    simulated({
+      kind: certificates === "expired" ? "certificateExpired" : "certificateExpires",
+      problem: /node 3 has a certificate that (expires soon|has expired)/,
+      advice: "Replace the file",
+      cause({ cluster }) {
+        const member = Object.assign(cluster.member(3), { certificates });
+        return () => Object.assign(member, { certificates: undefined });
+      },
+    }),
+  ),
+  simulated({
     kind: "fewCopies",
     problem: /too few current copies/,
     advice: "catch up by themselves when their nodes run",

@@ -143,7 +143,12 @@ async function byShard(node: BasaltProcess, metric: string): Promise<number[]> {
 
 test("the alert rules use existing metrics, which show the leader and the progress of every shard", async () => {
   const directory = temporaryDirectory("alerts");
-  const [one, two] = (await startCluster(directory.path, "--shards", "2")) as [BasaltProcess, BasaltProcess];
+  const pem = (name: string): string => join(REPOSITORY, "test/unit/peers/certificates", `${name}.pem`);
+  const tls = ["--tls-cert", pem("node"), "--tls-key", pem("node-key"), "--tls-ca", pem("authority")];
+  const [one, two] = (await startCluster(directory.path, "--shards", "2", ...tls)) as [
+    BasaltProcess,
+    BasaltProcess,
+  ];
   const client = await RedisClient.connect(one.redisPort);
   await eventually(30_000, "the cluster takes no write", async () => {
     return (await client.send("MSET", "a", 1, "b", 2)) === "OK" || undefined;

@@ -1,7 +1,7 @@
 // Serves the operations of administration on `--admin-port`. Unlike the port for nodes, it has users and roles, and no node can connect to it.
 //
 // Some calls are for another node, such as a further core of this server. The caller cannot reach that node, so this port passes them on.
-import { status as Status } from "@grpc/grpc-js";
+import { Metadata, status as Status } from "@grpc/grpc-js";
 import type { ServiceError } from "@grpc/grpc-js";
 import type { Socket } from "node:net";
 import { denialOfKey, grants, rolesWith } from "../../access/index";
@@ -16,10 +16,10 @@ import {
   NODE_HEADER,
   SECRET_HEADER,
   adminSchemas,
+  admitsCaller,
   channelCredentials,
-  isSameSecret,
-  secretMetadata,
 } from "../../peers/index";
+import type { ClusterSecrets } from "../../peers/index";
 import type { ServiceMethod } from "../../proto/index";
 import { SECRET_NEEDED, auditEventOf, runOperation } from "./admin-services";
 import type { Failure, Outcome } from "./admin-services";
@@ -37,12 +37,12 @@ interface Control {
 export interface AdminServerOptions extends GrpcServerOptions {
   /** undefined while the node stops. */
   readonly control: () => Control | undefined;
-  /** Callers need it beside their login, unless it is empty. */
-  readonly secret: string;
+  /** Callers need one beside their login, unless it is empty. */
+  readonly secrets: ClusterSecrets;
   /** Whether other machines can join this node. */
   readonly hasGrpcPort: boolean;
   /** The way to other nodes. */
-  readonly peers: { readonly secret: string; readonly tls: TlsFiles | undefined };
+  readonly peers: ClusterSecrets & { readonly tls: TlsFiles | undefined };
 }
 
 type Name = keyof typeof OPERATIONS;
@@ -74,7 +74,7 @@ export class AdminServer {
         ),
       );
     this.server = new GrpcServer(methods, options);
-    this.relay = new AdminCalls(channelCredentials(options.peers.tls));
+    this.relay = new AdminCalls(options.peers, channelCredentials(options.peers.tls));
   }
 
   serve(socket: Socket, login: ApiLogin): void {
@@ -98,8 +98,8 @@ export class AdminServer {
   }
 
   private refusalOf(name: Name, call: Call): Failure | undefined {
-    const { secret, hasGrpcPort } = this.options;
-    if (secret !== "" && !isSameSecret(call.header(SECRET_HEADER), secret)) return SECRET_NEEDED;
+    const { secrets, hasGrpcPort } = this.options;
+    if (!admitsCaller(call.header(SECRET_HEADER), secrets)) return SECRET_NEEDED;
     const lack = lackOf(call.user, name);
     if (lack !== undefined)
       return { status: "PERMISSION_DENIED", reason: `This command needs a user with ${lack}.` };
@@ -118,7 +118,7 @@ export class AdminServer {
       return runOperation(OPERATIONS[name], control.administered, request);
     if (!others.includes(address))
       return { refusal: { status: "NOT_FOUND", reason: `No member has the address ${address}.` } };
-    const metadata = secretMetadata(this.options.peers.secret);
+    const metadata = new Metadata();
     metadata.set(CLIENT_HEADER, call.header(CLIENT_HEADER) === "cli" ? "cli" : "grpc");
     return this.relay.call(address, method, request, metadata, RELAY_TIMEOUT_MS).then(
       (value) => ({ value }),

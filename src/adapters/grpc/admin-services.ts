@@ -2,7 +2,7 @@
 import { status as Status } from "@grpc/grpc-js";
 import type { ServerUnaryCall, ServerWritableStream, handleUnaryCall } from "@grpc/grpc-js";
 import type { AuditEvent } from "../../access/index";
-import { AssertionFailure, assert, errorText } from "../../base/index";
+import { AssertionFailure, assert, errorText, withoutIpv4Mapping } from "../../base/index";
 import { OPERATIONS, perform, protoFiles } from "../../cluster/index";
 import type {
   AdminOperation,
@@ -12,7 +12,7 @@ import type {
   WatchRequest,
 } from "../../cluster/index";
 import { CLIENT_HEADER, SECRET_HEADER, adminSchemas, isAuthorized, portServiceOf } from "../../peers/index";
-import type { PortService, Refusal } from "../../peers/index";
+import type { ClusterSecrets, PortService, Refusal } from "../../peers/index";
 import type { ServiceMethod } from "../../proto/index";
 import { watchCatalog } from "./catalog-stream";
 import { reflectionServices } from "./reflection-service";
@@ -28,11 +28,11 @@ export const SECRET_NEEDED: Failure = {
 };
 
 /** Pass the result to `NodeLinks`. Callers need the secret, unless it is empty. */
-export function adminServices(node: AdministeredNode, secret: string): readonly PortService[] {
+export function adminServices(node: AdministeredNode, secrets: ClusterSecrets): readonly PortService[] {
   const operations: Readonly<Record<string, AdminOperation>> = OPERATIONS;
   const serviceOf = (method: ServiceMethod): PortService => {
     const { name } = method;
-    const serve = name === "watchCatalog" ? watching(node, secret) : unary(node, secret, operations[name]);
+    const serve = name === "watchCatalog" ? watching(node, secrets) : unary(node, secrets, operations[name]);
     return portServiceOf(method, serve);
   };
   const schemas = adminSchemas(protoFiles());
@@ -41,16 +41,19 @@ export function adminServices(node: AdministeredNode, secret: string): readonly 
 
 function unary(
   node: AdministeredNode,
-  secret: string,
+  secrets: ClusterSecrets,
   operation: AdminOperation | undefined,
 ): handleUnaryCall<Fields, unknown> {
   assert(operation !== undefined, "each method of the schemas has an operation");
   const run = async ({ metadata, request }: UnaryCall): Promise<Outcome> =>
-    isAuthorized(metadata, secret) ? runOperation(operation, node, request) : { refusal: SECRET_NEEDED };
+    isAuthorized(metadata, secrets) ? runOperation(operation, node, request) : { refusal: SECRET_NEEDED };
   return (call, done) =>
     void run(call).then(async (outcome) => {
       const event = auditEventOf(operation, call.request, outcome, call.metadata.get(CLIENT_HEADER)[0]);
-      const [ip, user] = [call.getPeer().replace(/:\d+$/, ""), event?.isStranger ? "" : "(administrator)"];
+      const [ip, user] = [
+        withoutIpv4Mapping(call.getPeer().replace(/:\d+$/, "")),
+        event?.isStranger ? "" : "(administrator)",
+      ];
       if (event !== undefined) await node.audit?.({ ...event, ip, user });
       if (outcome.refusal === undefined) done(null, outcome.value ?? {});
       else done(errorOf(outcome.refusal));
@@ -72,9 +75,9 @@ export async function runOperation(
   }
 }
 
-function watching({ distribution }: AdministeredNode, secret: string) {
+function watching({ distribution }: AdministeredNode, secrets: ClusterSecrets) {
   return (stream: ServerWritableStream<WatchRequest, CatalogEvent>): void => {
-    if (!isAuthorized(stream.metadata, secret)) return void stream.emit("error", errorOf(SECRET_NEEDED));
+    if (!isAuthorized(stream.metadata, secrets)) return void stream.emit("error", errorOf(SECRET_NEEDED));
     const answer = watchCatalog(distribution, stream.request, (event) => stream.write(event));
     if ("refusal" in answer) return void stream.emit("error", errorOf(answer.refusal));
     const watcher = answer.value;

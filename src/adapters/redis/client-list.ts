@@ -1,6 +1,7 @@
 // Creates the connections of a server, and knows those that count as clients. There are four kinds: sockets that were accepted,
 // requests of other protocols, stand-ins for the clients of other nodes, and repetitions of commands whose leader was lost.
 import { coreOf } from "../../base/index";
+import type { ByteString } from "../../base/index";
 import type { ClientName, Retries } from "../../dispatch/index";
 import type { Placement } from "../../kv/index";
 import type { OutputBlockPool } from "../../resp/index";
@@ -52,8 +53,23 @@ export class ClientList {
     statistics.connectionsTotal++;
     const connection = this.newConnection(socket);
     this.add(connection);
+    if (socket.certifiedUsers !== undefined) this.logInAs(connection, socket.certifiedUsers);
     this.strangers.connected(connection);
     return connection;
+  }
+
+  /** Takes the first name of an enabled user. Without one, the client stays as it is, and may use AUTH. */
+  private logInAs(connection: Connection, names: readonly ByteString[]): void {
+    const { access, clock } = this.server;
+    const user = names.map((name) => access.users.get(name)).find((each) => each?.rules.isEnabled === true);
+    if (user !== undefined) {
+      connection.user = user;
+      connection.authenticated = true;
+      connection.parser.setAuthenticated(true);
+    } else if (names[0] !== undefined) {
+      const denied = { reason: "tls-cert", context: "toplevel", object: "" } as const;
+      access.log.add({ ...denied, user: names[0], client: connection.listing }, clock.wallMs());
+    }
   }
 
   /** Creates a connection for requests/. It is a client only from `add` to `remove`. */

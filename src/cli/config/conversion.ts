@@ -66,7 +66,8 @@ export class Conversion {
     // With an authority, Basalt asks for certificates.
     if (this.options.get("redis-tls-clients") === "no")
       for (const name of ["redis-tls-clients", "redis-tls-ca"]) this.options.delete(name);
-    if (!this.options.has("redis-tls-ca")) this.options.delete("redis-tls-clients");
+    if (!this.options.has("redis-tls-ca"))
+      for (const name of ["redis-tls-clients", "redis-tls-clients-user"]) this.options.delete(name);
     if (!this.options.has("redis-tls-port") || this.options.get("redis-tls-port") === "off")
       for (const name of this.options.keys()) if (name.startsWith("redis-tls-")) this.options.delete(name);
   }
@@ -109,6 +110,8 @@ export class Conversion {
         return LOG_LEVELS[word] ?? word;
       case "tls-auth-clients":
         return word === "yes" ? "required" : word;
+      case "tls-auth-clients-user":
+        return word === "off" ? "" : value.toUpperCase();
       case "dir":
         remark("Basalt gets a folder of its own in it. `basalt import` brings the data over.");
         return path.join(value, "basalt");

@@ -1,11 +1,20 @@
 // `basalt nodes`: shows the nodes and the health of their shards, and drains a node.
-import { coreOf, machineCount } from "../../base/index";
+import { BasaltError, coreOf, machineCount } from "../../base/index";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { HealthList, NodeList, NodeMessage } from "../../cluster/index";
 import { clusterOptions } from "../../config/index";
 import { JSON_SWITCH, clusterCommand } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
-import { count, duration, nodeAddressText, size, tableText, timeText, unchangedText } from "../texts";
+import {
+  count,
+  duration,
+  listText,
+  nodeAddressText,
+  size,
+  tableText,
+  timeText,
+  unchangedText,
+} from "../texts";
 import { BALANCER_CALLS, obstacleLines } from "./balancer";
 
 const POLL_MS = 1000;
@@ -17,9 +26,12 @@ export const NODES = clusterCommand({
   ...BALANCER_CALLS,
   description:
     "Shows the nodes of a running cluster, and empties a node before it is removed. Any node will do.",
-  failures: ", or if `health` found that clients can be refused",
+  failures: ", if `health` found that clients can be refused, or if `may-stop` says no",
   options: clusterOptions,
-  switches: { ...JSON_SWITCH, "--wait": "let `drain` wait until the node is drained" },
+  switches: {
+    ...JSON_SWITCH,
+    "--wait": "let `drain` wait until the node is drained, and `may-stop` until it may",
+  },
   actions: {
     list: {
       meaning: "show each node's zone, health, disk, replicas and leaders",
@@ -34,6 +46,24 @@ export const NODES = clusterCommand({
         const list = await cluster.ask("getHealth", {});
         cluster.show(list, healthText(list));
         return stateOf(list) !== "unhealthy";
+      },
+    },
+    "may-stop ID": {
+      meaning: "say whether every shard keeps its majority if the node stops now",
+      async run(cluster, id) {
+        const node = nodeId(cluster, id);
+        for (let said = ""; ; await sleep(POLL_MS)) {
+          const { mayStop, neededBy } = await needOf(cluster, node);
+          const text = mayStop
+            ? `Node ${node} may stop.\n`
+            : `Without node ${node}, ${listText(neededBy, MAX_LISTED_SHARDS, "shard")} would have no majority. See: basalt status\n`;
+          if (mayStop || !cluster.call.switches.has("--wait")) {
+            cluster.show({ node, mayStop, neededBy }, text);
+            return mayStop;
+          }
+          if (text !== said) cluster.say(text);
+          said = text;
+        }
       },
     },
     "drain ID": {
@@ -63,6 +93,16 @@ export const NODES = clusterCommand({
 
 function nodeId(cluster: ClusterClient, text: string): number {
   return cluster.numberOf(text, "no id of a node", Number.MAX_SAFE_INTEGER);
+}
+
+async function needOf(
+  cluster: ClusterClient,
+  node: number,
+): Promise<Pick<NodeMessage, "mayStop" | "neededBy">> {
+  const own = (await cluster.ask("listNodes", {})).nodes.find((each) => each.node === node);
+  if (own === undefined) throw new BasaltError("NOT_FOUND", `There is no node ${node}.`);
+  if (own.mayStop || own.neededBy.length > 0) return own;
+  throw new BasaltError("UNIMPLEMENTED", `The release at ${cluster.address} cannot tell. Use: basalt status`);
 }
 
 /** Says what has changed, until the node is drained, or somebody has ended the drain. */

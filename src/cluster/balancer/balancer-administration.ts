@@ -5,7 +5,9 @@ import { BELOW_LEVEL, refused } from "../administration/refusals";
 import type { Answered, Refused } from "../administration/refusals";
 import type { ClusterScope } from "../cluster-scope";
 import type { FailoverHistory } from "../health/failover-history";
+import { shardsNeeding } from "../health/majorities";
 import { problemsOf } from "../health/problems";
+import { TroubleKind } from "../health/troubles";
 import type { Balancer } from "./balancer";
 import { isEmptied } from "./balancer-log";
 import type { BalancerSettings, Settings } from "./balancer-settings";
@@ -29,9 +31,24 @@ export class BalancerAdministration {
   listNodes(): Answer<NodeList> {
     if (this.isTooOld) return BELOW_LEVEL;
     const picture = this.options.survey.picture();
-    return {
-      value: { copies: picture.copies ?? 0, nodes: picture.nodes.map((node) => messageOf(node, picture)) },
-    };
+    const neededBy = this.needsIn(picture);
+    const nodes = picture.nodes.map((node) => messageOf(node, picture, neededBy(node.node)));
+    return { value: { copies: picture.copies ?? 0, nodes } };
+  }
+
+  /** The function returns the shards that would lose their majority if a node stopped now. */
+  private needsIn({ nodes, shards }: Surveyed): (node: number) => readonly number[] {
+    const { self, reports, isConnected } = this.options;
+    const works = ({ node, state, troubles }: SurveyedNode): boolean =>
+      (node === self || (isConnected(node) && state === "up")) &&
+      reports.nodes.get(node)?.isStopping !== true &&
+      !troubles.some(({ kind }) => kind === TroubleKind.diskStuck);
+    const running = new Set(nodes.filter(works).map(({ node }) => node));
+    const counted = shards.map(({ shard, replicas, current }) => {
+      const voters = reports.groupOf(shard)?.replicas.flatMap(({ node, isVoter }) => (isVoter ? node : []));
+      return { shard, voters: voters ?? replicas, current };
+    });
+    return (node) => shardsNeeding(node, counted, (each) => running.has(each));
   }
 
   getHealth() {
@@ -145,7 +162,7 @@ function whyNotDraining(node: number, { copies, nodes }: Surveyed): string | und
   return `Each shard has ${copies} copies, but only ${others} other ${others === 1 ? "node" : "nodes"} could hold them. Add a node, or lower the number of copies (basalt replicas set).`;
 }
 
-function messageOf(surveyed: SurveyedNode, picture: Surveyed) {
+function messageOf(surveyed: SurveyedNode, picture: Surveyed, neededBy: readonly number[]) {
   const { node, address, zone, state, silentMs, diskBytes, freeBytes, isShort } = surveyed;
   const held = picture.shards.filter(({ shard, replicas }) => shard === 1 || replicas.includes(node));
   return {
@@ -162,5 +179,7 @@ function messageOf(surveyed: SurveyedNode, picture: Surveyed) {
     replicas: held.length,
     leaders: picture.shards.filter(({ leader }) => leader === node).length,
     dataBytes: held.reduce((sum, { bytes }) => sum + bytes, 0),
+    neededBy,
+    mayStop: neededBy.length === 0,
   };
 }

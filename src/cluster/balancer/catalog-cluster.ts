@@ -1,4 +1,5 @@
 // The real cluster as the balancer sees it: nodes from the directory, and shards from the catalog and the jobs.
+import { coreOf } from "../../base/index";
 import type { RaftGroup } from "../../raft/host/index";
 import { FIRST_GROUP, isChanging, wantedNodesOf } from "../../routing/index";
 import type { ShardGroup } from "../../routing/index";
@@ -30,7 +31,7 @@ export class CatalogCluster implements BalancedCluster {
   }
 
   layout(): ClusterLayout {
-    const { first, replicaControl, jobs, catalog } = this.options;
+    const { first, replicaControl, jobs, catalog, directory } = this.options;
     const { factor, votingNodes, isPlacing } = replicaControl;
     const { routes, orderedRoutes } = catalog.routes.catalog;
     const ordered = new Set(orderedRoutes.map(({ group }) => group));
@@ -64,7 +65,8 @@ export class CatalogCluster implements BalancedCluster {
     const givenUpMs = latest?.state === "done" ? 0 : (latest?.endedMs ?? 0);
     // Nodes whose ids are too high for placement may outnumber the factor. Then every node still keeps every shard.
     const copies = isPlacing || votingNodes.length <= (factor ?? 0) ? factor : undefined;
-    return { copies, hasJob: !all.every(isFinished), givenUpMs, members, shards };
+    const hasShrunk = [...directory.nodes.values()].some((row) => row.isRemoved && coreOf(row.node) === 1);
+    return { copies, hasShrunk, hasJob: !all.every(isFinished), givenUpMs, members, shards };
   }
 
   async start(change: Change): Promise<string | undefined> {

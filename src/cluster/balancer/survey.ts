@@ -3,10 +3,11 @@ import { machineCount, machineOf } from "../../base/index";
 import { FIRST_GROUP } from "../../routing/index";
 import type { Needs } from "../cluster-scope";
 import { shownHealthOf } from "../health/problems";
-import type { JudgedNode, JudgedShard, Refusal } from "../health/problems";
+import type { Judged, JudgedNode, JudgedShard, Refusal } from "../health/problems";
 import { MAX_LAG_MS, healthOf } from "../health/shard-health";
 import type { ShardHealth } from "../health/shard-health";
 import { TroubleKind } from "../health/troubles";
+import { MAX_FIRST_VOTERS } from "../replicas/first-voters";
 import { SILENT_MS } from "../reports/cluster-reports";
 import type { ReportedGroup } from "../reports/cluster-reports";
 import type { BalancedCluster, Member, Roster, ShardLayout } from "./balanced-cluster";
@@ -36,7 +37,7 @@ export interface SurveyedShard extends ShardPicture, Pick<JudgedShard, "refusal"
   readonly members: readonly number[];
 }
 
-export interface Surveyed extends Picture {
+export interface Surveyed extends Picture, Pick<Judged, "shortage"> {
   readonly nodes: readonly SurveyedNode[];
   readonly shards: readonly SurveyedShard[];
 }
@@ -104,18 +105,22 @@ export class Survey {
       )
       .map(({ node }) => node);
     const voting = layout.members.filter(({ mayVote }) => mayVote).map(({ node }) => node);
-    // A cluster with fewer machines than copies is healthy with one copy on each.
-    const possible = layout.copies && Math.min(layout.copies, machineCount(voting));
+    const machines = machineCount(voting);
+    // The balancer can put only one copy on each machine.
+    const possible = layout.copies && Math.min(layout.copies, machines);
+    // A server that has always been alone is healthy with its one copy.
+    const wanted = machines > 1 || layout.hasShrunk === true ? (layout.copies ?? 0) : 0;
     return {
       isOn: settings.mode === "on",
       ...(settings.repairs !== undefined && { repairs: settings.repairs === "on" }),
       ...(settings.leaderZone !== undefined && { leaderZone: settings.leaderZone }),
       copies: layout.copies,
+      ...(machines < wanted && { shortage: { machines, copies: wanted } }),
       splitBytes,
       hasJob: layout.hasJob,
       hasGivenUp: this.options.recent.isRestingSince(layout.givenUpMs),
       nodes: layout.members.map((member) => this.nodeOf(member, drained)),
-      shards: layout.shards.map((shard) => this.shardOf(shard, possible)),
+      shards: layout.shards.map((shard) => this.shardOf(shard, possible, wanted)),
     };
   }
 
@@ -150,7 +155,7 @@ export class Survey {
     };
   }
 
-  private shardOf(layout: ShardLayout, copies: number | undefined): SurveyedShard {
+  private shardOf(layout: ShardLayout, copies: number | undefined, wanted: number): SurveyedShard {
     const { reports, recent } = this.options;
     const { shard, replicas } = layout;
     const reported = reports.groupOf(shard);
@@ -159,6 +164,10 @@ export class Survey {
       (id) => reported !== undefined && !voters.some(({ node }) => node === id),
     );
     const health = healthOf(reported, shard === FIRST_GROUP ? replicas.length : (copies ?? replicas.length));
+    const shown =
+      health.state === "healthy"
+        ? healthOf(reported, shard === FIRST_GROUP ? Math.min(wanted, MAX_FIRST_VOTERS) : wanted)
+        : health;
     const refusal = reported && this.refusalOf(reported, layout);
     const term = reported?.term ?? 0;
     const leader = recent.comingLeader(shard, term) ?? reported?.leader ?? 0;
@@ -171,7 +180,7 @@ export class Survey {
       leader,
       health: health.state,
       refusal,
-      shownHealth: shownHealthOf(health, refusal),
+      shownHealth: shownHealthOf(shown, refusal),
       members: reported?.replicas.map(({ node }) => node) ?? replicas,
       current: voters
         .filter(({ isAnswering, lagMs }) => isAnswering && lagMs <= MAX_LAG_MS)

@@ -30,6 +30,8 @@ export interface JudgedShard {
   readonly shard: number;
   /** Of its copies. */
   readonly health: HealthState;
+  /** It also counts copies for which there is no node yet. */
+  readonly shownHealth?: ShardHealth;
   readonly refusal: Refusal | undefined;
   /** Its voters. */
   readonly replicas: readonly number[];
@@ -38,6 +40,8 @@ export interface JudgedShard {
 export interface Judged {
   readonly nodes: readonly JudgedNode[];
   readonly shards: readonly JudgedShard[];
+  /** Set if there are fewer machines than each shard should have copies. */
+  readonly shortage?: { readonly machines: number; readonly copies: number };
 }
 
 /** Why a shard refuses some requests although it has a leader. */
@@ -130,6 +134,8 @@ const STANDBY_PROBLEMS: Readonly<Record<StandbyCause, string>> = {
   left: "another standby has become the primary",
 };
 const STANDBY_ADVICE = "Its data are getting older. To see why, run: basalt standby status";
+const RENEWAL_ADVICE =
+  "Replace the file, which the node's log names with the date. The node reads it within a minute, without a restart.";
 const WRITES_STOPPED: Problem = {
   state: "unhealthy",
   text: "writes are stopped for a switch to a standby",
@@ -182,6 +188,18 @@ const TROUBLES: readonly (Wording & { readonly kind: TroubleKind })[] = [
     nextStep: "Delete data or an index, or enlarge the disk. The build then goes on by itself.",
   },
   {
+    kind: TroubleKind.certificateExpires,
+    state: "degraded",
+    verbs: ["has a certificate that expires soon", "have certificates that expire soon"],
+    nextStep: RENEWAL_ADVICE,
+  },
+  {
+    kind: TroubleKind.certificateExpired,
+    state: "unhealthy",
+    verbs: ["has a certificate that has expired", "have certificates that have expired"],
+    nextStep: RENEWAL_ADVICE,
+  },
+  {
     kind: TroubleKind.feedBehind,
     state: "degraded",
     verbs: ["has a feed that cannot deliver its changes", "have feeds that cannot deliver their changes"],
@@ -201,6 +219,7 @@ export const PROBLEM_KINDS: readonly string[] = [
   "noLeader",
   "noMajority",
   "fewCopies",
+  "fewNodes",
   "short",
   ...Object.keys(REFUSALS),
   ...Object.keys(TroubleKind).filter((name) => !/^\d|^archive(Behind|Fails)$|^standbyFails$/.test(name)),
@@ -226,6 +245,7 @@ export function problemsOf(cluster: Judged): readonly Problem[] {
   return [
     ...absenceProblems(cluster, down),
     ...diskProblems(cluster),
+    ...shortageProblems(cluster),
     ...shardProblems(cluster, down),
     ...nodeProblems(cluster, down),
   ];
@@ -260,7 +280,15 @@ function diskProblems({ nodes }: Judged): Problem[] {
   return [...about("node", stuck, STUCK_DISK), ...about("node", slow, SLOW_DISK)];
 }
 
-function shardProblems({ shards }: Judged, down: readonly number[]): Problem[] {
+function shortageProblems({ shortage }: Judged): Problem[] {
+  if (shortage === undefined) return [];
+  const { machines, copies } = shortage;
+  const text = `the cluster has nodes for only ${machines} of ${copies} copies`;
+  const nextStep = `Let another node join (--join). Or accept fewer copies: basalt replicas set ${machines}`;
+  return [{ state: "degraded", text, nextStep }];
+}
+
+function shardProblems({ shards, shortage }: Judged, down: readonly number[]): Problem[] {
   const ids = (isMeant: (shard: JudgedShard) => boolean): number[] =>
     shards.filter(isMeant).map(({ shard }) => shard);
   const isDown = ({ health }: JudgedShard): boolean => health === "unhealthy";
@@ -276,7 +304,10 @@ function shardProblems({ shards }: Judged, down: readonly number[]): Problem[] {
     ),
     ...about(
       "shard",
-      ids(({ health }) => health === "degraded"),
+      ids(
+        ({ health, shownHealth }) =>
+          (shortage === undefined && shownHealth?.state === "degraded") || health === "degraded",
+      ),
       FEW_COPIES,
     ),
   ];

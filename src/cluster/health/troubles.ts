@@ -42,6 +42,10 @@ export enum TroubleKind {
   diskStuck = 19,
   /** A recovery has begun on the node, and has not ended. */
   recovering = 24,
+  /** A certificate of the node, or of an authority, expires within --certificate-warning. */
+  certificateExpires = 25,
+  /** New connections fail, because a certificate has expired. */
+  certificateExpired = 26,
 }
 
 export interface Trouble {

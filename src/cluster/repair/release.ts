@@ -1,4 +1,4 @@
-// The leader of group 1 releases a node whose files are damaged: it removes the node from all groups, if they can do without it.
+// The leader of group 1 releases a node whose files are damaged or lost: it removes the node from all groups, if they can do without it.
 import { BasaltError, nodeOfReplica } from "../../base/index";
 import type { ClusterScope } from "../cluster-scope";
 import { eventually } from "../membership/membership-change";
@@ -46,7 +46,7 @@ export class Release {
     const { node } = row;
     logger.warn(
       { node },
-      "the files of a node are damaged: it leaves all shards, and then copies them again",
+      "the files of a node are damaged or lost: it leaves all shards, and then copies them again",
     );
     const becomesVoter = row.becomesVoter || replicas[0]!.raft.configuration.voters.includes(node);
     directory.tell({ ...row, isLeaving: true, becomesVoter });

@@ -24,7 +24,7 @@ export interface VoterStep {
 }
 
 const FEW = 3;
-const MANY = 5;
+export const MAX_FIRST_VOTERS = 5;
 
 /**
  * A fourth voter, which an administrator or the founding has made, keeps its vote. It gets a fifth as soon as there is one.
@@ -47,7 +47,7 @@ export function nextVoterStep(members: FirstMembers): VoterStep | undefined {
   const crowd = spare === undefined ? 0 : neighboursOf(spare);
   // Two of four voters in one zone would take the majority with them.
   const isBetterWithFew = healthy.length === FEW + 1 && crowd > 0 && candidate === undefined;
-  const wanted = factor > FEW || (healthy.length > FEW && !isBetterWithFew) ? MANY : FEW;
+  const wanted = factor > FEW || (healthy.length > FEW && !isBetterWithFew) ? MAX_FIRST_VOTERS : FEW;
   if (
     candidate !== undefined &&
     (healthy.length < wanted || (voters.length === wanted && neighboursOf(candidate) < crowd))

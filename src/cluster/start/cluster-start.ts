@@ -14,8 +14,10 @@ import type { NodeLevel } from "../level/node-level";
 import { endpointOf } from "../addresses";
 import { noteFirstFactor } from "../replicas/replica-rows";
 import type { Surroundings } from "../surroundings";
-import type { AskToJoin } from "./joining";
+import type { Introduce } from "../repair/release-request";
 import { joinCluster } from "./joining";
+import type { Joined, JoiningOptions } from "./joining";
+import { Rejoining } from "./rejoining";
 
 const RECORD = "cluster";
 
@@ -36,12 +38,12 @@ export type ClusterStart =
 
 export interface StartSurroundings extends Surroundings {
   readonly level: NodeLevel;
-  /** Called only if the node joins a cluster. */
-  readonly loadAskToJoin: () => Promise<AskToJoin>;
-  /** Set if a repair has emptied the directory. The node then joins again, whatever its options say. */
-  readonly returning?:
-    | { readonly addresses: readonly string[]; readonly isStopping: () => boolean }
-    | undefined;
+  /** Called only if the node may join a cluster. */
+  readonly loadIntroduce: () => Promise<Introduce>;
+  /** The other nodes, if a repair has emptied the directory. The node then joins again, whatever its options say. */
+  readonly returnsTo?: readonly string[] | undefined;
+  /** Whether the operator wants the process to end. A wait without a timeout asks this. */
+  readonly isStopping?: () => boolean;
 }
 
 /**
@@ -65,14 +67,27 @@ export async function clusterStart(
     else tellOtherShards(config, record, surroundings.logger);
     return { kind: "member", record, isAlone };
   }
-  const { returning } = surroundings;
-  if (returning !== undefined && !isUsed) return joinThrough(returning.addresses, config, surroundings);
-  if (record?.isFounded === false) refuseOtherFounders(config, record);
+  const { returnsTo, isStopping = () => false } = surroundings;
+  if (returnsTo !== undefined && !isUsed) {
+    const options = {
+      ...(await joiningOptions(config, surroundings)),
+      isReturning: true,
+      givesUp: isStopping,
+    };
+    return memberOf(await joinCluster(returnsTo, options), storage);
+  }
   if (cluster !== undefined && join !== undefined) {
     throw badOption(
       "--cluster founds a cluster, and --join adds a node to an existing one: use one of them.",
     );
   }
+  if (config.rejoin === "yes" && !isUsed) {
+    const addresses = otherAddressesOf(config);
+    const options = { ...(await joiningOptions(config, surroundings)), isStopping };
+    const joined = await new Rejoining(options).run(addresses);
+    if (joined !== undefined) return memberOf(joined, storage);
+  }
+  if (record?.isFounded === false) refuseOtherFounders(config, record);
   // A founded record is that of a copy here, and the data belong to it.
   if (isOthers && isUsed && record?.isFounded !== false) {
     throw badOption(
@@ -86,7 +101,7 @@ export async function clusterStart(
         "The first members of the cluster have chosen the number of shards. Start this node without --shards.",
       );
     }
-    return joinThrough([join], config, surroundings);
+    return memberOf(await joinCluster([join], await joiningOptions(config, surroundings)), storage);
   }
   if (cluster !== undefined && !cluster.has(nodeId)) {
     throw badOption(`--cluster does not name node ${nodeId}: add it, or correct --node-id.`);
@@ -114,17 +129,24 @@ export async function clusterStart(
   return { kind: "member", record: alone.cluster!, isAlone: !isRestoring, isRestoring };
 }
 
-async function joinThrough(
-  addresses: readonly string[],
+/** Throws a BasaltError if the options name no other node. */
+function otherAddressesOf({ cluster, join, nodeId }: ServerConfig): readonly string[] {
+  if (join !== undefined) return [join];
+  const others = [...(cluster ?? [])].flatMap(([id, address]) => (id === nodeId ? [] : address));
+  if (others.length > 0) return others;
+  throw badOption("With --rejoin, an empty directory needs other nodes: give --cluster or --join.");
+}
+
+async function joiningOptions(
   config: ServerConfig,
   surroundings: StartSurroundings,
-): Promise<ClusterStart> {
-  const { storage, returning } = surroundings;
+): Promise<JoiningOptions> {
   const port = grpcPortOf(config, false);
   if (port === "off") throw closedPort();
-  const ask = await surroundings.loadAskToJoin();
-  const isStopping = returning?.isStopping;
-  const joined = await joinCluster(addresses, { ...surroundings, config, port, ask, isStopping });
+  return { ...surroundings, config, port, introduce: await surroundings.loadIntroduce() };
+}
+
+function memberOf(joined: Joined, storage: Storage): ClusterStart {
   storeNodes(storage, joined.nodes);
   syncRecord(storage, joined.record);
   return { kind: "member", record: joined.record, isAlone: false };

@@ -10,11 +10,14 @@ import { toldLevels } from "../level/peer-levels";
 import { noteFirstFactor } from "../replicas/replica-rows";
 import { badOption, syncRecord } from "./cluster-start";
 import type { Addresses, ClusterStart } from "./cluster-start";
+import { knownMember, noteMember } from "./known-cluster";
 import { eventually } from "../membership/membership-change";
 
 const MEET_AGAIN_MS = 100;
 /** How long the log keeps quiet about first members that are only slow to start. */
 const TIMEOUT_MS = 2000;
+/** With --rejoin, a first member listens this long before it founds. Members that --cluster does not name look for it once a second. */
+const LISTEN_MS = 3000;
 
 export interface FirstMeetingOptions extends ClusterScope {
   /** The number of groups of this node. */
@@ -32,6 +35,8 @@ export class FirstMeeting {
   /** The level that each other first member can run, or at which it has founded the cluster. */
   private readonly levels = new Map<number, number>();
   private isOver = false;
+  /** With --rejoin, the node takes no part in a founding before this time. */
+  private listensUntilMs = Infinity;
 
   constructor(private readonly options: FirstMeetingOptions) {
     const { config, shards, start, storage, level } = options;
@@ -59,15 +64,17 @@ export class FirstMeeting {
    * a BasaltError if this node cannot be part of the cluster.
    */
   async found(addresses: Addresses, introduce: Introduce): Promise<ClusterRecord | undefined> {
-    const { config, logger, clock, scheduler } = this.options;
+    const { config, logger, clock, scheduler, storage } = this.options;
     const { founding } = this;
-    const others = [...addresses].filter(([id]) => id !== config.nodeId);
+    const others = [...addresses].flatMap(([id, address]) => (id === config.nodeId ? [] : address));
     const startMs = clock.monotonicMs();
+    this.listensUntilMs = startMs + LISTEN_MS;
     let hasWaited = false;
     for (;;) {
-      for (const [, address] of others) await this.meet(address, introduce);
+      const known = knownMember(storage);
+      for (const address of known ? [known, ...others] : others) await this.meet(address, introduce);
       if (founding.cluster !== undefined || this.isOver) break;
-      if (!hasWaited && clock.monotonicMs() - startMs > TIMEOUT_MS) {
+      if (!hasWaited && clock.monotonicMs() - startMs > TIMEOUT_MS + (this.rejoins ? LISTEN_MS : 0)) {
         hasWaited = true;
         logger.info({ missing: founding.missing }, "waiting for the other first members of the cluster");
       }
@@ -88,7 +95,20 @@ export class FirstMeeting {
   hear(other: IntroductionMessage): IntroductionMessage {
     const refusal = this.take(other);
     if (refusal !== undefined) this.report(refusal.reason, { node: other.node });
+    if (this.rejoins && refusal?.isFinal === true && other.clusterId !== this.introduction.clusterId)
+      noteMember(this.options.storage, other.nodes[0]?.address ?? "");
     return this.introduction;
+  }
+
+  private get rejoins(): boolean {
+    return this.options.config.rejoin === "yes";
+  }
+
+  private get mayFound(): boolean {
+    const { clock, storage } = this.options;
+    return (
+      !this.rejoins || (clock.monotonicMs() >= this.listensUntilMs && knownMember(storage) === undefined)
+    );
   }
 
   private get introduction(): IntroductionMessage {
@@ -96,6 +116,9 @@ export class FirstMeeting {
   }
 
   private take(other: IntroductionMessage): ReturnType<Founding["hear"]> {
+    // A node that names no first members only asks whether there is a cluster (rejoining.ts).
+    if (!other.isFounded && other.members.length === 0) return undefined;
+    if (!other.isFounded && this.founding.cluster === undefined && !this.mayFound) return undefined;
     this.levels.set(other.node, other.isFounded ? other.clusterLevel : other.highestLevel);
     return this.founding.hear(introductionOf(other));
   }
@@ -111,7 +134,12 @@ export class FirstMeeting {
       return;
     }
     const refusal = this.take(answer);
-    if (refusal?.isFinal === true) throw badOption(refusal.reason);
+    if (refusal?.isFinal === true) {
+      if (!this.rejoins) throw badOption(refusal.reason);
+      noteMember(this.options.storage, address);
+      const reason = `Node ${answer.node} belongs to a cluster already. This node starts again, and joins it.`;
+      throw new BasaltError("CLUSTER_EXISTS", reason);
+    }
     if (refusal !== undefined) this.report(refusal.reason, { address });
   }
 

@@ -6,17 +6,17 @@ import type { NodeRow } from "../nodes/node-row";
 import type { ClusterRecord } from "../../raft/host/index";
 import { toldLevels } from "../level/peer-levels";
 import { addressOf } from "../addresses";
+import type { Introduce } from "../repair/release-request";
 import type { Surroundings } from "../surroundings";
-
-/** Asks the node at `address` to add this one to its cluster. Rejects with a BasaltError. */
-export type AskToJoin = (address: string, introduction: Introduction) => Promise<Introduction>;
 
 export interface JoiningOptions extends Surroundings, Needs<"config" | "level"> {
   /** The port on which this node will listen for others. */
   readonly port: number;
-  readonly ask: AskToJoin;
-  /** Set if the node returns after a repair. It then asks until it is added, or this says true. */
-  readonly isStopping?: (() => boolean) | undefined;
+  readonly introduce: Introduce;
+  /** The node returns after a repair, so it gets a vote only if it had one. */
+  readonly isReturning?: boolean;
+  /** Asked after each failed attempt. Without it, the node gives up after a timeout. */
+  readonly givesUp?: () => boolean;
 }
 
 export interface Joined {
@@ -34,7 +34,6 @@ export async function joinCluster(addresses: readonly string[], options: Joining
   const { config, port, storage, logger } = options;
   const { incarnation } = storage;
   const node = config.nodeId;
-  const returns = options.isStopping !== undefined;
   const address = config.cluster?.get(node) ?? addressOf(config.peerHost ?? config.advertiseHost, port);
   const own = { node, incarnation, address, redisAddress: "" };
   const introduction: Introduction = {
@@ -45,12 +44,12 @@ export async function joinCluster(addresses: readonly string[], options: Joining
     members: [],
     shards: 1,
     nodes: [own],
-    repair: returns ? "return" : undefined,
+    repair: options.isReturning === true ? "return" : undefined,
     ...toldLevels(options.level),
   };
   logger.info({ address: addresses.join(", ") }, "asking the cluster to add this node");
   const { clusterId, members, shards, nodes, clusterLevel } = await persistently(
-    (attempt) => options.ask(addresses[attempt % addresses.length]!, introduction),
+    (attempt) => options.introduce(addresses[attempt % addresses.length]!, "join", introduction),
     options,
   );
   logger.info({ cluster: clusterId, nodes: nodes.map((one) => one.node) }, "the cluster has added this node");
@@ -65,7 +64,7 @@ export async function joinCluster(addresses: readonly string[], options: Joining
 /** Asks again while the cluster cannot answer. A refusal is final. */
 async function persistently(
   ask: (attempt: number) => Promise<Introduction>,
-  { config, clock, scheduler, isStopping }: JoiningOptions,
+  { config, clock, scheduler, givesUp }: JoiningOptions,
 ): Promise<Introduction> {
   // Core 1 is a member, so the address is right. A core that gave up would stop its whole server.
   const endMs =
@@ -76,7 +75,7 @@ async function persistently(
     } catch (error) {
       const isPassing =
         error instanceof BasaltError && ["NO_LEADER", "NODE_UNREACHABLE"].includes(error.code);
-      if (!isPassing || (isStopping?.() ?? clock.monotonicMs() >= endMs)) throw error;
+      if (!isPassing || (givesUp?.() ?? clock.monotonicMs() >= endMs)) throw error;
     }
     await new Promise<void>((resolve) => void scheduler.after(AGAIN_MS, resolve));
   }

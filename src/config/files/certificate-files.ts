@@ -21,6 +21,8 @@ export interface TlsCertificates extends OwnCertificate {
   /** The authority of client certificates. Without it, clients are not asked for one. */
   readonly clientAuthority: Buffer | undefined;
   readonly needsClientCertificate: boolean;
+  /** The field of a client's certificate that names its user. Only the port for Redis clients reads it. */
+  readonly userField?: "CN" | "URI" | undefined;
 }
 
 export interface TlsFiles extends OwnCertificate {
@@ -73,6 +75,11 @@ export function readAuthority(option: string, path: string | undefined): Buffer 
   const authority = read(option, path);
   certificatesIn(option, path, authority);
   return authority;
+}
+
+/** When each certificate in the contents of a file expires, in milliseconds since the epoch. */
+export function validityEndsOf(option: string, pem: Buffer): number[] {
+  return certificatesIn(option, "in use", pem).map(({ validTo }) => Date.parse(validTo));
 }
 
 function read(option: string, path: string): Buffer {

@@ -1,4 +1,5 @@
 // Keeps secrets out of the process list: reads them from files, and hides those on the command line.
+import { existsSync } from "node:fs";
 import { optionName } from "../parsing/option-table";
 import type { OptionTable } from "../parsing/option-table";
 import { badOption, readText } from "../parsing/sources";
@@ -15,7 +16,7 @@ export function withSecretFiles(
 ): GivenValue[] {
   const secrets = source.flatMap(({ key, text: path, place }) => {
     const secretKey = table[key]?.fileOf;
-    if (secretKey === undefined) return [];
+    if (secretKey === undefined || (table[key]?.mayBeMissing === true && !existsSync(path))) return [];
     const secret = secretIn(path, place);
     const doubt = DOUBTS.find(([form]) => form.test(secret))?.[1];
     if (doubt !== undefined)
@@ -43,6 +44,14 @@ const DOUBTS: readonly (readonly [RegExp, string])[] = [
   [/\s#/, "seems to end with a comment"],
   [/^(["']).*\1$/, "stands in quotes"],
 ];
+
+/** The options of nodes and of the command line, as `peers/` takes them. */
+export function clusterSecretsOf(options: {
+  readonly clusterSecret: string;
+  readonly previousClusterSecret?: string | undefined;
+}): { readonly secret: string; readonly previousSecret: string | undefined } {
+  return { secret: options.clusterSecret, previousSecret: options.previousClusterSecret };
+}
 
 /** Warnings about files whose secret does not count, because the same source gives it directly. */
 export function unusedSecretFiles(table: OptionTable, source: readonly GivenValue[]): string[] {

@@ -12,7 +12,7 @@ import {
 } from "../parsing/option-kinds";
 import type { OptionKind } from "../parsing/option-kinds";
 import { option, optional, secretFileOption } from "../parsing/option-table";
-import { DEFAULT_ADMIN_PORT, DEFAULT_GRPC_PORT } from "./server-options";
+import { DEFAULT_ADMIN_PORT, DEFAULT_GRPC_PORT, serverOptions } from "./server-options";
 import { tlsOptions } from "./tls-options";
 
 export const clusterOptions = {
@@ -26,6 +26,8 @@ export const clusterOptions = {
   passwordFile: secretFileOption("password"),
   clusterSecret: option(secretKind, "", "the cluster's secret"),
   clusterSecretFile: secretFileOption("clusterSecret"),
+  previousClusterSecret: serverOptions.previousClusterSecret,
+  previousClusterSecretFile: serverOptions.previousClusterSecretFile,
   ...tlsOptions,
 };
 

@@ -23,6 +23,7 @@ export const OPTIONS_BY_REDIS_NAME: ReadonlyMap<string, string> = new Map([
   ["tls-key-file", "redis-tls-key"],
   ["tls-ca-cert-file", "redis-tls-ca"],
   ["tls-auth-clients", "redis-tls-clients"],
+  ["tls-auth-clients-user", "redis-tls-clients-user"],
 ]);
 
 /** The first match counts. */

@@ -59,6 +59,7 @@ export const routerOptions = {
   tlsCa: optional(fileKind, "authority that has issued the certificates of nodes at https:// addresses"),
   tlsCert: optional(fileKind, "certificate to show to these nodes"),
   tlsKey: optional(fileKind, "private key of that certificate"),
+  certificateWarning: serverOptions.certificateWarning,
   logLevel: serverOptions.logLevel,
 };
 

@@ -144,7 +144,21 @@ export const serverOptions = {
     "secret that all members share; required if they listen beyond this machine",
   ),
   clusterSecretFile: secretFileOption("clusterSecret"),
+  previousClusterSecret: optional(
+    secretKind,
+    "while the secret changes: the one that other nodes may still have",
+  ),
+  previousClusterSecretFile: {
+    ...secretFileOption("previousClusterSecret"),
+    meaning: "file that has the value of --previous-cluster-secret; it may be missing",
+    mayBeMissing: true,
+  },
   ...tlsOptions,
+  certificateWarning: option(
+    secondsKind(0, 365 * 86_400),
+    14 * 86_400,
+    "warn this long before a certificate expires",
+  ),
   clusterMode: option(
     yesNoKind,
     "no",
@@ -171,6 +185,11 @@ export const serverOptions = {
     "no: pipelined writes keep their order only within a shard, which can be faster",
   ),
   join: optional(addressKind, "ask the cluster of this node to add the one that starts"),
+  rejoin: option(
+    yesNoKind,
+    "no",
+    "yes: with an empty directory, join the cluster of --cluster or --join if it exists, and replace an earlier node with this id",
+  ),
   routerPort: optionalPort(DEFAULT_API_PORTS.routerPort, "port for the router's HTTP API"),
   managerPort: optionalPort(DEFAULT_API_PORTS.managerPort, "port for the manager's HTTP API and the console"),
   routerMetricsPort: option(portKind, 9090, "port for Prometheus metrics, /health and /ready"),

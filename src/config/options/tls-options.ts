@@ -22,4 +22,9 @@ export const redisTlsOptions = {
     "required",
     "with --redis-tls-ca: whether clients need a certificate",
   ),
+  redisTlsClientsUser: option(
+    wordKind("off", "CN", "URI"),
+    "off",
+    "log a Redis client in as the user that this field of its certificate names",
+  ),
 };

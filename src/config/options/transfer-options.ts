@@ -73,6 +73,8 @@ const login = {
   passwordFile: clusterOptions.passwordFile,
   clusterSecret: { ...clusterOptions.clusterSecret, meaning: "with --address: the cluster's secret" },
   clusterSecretFile: clusterOptions.clusterSecretFile,
+  previousClusterSecret: clusterOptions.previousClusterSecret,
+  previousClusterSecretFile: clusterOptions.previousClusterSecretFile,
 };
 
 export const accessKeyOptions = { endpoint, ...login, ...certificates };

@@ -244,7 +244,9 @@ export function wordKind<const Words extends readonly string[]>(...words: Words)
     words,
     parse(text) {
       const lower = text.toLowerCase();
-      const word = words.find((candidate) => candidate === lower || candidate === SYNONYMS.get(lower));
+      const word = words.find(
+        (candidate) => candidate.toLowerCase() === lower || candidate === SYNONYMS.get(lower),
+      );
       if (word !== undefined) return { value: word };
       return { expected: `${words.slice(0, -1).join(", ")} or ${words.at(-1)}` };
     },

@@ -13,6 +13,8 @@ export interface Option<T> {
   readonly shownDefault?: string | undefined;
   /** The key of a secret option. This option names a file that has its value. */
   readonly fileOf?: string;
+  /** If that file does not exist, the secret is not set. */
+  readonly mayBeMissing?: boolean;
   /** No variable sets it. */
   readonly isFlagOnly?: boolean;
   /** A sentence to log at start if the option has this value. */

@@ -6,7 +6,7 @@ import type { ByteString } from "../../base/index";
 import type { LiveSettings } from "../settings/live-settings";
 
 export interface DeniedAccess {
-  readonly reason: "command" | "key" | "channel" | "auth";
+  readonly reason: "command" | "key" | "channel" | "auth" | "tls-cert";
   readonly context: "toplevel" | "multi" | "lua";
   /** The command, key or channel. For a failed login, the command that tried it. */
   readonly object: ByteString;

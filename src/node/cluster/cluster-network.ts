@@ -232,7 +232,11 @@ export class ClusterNetwork {
       throw new BasaltError("NODE_REMOVED", removalOf(other.node));
     }
     if (this.options.bans.has(other)) throw new BasaltError("NODE_REMOVED", banOf(other.node));
-    if (other.clusterId !== this.clusterId) return this.meeting.hear(other);
+    if (other.clusterId !== this.clusterId) {
+      // A node that has lost its directory learns which earlier node has its id.
+      const isTaken = row?.isRemoved === false && !other.isFounded && !this.options.bans.has(row);
+      return { ...this.meeting.hear(other), nodes: isTaken ? [row] : [] };
+    }
     const outdated = this.starts.whyOutdated(other);
     if (outdated !== undefined) throw new BasaltError("OLD_COPY", outdated);
     this.refuseSecondProcess(other);
@@ -316,7 +320,7 @@ export class ClusterNetwork {
     };
   }
 
-  /** A node with damaged files wants to leave all groups. */
+  /** A node with damaged or lost files wants to leave all groups. */
   private async released(other: Introduction): Promise<Introduction> {
     const { node, incarnation, clusterId } = other;
     if (clusterId !== this.clusterId)

@@ -11,9 +11,15 @@ import type { SignRoutes } from "./watchdog-orders";
 const CLUSTER_HEADER = "basalt-cluster";
 const NODE_HEADER = "basalt-node";
 
+/** A connected node, and the secret that it accepts. */
+export interface SignTarget {
+  readonly address: string;
+  readonly secret: string;
+}
+
 export function signRoutes(
-  addresses: readonly string[],
-  { nodeId, clusterId, secret }: Identity,
+  nodes: readonly SignTarget[],
+  { nodeId, clusterId }: Identity,
   files: TlsFiles | undefined,
 ): SignRoutes {
   const headers = {
@@ -23,20 +29,22 @@ export function signRoutes(
     te: "trailers",
     [CLUSTER_HEADER]: clusterId(),
     [NODE_HEADER]: String(nodeId),
-    ...(secret !== "" && { [SECRET_HEADER]: secret }),
   };
+  const targets = nodes.map(({ address, secret }) => {
+    return { address, headers: { ...headers, ...(secret !== "" && { [SECRET_HEADER]: secret }) } };
+  });
   const tls = files && {
     servername: SERVER_NAME,
     cert: String(files.certificate),
     key: String(files.key),
     ca: String(files.authority),
   };
-  return { addresses, headers, tls };
+  return { targets, tls };
 }
 
 export function busyHandler(identity: Identity, busy: (node: number) => void) {
   return ({ metadata }: ServerUnaryCall<Buffer, Buffer>, answer: sendUnaryData<Buffer>): void => {
-    if (!isAuthorized(metadata, identity.secret) || metadata.get(CLUSTER_HEADER)[0] !== identity.clusterId())
+    if (!isAuthorized(metadata, identity) || metadata.get(CLUSTER_HEADER)[0] !== identity.clusterId())
       return answer({ code: Status.PERMISSION_DENIED, details: "The caller is no node of this cluster." });
     busy(Number(metadata.get(NODE_HEADER)[0]));
     answer(null, Buffer.alloc(0));

@@ -5,9 +5,11 @@ export const BEAT_MS = 50;
 
 /** How to send signs. Each of these messages replaces the one before. */
 export interface SignRoutes {
-  /** Of the connected nodes, as "host:port". */
-  readonly addresses: readonly string[];
-  readonly headers: Readonly<Record<string, string>>;
+  /** The connected nodes, at "host:port". */
+  readonly targets: readonly {
+    readonly address: string;
+    readonly headers: Readonly<Record<string, string>>;
+  }[];
   readonly tls: Readonly<Record<"servername" | "cert" | "key" | "ca", string>> | undefined;
 }
 

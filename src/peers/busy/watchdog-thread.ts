@@ -30,7 +30,7 @@ class Signs {
   private readonly sessions = new Map<string, ClientHttp2Session>();
   /** A node that is busy itself finds one waiting sign, not fifty. */
   private readonly unanswered = new WeakSet<ClientHttp2Session>();
-  private routes: SignRoutes = { addresses: [], headers: {}, tls: undefined };
+  private routes: SignRoutes = { targets: [], tls: undefined };
   private lastSign = 0n;
   /** Since its last beat, the JavaScript thread has waited for this much longer than it has run. */
   private blockedMs = 0;
@@ -42,7 +42,7 @@ class Signs {
   setRoutes(routes: SignRoutes): void {
     this.routes = routes;
     for (const [address, session] of this.sessions) {
-      if (routes.addresses.includes(address)) continue;
+      if (routes.targets.some((target) => target.address === address)) continue;
       session.destroy();
       this.sessions.delete(address);
     }
@@ -60,7 +60,7 @@ class Signs {
     if (this.blockedMs > MAX_BLOCKED_MS) return this.complain(busyMs);
     if (busyMs > MAX_BUSY_MS || now - this.lastSign < SIGN_EVERY_MS) return;
     this.lastSign = now;
-    for (const address of this.routes.addresses) this.send(this.sessionTo(address));
+    for (const { address, headers } of this.routes.targets) this.send(this.sessionTo(address), headers);
   }
 
   /** The logger belongs to the thread that waits. */
@@ -87,11 +87,11 @@ class Signs {
     return session;
   }
 
-  private send(session: ClientHttp2Session): void {
+  private send(session: ClientHttp2Session, headers: Readonly<Record<string, string>>): void {
     if (this.unanswered.has(session)) return;
     this.unanswered.add(session);
     const limit = setTimeout(() => session.destroy(), MAX_BUSY_MS);
-    const call = session.request(this.routes.headers);
+    const call = session.request(headers);
     call.on("error", () => session.destroy());
     call.on("close", () => {
       clearTimeout(limit);

@@ -32,7 +32,7 @@ export class Watchdog {
 
   private update(): void {
     const routes = this.options.routes();
-    if (this.thread === undefined && routes.addresses.length === 0) return;
+    if (this.thread === undefined && routes.targets.length === 0) return;
     if (isDeepStrictEqual(routes, this.routes)) return;
     this.routes = routes;
     try {

@@ -6,11 +6,13 @@ import type { Lane } from "../lanes/lane";
 import type { LinkLog } from "./link-log";
 import { RELAY_PREFACE, Relays } from "./relay";
 import type { RelaysOptions } from "./relay";
+import type { SecretChoice } from "./secret-choice";
 import { Trunk } from "../transport/trunk";
 import type { OpenCall, Wire } from "../transport/wires";
 
 export interface AdmissionOptions extends RelaysOptions {
   readonly identity: Identity;
+  readonly secrets: SecretChoice;
   /** The lane to a node, and its log. The node may be new. */
   readonly laneTo: (node: number, name: LaneName) => { readonly lane: Lane; readonly log: LinkLog };
   /** For refused streams. Their node ids prove nothing. */
@@ -40,7 +42,7 @@ export class Admission {
   }
 
   acceptCall(open: OpenCall, caller: Caller): void {
-    const { identity, laneTo, strangerLog, wires } = this.options;
+    const { identity, secrets, laneTo, strangerLog, wires } = this.options;
     const cancelLimit = wires.after(HANDSHAKE_TIMEOUT_MS, () => call.end("There was no hello in time."));
     let log = strangerLog;
     const received = (first: Buffer): void => {
@@ -48,10 +50,11 @@ export class Admission {
       const greeting = this.isClosed ? "The node is stopping." : greetingOf(first, identity);
       if (typeof greeting === "string") return call.end(greeting);
       caller.admit();
-      const { from, lane: name } = greeting;
+      const { from, lane: name, secret } = greeting;
+      secrets.note(from, secret);
       const to = laneTo(from, name);
       log = to.log;
-      call.write(helloTo(from, name, identity));
+      call.write(helloTo(from, name, identity, secret));
       to.lane.connect(call, greeting.highestLevel);
       log.connected();
     };

@@ -1,9 +1,10 @@
 // Keeps a lane connected from the side that opens its streams. After a failure it tries again, at first soon, later twice
 // a second.
-import { HANDSHAKE_TIMEOUT_MS, greetingOf, helloTo } from "./handshake";
+import { HANDSHAKE_TIMEOUT_MS, SECRETS_DIFFER, greetingOf, helloTo } from "./handshake";
 import type { Greeting, Identity } from "./handshake";
 import type { Lane } from "../lanes/lane";
 import type { LinkLog } from "./link-log";
+import type { SecretChoice } from "./secret-choice";
 import type { LaneCall, OpenCall, Timers } from "../transport/wires";
 
 const FIRST_DELAY_MS = 25;
@@ -13,6 +14,7 @@ const LONGEST_DELAY_MS = 500;
 export interface DiallerOptions {
   readonly lane: Lane;
   readonly identity: Identity;
+  readonly secrets: SecretChoice;
   readonly log: LinkLog;
   readonly timers: Timers;
   readonly opener: (lane: Lane, address: string) => OpenCall;
@@ -61,8 +63,8 @@ export class Dialler {
     this.call?.end(reason);
   }
 
-  private dial(): void {
-    const { lane, identity, log, timers, opener, mayDial, greeted, ways } = this.options;
+  private dial(isSecondSecret = false): void {
+    const { lane, identity, secrets, log, timers, opener, mayDial, greeted, ways } = this.options;
     if (mayDial?.() === false) return;
     // Another node has told the address.
     if (!URL.canParse(`http://${this.address}`)) {
@@ -71,6 +73,7 @@ export class Dialler {
     }
     const cancelLimit = timers.after(HANDSHAKE_TIMEOUT_MS, () => call.end("It did not answer in time."));
     let wasConnected = false;
+    const secret = secrets.of(lane.node);
     const received = (first: Buffer): void => {
       cancelLimit();
       const greeting = greetingOf(first, identity);
@@ -85,13 +88,17 @@ export class Dialler {
       cancelLimit();
       this.call = undefined;
       if (this.isStopped) return;
+      if (reason.includes(SECRETS_DIFFER) && secrets.refused(lane.node, secret) && !isSecondSecret) {
+        this.cancelDial = timers.afterTurn(() => this.dial(true));
+        return;
+      }
       // A detour that fails says nothing about the node.
       if (wasConnected || ways?.isDetour() !== true) log.failed(this.address, reason);
       if (!wasConnected && ways?.tryAnother() === true) this.cancelDial = timers.afterTurn(() => this.dial());
       else this.dialLater();
     });
     this.call = call;
-    call.write(helloTo(lane.node, lane.name, identity));
+    call.write(helloTo(lane.node, lane.name, identity, secret));
   }
 
   private dialLater(): void {

@@ -2,16 +2,19 @@
 // the node that the other expects.
 import { FORMAT_VERSION, decodeFrame, encodeHello } from "../../proto/index";
 import type { Hello, LaneName } from "../../proto/index";
-import { isSameSecret } from "../admin/cluster-secret";
+import { isSameSecret, secretsOf } from "../admin/cluster-secret";
+import type { ClusterSecrets } from "../admin/cluster-secret";
 
 /** Both sides give up if there is no hello by then. */
 export const HANDSHAKE_TIMEOUT_MS = 3000;
 
-export interface Identity {
+/** Callers recognize this refusal by its text, which all releases share. */
+export const SECRETS_DIFFER = "The cluster secrets differ. Give all nodes the same one.";
+
+export interface Identity extends ClusterSecrets {
   readonly nodeId: number;
   /** Nodes refuse connections from another cluster. "" until this node belongs to one: then it accepts only introductions. */
   readonly clusterId: () => string;
-  readonly secret: string;
   /** This node's present state, for a hello. */
   readonly place: () => Pick<
     Hello,
@@ -23,8 +26,8 @@ export interface Identity {
   readonly greeted: (hello: Hello) => string | undefined;
 }
 
-export function helloTo(to: number, lane: LaneName, identity: Identity): Buffer {
-  const { nodeId: from, clusterId, secret, place, levels } = identity;
+export function helloTo(to: number, lane: LaneName, identity: Identity, secret = identity.secret): Buffer {
+  const { nodeId: from, clusterId, place, levels } = identity;
   const named = { formatVersion: FORMAT_VERSION, clusterId: clusterId(), from, to, lane, secret };
   return encodeHello({ ...named, ...place(), ...levels() });
 }
@@ -34,6 +37,8 @@ export interface Greeting {
   readonly from: number;
   readonly lane: LaneName;
   readonly highestLevel: number;
+  /** An answer repeats it. So a caller with the previous secret does not learn the current one. */
+  readonly secret: string;
 }
 
 /**
@@ -56,20 +61,18 @@ export function greetingOf(frame: Buffer, identity: Identity): Greeting | string
   if (to !== nodeId) return `Node ${to} was expected, but this is node ${nodeId}. Check the addresses.`;
   if (from === nodeId || from === 0) return `Two nodes have the id ${from}.`;
   if (lane === undefined) return "The lane is unknown.";
-  return identity.greeted(hello) ?? { from, lane, highestLevel: hello.highestLevel };
+  return identity.greeted(hello) ?? { from, lane, highestLevel: hello.highestLevel, secret: hello.secret };
 }
 
 /** Why this node cannot talk to the sender at all. */
 export function whyStranger(
   { formatVersion, secret }: { readonly formatVersion: number; readonly secret: string },
-  identity: Pick<Identity, "secret">,
+  secrets: ClusterSecrets,
 ): string | undefined {
   if (formatVersion !== FORMAT_VERSION) {
     return `The nodes speak different versions: ${formatVersion} and ${FORMAT_VERSION}. Run the same release on both.`;
   }
-  if (!isSameSecret(secret, identity.secret))
-    return "The cluster secrets differ. Give all nodes the same one.";
-  return undefined;
+  return secretsOf(secrets).some((own) => isSameSecret(secret, own)) ? undefined : SECRETS_DIFFER;
 }
 
 /** undefined if the frame is no hello. */

@@ -28,11 +28,12 @@ export class PeerDialling {
     private readonly options: PeerDiallingOptions,
     private address: string,
   ) {
-    const { urgent, others, identity, log, wires } = options;
+    const { urgent, others, identity, secrets, log, wires } = options;
     const route = new Route(options);
     this.route = route;
     const common = {
       identity,
+      secrets,
       log,
       timers: wires,
       opener: (lane: Lane, to: string) => this.opener(lane, to),

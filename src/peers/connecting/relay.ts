@@ -28,7 +28,7 @@ export function relayRequest(to: number, { nodeId: from, clusterId, secret, leve
 }
 
 export interface RelaysOptions {
-  readonly identity: Pick<Identity, "clusterId" | "secret">;
+  readonly identity: Pick<Identity, "clusterId" | "secret" | "previousSecret">;
   readonly wires: Wires;
   /** undefined unless this node is connected to that one. So a relay leads only to members, and only from members. */
   readonly addressOf: (node: number) => string | undefined;

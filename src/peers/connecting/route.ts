@@ -4,12 +4,14 @@
 //                                         └── a probe of the direct link succeeds ──▶ direct
 import type { Identity } from "./handshake";
 import { relayRequest } from "./relay";
+import type { SecretChoice } from "./secret-choice";
 import { Trunk } from "../transport/trunk";
 import type { Wire, Wires } from "../transport/wires";
 
 export interface RouteOptions {
   readonly node: number;
   readonly identity: Identity;
+  readonly secrets: SecretChoice;
   readonly wires: Wires;
   /** The other nodes that can relay, with their addresses. */
   readonly relays: () => readonly Relay[];
@@ -37,9 +39,10 @@ export class Route {
   constructor(private readonly options: RouteOptions) {}
 
   connect(address: string): Wire {
-    const { node, identity, wires } = this.options;
+    const { node, identity, secrets, wires } = this.options;
     const wire = wires.connect(this.relay?.address ?? address);
-    if (this.relay !== undefined) wire.write(relayRequest(node, identity));
+    if (this.relay !== undefined)
+      wire.write(relayRequest(node, { ...identity, secret: secrets.of(this.relay.node) }));
     return wire;
   }
 

@@ -4,7 +4,7 @@ import type { Socket } from "node:net";
 import { Server, status } from "@grpc/grpc-js";
 import { callerAddress } from "../../access/index";
 import { BasaltError, errorText } from "../../base/index";
-import { SECRET_HEADER, isSameSecret } from "../admin/cluster-secret";
+import { SECRET_HEADER, admitsCaller, secretsOf } from "../admin/cluster-secret";
 import type { PortService } from "../admin/schema-file";
 import type { Admission, Caller } from "../connecting/admission";
 import { busyHandler } from "../busy/busy-call";
@@ -97,8 +97,12 @@ export class Acceptor {
 
   private route(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, leaveToGrpc: () => void): void {
     const address = callerOf(stream.session?.socket);
-    const { secret } = this.options.identity;
-    if (secret === "" && this.options.tls === undefined && callerAddress(LOOPBACK, headers) !== LOOPBACK)
+    const { identity, tls } = this.options;
+    if (
+      secretsOf(identity).includes("") &&
+      tls === undefined &&
+      callerAddress(LOOPBACK, headers) !== LOOPBACK
+    )
       return this.strangers.called(stream, headers, () => refuseProxied(stream));
     if (headers[":path"] === CONNECT_PATH) {
       const open: OpenCall = (listener, ended) => acceptCall(stream, listener, ended);
@@ -106,8 +110,7 @@ export class Acceptor {
         this.options.admission.acceptCall(open, this.callerAt(address)),
       );
     }
-    if (secret === "" || isSameSecret(String(headers[SECRET_HEADER] ?? ""), secret))
-      this.strangers.admit(address);
+    if (admitsCaller(String(headers[SECRET_HEADER] ?? ""), identity)) this.strangers.admit(address);
     this.strangers.called(stream, headers, leaveToGrpc);
   }
 

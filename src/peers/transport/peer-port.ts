@@ -3,6 +3,7 @@ import { logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
 import { Acceptor } from "./acceptor";
 import type { AcceptorOptions } from "./acceptor";
 import { signRoutes } from "../busy/busy-call";
+import type { SignTarget } from "../busy/busy-call";
 import { Watchdog } from "../busy/watchdog";
 import { introduce } from "../introductions";
 import type { Introduction, IntroductionPurpose } from "../introductions";
@@ -17,7 +18,7 @@ export interface PeerPort {
 }
 
 export interface PortUser extends Pick<AcceptorOptions, "identity" | "admission" | "strangerLog" | "busy"> {
-  readonly addressesForSigns: () => readonly string[];
+  readonly signTargets: () => readonly SignTarget[];
 }
 
 export type OpenPort = (options: NodeLinksOptions, user: PortUser) => PeerPort;
@@ -25,14 +26,14 @@ export type OpenPort = (options: NodeLinksOptions, user: PortUser) => PeerPort;
 export const openGrpcPort: OpenPort = ({ introduced, services = [], tls, limits, logger }, user) => {
   // This room logs or throws every failure. Without this line, gRPC would also write it to standard error.
   setLogVerbosity(logVerbosity.NONE);
-  const { identity, addressesForSigns } = user;
+  const { identity, signTargets } = user;
   const strangerLimits = { ...STRANGER_LIMITS, ...limits?.strangers };
   const acceptor = new Acceptor({ ...user, introduced, strangerLimits, services, tls });
-  const watchdog = new Watchdog({ routes: () => signRoutes(addressesForSigns(), identity, tls), logger });
+  const watchdog = new Watchdog({ routes: () => signRoutes(signTargets(), identity, tls), logger });
   return {
     listen: (host, port) => acceptor.listen(host, port),
     introduce: (address, purpose, introduction) =>
-      introduce(address, purpose, introduction, { secret: identity.secret, tls }),
+      introduce(address, purpose, introduction, { ...identity, tls }),
     close: async () => void (await Promise.all([acceptor.close(), watchdog.stop()])),
   };
 };

@@ -5,7 +5,13 @@ import type { TlsCertificates } from "../../adapters/redis/index";
 import { BasaltError, machineOf } from "../../base/index";
 import type { Clock } from "../../base/index";
 import { endpointOf, notLeading } from "../../cluster/index";
-import { DEFAULT_ADMIN_PORT, DEFAULT_API_PORTS, optionName, readTlsFiles } from "../../config/index";
+import {
+  DEFAULT_ADMIN_PORT,
+  DEFAULT_API_PORTS,
+  optionName,
+  clusterSecretsOf,
+  readTlsFiles,
+} from "../../config/index";
 import type { PortSetting, ServerConfig } from "../../config/index";
 import { CallStatistics } from "../../observability/index";
 import type { Logger } from "../../observability/index";
@@ -117,10 +123,10 @@ function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptio
         const { AdminServer } = await import("../../adapters/grpc/index.js");
         return new AdminServer({
           control: () => node.control,
-          secret: (config.core?.server ?? config).clusterSecret,
+          secrets: clusterSecretsOf(config.core?.server ?? config),
           hasGrpcPort: hasGrpcPort(node),
           peers: {
-            secret: node.options.config.clusterSecret,
+            ...clusterSecretsOf(node.options.config),
             tls: node.cluster && readTlsFiles(config, clock.wallMs()),
           },
           statistics: managerCalls,

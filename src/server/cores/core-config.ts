@@ -76,5 +76,11 @@ export function configOfCore(
 /** For a server without a gRPC port. Its cores still need one another, but nobody else may get in. */
 export function withPrivatePeers(config: ServerConfig): ServerConfig {
   const { peerPort, secret } = config.core!;
-  return { ...config, peerHost: LOOPBACK, grpcPort: peerPort, clusterSecret: secret };
+  return {
+    ...config,
+    peerHost: LOOPBACK,
+    grpcPort: peerPort,
+    clusterSecret: secret,
+    previousClusterSecret: undefined,
+  };
 }

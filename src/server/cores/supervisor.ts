@@ -1,5 +1,6 @@
 // Runs a server with several cores: starts a process for each, replaces those that crash, and stops them together.
 import { randomBytes } from "node:crypto";
+import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { BasaltError, MAX_NODE_WITH_CORES } from "../../base/index";
@@ -31,7 +32,17 @@ export async function startCores(config: ServerConfig, logger: Logger): Promise<
   if (config.corePorts + PORTS_PER_CORE * cores > 2 ** 16)
     throw new BasaltError("BAD_OPTION", `--core-ports is too high for ${PORTS_PER_CORE * cores} ports.`);
   const supervisor = new Supervisor({ ...config, cores }, logger);
-  const started = await Promise.race([supervisor.start().catch((error: Error) => error), supervisor.failed]);
+  // With --rejoin, core 1 may wait for its cluster without a limit.
+  const signalled = (config.rejoin === "yes" ? ["SIGTERM", "SIGINT"] : []).map((signal) =>
+    once(process, signal).then(
+      () => new BasaltError("JOIN_STOPPED", "The node was stopped before it had joined."),
+    ),
+  );
+  const started = await Promise.race([
+    supervisor.start().catch((error: Error) => error),
+    supervisor.failed,
+    ...signalled,
+  ]);
   if (!(started instanceof Error)) return started;
   await supervisor.stop();
   throw started;

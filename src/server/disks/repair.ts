@@ -3,14 +3,7 @@ import { asBasaltError, loadAddon } from "../../addon/index";
 import { BasaltError, errorText } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
 import { askForRelease } from "../../cluster/index";
-import type {
-  Damage,
-  Introduce,
-  MemberRecord,
-  ReleaseAnswer,
-  RepairStage,
-  StartSurroundings,
-} from "../../cluster/index";
+import type { Damage, Introduce, MemberRecord, ReleaseAnswer, RepairStage } from "../../cluster/index";
 import type { ServerConfig } from "../../config/index";
 import type { DamageState, Node } from "../../node/index";
 import type { Logger } from "../../observability/index";
@@ -68,10 +61,15 @@ export class Repair {
   }
 
   /** For `clusterStart`, once the directory was emptied. */
-  get returning(): StartSurroundings["returning"] {
-    if (this.stage !== "joining") return undefined;
-    return { addresses: this.record!.addresses, isStopping: () => this.restart.isStopping };
+  get returnsTo(): readonly string[] | undefined {
+    return this.stage === "joining" ? this.record!.addresses : undefined;
   }
+
+  /** Whether a signal has come since the first call. */
+  readonly isStopping = (): boolean => {
+    this.restart.watchSignals();
+    return this.restart.isStopping;
+  };
 
   /** Opens the storage. If it is damaged, this waits until the cluster has released the node, and opens an empty one. */
   async open(openStorage: () => Storage): Promise<Storage> {
@@ -228,6 +226,8 @@ export class Repair {
   /** Adds the next step to an error that ends the process. */
   explain<T>(error: T): T | BasaltError {
     if (!(error instanceof BasaltError)) return error;
+    // Only a start can turn a first member into a node that joins.
+    if (error.code === "CLUSTER_EXISTS") this.restart.afterFailure(this.options.config.core !== undefined);
     const isReleased = error.code === "NODE_REMOVED" && this.stage === "asked";
     if (!isReleased && !isDamage(error)) return error;
     this.stoppedBy(error);

@@ -6,6 +6,7 @@ import type { Series } from "../../observability/index";
 import type { FullNode } from "../../protocols/index";
 import type { RaftGroup } from "../../raft/host/index";
 import type { ApiPorts } from "../api-ports/api-ports";
+import type { CertificateExpiry } from "../certificate-expiry";
 import type { TableScrubber } from "../disks/table-scrubber";
 import type { MemoryGovernor } from "../memory/memory-governor";
 import type { CatalogMirror } from "../mirror/catalog-mirror";
@@ -26,9 +27,13 @@ export interface MeasuredParts {
   readonly governor: MemoryGovernor;
   readonly mirror: CatalogMirror | undefined;
   readonly scrubber: TableScrubber;
+  readonly expiry: CertificateExpiry;
 }
 
-export function nodeMetrics(node: FullNode, { apis, governor, mirror, scrubber }: MeasuredParts): Metrics {
+export function nodeMetrics(
+  node: FullNode,
+  { apis, governor, mirror, scrubber, expiry }: MeasuredParts,
+): Metrics {
   const { shards, redis, cluster } = node;
   const metrics = new Metrics();
   metrics.addProcessMetrics();
@@ -44,6 +49,7 @@ export function nodeMetrics(node: FullNode, { apis, governor, mirror, scrubber }
   }
   addArchiveMetrics(metrics, () => node.builtControl?.archiving);
   addStandbyMetrics(metrics, () => node.standby);
+  expiry.addMetrics(metrics);
   const scrubbed = scrubber.statistics;
   metrics.add("basalt_", {
     clock_error_seconds: [

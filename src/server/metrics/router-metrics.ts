@@ -2,8 +2,13 @@
 import type { RouterProxy } from "../../adapters/http/index";
 import { Metrics } from "../../observability/index";
 import type { Labels } from "../../observability/index";
+import type { CertificateExpiry } from "../certificate-expiry";
 
-export function routerMetrics(proxy: RouterProxy, port: { readonly connections: number }): Metrics {
+export function routerMetrics(
+  proxy: RouterProxy,
+  port: { readonly connections: number },
+  expiry: CertificateExpiry,
+): Metrics {
   const { routes, statistics } = proxy;
   const metrics = new Metrics();
   const shardOf = ({ method }: Labels): string => (method === "" ? "none" : String(method));
@@ -13,6 +18,7 @@ export function routerMetrics(proxy: RouterProxy, port: { readonly connections: 
       total,
     ]);
   metrics.addProcessMetrics();
+  expiry.addMetrics(metrics);
   metrics.add("basalt_router_", {
     requests_total: ["Requests that were meant for a node, by shard and status", totals],
     errors_total: [

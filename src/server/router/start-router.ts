@@ -13,6 +13,7 @@ import {
 import type { RouterConfig } from "../../config/index";
 import type { Logger } from "../../observability/index";
 import { ApiPort, STRANGER_LIMITS } from "../../ports/index";
+import { CertificateExpiry } from "../certificate-expiry";
 import { renewed } from "../certificate-renewal";
 import { clientsWithin, openFilesLimit } from "../descriptor-limit";
 import { startMetricsServer } from "../metrics/metrics-server";
@@ -30,6 +31,11 @@ export async function startRouter(config: RouterConfig, logger: Logger): Promise
   if (seeds.length === 0 && mirrorUrl === "")
     throw badOption("Give --cluster with the router ports of some nodes, or --catalog-mirror.");
   const [certificates, tls] = [portCertificates(config, logger), nodeTls(config)];
+  const expiry = new CertificateExpiry(config.certificateWarning, { wallMs: Date.now }, logger);
+  expiry.watch("api-tls-cert", () => certificates?.certificate);
+  expiry.watch("api-tls-ca", () => certificates?.clientAuthority);
+  expiry.watch("tls-cert", () => tls.cert);
+  expiry.watch("tls-ca", () => tls.ca);
   const table = new CommandTable(ALL_COMMANDS);
   const mirror = mirrorUrl === "" ? undefined : await openMirror(mirrorUrl);
   const hasLogin = user !== "default" || password !== "";
@@ -57,6 +63,7 @@ export async function startRouter(config: RouterConfig, logger: Logger): Promise
   });
   let metrics: MetricsServer | undefined;
   const stop = async (): Promise<void> => {
+    expiry.stop();
     await metrics?.close();
     await port.close();
     await proxy.stop();
@@ -70,7 +77,7 @@ export async function startRouter(config: RouterConfig, logger: Logger): Promise
       metrics = await startMetricsServer({
         ...config,
         port: given ?? DEFAULT_METRICS_PORT,
-        metrics: routerMetrics(proxy, port),
+        metrics: routerMetrics(proxy, port, expiry),
         probes: { whyUnhealthy: () => undefined, whyNotReady: () => proxy.routes.whyNotReady() },
         pages: {},
         certificates,

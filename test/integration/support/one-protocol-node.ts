@@ -45,7 +45,7 @@ async function main(name: string, dataDir: string): Promise<void> {
     ...surroundings,
     storage,
     level,
-    loadAskToJoin: () => Promise.reject(new Error("alone")),
+    loadIntroduce: () => Promise.reject(new Error("alone")),
   });
   const machine = {
     ...surroundings,

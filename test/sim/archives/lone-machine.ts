@@ -73,8 +73,8 @@ export class LoneMachine {
     const { storage, level, life: scheduler } = basis;
     const config = serverConfigWith(shards === undefined ? {} : { shards });
     const parts = { config, logger: SILENT, clock: this.clock, scheduler };
-    const loadAskToJoin = () => Promise.reject(new Error("a lone node joins no cluster"));
-    const start = await clusterStart(config, { ...parts, storage, level, loadAskToJoin });
+    const loadIntroduce = () => Promise.reject(new Error("a lone node joins no cluster"));
+    const start = await clusterStart(config, { ...parts, storage, level, loadIntroduce });
     const compaction = keepEntries && {
       keepEntries,
       minEntries: 1,

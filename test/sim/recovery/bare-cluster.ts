@@ -47,11 +47,16 @@ const SILENCE_MS = 2000;
 const LIMIT_MS = 90_000;
 export const DISK_BYTES = 2 ** 40;
 
+export function isShortage({ text }: Problem): boolean {
+  return text.startsWith("the cluster has nodes for only");
+}
+
 export class Member extends LoneMachine {
   host: string;
   /** For the next start. */
   config: Partial<ServerConfig> = {};
   freeBytes = DISK_BYTES;
+  certificates: "expiring" | "expired" | undefined;
   /** Why the last process has ended by itself. */
   exit: BasaltError | undefined;
   life: ProcessLife | undefined;
@@ -101,9 +106,8 @@ export class Member extends LoneMachine {
     this.life = life;
     const config = serverConfigWith({ ...this.config, nodeId, advertiseHost: this.host });
     const parts = { config, logger: cluster.logger.child({ n: nodeId }), clock, scheduler: life };
-    const loadAskToJoin = () =>
-      Promise.resolve((to: string, own: Introduction) => this.introduce(to, "join", own));
-    const start = await clusterStart(config, { ...parts, storage, level, loadAskToJoin });
+    const loadIntroduce = () => Promise.resolve(this.introduce.bind(this));
+    const start = await clusterStart(config, { ...parts, storage, level, loadIntroduce });
     const readSpace = () => Promise.resolve({ freeBytes: this.freeBytes, totalBytes: DISK_BYTES });
     const node = assembleNode(
       {
@@ -112,6 +116,7 @@ export class Member extends LoneMachine {
         processNumber: cluster.random.between(1, 2 ** 30),
         disk: { storage, level, start, readSpace },
         network: { port: PORT, createLinks: (options) => this.linksOf(options, life) },
+        certificates: () => this.certificates,
         hotRowsBytes: 1 << 20,
         maxInFlightBytes: 32 << 20,
         ...(archiveFor && { openArchive: archiveFor(life) }),
@@ -242,6 +247,7 @@ export class BareCluster {
     await this.untilHealthy();
   }
 
+  /** Or as healthy as the number of nodes allows. */
   untilHealthy(): Promise<void> {
     const isAtRest = ({ node }: Member): boolean => {
       const { nodes = [], shards = [] } = node!.cluster!.balancing.picture() ?? {};
@@ -253,7 +259,7 @@ export class BareCluster {
         !shards.some((each) => each.isChanging)
       );
     };
-    const isWell = (member: Member): boolean => isAtRest(member) && this.problems(member).length === 0;
+    const isWell = (member: Member): boolean => isAtRest(member) && this.problems(member).every(isShortage);
     const isUp = ({ life, node }: Member): boolean => life === undefined || node !== undefined;
     return this.until(
       () => `the cluster is healthy: ${JSON.stringify(this.running.map((member) => this.problems(member)))}`,

@@ -12,6 +12,7 @@ import { RecoveryWorld } from "../recovery/recovery-world";
 import { REPLICA_CANARIES } from "../replicas/replica-canaries";
 import { ShardWorld } from "../shards/shard-world";
 import { LONE_STANDBY_CANARIES, STANDBY_CANARIES } from "../standby/standby-canaries";
+import { VolumeWorld } from "../volumes/volume-world";
 import { runSimulation } from "../world";
 
 /** Counts of what happened in one run, or in several together. */
@@ -233,6 +234,13 @@ export const RECOVERY: Simulator = {
   run: (seed) => new RecoveryWorld(seed).run(),
 };
 
+/** Nodes with --rejoin come back with empty directories. */
+export const VOLUMES: Simulator = {
+  name: "volumes",
+  canaries: [],
+  run: (seed) => new VolumeWorld(seed).run(),
+};
+
 export const SIMULATORS: readonly Simulator[] = [
   ONE_NODE,
   CLUSTER,
@@ -247,4 +255,5 @@ export const SIMULATORS: readonly Simulator[] = [
   STANDBY,
   LONE_STANDBY,
   RECOVERY,
+  VOLUMES,
 ];

@@ -24,6 +24,9 @@ describe("defaults", () => {
   test("without options, serve uses the documented defaults, and every port that nothing serves yet is closed", () => {
     expect(load([])).toEqual({
       alwaysMaster: "no",
+      certificateWarning: 1_209_600,
+      redisTlsClientsUser: "off",
+      rejoin: "no",
       cores: 1,
       corePorts: 0,
       dynamodbOrigins: [],
@@ -285,4 +288,9 @@ test("--fsync never warns at the start that acknowledged writes can be lost", ()
   expect(startWarnings(load(["--fsync", "never"]))).toEqual([
     expect.stringContaining("acknowledged writes can be lost"),
   ]);
+});
+
+test("a missing file of the previous cluster secret means that there is none, unlike that of the current one", () => {
+  expect(load(["--previous-cluster-secret-file", "/no/such/file"]).previousClusterSecret).toBeUndefined();
+  expect(() => load(["--cluster-secret-file", "/no/such/file"])).toThrow("/no/such/file");
 });

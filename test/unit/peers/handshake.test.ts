@@ -74,6 +74,7 @@ test("a proper hello is accepted, and anything else is no hello", () => {
     from: 2,
     lane: "bulk",
     highestLevel: 2,
+    secret: "s",
   });
   for (const bytes of [Buffer.alloc(0), Buffer.from("GET / HTTP/1.1\r\n\r\n")]) {
     expect(greetingOf(bytes, SELF)).toMatch(/not a hello/);

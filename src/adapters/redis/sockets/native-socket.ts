@@ -1,5 +1,6 @@
 // One connection of the native socket layer. It has no buffer of its own: NativeSockets collects its output until the
 // end of the turn, and the addon keeps the bytes that the kernel does not take.
+import { withoutIpv4Mapping } from "../../../base/index";
 import type { Scheduler } from "../../../base/index";
 import type { OutputBlock, OutputBlockPool } from "../../../resp/index";
 import type { NativeSocketSet } from "../../../addon/index";
@@ -53,7 +54,9 @@ export class NativeSocket implements ClientSocket {
     readonly id: number,
     private readonly descriptor: number,
   ) {
-    [this.remoteAddress, this.localAddress] = layer.native.addresses(id);
+    const [remote, local] = layer.native.addresses(id);
+    this.remoteAddress = withoutIpv4Mapping(remote);
+    this.localAddress = withoutIpv4Mapping(local);
   }
 
   get fileDescriptor(): number {

@@ -3,9 +3,10 @@
 // The port with TLS and the Unix socket always use it, also if the plain port uses the addon.
 import * as net from "node:net";
 import * as tls from "node:tls";
-import { errorText, listenFailure } from "../../../base/index";
+import { errorText, listenFailure, withoutIpv4Mapping } from "../../../base/index";
 import type { OutputBlock, OutputBlockPool } from "../../../resp/index";
 import type { AcceptSocket, ClientSocket, Listener, TlsCertificates } from "./socket-layer";
+import { certificateNamesOf } from "./certificate-names";
 import { Handshakes } from "./handshakes";
 
 class NetSocket implements ClientSocket {
@@ -112,7 +113,7 @@ export function listenTls(
   accept: AcceptSocket,
   handshakes = new Handshakes(),
 ): Promise<Listener> {
-  const { clientAuthority, needsClientCertificate } = certificates;
+  const { clientAuthority, needsClientCertificate, userField } = certificates;
   const server = tls.createServer(
     {
       ...SOCKET_OPTIONS,
@@ -125,7 +126,8 @@ export function listenTls(
       // A client may show no certificate if that is optional, but not a wrong one.
       const hasWrongOne = !socket.authorized && socket.getPeerX509Certificate() !== undefined;
       if (clientAuthority !== undefined && hasWrongOne) return void socket.destroy();
-      serve(socket, pool, accept);
+      const certifiedUsers = userField && certificateNamesOf(socket, userField);
+      serve(socket, pool, (client) => accept(Object.assign(client, { certifiedUsers })));
     },
   );
   certificates.whenRenewed?.(() => server.setSecureContext(secureContext(certificates)));
@@ -158,5 +160,5 @@ function open(host: string, port: number, server: net.Server): Promise<Listener>
 
 function address(host: string | undefined, port: number | undefined): string {
   if (host === undefined) return "?:0";
-  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+  return host.includes(":") ? withoutIpv4Mapping(`[${host}]:${port}`) : `${host}:${port}`;
 }

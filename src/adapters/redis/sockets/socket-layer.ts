@@ -5,6 +5,7 @@
 // - An output block belongs to the layer as soon as it is written. The layer returns it to its pool.
 // - Handlers are called on the JavaScript thread, one at a time, and never from inside a call that they have made.
 import type { Server } from "node:net";
+import type { ByteString } from "../../../base/index";
 import type { OutputBlock } from "../../../resp/index";
 
 export interface ClientSocket {
@@ -12,6 +13,8 @@ export interface ClientSocket {
   readonly localAddress: string;
   /** The connection uses TLS. Default: false. */
   readonly isEncrypted?: boolean;
+  /** The users that the client's certificate names, if certificates log clients in. */
+  readonly certifiedUsers?: readonly ByteString[] | undefined;
   /** −1 once the socket is closed. */
   readonly fileDescriptor: number;
   /** Bytes written but not yet taken by the kernel. */

@@ -21,6 +21,8 @@ const NODE = new Message("Node", {
   replicas: field(11, "uint32", "The shards that it holds. Every node holds shard 1."),
   leaders: field(12, "uint32"),
   dataBytes: field(13, "uint64", "An estimate of the size of its shards."),
+  neededBy: repeated(14, "uint32", "The shards that would lose their majority if it stopped now."),
+  mayStop: field(15, "bool", "There are no such shards. Earlier releases set neither field."),
 });
 
 const NODE_LIST = new Message("NodeList", {

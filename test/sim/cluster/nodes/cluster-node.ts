@@ -4,7 +4,7 @@ import type { SeededRandom } from "../../../../src/base/index";
 import type { ServerConfig } from "../../../../src/config/index";
 import { createLogger } from "../../../../src/observability/index";
 import { askForRelease } from "../../../../src/cluster/index";
-import type { MemberRecord } from "../../../../src/cluster/index";
+import type { Introduce, MemberRecord } from "../../../../src/cluster/index";
 import { clusterStart } from "../../../../src/cluster/start/cluster-start";
 import { serverConfigWith } from "../../../support/server-config";
 import { configuredLimits } from "../../node-limits";
@@ -84,11 +84,9 @@ export class ClusterNode {
   private async enter(basis: ProcessBasis): Promise<void> {
     const { nodeId, clock, config, surroundings } = this;
     const { storage, level, life } = basis;
-    const loadAskToJoin = () =>
-      Promise.resolve((address: string, introduction: Parameters<typeof introduce>[3]) =>
-        introduce({ nodeId, life }, address, "join", introduction, surroundings.links),
-      );
-    const parts = { storage, level, clock, scheduler: life, logger: SILENT, loadAskToJoin };
+    const loadIntroduce = () =>
+      Promise.resolve<Introduce>((...call) => introduce({ nodeId, life }, ...call, surroundings.links));
+    const parts = { storage, level, clock, scheduler: life, logger: SILENT, loadIntroduce };
     try {
       const start = await clusterStart(config, parts);
       const random = this.random.fork();

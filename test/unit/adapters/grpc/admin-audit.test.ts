@@ -33,7 +33,7 @@ test.each([
     distribution: distributionOf(new KvNode()),
     standby: () => undefined,
   };
-  const services = adminServices(node as unknown as AdministeredNode, "secret");
+  const services = adminServices(node as unknown as AdministeredNode, { secret: "secret" });
   const { links } = await startNode(1, {}, { services });
   const client = new AdminClient({ secret, tls: undefined });
   try {

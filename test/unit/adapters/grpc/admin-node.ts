@@ -136,9 +136,8 @@ export async function startAdminNode(
   // Its list needs only the catalog.
   const shards = new ShardAdministration({ catalog: distribution.catalog } as ShardAdministrationOptions);
   const node = { administration, replication: NO_PLACEMENT, replicas, listReplicas, distribution, shards };
-  const services = adminServices(
-    { ...node, standby: () => undefined } as unknown as AdministeredNode,
+  const services = adminServices({ ...node, standby: () => undefined } as unknown as AdministeredNode, {
     secret,
-  );
+  });
   return startNode(1, {}, { secret, services, ...options });
 }

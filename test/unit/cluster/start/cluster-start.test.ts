@@ -21,14 +21,14 @@ function directory(): MemoryStorage {
 }
 
 function start(storage: MemoryStorage, options: Partial<ServerConfig> = {}): Promise<ClusterStart> {
-  const loadAskToJoin = () => Promise.reject(new Error("nobody joins a cluster here"));
+  const loadIntroduce = () => Promise.reject(new Error("nobody joins a cluster here"));
   const surroundings = {
     storage,
     level: new NodeLevel(storage, LOGGER),
     clock: CLOCK,
     scheduler: new TestScheduler(),
     logger: LOGGER,
-    loadAskToJoin,
+    loadIntroduce,
   };
   return clusterStart(serverConfigWith(options), surroundings);
 }
