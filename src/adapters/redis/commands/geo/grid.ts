@@ -43,14 +43,14 @@ export function cellAt(
   latitudeMax: number = LATITUDE_MAX,
 ): Cell {
   return {
-    column: Math.floor(((longitude + LONGITUDE_MAX) / (2 * LONGITUDE_MAX)) * 2 ** step),
-    row: Math.floor(((latitude + latitudeMax) / (2 * latitudeMax)) * 2 ** step),
+    column: Math.floor(((longitude + LONGITUDE_MAX) / (2 * LONGITUDE_MAX)) * (1 << step)),
+    row: Math.floor(((latitude + latitudeMax) / (2 * latitudeMax)) * (1 << step)),
     step,
   };
 }
 
 export function boundsOf({ column, row, step }: Cell): Bounds {
-  const cells = 2 ** step;
+  const cells = 1 << step;
   return {
     west: -LONGITUDE_MAX + (column / cells) * (2 * LONGITUDE_MAX),
     east: -LONGITUDE_MAX + ((column + 1) / cells) * (2 * LONGITUDE_MAX),
@@ -64,7 +64,8 @@ export function scoresOf({ column, row, step }: Cell): { readonly from: number; 
   const low = (spread(row & 0xffff) | (spread(column & 0xffff) << 1)) >>> 0;
   const high = spread(row >>> 16) | (spread(column >>> 16) << 1);
   const number = high * HIGH + low;
-  const scale = 4 ** (FINEST - step);
+  const side = 1 << (FINEST - step);
+  const scale = side * side;
   return { from: number * scale, to: (number + 1) * scale };
 }
 

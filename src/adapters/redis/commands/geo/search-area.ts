@@ -19,6 +19,9 @@ import type { Bounds, Cell } from "./grid";
 /** Half of the equator in the Mercator projection. */
 const MERCATOR_MAX_M = 20037726.37;
 
+/** Far more than any rounding error: about 10 cm. */
+const SLACK_DEGREES = 1e-6;
+
 export interface SearchArea {
   readonly center: Position;
   readonly isCircle: boolean;
@@ -40,6 +43,28 @@ export function distanceInside(area: SearchArea, position: Position): number | u
   if (distanceM(position, { longitude, latitude: center.latitude }) > halfHeightM) return undefined;
   if (distanceM(position, { longitude: center.longitude, latitude }) > halfWidthM) return undefined;
   return distanceM(center, position);
+}
+
+/**
+ * Returns a test without trigonometry that passes every position in the area, and few others. Most places in the cells fail it.
+ *
+ * The way to a position is no shorter than their difference in latitude. In between those latitudes, a parallel is no shorter than the one
+ * nearest to the pole. The haversine formula then gives a limit for the difference in longitude.
+ */
+export function roughTestOf({
+  center,
+  halfWidthM,
+  halfHeightM,
+}: SearchArea): (position: Position) => boolean {
+  const height = degreesOf(halfHeightM / EARTH_RADIUS_M) + SLACK_DEGREES;
+  const shortestParallel = Math.cos(radiansOf(Math.min(90, Math.abs(center.latitude) + height)));
+  // An angle is never less than its sine.
+  const sine = halfWidthM / EARTH_RADIUS_M / 2 / shortestParallel;
+  const width = sine < 0.5 ? degreesOf(2 * Math.asin(sine)) + SLACK_DEGREES : Infinity;
+  return ({ longitude, latitude }) => {
+    const across = Math.abs(longitude - center.longitude);
+    return Math.abs(latitude - center.latitude) <= height && Math.min(across, 360 - across) <= width;
+  };
 }
 
 export function coveringCells(area: SearchArea): Cell[] {
@@ -85,7 +110,7 @@ function reaches(center: Cell, box: Bounds): boolean {
 
 /** Both axes go round: behind the last column comes the first one. */
 function neighbour({ column, row, step }: Cell, columns: number, rows: number): Cell {
-  const mask = 2 ** step - 1;
+  const mask = (1 << step) - 1;
   return {
     column: columns === 0 ? column : (column + columns) & mask,
     row: rows === 0 ? row : (row + rows) & mask,

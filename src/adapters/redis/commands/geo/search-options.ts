@@ -96,13 +96,11 @@ export class SearchParser {
     let error = form.center === undefined ? undefined : this.fixedArea(form.center);
     while (error === undefined && this.at < args.count) error = this.option();
     if (error !== undefined) return error;
-    const shows = {
-      withPosition: given.has("WITHCOORD"),
-      withDistance: given.has("WITHDIST"),
-      withHash: given.has("WITHHASH"),
-    };
+    const withPosition = given.has("WITHCOORD");
+    const withDistance = given.has("WITHDIST");
+    const withHash = given.has("WITHHASH");
     const isSearch = form.center === undefined;
-    if (this.targetAt !== undefined && Object.values(shows).includes(true)) {
+    if (this.targetAt !== undefined && (withPosition || withDistance || withHash)) {
       return storesNoFields(isSearch ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS");
     }
     if (isSearch && !given.has("FROM")) return centerMissing(args.string(0));
@@ -115,7 +113,9 @@ export class SearchParser {
     return {
       area: center === undefined || shape === undefined ? undefined : { center, ...shape },
       metersPerUnit,
-      ...shows,
+      withPosition,
+      withDistance,
+      withHash,
       order,
       count,
       any,

@@ -31,6 +31,7 @@ export function* sorted<Item>(
   items: readonly Item[],
   compareItems: (a: Item, b: Item) => number,
 ): Steps<readonly Item[]> {
+  if (items.length <= ELEMENTS_A_TURN) return items.slice().sort(compareItems);
   let runs: Item[][] = [];
   for (let from = 0; from < items.length; from += ELEMENTS_A_TURN) {
     if (from > 0) yield "pause";

@@ -3,6 +3,7 @@ import { SeededRandom } from "../../../../../../src/base/index";
 import { distanceM } from "../../../../../../src/adapters/redis/commands/geo/distances";
 import type { Position } from "../../../../../../src/adapters/redis/commands/geo/distances";
 import { positionOf, scoreAt } from "../../../../../../src/adapters/redis/commands/geo/grid";
+import { distanceInside, roughTestOf } from "../../../../../../src/adapters/redis/commands/geo/search-area";
 import { RedisNode } from "../../redis-node";
 
 function randomPosition(random: SeededRandom): Position {
@@ -37,6 +38,38 @@ test("a search finds every place in its circle, nearest first, and no other one"
       expect(client.call("GEOSEARCHSTORE", "near", "g", ...area, "COUNT", 3)).toBe(nearest.length);
     }
   }
+});
+
+test("the rough test passes every place inside an area, also near the poles and across the last meridian", () => {
+  const random = new SeededRandom(8);
+  let [inside, refused, wrong] = [0, 0, 0];
+  for (let round = 0; round < 2000; round++) {
+    const center = randomPosition(random);
+    const isCircle = random.chance(0.5);
+    const halfWidthM = 2 ** random.below(25);
+    const halfHeightM = isCircle ? halfWidthM : 2 ** random.below(25);
+    const area = {
+      center,
+      isCircle,
+      halfWidthM,
+      halfHeightM,
+      reachM: isCircle ? halfWidthM : Math.hypot(halfWidthM, halfHeightM),
+    };
+    const mayBeInside = roughTestOf(area);
+    for (let place = 0; place < 50; place++) {
+      const step = randomPosition(random);
+      const longitude = center.longitude + step.longitude * Math.min(1, halfWidthM / 4e6);
+      const latitude = center.latitude + step.latitude * Math.min(1, halfHeightM / 8e6);
+      const position = {
+        longitude: ((longitude + 540) % 360) - 180,
+        latitude: Math.max(-85, Math.min(85, latitude)),
+      };
+      const isInside = distanceInside(area, position) !== undefined;
+      if (isInside) inside++;
+      if (!mayBeInside(position)) [refused, wrong] = [refused + 1, wrong + Number(isInside)];
+    }
+  }
+  expect([inside > 20_000, refused > 20_000, wrong]).toEqual([true, true, 0]);
 });
 
 test("places have the scores of Redis", () => {
