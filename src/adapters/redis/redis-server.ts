@@ -288,7 +288,7 @@ export class RedisServer implements ConnectionServer, Protocol {
     });
     this.diskSpace = options.diskSpace;
     this.random = options.random;
-    this.keySampler = new KeySampler(options.random);
+    this.keySampler = new KeySampler();
     this.checkpoints = new Checkpoints({
       storage: options.storage,
       clock,

@@ -44,3 +44,18 @@ export function keysOf(
   }
   return keys;
 }
+
+/** The same for a committed view. Undefined if a key has expired, because a reply that leaves it out has to log the time. */
+export function keysIfAllLive(
+  { nowMs }: Pick<Reader, "nowMs">,
+  page: Page,
+  glob: Glob | undefined,
+  type: ByteString | undefined,
+): ByteString[] | undefined {
+  const seen = { expired: false };
+  const fixTime = (): void => {
+    seen.expired = true;
+  };
+  const keys = keysOf({ nowMs, fixTime }, page, glob, type);
+  return seen.expired ? undefined : keys;
+}

@@ -1,7 +1,7 @@
 // Draws a random key of a database. Every live key has the same probability, and the cost does not grow with the
 // database. random-key.ts runs the draw. This file keeps what is known of each database.
 //
-// A database of one page is read whole. A larger one is divided into ranges with about 16 keys each (key-density.ts).
+// A database of up to 64 keys is read whole. A larger one is divided into ranges with about 16 keys each (key-density.ts).
 // Each try works like this (rejection sampling: Olken and Rotem, "Random Sampling from Databases"):
 //
 // 1. Take a random range and read its keys.
@@ -25,14 +25,15 @@
 // Each server has one instance. It remembers the 16 databases that were used last. If a database lies in several groups, a range
 // may have keys in more than one of them.
 import { SLOT_COUNT } from "../../../../base/index";
-import type { SeededRandom } from "../../../../base/index";
 import { LOGICAL_DATABASES } from "../../../../kv/index";
 import type { GroupView } from "../../keyspace/group-view";
 import type { DatabasePart } from "./database-parts";
 import { KeyDensity } from "./key-density";
 
-/** All slots are measured again after this many operations for each key. */
-const OPERATIONS_A_KEY = 1 / 8;
+/** A measurement takes a snapshot and a new division, so it waits until this many slots are due. */
+const LEAST_SLOTS = SLOT_COUNT / 8;
+/** All slots become due after this many operations for each key. With the wait above, they are measured within an eighth. */
+const OPERATIONS_A_KEY = 1 / 9;
 
 export class KnownDatabase extends KeyDensity {
   /** The slot where the next measurement begins. */
@@ -52,7 +53,13 @@ export class KnownDatabase extends KeyDensity {
     if (this.operationsSeen === undefined) return SLOT_COUNT;
     const operations = Math.max(0, operationsTotal - this.operationsSeen);
     const share = operations / (Math.max(this.keys, 1) * OPERATIONS_A_KEY);
-    return Math.min(SLOT_COUNT, Math.ceil(share * SLOT_COUNT));
+    const due = Math.min(SLOT_COUNT, Math.ceil(share * SLOT_COUNT));
+    return due < LEAST_SLOTS ? 0 : due;
+  }
+
+  /** Whether the database may have no more than this many keys. */
+  isSmall(keys: number): boolean {
+    return this.operationsSeen === undefined || this.keys <= keys;
   }
 }
 
@@ -60,10 +67,11 @@ export class KeySampler {
   /** By the physical ids in all groups. The one that was used last is at the end. */
   private readonly known = new Map<string, KnownDatabase>();
 
-  constructor(readonly random: SeededRandom) {}
-
   /** What has been measured of a database, which may be nothing yet. */
-  of(parts: readonly DatabasePart[], views: readonly GroupView[]): KnownDatabase {
+  of(
+    parts: readonly Pick<DatabasePart, "database">[],
+    views: readonly Pick<GroupView, "term">[],
+  ): KnownDatabase {
     const ids = parts.map(({ database }) => database).join();
     const terms = views.map(({ term }) => term).join();
     let known = this.known.get(ids);

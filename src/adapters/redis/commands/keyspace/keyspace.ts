@@ -1,6 +1,6 @@
 // Commands on whole databases. FLUSHDB, FLUSHALL and SWAPDB take the same time for any amount of data, because they
 // only change the map from logical to physical databases.
-import type { ByteString } from "../../../../base/index";
+import type { ByteString, Glob } from "../../../../base/index";
 import { LOGICAL_DATABASES, appliedKeyCounts, eachPage, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
@@ -22,7 +22,11 @@ import type { DataContext, DataFunction } from "../../table/data-context";
 import { patternOf } from "../patterns";
 import { int32Of, isDatabase } from "../integer-arguments";
 import { FOUND_MAX_BYTES, FoundItems, bulksOf } from "./found-items";
-import { keysOf, pagesFor } from "./header-page";
+import { HEADER_PAGE, keysIfAllLive, keysOf, pagesFor } from "./header-page";
+
+/** A session's scan sorts through all operations that are not applied. */
+const MAX_UNAPPLIED_OPERATIONS = 1000;
+const SHORT_KEYS = HEADER_PAGE.maxRows;
 
 /**
  * The reply begins with the number of keys. They stay in memory until all are counted. If they take too much memory,
@@ -31,27 +35,63 @@ import { keysOf, pagesFor } from "./header-page";
 export function* keys({ args, connection, reply }: DataContext, views: readonly GroupView[]): Steps {
   const glob = patternOf(args, 1);
   if (typeof glob === "string") return reply.error(glob);
-  const eachMatch = function* (take: (keys: readonly ByteString[]) => void): Steps {
-    for (const { reader } of views) {
-      const { lower, upper } = databaseRange(Space.header, reader.database(connection.database));
-      yield* eachPage(reader, lower, upper, pagesFor(glob), (page) => {
-        take(keysOf(reader, page, glob, undefined));
-      });
-      yield "pause";
-    }
-  };
   const found = new FoundItems();
-  yield* eachMatch((page) => {
+  yield* eachMatch(views, connection.database, glob, (page) => {
     found.add(page);
     if (found.bytes > FOUND_MAX_BYTES) found.drop();
   });
   if (!found.areDropped) return yield* found.replyWith(reply);
   reply.array(found.count);
-  yield* eachMatch((page) => reply.raw(bulksOf(page)));
+  yield* eachMatch(views, connection.database, glob, (page) => reply.raw(bulksOf(page)));
+}
+
+function* eachMatch(
+  views: readonly GroupView[],
+  logical: number,
+  glob: Glob,
+  take: (keys: readonly ByteString[]) => void,
+): Steps {
+  for (const { reader } of views) {
+    const { lower, upper } = databaseRange(Space.header, reader.database(logical));
+    yield* eachPage(reader, lower, upper, pagesFor(glob), (page) =>
+      take(keysOf(reader, page, glob, undefined)),
+    );
+    yield "pause";
+  }
+}
+
+/** KEYS of a database that has one page, if its rows are in memory. */
+export function keysShort(context: KeyspaceContext): void | UseSteps {
+  const { args, connection, reply, session } = context;
+  if (!mayScanSession(context)) return useSteps;
+  const glob = patternOf(args, 1);
+  if (typeof glob === "string" || appliedKeys(context) > SHORT_KEYS) return useSteps;
+  const { lower, upper } = databaseRange(Space.header, session.database(connection.database));
+  const page = session.scan(lower, upper, { ...pagesFor(glob), maxRows: SHORT_KEYS + 1 });
+  const found =
+    page === notReady || page.next !== undefined ? undefined : keysIfAllLive(session, page, glob, undefined);
+  if (found === undefined) return useSteps;
+  reply.array(found.length);
+  for (const key of found) reply.bulk(key);
+}
+
+/** About how many keys the client's database has in its group. */
+function appliedKeys({ connection, server, session }: KeyspaceContext): number {
+  const database = session.database(connection.database);
+  const tallies = server.storage.readTallies(connection.evaluator.group, Space.header);
+  return tallies.find(({ id }) => id === database)?.rows ?? 0;
+}
+
+/** Whether a few headers are best scanned through the session. A long read costs more than a small page. */
+export function mayScanSession(context: KeyspaceContext): boolean {
+  return (
+    seesCommittedKeys(context) &&
+    context.connection.evaluator.overlay.operationCount <= MAX_UNAPPLIED_OPERATIONS
+  );
 }
 
 /** Whether the session shows the committed state of all keys: the server has one group, and no transaction has locked any. */
-export function seesCommittedKeys({ connection, server, session }: KeyspaceContext): boolean {
+function seesCommittedKeys({ connection, server, session }: KeyspaceContext): boolean {
   const { placement } = connection;
   return (
     placement === server.placement && placement.only !== undefined && !session.mayWrite && !session.hasLocks

@@ -1,7 +1,7 @@
 // RANDOMKEY. key-sampler.ts explains how a key is drawn.
 import { SLOT_COUNT } from "../../../../base/index";
-import type { ByteString } from "../../../../base/index";
-import { allReady, eachPage, loaded } from "../../../../kv/index";
+import type { ByteString, SeededRandom } from "../../../../base/index";
+import { allReady, eachPage, loaded, notReady } from "../../../../kv/index";
 import type { Page, Steps } from "../../../../kv/index";
 import {
   Space,
@@ -12,14 +12,17 @@ import {
 } from "../../../../storage/index";
 import type { RowFilter, SlotSample } from "../../../../storage/index";
 import type { GroupView } from "../../keyspace/group-view";
+import { useSteps } from "../../table/command";
+import type { UseSteps } from "../../table/command";
 import { pagesOfParts, partsOf, scanParts } from "./database-parts";
 import type { DatabasePart } from "./database-parts";
 import { HEADER_PAGE } from "./header-page";
 import { HASHES_A_SLOT, RANGE_MAX_KEYS } from "./key-density";
 import type { PlaceRange } from "./key-density";
 import type { KeySampler, KnownDatabase } from "./key-sampler";
+import { mayScanSession } from "./keyspace";
 import type { KeyspaceContext } from "./keyspace";
-import { CURSOR_END } from "./scan-cursor";
+import { CURSOR_END, keyAtCursor } from "./scan-cursor";
 
 /** After this many tries, the draw reads the whole database. */
 const MAX_TRIES = 1000;
@@ -37,6 +40,54 @@ const MEASURED_KEYS = 16;
 /** A page with all keys of a range, however long they are. */
 const RANGE = { ...HEADER_PAGE, maxRows: RANGE_MAX_KEYS + 1, maxBytes: 8 * 1024 * 1024 };
 
+/** A database of up to this many keys is read whole. */
+const FEW_KEYS = RANGE_MAX_KEYS;
+/** With 16 keys in a range, one short draw in ten thousand needs more tries. */
+const SHORT_TRIES = 32;
+
+/**
+ * Draws through the committed view, if the rows are in memory and no slots have to be measured. Otherwise `Draw` repeats the same tries, with the
+ * same random numbers, and goes on. New tries would prefer the keys that are in memory.
+ */
+export function randomkeyShort(context: KeyspaceContext): void | UseSteps {
+  const { connection, reply, server, session } = context;
+  if (!mayScanSession(context)) return useSteps;
+  const { evaluator, random } = connection;
+  const database = session.database(connection.database);
+  const known = server.keySampler.of([{ database }], [{ term: evaluator.leadershipTerm }]);
+  const pageOf = ({ from, to }: PlaceRange): Page | undefined => {
+    const page = session.scan(keyAtCursor(database, from), keyAtCursor(database, to), RANGE);
+    return page === notReady || page.next !== undefined || page.keys.length > RANGE_MAX_KEYS
+      ? undefined
+      : page;
+  };
+  if (known.isSmall(FEW_KEYS)) {
+    const page = pageOf({ from: 0, to: CURSOR_END });
+    if (page?.keys.length === 0) return reply.null();
+    const live = page?.keys.filter((_, row) => isLiveAt(page.values[row]!, session.nowMs)) ?? [];
+    return live.length === 0 ? useSteps : reply.bulk(userKeyOfHeader(random.pick(live)));
+  }
+  if (known.slotsDue(evaluator.statistics.operationsTotal) > 0) return useSteps;
+  for (let tries = 0; tries < SHORT_TRIES; tries++) {
+    const { range, number } = nextTry(known, random);
+    const page = pageOf(range);
+    if (page === undefined) break;
+    if (number < page.keys.length && isLiveAt(page.values[number]!, session.nowMs))
+      return reply.bulk(userKeyOfHeader(page.keys[number]!));
+  }
+  return useSteps;
+}
+
+function nextTry(known: KnownDatabase, random: SeededRandom): { range: PlaceRange; number: number } {
+  return { range: known.range(random.below(known.rangeCount)), number: random.below(RANGE_MAX_KEYS) };
+}
+
+/** Does not fix the time: a reply with a live key does not depend on expired ones. */
+function isLiveAt(header: ByteString, nowMs: number): boolean {
+  const { expiryMs } = decodeValueHeader(header);
+  return expiryMs === 0 || expiryMs > nowMs;
+}
+
 class Draw {
   private readonly known: KnownDatabase;
   /** Unknown if the view has the keys of several groups. Then measurements would not tell when they are outdated. */
@@ -46,7 +97,8 @@ class Draw {
   constructor(
     private readonly parts: readonly DatabasePart[],
     views: readonly GroupView[],
-    private readonly sampler: KeySampler,
+    sampler: KeySampler,
+    private readonly random: SeededRandom,
   ) {
     this.known = sampler.of(parts, views);
     this.operationsTotal = views.reduce<number | undefined>(
@@ -58,9 +110,14 @@ class Draw {
 
   /** The header key of a random live key; undefined if there is none. */
   *run(): Steps<ByteString | undefined> {
-    const { known, operationsTotal, parts, sampler } = this;
-    if (known.operationsSeen === undefined || known.keys <= HEADER_PAGE.maxRows) {
-      const pages = yield* scanParts(parts, 0, CURSOR_END, HEADER_PAGE);
+    const { known, operationsTotal, parts, random } = this;
+    if (operationsTotal === undefined || known.isSmall(FEW_KEYS)) {
+      const pages = yield* scanParts(
+        parts,
+        0,
+        CURSOR_END,
+        operationsTotal === undefined ? HEADER_PAGE : RANGE,
+      );
       if (pages.every(({ next }) => next === undefined)) return this.pickFrom(pages);
     }
     if (operationsTotal === undefined) return yield* this.readAll();
@@ -68,18 +125,19 @@ class Draw {
     for (let tries = 0; tries < MAX_TRIES && this.outgrown < 2 * MAX_OUTGROWN;) {
       // Each read takes a turn, and turns are long while many keys expire. So after some failures, several tries share one.
       const length = Math.min(MAX_TRIES_AT_ONCE, Math.max(1, tries - SINGLE_TRIES));
-      const ranges = Array.from({ length }, () => known.range(sampler.random.below(known.rangeCount)));
+      const drawn = Array.from({ length }, () => nextTry(known, random));
       const all = yield* loaded(() =>
-        allReady(ranges.map(({ from, to }) => pagesOfParts(parts, from, to, RANGE))),
+        allReady(drawn.map(({ range }) => pagesOfParts(parts, range.from, range.to, RANGE))),
       );
       for (const [at, pages] of all.entries()) {
         tries++;
         const rows = pages.reduce((sum, { keys }) => sum + keys.length, 0);
         if (rows > RANGE_MAX_KEYS || pages.some(({ next }) => next !== undefined)) {
-          if (++this.outgrown < 2 * MAX_OUTGROWN) yield* this.measureOutgrown(ranges[at]!, operationsTotal);
+          if (++this.outgrown < 2 * MAX_OUTGROWN)
+            yield* this.measureOutgrown(drawn[at]!.range, operationsTotal);
           break;
         }
-        const key = this.liveKeyAt(pages, sampler.random.below(RANGE_MAX_KEYS));
+        const key = this.liveKeyAt(pages, drawn[at]!.number);
         if (key !== undefined) return key;
       }
     }
@@ -98,7 +156,7 @@ class Draw {
 
   private pickFrom(pages: readonly Page[]): ByteString | undefined {
     const live = pages.flatMap((page, part) => page.keys.filter((_, row) => this.isLive(part, page, row)));
-    if (live.length > 0) return this.sampler.random.pick(live);
+    if (live.length > 0) return this.random.pick(live);
     // There are only expired keys, so this reply depends on the time.
     if (pages.some(({ keys }) => keys.length > 0)) this.fixTime();
     return undefined;
@@ -171,7 +229,7 @@ class Draw {
         (expiryOfValue(bytes, valueAt) || Infinity) > reader.nowMs;
       yield* eachPage(reader, lower, upper, { ...LONG_PAGE, wants }, (page) => {
         page.keys.forEach((key, row) => {
-          if (this.isLive(part, page, row) && this.sampler.random.below(++live) === 0) drawn.key = key;
+          if (this.isLive(part, page, row) && this.random.below(++live) === 0) drawn.key = key;
         });
       });
     }
@@ -183,10 +241,8 @@ class Draw {
     for (const { reader } of this.parts) reader.fixTime();
   }
 
-  /** Does not fix the time: a reply with a live key does not depend on expired ones. */
   private isLive(part: number, page: Page, row: number): boolean {
-    const { expiryMs } = decodeValueHeader(page.values[row]!);
-    return expiryMs === 0 || expiryMs > this.parts[part]!.reader.nowMs;
+    return isLiveAt(page.values[row]!, this.parts[part]!.reader.nowMs);
   }
 }
 
@@ -194,7 +250,12 @@ export function* randomkey(
   { connection, reply, server }: KeyspaceContext,
   views: readonly GroupView[],
 ): Steps {
-  const key = yield* new Draw(partsOf(views, connection.database), views, server.keySampler).run();
+  const key = yield* new Draw(
+    partsOf(views, connection.database),
+    views,
+    server.keySampler,
+    connection.random,
+  ).run();
   if (key === undefined) reply.null();
   else reply.bulk(userKeyOfHeader(key));
 }

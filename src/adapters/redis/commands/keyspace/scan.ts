@@ -18,20 +18,16 @@ import type { DataContext } from "../../table/data-context";
 import { partsOf, scanParts } from "./database-parts";
 import type { DatabasePart } from "./database-parts";
 import { FOUND_MAX_BYTES, FoundItems } from "./found-items";
-import { HEADER_PAGE, keysOf, pagesFor } from "./header-page";
-import { seesCommittedKeys } from "./keyspace";
+import { HEADER_PAGE, keysIfAllLive, keysOf, pagesFor } from "./header-page";
+import { mayScanSession } from "./keyspace";
 import type { KeyspaceContext } from "./keyspace";
 import { CURSOR_END, cursorBehind, cursorOf, keyAtCursor } from "./scan-cursor";
 import { scanOptionsOf } from "./scan-options";
 
-/** A session's scan sorts through all operations that are not applied. */
-const MAX_UNAPPLIED_OPERATIONS = 1000;
-
-/** A SCAN of one page, on a server with one group, if the rows are in memory. A long read would cost more than a small page. */
+/** A SCAN of one page, on a server with one group, if the rows are in memory. */
 export function scanShort(context: KeyspaceContext): void | UseSteps {
   const { args, connection, reply, session } = context;
-  if (!seesCommittedKeys(context) || connection.evaluator.overlay.operationCount > MAX_UNAPPLIED_OPERATIONS)
-    return useSteps;
+  if (!mayScanSession(context)) return useSteps;
   const cursor = cursorOf(args.string(1), CURSOR_END);
   const options = scanOptionsOf(args, 2, "TYPE");
   if (cursor === undefined || typeof options === "string" || options.count > HEADER_PAGE.maxRows)
@@ -41,16 +37,8 @@ export function scanShort(context: KeyspaceContext): void | UseSteps {
   const page = session.scan(keyAtCursor(database, cursor), keyAtCursor(database, CURSOR_END), limits);
   if (page === notReady) return useSteps;
   const end = placeReached(page, limits);
-  // A reply that leaves out an expired key has to log the time.
-  const time = {
-    nowMs: session.nowMs,
-    isFixed: false,
-    fixTime(): void {
-      this.isFixed = true;
-    },
-  };
-  const keys = keysOf(time, pageBefore(page, end), options.glob, options.type);
-  if (end <= cursor || time.isFixed) return useSteps;
+  const keys = keysIfAllLive(session, pageBefore(page, end), options.glob, options.type);
+  if (end <= cursor || keys === undefined) return useSteps;
   reply.array(2);
   reply.bulk(end >= CURSOR_END ? "0" : String(end));
   reply.array(keys.length);

@@ -1,17 +1,24 @@
 // The table of commands for whole databases.
 import type { CommandSpec } from "../../table/command";
 import { Flags, NO_KEYS, Tips, evaluated, inGroup } from "../../table/rows";
-import { dbsize, dbsizeShort, flushing, keys, overAllKeys, swapdb } from "./keyspace";
+import { dbsize, dbsizeShort, flushing, keys, keysShort, overAllKeys, swapdb } from "./keyspace";
 import type { KeyspaceContext } from "./keyspace";
 import { scan, scanShort } from "./scan";
-import { randomkey } from "./random-key";
+import { randomkey, randomkeyShort } from "./random-key";
 
 export const KEYSPACE_COMMANDS: readonly CommandSpec<KeyspaceContext>[] = [
   ...inGroup("generic", [
-    evaluated("keys", 2, Flags.read, NO_KEYS, overAllKeys(keys), {
-      tips: ["request_policy:all_shards", "nondeterministic_output_order"],
-      categories: ["keyspace", "dangerous"],
-    }),
+    evaluated(
+      "keys",
+      2,
+      Flags.read,
+      NO_KEYS,
+      { ...overAllKeys(keys), short: keysShort },
+      {
+        tips: ["request_policy:all_shards", "nondeterministic_output_order"],
+        categories: ["keyspace", "dangerous"],
+      },
+    ),
     evaluated(
       "scan",
       -2,
@@ -22,9 +29,16 @@ export const KEYSPACE_COMMANDS: readonly CommandSpec<KeyspaceContext>[] = [
         tips: ["nondeterministic_output", "request_policy:special"],
       },
     ),
-    evaluated("randomkey", 1, Flags.read, NO_KEYS, overAllKeys(randomkey), {
-      tips: ["request_policy:all_shards", "nondeterministic_output"],
-    }),
+    evaluated(
+      "randomkey",
+      1,
+      Flags.read,
+      NO_KEYS,
+      { ...overAllKeys(randomkey), short: randomkeyShort },
+      {
+        tips: ["request_policy:all_shards", "nondeterministic_output"],
+      },
+    ),
   ]),
   ...inGroup("server", [
     evaluated(

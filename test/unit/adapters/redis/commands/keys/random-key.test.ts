@@ -2,8 +2,9 @@
 // must hold even if most keys have expired, or if the database has changed since it was measured.
 //
 // The seeds are fixed. A fair draw exceeds the limits about once in ten thousand runs.
-import { SeededRandom } from "../../../../../../src/base/index";
+import { SeededRandom, slotOfString } from "../../../../../../src/base/index";
 import { KeyDensity } from "../../../../../../src/adapters/redis/commands/keyspace/key-density";
+import { notInMemory } from "../../../../../../src/storage/index";
 import { RedisNode } from "../../redis-node";
 import type { CommandClient } from "../../redis-node";
 
@@ -67,6 +68,38 @@ test.each([
       4 * Math.sqrt((share * (1 - share)) / drawn.length),
     );
   }
+});
+
+test.each([10, 500])("RANDOMKEY and KEYS among %i keys in memory pin no view", (count) => {
+  const node = new RedisNode();
+  const client = node.connect();
+  set(
+    client,
+    Array.from({ length: count }, (_, i) => `k${i}`),
+  );
+  client.call("RANDOMKEY");
+  const pin = jest.spyOn(node.kv.evaluator.views, "pin");
+  client.call("SET", "k0", "changed");
+  expect(new Set(draws(client, 100)).size).toBeGreaterThan(8);
+  expect(client.call("KEYS", "*7")).toHaveLength(count / 10);
+  expect(pin).not.toHaveBeenCalled();
+});
+
+test("keys in memory are no more likely than those on disk", () => {
+  const node = new RedisNode({ seed: 12 });
+  const client = node.connect();
+  set(
+    client,
+    Array.from({ length: 400 }, (_, i) => `k${i}`),
+  );
+  const { storage } = node.kv;
+  const scan = storage.scan.bind(storage);
+  // Only the lower half of the slots is in memory.
+  storage.scan = (group, request, tier) =>
+    tier === "memory" && request.lower.charCodeAt(5) >= 0x20 ? notInMemory : scan(group, request, tier);
+  const isLow = (key: string): boolean => slotOfString(key) < 0x2000;
+  const share = (client.call("KEYS", "*") as string[]).filter(isLow).length / 400;
+  expect(Math.abs(draws(client, 3000).filter(isLow).length / 3000 - share)).toBeLessThan(0.04);
 });
 
 test("expired keys are never drawn, and the others stay equally likely", () => {
