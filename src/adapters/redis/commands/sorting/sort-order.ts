@@ -34,6 +34,15 @@ function compareTexts(a: ByteString | null, b: ByteString | null): number {
   return a < b ? -1 : 1;
 }
 
+/** Equal elements cannot be told apart, so one comparison is enough. */
+function firstFirst(a: ByteString, b: ByteString): number {
+  return a < b ? -1 : 1;
+}
+
+function lastFirst(a: ByteString, b: ByteString): number {
+  return b < a ? -1 : 1;
+}
+
 export type SortFailure = "not a number" | "too large";
 
 /** Returns a failure if a number is needed and a value is none, or if the texts take too much memory. */
@@ -43,29 +52,48 @@ export function* inOrder(
   { by, isAlphabetic, isDescending }: SortOptions,
   size: ResultSize,
 ): Steps<readonly ByteString[] | SortFailure> {
-  const weighted: Weighted[] = [];
-  const pace = new Pace();
-  const failures: SortFailure[] = [];
-  function* weigh(values: readonly PatternValue[]): Steps<boolean> {
-    for (const value of values) {
-      const text = yield* textOfValue(context, value);
-      const weight = isAlphabetic || text === null ? 0 : numberOf(text);
-      if (weight === undefined) failures.push("not a number");
-      else if (isAlphabetic && text !== null && by !== undefined && !size.add(text))
-        failures.push("too large");
-      if (weight === undefined || failures.length > 0) return false;
-      const element = elements[weighted.length]!;
-      weighted.push({ element, weight, text: isAlphabetic ? text : element });
-      if (pace.isSpentByItem(text?.length ?? 0)) yield "pause";
-    }
-    return true;
-  }
-  yield* by === undefined ? weigh(elements) : eachValue(context, [by], elements, weigh);
-  if (failures[0] !== undefined) return failures[0];
   const sign = isDescending ? -1 : 1;
+  if (isAlphabetic && by === undefined) return yield* sorted(elements, isDescending ? lastFirst : firstFirst);
+  const weighing: Weighing = {
+    elements,
+    isAlphabetic,
+    size,
+    weighted: [],
+    pace: new Pace(),
+    failure: undefined,
+  };
+  const weighAll = (values: readonly PatternValue[]): Steps<boolean> => weigh(context, values, weighing);
+  yield* by === undefined ? weighAll(elements) : eachValue(context, [by], elements, weighAll);
+  if (weighing.failure !== undefined) return weighing.failure;
   const inOrder = yield* sorted(
-    weighted,
-    (a, b) => sign * (Math.sign(a.weight - b.weight) || compareTexts(a.text, b.text)),
+    weighing.weighted,
+    (a, b) => sign * (a.weight - b.weight || compareTexts(a.text, b.text)),
   );
   return inOrder.map(({ element }) => element);
+}
+
+interface Weighing {
+  readonly elements: readonly ByteString[];
+  readonly isAlphabetic: boolean;
+  readonly size: ResultSize;
+  readonly weighted: Weighted[];
+  readonly pace: Pace;
+  failure: SortFailure | undefined;
+}
+
+/** Weighs the next elements by these values. Returns false after a failure. */
+function* weigh(context: DataContext, values: readonly PatternValue[], weighing: Weighing): Steps<boolean> {
+  const { elements, isAlphabetic, size, weighted, pace } = weighing;
+  for (const value of values) {
+    const text = typeof value === "string" ? value : yield* textOfValue(context, value);
+    const weight = isAlphabetic || text === null ? 0 : numberOf(text);
+    if (weight === undefined || (isAlphabetic && text !== null && !size.add(text))) {
+      weighing.failure = weight === undefined ? "not a number" : "too large";
+      return false;
+    }
+    const element = elements[weighted.length]!;
+    weighted.push({ element, weight, text: isAlphabetic ? text : element });
+    if (pace.isSpentByItem(text?.length ?? 0)) yield "pause";
+  }
+  return true;
 }

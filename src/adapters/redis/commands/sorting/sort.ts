@@ -18,6 +18,7 @@ import { Access, Flags, evaluated, inGroup, key } from "../../table/rows";
 import type { Keys } from "../../table/rows";
 import type { ContextWith } from "../../table/context";
 import { storeList } from "../lists/list-builder";
+import type { ListBuilder } from "../lists/list-builder";
 import { countLookup, placeOfKey } from "../lookup";
 import { eachTextInSteps } from "../many-arguments";
 import { ELEMENTS_A_TURN, Pace } from "../pace";
@@ -59,14 +60,21 @@ function sorting(mayStore: boolean): (context: SortContext) => Steps {
     countLookup(context, header !== null);
     if (header !== null && definitionOf(header).eachElement === undefined) return reply.error(ERR_WRONG_TYPE);
     if (header !== null && header.length > ELEMENTS_A_TURN) yield "long";
-    yield* withResultSize(context.server, function* (size) {
-      const elements =
-        header === null ? [] : yield* sortedElements(context, { database, key, header }, options, size);
-      if (elements === undefined) return;
-      if (options.storeAt === undefined) yield* show(context, elements, options);
-      else yield* store(context, elements, options, args.string(options.storeAt));
-    });
+    const value = header === null ? undefined : { database, key, header };
+    yield* withResultSize(context.server, (size) => sortValue(context, value, options, size));
   };
+}
+
+function* sortValue(
+  context: SortContext,
+  value: StoredValue | undefined,
+  options: SortOptions,
+  size: ResultSize,
+): Steps {
+  const elements = value === undefined ? [] : yield* sortedElements(context, value, options, size);
+  if (elements === undefined) return;
+  if (options.storeAt === undefined) yield* show(context, elements, options);
+  else yield* store(context, elements, options, context.args.string(options.storeAt));
 }
 
 /** The elements that the result shows, in order. Returns undefined after replying with an error. */
@@ -111,18 +119,20 @@ function* sortedElements(
 }
 
 function* show(context: SortContext, elements: readonly ByteString[], { get }: SortOptions): Steps {
-  const { reader, reply } = context;
+  const { reply } = context;
   const pace = new Pace();
   reply.array(elements.length * Math.max(get.length, 1));
   if (get.length === 0) return yield* eachTextInSteps(elements, pace, (element) => reply.bulk(element));
-  yield* eachValue(context, get, elements, function* (values) {
-    for (const value of values) {
-      if (value === null) reply.null();
-      else if (typeof value === "string") reply.bulk(value);
-      else yield* replyWithString(reader, reply, value, 0, value.header.length);
-      if (pace.isSpentByItem(lengthOf(value))) yield "pause";
-    }
-  });
+  yield* eachValue(context, get, elements, (values) => showValues(context, values, pace));
+}
+
+function* showValues({ reader, reply }: SortContext, values: readonly PatternValue[], pace: Pace): Steps {
+  for (const value of values) {
+    if (value === null) reply.null();
+    else if (typeof value === "string") reply.bulk(value);
+    else yield* replyWithString(reader, reply, value, 0, value.header.length);
+    if (pace.isSpentByItem(lengthOf(value))) yield "pause";
+  }
 }
 
 function store(
@@ -131,17 +141,24 @@ function store(
   { get }: SortOptions,
   target: ByteString,
 ): Steps {
-  return storeList(context, target, "sortstore", function* (builder) {
+  return storeList(context, target, "sortstore", (builder) => {
     const pace = new Pace();
-    function* add(values: readonly PatternValue[]): Steps {
-      for (const value of values) {
-        const text = (yield* textOfValue(context, value)) ?? "";
-        builder.add(text);
-        if (pace.isSpentByItem(text.length)) yield "stage";
-      }
-    }
-    yield* get.length === 0 ? add(elements) : eachValue(context, get, elements, add);
+    const add = (values: readonly PatternValue[]): Steps => addValues(context, builder, values, pace);
+    return get.length === 0 ? add(elements) : eachValue(context, get, elements, add);
   });
+}
+
+function* addValues(
+  context: SortContext,
+  builder: ListBuilder,
+  values: readonly PatternValue[],
+  pace: Pace,
+): Steps {
+  for (const value of values) {
+    const text = typeof value === "string" ? value : ((yield* textOfValue(context, value)) ?? "");
+    builder.add(text);
+    if (pace.isSpentByItem(text.length)) yield "stage";
+  }
 }
 
 const COLLECTION = { keys: [1, 1, 1], access: Access.read } as const;
@@ -167,8 +184,10 @@ const SORT: Evaluation<SortContext> = {
   run: sorting(true),
   onlyReads: (args) => sortKeys(args, 0).length === 1,
   sharesGroup(args) {
-    for (let at = 2; at < args.count; at++)
-      if (args.isWord(at, "BY") || args.isWord(at, "GET")) return undefined;
+    // Without an asterisk, a pattern names no other key.
+    for (let at = 2; at + 1 < args.count; at++)
+      if ((args.isWord(at, "BY") || args.isWord(at, "GET")) && args.string(at + 1).includes("*"))
+        return undefined;
     return sortKeys(args, 0).length > 1 ? "at any pause" : undefined;
   },
 };
