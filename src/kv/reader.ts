@@ -34,6 +34,11 @@ export interface Reader {
   getNode(prefix: ByteString, number: number): ByteString | null | NotReady;
   /** A page of rows in [lower, upper), in key order. Header rows may have expired: check them with `isLive`. */
   scan(lower: ByteString, upper: ByteString, limits: ScanLimits): Page | NotReady;
+  /**
+   * The first page of the rows with a prefix, usually without a scan if they are few. The values must be short. `edition` is a u32 of the same
+   * view that rises whenever such a row is added (values/known-names.ts).
+   */
+  scanNamed?(prefix: ByteString, edition: number, limits: ScanLimits): Page | NotReady;
   /** The run that covers a sub-key, if it is in memory or worth keeping there. Most commands use `runFrom`. */
   cachedRun(rows: NamedRows, subKey: ByteString): Run | Gap | NotReady;
   /** The number of live keys in a logical database, or of those without a time to live. */

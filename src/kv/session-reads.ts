@@ -1,5 +1,5 @@
 // What a session reads, in one of its two views (session.ts explains them).
-import { assert, bytesOf, keyHashOfString, textOf } from "../base/index";
+import { assert, bytesOf, keyHashOfString, prefixEnd, textOf } from "../base/index";
 import type { ByteString } from "../base/index";
 import {
   RowKeys,
@@ -25,6 +25,7 @@ import type { Announcement, Reader, SlotRange } from "./reader";
 import type { Ownership } from "./ownership/ownership";
 import type { HeaderRow } from "./rows/header-row";
 import type { Overlay } from "./rows/overlay";
+import { keepNames, knownNames } from "./values/known-names";
 import type { Gap, NamedRows, Run } from "./values/run";
 import { Wanted, findRun, keepRuns, limitsForRuns } from "./values/runs";
 import type { RunView } from "./values/runs";
@@ -300,6 +301,33 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
     this.observe(result.observedSequence);
     const { ownership } = this.scope;
     return ownership.row === undefined ? result : ownership.visible(result);
+  }
+
+  scanNamed(prefix: ByteString, edition: number, limits: ScanLimits): Page | NotReady {
+    const { cache, committedSequence } = this.overlay;
+    const names = knownNames(cache.nodes, prefix, edition);
+    if (names !== undefined) return this.pageOf(prefix, names);
+    const page = this.scan(prefix, prefixEnd(prefix)!, limits);
+    if (page === notReady || page.next !== undefined) return page;
+    if (this.committed || page.observedSequence <= committedSequence)
+      keepNames(cache.nodes, prefix, edition, page.keys);
+    return page;
+  }
+
+  private pageOf(prefix: ByteString, names: readonly ByteString[]): Page | NotReady {
+    const keys: ByteString[] = [];
+    const values: ByteString[] = [];
+    let isReady = true;
+    for (const name of names) {
+      const key = prefix + name;
+      const value = this.get(key);
+      if (value === notReady) isReady = false;
+      else if (value !== null) {
+        keys.push(key);
+        values.push(value);
+      }
+    }
+    return isReady ? { keys, values, next: undefined } : notReady;
   }
 
   private scanIn(

@@ -97,6 +97,7 @@ type OfOneGroup =
   | "observedSequence"
   | "passesReadLocks"
   | "readFrom"
+  | "scanNamed"
   | "staged"
   | "stampMs"
   | "tellAnnouncements"

@@ -24,7 +24,9 @@ export function writeReply(reply: ReplyWriter, value: NestedReply): void {
     reply.array(value.length);
     for (const item of value) writeReply(reply, item);
   } else {
-    reply.map(Object.values(value).filter((field) => field !== undefined).length);
+    let count = 0;
+    for (const name in value) if (value[name] !== undefined) count++;
+    reply.map(count);
     writeFields(reply, value);
   }
 }
@@ -34,7 +36,8 @@ export function writeFields(
   reply: ReplyWriter,
   fields: { readonly [name: string]: NestedReply | undefined },
 ): void {
-  for (const [name, field] of Object.entries(fields)) {
+  for (const name in fields) {
+    const field = fields[name];
     if (field === undefined) continue;
     reply.bulk(name);
     writeReply(reply, field);

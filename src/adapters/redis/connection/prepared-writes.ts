@@ -98,6 +98,8 @@ export class PreparedWrite implements Preparation {
     this.rest?.return();
     this.rest = undefined;
     this.existing = undefined;
+    // An earlier try may have begun the reply.
+    if (this.tries > 0 && (client.isClosed || !client.replies.takeBack())) return this.end(0);
     if (this.tries++ >= TRIES) return writeLong(client, command, evaluator, (sequence) => this.end(sequence));
     if (this.sharing !== undefined) return this.write();
     const outcome = { isGivenUp: false };

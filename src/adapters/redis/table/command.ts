@@ -50,8 +50,7 @@ export interface Evaluation<Context> {
    */
   readonly preparesWrite?: boolean;
   /**
-   * When others may write during a long command with these arguments (connection/prepared-writes.ts). It must read only its own keys,
-   * and begin its reply after the last of these moments.
+   * When others may write during a long command with these arguments (connection/prepared-writes.ts). It must read only its own keys.
    * - `"at any pause"`: before its last pause, it writes nothing but rows of new incarnations.
    * - `"at stages"`: at each "stage", and while it has written nothing.
    */

@@ -10,6 +10,7 @@ import type { RestoreTarget, RestoredValue, TypeDefinition } from "../types/type
 import { DistinctNames, restoredNames } from "../collections/restored-names";
 import { isValidCollection } from "../collections/packed-elements";
 import { eachNamedElement } from "../collections/named-runs";
+import { namedRows } from "../types/row-kinds";
 import { HASH_COMMANDS } from "./table";
 import { HASH_DOCUMENTATION } from "./documentation";
 import { hashEncoding } from "./hash-contents";
@@ -26,7 +27,7 @@ export const HASH_TYPE: TypeDefinition = {
       ? restoredFields(target, input, rdbType)
       : restoredNames(target, ValueType.hash, input, rdbType),
   isValidHeader: (header) => isValidCollection(header, 2),
-  rowKinds: (_, { header }) => [{ prefix: "", count: header.length }],
+  rowKinds: (reader, value) => [namedRows(reader, value)],
   encodingName: hashEncoding,
   *digest(reader, value, digest) {
     if (!hasFieldTimes(value.header))

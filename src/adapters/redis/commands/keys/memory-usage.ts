@@ -1,5 +1,5 @@
 // MEMORY USAGE: the approximate size of a value's rows in storage, before compression. It counts the header and the
-// elements, each with its whole key. Of a large value, SAMPLES rows of each kind are measured (default 5, 0 for all), and their
+// elements, each with its whole key. Of a large value, the rows of SAMPLES elements are measured (default 5, 0 for all), and their
 // average stands for the others. The hot rows and RocksDB's own overhead are not counted.
 import { prefixEnd } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
@@ -22,6 +22,8 @@ import type { RowKind } from "../types/stored-value";
 import { definitionOf } from "../types/value-types";
 
 const DEFAULT_SAMPLES = 5;
+/** More samples are scanned in pages, because each may have 16 MiB. */
+const FEW_SAMPLES = 16;
 const PAGE = { maxRows: 1000, maxBytes: 1024 * 1024 } as const;
 
 /** The number of rows to measure, or the error to reply with. */
@@ -41,18 +43,21 @@ function samplesOf(args: Arguments): number | string {
 function* bytesOfRows(
   reader: Reader,
   elements: ByteString,
-  { prefix: kind, count, samplesFrom = "" }: RowKind,
+  { prefix: kind, count, estimate }: RowKind,
   samples: number,
 ): Steps<number> {
+  if (estimate !== undefined && samples <= FEW_SAMPLES) {
+    const estimated = yield* loaded(() => estimate(samples));
+    if (estimated !== undefined) return Math.round(estimated);
+  }
   const prefix = elements + kind;
-  const from = count > samples ? prefix + samplesFrom : prefix;
   const limits = { ...PAGE, maxRows: Math.min(PAGE.maxRows, samples) };
   let [seen, bytes, sawAll] = [0, 0, false];
-  yield* eachPage(reader, from, prefixEnd(prefix)!, limits, ({ keys, values, next }) => {
+  yield* eachPage(reader, prefix, prefixEnd(prefix)!, limits, ({ keys, values, next }) => {
     seen += keys.length;
     for (const key of keys) bytes += key.length;
     for (const value of values) bytes += value.length;
-    sawAll = next === undefined && from === prefix;
+    sawAll = next === undefined;
     return seen < samples;
   });
   return sawAll || seen === 0 ? bytes : Math.round((bytes / seen) * count);

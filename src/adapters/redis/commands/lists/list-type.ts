@@ -11,7 +11,7 @@ import { ERR_BAD_DATA } from "../../errors";
 import { MAX_HEAVY_ROWS } from "../collections/counted-tree/leaf-parts";
 import { packedAsArray } from "../types/feed-texts";
 import type { RestoreTarget, RestoredValue, TypeDefinition } from "../types/type-definition";
-import { treeRows } from "../types/stored-value";
+import { treeRows } from "../types/row-kinds";
 import { viewOf } from "./list-view";
 import { LIST_COMMANDS } from "./table";
 import { LIST_DOCUMENTATION } from "./documentation";
@@ -58,7 +58,10 @@ export const LIST_TYPE: TypeDefinition = {
   restore: restoredList,
   isValidHeader: (header) => header.length > 0 && isValidSequence(header, header.rest),
 
-  rowKinds: (reader, value) => [treeRows("", viewOf(reader, value).nodeCount)],
+  rowKinds(reader, value) {
+    const list = viewOf(reader, value);
+    return [treeRows(value, "", list.nodeCount, list, list.treeRanks)];
+  },
 
   digest: (reader, value, digest) =>
     viewOf(reader, value).eachPage(0, value.header.length, false, (elements) => {

@@ -51,6 +51,11 @@ export class ListView<Tree extends CountedTree = CountedTree> {
     return this.isLong ? decodeRoot(this.root).nextNode : 0;
   }
 
+  /** The elements in the tree have the indexes [from, to). */
+  get treeRanks(): { readonly from: number; readonly to: number } {
+    return { from: this.front.count, to: this.backAt };
+  }
+
   /** Only for a long list. */
   protected get tree(): Tree {
     assert(this.openTree !== undefined, "a short list has no tree");

@@ -2,6 +2,7 @@
 import { RdbType, kindOf } from "../../../../rdb/index";
 import { ValueType } from "../../../../storage/index";
 import { packedAsArray } from "../types/feed-texts";
+import { namedRows } from "../types/row-kinds";
 import type { TypeDefinition } from "../types/type-definition";
 import { restoredNames } from "../collections/restored-names";
 import { isValidCollection } from "../collections/packed-elements";
@@ -19,7 +20,7 @@ export const SET_TYPE: TypeDefinition = {
   canRestore: (rdbType) => kindOf(rdbType) === "set",
   restore: (target, input, rdbType) => restoredNames(target, ValueType.set, input, rdbType),
   isValidHeader: isValidCollection,
-  rowKinds: (_, { header }) => [{ prefix: "", count: header.length }],
+  rowKinds: (reader, value) => [namedRows(reader, value)],
   encodingName: setEncoding,
   digest: (reader, value, digest) =>
     eachNamedElement(reader, value, (member) => digest.addUnordered(member, "")),

@@ -6,6 +6,7 @@ import { ERR_NOT_POSITIVE, ERR_SYNTAX } from "../../errors";
 import type { DataContext, DataFunction } from "../../table/data-context";
 import type { Poppable } from "../collections/multi-pops";
 import { ELEMENTS_A_TURN } from "../pace";
+import { isWorthRebuilding } from "../prepared-write";
 import { replyElements } from "./element-replies";
 import { openSortedSet, saveShortened } from "./sorted-set-editor";
 import type { SortedSetEditor } from "./sorted-set-editor";
@@ -44,7 +45,7 @@ function* popMany(
   const isHighest = end === "max";
   const [from, to] = isHighest ? [length - taken, length] : [0, taken];
   yield* set.eachPage(from, to, isHighest, (elements) => replyElements(reply, elements, true, isNested));
-  yield* set.removeRange(from, to);
+  yield* set.removeRange(from, to, isWorthRebuilding(context, taken, length));
   saveShortened(context, set, POP_EVENT[end]);
 }
 

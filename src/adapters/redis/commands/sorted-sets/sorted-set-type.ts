@@ -11,7 +11,7 @@ import { decodeRoot } from "../collections/counted-tree/tree-nodes";
 import { quoted } from "../types/feed-texts";
 import type { RestoreTarget, RestoredValue, TypeDefinition } from "../types/type-definition";
 import { isValidCollection } from "../collections/packed-elements";
-import { treeRows } from "../types/stored-value";
+import { scoreRows, treeRows } from "../types/row-kinds";
 import { DistinctNames } from "../collections/restored-names";
 import { SCORE_BYTES, memberOf, scoreOf, storedScore } from "./scores";
 import { TREE_ROWS, viewOf } from "./sorted-set-view";
@@ -38,10 +38,13 @@ export const SORTED_SET_TYPE: TypeDefinition = {
     return isValidCollection(header);
   },
 
-  rowKinds: (_, { header }) => [
-    { prefix: MEMBER_ROWS, count: header.length },
-    treeRows(TREE_ROWS, decodeRoot(header.rest).nextNode),
-  ],
+  rowKinds(reader, value) {
+    const set = viewOf(reader, value);
+    return [
+      scoreRows(value, MEMBER_ROWS, set),
+      treeRows(value, TREE_ROWS, decodeRoot(value.header.rest).nextNode, set),
+    ];
+  },
 
   digest: (reader, value, digest) =>
     viewOf(reader, value).eachPage(0, value.header.length, false, (elements) => {

@@ -17,12 +17,12 @@ import {
   idAfter,
   idAt,
   idOf,
-  idText,
   isSameMillisecond,
   millisecondOf,
   nextInMillisecond,
 } from "./stream-ids";
 import type { StreamId } from "./stream-ids";
+import { replyId } from "./stream-view";
 import { Trimming } from "./trimming";
 
 interface Addition {
@@ -118,7 +118,7 @@ function add(context: DataContext, addition: Addition, fields: ByteString): void
     return trimmed(context, stream, trimming, added.id);
   stream.save();
   notify(context, NotificationClass.stream, "xadd", stream.key);
-  reply.bulk(idText(added.id));
+  replyId(reply, added.id);
 }
 
 function* trimmed(context: DataContext, stream: StreamEditor, trimming: Trimming, id: StreamId): Steps {
@@ -126,5 +126,5 @@ function* trimmed(context: DataContext, stream: StreamEditor, trimming: Trimming
   stream.save();
   notify(context, NotificationClass.stream, "xadd", stream.key);
   if (removed > 0) notify(context, NotificationClass.stream, "xtrim", stream.key);
-  context.reply.bulk(idText(id));
+  replyId(context.reply, id);
 }

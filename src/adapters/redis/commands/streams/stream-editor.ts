@@ -9,7 +9,6 @@ import { TreeBuilder } from "../collections/counted-tree/tree-builder";
 import { TreeEditor } from "../collections/counted-tree/tree-editor";
 import type { ListEnd } from "../lists/list-end";
 import { EMPTY_RUN } from "../lists/list-ends";
-import type { SequenceHeader } from "../lists/list-ends";
 import { partsOf } from "../lists/list-view";
 import { SequenceEditor } from "../lists/sequence-editor";
 import { opener } from "../lookup";
@@ -25,17 +24,12 @@ import {
 import type { StreamFacts } from "./stream-facts";
 import type { StreamId } from "./stream-ids";
 import { ENTRY_TREE, entryPartsOf, idOfEntry } from "./stream-view";
+import type { StreamHeader } from "./stream-view";
 
 /** Most entries are added at the end, where each new leaf writes its parent again. So inner nodes are small. */
 const NODE_MAX_CHILDREN = 32;
 /** The last entries lie in the header until they fill a leaf. So each leaf is written once. */
 const LEAF_BYTES = 900;
-
-/** An editor also leaves these in the header that it has made. */
-interface StreamHeader extends ValueHeader, SequenceHeader {
-  readonly facts?: ByteString;
-  readonly firstEntryBytes?: number | undefined;
-}
 
 export class StreamEditor extends SequenceEditor {
   protected override readonly endMaxBytes = LEAF_BYTES;

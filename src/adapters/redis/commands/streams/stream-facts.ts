@@ -67,3 +67,7 @@ export function factsWithEntries(facts: ByteString, count: number, lastId: Strea
 export function lastIdOf(facts: ByteString): StreamId {
   return facts.slice(1, HIGHEST_DELETED_AT);
 }
+
+export function nextGroupOf(facts: ByteString): number {
+  return getU32String(facts, NEXT_GROUP_AT);
+}

@@ -16,6 +16,7 @@ const U64_BYTES = 8;
 const U32_RANGE = 2 ** 32;
 const NINE_DIGITS = 1e9;
 const HIGHEST_U64 = 2n ** 64n - 1n;
+const HIGHEST_SAFE = BigInt(Number.MAX_SAFE_INTEGER);
 /** Any number of this many digits fits into a double. */
 const SAFE_DIGITS = 15;
 /** Redis accepts no longer argument as an id. */
@@ -27,6 +28,7 @@ export function u64String(value: number): ByteString {
 }
 
 export function bigU64String(value: bigint): ByteString {
+  if (value <= HIGHEST_SAFE) return u64String(Number(value));
   return u32String(Number(value >> 32n)) + u32String(Number(value & 0xffff_ffffn));
 }
 
@@ -101,6 +103,15 @@ export function isSameMillisecond(id: StreamId, other: StreamId): boolean {
 export function parseId(text: ByteString, missing: ByteString): StreamId | undefined {
   if (text.length > TEXT_MAX_BYTES) return undefined;
   const dash = text.indexOf("-");
+  const first = shortNumber(text, 0, dash);
+  const second = shortNumber(text, dash + 1, text.length);
+  if (first >= 0 && second >= 0)
+    return idOfWords(
+      Math.floor(first / U32_RANGE),
+      first % U32_RANGE,
+      Math.floor(second / U32_RANGE),
+      second % U32_RANGE,
+    );
   const ms = parseU64(dash < 0 ? text : text.slice(0, dash));
   const sequence = dash < 0 ? missing : parseU64(text.slice(dash + 1));
   return ms === undefined || sequence === undefined ? undefined : ms + sequence;
@@ -129,6 +140,18 @@ export function rangeEndOf(text: ByteString, isStart: boolean): StreamId | typeo
   if (id === undefined || !isLeftOut) return id;
   if (id === (isStart ? HIGHEST_ID : LOWEST_ID)) return noSuchId;
   return isStart ? idAfter(id) : idBefore(id);
+}
+
+/** The number in [from, to) if it is written in the usual way, and fits into a double. Otherwise -1. */
+function shortNumber(text: ByteString, from: number, to: number): number {
+  if (to <= from || to - from > SAFE_DIGITS) return -1;
+  let value = 0;
+  for (let at = from; at < to; at++) {
+    const digit = text.charCodeAt(at) - 0x30;
+    if (digit < 0 || digit > 9) return -1;
+    value = value * 10 + digit;
+  }
+  return value;
 }
 
 /** Redis accepts a plus sign, spaces before the number, and zeros. */

@@ -3,7 +3,7 @@ import { loaded } from "../../../../kv/index";
 import { RdbType, kindOf } from "../../../../rdb/index";
 import type { TypeDefinition } from "../types/type-definition";
 import { isValidSequence } from "../lists/list-ends";
-import { treeRows } from "../types/stored-value";
+import { treeRows } from "../types/row-kinds";
 import { timeString } from "./groups/group-rows";
 import { groupsOf } from "./groups/group-view";
 import { ID_BYTES, bigU64String, idText } from "./stream-ids";
@@ -28,7 +28,10 @@ export const STREAM_TYPE: TypeDefinition = {
     return isValidSequence(header, bodyOf(header.rest));
   },
 
-  rowKinds: (reader, value) => [treeRows(ENTRY_TREE, new StreamView(reader, value).nodeCount)],
+  rowKinds(reader, value) {
+    const stream = new StreamView(reader, value);
+    return [treeRows(value, ENTRY_TREE, stream.nodeCount, stream, stream.treeRanks)];
+  },
 
   /** Also adds the facts of the stream, and its groups with their consumers and pending entries. */
   *digest(reader, value, digest) {
@@ -42,7 +45,7 @@ export const STREAM_TYPE: TypeDefinition = {
       const { pending } = group;
       digest.addInOrder(group.name, `${idText(group.lastId)} ${group.entriesRead}`);
       yield* group.eachConsumer(
-        (name, { seenMs, activeMs }) =>
+        ({ name, seenMs, activeMs }) =>
           void digest.addInOrder(name, timeString(seenMs) + timeString(activeMs)),
       );
       for (let rank = 0; rank < pending.length; rank += DELIVERIES_A_PAGE) {

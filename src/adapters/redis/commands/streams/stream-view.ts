@@ -4,7 +4,8 @@ import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
 import type { NotReady, Reader } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
-import { PackedCursor, ValueType } from "../../../../storage/index";
+import { PackedCursor, ValueType, getU32String } from "../../../../storage/index";
+import type { ValueHeader } from "../../../../storage/index";
 import type { DataContext } from "../../table/data-context";
 import { CountedTree } from "../collections/counted-tree/counted-tree";
 import type { SequenceHeader } from "../lists/list-ends";
@@ -21,6 +22,12 @@ import type { StreamId } from "./stream-ids";
 /** Begins the sub-keys of the tree's rows. Those of the consumer groups begin with other bytes. */
 export const ENTRY_TREE = "\x01";
 
+/** An editor also leaves these in the header that it has made. */
+export interface StreamHeader extends ValueHeader, SequenceHeader {
+  readonly facts?: ByteString;
+  readonly firstEntryBytes?: number | undefined;
+}
+
 /** The parts of a stream that lists have, too. `open` opens the tree with the given root. */
 export function entryPartsOf<Tree>(
   header: SequenceHeader,
@@ -33,13 +40,14 @@ export function entryPartsOf<Tree>(
 export class StreamView extends ListView {
   readonly facts: StreamFacts;
 
-  constructor(reader: Reader, { database, key, header }: StoredValue) {
+  constructor(reader: Reader, { database, key, header }: StoredValue & { readonly header: StreamHeader }) {
     const prefix = elementsOf(database, key, header) + ENTRY_TREE;
     super(
       header.length,
       entryPartsOf(header, (root) => new CountedTree(reader, prefix, root)),
     );
-    this.facts = decodeFacts(header.rest);
+    // The `rest` of a header that an editor has left is in pieces, which a read would join.
+    this.facts = decodeFacts(header.facts ?? header.rest);
   }
 }
 
@@ -64,13 +72,21 @@ export function idOfEntry(entry: ByteString): StreamId {
   return entry.slice(0, ID_BYTES);
 }
 
+/** Replies with an id, or with that of an entry. */
+export function replyId(reply: ReplyWriter, id: StreamId): void {
+  const ms = getU32String(id, 0) * 2 ** 32 + getU32String(id, 4);
+  const number = getU32String(id, 8) * 2 ** 32 + getU32String(id, 12);
+  if (Math.max(ms, number) <= Number.MAX_SAFE_INTEGER) reply.bulkOfTwo(ms, number);
+  else reply.bulk(idText(id));
+}
+
 /** Replies with the id and an array of the fields and values. */
 export function replyEntry(reply: ReplyWriter, entry: ByteString): void {
   const fields = new PackedCursor(entry, ID_BYTES);
   let count = 0;
   while (fields.next()) count++;
   reply.array(2);
-  reply.bulk(idText(entry));
+  replyId(reply, entry);
   reply.array(count);
   reply.packedBulks(entry, ID_BYTES, entry.length, count);
 }

@@ -16,7 +16,7 @@ import { deleting } from "./groups/deletions";
 import { XINFO } from "./groups/information";
 
 export const STREAM_COMMANDS: readonly DataCommand[] = inGroup("stream", [
-  evaluated("xadd", -5, Flags.fastAdd, key(Access.update), xadd, {
+  evaluated("xadd", -5, Flags.fastAdd, key(Access.update), sharing(xadd), {
     ...Tips.varying,
     keyNotes: "UPDATE instead of INSERT because of the optional trimming feature",
   }),

@@ -1,5 +1,5 @@
 // The definition of strings, for the commands that work on all types.
-import { CHUNK_BYTES, INLINE_STRING_MAX_BYTES, ValueEncoding, ValueType } from "../../../../storage/index";
+import { INLINE_STRING_MAX_BYTES, ValueEncoding, ValueType } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import { bigIntegerOf } from "../../../../resp/index";
 import { bytesOf } from "../../../../base/index";
@@ -7,6 +7,7 @@ import { RdbType, kindOf } from "../../../../rdb/index";
 import type { RdbInput } from "../../../../rdb/index";
 import type { Steps } from "../../../../kv/index";
 import { unpacked } from "../serialization/intact-payload";
+import { chunkRows } from "../types/row-kinds";
 import type { RestoreTarget, RestoredValue, TypeDefinition } from "../types/type-definition";
 import { putChunks } from "./long-strings";
 import { STRING_COMMANDS } from "./table";
@@ -36,11 +37,7 @@ export const STRING_TYPE: TypeDefinition = {
       ? rest.length === length
       : encoding === ValueEncoding.chunked || encoding === ValueEncoding.patched,
   // Chunks count even if they were never written.
-  rowKinds(_, { header: { encoding, length } }) {
-    return [
-      { prefix: "", count: Math.ceil(length / CHUNK_BYTES) * (encoding === ValueEncoding.patched ? 2 : 1) },
-    ];
-  },
+  rowKinds: (reader, value) => [chunkRows(reader, value)],
   digest: (reader, value, digest) => eachText(reader, value, (bytes) => void digest.addBytes(bytes)),
   encodingName(_, { header }) {
     if (storedInteger(header) !== undefined) return "int";

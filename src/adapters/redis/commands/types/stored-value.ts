@@ -1,8 +1,7 @@
 // A value in storage, and the kinds of its rows.
 import type { ByteString } from "../../../../base/index";
-import { u32String } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import type { Session } from "../../../../kv/index";
+import type { NotReady, Session } from "../../../../kv/index";
 
 /** A value and its place. */
 export interface StoredValue {
@@ -44,14 +43,9 @@ export interface RowKind {
   readonly prefix: ByteString;
   /** About how many there are. */
   readonly count: number;
-  /** Behind the prefix, samples begin here. By default, they begin with the first row. */
-  readonly samplesFrom?: ByteString;
-}
-
-/**
- * The rows of a counted tree. The lowest numbers belong to the root, and to nodes from the time when the tree was small, so they
- * are bad samples. Nodes that are gone count, too.
- */
-export function treeRows(prefix: ByteString, nodeCount: number): RowKind {
-  return { prefix, count: nodeCount, samplesFrom: u32String(nodeCount >>> 1) };
+  /**
+   * The bytes of all these rows, judged by `samples` of them that usually are in memory. Without this, or if it gives undefined, the rows are
+   * scanned.
+   */
+  readonly estimate?: (samples: number) => number | undefined | NotReady;
 }

@@ -27,7 +27,9 @@ import type { TreeRoot } from "./tree-nodes";
 /** The part of a reader through which a tree is read. Without `getNode`, its rows are found by their keys. */
 export type TreeReader = Pick<Reader, "get"> & Partial<Pick<Reader, "getNode">>;
 /** The same for a session. */
-export type TreeRows = TreeReader & Pick<RowWriter, "put" | "delete"> & Partial<Pick<Session, "putNode">>;
+export type TreeRows = TreeReader &
+  Pick<RowWriter, "put" | "delete"> &
+  Partial<Pick<Session, "putNode" | "deleteGarbage">>;
 
 /** An inner node on the way to an element, and the child that leads there. */
 export interface Step {

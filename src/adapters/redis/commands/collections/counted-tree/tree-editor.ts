@@ -20,6 +20,7 @@ import type { NotReady, Steps } from "../../../../../kv/index";
 import { PackedCursor, packString } from "../../../../../storage/index";
 import { CountedTree, childrenRow, countsRow, writeNode } from "./counted-tree";
 import type { Place, Step, TreeRows } from "./counted-tree";
+import { deleteDropped } from "./dropped-rows";
 import {
   CHILD_COST_BYTES,
   CountCursor,
@@ -184,9 +185,11 @@ export class TreeEditor extends CountedTree {
 
   /**
    * Removes the elements with the ranks [from, to). Leaves without a remaining element are not read. Pauses after about
-   * a millisecond, so a command that removes more than 10,000 elements yields "long" first.
+   * a millisecond, so a command that removes more than 10,000 elements yields "long" first. Rows are only written at the end, so such a command
+   * can let others write until then.
    */
   *removeRange(from: number, to: number): Steps {
+    const dropped: number[] = [];
     let leaves = 0;
     for (let left = to - from; left > 0;) {
       const removed = yield* loaded(() => this.removeSome(from, from + left));
@@ -194,9 +197,21 @@ export class TreeEditor extends CountedTree {
       leaves += removed.leaves;
       if (left > 0 && leaves >= LEAVES_A_TURN) {
         leaves = 0;
-        this.flush();
+        this.moveDeletionsTo(dropped);
         yield "pause";
       }
+    }
+    if (dropped.length === 0) return;
+    this.moveDeletionsTo(dropped);
+    yield* deleteDropped(this.session, this.prefix, dropped);
+  }
+
+  private moveDeletionsTo(dropped: number[]): void {
+    const { changes } = this;
+    this.changes = new Map();
+    for (const [number, row] of changes) {
+      if (row === null) dropped.push(number);
+      else this.changes.set(number, row);
     }
   }
 

@@ -96,8 +96,8 @@ function* claim(
   const { number } = yield* loaded(() => seeConsumer(context, group, name));
   const before = old === undefined ? 1 : old.count;
   const delivery = { id, consumer: number, atMs, count: count ?? before + (isIdOnly ? 0 : 1) };
-  yield* loaded(() => group.pending.put(delivery, old));
-  group.serve(name);
+  yield* loaded(() => group.pending.put(delivery));
+  group.serve();
 }
 
 /** XCLAIM key group consumer min-idle-time id [id …] [options] */
@@ -121,10 +121,7 @@ export function* xclaim(context: DataContext): Steps {
     const entry = yield* loaded(() => entryOf(stream, id));
     const old = yield* loaded(() => pending.of(id));
     if (entry === undefined) {
-      if (old !== undefined) {
-        yield* loaded(() => pending.remove(old));
-        hasChanged = true;
-      }
+      if (yield* loaded(() => pending.remove(id))) hasChanged = true;
     } else if (old === undefined ? options.isForced : idleMs <= 0 || session.nowMs - old.atMs >= idleMs) {
       yield* claim(context, group, id, old, options);
       claimed.push(shown.keep(entry));
@@ -187,7 +184,7 @@ export function* xautoclaim(context: DataContext): Steps {
     const { id, atMs } = old!;
     const entry = yield* loaded(() => entryOf(stream, id));
     if (entry === undefined) {
-      yield* loaded(() => pending.remove(old!));
+      yield* loaded(() => pending.remove(id));
       deleted.push(id);
       continue;
     }

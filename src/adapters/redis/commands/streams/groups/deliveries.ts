@@ -38,6 +38,8 @@ interface Source {
   readonly group: GroupEditor;
   /** Shows the consumer's pending entries behind this id, or new entries. */
   readonly after: StreamId;
+  /** An earlier source has the same key, and shares its group. */
+  readonly isRepeated: boolean;
 }
 
 /** Finds the streams and groups. Returns undefined after replying with an error. */
@@ -45,11 +47,11 @@ function* sourcesOf(context: DataContext, options: ReadOptions): Steps<Source[] 
   const { args, connection, reply, session } = context;
   const { keysAt, streams } = options;
   const database = session.database(connection.database);
-  yield* loadHeaders(context, database, keysAt, keysAt + streams);
+  if (streams > 1) yield* loadHeaders(context, database, keysAt, keysAt + streams);
   const { hasWaited } = connection;
   const sources: Source[] = [];
   // A key may be named several times.
-  const groups = new Map<ByteString, GroupEditor | null>();
+  const groups = streams > 1 ? new Map<ByteString, GroupEditor>() : undefined;
   const fail = (error: string): undefined => reply.error(error) as undefined;
   for (let keyAt = keysAt; keyAt < keysAt + streams; keyAt++) {
     if (isPassedOver(context, keyAt)) continue;
@@ -62,11 +64,8 @@ function* sourcesOf(context: DataContext, options: ReadOptions): Steps<Source[] 
       return fail(ERR_AWAITED_STREAM_GONE);
     });
     if (value === undefined) return undefined;
-    const group =
-      value === null
-        ? null
-        : (groups.get(value.key) ?? (yield* loaded(() => openGroup(session, value, options.group))));
-    if (value !== null) groups.set(value.key, group);
+    const earlier = value === null ? undefined : groups?.get(value.key);
+    const group = earlier ?? (value && (yield* loaded(() => openGroup(session, value, options.group))));
     if (value === null || group === null) {
       return fail(hasWaited ? ERR_AWAITED_GROUP_GONE : noGroupToRead(args.string(keyAt), options.group));
     }
@@ -74,7 +73,14 @@ function* sourcesOf(context: DataContext, options: ReadOptions): Steps<Source[] 
     if (text === "$" || text === "+") return fail(lastIdInGroup(text));
     const after = text === ">" ? NEW_ENTRIES : idOf(text);
     if (after === undefined) return fail(ERR_STREAM_ID);
-    sources.push({ keyAt, stream: new StreamView(session, value), group, after });
+    groups?.set(value.key, group);
+    sources.push({
+      keyAt,
+      stream: new StreamView(session, value),
+      group,
+      after,
+      isRepeated: earlier !== undefined,
+    });
   }
   return sources;
 }
@@ -90,26 +96,26 @@ export function* xreadgroup(context: DataContext): Steps {
   if (isLong) yield "long";
   const pace = new LookupPace(context.reader);
   const shown = new ShownEntries(context);
-  const found: (Source & { entries: ByteString[] })[] = [];
+  const found: { readonly source: Source; readonly entries: ByteString[] }[] = [];
   for (const source of sources) {
     const { stream, group, after } = source;
     if (pace.isSpent()) yield "pause";
     if (after !== NEW_ENTRIES) {
-      found.push({ ...source, entries: yield* pendingOf(context, source, options, shown, pace) });
+      found.push({ source, entries: yield* pendingOf(context, source, options, shown, pace) });
       continue;
     }
     const from = yield* loaded(() => rankBehind(stream, group.lastId));
     if (from < stream.length)
-      found.push({ ...source, entries: yield* deliver(context, source, options, shown, from) });
+      found.push({ source, entries: yield* deliver(context, source, options, shown, from) });
   }
-  const served = new Set(found.map(({ group }) => group));
-  for (const group of new Set(sources.map((source) => source.group))) {
-    yield* loaded(() => saveSeen(context, group, options.consumer, served.has(group)));
+  for (const { group, isRepeated } of sources) {
+    if (!isRepeated) yield* loaded(() => saveSeen(context, group, options.consumer, group.hasSeen));
     if (pace.isSpent()) yield "pause";
   }
   if (found.length === 0) return awaitEntries(context, options);
   replyStreams(context, found.length);
-  for (const { keyAt, stream, entries } of found) {
+  for (const { source, entries } of found) {
+    const { keyAt, stream } = source;
     replyKey(context, keyAt);
     yield* shown.reply(stream, entries);
     if (isPauseDue(keyAt)) yield "pause";
@@ -134,21 +140,22 @@ function* deliver(
   const { nowMs } = context.session;
   const { pending } = group;
   const consumer = yield* loaded(() => seeConsumer(context, group, options.consumer));
-  const extent = yield* loaded(() => extentOf(stream));
+  // Without deletions ahead, each entry counts as one. The first id of the stream is not needed then.
+  const isCounted = group.entriesRead !== undefined && stream.facts.highestDeletedId <= group.lastId;
+  const extent = isCounted ? undefined : yield* loaded(() => extentOf(stream));
   const delivered: ByteString[] = [];
   yield* stream.eachPage(from, Math.min(stream.length, from + options.count), false, (entries) => {
     for (const entry of entries) delivered.push(shown.keep(entry));
   });
-  for (const [at, entry] of delivered.entries()) {
+  for (let at = 0; at < delivered.length; at++) {
     if (isPauseDue(at)) yield "pause";
-    const id = idOfEntry(entry);
-    group.moveTo(id, entriesReadAt(extent, id, group.entriesRead));
-    if (options.isAcknowledged) continue;
-    // XGROUP SETID may have moved the group back, so another consumer may have the entry.
-    const old = yield* loaded(() => pending.of(id));
-    yield* loaded(() => pending.put({ id, consumer: consumer.number, atMs: nowMs, count: 1 }, old));
+    const id = idOfEntry(delivered[at]!);
+    const read = group.entriesRead;
+    group.moveTo(id, extent === undefined ? read! + 1n : entriesReadAt(extent, id, read));
+    if (!options.isAcknowledged)
+      yield* loaded(() => pending.put({ id, consumer: consumer.number, atMs: nowMs, count: 1 }));
   }
-  group.serve(options.consumer);
+  group.serve();
   return delivered;
 }
 
@@ -169,12 +176,12 @@ function* pendingOf(
     const entry = yield* loaded(() => entryOf(stream, id));
     entries.push(shown.keep(entry ?? id));
     if (entry !== undefined) {
-      const old = yield* loaded(() => pending.of(id));
-      yield* loaded(() => pending.put({ ...old!, atMs: nowMs, count: old!.count + 1 }, old));
+      const count = (yield* loaded(() => pending.of(id)))!.count + 1;
+      yield* loaded(() => pending.put({ id, consumer: consumer.number, atMs: nowMs, count }));
     }
     if (pace.isSpent()) yield "pause";
   }
-  if (ids.length > 0) group.serve(options.consumer);
+  if (ids.length > 0) group.serve();
   return entries;
 }
 
@@ -199,5 +206,7 @@ function* pendingIds(
 export function extentOf(stream: StreamView): StreamExtent | NotReady {
   const { facts, length } = stream;
   const first = length === 0 ? LOWEST_ID : stream.at(0);
-  return first === notReady ? notReady : { ...facts, length, firstId: idOfEntry(first) };
+  if (first === notReady) return notReady;
+  const { lastId, highestDeletedId, entriesAdded, nextGroup } = facts;
+  return { lastId, highestDeletedId, entriesAdded, nextGroup, length, firstId: idOfEntry(first) };
 }

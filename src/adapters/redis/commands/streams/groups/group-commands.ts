@@ -1,5 +1,4 @@
 // XGROUP creates, changes and deletes consumer groups and their consumers.
-import { prefixEnd } from "../../../../../base/index";
 import type { ByteString } from "../../../../../base/index";
 import { loaded, notReady } from "../../../../../kv/index";
 import type { NotReady, Steps } from "../../../../../kv/index";
@@ -132,13 +131,9 @@ function destroy(context: DataContext): void | NotReady {
   if (group === notReady || group === undefined) return group;
   if (group === null) return reply.integer(0);
   const { stream } = group;
-  session.withoutWatches(() => {
-    session.delete(group.keys.group(group.name));
-    const rows = group.keys.allOf(group.number);
-    session.deleteGarbage(rows, prefixEnd(rows)!);
-    // A change of the header wakes the clients that wait for entries of this group. They get an error.
-    session.putHeader(stream.database, stream.key, stream.header);
-  });
+  if (group.destroy() === notReady) return notReady;
+  // A change of the header wakes the clients that wait for entries of this group. They get an error.
+  session.withoutWatches(() => session.putHeader(stream.database, stream.key, stream.header));
   notify(context, NotificationClass.stream, "xgroup-destroy", stream.key);
   reply.integer(1);
 }
@@ -171,7 +166,7 @@ function* delconsumer(context: DataContext): Steps {
   if (count > ELEMENTS_A_TURN) yield "long";
   for (let left = count; left > 0;) {
     const ids = yield* loaded(() => pending.idsOf(consumer.number, LOWEST_ID, ELEMENTS_A_TURN));
-    for (const id of ids) yield* loaded(() => pending.remove({ id, consumer: consumer.number }));
+    for (const id of ids) yield* loaded(() => pending.remove(id));
     left -= ids.length;
     if (left > 0) yield "pause";
   }

@@ -1,9 +1,12 @@
 // Changes a consumer group within one evaluation. Nothing is written before `save`. WATCH ignores consumer groups, as in Redis.
+import { assert, prefixEnd } from "../../../../../base/index";
 import type { ByteString } from "../../../../../base/index";
-import { notReady } from "../../../../../kv/index";
+import { allReady, notReady } from "../../../../../kv/index";
 import type { NotReady, Session } from "../../../../../kv/index";
 import { ValueType } from "../../../../../storage/index";
 import type { DataContext } from "../../../table/data-context";
+import { childrenRow } from "../../collections/counted-tree/counted-tree";
+import { decodeRoot } from "../../collections/counted-tree/tree-nodes";
 import { NotificationClass, notify } from "../../key-events";
 import { placeToChange } from "../../lookup";
 import type { StoredValue } from "../../types/stored-value";
@@ -14,11 +17,13 @@ import { GroupView } from "./group-view";
 import { PendingEditor } from "./pending-entries";
 import { STORED_POLL_MS } from "./polls";
 
+/** A range deletion slows down the reads after it. So a group that has had fewer nodes and consumers is deleted row by row. */
+const FEW_ROWS = 16;
+
 export class GroupEditor extends GroupView {
   declare readonly pending: PendingEditor;
-  private readonly newNames = new Map<number, ByteString>();
-  /** Consumers that were changed, by name. */
-  private readonly consumers = new Map<ByteString, Consumer>();
+  /** The consumer that the command has seen. A command names only one. */
+  private seen: { readonly name: ByteString; consumer: Consumer; readonly isNew: boolean } | undefined;
 
   constructor(
     private readonly session: Session,
@@ -36,41 +41,43 @@ export class GroupEditor extends GroupView {
     );
   }
 
-  get number(): number {
-    return this.state.number;
+  /** Whether `see` was called since the last `save`. */
+  get hasSeen(): boolean {
+    return this.seen !== undefined;
   }
 
   /** All entries up to this one are delivered. */
   moveTo(lastId: StreamId, entriesRead: bigint | undefined): void {
-    this.state = { ...this.state, lastId, entriesRead };
+    this.state.lastId = lastId;
+    this.state.entriesRead = entriesRead;
   }
 
   override consumer(name: ByteString): Consumer | null | NotReady {
-    return this.consumers.get(name) ?? super.consumer(name);
+    return this.seen?.name === name ? this.seen.consumer : super.consumer(name);
   }
 
   /** Notes that a consumer asks for entries now, and creates it if it is new. `isNew` tells which. */
   see(name: ByteString): { readonly consumer: Consumer; readonly isNew: boolean } | NotReady {
+    if (this.seen?.name === name) return { consumer: this.seen.consumer, isNew: false };
+    assert(this.seen === undefined, "a command sees one consumer of a group");
     const found = this.consumer(name);
     if (found === notReady) return notReady;
-    const number = found === null ? this.state.nextConsumer : found.number;
-    if (found === null) this.state = { ...this.state, nextConsumer: number + 1 };
+    const number = found === null ? this.state.nextConsumer++ : found.number;
     const consumer = { number, seenMs: this.session.nowMs, activeMs: found?.activeMs ?? 0 };
-    this.consumers.set(name, consumer);
-    if (found === null) this.newNames.set(number, name);
-    return { consumer, isNew: found === null };
+    this.seen = { name, consumer, isNew: found === null };
+    return this.seen;
   }
 
-  /** Notes that a consumer gets entries now. */
-  serve(name: ByteString): void {
-    const consumer = this.consumers.get(name);
-    if (consumer !== undefined) this.consumers.set(name, { ...consumer, activeMs: this.session.nowMs });
+  /** Notes that the consumer which was seen gets entries now. */
+  serve(): void {
+    const seen = this.seen!;
+    const { number, seenMs } = seen.consumer;
+    seen.consumer = { number, seenMs, activeMs: this.session.nowMs };
   }
 
   /** Forgets a consumer without pending entries. */
   forget(name: ByteString, { number }: Consumer): void {
     const { session, keys, state } = this;
-    this.consumers.delete(name);
     session.withoutWatches(() => {
       session.delete(keys.consumer(state.number, name));
       session.delete(keys.consumerName(state.number, number));
@@ -78,17 +85,40 @@ export class GroupEditor extends GroupView {
   }
 
   save(): void {
-    const { session, keys, name, newNames, consumers } = this;
-    const { number } = this.state;
+    const { session, keys, name, seen, state } = this;
+    const { number } = state;
     session.withoutWatches(() => {
-      this.state = { ...this.state, pending: this.pending.flush() };
-      session.put(keys.group(name), encodeGroup(this.state));
-      for (const [consumer, found] of consumers)
-        session.put(keys.consumer(number, consumer), encodeConsumer(found));
-      for (const [consumer, found] of newNames) session.put(keys.consumerName(number, consumer), found);
+      state.pending = this.pending.flush();
+      session.put(keys.group(name), encodeGroup(state));
+      if (seen === undefined) return;
+      session.put(keys.consumer(number, seen.name), encodeConsumer(seen.consumer));
+      if (seen.isNew) session.put(keys.consumerName(number, seen.consumer.number), seen.name);
     });
-    consumers.clear();
-    newNames.clear();
+    this.seen = undefined;
+  }
+
+  /** Deletes the group with all its rows. */
+  destroy(): void | NotReady {
+    const { session, keys } = this;
+    const { number, nextConsumer, pending } = this.state;
+    const { nextNode } = decodeRoot(pending);
+    const isSmall = nextNode + nextConsumer < FEW_ROWS;
+    const nameRows = Array.from({ length: isSmall ? nextConsumer : 0 }, (_, at) =>
+      keys.consumerName(number, at),
+    );
+    const names = allReady(nameRows.map((row) => session.get(row)));
+    if (names === notReady) return notReady;
+    session.withoutWatches(() => {
+      session.delete(keys.group(this.name));
+      if (!isSmall) return session.deleteGarbage(keys.allOf(number), prefixEnd(keys.allOf(number))!);
+      const tree = keys.pendingTree(number);
+      for (let row = 0; row < childrenRow(nextNode); row++) session.putNode(tree, row, null);
+      names.forEach((name, at) => {
+        if (name === null) return;
+        session.delete(keys.consumer(number, name));
+        session.delete(nameRows[at]!);
+      });
+    });
   }
 }
 

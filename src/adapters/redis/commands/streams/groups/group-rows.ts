@@ -1,5 +1,5 @@
 // The rows of a stream's consumer groups. src/storage/README.md, "Streams", has their format. A group's rows begin with its
-// number, so a range deletion removes them, and a new group of the same name never meets them.
+// number, so a range deletion can remove them, and a new group of the same name never meets them.
 import type { ByteString } from "../../../../../base/index";
 import { notReady } from "../../../../../kv/index";
 import type { NotReady, Reader } from "../../../../../kv/index";
@@ -22,13 +22,13 @@ const UNKNOWN = 2n ** 64n - 1n;
 export interface GroupState {
   readonly number: number;
   /** The last entry that was delivered to a consumer. */
-  readonly lastId: StreamId;
+  lastId: StreamId;
   /** How many entries of the stream had been added up to `lastId`. Undefined if that is not known. */
-  readonly entriesRead: bigint | undefined;
+  entriesRead: bigint | undefined;
   /** The number of the next consumer. */
-  readonly nextConsumer: number;
+  nextConsumer: number;
   /** The root of the tree of pending entries. */
-  readonly pending: ByteString;
+  pending: ByteString;
 }
 
 export interface Consumer {

@@ -1,25 +1,30 @@
 // Reads a consumer group.
 import { assert, prefixEnd } from "../../../../../base/index";
 import type { ByteString } from "../../../../../base/index";
-import { eachPage, loaded } from "../../../../../kv/index";
-import type { NotReady, Reader, Steps } from "../../../../../kv/index";
+import { loaded } from "../../../../../kv/index";
+import type { NotReady, Page, Reader, Steps } from "../../../../../kv/index";
 import { ValueEncoding } from "../../../../../storage/index";
 import { CountedTree } from "../../collections/counted-tree/counted-tree";
 import type { StoredValue } from "../../types/stored-value";
 import { ROW_PAGE } from "../../pages";
+import { nextGroupOf } from "../stream-facts";
 import type { StreamId } from "../stream-ids";
 import { GroupKeys, decodeConsumer, decodeGroup, groupOf } from "./group-rows";
 import type { Consumer, GroupState } from "./group-rows";
 import { PendingEntries } from "./pending-entries";
 
+export interface NamedConsumer extends Consumer {
+  readonly name: ByteString;
+}
+
 export class GroupView {
-  private readonly names = new Map<number, ByteString>();
+  private names: Map<number, ByteString> | undefined;
 
   constructor(
     private readonly reader: Reader,
     readonly keys: GroupKeys,
     readonly name: ByteString,
-    protected state: GroupState,
+    protected readonly state: GroupState,
     readonly pending = new PendingEntries(
       new CountedTree(reader, keys.pendingTree(state.number), state.pending),
     ),
@@ -34,16 +39,17 @@ export class GroupView {
   }
 
   /** Visits all consumers, in the order of their names. */
-  *eachConsumer(visit: (name: ByteString, consumer: Consumer) => void): Steps {
-    const prefix = this.keys.consumer(this.state.number, "");
-    yield* eachPage(this.reader, prefix, prefixEnd(prefix)!, ROW_PAGE, ({ keys, values }) => {
-      keys.forEach((key, at) => visit(key.slice(prefix.length), decodeConsumer(values[at]!)));
+  eachConsumer(visit: (consumer: NamedConsumer) => void): Steps {
+    const { number, nextConsumer } = this.state;
+    return eachNamedRow(this.reader, this.keys.consumer(number, ""), nextConsumer, (name, row) => {
+      const { number, seenMs, activeMs } = decodeConsumer(row);
+      visit({ name, number, seenMs, activeMs });
     });
   }
 
-  *allConsumers(): Steps<(Consumer & { readonly name: ByteString })[]> {
-    const consumers: (Consumer & { readonly name: ByteString })[] = [];
-    yield* this.eachConsumer((name, consumer) => void consumers.push({ ...consumer, name }));
+  *allConsumers(): Steps<NamedConsumer[]> {
+    const consumers: NamedConsumer[] = [];
+    yield* this.eachConsumer((consumer) => void consumers.push(consumer));
     return consumers;
   }
 
@@ -59,6 +65,7 @@ export class GroupView {
 
   /** The name of a consumer that has entries. */
   nameOf(consumer: number): ByteString | NotReady {
+    this.names ??= new Map();
     const known = this.names.get(consumer);
     if (known !== undefined) return known;
     const name = this.reader.get(this.keys.consumerName(this.state.number, consumer));
@@ -81,11 +88,28 @@ export function* groupsOf(reader: Reader, stream: StoredValue): Steps<GroupView[
   // A group gives its stream rows of its own.
   if (stream.header.encoding !== ValueEncoding.elements) return groups;
   const keys = GroupKeys.of(stream);
-  const prefix = keys.group("");
-  yield* eachPage(reader, prefix, prefixEnd(prefix)!, ROW_PAGE, (page) => {
-    page.keys.forEach((key, at) => {
-      groups.push(new GroupView(reader, keys, key.slice(prefix.length), decodeGroup(page.values[at]!)));
-    });
+  yield* eachNamedRow(reader, keys.group(""), nextGroupOf(stream.header.rest), (name, row) => {
+    groups.push(new GroupView(reader, keys, name, decodeGroup(row)));
   });
   return groups;
+}
+
+/** Visits the rows of groups or of consumers. `next` is the number that the next one will get. */
+function* eachNamedRow(
+  reader: Reader,
+  prefix: ByteString,
+  next: number,
+  visit: (name: ByteString, row: ByteString) => void,
+): Steps {
+  for (let from: ByteString | undefined = next === 0 ? undefined : prefix; from !== undefined;) {
+    const lower: ByteString = from;
+    const page: Page = yield* loaded(() =>
+      lower === prefix && reader.scanNamed !== undefined
+        ? reader.scanNamed(prefix, next, ROW_PAGE)
+        : reader.scan(lower, prefixEnd(prefix)!, ROW_PAGE),
+    );
+    page.keys.forEach((key, at) => visit(key.slice(prefix.length), page.values[at]!));
+    from = page.next;
+    if (from !== undefined) yield "pause";
+  }
 }

@@ -17,7 +17,7 @@ import { idText } from "../stream-ids";
 import { StreamView, replyEntry } from "../stream-view";
 import { extentOf } from "./deliveries";
 import { groupsOf, viewOfGroup } from "./group-view";
-import type { GroupView } from "./group-view";
+import type { GroupView, NamedConsumer } from "./group-view";
 import { lagOf } from "./progress";
 import type { StreamExtent } from "./progress";
 
@@ -69,15 +69,15 @@ function* describeStream(context: DataContext): Steps {
     for (const group of groups) yield* describeFully(context, group, extent, count);
     return;
   }
-  function* entryAt(rank: number): Steps<NestedReply> {
-    const entry = length === 0 ? null : yield* loaded(() => stream.at(rank));
-    return entry === null ? null : () => replyEntry(reply, entry);
+  writeFields(reply, { groups: groups.length });
+  for (const [name, rank] of [
+    ["first-entry", 0],
+    ["last-entry", length - 1],
+  ] as const) {
+    reply.bulk(name);
+    if (length === 0) reply.null();
+    else replyEntry(reply, yield* loaded(() => stream.at(rank)));
   }
-  writeFields(reply, {
-    groups: groups.length,
-    "first-entry": yield* entryAt(0),
-    "last-entry": yield* entryAt(length - 1),
-  });
 }
 
 /** XINFO GROUPS key */
@@ -91,12 +91,9 @@ function* describeGroups(context: DataContext): Steps {
   for (const group of groups) {
     let consumers = 0;
     yield* group.eachConsumer(() => void consumers++);
-    writeReply(reply, {
-      name: group.name,
-      consumers,
-      pending: group.pending.length,
-      ...progress(group, extent),
-    });
+    reply.map(6);
+    writeFields(reply, { name: group.name, consumers, pending: group.pending.length });
+    writeFields(reply, progress(group, extent));
   }
 }
 
@@ -108,15 +105,13 @@ function progress({ lastId, entriesRead }: GroupView, extent: StreamExtent): Rec
   };
 }
 
-/** With the polls that their rows do not show. */
-function* consumersOf(
+/** With the polls that its row does not show. */
+function seenMsOf(
   { reader, server }: DataContext,
   group: GroupView,
-): ReturnType<GroupView["allConsumers"]> {
-  return (yield* group.allConsumers()).map((consumer) => {
-    const polledMs = Math.min(reader.nowMs, server.polls.lastMs(group.rowOfConsumer(consumer.name)));
-    return { ...consumer, seenMs: Math.max(consumer.seenMs, polledMs) };
-  });
+  { name, seenMs }: NamedConsumer,
+): number {
+  return Math.max(seenMs, Math.min(reader.nowMs, server.polls.lastMs(group.rowOfConsumer(name))));
 }
 
 /** XINFO CONSUMERS key group */
@@ -126,9 +121,11 @@ function* describeConsumers(context: DataContext): Steps {
   if (stored === undefined) return;
   const group = yield* viewOfGroup(reader, stored, args.string(3));
   if (group === null) return reply.error(noGroup(args.string(3), stored.key));
-  const consumers = yield* consumersOf(context, group);
+  const consumers = yield* group.allConsumers();
   reply.array(consumers.length);
-  for (const { name, number, seenMs, activeMs } of consumers) {
+  for (const consumer of consumers) {
+    const { name, number, activeMs } = consumer;
+    const seenMs = seenMsOf(context, group, consumer);
     const pending = yield* loaded(() => group.pending.countOf(number));
     const inactive = activeMs === 0 ? -1 : Math.max(0, reader.nowMs - activeMs);
     writeReply(reply, { name, pending, idle: Math.max(0, reader.nowMs - seenMs), inactive });
@@ -139,7 +136,7 @@ function* describeConsumers(context: DataContext): Steps {
 function* describeFully(context: DataContext, group: GroupView, extent: StreamExtent, count: number): Steps {
   const { reply } = context;
   const { pending } = group;
-  const consumers = yield* consumersOf(context, group);
+  const consumers = yield* group.allConsumers();
   const deliveries = yield* loaded(() => pending.slice(0, Math.min(count, pending.length)));
   reply.map(7);
   writeFields(reply, { name: group.name, ...progress(group, extent), "pel-count": pending.length });
@@ -151,7 +148,9 @@ function* describeFully(context: DataContext, group: GroupView, extent: StreamEx
   }
   reply.bulk("consumers");
   reply.array(consumers.length);
-  for (const { name, number, seenMs, activeMs } of consumers) {
+  for (const consumer of consumers) {
+    const { name, number, activeMs } = consumer;
+    const seenMs = seenMsOf(context, group, consumer);
     const total = yield* loaded(() => pending.countOf(number));
     const ids = yield* loaded(() => pending.idsOf(number, undefined, count));
     reply.map(5);

@@ -7,13 +7,14 @@ import { ERR_NOT_INTEGER, ERR_STREAM_ID, ERR_SYNTAX, noKeyOrGroup } from "../../
 import type { DataContext } from "../../../table/data-context";
 import { integerWithin } from "../../integer-arguments";
 import { isWrongType, placeOfKey } from "../../lookup";
-import { eachInSteps, isPauseDue } from "../../many-arguments";
+import { isPauseDue } from "../../many-arguments";
 import { writeReply } from "../../nested-replies";
 import { ELEMENTS_A_TURN } from "../../pace";
 import { idRangeOf } from "../ranges";
 import { leadingIds } from "../removals";
-import { idAfter, idText } from "../stream-ids";
+import { idAfter } from "../stream-ids";
 import type { StreamId } from "../stream-ids";
+import { replyId } from "../stream-view";
 import { openGroup, storedStream } from "./group-editor";
 import { viewOfGroup } from "./group-view";
 import type { GroupView } from "./group-view";
@@ -30,13 +31,9 @@ export function* xack(context: DataContext): Steps {
   if (3 + ids.length < args.count) return reply.error(ERR_STREAM_ID);
   if (ids.length > ELEMENTS_A_TURN) yield "long";
   let removed = 0;
-  for (const [at, id] of ids.entries()) {
-    const delivery = yield* loaded(() => group.pending.of(id));
-    if (delivery !== undefined) {
-      yield* loaded(() => group.pending.remove(delivery));
-      removed++;
-    }
-    if ((at + 1) % ELEMENTS_A_TURN === 0) yield "pause";
+  for (let at = 0; at < ids.length; at++) {
+    if (yield* loaded(() => group.pending.remove(ids[at]!))) removed++;
+    if (isPauseDue(at)) yield "pause";
   }
   if (removed > 0) group.save();
   reply.integer(removed);
@@ -68,12 +65,21 @@ export function* xpending(context: DataContext): Steps {
   if (group === undefined) return;
   const consumer = args.count > rangeAt + 3 ? args.string(rangeAt + 3) : undefined;
   const latestMs = idleMs <= 0 ? Infinity : context.reader.nowMs - idleMs;
-  const limits = { ...ids, latestMs, count: Math.max(0, count) };
+  const limits = { first: ids.first, last: ids.last, latestMs, count: Math.max(0, count) };
   const found = yield* consumer === undefined ? ofAll(group, limits) : ofOne(group, consumer, limits);
+  const { nowMs } = context.reader;
   reply.array(found.length);
-  yield* eachInSteps(found, ([name, { id, atMs, count: deliveries }]) => {
-    writeReply(reply, [idText(id), name, Math.max(0, context.reader.nowMs - atMs), deliveries]);
-  });
+  let [named, name] = [-1, ""];
+  for (let at = 0; at < found.length; at++) {
+    const { id, consumer: number, atMs, count: deliveries } = found[at]!;
+    if (number !== named) [named, name] = [number, yield* loaded(() => group.nameOf(number))];
+    reply.array(4);
+    replyId(reply, id);
+    reply.bulk(name);
+    reply.integer(Math.max(0, nowMs - atMs));
+    reply.integer(deliveries);
+    if (isPauseDue(at)) yield "pause";
+  }
 }
 
 interface Limits {
@@ -84,13 +90,11 @@ interface Limits {
   readonly count: number;
 }
 
-type Named = [consumer: ByteString, delivery: Delivery];
-
-function* ofAll(group: GroupView, { first, last, latestMs, count }: Limits): Steps<Named[]> {
+function* ofAll(group: GroupView, { first, last, latestMs, count }: Limits): Steps<Delivery[]> {
   const found: Delivery[] = [];
   if (count === 0) return [];
   const from = yield* loaded(() => group.pending.rankOf(first));
-  if (group.pending.length - from > ELEMENTS_A_TURN && count > ELEMENTS_A_TURN) yield "long";
+  if (Math.min(group.pending.length - from, count) > ELEMENTS_A_TURN) yield "long";
   yield* group.pending.eachPage(from, (deliveries) => {
     for (const delivery of deliveries) {
       if (delivery.id > last) return false;
@@ -98,30 +102,25 @@ function* ofAll(group: GroupView, { first, last, latestMs, count }: Limits): Ste
     }
     return true;
   });
-  const named: Named[] = [];
-  for (const [at, delivery] of found.entries()) {
-    named.push([yield* loaded(() => group.nameOf(delivery.consumer)), delivery]);
-    if (isPauseDue(at)) yield "pause";
-  }
-  return named;
+  return found;
 }
 
 function* ofOne(
   group: GroupView,
   name: ByteString,
   { first, last, latestMs, count }: Limits,
-): Steps<Named[]> {
-  const named: Named[] = [];
+): Steps<Delivery[]> {
+  const found: Delivery[] = [];
   const consumer = yield* loaded(() => group.consumer(name));
-  if (consumer === null || count === 0) return named;
+  if (consumer === null || count === 0) return found;
   for (let from = first; ;) {
     const ids = yield* loaded(() => group.pending.idsOf(consumer.number, from, ELEMENTS_A_TURN));
     for (const id of ids) {
-      if (id > last || named.length === count) return named;
+      if (id > last || found.length === count) return found;
       const delivery = yield* loaded(() => group.pending.of(id));
-      if (delivery!.atMs <= latestMs) named.push([name, delivery!]);
+      if (delivery!.atMs <= latestMs) found.push(delivery!);
     }
-    if (ids.length < ELEMENTS_A_TURN) return named;
+    if (ids.length < ELEMENTS_A_TURN) return found;
     from = idAfter(ids.at(-1)!);
     yield "pause";
   }
@@ -143,8 +142,8 @@ function* summary(context: DataContext): Steps {
   }
   const [first] = yield* loaded(() => pending.slice(0, 1));
   const [last] = yield* loaded(() => pending.slice(length - 1, length));
-  reply.bulk(idText(first!.id));
-  reply.bulk(idText(last!.id));
+  replyId(reply, first!.id);
+  replyId(reply, last!.id);
   const shown: [ByteString, number][] = [];
   for (const { name, number } of yield* group.allConsumers()) {
     const count = yield* loaded(() => pending.countOf(number));

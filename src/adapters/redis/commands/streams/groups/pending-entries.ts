@@ -5,14 +5,13 @@
 //   02 ‖ consumer u32 ‖ id
 //
 // The first half of the tree is in the order of the ids. A consumer's number of entries is the distance of two ranks.
-import { assert } from "../../../../../base/index";
 import type { ByteString } from "../../../../../base/index";
 import { notReady } from "../../../../../kv/index";
 import type { NotReady, Steps } from "../../../../../kv/index";
 import { getU32String, u32String } from "../../../../../storage/index";
-import type { CountedTree, Place } from "../../collections/counted-tree/counted-tree";
+import type { CountedTree, Place, TreeRows } from "../../collections/counted-tree/counted-tree";
 import { TreeEditor } from "../../collections/counted-tree/tree-editor";
-import { CountCursor, encodeCount } from "../../collections/counted-tree/tree-nodes";
+import { CountCursor, comparePart, encodeCount } from "../../collections/counted-tree/tree-nodes";
 import { ID_BYTES, LOWEST_ID } from "../stream-ids";
 import type { StreamId } from "../stream-ids";
 import { getTime, timeString } from "./group-rows";
@@ -34,13 +33,14 @@ export function encodeDelivery({ id, consumer, atMs, count }: Delivery): ByteStr
 }
 
 function decodeDelivery(element: ByteString): Delivery {
-  const consumerAt = 1 + ID_BYTES;
-  const count = new CountCursor(element.slice(consumerAt + 10));
+  const idEnd = 1 + ID_BYTES;
+  const count = new CountCursor(element);
+  count.end = idEnd + 10;
   count.next();
   return {
-    id: element.slice(1, consumerAt),
-    consumer: getU32String(element, consumerAt),
-    atMs: getTime(element, consumerAt + 4),
+    id: element.slice(1, idEnd),
+    consumer: getU32String(element, idEnd),
+    atMs: getTime(element, idEnd + 4),
     count: count.count,
   };
 }
@@ -58,9 +58,10 @@ export class PendingEntries<Tree extends CountedTree = CountedTree> {
   }
 
   of(id: StreamId): Delivery | undefined | NotReady {
-    const place = this.tree.find(BY_ID + id, false);
+    const key = BY_ID + id;
+    const place = this.tree.find(key, false);
     if (place === notReady) return notReady;
-    return place.element?.startsWith(BY_ID + id) === true ? decodeDelivery(place.element) : undefined;
+    return consumerAt(place, key) === undefined ? undefined : decodeDelivery(place.element!);
   }
 
   /** The number of pending entries before this id. */
@@ -97,26 +98,14 @@ export class PendingEntries<Tree extends CountedTree = CountedTree> {
   }
 }
 
-/** Remembers the rows that it has read. So a change that has begun never lacks a row in its middle. */
-class RememberingTree extends TreeEditor {
-  private readonly known = new Map<number, ByteString>();
-
-  protected override row(number: number): ByteString | NotReady {
-    const row = super.row(number);
-    if (row === notReady) return this.known.get(number) ?? notReady;
-    this.known.set(number, row);
-    return row;
-  }
-
-  override flush(): ByteString {
-    this.known.clear();
-    return super.flush();
-  }
-}
-
+/** If a change returns `notReady`, a long write repeats the same call, which goes on where it stopped. */
 export class PendingEditor extends PendingEntries<TreeEditor> {
-  constructor(rows: ConstructorParameters<typeof TreeEditor>[0], prefix: ByteString, root: ByteString) {
-    super(new RememberingTree(rows, prefix, root, true));
+  /** The first element of an entry has changed. These second ones have yet to be removed, and to be added. */
+  private stale: ByteString | undefined;
+  private fresh: ByteString | undefined;
+
+  constructor(rows: TreeRows, prefix: ByteString, root: ByteString) {
+    super(new TreeEditor(rows, prefix, root, true));
   }
 
   /** Writes the changed rows, and returns the new root. */
@@ -124,38 +113,55 @@ export class PendingEditor extends PendingEntries<TreeEditor> {
     return this.tree.flush();
   }
 
-  /** Adds an entry, or replaces `old`, which is the present delivery of the same entry. */
-  put(delivery: Delivery, old: Delivery | undefined): void | NotReady {
+  /** Adds an entry, or replaces its present delivery. */
+  put(delivery: Delivery): void | NotReady {
+    if (this.stale !== undefined || this.fresh !== undefined) return this.finishChange();
     const { id, consumer } = delivery;
-    const place = this.firstPlace(id, consumer, old?.consumer);
-    if (place === notReady) return notReady;
-    if (old === undefined) this.tree.insert(place, encodeDelivery(delivery));
-    else this.tree.replace(place, encodeDelivery(delivery));
-    if (old?.consumer === consumer) return;
-    if (old !== undefined) this.tree.remove(this.placeOf(ofConsumer(old.consumer, id)));
-    const key = ofConsumer(consumer, id);
-    this.tree.insert(this.placeOf(key), key);
-  }
-
-  remove({ id, consumer }: Pick<Delivery, "id" | "consumer">): void | NotReady {
-    const place = this.firstPlace(id, consumer);
-    if (place === notReady) return notReady;
-    this.tree.remove(place);
-    this.tree.remove(this.placeOf(ofConsumer(consumer, id)));
-  }
-
-  /** The place of an entry by its id, if all rows are in memory that its change needs. */
-  private firstPlace(id: StreamId, consumer: number, earlier = consumer): Place | NotReady {
-    const { tree } = this;
-    const place = tree.find(BY_ID + id, false);
-    const second = tree.find(ofConsumer(consumer, id), false);
-    const third = earlier === consumer ? second : tree.find(ofConsumer(earlier, id), false);
-    return second === notReady || third === notReady ? notReady : place;
-  }
-
-  private placeOf(key: ByteString): Place {
+    const key = BY_ID + id;
     const place = this.tree.find(key, false);
-    assert(place !== notReady, "the rows of a change were read before it began");
-    return place;
+    if (place === notReady) return notReady;
+    const earlier = consumerAt(place, key);
+    if (earlier === undefined) this.tree.insert(place, encodeDelivery(delivery));
+    else this.tree.replace(place, encodeDelivery(delivery));
+    if (earlier === consumer) return;
+    if (earlier !== undefined) this.stale = ofConsumer(earlier, id);
+    this.fresh = ofConsumer(consumer, id);
+    return this.finishChange();
   }
+
+  /** Returns false if the entry is not pending. */
+  remove(id: StreamId): boolean | NotReady {
+    if (this.stale === undefined) {
+      const key = BY_ID + id;
+      const place = this.tree.find(key, false);
+      if (place === notReady) return notReady;
+      const consumer = consumerAt(place, key);
+      if (consumer === undefined) return false;
+      this.tree.remove(place);
+      this.stale = ofConsumer(consumer, id);
+    }
+    return this.finishChange() === notReady ? notReady : true;
+  }
+
+  private finishChange(): void | NotReady {
+    const { tree, stale, fresh } = this;
+    if (stale !== undefined) {
+      const place = tree.find(stale, false);
+      if (place === notReady) return notReady;
+      tree.remove(place);
+      this.stale = undefined;
+    }
+    if (fresh !== undefined) {
+      const place = tree.find(fresh, false);
+      if (place === notReady) return notReady;
+      tree.insert(place, fresh);
+      this.fresh = undefined;
+    }
+  }
+}
+
+/** The consumer of the entry at a place, if that entry begins with `key`. */
+function consumerAt({ element }: Place, key: ByteString): number | undefined {
+  if (element === undefined || comparePart(element, 0, key.length, key) !== 0) return undefined;
+  return getU32String(element, key.length);
 }

@@ -53,9 +53,7 @@ export class References {
   /** Returns false if the entry was not pending in the group. */
   *acknowledge(group: GroupEditor, id: StreamId): Steps<boolean> {
     if (this.pace.isSpent()) yield "pause";
-    const delivery = yield* loaded(() => group.pending.of(id));
-    if (delivery === undefined) return false;
-    yield* loaded(() => group.pending.remove(delivery));
+    if (!(yield* loaded(() => group.pending.remove(id)))) return false;
     this.changed.add(group);
     return true;
   }

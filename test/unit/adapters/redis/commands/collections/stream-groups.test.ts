@@ -121,6 +121,72 @@ test("the rows of a group have the documented format, and go with it", () => {
   expect(node.rows(ELEMENTS).length).toBe(2);
 });
 
+test.each([3, 40])("a group with %i consumers leaves no row", (consumers) => {
+  const node = new RedisNode();
+  const client = node.connect();
+  fill(client, 1, 200);
+  node.turn();
+  const before = node.rows(ELEMENTS);
+  client.call("XGROUP", "CREATE", "s", "g", 0);
+  const reads = Array.from({ length: consumers }, (_, at) => [
+    "XREADGROUP",
+    "GROUP",
+    "g",
+    `c${at}`,
+    "COUNT",
+    15,
+    "STREAMS",
+    "s",
+    ">",
+  ]);
+  expect(
+    client
+      .pipeline(...reads, ["XGROUP", "DELCONSUMER", "s", "g", "c1"], ["XGROUP", "DESTROY", "s", "g"])
+      .at(-1),
+  ).toBe(1);
+  node.turn();
+  expect(node.rows(ELEMENTS)).toEqual(before);
+});
+
+describe("the names of groups and consumers", () => {
+  const namesIn = (reply: Reply | undefined): unknown[] => (reply as Reply[][]).map((fields) => fields[1]);
+
+  test("are scanned once, and again only after one was added", () => {
+    const node = new RedisNode();
+    const client = node.connect();
+    client.pipeline(
+      ["XGROUP", "CREATE", "s", "g", 0, "MKSTREAM"],
+      ["XGROUP", "CREATE", "s", "h", 0],
+      ["XGROUP", "CREATECONSUMER", "s", "g", "c"],
+    );
+    client.call("XINFO", "GROUPS", "s");
+    const scan = jest.spyOn(node.kv.storage, "scan");
+    client.pipeline(
+      ["XADD", "s", "1-1", "f", "v"],
+      ["XREADGROUP", "GROUP", "g", "c", "STREAMS", "s", ">"],
+      ["XGROUP", "DESTROY", "s", "h"],
+    );
+    expect(client.call("XINFO", "GROUPS", "s")).toEqual([
+      ["name", "g", "consumers", 1, "pending", 1, "last-delivered-id", "1-1", "entries-read", 1, "lag", 0],
+    ]);
+    expect(scan).not.toHaveBeenCalled();
+    client.pipeline(["XGROUP", "CREATE", "s", "a", 0], ["XGROUP", "CREATECONSUMER", "s", "g", "b"]);
+    expect(namesIn(client.call("XINFO", "GROUPS", "s"))).toEqual(["a", "g"]);
+    expect(namesIn(client.call("XINFO", "CONSUMERS", "s", "g"))).toEqual(["b", "c"]);
+  });
+
+  test("are not learned from changes that are not committed", () => {
+    const node = new RedisNode();
+    const [writer, reader] = [node.connect(), node.connect()];
+    writer.pipeline(["XGROUP", "CREATE", "s", "g", 0, "MKSTREAM"], ["XGROUP", "CREATE", "s", "h", 0]);
+    writer.send(["XGROUP", "DESTROY", "s", "h"], ["XINFO", "GROUPS", "s"]);
+    expect(namesIn(reader.call("XINFO", "GROUPS", "s"))).toEqual(["g", "h"]);
+    node.turn();
+    expect(namesIn(writer.taken()[1])).toEqual(["g"]);
+    expect(namesIn(reader.call("XINFO", "GROUPS", "s"))).toEqual(["g"]);
+  });
+});
+
 test("a stream that is read with its groups and built again is the same stream", () => {
   const node = new RedisNode();
   const client = node.connect();
@@ -149,7 +215,7 @@ test("a stream that is read with its groups and built again is the same stream",
   const groups = [...finished(groupsOf(session, stored))];
   for (const group of groups) {
     const consumers: { name: string; seenMs: number; activeMs: number; number: number }[] = [];
-    finished(group.eachConsumer((name, consumer) => void consumers.push({ name, ...consumer })));
+    finished(group.eachConsumer((consumer) => void consumers.push(consumer)));
     const pending = (group.pending.slice(0, group.pending.length) as Delivery[]).map((delivery) => ({
       ...delivery,
       consumer: consumers.findIndex(({ number }) => number === delivery.consumer),

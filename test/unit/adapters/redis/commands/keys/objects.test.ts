@@ -153,6 +153,28 @@ test("MEMORY USAGE estimates collections that have several elements in a row", (
   }
 });
 
+test("MEMORY USAGE of a hot value scans nothing, and does not count the leaves that a queue has lost", () => {
+  const node = new RedisNode();
+  const client = node.connect();
+  const members = Array.from({ length: 5000 }, (_, i) => `member ${i}`);
+  client.pipeline(
+    ["RPUSH", "queue", ...members],
+    ["LPOP", "queue", 4000],
+    ["SADD", "set", ...members],
+    ["ZADD", "scores", ...members.flatMap((member) => [1, member])],
+    ["SET", "string", "x".repeat(100_000)],
+  );
+  const usages = (...options: (string | number)[]): number[] =>
+    ["queue", "set", "scores", "string"].map((key) =>
+      Number(client.call("MEMORY", "USAGE", key, ...options)),
+    );
+  const exact = usages("SAMPLES", 0);
+  for (let read = 0; read < 2; read++) usages();
+  const scan = jest.spyOn(node.kv.storage, "scan");
+  usages().forEach((estimate, at) => expect(Math.abs(estimate / exact[at]! - 1)).toBeLessThan(0.15));
+  expect(scan).not.toHaveBeenCalled();
+});
+
 test("SWAPDB exchanges two databases for all clients, in the order of the pipeline", () => {
   const node = new RedisNode();
   const [first, second] = [node.connect(), node.connect()];

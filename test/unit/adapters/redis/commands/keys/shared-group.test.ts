@@ -65,6 +65,16 @@ test.each<[string, Words, (client: CommandClient) => Words, Words, Reply]>([
     ["BITPOS", "to", 0],
     80_000_000,
   ],
+  [
+    "SORT with GET #",
+    LIST,
+    () => ["SORT", "k", "BY", "nosort", "GET", "#", "STORE", "to"],
+    ["LLEN", "to"],
+    COUNT,
+  ],
+  ["LPOP", LIST, () => ["LPOP", "k", COUNT - 1], ["LRANGE", "k", 0, -1], ["m11999"]],
+  ["LMPOP", LIST, () => ["LMPOP", 1, "k", "RIGHT", "COUNT", COUNT - 1], ["LRANGE", "k", 0, -1], ["m0"]],
+  ["ZPOPMIN", SORTED, () => ["ZPOPMIN", "k", 7000], ["ZRANK", "k", "m11999"], 4999],
   ["LREM", LIST, () => ["LREM", "k", 0, "m11999"], ["LLEN", "k"], COUNT - 1],
   ["ZREMRANGEBYRANK", SORTED, () => ["ZREMRANGEBYRANK", "k", 0, 6999], ["ZRANK", "k", "m11999"], 4999],
 ])("another key is written during %s", (_, setup, words, question, answer) => {
@@ -96,6 +106,26 @@ test("very many elements are removed from a copy, which keeps the time to live",
   const trimming = new Scene([sorted], () => ["ZREMRANGEBYSCORE", "k", 1, 25_000]);
   expect(trimming.replyOf(trimming.slow)).toBe(25_000);
   expect(trimming.other.call("ZRANGE", "k", 0, 1)).toEqual(["m0", "m25001"]);
+});
+
+test("a pop that begins again drops the reply that it had begun", () => {
+  const scene = new Scene([LIST], () => ["LPOP", "k", COUNT]);
+  scene.other.call("EVAL", "return redis.call('LPUSH', 'k', 'late')", 0);
+  expect(scene.replyOf(scene.slow)).toEqual(["late", ...MEMBERS.slice(0, -1)]);
+  expect(scene.slow.call("LRANGE", "k", 0, -1)).toEqual(["m11999"]);
+});
+
+test("nobody sees a part of a long pop, nor of its reply", () => {
+  const sorted = ["ZADD", "k", ...MEMBERS.flatMap((member) => [1, member])];
+  const scene = new Scene([sorted], () => ["ZMPOP", 1, "k", "MAX", "COUNT", COUNT]);
+  expect([scene.other.call("ZCARD", "k"), scene.slow.taken()]).toEqual([COUNT, []]);
+  expect(scene.replyOf(scene.slow)).toEqual([
+    "k",
+    [...MEMBERS]
+      .sort()
+      .reverse()
+      .map((member) => [member, "1"]),
+  ]);
 });
 
 test("readers see the old state until the end, and writers of both keys wait for it", () => {
