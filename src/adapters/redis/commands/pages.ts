@@ -1,6 +1,6 @@
 // Loops over pages of rows whose visitors may wait themselves.
 import { isLive, loaded } from "../../../kv/index";
-import type { Page, Reader, ScanLimits, Session, Steps } from "../../../kv/index";
+import type { Page, Reader, RowWriter, Steps } from "../../../kv/index";
 import { prefixEnd } from "../../../base/index";
 import type { ByteString } from "../../../base/index";
 import { Space, databaseRange, decodeValueHeader, userKeyOfHeader } from "../../../storage/index";
@@ -9,39 +9,26 @@ import { STEP_BYTES } from "./pace";
 
 export const ROW_PAGE = { maxRows: 1000, maxBytes: 256 * 1024 } as const;
 
-/** Like `eachPage` of kv/. `between` is the step between two pages. */
-export function* eachPageInSteps(
-  reader: Reader,
-  { lower, upper }: { readonly lower: ByteString; readonly upper: ByteString },
-  limits: ScanLimits,
-  visit: (page: Page) => Steps<boolean | void>,
-  between: "pause" | "stage" = "pause",
-): Steps {
-  for (let next: ByteString | undefined = lower; next !== undefined;) {
-    const from: ByteString = next;
-    const page: Page = yield* loaded(() => reader.scan(from, upper, limits));
-    if ((yield* visit(page)) === false) return;
-    next = page.next;
-    if (next !== undefined) yield between;
-  }
-}
-
 /** Stages copies of the rows that begin with `prefix`, or of a range of them. The keys of the copies begin with `target`. */
-export function copyRows(
-  session: Session,
+export function* copyRows(
+  writer: Pick<RowWriter, "put">,
   reader: Reader,
   prefix: ByteString,
   target: ByteString,
   range = { lower: prefix, upper: prefixEnd(prefix)! },
   isLeftOut?: (subKey: ByteString) => boolean,
 ): Steps {
-  function* copy({ keys, values }: Page): Steps {
-    for (const [at, row] of keys.entries()) {
+  const limits = { ...ROW_PAGE, maxBytes: STEP_BYTES };
+  for (let next: ByteString | undefined = range.lower; next !== undefined;) {
+    const from: ByteString = next;
+    const page: Page = yield* loaded(() => reader.scan(from, range.upper, limits));
+    page.keys.forEach((row, at) => {
       const subKey = row.slice(prefix.length);
-      if (isLeftOut?.(subKey) !== true) session.put(target + subKey, values[at]!);
-    }
+      if (isLeftOut?.(subKey) !== true) writer.put(target + subKey, page.values[at]!);
+    });
+    next = page.next;
+    if (next !== undefined) yield "stage";
   }
-  return eachPageInSteps(reader, range, { ...ROW_PAGE, maxBytes: STEP_BYTES }, copy, "stage");
 }
 
 /** Visits all values of a logical database that have not expired, and pauses after each page of `maxRows`. */
@@ -52,12 +39,15 @@ export function* eachLiveValue(
   visit: (value: StoredValue) => Steps,
 ): Steps {
   const database = reader.database(logical);
-  const range = databaseRange(Space.header, database);
-  yield* eachPageInSteps(reader, range, { ...ROW_PAGE, maxRows }, function* ({ keys, values }) {
-    for (const [at, row] of keys.entries()) {
-      const header = decodeValueHeader(values[at]!);
+  const { lower, upper } = databaseRange(Space.header, database);
+  for (let next: ByteString | undefined = lower; next !== undefined;) {
+    const from: ByteString = next;
+    const page: Page = yield* loaded(() => reader.scan(from, upper, { ...ROW_PAGE, maxRows }));
+    for (const [at, row] of page.keys.entries()) {
+      const header = decodeValueHeader(page.values[at]!);
       if (isLive(reader, header)) yield* visit({ database, key: userKeyOfHeader(row), header });
     }
-  });
-  yield "pause";
+    next = page.next;
+    yield "pause";
+  }
 }

@@ -9,6 +9,7 @@
 //      │                               ├─ many long reads run ──▶ wait ──▶ evaluate again
 //      │                               └─ leadership is lost ──▶ wait for a leader ──▶ evaluate again
 //      ├─ a blocking command finds nothing ──▶ wait for data ──▶ evaluate again
+//      ├─ copies a large value to another group of this node ──▶ stage its rows ──▶ evaluate again
 //      ├─ its groups cannot all take part ──▶ transaction ───▶ reply
 //      ├─ another node leads ──▶ forward ────────────────────▶ reply
 //      ├─ the same, and the client accepts stale reads ──▶ long read of this node's data ──▶ reply
@@ -23,11 +24,12 @@ import { passesBusyScript, whenIdleOrPassing } from "./busy-groups";
 import type { CommandEndings } from "./command-endings";
 import type { CommandForwarding } from "./command-forwarding";
 import { ALL_GROUPS } from "./command-site";
+import { copyAhead } from "./copies-ahead";
 import type { ExecutingClient } from "./executing-client";
 import { holdingOf, runStepsInTurn, tooLong } from "./first-turn";
 import type { TooLong } from "./first-turn";
 import { missKeysAhead, readsOneMember } from "./keys-ahead";
-import { readLong, readOverGroups, writeLong } from "./long-forms";
+import { readLong, readOverGroups, runLocally, writeLong } from "./long-forms";
 import { PreparedWrite, earlierPreparation, isPrepared } from "./prepared-writes";
 import { readOnlyRefusal } from "./read-only";
 
@@ -123,7 +125,8 @@ export class CommandEvaluation {
       }
       if (outcome === notReady) return this.evaluateLoaded(command, attempt + 1, evaluator);
       evaluator.abandon();
-      if (sites !== undefined || session !== evaluator.session) return this.execution.transact(command);
+      if (sites !== undefined) return this.runLongOverGroups(command);
+      if (session !== evaluator.session) return this.execution.transact(command);
       if (replyLog?.isGuest(evaluator) === true) return this.execution.notRun(command);
       const isRead = command.isRead || definition.onlyReads?.(connection.args) === true;
       // A transaction over several groups has no snapshot, but nothing else runs on its evaluator.
@@ -212,6 +215,7 @@ export class CommandEvaluation {
       evaluator.session.defersElements = readsOneMember(command);
     }
     this.momentIsRead = true;
+    if (sites !== undefined) connection.wantedCopy = undefined;
     const hasAllGroups = sites === undefined || connection.include(sites);
     const outcome = hasAllGroups ? this.runInTurn(definition, attempt, sites !== undefined) : tooLong;
     if (connection.session !== evaluator.session) {
@@ -314,6 +318,16 @@ export class CommandEvaluation {
         this.hasMissedKeys = isStale && sequence < 0;
         done(sequence);
       }),
+    );
+  }
+
+  private runLongOverGroups(command: Command): void {
+    const { connection, execution } = this;
+    const copying = copyAhead(connection, command);
+    if (copying === undefined) return execution.transact(command);
+    execution.suspend(
+      (resume) => runLocally(connection, copying, () => resume()),
+      () => execution.runAgain(command),
     );
   }
 

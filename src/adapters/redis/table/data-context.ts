@@ -4,6 +4,7 @@ import type { Arguments, ReplyWriter } from "../../../resp/index";
 import type { Evaluator, Reader, Session } from "../../../kv/index";
 import type { LiveSettings } from "../../../database/index";
 import type { ByteString, ClusterLevel, SeededRandom } from "../../../base/index";
+import type { ValueHeader } from "../../../storage/index";
 import type { Notifications } from "../pubsub/notifications";
 import type { Polls } from "../commands/streams/groups/polls";
 import type { RandomPools } from "../commands/collections/random-pools";
@@ -56,12 +57,28 @@ export interface DataClient {
   hasWaited: boolean;
   /** The reply of the present command will exceed its limit. A long write is taken back at its next pause. */
   outgrowsReply: boolean;
+  /** Set by a command that is about to copy the rows of a value. In another group, they may be copied ahead (connection/copies-ahead.ts). */
+  wantedCopy: WantedCopy | undefined;
+  stagedCopy: StagedCopy | undefined;
   /** The evaluator of the command's group, if this node has one. */
   readonly evaluator: Pick<Evaluator, "leadershipTerm" | "views">;
   /** `isRunning`: the command is part of EXEC or of a script. */
   readonly transaction: { readonly isRunning: boolean };
   /** Sends a whole reply to GET without copying it. Returns false if the reply has to go through the writer. */
   sendsDirectly(parts: readonly Buffer[]): boolean;
+}
+
+export type WantedCopy = Readonly<
+  Record<"from" | "to", { readonly logical: number; readonly key: ByteString }>
+>;
+
+export interface StagedCopy {
+  /** Counts this copy, and the earlier ones that were in vain. */
+  readonly tries: number;
+  /** The version of the staged rows, if they are still a true copy. The present evaluation must then put their header. */
+  take(wanted: WantedCopy): Pick<ValueHeader, "versionMs" | "versionCounter"> | undefined;
+  /** Leaves the rows to the sweeper. */
+  end(): void;
 }
 
 /** Counters since the start, or since CONFIG RESETSTAT. */

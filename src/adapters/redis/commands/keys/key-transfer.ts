@@ -1,7 +1,8 @@
 // RENAME, RENAMENX, COPY and MOVE give a value another key or database, with its time to live. value-copy.ts copies the
 // elements. An old value at the target is replaced in O(1), or forbids the transfer.
+import type { ByteString } from "../../../../base/index";
 import { loaded, notReady } from "../../../../kv/index";
-import type { NotReady } from "../../../../kv/index";
+import type { NotReady, Session } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
 import type { ValueHeader } from "../../../../storage/index";
 import {
@@ -34,6 +35,10 @@ interface Transfer {
 /** Returns an error to reply with, or undefined if it has replied itself and nothing has to be transferred. */
 type Plan = (context: DataContext) => Transfer | string | undefined | NotReady;
 
+function placeOf(session: Session, logical: number, key: ByteString): KeyPlace {
+  return { database: session.database(logical), logical, key };
+}
+
 /** The headers of both keys. Both are requested before the command waits, so that they load together. */
 function headersOf(
   { session }: DataContext,
@@ -48,9 +53,8 @@ function headersOf(
 function renamePlan(replaces: boolean): Plan {
   return (context) => {
     const { args, reply, session } = context;
-    const database = session.database(context.connection.database);
-    const from = { database, key: args.string(1) };
-    const to = { database, key: args.string(2) };
+    const from = placeOf(session, context.connection.database, args.string(1));
+    const to = placeOf(session, from.logical, args.string(2));
     const headers = headersOf(context, from, to);
     if (headers === notReady) return notReady;
     const { source, target } = headers;
@@ -100,8 +104,8 @@ const copyPlan: Plan = (context) => {
       return ERR_SYNTAX;
     }
   }
-  const from = { database: session.database(connection.database), key: args.string(1) };
-  const to = { database: session.database(logical), key: args.string(2) };
+  const from = placeOf(session, connection.database, args.string(1));
+  const to = placeOf(session, logical, args.string(2));
   if (logical === connection.database && from.key === to.key) return ERR_SAME_OBJECT;
   const headers = headersOf(context, from, to);
   if (headers === notReady) return notReady;
@@ -128,8 +132,8 @@ const movePlan: Plan = (context) => {
   if (!isDatabase(logical)) return ERR_DATABASE;
   if (logical === connection.database) return ERR_SAME_OBJECT;
   const key = args.string(1);
-  const from = { database: session.database(connection.database), key };
-  const to = { database: session.database(logical), key };
+  const from = placeOf(session, connection.database, key);
+  const to = placeOf(session, logical, key);
   const headers = headersOf(context, from, to);
   if (headers === notReady) return notReady;
   const { source, target } = headers;

@@ -5,7 +5,7 @@
 // The rows of a large value are staged, so the copy becomes visible only when it is complete. If leadership is lost
 // before that, the sweeper reclaims them.
 import type { ByteString } from "../../../../base/index";
-import type { Reader, Steps } from "../../../../kv/index";
+import type { Reader, RowWriter, Steps } from "../../../../kv/index";
 import { ValueType, companionOf, hasElementRows, hasFieldTimes } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import type { DataContext } from "../../table/data-context";
@@ -17,6 +17,7 @@ import { ROW_PAGE, copyRows } from "../pages";
 export interface KeyPlace {
   /** The physical id. */
   readonly database: number;
+  readonly logical: number;
   readonly key: ByteString;
 }
 
@@ -27,18 +28,32 @@ export function* copyElements(
   source: ValueHeader,
   to: KeyPlace,
 ): Steps<ValueHeader> {
-  const { session } = context;
+  const { connection, session } = context;
   const { type, encoding, expiryMs, length, rest } = source;
   if (!hasElementRows(source)) return { type, encoding, expiryMs, length, rest, ...session.newVersion() };
+  if (!connection.transaction.isRunning) {
+    connection.wantedCopy = { from, to };
+    const staged = connection.stagedCopy?.take(connection.wantedCopy);
+    if (staged !== undefined) return { type, encoding, expiryMs, length, rest, ...staged };
+  }
   const isLarge = length > (type === ValueType.string ? STEP_BYTES : ROW_PAGE.maxRows);
   if (isLarge) yield "long";
   const copy = { type, encoding, expiryMs, length, rest, ...session.newVersion() };
   const prefix = elementsOf(from.database, from.key, source);
   const target = elementsOf(to.database, to.key, copy);
-  const rows = function* (reader: Reader): Steps {
-    yield* copyRows(session, reader, prefix, target);
-    if (hasFieldTimes(copy)) yield* copyRows(session, reader, companionOf(prefix), companionOf(target));
-  };
+  const rows = (reader: Reader): Steps => copyAllRows(session, reader, copy, prefix, target);
   yield* isLarge ? readPinned(context, rows) : rows(session);
   return copy;
+}
+
+/** Puts copies of all rows of a value. Their keys begin with `target` instead of `prefix`. */
+export function* copyAllRows(
+  writer: Pick<RowWriter, "put">,
+  reader: Reader,
+  header: ValueHeader,
+  prefix: ByteString,
+  target: ByteString,
+): Steps {
+  yield* copyRows(writer, reader, prefix, target);
+  if (hasFieldTimes(header)) yield* copyRows(writer, reader, companionOf(prefix), companionOf(target));
 }
