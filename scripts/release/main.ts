@@ -1,5 +1,5 @@
 // `npm run release`: packs the built server for this platform, so that it runs without a compiler or a registry. Prints the
-// path of the package.
+// path of the package. With --arm64, it cross-builds the addon for that processor.
 //
 // As with other native npm packages, the addon is in a platform package, which the main package has as an optional dependency.
 // Nothing is published, so the main package bundles all of its dependencies:
@@ -8,11 +8,11 @@
 //    node_modules/@basalt-db/server-linux-x64-gnu/   basalt.linux-x64-gnu.node, basalt_search.linux-x64-gnu.node, lib/, licenses/
 //    node_modules/pino, …
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { machine, tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { errorText } from "../../src/base/index";
-import { allocatorLibrary, bundleLibrary, neededLibraries } from "./libraries";
+import { bundleLibrary, findLibrary, neededLibraries } from "./libraries";
 
 interface Manifest {
   readonly name: string;
@@ -24,7 +24,16 @@ interface Manifest {
 
 const ROOT = join(__dirname, "..", "..", "..");
 const OUTPUT = join(ROOT, "build", "release");
-const PLATFORM = `linux-${process.arch}-gnu`;
+const IS_CROSS_BUILD = process.argv.includes("--arm64") && process.arch !== "arm64";
+const TARGET = IS_CROSS_BUILD
+  ? {
+      arch: "arm64",
+      machine: "aarch64",
+      tree: join(ROOT, "build/arm64"),
+      roots: [join(ROOT, "build/arm64/system")],
+    }
+  : { arch: process.arch, machine: machine(), tree: ROOT, roots: [join(ROOT, "build/system"), "/"] };
+const PLATFORM = `linux-${TARGET.arch}-gnu`;
 const ADDON = `basalt.${PLATFORM}.node`;
 const SEARCH_ADDON = `basalt_search.${PLATFORM}.node`;
 /** Dependencies with which a clone or a source package compiles itself. */
@@ -69,24 +78,26 @@ function writeManifest(folder: string, manifest: object): void {
 
 /** Lets napi lay out the platform package in `work`, and adds the libraries. Returns its folder. */
 function makePlatformPackage(work: string, source: Manifest): string {
-  const built = join(ROOT, "native", "build", "Release", "basalt.node");
+  const built = join(TARGET.tree, "native", "build", "Release", "basalt.node");
   const artifact = join(work, "artifacts", ADDON);
   cpSync(built, artifact);
   // Unlike a RUNPATH, an RPATH also holds for the libraries that our libraries need. So those can stay unchanged.
   run(work, "patchelf", "--force-rpath", "--set-rpath", "$ORIGIN/lib", artifact);
 
-  const triples = { defaults: false, additional: [`${machine()}-unknown-linux-gnu`] };
+  const triples = { defaults: false, additional: [`${TARGET.machine}-unknown-linux-gnu`] };
   writeManifest(work, { ...source, napi: { name: "basalt", triples } });
   const napi = join(ROOT, "node_modules", ".bin", "napi");
   run(work, napi, "create-npm-dir", "--target", ".");
   run(work, napi, "artifacts");
 
   const folder = join(work, "npm", PLATFORM);
-  const builtSearch = join(ROOT, "native", "build", "Release", "basalt_search.node");
+  const builtSearch = join(TARGET.tree, "native", "build", "Release", "basalt_search.node");
   cpSync(builtSearch, join(folder, SEARCH_ADDON));
   run(folder, "patchelf", "--force-rpath", "--set-rpath", "$ORIGIN/lib", SEARCH_ADDON);
-  const needed = [built, builtSearch].flatMap((addon) => neededLibraries(run(work, "ldd", addon)));
-  for (const path of new Set([...needed, allocatorLibrary()])) bundleLibrary(path, folder);
+  const find = (name: string) => findLibrary(name, TARGET.roots, TARGET.machine);
+  // The addon does not link jemalloc. scripts/node preloads it.
+  for (const library of [...neededLibraries([built, builtSearch], find), find("libjemalloc.so.2")])
+    bundleLibrary(library, folder);
   cpSync(join(ROOT, "node_modules", "usearch", "LICENSE"), join(folder, "licenses", "usearch"));
   cpSync(join(ROOT, "LICENSE"), join(folder, "LICENSE"));
   const manifest = readManifest(folder);
@@ -126,13 +137,16 @@ function makeMainPackage(folder: string, source: Manifest, platformFolder: strin
 }
 
 function release(work: string): string {
+  const unknown = process.argv.slice(2).find((word) => word !== "--arm64");
+  if (unknown !== undefined) throw new Error(`The only option is --arm64, not ${unknown}.`);
+  if (IS_CROSS_BUILD) run(ROOT, join(ROOT, "scripts", "build-arm64"));
   const source = readManifest(ROOT);
   const folder = join(work, "package");
   makeMainPackage(folder, source, makePlatformPackage(work, source));
   const packed = run(folder, "npm", "pack", "--loglevel=error").trim();
   const path = join(OUTPUT, packed.replace(/\.tgz$/, `-${PLATFORM}.tgz`));
-  rmSync(OUTPUT, { recursive: true, force: true });
-  mkdirSync(OUTPUT);
+  mkdirSync(OUTPUT, { recursive: true });
+  for (const name of readdirSync(OUTPUT)) if (name.endsWith(`-${PLATFORM}.tgz`)) rmSync(join(OUTPUT, name));
   cpSync(join(folder, packed), path);
   return path;
 }

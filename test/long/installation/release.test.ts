@@ -1,9 +1,8 @@
-// Installs the package of `npm run release` on a Debian 12 that has only Node.js, and no network. Needs root and debootstrap.
-//
-// BASALT_LONG_DEBIAN names a folder that `debootstrap --variant=minbase bookworm` has filled before. The test uses a copy of it.
-import { cpSync, existsSync, realpathSync } from "node:fs";
-import { dirname, join } from "node:path";
+// Installs the package of `npm run release` on a Debian 12 that has only Node.js, and no network. Needs root.
+import { cpSync, existsSync } from "node:fs";
+import { join } from "node:path";
 import { REPOSITORY, temporaryDirectory } from "../../integration/support/basalt-process";
+import { makeDebianWithNode, runInDebian } from "./fresh-debian";
 import { run } from "./programs";
 
 /** Runs in the root file system. Bash is the only client there. */
@@ -13,7 +12,7 @@ const SESSION = String.raw`
   began=$(date +%s%3N)
   npm install --global --ignore-scripts --prefix /usr/local /release.tgz
   setpriv --reuid nobody --regid nogroup --clear-groups basalt serve --data-dir /tmp/data --grpc-port 7379 &
-  until (ask PING) 2>/dev/null | grep PONG; do kill -0 $!; sleep 0.05; done
+  until (ask PING) 2>/dev/null | grep PONG; do kill -0 $!; ((SECONDS < 100)); sleep 0.05; done
   echo "first PONG after $(($(date +%s%3N) - began)) ms"
   ask 'EVAL "return cjson.encode({bit.bor(1, 2)})" 0'
   ask 'INFO memory' | grep mem_allocator
@@ -25,7 +24,7 @@ const SESSION = String.raw`
   ask "JSON.SET book $ '"'{"title":"Kings","place":[1,2]}'"'"
   ask 'FT.SEARCH books "king=>[KNN 1 @place $near]" NOCONTENT PARAMS 2 near 12345678 DIALECT 2'
   ask "JSON.GET book '"'$[?(@ =~ "^K")]'"'"
-  until basalt archive status | grep 'The window is from'; do sleep 0.2; done
+  until basalt archive status | grep 'The window is from'; do ((SECONDS < 100)); sleep 0.2; done
   basalt restore /tmp/archive --at latest --dir /tmp/restored
   kill -TERM $!
   wait $!
@@ -35,22 +34,8 @@ const SESSION = String.raw`
   for library in lib/*; do test -s "licenses/$(basename "$library").txt"; done
   ls licenses`;
 
-/** Gives the session its own loopback and its own processes, all of which end with it. */
-const ISOLATED = ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount"];
-const ENTER = 'ip link set lo up && mount -t proc proc "$0/proc" && exec chroot "$0" "$@"';
-
 const directory = temporaryDirectory("release");
 afterAll(() => directory.remove());
-
-function makeDebianWithNode(root: string): void {
-  const prepared = process.env["BASALT_LONG_DEBIAN"];
-  if (prepared === undefined) run("/", ["debootstrap", "--variant=minbase", "bookworm", root]);
-  else run("/", ["cp", "--archive", `${prepared}/.`, root]);
-  cpSync(process.execPath, join(root, "usr/bin/node"));
-  const npm = realpathSync(run("/", ["sh", "-c", "command -v npm"]).trim());
-  run("/", ["cp", "--recursive", "--dereference", dirname(dirname(npm)), join(root, "opt/npm")]);
-  run("/", ["ln", "--symbolic", "/opt/npm/bin/npm-cli.js", join(root, "usr/bin/npm")]);
-}
 
 test("a release answers within 15 seconds on a Debian 12 that has only Node.js", () => {
   const root = join(directory.path, "root");
@@ -60,18 +45,7 @@ test("a release answers within 15 seconds on a Debian 12 that has only Node.js",
   expect(run("/", ["find", root, "-name", "librocksdb*", "-o", "-name", "liblua*"])).toBe("");
   cpSync(run(REPOSITORY, ["npm", "run", "--silent", "release"]).trim(), join(root, "release.tgz"));
 
-  const shell = [
-    "env",
-    "-i",
-    "HOME=/root",
-    "PATH=/usr/local/bin:/usr/bin",
-    "timeout",
-    "100",
-    "bash",
-    "-c",
-    SESSION,
-  ];
-  const said = run("/", [...ISOLATED, "sh", "-c", ENTER, root, ...shell]);
+  const said = runInDebian(root, SESSION, { hasNetwork: false });
   const elapsedMs = Number(/first PONG after (\d+) ms/.exec(said)?.[1]);
   console.log(`From the package to the first PONG: ${elapsedMs} ms`);
   expect(elapsedMs).toBeLessThan(15_000);

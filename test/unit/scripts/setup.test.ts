@@ -21,6 +21,8 @@ const TOOLS =
   "bash cat cmp comm cp cut dirname env find flock grep mkdir mv readlink rm sed sh sleep sort tail".split(
     " ",
   );
+const HEADERS =
+  "rocksdb/version.h lua5.1/lua.hpp lua5.1/lua-cjson.h lua5.1/lua-bitop.h sqlite3.h libstemmer.h".split(" ");
 const REAL_NODE = `exec '${process.execPath}' "$@"`;
 
 let checkout: string;
@@ -31,11 +33,13 @@ beforeEach(() => {
   checkout = join(home, "check out");
   bin = join(home, "bin");
   mkdirSync(bin);
+  environment = {};
   for (const name of TOOLS) {
     const path = (process.env["PATH"] ?? "").split(delimiter).map((directory) => join(directory, name));
     symlinkSync(path.find((candidate) => existsSync(candidate)) ?? name, join(bin, name));
   }
-  for (const name of ["npm", "g++", "make", "python3", "redis-server", "apt-get"]) program(name, "exit 0");
+  for (const name of ["npm", "g++", "make", "python3", "redis-server", "openssl", "apt-get"])
+    program(name, "exit 0");
   nodeWithVersion(`echo ${process.versions.node}`);
 
   for (const name of [
@@ -49,8 +53,13 @@ beforeEach(() => {
   ]) {
     mkdirSync(join(checkout, name), { recursive: true });
   }
-  for (const name of ["setup", "tune-output.mjs"])
+  for (const name of ["setup", "tune-output.mjs", "unpacked.sh", "check-system.js"])
     copyFileSync(join(REPOSITORY, "scripts", name), join(checkout, "scripts", name));
+  // This machine may have the headers only in its own checkout.
+  for (const header of HEADERS.map((name) => join("build/system/usr/include", name))) {
+    mkdirSync(dirname(join(checkout, header)), { recursive: true });
+    file(header, "");
+  }
   file("scripts/build-native", "#!/bin/sh\nexit 0\n");
   chmodSync(join(checkout, "scripts", "build-native"), 0o755);
   file("scripts/build-console", "#!/bin/sh\nmkdir -p build/console\n: > build/console/index.html\n");
@@ -97,9 +106,11 @@ function without(...names: string[]): void {
   for (const name of names) rmSync(join(bin, name));
 }
 
+let environment: Record<string, string>;
+
 function setup(...words: string[]): { status: number | null; said: string; stdout: string } {
   const run = spawnSync(join(checkout, "scripts", "setup"), words, {
-    env: { PATH: bin, BASALT_INSTALL: "no" },
+    env: { PATH: bin, BASALT_INSTALL: "no", ...environment },
     encoding: "utf8",
   });
   return { status: run.status, said: run.stderr, stdout: run.stdout };
@@ -282,6 +293,50 @@ describe("a missing requirement is named in one sentence", () => {
   });
 });
 
+describe("without the right to install", () => {
+  beforeEach(() => {
+    environment = { BASALT_INSTALL: "local" };
+    program("chmod", 'exec /bin/chmod "$@"');
+    file(
+      "scripts/unpack-packages",
+      `#!/bin/sh
+       folder=$1; shift; mkdir -p "$folder/programs"
+       for name; do [ $name != redis-tools ] || exit 1; : >"$folder/programs/$name"; chmod +x "$folder/programs/$name"; done`,
+    );
+    chmodSync(join(checkout, "scripts", "unpack-packages"), 0o755);
+  });
+
+  test("missing packages are unpacked once, the build finds them, and an optional one may fail", () => {
+    without("make");
+    file("scripts/build-native", "#!/bin/sh\ncommand -v make > make.log\n");
+    const { status, said } = setup();
+    expect(status).toBe(0);
+    expect(said).toMatch(
+      /^setup: unpacking system packages into build\/system: make\b[^]*going on without .*redis-tools/,
+    );
+    expect(readFileSync(join(checkout, "make.log"), "utf8")).toContain("build/system/programs/make");
+    expect(setup().said).not.toMatch(/make|redis-tools/);
+  });
+
+  test("a missing compiler is named with the command that installs it", () => {
+    without("g++");
+    expect(setup()).toMatchObject({ status: 1, said: expect.stringContaining("apt-get install -y g++") });
+  });
+});
+
+test.each([
+  ["darwin", "macOS. Run it in a Linux virtual machine"],
+  ["win32", "Windows. Run it in WSL 2"],
+])("on %s, the first line says what is supported and what to do", (platform, advice) => {
+  file("platform.js", `Object.defineProperty(process, "platform", { value: "${platform}" })`);
+  environment = { MACHTYPE: "other", NODE_OPTIONS: "--require ./platform.js" };
+  without("flock");
+  const { status, said } = setup();
+  expect(status).toBe(1);
+  expect(said).toMatch(/^Basalt runs on Linux with glibc, on x86-64 or ARM64, but this is .*\n$/);
+  expect(said).toContain(advice);
+});
+
 test("a second setup waits for the first", () => {
   const script = `
     exec 7>build/.setup-lock && flock 7
@@ -289,10 +344,9 @@ test("a second setup waits for the first", () => {
     sleep 0.5
     [ ! -e build/src/cli/main.js ] || echo "did not wait"
     flock --unlock 7 && wait $second`;
-  mkdirSync(join(checkout, "build"));
   const run = spawnSync("bash", ["--norc", "-c", script], {
     cwd: checkout,
-    env: { PATH: bin },
+    env: { PATH: bin, BASALT_INSTALL: "no" },
     encoding: "utf8",
   });
   expect(run).toMatchObject({ status: 0, stdout: "" });

@@ -1,0 +1,7 @@
+// Checks the workflow for GitHub with actionlint.
+import { REPOSITORY } from "../../integration/support/basalt-process";
+import { checker, run } from "./programs";
+
+test("actionlint accepts the workflow", () => {
+  expect(run(REPOSITORY, [checker("actionlint"), ".github/workflows/ci.yml"])).toBe("");
+});
