@@ -15,7 +15,8 @@ RUN --mount=from=build,source=/source/build/release,target=/release \
     && install -d -o node -g node -m 700 /data
 # The user `node`. Kubernetes needs the number to see that it is not root.
 USER 1000:1000
-ENV BASALT_HOST=0.0.0.0 BASALT_DATA_DIR=/data
+# All addresses, of IPv4 and of IPv6.
+ENV BASALT_HOST=:: BASALT_DATA_DIR=/data
 VOLUME /data
 # docs/deploying.md says what each port is for.
 EXPOSE 6379 7378 7379 8000 8080 8081 9090 9091 50051

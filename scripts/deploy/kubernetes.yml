@@ -7,10 +7,23 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: basalt
+  labels: {"app.kubernetes.io/name":"basalt"}
 spec:
   maxUnavailable: 1
   selector:
     matchLabels: { app.kubernetes.io/name: basalt }
+
+---
+# Source: basalt/templates/size.yaml
+# All pods found a new cluster together, so empty ones cannot do so while another pod has data.
+# The number is not in the pods' template, because each change of it would then restart all pods.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: basalt-size
+  labels: {"app.kubernetes.io/name":"basalt"}
+data:
+  nodes: "3"
 
 ---
 # Source: basalt/templates/services.yaml
@@ -19,7 +32,9 @@ apiVersion: v1
 kind: Service
 metadata:
   name: basalt
+  labels: {"app.kubernetes.io/name":"basalt"}
 spec:
+  type: ClusterIP
   selector: { app.kubernetes.io/name: basalt }
   ports:
     - { name: redis, port: 6379, targetPort: redis }
@@ -34,6 +49,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: basalt-nodes
+  labels: {"app.kubernetes.io/name":"basalt"}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -48,6 +64,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: basalt
+  labels: {"app.kubernetes.io/name":"basalt"}
 spec:
   serviceName: basalt-nodes
   replicas: 3
@@ -60,7 +77,9 @@ spec:
     matchLabels: { app.kubernetes.io/name: basalt }
   template:
     metadata:
-      labels: { app.kubernetes.io/name: basalt }
+      labels: {"app.kubernetes.io/name":"basalt"}
+      # Without this annotation, the files in /tmp would keep an autoscaler from moving the pod.
+      annotations: {"cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes":"tmp"}
     spec:
       affinity:
         podAntiAffinity:
@@ -74,16 +93,13 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: { app.kubernetes.io/name: basalt }
-      # The wait for health, and a minute to hand the shards over.
+      # The wait for a majority, and a minute to hand the shards over.
       terminationGracePeriodSeconds: 660
       automountServiceAccountToken: false
       enableServiceLinks: false
-      securityContext:
-        runAsNonRoot: true
-        fsGroup: 1000
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
+      securityContext: {"fsGroup":1000,"fsGroupChangePolicy":"OnRootMismatch","runAsNonRoot":true,"seccompProfile":{"type":"RuntimeDefault"}}
       volumes:
+        - {"emptyDir":{},"name":"tmp"}
         - name: secrets
           projected:
             sources:
@@ -91,18 +107,16 @@ spec:
       containers:
         - name: basalt
           image: registry.example/basalt-server:0.1.0
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
-          # --cluster and --join matter only while the volume is empty.
+          securityContext: {"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true}
+          # With an empty volume, the node joins the cluster of the other pods. It founds one only if all of them are empty.
           command:
             - sh
             - -c
             - |
-              set -- serve --node-id "$POD_NUMBER" ${ZONE:+--zone "$ZONE"}
-              [ "$POD_NUMBER" -gt 3 ] || exec basalt "$@" --cluster "$FIRST_MEMBERS" --shards "$FIRST_SHARDS"
-              exec basalt "$@" --join "$FIRST_NODE" --advertise-host "$POD_HOST"
+              members=$FIRST_MEMBERS
+              for id in $(seq 4 "${NODE_COUNT:-3}"); do members=$members,$id=basalt-$id.$NODES_DOMAIN:7379; done
+              exec basalt serve --node-id "$POD_NUMBER" ${ZONE:+--zone "$ZONE"} --advertise-host "$POD_HOST" \
+                --cluster "$members" --shards "$FIRST_SHARDS"
           env:
             - name: POD_NUMBER
               valueFrom:
@@ -111,14 +125,25 @@ spec:
             - name: ZONE
               valueFrom:
                 fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
-            - { name: POD_HOST, value: "basalt-$(POD_NUMBER).basalt-nodes" }
-            - { name: FIRST_NODE, value: "basalt-1.basalt-nodes:7379" }
-            - { name: FIRST_MEMBERS, value: "1=basalt-1.basalt-nodes:7379,2=basalt-2.basalt-nodes:7379,3=basalt-3.basalt-nodes:7379" }
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef: { fieldPath: metadata.namespace }
+            - name: NODE_COUNT
+              valueFrom:
+                configMapKeyRef: { name: basalt-size, key: nodes, optional: true }
+            # Clients of Sentinel and of cluster mode are given these names, so they must work in every namespace.
+            - { name: NODES_DOMAIN, value: "basalt-nodes.$(POD_NAMESPACE).svc" }
+            - { name: SERVICE_HOST, value: "basalt.$(POD_NAMESPACE).svc" }
+            - { name: POD_HOST, value: "basalt-$(POD_NUMBER).$(NODES_DOMAIN)" }
+            - { name: FIRST_MEMBERS, value: "1=basalt-1.$(NODES_DOMAIN):7379,2=basalt-2.$(NODES_DOMAIN):7379,3=basalt-3.$(NODES_DOMAIN):7379" }
             - { name: FIRST_SHARDS, value: "3" }
+            - { name: BASALT_REJOIN, value: "yes" }
+            - { name: BASALT_REPLICAS, value: "3" }
             # The root of a volume may have other entries, such as lost+found.
             - { name: BASALT_DATA_DIR, value: /data/basalt }
             - { name: BASALT_REQUIREPASS_FILE, value: /run/secrets/basalt/password }
             - { name: BASALT_CLUSTER_SECRET_FILE, value: /run/secrets/basalt/cluster-secret }
+            - { name: BASALT_PREVIOUS_CLUSTER_SECRET_FILE, value: /run/secrets/basalt/previous-cluster-secret }
           ports:
             - { name: redis, containerPort: 6379 }
             - { name: grpc, containerPort: 7379 }
@@ -143,15 +168,25 @@ spec:
             httpGet: { path: /ready, port: metrics }
             periodSeconds: 2
             timeoutSeconds: 2
-          # A ready node may still lag. So a node stops only when all others are up and have caught up.
+          # A ready node may still lag. So a node waits while its stop would cost a shard its majority. A node that does not answer
+          # is part of no majority. If the service is gone, the release is being uninstalled, and no other pod will come back.
           lifecycle:
             preStop:
               exec:
-                command: [timeout, "600", sh, -c, "until basalt status; do sleep 2; done"]
+                command:
+                  - timeout
+                  - "600"
+                  - sh
+                  - -c
+                  - |
+                    while timeout --foreground 12 basalt nodes may-stop "$POD_NUMBER" --wait; [ $? = 124 ]; do
+                      node -e 'dns.lookup(process.env.SERVICE_HOST, (error) => process.exit(error?.code === "ENOTFOUND" ? 1 : 0))' || break
+                    done
           resources: {"limits":{"memory":"4Gi"},"requests":{"cpu":"1"}}
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: secrets, mountPath: /run/secrets/basalt, readOnly: true }
+            - { name: tmp, mountPath: /tmp }
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -79,7 +79,7 @@ function start(nodes: readonly DeployedNode[], files: (at: number) => Record<str
     const local = (text: string): string =>
       nodes
         .reduce((changed, { host }, other) => changed.replaceAll(host, addresses[other]!), text)
-        .replace(/^0\.0\.0\.0$/, addresses[at]!)
+        .replace(/^::$/, addresses[at]!)
         .replace(/^\//, `${root}/`);
     for (const path of secrets)
       write(local(path), path.endsWith("password") ? "a password\n" : "a secret of the nodes\n");

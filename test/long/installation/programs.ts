@@ -39,6 +39,11 @@ const SOURCES = {
     path: "helm/bin/helm",
     fetch: "micromamba create --yes --prefix ./helm --channel conda-forge kubernetes-helm=4.2",
   },
+  "kube-apiserver": {
+    path: "kubernetes/bin/kube-apiserver",
+    fetch:
+      "micromamba create --yes --prefix ./kubernetes --channel conda-forge kubernetes-server=1.34 kubernetes-client=1.34 etcd",
+  },
   weed: {
     path: "seaweedfs/bin/weed",
     fetch: "micromamba create --yes --prefix ./seaweedfs --channel conda-forge seaweedfs=4.18",

@@ -3,9 +3,14 @@
 { app.kubernetes.io/name: {{ .Release.Name }} }
 {{- end }}
 
-{{/* The address of a node, from a list of the release's name and the node's id. */}}
-{{- define "basalt.address" -}}
-{{ first . }}-{{ last . }}.{{ first . }}-nodes:7379
+{{/* The labels of an object, from a list of the root and of any further labels. Those of the selector always win. */}}
+{{- define "basalt.allLabels" -}}
+{{- $root := first . }}
+{{- $labels := deepCopy $root.Values.commonLabels }}
+{{- range rest . }}
+{{- $labels = mergeOverwrite $labels . }}
+{{- end }}
+{{- toJson (set $labels "app.kubernetes.io/name" $root.Release.Name) }}
 {{- end }}
 
 {{/* Nodes and the job share the following parts of a pod. */}}
@@ -27,12 +32,15 @@ nodeSelector: {{ toJson . }}
 {{- with .Values.tolerations }}
 tolerations: {{ toJson . }}
 {{- end }}
-securityContext:
-  runAsNonRoot: true
-  fsGroup: 1000
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: { type: RuntimeDefault }
+{{- with .Values.priorityClassName }}
+priorityClassName: {{ . }}
+{{- end }}
+securityContext: {{ include "basalt.withoutNulls" .Values.podSecurityContext }}
 volumes:
+  {{- range .Values.extraVolumes }}
+  - {{ toJson . }}
+  {{- end }}
+  - {{ toJson (merge (dict "name" "tmp") (.Values.tmpVolume | default (dict "emptyDir" (dict)))) }}
   - name: secrets
     projected:
       sources:
@@ -52,6 +60,12 @@ volumes:
               - { key: tls.crt, path: clients.crt }
               - { key: tls.key, path: clients.key }
         {{- end }}
+        {{- with .Values.tls.clientsAuthoritySecret }}
+        - secret:
+            name: {{ . }}
+            items:
+              - { key: ca.crt, path: clients-ca.crt }
+        {{- end }}
         {{- with .Values.archive.keySecret }}
         - secret:
             name: {{ . }}
@@ -60,17 +74,37 @@ volumes:
         {{- end }}
 {{- end }}
 
+{{/* A null deletes a default, but Helm does not always remove it from the values. */}}
+{{- define "basalt.withoutNulls" -}}
+{{- $kept := dict }}
+{{- range $key, $value := . }}
+{{- if not (kindIs "invalid" $value) }}
+{{- $_ := set $kept $key $value }}
+{{- end }}
+{{- end }}
+{{- toJson $kept }}
+{{- end }}
+
+{{- define "basalt.mounts" -}}
+- { name: secrets, mountPath: /run/secrets/basalt, readOnly: true }
+- { name: tmp, mountPath: /tmp }
+{{- range .Values.extraVolumeMounts }}
+- {{ toJson . }}
+{{- end }}
+{{- end }}
+
 {{- define "basalt.container" -}}
 image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
-securityContext:
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities: { drop: [ALL] }
+{{- with .Values.image.pullPolicy }}
+imagePullPolicy: {{ . }}
+{{- end }}
+securityContext: {{ include "basalt.withoutNulls" .Values.securityContext }}
 {{- end }}
 
 {{/* With these variables, `basalt status` and its like need no flags. */}}
 {{- define "basalt.credentials" -}}
 - { name: BASALT_CLUSTER_SECRET_FILE, value: /run/secrets/basalt/cluster-secret }
+- { name: BASALT_PREVIOUS_CLUSTER_SECRET_FILE, value: /run/secrets/basalt/previous-cluster-secret }
 {{- if .Values.tls.nodesSecret }}
 - { name: BASALT_TLS_CERT, value: /run/secrets/basalt/nodes.crt }
 - { name: BASALT_TLS_KEY, value: /run/secrets/basalt/nodes.key }

@@ -5,6 +5,7 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   name: {{ $.Release.Name }}-archive
+  labels: {{ include "basalt.allLabels" (list $) }}
   annotations:
     helm.sh/hook: post-install,post-upgrade
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -12,6 +13,9 @@ spec:
   # It fails until the cluster has formed.
   backoffLimit: 10
   template:
+    # Without the selector's label, so that the services and the disruption budget do not count this pod.
+    metadata:
+      labels: {{ toJson (omit (fromJson (include "basalt.allLabels" (list $ $.Values.podLabels))) "app.kubernetes.io/name") }}
     spec:
       restartPolicy: OnFailure
       {{- include "basalt.pod" $ | nindent 6 }}
@@ -30,9 +34,9 @@ spec:
             - --key-file=/run/secrets/basalt/archive.key
             {{- end }}
           env:
-            - { name: BASALT_ADDRESS, value: "{{ include "basalt.address" (list $.Release.Name 1) }}" }
+            - { name: BASALT_ADDRESS, value: "{{ $.Release.Name }}-1.{{ $.Release.Name }}-nodes:7379" }
             {{- include "basalt.credentials" $ | nindent 12 }}
           volumeMounts:
-            - { name: secrets, mountPath: /run/secrets/basalt, readOnly: true }
+            {{- include "basalt.mounts" $ | nindent 12 }}
 {{- end }}
 {{- end }}

@@ -3,6 +3,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ .Release.Name }}
+  labels: {{ include "basalt.allLabels" (list .) }}
 spec:
   maxUnavailable: 1
   selector:

@@ -1,12 +1,13 @@
 {{- $name := .Release.Name }}
 {{- $members := list }}
 {{- range list 1 2 3 }}
-{{- $members = append $members (printf "%d=%s" . (include "basalt.address" (list $name .))) }}
+{{- $members = append $members (printf "%d=%s-%d.$(NODES_DOMAIN):7379" . $name .) }}
 {{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
+  labels: {{ include "basalt.allLabels" (list .) }}
 spec:
   serviceName: {{ $name }}-nodes
   replicas: {{ .Values.nodes }}
@@ -14,15 +15,14 @@ spec:
   ordinals: { start: 1 }
   # No node of a new cluster is ready until all have met, so they must start together. Updates still go one by one.
   podManagementPolicy: Parallel
-  minReadySeconds: 30
+  minReadySeconds: {{ .Values.minReadySeconds }}
   selector:
     matchLabels: {{ include "basalt.labels" . }}
   template:
     metadata:
-      labels: {{ include "basalt.labels" . }}
-      {{- with .Values.podAnnotations }}
-      annotations: {{ toJson . }}
-      {{- end }}
+      labels: {{ include "basalt.allLabels" (list . .Values.podLabels) }}
+      # Without this annotation, the files in /tmp would keep an autoscaler from moving the pod.
+      annotations: {{ toJson (merge (dict) .Values.podAnnotations (dict "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" "tmp")) }}
     spec:
       affinity:
         podAntiAffinity:
@@ -41,20 +41,21 @@ spec:
           {{- end }}
           labelSelector:
             matchLabels: {{ include "basalt.labels" . }}
-      # The wait for health, and a minute to hand the shards over.
+      # The wait for a majority, and a minute to hand the shards over.
       terminationGracePeriodSeconds: {{ add .Values.healthWaitSeconds 60 }}
       {{- include "basalt.pod" . | nindent 6 }}
       containers:
         - name: basalt
           {{- include "basalt.container" . | nindent 10 }}
-          # --cluster and --join matter only while the volume is empty.
+          # With an empty volume, the node joins the cluster of the other pods. It founds one only if all of them are empty.
           command:
             - sh
             - -c
             - |
-              set -- serve --node-id "$POD_NUMBER" ${ZONE:+--zone "$ZONE"}
-              [ "$POD_NUMBER" -gt 3 ] || exec basalt "$@" --cluster "$FIRST_MEMBERS" --shards "$FIRST_SHARDS"
-              exec basalt "$@" --join "$FIRST_NODE" --advertise-host "$POD_HOST"
+              members=$FIRST_MEMBERS
+              for id in $(seq 4 "${NODE_COUNT:-3}"); do members=$members,$id={{ $name }}-$id.$NODES_DOMAIN:7379; done
+              exec basalt serve --node-id "$POD_NUMBER" ${ZONE:+--zone "$ZONE"} --advertise-host "$POD_HOST" \
+                --cluster "$members" --shards "$FIRST_SHARDS"
           env:
             - name: POD_NUMBER
               valueFrom:
@@ -63,10 +64,23 @@ spec:
             - name: ZONE
               valueFrom:
                 fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
-            - { name: POD_HOST, value: "{{ $name }}-$(POD_NUMBER).{{ $name }}-nodes" }
-            - { name: FIRST_NODE, value: "{{ include "basalt.address" (list $name 1) }}" }
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef: { fieldPath: metadata.namespace }
+            - name: NODE_COUNT
+              valueFrom:
+                configMapKeyRef: { name: {{ $name }}-size, key: nodes, optional: true }
+            # Clients of Sentinel and of cluster mode are given these names, so they must work in every namespace.
+            {{- $domain := printf "$(POD_NAMESPACE).svc.%s" .Values.clusterDomain | trimSuffix "." }}
+            - { name: NODES_DOMAIN, value: "{{ $name }}-nodes.{{ $domain }}" }
+            - { name: SERVICE_HOST, value: "{{ $name }}.{{ $domain }}" }
+            - { name: POD_HOST, value: "{{ $name }}-$(POD_NUMBER).$(NODES_DOMAIN)" }
             - { name: FIRST_MEMBERS, value: "{{ join "," $members }}" }
             - { name: FIRST_SHARDS, value: "{{ .Values.shards }}" }
+            - { name: BASALT_REJOIN, value: "yes" }
+            {{- if not (hasKey .Values.options "replicas") }}
+            - { name: BASALT_REPLICAS, value: "3" }
+            {{- end }}
             # The root of a volume may have other entries, such as lost+found.
             - { name: BASALT_DATA_DIR, value: /data/basalt }
             - { name: BASALT_REQUIREPASS_FILE, value: /run/secrets/basalt/password }
@@ -77,12 +91,23 @@ spec:
             - { name: BASALT_REDIS_TLS_CERT, value: /run/secrets/basalt/clients.crt }
             - { name: BASALT_REDIS_TLS_KEY, value: /run/secrets/basalt/clients.key }
             {{- end }}
+            {{- if .Values.tls.clientsAuthoritySecret }}
+            - { name: BASALT_REDIS_TLS_CA, value: /run/secrets/basalt/clients-ca.crt }
+            {{- end }}
             {{- range $option, $value := .Values.options }}
             - { name: BASALT_{{ $option | upper | replace "-" "_" }}, value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }} }
             {{- end }}
-          {{- with .Values.archive.credentialsSecret }}
+            {{- range .Values.extraEnv }}
+            - {{ toJson . }}
+            {{- end }}
+          {{- if or .Values.archive.credentialsSecret .Values.extraEnvFrom }}
           envFrom:
+            {{- with .Values.archive.credentialsSecret }}
             - secretRef: { name: {{ . }} }
+            {{- end }}
+            {{- range .Values.extraEnvFrom }}
+            - {{ toJson . }}
+            {{- end }}
           {{- end }}
           ports:
             - { name: redis, containerPort: 6379 }
@@ -108,15 +133,24 @@ spec:
             httpGet: { path: /ready, port: metrics }
             periodSeconds: 2
             timeoutSeconds: 2
-          # A ready node may still lag. So a node stops only when all others are up and have caught up.
+          # A ready node may still lag. So a node waits while its stop would cost a shard its majority. A node that does not answer
+          # is part of no majority. If the service is gone, the release is being uninstalled, and no other pod will come back.
           lifecycle:
             preStop:
               exec:
-                command: [timeout, "{{ .Values.healthWaitSeconds }}", sh, -c, "until basalt status; do sleep 2; done"]
+                command:
+                  - timeout
+                  - "{{ .Values.healthWaitSeconds }}"
+                  - sh
+                  - -c
+                  - |
+                    while timeout --foreground 12 basalt nodes may-stop "$POD_NUMBER" --wait; [ $? = 124 ]; do
+                      node -e 'dns.lookup(process.env.SERVICE_HOST, (error) => process.exit(error?.code === "ENOTFOUND" ? 1 : 0))' || break
+                    done
           resources: {{ toJson .Values.resources }}
           volumeMounts:
             - { name: data, mountPath: /data }
-            - { name: secrets, mountPath: /run/secrets/basalt, readOnly: true }
+            {{- include "basalt.mounts" . | nindent 12 }}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -4,6 +4,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ .Release.Name }}
+  labels: {{ include "basalt.allLabels" (list .) }}
   # The volumes outlast the release, so their secrets do, too.
   annotations: { helm.sh/resource-policy: keep }
 data:

@@ -3,7 +3,18 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ .Release.Name }}
+  labels: {{ include "basalt.allLabels" (list .) }}
+  {{- with .Values.service.annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
+  type: {{ .Values.service.type }}
+  {{- with .Values.service.loadBalancerSourceRanges }}
+  loadBalancerSourceRanges: {{ toJson . }}
+  {{- end }}
+  {{- with .Values.service.ipFamilyPolicy }}
+  ipFamilyPolicy: {{ . }}
+  {{- end }}
   selector: {{ include "basalt.labels" . }}
   ports:
     - { name: redis, port: 6379, targetPort: redis }
@@ -17,6 +28,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ .Release.Name }}-nodes
+  labels: {{ include "basalt.allLabels" (list .) }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
