@@ -31,6 +31,7 @@ const LEADERS_APART_MS = 15_000;
 const OUTAGE_AFTER_MS = 4000;
 const OUTAGE_AGAIN_MS = 60_000;
 const SHARDS_NAMED = 8;
+const NOT_FOUNDED = "The first members of the cluster have not all met yet.";
 
 export class ClusterLog {
   /** Members without a connection. */
@@ -121,8 +122,9 @@ export class ClusterLog {
       isLogged: false,
     };
     const outage = this.outage;
-    // A further reason must last, too. When a majority returns, it needs a moment to elect leaders.
-    if (outage.isLogged && reason !== outage.reason) outage.dueMs = nowMs + OUTAGE_AFTER_MS;
+    // A further reason must last, too. When a majority returns, or has founded the cluster, it needs a moment to elect leaders.
+    const startsOver = outage.isLogged || outage.reason === NOT_FOUNDED;
+    if (startsOver && reason !== outage.reason) outage.dueMs = nowMs + OUTAGE_AFTER_MS;
     outage.reason = reason;
     if (nowMs < outage.dueMs) return;
     outage.isLogged = true;
@@ -137,7 +139,7 @@ export class ClusterLog {
   private causeOf({ leader, configuration: { voters } }: LoggedGroup): { reason: string; advice: string } {
     if (!this.options.isFounded()) {
       return {
-        reason: "The first members of the cluster have not all met yet.",
+        reason: NOT_FOUNDED,
         advice: "Start every node that --cluster names, each with the same --cluster, --shards and secret.",
       };
     }

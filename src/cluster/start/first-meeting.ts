@@ -94,9 +94,13 @@ export class FirstMeeting {
   /** Another first member has introduced itself. Returns the answer. */
   hear(other: IntroductionMessage): IntroductionMessage {
     const refusal = this.take(other);
-    if (refusal !== undefined) this.report(refusal.reason, { node: other.node });
-    if (this.rejoins && refusal?.isFinal === true && other.clusterId !== this.introduction.clusterId)
-      noteMember(this.options.storage, other.nodes[0]?.address ?? "");
+    if (this.rejoins && refusal?.isFinal === true) {
+      // The id is the same if the others have just completed this node's own founding.
+      if (other.clusterId !== this.introduction.clusterId)
+        noteMember(this.options.storage, other.nodes[0]?.address ?? "");
+    } else if (refusal !== undefined) {
+      this.report(refusal.reason, { node: other.node });
+    }
     return this.introduction;
   }
 

@@ -2,7 +2,7 @@
 import { createLogger } from "../../../src/observability/index";
 import { ClusterLog } from "../../../src/cluster/cluster-log";
 
-function settledCluster() {
+function settledCluster(isFounded = () => true) {
   const configuration = { voters: [1, 2, 3], learners: [] };
   const groups = Array.from({ length: 1000 }, (_, at) => ({
     id: at + 1,
@@ -15,7 +15,7 @@ function settledCluster() {
   const log = new ClusterLog({
     self: 1,
     groups: () => groups,
-    isFounded: () => true,
+    isFounded,
     isConnected: (node) => connected.has(node),
     addressOf: (node) => `db${node}:7379`,
     clock: { monotonicMs: () => nowMs },
@@ -92,3 +92,14 @@ test.each([
     expect(pass(5000)).toMatchObject([{ msg: "this node serves all shards", afterMs: 92_000 }]);
   },
 );
+
+test("the first election after a slow founding is no outage", () => {
+  let isFounded = true;
+  const { groups, connected, pass } = settledCluster(() => isFounded);
+  isFounded = false;
+  for (const group of groups) group.leader = 0;
+  connected.clear();
+  expect(pass(3500)).toEqual([]);
+  isFounded = true;
+  expect(pass(1000)).toEqual([]);
+});
