@@ -9,8 +9,8 @@ import { xdel, xsetid, xtrim } from "./removals";
 import { streamKeys } from "./read-options";
 import { xread } from "./reads";
 import { XGROUP } from "./groups/group-commands";
-import { xreadgroup } from "./groups/deliveries";
-import { xack, xpending } from "./groups/pending-commands";
+import { xreadgroup, xreadgroupShort } from "./groups/deliveries";
+import { xack, xackShort, xpending } from "./groups/pending-commands";
 import { xautoclaim, xclaim } from "./groups/claims";
 import { deleting } from "./groups/deletions";
 import { XINFO } from "./groups/information";
@@ -30,8 +30,11 @@ export const STREAM_COMMANDS: readonly DataCommand[] = inGroup("stream", [
   evaluated("xsetid", -3, Flags.fastAdd, key(Access.update), xsetid),
   evaluated("xread", -4, ["readonly", "blocking"], streamKeys(1), xread),
   XGROUP,
-  evaluated("xreadgroup", -7, ["write", "blocking"], streamKeys(4), xreadgroup),
-  evaluated("xack", -4, Flags.fastWrite, key(Access.update), xack),
+  evaluated("xreadgroup", -7, ["write", "blocking"], streamKeys(4), {
+    run: xreadgroup,
+    short: xreadgroupShort,
+  }),
+  evaluated("xack", -4, Flags.fastWrite, key(Access.update), { run: xack, short: xackShort }),
   evaluated("xpending", -3, Flags.read, key(Access.read), xpending, Tips.varying),
   evaluated("xclaim", -6, Flags.fastWrite, key(Access.update), xclaim, Tips.varying),
   evaluated("xautoclaim", -6, Flags.fastWrite, key(Access.delete), xautoclaim, Tips.varying),

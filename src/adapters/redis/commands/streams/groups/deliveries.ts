@@ -10,18 +10,21 @@ import {
   lastIdInGroup,
   noGroupToRead,
 } from "../../../errors";
+import { useSteps } from "../../../table/command";
+import type { UseSteps } from "../../../table/command";
 import type { DataContext } from "../../../table/data-context";
 import { awaitData, isPassedOver } from "../../blocking";
+import { FIRST_PAGE_ELEMENTS } from "../../collections/counted-tree/leaf-parts";
 import { loadHeaders, pauseForHeaders } from "../../lookup";
 import { isPauseDue, wordsOf } from "../../many-arguments";
-import { ELEMENTS_A_TURN, LookupPace } from "../../pace";
+import { BYTES_A_TURN, ELEMENTS_A_TURN, LookupPace } from "../../pace";
 import { rankBehind } from "../ranges";
 import { readOptionsOf } from "../read-options";
 import type { ReadOptions } from "../read-options";
 import { replyKey, replyStreams } from "../reads";
 import { HIGHEST_ID, LOWEST_ID, idAfter, idOf } from "../stream-ids";
 import type { StreamId } from "../stream-ids";
-import { StreamView, entryOf, idOfEntry } from "../stream-view";
+import { StreamView, entryOf, idOfEntry, replyEntry } from "../stream-view";
 import { openGroup, saveSeen, seeConsumer, storedStream } from "./group-editor";
 import type { GroupEditor } from "./group-editor";
 import { entriesReadAt } from "./progress";
@@ -122,6 +125,50 @@ export function* xreadgroup(context: DataContext): Steps {
   }
 }
 
+/** The usual case: a few new entries of one stream, in a group that knows how many it has read. */
+export function xreadgroupShort(context: DataContext): void | NotReady | UseSteps {
+  const { args, connection, reply, session } = context;
+  const options = readOptionsOf(args, true);
+  if (typeof options === "string" || options.streams > 1 || !args.isWord(options.keysAt + 1, ">"))
+    return useSteps;
+  const database = session.database(connection.database);
+  const key = args.string(options.keysAt);
+  const header = session.header(database, key);
+  if (header === notReady) return notReady;
+  if (header?.type !== ValueType.stream || isPassedOver(context, options.keysAt)) return useSteps;
+  const value = { database, key, header };
+  const group = openGroup(session, value, options.group);
+  if (group === notReady) return notReady;
+  const stream = new StreamView(session, value);
+  if (group === null || !isCounted(stream, group)) return useSteps;
+  const from = rankBehind(stream, group.lastId);
+  if (from === notReady) return notReady;
+  const count = Math.min(stream.length - from, options.count);
+  if (count > FIRST_PAGE_ELEMENTS) return useSteps;
+  if (count === 0) return saveSeen(context, group, options.consumer, false) ?? awaitEntries(context, options);
+  const entries = stream.slice(from, from + count);
+  if (entries === notReady) return notReady;
+  if (entries.some(({ length }) => length > BYTES_A_TURN / FIRST_PAGE_ELEMENTS)) return useSteps;
+  const consumer = seeConsumer(context, group, options.consumer);
+  if (consumer === notReady) return notReady;
+  for (const entry of entries) {
+    const delivery = { id: idOfEntry(entry), consumer: consumer.number, atMs: session.nowMs, count: 1 };
+    group.moveTo(delivery.id, group.entriesRead! + 1n);
+    if (!options.isAcknowledged && group.pending.put(delivery) === notReady) return notReady;
+  }
+  group.serve();
+  group.save();
+  replyStreams(context, 1);
+  replyKey(context, options.keysAt);
+  reply.array(count);
+  for (const entry of entries) replyEntry(reply, entry);
+}
+
+/** Without deletions ahead, each delivered entry counts as one more. The first id of the stream is not needed then. */
+function isCounted(stream: StreamView, { entriesRead, lastId }: GroupEditor): boolean {
+  return entriesRead !== undefined && stream.facts.highestDeletedId <= lastId;
+}
+
 function awaitEntries(context: DataContext, { keysAt, streams, timeoutMs, group }: ReadOptions): void {
   const { args, reply } = context;
   const keys = wordsOf(args, keysAt, keysAt + streams);
@@ -140,9 +187,7 @@ function* deliver(
   const { nowMs } = context.session;
   const { pending } = group;
   const consumer = yield* loaded(() => seeConsumer(context, group, options.consumer));
-  // Without deletions ahead, each entry counts as one. The first id of the stream is not needed then.
-  const isCounted = group.entriesRead !== undefined && stream.facts.highestDeletedId <= group.lastId;
-  const extent = isCounted ? undefined : yield* loaded(() => extentOf(stream));
+  const extent = isCounted(stream, group) ? undefined : yield* loaded(() => extentOf(stream));
   const delivered: ByteString[] = [];
   yield* stream.eachPage(from, Math.min(stream.length, from + options.count), false, (entries) => {
     for (const entry of entries) delivered.push(shown.keep(entry));

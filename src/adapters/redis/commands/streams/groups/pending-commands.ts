@@ -1,9 +1,11 @@
 // XACK and XPENDING: entries that were delivered but not acknowledged.
 import type { ByteString } from "../../../../../base/index";
-import { loaded } from "../../../../../kv/index";
-import type { Steps } from "../../../../../kv/index";
+import { loaded, notReady } from "../../../../../kv/index";
+import type { NotReady, Steps } from "../../../../../kv/index";
 import { ValueType } from "../../../../../storage/index";
 import { ERR_NOT_INTEGER, ERR_STREAM_ID, ERR_SYNTAX, noKeyOrGroup } from "../../../errors";
+import { useSteps } from "../../../table/command";
+import type { UseSteps } from "../../../table/command";
 import type { DataContext } from "../../../table/data-context";
 import { integerWithin } from "../../integer-arguments";
 import { isWrongType, placeOfKey } from "../../lookup";
@@ -12,13 +14,28 @@ import { writeReply } from "../../nested-replies";
 import { ELEMENTS_A_TURN } from "../../pace";
 import { idRangeOf } from "../ranges";
 import { leadingIds } from "../removals";
-import { idAfter } from "../stream-ids";
+import { idAfter, idOf } from "../stream-ids";
 import type { StreamId } from "../stream-ids";
 import { replyId } from "../stream-view";
 import { openGroup, storedStream } from "./group-editor";
 import { viewOfGroup } from "./group-view";
 import type { GroupView } from "./group-view";
 import type { Delivery } from "./pending-entries";
+
+/** The usual case: one id. */
+export function xackShort(context: DataContext): void | NotReady | UseSteps {
+  const { args, reply, session } = context;
+  const id = args.count === 4 ? idOf(args.string(3)) : undefined;
+  if (id === undefined) return useSteps;
+  const stream = storedStream(context, 1);
+  if (stream === undefined || stream === notReady) return stream;
+  const group = stream && openGroup(session, stream, args.string(2));
+  if (group === notReady) return notReady;
+  const isRemoved = group?.pending.remove(id);
+  if (isRemoved === notReady) return notReady;
+  if (isRemoved === true) group!.save();
+  reply.integer(Number(isRemoved === true));
+}
 
 /** XACK key group id [id …] */
 export function* xack(context: DataContext): Steps {
