@@ -20,7 +20,7 @@
 // fourfold.
 //
 // Clients can create many keys with equal hashes on purpose, which no division separates. In this case, and if nearly
-// all keys have expired, the draw gives up after a number of tries and reads the whole database, which is exact.
+// all keys have expired, the draw gives up after a number of tries and counts the live keys. It then reads the database up to a random one of them, which is exact.
 //
 // Each server has one instance. It remembers the 16 databases that were used last. If a database lies in several groups, a range
 // may have keys in more than one of them.

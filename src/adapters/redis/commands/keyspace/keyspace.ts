@@ -104,8 +104,8 @@ export function dbsizeShort(context: KeyspaceContext): void | UseSteps {
   if (!seesCommittedKeys(context)) return useSteps;
   const { evaluator } = connection;
   if (evaluator.overlay.appliedSequence < evaluator.overlay.committedSequence) return useSteps;
-  const counts = appliedKeyCounts(evaluator, server.storage);
-  return counts === undefined ? useSteps : reply.integer(counts[connection.database]!.keys);
+  const count = appliedKeyCounts(evaluator, server.storage)?.[connection.database];
+  return count === undefined ? useSteps : reply.integer(count.keys);
 }
 
 export function* dbsize({ connection, reply }: DataContext, views: readonly GroupView[]): Steps {

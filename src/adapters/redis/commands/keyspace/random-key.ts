@@ -26,6 +26,8 @@ import { CURSOR_END, keyAtCursor } from "./scan-cursor";
 
 /** After this many tries, the draw reads the whole database. */
 const MAX_TRIES = 1000;
+/** Among a million expired keys, that many tries would seldom find one of these. */
+const FEW_LIVE_KEYS = 1000;
 const SINGLE_TRIES = 8;
 const MAX_TRIES_AT_ONCE = 128;
 /** That read takes pages of this many rows, of which only the live ones become strings. */
@@ -93,14 +95,17 @@ class Draw {
   /** Unknown if the view has the keys of several groups. Then measurements would not tell when they are outdated. */
   private readonly operationsTotal: number | undefined;
   private outgrown = 0;
+  private liveCount: number | undefined;
+  private readonly parts: readonly DatabasePart[];
 
   constructor(
-    private readonly parts: readonly DatabasePart[],
+    private readonly logical: number,
     views: readonly GroupView[],
     sampler: KeySampler,
     private readonly random: SeededRandom,
   ) {
-    this.known = sampler.of(parts, views);
+    this.parts = partsOf(views, logical);
+    this.known = sampler.of(this.parts, views);
     this.operationsTotal = views.reduce<number | undefined>(
       (sum, view) =>
         sum === undefined || view.operationsTotal === undefined ? undefined : sum + view.operationsTotal,
@@ -111,7 +116,7 @@ class Draw {
   /** The header key of a random live key; undefined if there is none. */
   *run(): Steps<ByteString | undefined> {
     const { known, operationsTotal, parts, random } = this;
-    if (operationsTotal === undefined || known.isSmall(FEW_KEYS)) {
+    if (operationsTotal === undefined || known.isSmall(FEW_KEYS) || known.slotsDue(operationsTotal) > 0) {
       const pages = yield* scanParts(
         parts,
         0,
@@ -119,10 +124,13 @@ class Draw {
         operationsTotal === undefined ? HEADER_PAGE : RANGE,
       );
       if (pages.every(({ next }) => next === undefined)) return this.pickFrom(pages);
+      const seemExpired = operationsTotal !== undefined && this.liveKeysOf(pages).length === 0;
+      if (seemExpired && (yield* this.areFewLive())) return yield* this.readAll();
     }
     if (operationsTotal === undefined) return yield* this.readAll();
     yield* this.bringUpToDate(operationsTotal);
     for (let tries = 0; tries < MAX_TRIES && this.outgrown < 2 * MAX_OUTGROWN;) {
+      if (tries >= SHORT_TRIES && (yield* this.areFewLive())) break;
       // Each read takes a turn, and turns are long while many keys expire. So after some failures, several tries share one.
       const length = Math.min(MAX_TRIES_AT_ONCE, Math.max(1, tries - SINGLE_TRIES));
       const drawn = Array.from({ length }, () => nextTry(known, random));
@@ -154,8 +162,22 @@ class Draw {
     return undefined;
   }
 
+  /** Ask this only if most keys seem to have expired. Counting reads the expiry index, which is much faster than reading their headers. */
+  private *areFewLive(): Steps<boolean> {
+    if (this.liveCount === undefined) {
+      let count = 0;
+      for (const { reader } of this.parts) count += yield* reader.countKeys(this.logical, "live");
+      this.liveCount = count;
+    }
+    return this.liveCount <= FEW_LIVE_KEYS;
+  }
+
+  private liveKeysOf(pages: readonly Page[]): ByteString[] {
+    return pages.flatMap((page, part) => page.keys.filter((_, row) => this.isLive(part, page, row)));
+  }
+
   private pickFrom(pages: readonly Page[]): ByteString | undefined {
-    const live = pages.flatMap((page, part) => page.keys.filter((_, row) => this.isLive(part, page, row)));
+    const live = this.liveKeysOf(pages);
     if (live.length > 0) return this.random.pick(live);
     // There are only expired keys, so this reply depends on the time.
     if (pages.some(({ keys }) => keys.length > 0)) this.fixTime();
@@ -219,18 +241,24 @@ class Draw {
     }
   }
 
-  /** Reads every key. The n-th live one replaces the present choice with probability 1/n. */
+  /** Reads the keys in order. If the live ones are counted, it stops at a random one. Otherwise the n-th replaces the choice with probability 1/n. */
   private *readAll(): Steps<ByteString | undefined> {
+    const { liveCount, random } = this;
+    const last = liveCount === undefined ? Infinity : liveCount === 0 ? 0 : random.below(liveCount) + 1;
     let live = 0;
     const drawn: { key?: ByteString } = {};
     for (const [part, { database, reader }] of this.parts.entries()) {
+      if (live === last) break;
       const { lower, upper } = databaseRange(Space.header, database);
       const wants: RowFilter = (bytes, _, valueAt) =>
         (expiryOfValue(bytes, valueAt) || Infinity) > reader.nowMs;
       yield* eachPage(reader, lower, upper, { ...LONG_PAGE, wants }, (page) => {
-        page.keys.forEach((key, row) => {
-          if (this.isLive(part, page, row) && this.random.below(++live) === 0) drawn.key = key;
-        });
+        for (let row = 0; row < page.keys.length && live < last; row++) {
+          if (!this.isLive(part, page, row)) continue;
+          live++;
+          if (liveCount !== undefined || random.below(live) === 0) drawn.key = page.keys[row]!;
+        }
+        return live < last;
       });
     }
     if (drawn.key === undefined) this.fixTime();
@@ -250,12 +278,7 @@ export function* randomkey(
   { connection, reply, server }: KeyspaceContext,
   views: readonly GroupView[],
 ): Steps {
-  const key = yield* new Draw(
-    partsOf(views, connection.database),
-    views,
-    server.keySampler,
-    connection.random,
-  ).run();
+  const key = yield* new Draw(connection.database, views, server.keySampler, connection.random).run();
   if (key === undefined) reply.null();
   else reply.bulk(userKeyOfHeader(key));
 }

@@ -1,6 +1,7 @@
 // Counts the keys for INFO and MEMORY STATS.
 import { LOGICAL_DATABASES, PinnedReader, answersOf, appliedKeyCounts } from "../../../../kv/index";
 import type { KeyCount, Reader, Steps } from "../../../../kv/index";
+import { Space } from "../../../../storage/index";
 import type { ContextWith } from "../../table/context";
 import { readAllGroups } from "../read-steps";
 import type { ReadContext } from "../read-steps";
@@ -54,7 +55,22 @@ function* countByTallies({ connection, server }: CountContext): Steps<readonly G
   );
   if (points.includes(undefined) || !areAll()) return undefined;
   const groups = evaluators.map((evaluator) => appliedKeyCounts(evaluator, server.storage));
-  return groups.every((counts) => counts !== undefined) ? groups : undefined;
+  if (!groups.every((counts) => counts !== undefined)) return undefined;
+  if (groups.every((counts): counts is GroupCounts => !counts.includes(undefined))) return groups;
+  // Where keys expire all the time, some are always due. Only their databases need a read.
+  const all = yield* answersOf<KeyCount>(
+    groups.flatMap((counts, at) =>
+      counts.map((count, database) => (done: (count: KeyCount) => void) => {
+        if (count !== undefined) return done(count);
+        const { group, databases, hlc } = evaluators[at]!;
+        const request = { space: Space.header, id: databases.all()[database]!, nowMs: hlc.nowMs() };
+        server.storage.countRows(group, request, ({ rows, expiring }) =>
+          done({ keys: rows, expires: expiring }),
+        );
+      }),
+    ),
+  );
+  return groups.map((_, at) => all.slice(at * LOGICAL_DATABASES, (at + 1) * LOGICAL_DATABASES));
 }
 
 function* countByReads(reader: Reader): Steps<GroupCounts> {

@@ -28,3 +28,16 @@ test("they leave out a key that has expired but is still stored", () => {
   node.kv.clock.wall += 6000;
   expect(counts()).toEqual([["db0:keys=1,expires=0"], 1]);
 });
+
+test("INFO reads only the database in which a key has expired", () => {
+  const { node, counts } = scene();
+  counts(["COPY", "a", "a", "DB", 3]);
+  node.kv.clock.wall += 6000;
+  const countRows = jest.spyOn(node.kv.evaluator.storage, "countRows");
+  const [info, size] = node.connect().pipeline(["SELECT", 3], ["INFO", "keyspace"], ["DBSIZE"]).slice(1);
+  expect([(info as string).match(/db\d+:keys=\d+,expires=\d+/g), size]).toEqual([
+    ["db0:keys=1,expires=0", "db3:keys=1,expires=0"],
+    1,
+  ]);
+  expect(countRows).toHaveBeenCalledTimes(1);
+});

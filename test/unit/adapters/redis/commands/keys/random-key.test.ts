@@ -142,6 +142,21 @@ test("RANDOMKEY finds the last live keys among thousands of expired ones, and th
   expect(client.pipeline(["EXISTS", "one", "two"], ["RANDOMKEY"])).toEqual([0, null]);
 });
 
+test("if all keys have expired, RANDOMKEY reads only the first ones", () => {
+  const node = new RedisNode();
+  const client = node.connect();
+  set(
+    client,
+    Array.from({ length: 3000 }, (_, i) => `k${i}`),
+    "PX",
+    1000,
+  );
+  node.kv.clock.wall += 1000;
+  const reads = [jest.spyOn(node.kv.storage, "loadScan"), jest.spyOn(node.kv.storage, "sampleSlots")];
+  expect(client.call("RANDOMKEY")).toBe(null);
+  expect(reads.map(({ mock }) => mock.calls.length)).toEqual([1, 0]);
+});
+
 test("keys that are added after the measurement are as likely as the others", () => {
   const node = new RedisNode({ seed: 7 });
   const client = node.connect();
