@@ -16,6 +16,7 @@ const LATITUDE_MAX = 85.05112878;
 
 /** How often the axes are halved for the score of a place. */
 export const FINEST = 26;
+const FINEST_SHARE = 2 ** -FINEST;
 const HIGH = 2 ** 32;
 
 export interface Cell {
@@ -80,11 +81,14 @@ export function positionOf(score: number): Position {
   const high = Math.floor(whole / HIGH) >>> 0;
   const column = gathered(low >>> 1) + gathered(high >>> 1) * 0x10000;
   const row = gathered(low) + gathered(high) * 0x10000;
-  const { west, east, south, north } = boundsOf({ column, row, step: FINEST });
-  return {
-    longitude: within((west + east) / 2, LONGITUDE_MAX),
-    latitude: within((south + north) / 2, LATITUDE_MAX),
-  };
+  return { longitude: middleOf(column, LONGITUDE_MAX), latitude: middleOf(row, LATITUDE_MAX) };
+}
+
+/** On one axis. Computed from both borders, so that it is rounded as in Redis. */
+function middleOf(cell: number, max: number): number {
+  const lower = -max + cell * FINEST_SHARE * (2 * max);
+  const upper = -max + (cell + 1) * FINEST_SHARE * (2 * max);
+  return within((lower + upper) / 2, max);
 }
 
 function within(degrees: number, max: number): number {

@@ -5,14 +5,25 @@
 // The rows of a large value are staged, so the copy becomes visible only when it is complete. If leadership is lost
 // before that, the sweeper reclaims them.
 import type { ByteString } from "../../../../base/index";
-import type { Reader, RowWriter, Steps } from "../../../../kv/index";
-import { ValueType, companionOf, hasElementRows, hasFieldTimes } from "../../../../storage/index";
+import { allReady, loaded } from "../../../../kv/index";
+import type { NotReady, Reader, RowWriter, Session, Steps } from "../../../../kv/index";
+import {
+  CHUNK_BYTES,
+  getU32String,
+  ValueType,
+  companionOf,
+  hasElementRows,
+  hasFieldTimes,
+  stringRowKeys,
+} from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import type { DataContext } from "../../table/data-context";
 import { STEP_BYTES } from "../pace";
 import { readPinned } from "../pinned-read";
 import { elementsOf } from "../strings/string-values";
 import { ROW_PAGE, copyRows } from "../pages";
+
+const CHUNK_NUMBER_BYTES = 4;
 
 export interface KeyPlace {
   /** The physical id. */
@@ -41,9 +52,29 @@ export function* copyElements(
   const copy = { type, encoding, expiryMs, length, rest, ...session.newVersion() };
   const prefix = elementsOf(from.database, from.key, source);
   const target = elementsOf(to.database, to.key, copy);
+  if (type === ValueType.string && !isLarge) {
+    yield* copyChunks(session, source, prefix, target);
+    return copy;
+  }
   const rows = (reader: Reader): Steps => copyAllRows(session, reader, copy, prefix, target);
   yield* isLarge ? readPinned(context, rows) : rows(session);
   return copy;
+}
+
+/** The rows of a string have known keys, so they are copied as bytes, without a scan. */
+function* copyChunks(session: Session, source: ValueHeader, prefix: ByteString, target: ByteString): Steps {
+  const subKeys = stringRowKeys("", source);
+  const rowAt = (subKey: ByteString): Buffer | null | NotReady => {
+    const isChunk = subKey.length === CHUNK_NUMBER_BYTES;
+    const length = Math.min(CHUNK_BYTES, source.length - getU32String(subKey, 0) * CHUNK_BYTES);
+    return session.bytes(prefix + subKey, isChunk ? length : 0);
+  };
+  // Missing rows are loaded together.
+  yield* loaded(() => allReady(subKeys.map(rowAt)));
+  for (const subKey of subKeys) {
+    const row = yield* loaded(() => rowAt(subKey));
+    if (row !== null) session.put(target + subKey, row);
+  }
 }
 
 /** Puts copies of all rows of a value. Their keys begin with `target` instead of `prefix`. */
