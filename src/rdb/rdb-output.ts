@@ -91,6 +91,30 @@ export class RdbOutput {
     this.raw(text);
   }
 
+  /**
+   * The same as `string` for each text in [start, end) of `source`, where each follows its length as a varint. A short text that stays as it is
+   * has the same form here, so runs of them are copied at once.
+   */
+  strings(source: ByteString, start: number, end: number): void {
+    const plainBytes = this.compresses ? COMPRESSED_MIN_BYTES : 0x40;
+    let copied = start;
+    for (let at = start; at < end;) {
+      const lengthAt = at;
+      let length = 0;
+      for (let scale = 1, byte = 0x80; byte >= 0x80; scale *= 0x80) {
+        byte = source.charCodeAt(at++);
+        length += (byte & 0x7f) * scale;
+      }
+      const mayBeInteger = length > 0 && length <= INTEGER_MAX_BYTES && beginsNumber(source.charCodeAt(at));
+      at += length;
+      if (length < plainBytes && !mayBeInteger) continue;
+      if (copied < lengthAt) this.raw(source.slice(copied, lengthAt));
+      this.string(source.slice(at - length, at));
+      copied = at;
+    }
+    this.raw(source.slice(copied, end));
+  }
+
   /** A string of bytes that are packed already. */
   packed(bytes: Buffer): void {
     this.length(bytes.length);
@@ -99,9 +123,7 @@ export class RdbOutput {
 
   /** Writes the text as an integer, if it is the shortest text of one with 32 bits. */
   private wasInteger(text: ByteString): boolean {
-    const first = text.charCodeAt(0);
-    if ((first < DIGIT_0 || first > DIGIT_9) && first !== MINUS) return false;
-    if (!INTEGER.test(text)) return false;
+    if (!beginsNumber(text.charCodeAt(0)) || !INTEGER.test(text)) return false;
     const value = Number(text);
     if (value !== (value | 0)) return false;
     const bytes = value === (value << 24) >> 24 ? 1 : value === (value << 16) >> 16 ? 2 : 4;
@@ -121,4 +143,8 @@ export class RdbOutput {
     this.position = at + count;
     return at;
   }
+}
+
+function beginsNumber(first: number): boolean {
+  return (first >= DIGIT_0 && first <= DIGIT_9) || first === MINUS;
 }

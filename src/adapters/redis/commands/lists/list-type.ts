@@ -6,9 +6,9 @@ import type { Steps } from "../../../../kv/index";
 import { bigIntegerOf } from "../../../../resp/index";
 import { RdbType, elementPages, kindOf } from "../../../../rdb/index";
 import type { RdbInput } from "../../../../rdb/index";
-import { ValueType } from "../../../../storage/index";
+import { PackedCursor, ValueType } from "../../../../storage/index";
 import { ERR_BAD_DATA } from "../../errors";
-import { MAX_HEAVY_ROWS } from "../collections/counted-tree/leaf-parts";
+import { MAX_HEAVY_ROWS, eachParts } from "../collections/counted-tree/leaf-parts";
 import { packedAsArray } from "../types/feed-texts";
 import type { RestoreTarget, RestoredValue, TypeDefinition } from "../types/type-definition";
 import { treeRows } from "../types/row-kinds";
@@ -69,9 +69,13 @@ export const LIST_TYPE: TypeDefinition = {
     }),
   serialize(value, output, flush) {
     output.length(value.header.length);
-    return viewOf(value.reader, value).eachPage(0, value.header.length, false, (elements) => {
-      for (const element of elements) {
-        output.string(element);
+    return eachParts(viewOf(value.reader, value), 0, value.header.length, false, (parts) => {
+      for (const { packed, skipped, taken } of parts) {
+        const cursor = new PackedCursor(packed);
+        cursor.skip(skipped);
+        const start = cursor.end;
+        cursor.skip(taken);
+        output.strings(packed, start, cursor.end);
         flush();
       }
     });
