@@ -145,8 +145,7 @@ export class ReplyWriter {
 
   bulk(text: ByteString): void {
     const length = text.length;
-    this.head(DOLLAR, length);
-    const at = this.reserve(length + 2);
+    const at = this.reserveBulk(length);
     const bytes = this.bytes;
     const end = at + length;
     writeText(text, bytes, at);
@@ -200,8 +199,7 @@ export class ReplyWriter {
   /** A bulk string with a copy of the bytes [start, end). */
   bulkFrom(source: Buffer, start: number, end: number): void {
     const length = end - start;
-    this.head(DOLLAR, length);
-    const at = this.reserve(length + 2);
+    const at = this.reserveBulk(length);
     const bytes = this.bytes;
     copyBytes(source, start, length, bytes, at);
     bytes[at + length] = CARRIAGE_RETURN;
@@ -211,8 +209,7 @@ export class ReplyWriter {
   /** The same as `bulkFrom`, for bytes with a DataView. */
   bulkViewed(source: ViewedBytes, start: number, end: number): void {
     const length = end - start;
-    this.head(DOLLAR, length);
-    const at = this.reserve(length + 2);
+    const at = this.reserveBulk(length);
     copyWords(source, start, length, this.block!, at);
     const bytes = this.bytes;
     bytes[at + length] = CARRIAGE_RETURN;
@@ -277,12 +274,17 @@ export class ReplyWriter {
 
   double(value: number): void {
     if (value > 0 && Number.isSafeInteger(value)) {
-      // Most scores are whole numbers, whose digits need no string. The colon of the integer is overwritten.
-      if (this.protocol === 2) this.head(DOLLAR, digitsOf(value));
-      const at = this.position - Number(this.protocol === 2);
-      this.position = at;
-      this.integer(value);
-      this.bytes[at] = this.protocol === 2 ? LINE_FEED : COMMA;
+      // Most scores are whole numbers, whose digits need no string.
+      const digits = digitsOf(value);
+      const at = this.protocol === 2 ? this.reserveBulk(digits) : this.reserve(digits + 3) + 1;
+      const { bytes } = this;
+      if (this.protocol === 3) bytes[at - 1] = COMMA;
+      const upper = value < NINE_DIGITS ? 0 : Math.floor(value / NINE_DIGITS);
+      const lowerAt = upper === 0 ? at : at + digits - 9;
+      putDigits(bytes, at, lowerAt, upper);
+      putDigits(bytes, lowerAt, at + digits, value - upper * NINE_DIGITS);
+      bytes[at + digits] = CARRIAGE_RETURN;
+      bytes[at + digits + 1] = LINE_FEED;
     } else if (this.protocol === 3) this.line(COMMA, formatFloat(value));
     else this.bulk(formatFloat(value));
   }
@@ -314,6 +316,19 @@ export class ReplyWriter {
   bytesFrom(source: Buffer, start: number, end: number): void {
     const at = this.reserve(end - start);
     copyBytes(source, start, end - start, this.bytes, at);
+  }
+
+  /** Writes the head of a bulk string. Reserves its bytes and their line break, and returns their offset. */
+  private reserveBulk(length: number): number {
+    if (length >= SHORT_HEADS.length) {
+      this.head(DOLLAR, length);
+      return this.reserve(length + 2);
+    }
+    const headBytes = length < 10 ? 4 : 5;
+    const at = this.reserve(headBytes + length + 2);
+    this.block!.view.setInt32(at, SHORT_HEADS[length]!, true);
+    this.bytes[at + headBytes - 1] = LINE_FEED;
+    return at + headBytes;
   }
 
   /** Writes a type byte, an integer of at most 32 bits and the line break. */
@@ -354,12 +369,7 @@ export class ReplyWriter {
     const at = this.position - 2;
     this.reserve(9);
     const bytes = this.bytes;
-    let rest = Math.abs(value - upper * NINE_DIGITS);
-    for (let digit = at + 8; digit >= at; digit--) {
-      const tenth = (rest / 10) | 0;
-      bytes[digit] = DIGIT_0 + rest - tenth * 10;
-      rest = tenth;
-    }
+    putDigits(bytes, at, at + 9, Math.abs(value - upper * NINE_DIGITS));
     bytes[at + 9] = CARRIAGE_RETURN;
     bytes[at + 10] = LINE_FEED;
   }
@@ -418,4 +428,13 @@ function digitsOf(value: number): number {
   let digits = 1;
   for (let limit = 10; value >= limit; limit *= 10) digits++;
   return digits;
+}
+
+/** Fills [start, end) with the digits of a number of at most 31 bits, and with zeros before them. */
+function putDigits(bytes: Buffer, start: number, end: number, value: number): void {
+  for (let rest = value | 0, at = end - 1; at >= start; at--) {
+    const tenth = (rest / 10) | 0;
+    bytes[at] = DIGIT_0 + rest - tenth * 10;
+    rest = tenth;
+  }
 }

@@ -93,12 +93,13 @@ export function scanCommand(kind: Scannable): DataFunction {
     const prefix = elementsOf(value.database, value.key, value.header) + kind.namedRows;
     const rows = { prefix, hasContents: kind.shown !== undefined };
     const isWhole = yield* kind.whole(context, value, count, add);
+    const isAsStored = glob === undefined && !withoutValues && kind.type !== ValueType.sortedSet;
     let next = HASHES_END;
     if (!isWhole) {
       next =
         value.header.encoding === ValueEncoding.packed
           ? findPacked(kind, value.header.rest, cursor, count, add)
-          : yield* findElements(value.reader, rows, cursor, count, found, add);
+          : yield* findElements(value.reader, rows, cursor, count, found, isAsStored ? undefined : add);
     }
     reply.array(2);
     reply.bulk(next >= HASHES_END ? "0" : String(next));
@@ -106,33 +107,40 @@ export function scanCommand(kind: Scannable): DataFunction {
   };
 }
 
-/** Finds about `count` elements from a hash on. Returns the hash at which the next page begins. */
+/** Finds about `count` elements from a hash on. Returns the hash at which the next page begins. Without `add`, all are shown as they are stored. */
 function* findElements(
   reader: Reader,
   rows: NamedRows,
   first: number,
   count: number,
   found: FoundItems,
-  add: Found,
+  add: Found | undefined,
 ): Steps<number> {
   let next = HASHES_END;
   if (first >= next) return next;
-  let [left, lastHash] = [count, -1];
+  let left = count;
+  let lastHash = -1;
   const visit = (run: Run): boolean => {
-    const [names, contents]: [ByteString[], ByteString[]] = [[], []];
-    if (found.bytes >= FOUND_MAX_BYTES) left = 0;
+    let taken = found.bytes >= FOUND_MAX_BYTES ? 0 : Math.min(run.count, Math.max(0, left));
+    if (taken > 0) lastHash = run.hashAt(taken - 1);
+    // If the page is full, only elements with the same hash as the last one still belong to it.
+    while (taken < run.count && run.hashAt(taken) === lastHash) taken++;
+    if (taken < run.count) next = lastHash + 1;
+    left -= taken;
+    const strings = rows.hasContents ? 2 * taken : taken;
     const cursor = new PackedCursor(run.packed);
-    for (let rank = 0; cursor.next(); rank++, left--) {
-      // If the page is full, only elements with the same hash as the last one still belong to it.
-      if (left <= 0 && run.hashAt(rank) !== lastHash) {
-        next = lastHash + 1;
-        break;
+    if (add === undefined) {
+      cursor.skip(strings);
+      found.addPacked(run.packed.slice(0, cursor.end), strings);
+    } else {
+      const names: ByteString[] = [];
+      const contents: ByteString[] = [];
+      while (names.length < taken && cursor.next()) {
+        names.push(cursor.text);
+        if (rows.hasContents && cursor.next()) contents.push(cursor.text);
       }
-      lastHash = run.hashAt(rank);
-      names.push(cursor.text);
-      if (rows.hasContents && cursor.next()) contents.push(cursor.text);
+      add(names, contents);
     }
-    add(names, contents);
     return next === HASHES_END;
   };
   const maxRows = Math.min(ROW_PAGE.maxRows, count + 1);

@@ -178,14 +178,16 @@ export function presentNames(
 ): ReadonlySet<ByteString> | NotReady {
   const present = new Set<ByteString>();
   const { database, key, header } = value;
-  const packed =
-    header.encoding === ValueEncoding.packed ? unpackElements(header.type, header.rest) : undefined;
-  const prefix = packed === undefined ? elementsOf(database, key, header) : "";
+  if (header.encoding === ValueEncoding.packed) {
+    const contents = contentsIn(header.type, header.rest, names);
+    return new Set(names.filter((_, at) => contents[at] !== null));
+  }
+  const prefix = elementsOf(database, key, header);
   let isReady = true;
   // The contents are not kept, because together they may have gigabytes.
   for (const name of names) {
     if (present.has(name)) continue;
-    const content = packed === undefined ? contentBehind(reader, prefix, name) : (packed.get(name) ?? null);
+    const content = contentBehind(reader, prefix, name);
     if (content === notReady) isReady = false;
     else if (content !== null) present.add(name);
   }

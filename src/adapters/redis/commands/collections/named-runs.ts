@@ -74,6 +74,30 @@ export function eachNamedElement(
   });
 }
 
+/** The same for some elements. `nextRank` gives their ranks in rising order, and then Infinity. */
+export function eachElementAt(
+  reader: Reader,
+  value: StoredValue,
+  nextRank: () => number,
+  visit: (name: ByteString, content: ByteString) => void,
+): Steps {
+  const width = value.header.type === ValueType.set ? 1 : 2;
+  let rank = nextRank();
+  let passed = 0;
+  return eachPacked(reader, value, (packed, count) => {
+    const cursor = new PackedCursor(packed);
+    const end = passed + count;
+    for (; rank < end; rank = nextRank()) {
+      cursor.skip(width * (rank - passed));
+      cursor.next();
+      const name = cursor.text;
+      visit(name, width === 2 && cursor.next() ? cursor.text : "");
+      passed = rank + 1;
+    }
+    passed = end;
+  });
+}
+
 /** Writes every `step`th string of the elements to the reply, from that with the index `first` on. */
 export function* replyWithElements(
   reply: ReplyWriter,

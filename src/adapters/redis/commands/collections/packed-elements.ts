@@ -141,11 +141,14 @@ function packedWithFew(
 /** The packed elements without those that are named. */
 export function packedWithout(type: number, packed: ByteString, names: ReadonlySet<ByteString>): ByteString {
   const cursor = new PackedCursor(packed);
+  // Comparing with a few names is faster than hashing each element.
+  const few = names.size <= FEW_NAMES ? [...names] : undefined;
+  const isPresent = (name: ByteString): boolean => cursor.is(name);
   let kept = "";
   let keptTo = 0;
   for (let left = names.size; left > 0 && cursor.next();) {
     const { at } = cursor;
-    const isRemoved = names.has(cursor.text);
+    const isRemoved = few?.some(isPresent) ?? names.has(cursor.text);
     if (hasContents(type)) cursor.next();
     if (!isRemoved) continue;
     kept += packed.slice(keptTo, at);

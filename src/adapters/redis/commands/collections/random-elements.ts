@@ -28,7 +28,7 @@ import {
 import type { StoredValue } from "../types/stored-value";
 import { ELEMENTS_A_TURN } from "../pace";
 import { contentOf } from "./named-elements";
-import { eachNamedElement, namedRowsOf } from "./named-runs";
+import { eachElementAt, namedRowsOf } from "./named-runs";
 
 const HASHES = 0x1_0000_0000;
 const RANGE_ELEMENTS = 16;
@@ -48,6 +48,10 @@ const RANGES = { ...RANGE, maxRows: 2 * RANGES_TOGETHER * RANGE_ELEMENTS } as co
 const ELEMENTS_A_SCAN = 40;
 /** The same for a draw from runs in memory. */
 const ELEMENTS_A_DRAW = 10;
+/** Passing over elements in runs is faster still. That pays only in a collection so small that a scan of it would not hurt. */
+const PASSED_A_DRAW = 250;
+const MAX_PASSED = 2000;
+const MAX_SORTED_RANKS = 1000;
 /** The names of a collection are kept in memory only up to this size. */
 const MAX_NAMES_BYTES = 64 * 1024 * 1024;
 /** The overhead of one name in memory. */
@@ -255,16 +259,10 @@ export function* eachOfRandomElements(
   visit: (name: ByteString, content: ByteString) => void,
 ): Steps {
   const { length, encoding, type } = value.header;
-  if (encoding === ValueEncoding.packed || count * ELEMENTS_A_DRAW >= length) {
-    if (length > ELEMENTS_A_TURN) yield "long";
-    let missing = Math.min(count, length);
-    let left = length;
-    yield* eachNamedElement(reader, value, (name, content) => {
-      if (random.below(left--) >= missing) return;
-      missing--;
-      visit(name, content);
-    });
-    return;
+  const walked = Math.max(count * ELEMENTS_A_DRAW, Math.min(count * PASSED_A_DRAW, MAX_PASSED));
+  if (encoding === ValueEncoding.packed || length <= walked) {
+    if (length > MAX_PASSED || Math.min(count, length) > ELEMENTS_A_TURN) yield "long";
+    return yield* eachElementAt(reader, value, risingRanks(length, count, random), visit);
   }
   const lottery = new ElementLottery(reader, value, random);
   const drawn = new Set<ByteString>();
@@ -276,4 +274,22 @@ export function* eachOfRandomElements(
     assert(content !== null, "a drawn element exists");
     visit(name, content);
   }
+}
+
+/** Returns a function that gives `count` different ranks below `length` in rising order, and then Infinity. */
+function risingRanks(length: number, count: number, random: SeededRandom): () => number {
+  if (count <= MAX_SORTED_RANKS && count * 4 < length) {
+    const chosen = new Set<number>();
+    while (chosen.size < count) chosen.add(random.below(length));
+    const ranks = [...chosen].sort((a, b) => b - a);
+    return () => ranks.pop() ?? Infinity;
+  }
+  let rank = 0;
+  let missing = Math.min(count, length);
+  return () => {
+    if (missing === 0) return Infinity;
+    while (random.below(length - rank) >= missing) rank++;
+    missing--;
+    return rank++;
+  };
 }

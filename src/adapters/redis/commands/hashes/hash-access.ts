@@ -4,10 +4,10 @@ import type { ByteString } from "../../../../base/index";
 import { FieldEditor, counted, liveHashOf, loaded, notReady } from "../../../../kv/index";
 import type { LiveHash, NotReady, Session, Steps } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
-import { BUSY_PACKED_BYTES, ValueEncoding, ValueType, hasFieldTimes } from "../../../../storage/index";
+import { ValueType, hasFieldTimes } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import type { DataContext } from "../../table/data-context";
-import { contentOf, putElements, spreadElements } from "../collections/named-elements";
+import { contentOf, putElements } from "../collections/named-elements";
 import { NotificationClass, notify } from "../key-events";
 import { countLookup, isWrongType, placeToChange } from "../lookup";
 import type { ValuePlace } from "../types/stored-value";
@@ -81,23 +81,6 @@ export function changeValue(
   if (value === undefined) return undefined;
   editor.set(name, { value, expiryMs: old?.expiryMs ?? 0 });
   return editor.write() === notReady ? notReady : value;
-}
-
-/**
- * Call this when some fields of a hash have got new values. `header` is the one before. If a long header is written again and again for
- * that, its fields move to rows. Those count several times as much under a size limit, so there they stay.
- */
-export function spreadIfBusy(
-  { server, session }: DataContext,
-  { database, key, header }: ValuePlace,
-  fields: number,
-): void {
-  if (header?.encoding !== ValueEncoding.packed || fields * 4 >= header.length) return;
-  if (header.rest.length <= BUSY_PACKED_BYTES || server.settings.maxDataBytes !== 0) return;
-  if (!session.isOftenRewritten(key, header)) return;
-  const changed = session.header(database, key);
-  if (changed !== notReady && changed?.encoding === ValueEncoding.packed)
-    spreadElements(session, { database, key, header: changed });
 }
 
 /** The header of the key in argument 1, for a command that writes. Undefined after the reply that it has another type. */

@@ -18,7 +18,8 @@ import { NotificationClass, notify } from "../key-events";
 import { placeToChange } from "../lookup";
 import { integerOf, sumOf } from "../strings/counters";
 import { LONG_DOUBLE_ZERO, formatLongDouble, longDoubleOf, sumOfLongDoubles } from "../strings/long-double";
-import { changeValue, spreadIfBusy } from "./hash-access";
+import { spreadIfBusy } from "../collections/busy-values";
+import { changeValue } from "./hash-access";
 
 /**
  * Replaces the value of the field by the result of `change`, which gets null for a missing field. It returns undefined if

@@ -16,7 +16,8 @@ import { isWrongType, placeToChange } from "../lookup";
 import { MAX_ARGUMENTS_AT_ONCE, wordsOf } from "../many-arguments";
 import { STEP_BYTES } from "../pace";
 import type { ValuePlace } from "../types/stored-value";
-import { changeValue, editFields, lookUpHash, putValues, spreadIfBusy, tellRemoval } from "./hash-access";
+import { spreadIfBusy } from "../collections/busy-values";
+import { changeValue, editFields, lookUpHash, putValues, tellRemoval } from "./hash-access";
 
 type Done = (reply: ReplyWriter, added: number) => void;
 

@@ -6,9 +6,11 @@ import type { NotReady } from "../../../../kv/index";
 import { keyExpiryOf } from "../../../../storage/index";
 import { ERR_EXPIRE_GT_LT, ERR_EXPIRE_NX, unsupportedOption } from "../../errors";
 import type { DataContext, DataFunction } from "../../table/data-context";
+import { spreadIfLongAndBusy } from "../collections/busy-values";
 import { NotificationClass, notify } from "../key-events";
 import { countLookup } from "../lookup";
 import { putExpiry } from "../strings/string-edits";
+import { definitionOf } from "../types/value-types";
 import { expiryTime, permitted } from "./expiry-time";
 import type { Conditions, TimeUnit } from "./expiry-time";
 
@@ -50,7 +52,9 @@ export function expire(command: ByteString, { unitMs, isRelative }: TimeUnit): D
       session.removeHeader(database, key, header);
       notify(context, NotificationClass.generic, "del", key);
     } else {
-      if (putExpiry(context, { database, key, header }, expiryMs) === notReady) return notReady;
+      const value = { database, key, header };
+      if (putExpiry(context, value, expiryMs) === notReady) return notReady;
+      spreadIfLongAndBusy(context, value, definitionOf(header).spread);
       notify(context, NotificationClass.generic, "expire", key);
     }
     reply.integer(1);

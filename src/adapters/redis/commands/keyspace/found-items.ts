@@ -14,7 +14,8 @@ export function bulksOf(items: readonly ByteString[]): ByteString {
 }
 
 export class FoundItems {
-  private pages: ByteString[] = [];
+  /** Bulk strings, or packed strings with their number. */
+  private pages: (ByteString | { readonly packed: ByteString; readonly count: number })[] = [];
   count = 0;
   /** The size of the items in memory. */
   bytes = 0;
@@ -29,6 +30,14 @@ export class FoundItems {
     this.pages.push(page);
   }
 
+  /** The same for packed strings, which is several times faster. */
+  addPacked(packed: ByteString, count: number): void {
+    this.count += count;
+    if (count === 0 || this.areDropped) return;
+    this.bytes += packed.length;
+    this.pages.push({ packed, count });
+  }
+
   drop(): void {
     this.areDropped = true;
     this.pages = [];
@@ -37,7 +46,9 @@ export class FoundItems {
   *replyWith(reply: ReplyWriter, head: "array" | "set" = "array"): Steps {
     reply[head](this.count);
     for (let i = 0; i < this.pages.length; i++) {
-      reply.raw(this.pages[i]!);
+      const page = this.pages[i]!;
+      if (typeof page === "string") reply.raw(page);
+      else reply.packedBulks(page.packed, 0, page.packed.length, page.count);
       if ((i + 1) % PAGES_A_STEP === 0) yield "pause";
     }
   }

@@ -40,27 +40,27 @@ export function* indexesOf(list: ListView, element: ByteString, search: Search):
   const from = isReversed ? Math.max(0, length - maxCompared) : 0;
   const to = isReversed ? length : Math.min(length, maxCompared);
   yield* eachParts(list, from, to, isReversed, (parts, first) => {
-    const indexes: number[] = [];
-    let index = first;
-    for (const part of parts) {
-      findIn(part, element, index, indexes);
-      index += part.taken;
-    }
-    for (const at of isReversed ? indexes.reverse() : indexes) {
-      if (skipped-- <= 0 && found.push(at) >= limit) return false;
+    let index = isReversed ? parts.reduce((end, { taken }) => end + taken, first) : first;
+    for (const part of isReversed ? parts.toReversed() : parts) {
+      const indexes = findIn(part, element, isReversed ? index - part.taken : index);
+      index += isReversed ? -part.taken : part.taken;
+      if (indexes === undefined) continue;
+      for (const at of isReversed ? indexes.reverse() : indexes) {
+        if (skipped-- <= 0 && found.push(at) >= limit) return false;
+      }
     }
     return true;
   });
   return found;
 }
 
-/** Adds the indexes of the elements that equal `element`. The first one of the part has the index `first`. */
+/** The indexes of the elements that equal `element`, if there are any. The first one of the part has the index `first`. */
 function findIn(
   { packed, skipped, taken }: LeafPart,
   element: ByteString,
   first: number,
-  indexes: number[],
-): void {
+): number[] | undefined {
+  let indexes: number[] | undefined;
   const { length } = element;
   const last = element.charCodeAt(length - 1);
   const cursor = new PackedCursor(packed);
@@ -75,7 +75,11 @@ function findIn(
       continue;
     }
     cursor.end = end;
-    if (cursor.next() && cursor.is(element)) indexes.push(first + at);
+    if (cursor.next() && cursor.is(element)) {
+      indexes ??= [];
+      indexes.push(first + at);
+    }
     ({ end } = cursor);
   }
+  return indexes;
 }

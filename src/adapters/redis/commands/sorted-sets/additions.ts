@@ -16,7 +16,7 @@ import { refusesNames } from "../collections/long-names";
 import { NotificationClass, notify } from "../key-events";
 import { ELEMENTS_A_TURN, LookupPace } from "../pace";
 import { scoreOf } from "./scores";
-import { openSortedSet, saveShortened } from "./sorted-set-editor";
+import { openSortedSet, saveChanged, saveShortened } from "./sorted-set-editor";
 import type { SortedSetEditor } from "./sorted-set-editor";
 
 const OPTIONS = ["NX", "XX", "GT", "LT", "CH", "INCR"] as const;
@@ -123,7 +123,7 @@ class Adding {
     const increments = options.has("INCR");
     if (last !== undefined && Number.isNaN(last)) return reply.error(ERR_SCORE_NAN);
     if (added + changed > 0) {
-      set.save();
+      saveChanged(context, set);
       notify(context, NotificationClass.sortedSet, increments ? "zincr" : "zadd", set.key);
     }
     if (!increments) reply.integer(options.has("CH") ? added + changed : added);

@@ -17,6 +17,8 @@ import {
 } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import type { DataContext } from "../../table/data-context";
+import { spreadIfLongAndBusy } from "../collections/busy-values";
+import type { Spreader } from "../collections/busy-values";
 import { LEAF_MAX_BYTES, LEAF_MAX_ELEMENTS, TreeEditor } from "../collections/counted-tree/tree-editor";
 import type { PackedElements } from "../collections/counted-tree/tree-editor";
 import {
@@ -46,7 +48,7 @@ export class SortedSetEditor extends SortedSetView<TreeEditor> {
     readonly database: number,
     readonly key: ByteString,
     /** null if the key does not exist yet. */
-    private readonly header: ValueHeader | null,
+    readonly header: ValueHeader | null,
   ) {
     const isLarge = header !== null && header.encoding === ValueEncoding.elements;
     const prefix = isLarge ? elementsOf(database, key, header) : "";
@@ -115,7 +117,7 @@ export class SortedSetEditor extends SortedSetView<TreeEditor> {
   }
 
   /** Gives a packed set rows of its own. */
-  private spread(): void {
+  spread(): void {
     const { session } = this;
     this.version ??= session.newVersion();
     this.prefix = elementsOf(this.database, this.key, this.version);
@@ -263,9 +265,20 @@ function offsetOf(packed: ByteString, rank: number): number {
 
 export const openSortedSet = opener(ValueType.sortedSet, SortedSetEditor);
 
+export const spreadSortedSet: Spreader = (session, { database, key, header }) => {
+  const set = new SortedSetEditor(session, database, key, header);
+  set.spread();
+  set.save();
+};
+
+export function saveChanged(context: DataContext, set: SortedSetEditor): void {
+  set.save();
+  spreadIfLongAndBusy(context, set, spreadSortedSet);
+}
+
 /** Saves a sorted set from which elements were removed, and publishes the events. */
 export function saveShortened(context: DataContext, set: SortedSetEditor, event: string): void {
-  set.save();
+  saveChanged(context, set);
   notify(context, NotificationClass.sortedSet, event, set.key);
   if (set.length === 0) notify(context, NotificationClass.generic, "del", set.key);
 }

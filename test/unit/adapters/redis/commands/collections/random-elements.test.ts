@@ -33,6 +33,22 @@ test.each([5, 30, 129, 700])("HRANDFIELD returns each of %i fields with the same
   expectEven(countsOf(different.flat()), size);
 });
 
+test.each([
+  [300, 200],
+  [2500, 50],
+])("HRANDFIELD among %i fields returns %i different ones evenly, with their values", (size, count) => {
+  const client = new RedisNode().connect();
+  client.call("HSET", "h", ...fieldsOf(size).flatMap((field) => [field, `v${field}`]));
+  const drawn = Array.from({ length: 200 }, () => {
+    const pairs = client.call("HRANDFIELD", "h", count, "WITHVALUES") as string[];
+    const fields = pairs.filter((_, at) => at % 2 === 0);
+    expect(pairs).toEqual(fields.flatMap((field) => [field, `v${field}`]));
+    expect(new Set(fields).size).toBe(count);
+    return fields;
+  });
+  expectEven(countsOf(drawn.flat()), size);
+});
+
 test("HRANDFIELD with a count of at least the size returns the whole hash", () => {
   const client = new RedisNode().connect();
   for (const size of [3, 200]) {
