@@ -14,7 +14,8 @@ import type { MemberPage } from "./named-runs";
 /** In a collection that is more than this many times as large, lookups are faster than a merge. */
 const MAX_MERGED_RATIO = 8;
 
-let copied = roomFor(8192);
+/** Room for the hashes of two runs or pages. */
+const COPIED = roomFor(8192);
 
 /** The contents of a packed collection by their names, or the rows of a large one. */
 export type Members =
@@ -125,7 +126,7 @@ function merge(run: Run, other: Run, found: Matches): boolean {
 /** The hashes of both runs, one behind the other. They are read from a string four times as slowly. Valid until the next call. */
 function hashesOf(run: Run, other: Run): DataView {
   const size = run.hashes.length + other.hashes.length;
-  if (size > copied.bytes.length) copied = roomFor(size);
+  const copied = size > COPIED.bytes.length ? roomFor(size) : COPIED;
   writeText(run.hashes, copied.bytes, 0);
   writeText(other.hashes, copied.bytes, run.hashes.length);
   return copied.view;

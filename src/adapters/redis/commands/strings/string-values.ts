@@ -15,7 +15,7 @@ import type { ValueHeader } from "../../../../storage/index";
 import { nextHeader } from "../types/stored-value";
 
 /** The prefix that `elementsOf` has returned last. Many commands in a row often use the same collection. */
-let last = { database: -1, key: "", versionMs: 0, versionCounter: 0, prefix: "" };
+const last = { database: -1, key: "", versionMs: 0, versionCounter: 0, prefix: "" };
 
 /** The prefix of all row keys of a value. */
 export function elementsOf(
@@ -29,8 +29,11 @@ export function elementsOf(
     database === last.database &&
     key === last.key;
   if (!isLast) {
-    const prefix = elementPrefix(database, key, versionBytes(versionMs, versionCounter));
-    last = { database, key, versionMs, versionCounter, prefix };
+    last.prefix = elementPrefix(database, key, versionBytes(versionMs, versionCounter));
+    last.database = database;
+    last.key = key;
+    last.versionMs = versionMs;
+    last.versionCounter = versionCounter;
   }
   return last.prefix;
 }
