@@ -58,19 +58,24 @@ function* countByTallies({ connection, server }: CountContext): Steps<readonly G
   if (!groups.every((counts) => counts !== undefined)) return undefined;
   if (groups.every((counts): counts is GroupCounts => !counts.includes(undefined))) return groups;
   // Where keys expire all the time, some are always due. Only their databases need a read.
-  const all = yield* answersOf<KeyCount>(
-    groups.flatMap((counts, at) =>
-      counts.map((count, database) => (done: (count: KeyCount) => void) => {
-        if (count !== undefined) return done(count);
-        const { group, databases, hlc } = evaluators[at]!;
-        const request = { space: Space.header, id: databases.all()[database]!, nowMs: hlc.nowMs() };
-        server.storage.countRows(group, request, ({ rows, expiring }) =>
-          done({ keys: rows, expires: expiring }),
-        );
-      }),
-    ),
-  );
-  return groups.map((_, at) => all.slice(at * LOGICAL_DATABASES, (at + 1) * LOGICAL_DATABASES));
+  const views = evaluators.map((evaluator) => evaluator.views.pinApplied());
+  connection.cancel = () => views.forEach((view) => view.cancel());
+  try {
+    const all = yield* answersOf<KeyCount>(
+      groups.flatMap((counts, at) =>
+        counts.map((count, database) => (done: (count: KeyCount) => void) => {
+          if (count !== undefined) return done(count);
+          const view = views[at]!;
+          view.count({ space: Space.header, id: view.database(database) }, ({ rows, expiring }) =>
+            done({ keys: rows, expires: expiring }),
+          );
+        }),
+      ),
+    );
+    return groups.map((_, at) => all.slice(at * LOGICAL_DATABASES, (at + 1) * LOGICAL_DATABASES));
+  } finally {
+    for (const view of views) view.release();
+  }
 }
 
 function* countByReads(reader: Reader): Steps<GroupCounts> {
