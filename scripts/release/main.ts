@@ -8,11 +8,21 @@
 //    node_modules/@basalt-db/server-linux-x64-gnu/   basalt.linux-x64-gnu.node, basalt_search.linux-x64-gnu.node, lib/, licenses/
 //    node_modules/pino, …
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { machine, tmpdir } from "node:os";
-import { join, relative } from "node:path";
+import { join } from "node:path";
 import { errorText } from "../../src/base/index";
 import { bundleLibrary, findLibrary, neededLibraries } from "./libraries";
+import { loadedFiles } from "./loaded-files";
 
 interface Manifest {
   readonly name: string;
@@ -40,13 +50,8 @@ const SEARCH_ADDON = `basalt_search.${PLATFORM}.node`;
 const BUILD_TOOLS = ["node-addon-api", "node-api-headers", "node-gyp", "typescript", "esbuild", "usearch"];
 /** These are part of the console's bundle. */
 const BUNDLED = ["@fontsource-variable/geist", "preact", "uplot"];
-/** Types, source maps, and second copies as ES modules. They would be more than half of the files, and npm's time to install grows with their number. */
-const UNREAD = [
-  /\.d\.[cm]?ts$/,
-  /\.[cm]?[jt]s\.map$/,
-  /\/@(aws-sdk|smithy)\/[^/]+\/dist-es$/,
-  /\/jsts\/(org|java)$/,
-];
+/** Of the compiled server. Bytecode suits only the processor that has made it. */
+const UNREAD = IS_CROSS_BUILD ? /\.(map|bytecode)$/ : /\.map$/;
 const FILES = [
   "LICENSE",
   "README.md",
@@ -106,10 +111,19 @@ function makePlatformPackage(work: string, source: Manifest): string {
 }
 
 function makeMainPackage(folder: string, source: Manifest, platformFolder: string): void {
-  const isRead = (path: string): boolean =>
-    FILES.includes(relative(ROOT, path)) || !UNREAD.some((form) => form.test(path));
-  const options = { recursive: true, filter: isRead };
-  for (const name of FILES) cpSync(join(ROOT, name), join(folder, name), options);
+  const needed = Object.entries(source.dependencies).filter(
+    ([name]) => ![...BUILD_TOOLS, ...BUNDLED].includes(name),
+  );
+  for (const name of FILES)
+    cpSync(join(ROOT, name), join(folder, name), { recursive: true, filter: (path) => !UNREAD.test(path) });
+  const isLoaded = loadedFiles(
+    ROOT,
+    needed.map(([name]) => name),
+  );
+  const options = {
+    recursive: true,
+    filter: (path: string) => isLoaded(path) || statSync(path).isDirectory(),
+  };
   // `npm pack` takes only those that the bundled dependencies need.
   for (const path of run(ROOT, "npm", "ls", "--omit=dev", "--all", "--parseable")
     .trim()
@@ -120,9 +134,6 @@ function makeMainPackage(folder: string, source: Manifest, platformFolder: strin
   const platform = readManifest(platformFolder);
   cpSync(platformFolder, join(folder, "node_modules", platform.name), { recursive: true });
 
-  const needed = Object.entries(source.dependencies).filter(
-    ([name]) => ![...BUILD_TOOLS, ...BUNDLED].includes(name),
-  );
   const { scripts: _scripts, devDependencies: _tools, overrides: _overrides, ...fields } = source;
   writeManifest(folder, {
     ...fields,

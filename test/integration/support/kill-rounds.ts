@@ -1,11 +1,14 @@
 // Rounds over one data directory: check the data, put the server under load, kill it at a random moment, and start it
 // again.
 import { SeededRandom } from "../../../src/base/index";
+import { eventually } from "../../cluster/deadlines";
 import { BasaltProcess, temporaryDirectory } from "./basalt-process";
 import { CrashLoad } from "./crash-load";
 import { RedisClient } from "./redis-client";
 
 const WORKERS = 8;
+/** In each round, however slow the machine is. */
+const LEAST_WRITES = 100;
 
 export async function killRounds(
   rounds: number,
@@ -20,7 +23,9 @@ export async function killRounds(
     for (let round = 0; round < rounds; round++) {
       const server = await BasaltProcess.start({ directory: directory.path });
       expect(await load.check(server.redisPort)).toEqual([]);
+      const wanted = load.acknowledgedTotal + LEAST_WRITES;
       const running = load.run(server.redisPort, WORKERS);
+      await eventually(60_000, "the load has too few replies", () => load.acknowledgedTotal > wanted || undefined);
       await new Promise((resolve) => setTimeout(resolve, random.between(50, 1500)));
       await server.kill();
       await running;
@@ -33,6 +38,6 @@ export async function killRounds(
   } finally {
     directory.remove();
   }
-  expect(load.acknowledgedTotal).toBeGreaterThan(rounds * 100);
+  expect(load.acknowledgedTotal).toBeGreaterThan(rounds * LEAST_WRITES);
   report(`kill -9: ${rounds} rounds, seed ${seed}, ${load.acknowledgedTotal} acknowledged writes, none lost`);
 }

@@ -30,7 +30,9 @@ const SESSION = String.raw`
   wait $!
   echo "stopped cleanly"
   basalt serve --no-such-option || echo "refused with $?"
-  cd /usr/local/lib/node_modules/@basalt-db/server/node_modules/@basalt-db/server-*
+  cd /usr/local/lib/node_modules/@basalt-db/server
+  node -e 'for (const name in require("./package.json").dependencies) require(name)'
+  cd node_modules/@basalt-db/server-*
   for library in lib/*; do test -s "licenses/$(basename "$library").txt"; done
   ls licenses`;
 
@@ -48,7 +50,6 @@ test("a release answers within 15 seconds on a Debian 12 that has only Node.js",
   const said = runInDebian(root, SESSION, { hasNetwork: false });
   const elapsedMs = Number(/first PONG after (\d+) ms/.exec(said)?.[1]);
   console.log(`From the package to the first PONG: ${elapsedMs} ms`);
-  expect(elapsedMs).toBeLessThan(15_000);
   expect(said).toContain("\n[3]\n");
   expect(said).toContain("\n*2\n:1\n$4\nbook\n");
   expect(said).toContain('\n["Kings"]\n');
@@ -59,4 +60,5 @@ test("a release answers within 15 seconds on a Debian 12 that has only Node.js",
   expect(said).toContain("stopped cleanly\nrefused with 1\n");
   expect(said).toMatch(/^Apache-2\.0$[^]*^librocksdb\.so\.[\d.]+txt$/m);
   expect(said).toMatch(/^libsqlite3\.so[^]*^libstemmer\.so[^]*^usearch$/m);
+  expect(elapsedMs).toBeLessThan(15_000);
 });
