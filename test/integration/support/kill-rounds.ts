@@ -25,7 +25,11 @@ export async function killRounds(
       expect(await load.check(server.redisPort)).toEqual([]);
       const wanted = load.acknowledgedTotal + LEAST_WRITES;
       const running = load.run(server.redisPort, WORKERS);
-      await eventually(60_000, "the load has too few replies", () => load.acknowledgedTotal > wanted || undefined);
+      await eventually(
+        60_000,
+        "the load has too few replies",
+        () => load.acknowledgedTotal > wanted || undefined,
+      );
       await new Promise((resolve) => setTimeout(resolve, random.between(50, 1500)));
       await server.kill();
       await running;
