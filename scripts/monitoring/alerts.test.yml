@@ -123,7 +123,10 @@ tests:
   - name: a certificate comes within two weeks of its end
     interval: 1m
     input_series:
-      - { series: 'basalt_certificate_expiry_timestamp_seconds{instance="a", option="tls-cert"}', values: 1209900x10 }
+      - {
+          series: 'basalt_certificate_expiry_timestamp_seconds{instance="a", option="tls-cert"}',
+          values: 1209900x10,
+        }
     promql_expr_test:
       - expr: *firing
         eval_time: 3m

@@ -2,7 +2,19 @@
 import { RdbOutput } from "../../../src/rdb/index";
 import { packStrings } from "../../../src/storage/index";
 
-const TEXTS = ["", "a", "7", "-12", "007", "", "1x", "2147483648", ...[20, 21, 63, 64, 127, 128, 20_000].map((length) => "x".repeat(length)), "\xff", "z"];
+const TEXTS = [
+  "",
+  "a",
+  "7",
+  "-12",
+  "007",
+  "",
+  "1x",
+  "2147483648",
+  ...[20, 21, 63, 64, 127, 128, 20_000].map((length) => "x".repeat(length)),
+  "\xff",
+  "z",
+];
 
 test.each([true, false])("with compression %s, every range gives the same bytes", (compresses) => {
   const packed = packStrings(TEXTS);

@@ -110,11 +110,11 @@ export function* lpos(context: DataContext): Steps {
   if (typeof options === "string") return reply.error(options);
   const list = yield* loaded(() => viewedList(context));
   if (list === undefined) return;
-  const { count, maxCompared } = options;
+  const { count, isReversed, skipped, maxCompared } = options;
   let found: readonly number[] = [];
   if (list !== null) {
     if (Math.min(list.length, maxCompared) > COPIED_A_TURN) yield "long";
-    found = yield* indexesOf(list, args.string(2), { ...options, limit: count ?? 1 });
+    found = yield* indexesOf(list, args.string(2), { limit: count ?? 1, isReversed, skipped, maxCompared });
   }
   if (count !== undefined) {
     writeReply(reply, found);

@@ -11,6 +11,7 @@ import {
   ERR_NO_SCRIPT,
   ERR_SCRIPT_MAY_WRITE,
 } from "../../errors";
+import type { Library } from "../../scripting/function-libraries";
 import type { Script } from "../../scripting/script-engine";
 import { announce, runScript } from "../../scripting/script-run";
 import type { ScriptRun } from "../../scripting/script-run";
@@ -123,14 +124,22 @@ export function calling(isReadOnly: boolean): (context: ScriptContext) => Steps 
       isReadOnly: isReadOnly || !mayWrite,
       ignoresSpace: flags.includes("allow-oom"),
     } as const;
-    yield* runScript(context, task, function* (run) {
-      const { state } = run;
-      if (!state.hasLibrary(found.library)) {
-        const loaded = yield* loadLibrary(run, found.library, "accepted");
-        if (loaded.startsWith("-")) return reply.raw(loaded);
-      }
-      yield* run.untilDone(state.callFunction(found.library, name, args, keys, reply.protocol));
-      state.copyReply(reply);
-    });
+    yield* runScript(context, task, (run) => callFunction(context, run, found.library, name, keys));
   };
+}
+
+function* callFunction(
+  { args, reply }: ScriptContext,
+  run: ScriptRun,
+  library: Library,
+  name: ByteString,
+  keys: number,
+): Steps {
+  const { state } = run;
+  if (!state.hasLibrary(library)) {
+    const loaded = yield* loadLibrary(run, library, "accepted");
+    if (loaded.startsWith("-")) return reply.raw(loaded);
+  }
+  yield* run.untilDone(state.callFunction(library, name, args, keys, reply.protocol));
+  state.copyReply(reply);
 }

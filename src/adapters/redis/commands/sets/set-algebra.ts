@@ -18,11 +18,13 @@ import { unpackElements } from "../collections/packed-elements";
 import { Pace } from "../pace";
 import type { StoredValue } from "../types/stored-value";
 
-/** `visit` receives different members with each call. It returns false to end early. */
+/** Receives different members with each call. Returns false to end early, or "stage" if the rows that it has written should be staged. */
+type Visitor = (members: readonly ByteString[]) => boolean | "stage" | void;
+
 export type SetOperation = (
   reader: Reader,
   sets: readonly (StoredValue | undefined)[],
-  visit: (members: readonly ByteString[]) => Steps<boolean | void>,
+  visit: Visitor,
 ) => Steps;
 
 function* membersOf(sets: readonly StoredValue[]): Steps<Members[]> {
@@ -39,13 +41,14 @@ function* membersOf(sets: readonly StoredValue[]): Steps<Members[]> {
   return all;
 }
 
-/** Those of the names that all `others` have, or that none of them has. */
-function* selected(
+/** Visits those of the names that all `others` have, or that none of them has. */
+function* visitSelected(
   reader: Reader,
   page: MemberPage,
   others: readonly Members[],
   isWanted: boolean,
-): Steps<readonly ByteString[]> {
+  visit: Visitor,
+): Steps<boolean> {
   // The ranks of the names that are left. At first, all are.
   let left: readonly number[] | undefined;
   const pace = new Pace();
@@ -55,7 +58,9 @@ function* selected(
     const matches: Matches = yield* matchesAmong(reader, page, left, other);
     left = isWanted ? matches.ranks : unmatched(page, left, matches);
   }
-  return page.namesAt(left ?? ranksOf(page));
+  const answer = visit(page.namesAt(left ?? ranksOf(page)));
+  if (answer === "stage") yield answer;
+  return answer !== false;
 }
 
 export const intersection: SetOperation = function* (reader, sets, visit) {
@@ -63,17 +68,13 @@ export const intersection: SetOperation = function* (reader, sets, visit) {
   if (present.length < sets.length) return;
   const [smallest, ...others] = present.sort((a, b) => a.header.length - b.header.length);
   const members = yield* membersOf(others);
-  yield* eachMemberPage(reader, smallest!, function* (page) {
-    return yield* visit(yield* selected(reader, page, members, true));
-  });
+  yield* eachMemberPage(reader, smallest!, (page) => visitSelected(reader, page, members, true, visit));
 };
 
 export const difference: SetOperation = function* (reader, [first, ...others], visit) {
   if (first === undefined) return;
   const members = yield* membersOf(others.filter((set) => set !== undefined));
-  yield* eachMemberPage(reader, first, function* (page) {
-    return yield* visit(yield* selected(reader, page, members, false));
-  });
+  yield* eachMemberPage(reader, first, (page) => visitSelected(reader, page, members, false, visit));
 };
 
 export const union: SetOperation = function* (reader, sets, visit) {
@@ -84,15 +85,13 @@ export const union: SetOperation = function* (reader, sets, visit) {
     if (hasElementRows(header)) continue;
     const fresh = unpackStrings(header.rest).filter((name) => !small.has(name));
     for (const name of fresh) small.set(name, "");
-    if (fresh.length > 0) yield* visit(fresh);
+    if (fresh.length > 0 && visit(fresh) === "stage") yield "stage";
     if (pace.isSpentByItem(0, header.length)) yield "pause";
   }
   const visited: Members[] = small.size === 0 ? [] : [small];
   for (const set of present) {
     if (!hasElementRows(set.header)) continue;
-    yield* eachMemberPage(reader, set, function* (page) {
-      return yield* visit(yield* selected(reader, page, visited, false));
-    });
+    yield* eachMemberPage(reader, set, (page) => visitSelected(reader, page, visited, false, visit));
     visited.push({ rows: namedRowsOf(set), length: set.header.length });
   }
 };

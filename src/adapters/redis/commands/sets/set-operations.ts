@@ -34,13 +34,13 @@ export function showing(operation: SetOperation): DataFunction {
     if (sets === undefined) return;
     if (haveManyMembers(sets, COPIED_A_TURN / 2)) yield "long";
     const found = new FoundItems();
-    yield* operation(reader, sets, function* (members) {
+    yield* operation(reader, sets, (members) => {
       found.add(members);
       if (found.bytes > FOUND_MAX_BYTES) found.drop();
     });
     if (!found.areDropped) return yield* found.replyWith(reply, "set");
     reply.set(found.count);
-    yield* operation(reader, sets, function* (members) {
+    yield* operation(reader, sets, (members) => {
       reply.raw(bulksOf(members));
     });
   };
@@ -64,10 +64,11 @@ export function storing(operation: SetOperation, event: string): DataFunction {
       resultLimit(context),
     );
     const build = (reader: Reader): Steps =>
-      operation(reader, sets, function* (members) {
+      operation(reader, sets, (members) => {
         for (const member of members) builder.add(member);
-        if (builder.length > ELEMENTS_A_TURN || members.some(({ length }) => isLongName(length)))
-          yield "stage";
+        return builder.length > ELEMENTS_A_TURN || members.some(({ length }) => isLongName(length))
+          ? "stage"
+          : true;
       });
     yield* isLong ? readPinned(context, build) : build(session);
 
@@ -105,7 +106,7 @@ export function* sintercard(context: DataContext): Steps {
   const sets = yield* lookUpAll(context, [ValueType.set], 2, 2 + keys);
   if (sets === undefined) return;
   let count = 0;
-  yield* intersection(reader, sets, function* (members) {
+  yield* intersection(reader, sets, (members) => {
     count += members.length;
     return count < limit;
   });

@@ -15,7 +15,7 @@ import { lookUpAll } from "../lookup";
 import { eachInSteps, isPauseDue } from "../many-arguments";
 import { COPIED_A_TURN, ELEMENTS_A_TURN, Pace } from "../pace";
 import { MemberSource, scoreIn } from "./member-source";
-import type { ScoredMember } from "./member-source";
+import type { ScoredMember, ScoredPage } from "./member-source";
 import { replyCount, replyElements } from "./element-replies";
 import { eachSorted } from "./result-order";
 import { withResultSize } from "./result-size";
@@ -125,23 +125,35 @@ function eachAccepted(
   visit: (member: ByteString, score: number) => boolean | void,
 ): Steps {
   const pace = new Pace();
-  return first!.source.eachPage(function* (page) {
-    const totals = page.scores.map((score) =>
-      aggregate === undefined ? score : numberOr0(first!.weight * score),
-    );
-    let left: readonly number[] | undefined;
-    for (const { source, weight } of others) {
-      if (left?.length === 0) break;
-      const matches: Matches = yield* matchesAmong(reader, page, left, source.members);
-      if (pace.isSpentByItem(0, left?.length ?? page.count)) yield "pause";
-      left = aggregate === undefined ? unmatched(page, left, matches) : matches.ranks;
-      if (aggregate === undefined) continue;
-      left.forEach((rank, at) => {
-        totals[rank] = aggregate(totals[rank]!, weight * scoreIn(matches.contents[at]!));
-      });
-    }
-    return (left ?? ranksOf(page)).every((rank) => visit(page.names[rank]!, totals[rank]!) !== false);
-  });
+  return first!.source.eachPage((page) =>
+    acceptedIn(reader, page, first!.weight, others, aggregate, pace, visit),
+  );
+}
+
+function* acceptedIn(
+  reader: Reader,
+  page: ScoredPage,
+  firstWeight: number,
+  others: readonly Input[],
+  aggregate: Aggregate | undefined,
+  pace: Pace,
+  visit: (member: ByteString, score: number) => boolean | void,
+): Steps<boolean> {
+  const totals = page.scores.map((score) =>
+    aggregate === undefined ? score : numberOr0(firstWeight * score),
+  );
+  let left: readonly number[] | undefined;
+  for (const { source, weight } of others) {
+    if (left?.length === 0) break;
+    const matches: Matches = yield* matchesAmong(reader, page, left, source.members);
+    if (pace.isSpentByItem(0, left?.length ?? page.count)) yield "pause";
+    left = aggregate === undefined ? unmatched(page, left, matches) : matches.ranks;
+    if (aggregate === undefined) continue;
+    left.forEach((rank, at) => {
+      totals[rank] = aggregate(totals[rank]!, weight * scoreIn(matches.contents[at]!));
+    });
+  }
+  return (left ?? ranksOf(page)).every((rank) => visit(page.names[rank]!, totals[rank]!) !== false);
 }
 
 /** Returns undefined if the result is too large. */
@@ -200,6 +212,19 @@ function workOf(operation: Operation, inputs: readonly Input[]): number {
 export function combination(operation: Operation, outcome: Outcome): DataFunction {
   const name = `z${operation}${{ reply: "", store: "store", count: "card" }[outcome]}`;
   const countAt = outcome === "store" ? 2 : 1;
+  function* answer(
+    context: DataContext,
+    inputs: readonly Input[],
+    options: Options,
+    size: ResultSize,
+  ): Steps {
+    const result = yield* resultOf(context.reader, operation, inputs, options, size);
+    if (result === undefined) return context.reply.error(size.error);
+    if (outcome === "reply") return yield* replyWith(context, result, options.withScores);
+    yield* storeSortedSet(context, context.args.string(1), name, (builder) =>
+      eachSorted(result, storedScore, (element) => builder.add(element)),
+    );
+  }
   return function* (context) {
     const { args, reply } = context;
     const keys = args.bigInteger(countAt);
@@ -218,13 +243,6 @@ export function combination(operation: Operation, outcome: Outcome): DataFunctio
     if (workOf(operation, inputs) > (operation === "union" ? ELEMENTS_A_TURN : COPIED_A_TURN / 2))
       yield "long";
     if (outcome === "count") return yield* replyWithCount(context, inputs, options);
-    yield* withResultSize(context.server, function* (size) {
-      const result = yield* resultOf(context.reader, operation, inputs, options, size);
-      if (result === undefined) return reply.error(size.error);
-      if (outcome === "reply") return yield* replyWith(context, result, options.withScores);
-      yield* storeSortedSet(context, args.string(1), name, (builder) =>
-        eachSorted(result, storedScore, (element) => builder.add(element)),
-      );
-    });
+    yield* withResultSize(context.server, (size) => answer(context, inputs, options, size));
   };
 }
