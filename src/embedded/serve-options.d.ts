@@ -143,7 +143,7 @@ export interface ServeOptions {
     | undefined;
   /** bytes per second that the background check for damaged files reads; 0: no check */
   readonly scrubRate?: number | string | undefined;
-  /** rows per second that the sweeper may examine to reclaim space */
+  /** rows per second that the sweeper may examine to reclaim space; a hundredth while it finds nothing */
   readonly sweepRate?: number | string | undefined;
   /** limit for open Redis connections, and again for those of --kv-port */
   readonly maxClients?: number | undefined;

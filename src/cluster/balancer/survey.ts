@@ -37,6 +37,9 @@ export interface SurveyedShard extends ShardPicture, Pick<JudgedShard, "refusal"
   readonly members: readonly number[];
 }
 
+/** The fewest copies that survive the loss of one. */
+const SAFE_COPIES = 3;
+
 export interface Surveyed extends Picture, Pick<Judged, "shortage"> {
   readonly nodes: readonly SurveyedNode[];
   readonly shards: readonly SurveyedShard[];
@@ -108,8 +111,9 @@ export class Survey {
     const machines = machineCount(voting);
     // The balancer can put only one copy on each machine.
     const possible = layout.copies && Math.min(layout.copies, machines);
-    // A server that has always been alone is healthy with its one copy.
-    const wanted = machines > 1 || layout.hasShrunk === true ? (layout.copies ?? 0) : 0;
+    // Until a machine has left, one copy is enough for a server alone, and three for a cluster that has yet to grow.
+    const enough = layout.hasShrunk === true ? Infinity : machines > 1 ? SAFE_COPIES : 0;
+    const wanted = Math.min(layout.copies ?? 0, enough);
     return {
       isOn: settings.mode === "on",
       ...(settings.repairs !== undefined && { repairs: settings.repairs === "on" }),

@@ -1,4 +1,5 @@
 // EVAL, EVALSHA, FCALL and their read-only forms.
+import type { ByteString } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
 import { ERR_DATA_IS_FULL, ERR_DISK_IS_SHORT } from "../../dispatch-errors";
