@@ -1,5 +1,5 @@
 // `startCluster`: several nodes for a program, and the faults that it can cause.
-import { join } from "node:path";
+import { checkDataFolder, folderOfNode } from "./data-folder";
 import { addressOf } from "./embedded-node";
 import type { EmbeddedNode } from "./embedded-node";
 import type { Cluster, ClusterNode, ClusterOptions, Controls } from "./entry";
@@ -26,6 +26,7 @@ export async function startCluster(given: ClusterOptions = {}): Promise<Cluster>
   const misplaced = OPTIONS_OF_ONE_NODE.find((key) => key in settings.options);
   if (misplaced !== undefined)
     throw failure("BAD_OPTION", `The nodes of a cluster cannot share the option ${misplaced}.`);
+  checkDataFolder(settings.options["dataDir"], count);
   const set = await NodeSet.start(settings, (started, directory) =>
     found(started, count, directory, settings),
   );
@@ -49,7 +50,7 @@ async function found(set: NodeSet, count: number, directory: string, settings: S
     const options = await withOwnPorts({ grpcPort: "0", ...settings.options, advertiseHost }, at);
     const defaults = await withOwnPorts(settings.defaults, at);
     // Only as a default can a directory in the configuration file be noticed: the second node then finds it in use.
-    ("dataDir" in options ? options : defaults)["dataDir"] = directory && join(directory, `n${at + 1}`);
+    ("dataDir" in options ? options : defaults)["dataDir"] = directory && folderOfNode(directory, at + 1);
     requests.push({ options, defaults });
   }
   const cluster = requests

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import Redis from "ioredis";
 import type { Cluster, ClusterNode, ClusterOptions } from "../../../src/embedded/entry";
-import { startCluster } from "../../../src/embedded/index";
+import { start, startCluster } from "../../../src/embedded/index";
 import { temporaryDirectory } from "../support/basalt-process";
 import { RedisClient } from "../support/redis-client";
 
@@ -84,6 +84,10 @@ test("a dataDir keeps the data of a cluster, although its ports change", async (
   const first = await open({ dataDir: directory.path });
   await ask(first.nodes[0]!, "SET", "greeting", "hello");
   await first.stop();
+  const advice = "startCluster({ nodes: 3 })";
+  await expect(startCluster({ nodes: 1, dataDir: directory.path })).rejects.toThrow(advice);
+  await expect(start({ dataDir: directory.path })).rejects.toThrow(advice);
+  await expect(startCluster({ dataDir: first.nodes[0]!.dataDir })).rejects.toThrow("Use start()");
   const second = await open({ dataDir: directory.path });
   expect(await ask(second.nodes[2]!, "GET", "greeting")).toBe("hello");
 });
