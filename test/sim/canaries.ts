@@ -42,9 +42,11 @@ export const CANARIES: readonly Canary[] = [
     sabotage: {
       evaluator: ({ overlay }) => {
         const { nodes } = overlay.cache;
-        const replace = nodes.replace.bind(nodes);
-        nodes.replace = (prefix, number, node): void =>
-          replace(prefix, number, node && { ...node, sequence: 0 });
+        const find = nodes.find.bind(nodes);
+        nodes.find = (...wanted): ReturnType<typeof find> => {
+          const node = find(...wanted);
+          return node && { ...node, sequence: 0 };
+        };
       },
     },
   },
