@@ -1,4 +1,4 @@
-// What the processes of nodes and of temporary folders have in common.
+// A child process in the background: a node, or the keeper of a temporary folder.
 import type { ChildProcess } from "node:child_process";
 import type { Socket } from "node:net";
 

@@ -1,4 +1,4 @@
-// What a program may ask of the node that it has started (embedded/). It needs no port and no password.
+// The calls of a program to the node that it has started (embedded/). They need no port and no password.
 import { Task, changeTable } from "../adapters/dynamodb/store/index";
 import type { Flow } from "../adapters/dynamodb/store/index";
 import type { Done, Entry } from "../adapters/grpc/ordered/index";

@@ -1,4 +1,4 @@
-// Real programs that load the package: what they print, which signals they get, and what they leave behind.
+// Real programs that load the package: their output, their signals and their leftovers.
 import { spawn } from "node:child_process";
 import type { ChildProcessWithoutNullStreams } from "node:child_process";
 import { once } from "node:events";

@@ -47,7 +47,7 @@ export interface TypeDefinition {
    * from the end.
    */
   eachElement?(reader: Reader, value: StoredValue, range: ElementIndexes, visit: PageVisitor): Steps;
-  /** For a packed collection that often gets a new time to live. A hash has none, because EXPIRE between HKEYS and HVALS must not reorder it. */
+  /** Moves a packed collection to rows if it often gets a new time to live. A hash has none, because EXPIRE between HKEYS and HVALS must not reorder it. */
   readonly spread?: Spreader;
   /** For feeds: the text of a value that lies wholly in the `rest` of its header. Without this member, entries have no value. */
   feedText?(rest: ByteString): ByteString;
