@@ -1,11 +1,14 @@
-// Draws a line chart as SVG. Points that cannot be drawn (negative or NaN) are skipped, and the line continues at the next point.
+// Draws a line chart as SVG. Points that cannot be drawn (negative, NaN, or 0 on a logarithmic axis) are skipped, and the line continues at the next point.
 import { figureText } from "./figure-text";
-import { scaleOf } from "./scales";
+import { logScaleOf, scaleOf } from "./scales";
 import type { Scale } from "./scales";
-import { FAINT, INK, drawing, element, legend, seriesColor, textElement } from "./svg";
+import { FAINT, MUTED, SHADE, drawing, element, legend, seriesColor, textElement } from "./svg";
 
 export interface Axis {
   readonly title: string;
+  readonly isLogarithmic?: boolean;
+  /** The text of a mark, if it is not the figure. */
+  readonly markText?: (mark: number) => string;
 }
 
 export interface Series {
@@ -18,6 +21,10 @@ export interface LineChart {
   readonly x: Axis;
   readonly y: Axis;
   readonly series: readonly Series[];
+  /** Named ranges of x, such as events. They are shaded. */
+  readonly spans?: readonly { readonly name: string; readonly from: number; readonly to: number }[];
+  /** Named values of y, such as a budget. They are dashed lines. */
+  readonly levels?: readonly { readonly name: string; readonly y: number }[];
 }
 
 const WIDTH = 760;
@@ -28,7 +35,7 @@ const PLOT = { left: 78, right: 716, top: 66, bottom: 360 };
 export function lineChart(chart: LineChart): string {
   const series = chart.series.map(({ name, points }) => ({
     name,
-    points: points.filter((point) => point.every((figure) => Number.isFinite(figure) && figure >= 0)),
+    points: points.filter(([x, y]) => hasPlace(chart.x, x) && hasPlace(chart.y, y)),
   }));
   const points = series.flatMap((each) => each.points);
   const names = legend(
@@ -42,14 +49,49 @@ export function lineChart(chart: LineChart): string {
       textElement("no figures", PLOT.left, PLOT.top + 20),
     ]);
   }
-  const x = scaleOf(points.map((point) => point[0]));
-  const y = scaleOf(points.map((point) => point[1]));
+  const { spans = [], levels = [] } = chart;
+  const x = scaleFor(chart.x, [...points.map((point) => point[0]), ...spans.map(({ to }) => to)]);
+  const y = scaleFor(chart.y, [...points.map((point) => point[1]), ...levels.map((level) => level.y)]);
   return drawing(WIDTH, HEIGHT, chart.title, [
     ...names,
+    ...spans.flatMap(({ name, from, to }) => shaded(name, across(x, from), across(x, to))),
     ...xMarks(chart.x, x),
     ...yMarks(chart.y, y),
+    ...levels.flatMap((level) => dashed(level.name, up(y, level.y))),
     ...series.flatMap((each, index) => drawnSeries(each, index, x, y)),
   ]);
+}
+
+function hasPlace({ isLogarithmic }: Axis, figure: number): boolean {
+  return Number.isFinite(figure) && (isLogarithmic === true ? figure > 0 : figure >= 0);
+}
+
+function scaleFor({ isLogarithmic }: Axis, figures: readonly number[]): Scale {
+  return isLogarithmic === true ? logScaleOf(figures) : scaleOf(figures);
+}
+
+/** The name runs downwards, so that it fits a short span. */
+function shaded(name: string, left: number, right: number): string[] {
+  const width = Math.max(1, right - left);
+  const [x, y] = [Math.round(left + 4), PLOT.top + 6];
+  return [
+    element("rect", { x: left, y: PLOT.top, width, height: PLOT.bottom - PLOT.top, fill: SHADE }),
+    textElement(name, x, y, { transform: `rotate(90 ${x} ${y})`, "font-size": 11, fill: MUTED }),
+  ];
+}
+
+function dashed(name: string, y: number): string[] {
+  return [
+    element("line", {
+      x1: PLOT.left,
+      y1: y,
+      x2: PLOT.right,
+      y2: y,
+      stroke: MUTED,
+      "stroke-dasharray": "5 4",
+    }),
+    textElement(name, PLOT.left + 6, y - 5, { "font-size": 11, fill: MUTED }),
+  ];
 }
 
 function xMarks(axis: Axis, scale: Scale): string[] {
@@ -57,7 +99,7 @@ function xMarks(axis: Axis, scale: Scale): string[] {
     const x = across(scale, mark);
     return [
       element("line", { x1: x, y1: PLOT.top, x2: x, y2: PLOT.bottom, stroke: FAINT }),
-      textElement(figureText(mark), x, PLOT.bottom + 18, { "text-anchor": "middle" }),
+      textElement((axis.markText ?? figureText)(mark), x, PLOT.bottom + 18, { "text-anchor": "middle" }),
     ];
   });
   const middle = (PLOT.left + PLOT.right) / 2;
@@ -69,7 +111,7 @@ function yMarks(axis: Axis, scale: Scale): string[] {
     const y = up(scale, mark);
     return [
       element("line", { x1: PLOT.left, y1: y, x2: PLOT.right, y2: y, stroke: FAINT }),
-      textElement(figureText(mark), PLOT.left - 8, y + 4, { "text-anchor": "end" }),
+      textElement((axis.markText ?? figureText)(mark), PLOT.left - 8, y + 4, { "text-anchor": "end" }),
     ];
   });
   const middle = (PLOT.top + PLOT.bottom) / 2;
@@ -80,7 +122,7 @@ function yMarks(axis: Axis, scale: Scale): string[] {
     width: PLOT.right - PLOT.left,
     height: PLOT.bottom - PLOT.top,
     fill: "none",
-    stroke: INK,
+    stroke: FAINT,
   };
   return [...marks, textElement(axis.title, 20, middle, turned), element("rect", frame)];
 }

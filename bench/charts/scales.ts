@@ -1,4 +1,4 @@
-// A linear scale maps a figure to a position between 0 and 1 on an axis, and chooses the figures that get a mark.
+// A scale maps a figure to a position between 0 and 1 on an axis, and chooses the figures that get a mark.
 
 export interface Scale {
   /** Returns 0 for the low end of the axis and 1 for the high end. */
@@ -18,6 +18,19 @@ export function scaleOf(figures: readonly number[]): Scale {
     place: (figure) => figure / top,
     marks: Array.from({ length: steps + 1 }, (_, index) => Number((index * step).toPrecision(12))),
   };
+}
+
+/** A logarithmic scale that contains all the figures, which must be positive. Its marks are 1, 2 and 5 times a power of ten. */
+export function logScaleOf(figures: readonly number[]): Scale {
+  const stepAt = (index: number): number =>
+    Number(`${[1, 2, 5][((index % 3) + 3) % 3]}e${Math.floor(index / 3)}`);
+  const [lowest, highest] = [Math.min(...figures), Math.max(...figures)];
+  let first = 3 * Math.floor(Math.log10(lowest));
+  while (stepAt(first + 1) <= lowest) first++;
+  const marks = [stepAt(first)];
+  do marks.push(stepAt(first + marks.length));
+  while (marks.at(-1)! < highest);
+  return { place: (figure) => Math.log(figure / marks[0]!) / Math.log(marks.at(-1)! / marks[0]!), marks };
 }
 
 /** The smallest step of 1, 2, 2.5, 5 or 10 times a power of ten that is at least `least`. */

@@ -14,6 +14,8 @@ const SERIES_COLORS = [
 ];
 export const INK = "#222222";
 export const FAINT = "#dddddd";
+export const MUTED = "#666666";
+export const SHADE = "#f1f3f6";
 export const FONT_PX = 12;
 /** Average width of a character. It is used to place text. */
 export const CHARACTER_PX = 6.7;

@@ -40,9 +40,13 @@ class Generator {
       case "closed-loop":
         this.connected();
         return this.closedLoop.run(request);
-      case "open-loop":
-        this.connected();
-        return this.openLoop.run(request.seconds, request.rate);
+      case "open-loop": {
+        const commands = workloads[this.connected().workload].requests.map(({ parts }) => parts[0] as string);
+        return this.openLoop.run(request.seconds, request.rate, request.isTraced && commands);
+      }
+      case "end-load":
+        this.openLoop.end();
+        return undefined;
     }
   }
 
@@ -160,7 +164,7 @@ function main(): void {
   const generator = new Generator();
   process.on("message", (request: GeneratorRequest) => {
     generator.serve(request).then(
-      (result) => answer({ type: "done", result }),
+      (result) => request.type === "end-load" || answer({ type: "done", result }),
       (error: unknown) => answer({ type: "failed", message: errorText(error) }),
     );
   });

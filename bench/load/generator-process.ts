@@ -5,6 +5,7 @@ import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { BasaltError } from "../../src/base/index";
+import { LatencyTrace } from "./latency-trace";
 import type { GeneratorAnswer, GeneratorRequest, LoadResult, LoadSpec } from "./load-messages";
 import type { PreloadName } from "./workloads/workloads";
 
@@ -21,6 +22,7 @@ export class GeneratorProcess {
     const child = fork(join(__dirname, "generator-main.js"), [], {
       env: environment,
       execArgv: [],
+      serialization: "advanced",
       stdio: ["ignore", "inherit", "inherit", "ipc"],
     });
     const generator = new GeneratorProcess(child);
@@ -56,6 +58,20 @@ export class GeneratorProcess {
   /** Sends `rate` requests per second. Requests that the server leaves unanswered may take half as long again. */
   openLoop(seconds: number, rate: number): Promise<LoadResult> {
     return this.load({ type: "open-loop", seconds, rate }, seconds * 1500 + OVERRUN_LIMIT_MS);
+  }
+
+  /** An open loop that keeps the latency of every request. `endLoad` ends it before its time. */
+  async tracedLoop(
+    seconds: number,
+    rate: number,
+  ): Promise<Omit<LoadResult, "trace"> & { trace: LatencyTrace }> {
+    const request = { type: "open-loop", seconds, rate, isTraced: true } as const;
+    const result = await this.load(request, seconds * 1500 + OVERRUN_LIMIT_MS);
+    return { ...result, trace: new LatencyTrace(result.trace!) };
+  }
+
+  endLoad(): void {
+    if (this.child.connected) this.child.send({ type: "end-load" } satisfies GeneratorRequest);
   }
 
   async stop(): Promise<void> {

@@ -6,6 +6,8 @@ export type { Distribution, KeySource } from "./workloads/key-source";
 export { SESSION_BYTES, SESSION_SECONDS } from "./workloads/churn-workload";
 export { DOCUMENT_BYTES } from "./workloads/document-workloads";
 export { LatencyRecord } from "./latency-record";
+export { Latencies, LatencyTrace } from "./latency-trace";
+export { STEADY_LOAD, STEADY_RATE } from "./steady-load";
 export { LATENCY_PERCENTILES } from "./load-messages";
 export type { LatencySummary, LoadResult, LoadSpec, OpenLoopFigures, SlotRange } from "./load-messages";
 export { OpenLoopSchedule } from "./open-loop-schedule";

@@ -1,6 +1,7 @@
 // Messages between the benchmark and a generator process, sent over Node's IPC channel. Each request gets one answer
-// before the next request is sent.
+// before the next request is sent. Only `end-load` comes in between, and gets none.
 import type { GrpcCallName } from "./grpc-calls";
+import type { TraceRecord } from "./latency-trace";
 import type { Distribution } from "./workloads/key-source";
 import type { PreloadName, WorkloadName } from "./workloads/workloads";
 
@@ -47,7 +48,9 @@ export type GeneratorRequest =
   /** Closed loop: a connection sends its next batch after all replies to the previous one. */
   | { readonly type: "closed-loop"; readonly seconds: number; readonly batches?: number | undefined }
   /** Open loop: `rate` requests per second are due, however fast the server is. */
-  | { readonly type: "open-loop"; readonly seconds: number; readonly rate: number };
+  | { readonly type: "open-loop"; readonly seconds: number; readonly rate: number; readonly isTraced?: true }
+  /** No further requests of the running open loop become due. */
+  | { readonly type: "end-load" };
 
 export type GeneratorAnswer =
   | { readonly type: "done"; readonly result: LoadResult | undefined }
@@ -89,4 +92,5 @@ export interface LoadResult {
   readonly receivedBytes: number;
   readonly latency: LatencySummary;
   readonly openLoop?: OpenLoopFigures;
+  readonly trace?: TraceRecord;
 }

@@ -7,7 +7,7 @@ export class OpenLoopSchedule {
   taken = 0;
   readonly intervalUs: number;
   /** Total number of batches. */
-  readonly total: number;
+  total: number;
 
   /** Schedules `batchesPerSecond` for `seconds` from `startUs`, but at least one batch. */
   constructor(
@@ -34,6 +34,16 @@ export class OpenLoopSchedule {
     if (this.exhausted || dueUs > nowUs) return undefined;
     this.taken++;
     return dueUs;
+  }
+
+  /** Drops the batches that are not due yet. */
+  endAt(nowUs: number): void {
+    this.total = Math.min(this.total, Math.floor((nowUs - this.startUs) / this.intervalUs) + 1);
+  }
+
+  /** The number of the batch that is due at this time. */
+  batchAt(dueUs: number): number {
+    return Math.round((dueUs - this.startUs) / this.intervalUs);
   }
 
   /** Gives up the remaining batches and returns when each was due. */

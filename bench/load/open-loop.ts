@@ -8,6 +8,7 @@
 // runs at a time.
 import { RingQueue } from "../../src/base/index";
 import { LatencyRecord } from "./latency-record";
+import { UNSENT } from "./latency-trace";
 import type { LoadResult } from "./load-messages";
 import { nowUs } from "./loop-connections";
 import type { LoopConnection, LoopConnections } from "./loop-connections";
@@ -33,15 +34,18 @@ export class OpenLoop {
   private busy = 0;
   private batchesDone = 0;
   private unsent = 0;
+  /** Both are empty unless the load is traced. */
+  private tracedKinds = new Uint8Array();
+  private tracedUs = new Float32Array();
   private finished: (() => void) | undefined;
 
   constructor(private readonly connections: LoopConnections) {}
 
   /**
    * Sends `rate` requests per second for some seconds and resolves after the last reply. Rejects at the first wrong
-   * reply.
+   * reply. With the names of the workload's `commands`, the result has a trace.
    */
-  async run(seconds: number, rate: number): Promise<LoadResult> {
+  async run(seconds: number, rate: number, commands?: readonly string[]): Promise<LoadResult> {
     const { connections } = this;
     connections.begin(this);
     this.latencies.reset();
@@ -54,6 +58,9 @@ export class OpenLoop {
     const startedUs = nowUs();
     this.freeSinceUs = startedUs;
     this.schedule = new OpenLoopSchedule(startedUs, rate / connections.pipeline, seconds);
+    const startedAtMs = Date.now();
+    this.tracedKinds = new Uint8Array(commands === undefined ? 0 : this.schedule.total);
+    this.tracedUs = new Float32Array(this.tracedKinds.length);
     this.lastSendUs = startedUs + seconds * 1e6 * (1 + GRACE_SHARE);
     await new Promise<void>((resolve) => {
       this.finished = () => {
@@ -64,11 +71,30 @@ export class OpenLoop {
     });
     const result = connections.end(this.batchesDone, startedUs, this.latencies);
     const unsent = this.unsent * connections.pipeline;
-    return { ...result, openLoop: { rate, unsent, lateness: this.lateness.summary() } };
+    const trace = commands && {
+      startedAtMs,
+      rate: rate / connections.pipeline,
+      commands,
+      kinds: this.tracedKinds.slice(0, this.schedule.total),
+      latenciesUs: this.tracedUs.slice(0, this.schedule.total),
+    };
+    return {
+      ...result,
+      openLoop: { rate, unsent, lateness: this.lateness.summary() },
+      ...(trace && { trace }),
+    };
+  }
+
+  /** Ends the load when the batches that are due by now are answered. */
+  end(): void {
+    if (this.finished === undefined) return;
+    const now = nowUs();
+    this.schedule.endAt(now);
+    this.proceed(now);
   }
 
   answered(connection: LoopConnection, now: number): void {
-    this.latencies.record(now - connection.startedUs);
+    this.record(connection.startedUs, now, connection.batch.kind ?? 0);
     this.batchesDone++;
     this.busy--;
     if (this.free.length === 0) this.freeSinceUs = now;
@@ -78,6 +104,14 @@ export class OpenLoop {
 
   failed(): void {
     this.finished?.();
+  }
+
+  private record(dueUs: number, now: number, kind: number): void {
+    this.latencies.record(now - dueUs);
+    if (this.tracedUs.length === 0) return;
+    const batch = this.schedule.batchAt(dueUs);
+    this.tracedKinds[batch] = kind;
+    this.tracedUs[batch] = now - dueUs;
   }
 
   /** Sends all due batches. Then ends the load, or schedules a turn for the batches that become due later. */
@@ -119,7 +153,7 @@ export class OpenLoop {
    */
   private giveUp(now: number): void {
     for (const dueUs of this.schedule.abandon()) {
-      this.latencies.record(now - dueUs);
+      this.record(dueUs, now, UNSENT);
       this.unsent++;
     }
   }

@@ -72,6 +72,8 @@ export interface RequestBatch {
   readonly extraReplies?: number;
   /** A closed loop does not record the latency of the last batch. */
   readonly isUntimed?: boolean;
+  /** The index of the last request's template, if there are several. */
+  readonly kind?: number;
 }
 
 export function requestBatch(sources: RequestSources, pipeline: number): RequestBatch {
@@ -127,6 +129,7 @@ class UniformBatch implements RequestBatch {
 /** For several templates. Each request is chosen at random, copied, and filled in. */
 class MixedBatch implements RequestBatch {
   replyBytes = 0;
+  kind = 0;
   private readonly bytes: Buffer;
   /** Template i is chosen if a random 32-bit number is below thresholds[i] but not below thresholds[i - 1]. */
   private readonly thresholds: readonly number[];
@@ -158,6 +161,7 @@ class MixedBatch implements RequestBatch {
       let choice = 0;
       while (choice < templates.length - 1 && drawn >= this.thresholds[choice]!) choice++;
       const template = templates[choice]!;
+      this.kind = choice;
       bytes.set(template.bytes, at);
       for (let index = 0; index < template.keyDigitsAt.length; index++) {
         patchDigits(bytes, at + template.keyDigitsAt[index]!, keys.next(), keyDigits);

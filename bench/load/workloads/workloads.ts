@@ -57,6 +57,7 @@ export const workloads = {
   },
   get: { title: "GET", requests: [get], preload: "strings" },
   mixed: { title: "SET/GET 50/50", requests: [set, get], preload: "strings" },
+  "fifth-set": { title: "SET/GET 20/80", requests: [set, { ...get, weight: 4 }], preload: "strings" },
   "mostly-get": { title: "SET/GET 10/90", requests: [set, { ...get, weight: 9 }], preload: "strings" },
   "nearly-all-get": { title: "SET/GET 5/95", requests: [set, { ...get, weight: 19 }], preload: "strings" },
   churn: churnWorkload,

@@ -1,7 +1,13 @@
 // Tests the charts by their text: positions, order and labels. A golden file would bury a wrong label under a thousand
 // coordinates.
-import { figureText, lineChart, ratioChart } from "../../../bench/charts/index";
-import { scaleOf } from "../../../bench/charts/scales";
+import {
+  figureText,
+  lineChart,
+  overTimeChart,
+  percentileChart,
+  ratioChart,
+} from "../../../bench/charts/index";
+import { logScaleOf, scaleOf } from "../../../bench/charts/scales";
 
 /** The points of every line, as numbers. */
 function linesOf(svg: string): number[][][] {
@@ -21,6 +27,13 @@ describe("scales", () => {
     expect([0, 25, 50].map((figure) => scale.place(figure))).toEqual([0, 0.5, 1]);
     expect(scaleOf([0.7]).marks).toEqual([0, 0.2, 0.4, 0.6, 0.8]);
     expect(scaleOf([]).marks[0]).toBe(0);
+  });
+
+  test("a logarithmic scale gives each power of ten the same room", () => {
+    const scale = logScaleOf([0.13, 10]);
+    expect(scale.marks).toEqual([0.1, 0.2, 0.5, 1, 2, 5, 10]);
+    expect(scale.place(1)).toBeCloseTo(0.5);
+    expect(logScaleOf([2]).marks).toEqual([2, 5]);
   });
 });
 
@@ -73,6 +86,28 @@ describe("a line chart", () => {
   test("a chart without points says so", () => {
     expect(textsOf(lineChart({ ...chart, series: [{ name: "none", points: [] }] }))).toContain("no figures");
   });
+});
+
+test("a chart over time shades its events, and has room for the budget", () => {
+  const points = [[1, 1] as const, [2, 0] as const, [3, 2] as const];
+  const svg = overTimeChart("p99", [{ name: "SET", points }], {
+    spans: [{ name: "backup", from: 1, to: 3 }],
+    levels: [{ name: "budget", y: 10 }],
+  });
+  expect(textsOf(svg)).toEqual(expect.arrayContaining(["backup", "budget", "10"]));
+  const [first, last] = linesOf(svg)[0]!;
+  const [, left, width] = /<rect x="(\S+)" y="66" width="(\S+)"/.exec(svg)!;
+  expect(Number(left)).toBe(first![0]);
+  expect(Number(left) + Number(width)).toBeCloseTo(last![0]!, 0);
+});
+
+test("a chart by percentile ends where fewer than five requests are slower", () => {
+  const latencies = { count: 5000, percentileMs: (percentile: number) => percentile };
+  const texts = textsOf(percentileChart("GET", [{ name: "one", latencies }]));
+  expect(texts.filter((text) => text.endsWith("%"))).toEqual(
+    expect.arrayContaining(["50 %", "99 %", "99.9 %"]),
+  );
+  expect(texts).not.toContain("99.95 %");
 });
 
 test("bars are proportional to their ratios, and the line at 1 divides their colours", () => {

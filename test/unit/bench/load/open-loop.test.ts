@@ -1,7 +1,8 @@
 // Tests open-loop load: requests are due at fixed times, and latency counts from then on, even if the request is sent
 // late.
-import { GeneratorProcess, OpenLoopSchedule } from "../../../../bench/load/index";
+import { GeneratorProcess, LatencyTrace, OpenLoopSchedule } from "../../../../bench/load/index";
 import type { LoadResult, LoadSpec } from "../../../../bench/load/index";
+import { UNSENT } from "../../../../bench/load/latency-trace";
 import { ScriptedServer } from "./scripted-server";
 
 describe("the schedule of an open loop", () => {
@@ -102,6 +103,48 @@ test("an open loop counts a server's pause in the latency of every request that 
   expect(percentilesUs[99]).toBeGreaterThan(200_000);
   // Lateness is the delay of the generator itself. The server's pause does not count.
   expect(result.openLoop?.lateness.percentilesUs[50]).toBeLessThan(20_000);
+});
+
+test("a trace tells the commands apart, shows when a pause was, and can be ended early", async () => {
+  let pausedAtMs = 0;
+  let generator: GeneratorProcess;
+  const counts = { GET: 0, SET: 0 };
+  const server = await ScriptedServer.start(([name], { commands }) => {
+    counts[name as "GET" | "SET"]++;
+    if (commands === 300) {
+      pausedAtMs = Date.now();
+      block(PAUSE_MS);
+    }
+    if (commands === 900) generator.endLoad();
+    return name === "SET" ? "+OK\r\n" : `$20\r\n${"v".repeat(20)}\r\n`;
+  });
+  const { trace } = await withServer(server, { ...spec(server.port), workload: "fifth-set" }, (started) => {
+    generator = started;
+    return started.tracedLoop(600, RATE);
+  });
+  expect(trace.seconds).toBe(server.commands / RATE);
+  expect(trace.latencies({ command: "GET" }).count).toBe(counts.GET);
+  expect(trace.latencies({ command: "SET" }).count).toBe(counts.SET);
+  const fromSeconds = trace.secondsAt(pausedAtMs) + 0.01;
+  expect(trace.latencies({ fromSeconds, toSeconds: fromSeconds + 0.05 }).percentileMs(0)).toBeGreaterThan(
+    150,
+  );
+});
+
+test("the percentiles of a trace are exact, and a request that was never sent counts for every command", () => {
+  const trace = new LatencyTrace({
+    startedAtMs: 0,
+    rate: 2,
+    commands: ["SET", "GET"],
+    kinds: Uint8Array.of(0, 1, 1, 1, 0, UNSENT),
+    latenciesUs: Float32Array.of(4000, 1000, 3000, 2000, 5000, 9000),
+  });
+  expect([0, 50, 51, 100].map((each) => trace.latencies().percentileMs(each))).toEqual([1, 3, 4, 9]);
+  expect(trace.overTime(99, 1, "SET")).toEqual([
+    [0.5, 4],
+    [1.5, NaN],
+    [2.5, 9],
+  ]);
 });
 
 test("a closed loop hardly shows the same pause", async () => {
