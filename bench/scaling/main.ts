@@ -70,7 +70,8 @@ export async function run(options: OptionsOf<typeof OPTIONS>, rig: Rig, report: 
     for (const setup of running.values()) setup.cap();
     for (const load of loadNames) {
       say(loads[load].title);
-      for (const name of having(load)) await running.get(name)!.settle(load, settleSeconds);
+      // Every cluster gets the same time, also one with a single shard, so that the code of none is colder.
+      if (isCluster) for (const name of having(load)) await running.get(name)!.warmUp(load, settleSeconds);
       const measured = await inTurns(having(load), repetitions, (name) =>
         running.get(name)!.run(load, seconds),
       );
@@ -82,6 +83,7 @@ export async function run(options: OptionsOf<typeof OPTIONS>, rig: Rig, report: 
   report.add(`Each JavaScript thread was capped at ${Math.round(CORE_SHARE * 100)} % of a core, so each node ran like a slow machine of its own. Other threads were not capped.
 ${ioThreads === 0 ? "The capped threads also served the sockets." : "Each node had I/O threads for its sockets."} A run took ${seconds} s.
 There were ${CLIENTS_PER_THREAD} clients for each node or core, without pipelines. Plain clients send any key to any node. The others send each key to its leader.
+The balancer was on. Before a load was measured on a cluster, it ran there for ${settleSeconds} s.
 "Cap used" is that of the busiest JavaScript thread. If it is well below 100 %, the limit was the generator's one core or the whole machine.`);
   report.compare(comparisons, results, titleOf, {
     "nodes that lead": (each) => each.leaders,

@@ -26,12 +26,12 @@ export const setups = {
 export type SetupName = keyof typeof setups;
 export const SETUP_NAMES = Object.keys(setups) as readonly SetupName[];
 
-/** The nodes are not in cluster mode, so they would not spread gathered leaders for clients that know the shards. These clients come first. */
+/** The kinds of clients take turns, so each load finds the leaders where the other kind needs them. */
 export const loads = {
-  getDirect: { title: "GET, clients that know the shards", workload: "get", knowsShards: true },
+  set: { title: "SET, plain clients", workload: "set", knowsShards: false },
   setDirect: { title: "SET, clients that know the shards", workload: "set", knowsShards: true },
   get: { title: "GET, plain clients", workload: "get", knowsShards: false },
-  set: { title: "SET, plain clients", workload: "set", knowsShards: false },
+  getDirect: { title: "GET, clients that know the shards", workload: "get", knowsShards: true },
 } as const;
 export type LoadName = keyof typeof loads;
 export const LOAD_NAMES = Object.keys(loads) as readonly LoadName[];
@@ -67,10 +67,10 @@ function ratios(
 
 export const comparisons = [
   ratios("3 shards against 1", "three", "one", {
-    setDirect: [2.01, 3],
-    getDirect: [2.65, 3],
-    set: [1.2, 1.7],
-    get: [1.5, 2.3],
+    setDirect: [1.6, 2.7],
+    getDirect: [1.6, 2.7],
+    set: [0.85, 1],
+    get: [0.85, 1],
   }),
   ratios("6 nodes against 3", "six", "three", {
     setDirect: [1.78, 2],

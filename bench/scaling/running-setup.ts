@@ -2,15 +2,17 @@
 import { cpus } from "node:os";
 import { cpuUs, timed } from "../harness/index";
 import type { Rig, Sample } from "../harness/index";
-import type { GeneratorProcess, SlotRange } from "../load/index";
+import type { GeneratorProcess } from "../load/index";
 import type { ServerKind } from "../servers/index";
-import { ShardedCluster, commandLoad, leadersOf } from "../shards/sharded-cluster";
+import { ShardedCluster, commandLoad } from "../shards/sharded-cluster";
 import { CLIENTS_PER_THREAD, loads } from "./plan";
 import type { LoadName, Setup } from "./plan";
 import { cap, evaluatingProcesses, javaScriptCpuUs, machineIdleUs } from "./thread-caps";
 
 /** New connections are accepted and get their first replies before a run begins. */
 const SETTLE_SECONDS = 0.3;
+/** Outside cluster mode, no reply tells a client of another leader. So clients that know the shards read the map this often. */
+const REFRESH_SECONDS = 4;
 
 export interface CappedRun extends Sample {
   /** CPU time for each request, as a sum of all processes of the servers. */
@@ -24,8 +26,7 @@ export interface CappedRun extends Sample {
   readonly leaders?: number;
 }
 
-type Servers = Pick<ShardedCluster, "pids" | "ports" | "withSteadyLeaders"> &
-  Partial<Pick<ShardedCluster, "setBalancer">>;
+type Servers = Pick<ShardedCluster, "pids" | "ports" | "withSteadyLeaders">;
 
 export class RunningSetup {
   private constructor(
@@ -43,35 +44,25 @@ export class RunningSetup {
       const { pid, port } = await rig.server(basalt);
       servers = { pids: [pid], ports: [port], withSteadyLeaders: (run) => run([]) };
     } else servers = await ShardedCluster.start(setup.layout, { rig, basalt, keys, jobs: 0 });
-    // Without caps, the nodes share their cores. The balancer would learn the wrong lesson from the warm-up.
-    await servers.setBalancer?.(false);
     const running = new RunningSetup(rig, setup, servers, keys);
-    await (await running.connected("set", [])).preload(keys);
+    await (await running.connected("set")).preload(keys);
     return running;
   }
 
-  private connected(load: LoadName, slots: readonly SlotRange[]): Promise<GeneratorProcess> {
+  private async connected(load: LoadName): Promise<GeneratorProcess> {
     const clients = this.setup.threads * CLIENTS_PER_THREAD;
     const { workload, knowsShards } = loads[load];
     const through = knowsShards ? "leaders" : "all nodes";
     return this.rig.connected(
-      commandLoad({ workload, through, clients, pipeline: 1 }, this.servers.ports, slots, this.keys),
+      await commandLoad({ workload, through, clients, pipeline: 1 }, this.servers.ports, this.keys),
     );
   }
 
-  /** Runs without caps, so that V8 finds the hot code sooner. */
+  /** V8 finds the hot code meanwhile, and the balancer the leaders. */
   async warmUp(load: LoadName, seconds: number): Promise<void> {
-    const generator = await this.servers.withSteadyLeaders((slots) => this.connected(load, slots));
-    await generator.closedLoop(seconds);
-  }
-
-  /** Lets the balancer find the leaders for this load. */
-  async settle(load: LoadName, seconds: number): Promise<void> {
-    if (this.servers.setBalancer === undefined || this.setup.layout === "one") return;
-    await this.servers.setBalancer(true);
-    await this.warmUp(load, seconds);
-    // The load pauses while other setups take their turns. The balancer would take that for a change, and begin another trial.
-    await this.servers.setBalancer(false);
+    const stepSeconds = loads[load].knowsShards ? REFRESH_SECONDS : seconds;
+    for (let left = seconds; left > 0; left -= stepSeconds)
+      await (await this.connected(load)).closedLoop(Math.min(left, stepSeconds));
   }
 
   cap(): void {
@@ -79,11 +70,11 @@ export class RunningSetup {
   }
 
   run(load: LoadName, seconds: number): Promise<CappedRun> {
-    return this.servers.withSteadyLeaders(async (slots) => {
-      const generator = await this.connected(load, slots);
+    return this.servers.withSteadyLeaders(async (leaders) => {
+      const generator = await this.connected(load);
       await generator.closedLoop(SETTLE_SECONDS);
       const run = await measured(this.servers.pids.flatMap(evaluatingProcesses), generator, seconds);
-      return slots.length === 0 ? run : { ...run, leaders: leadersOf(slots).length };
+      return leaders.length === 0 ? run : { ...run, leaders: new Set(leaders).size };
     });
   }
 }

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { BasaltError, SLOT_COUNT } from "../../src/base/index";
 import { SETTLED, cpuUs, say, timed } from "../harness/index";
 import type { Completed, Load as GeneratorLoad, Rig, Sample } from "../harness/index";
-import type { SlotRange } from "../load/index";
+import type { GeneratorProcess, SlotRange } from "../load/index";
 import { asking, portOf } from "../servers/index";
 import type { RunningCluster, ServerKind } from "../servers/index";
 import { CLIENTS, layouts } from "./comparisons";
@@ -17,6 +17,9 @@ const BALANCE_LIMIT_MS = 120_000;
 const ASK_EVERY_MS = 200;
 const CALL_MS = 10_000;
 const ATTEMPTS = 3;
+
+/** The id of the node that leads each shard with slots. */
+type Leaders = readonly number[];
 
 export interface Setting {
   readonly rig: Rig;
@@ -76,31 +79,31 @@ export class ShardedCluster {
   }
 
   run(load: Load, seconds: number): Promise<LoadRun> {
-    return this.withSteadyLeaders((slots) => this.runOnce(load, slots, seconds));
+    return this.withSteadyLeaders((leaders) => this.runOnce(load, leaders, seconds));
   }
 
   /** A run during which a leader has changed is repeated, because it has measured something else. */
-  async withSteadyLeaders<T>(measure: (slots: readonly SlotRange[]) => Promise<T>): Promise<T> {
+  async withSteadyLeaders<T>(measure: (leaders: Leaders) => Promise<T>): Promise<T> {
     for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
-      const slots = await this.settled();
-      const run = await measure(slots);
-      if (isDeepStrictEqual(slots, await this.slots())) return run;
+      const leaders = await this.settled();
+      const run = await measure(leaders);
+      if (isDeepStrictEqual(leaders, await this.settled())) return run;
       say("a run is repeated, because a leader has changed");
     }
     throw new BasaltError("NOT_BALANCED", "The leaders keep changing.");
   }
 
-  private async runOnce(load: Load, slots: readonly SlotRange[], seconds: number): Promise<LoadRun> {
-    const ports = this.entrances(load.through, slots);
+  private async runOnce(load: Load, leaders: Leaders, seconds: number): Promise<LoadRun> {
+    const ports = this.entrances(load.through, leaders);
     switch (load.kind) {
       case "commands": {
-        const generator = await this.connected(load, slots);
-        return this.withCosts(slots, () => generator.closedLoop(seconds));
+        const generator = await this.connected(load, leaders);
+        return this.withCosts(leaders, () => generator.closedLoop(seconds));
       }
       case "script":
-        return this.withCosts(slots, () => runScript(ports, seconds));
+        return this.withCosts(leaders, () => runScript(ports, seconds));
       case "bullmq":
-        return this.withCosts(slots, () => runBullMq(ports[0]!, 100 * this.setting.jobs));
+        return this.withCosts(leaders, () => runBullMq(ports[0]!, 100 * this.setting.jobs));
     }
   }
 
@@ -108,52 +111,52 @@ export class ShardedCluster {
     return this.cluster.ports;
   }
 
-  private entrances(through: Entrance, slots: readonly SlotRange[]): readonly number[] {
+  private entrances(through: Entrance, leaders: Leaders): readonly number[] {
     if (through !== "one node") return this.ports;
-    return this.layout.shards === 1 ? leadersOf(slots) : [this.ports[1]!];
+    return [this.ports[this.layout.shards === 1 ? leaders[0]! - 1 : 1]!];
   }
 
-  private async withCosts(slots: readonly SlotRange[], run: () => Promise<Completed>): Promise<LoadRun> {
+  private async withCosts(leaders: Leaders, run: () => Promise<Completed>): Promise<LoadRun> {
     const workSince = await countWork(this.cluster.members.map((node) => portOf(node, "router-metrics")));
     const beforeUs = this.pids.map((pid) => cpuUs([pid]));
     const sample = await timed(this.pids, run, SETTLED);
     const busiestUs = Math.max(...this.pids.map((pid, at) => cpuUs([pid]) - beforeUs[at]!));
     const capacity = (sample.operations / busiestUs) * 1e6;
-    return { ...sample, capacity, work: await workSince(), leaders: leadersOf(slots).length };
+    return { ...sample, capacity, work: await workSince(), leaders: new Set(leaders).size };
   }
 
-  private connected(load: Omit<CommandLoad, "kind">, slots: readonly SlotRange[]) {
+  private async connected(load: Omit<CommandLoad, "kind">, leaders: Leaders): Promise<GeneratorProcess> {
     const { rig, keys } = this.setting;
-    return rig.connected(commandLoad(load, this.entrances(load.through, slots), slots, keys));
+    return rig.connected(await commandLoad(load, this.entrances(load.through, leaders), keys));
   }
 
-  /** Waits until all slots have leaders, on at least `leaders` nodes, and no keys are moving. */
-  private async settled(leaders = 1): Promise<SlotRange[]> {
+  /**
+   * Waits until all slots have leaders, on at least `nodes` nodes, and no keys are moving. It does not ask for CLUSTER SLOTS, because
+   * the balancer would take that for a client that knows the shards.
+   */
+  private async settled(nodes = 1): Promise<Leaders> {
     const deadline = performance.now() + BALANCE_LIMIT_MS;
     while (performance.now() < deadline) {
-      const { jobs } = await this.cluster.withAdmin((admin, address) =>
-        admin.call(address, "listJobs", {}, CALL_MS),
+      const [{ jobs }, { shards }, health] = await this.cluster.withAdmin((admin, address) =>
+        Promise.all([
+          admin.call(address, "listJobs", {}, CALL_MS),
+          admin.call(address, "listShards", {}, CALL_MS),
+          admin.call(address, "getHealth", {}, CALL_MS),
+        ]),
       );
-      const slots = await this.slots();
-      const isComplete = slots.reduce((sum, { first, last }) => sum + last - first + 1, 0) === SLOT_COUNT;
-      if (isComplete && leadersOf(slots).length >= leaders && jobs.every(({ endedMs }) => endedMs > 0))
-        return slots;
+      const leaders = shards
+        .filter(({ slots }) => slots > 0)
+        .map(({ groupId }) => health.shards.find(({ shard }) => shard === groupId)?.leader ?? 0);
+      const isComplete =
+        shards.reduce((sum, { slots }) => sum + slots, 0) === SLOT_COUNT && !leaders.includes(0);
+      if (isComplete && new Set(leaders).size >= nodes && jobs.every(({ endedMs }) => endedMs > 0))
+        return leaders;
       await sleep(ASK_EVERY_MS);
     }
     throw new BasaltError(
       "NOT_BALANCED",
       "The shards have no leaders, or their leaders are not spread over the nodes.",
     );
-  }
-
-  private async slots(): Promise<SlotRange[]> {
-    const reply = await asking(this.ports[0]!, (node) => node.ask("CLUSTER", "SLOTS"));
-    // A range is [first, last, [host, port of its master, …], …].
-    return (reply as [number, number, [string, number]][]).map(([first, last, [, port]]) => ({
-      first,
-      last,
-      port,
-    }));
   }
 }
 
@@ -171,17 +174,23 @@ export async function startClusters(
   return clusters;
 }
 
-export function commandLoad(
+/** Clients that know the shards read the map of slots first. */
+export async function commandLoad(
   { workload, pipeline, clients, through }: Omit<CommandLoad, "kind">,
   ports: readonly number[],
-  slots: readonly SlotRange[],
   keys: number,
-): GeneratorLoad {
-  const knowsShards = through === "leaders";
-  const [port, ...otherPorts] = knowsShards ? leadersOf(slots) : ports;
-  return { port: port!, otherPorts, ...(knowsShards && { slots }), workload, clients, pipeline, keys };
+): Promise<GeneratorLoad> {
+  const slots = through === "leaders" ? await slotsOf(ports[0]!) : undefined;
+  const [port, ...otherPorts] = slots === undefined ? ports : new Set(slots.map((range) => range.port));
+  return { port: port!, otherPorts, ...(slots && { slots }), workload, clients, pipeline, keys };
 }
 
-export function leadersOf(slots: readonly SlotRange[]): number[] {
-  return [...new Set(slots.map(({ port }) => port))];
+async function slotsOf(nodePort: number): Promise<SlotRange[]> {
+  const reply = await asking(nodePort, (node) => node.ask("CLUSTER", "SLOTS"));
+  // A range is [first, last, [host, port of its master, …], …].
+  return (reply as [number, number, [string, number]][]).map(([first, last, [, port]]) => ({
+    first,
+    last,
+    port,
+  }));
 }

@@ -27,6 +27,8 @@ export interface ArrivalCounter {
   addSpanning(): void;
   /** The client of a request has chosen this node because it leads. */
   addRouted(): void;
+  /** A client was told the leader of each slot, so it may send its requests there. */
+  addShownMap(): void;
 }
 
 export interface Placement {

@@ -6,6 +6,7 @@ import type { ReportedArrivals } from "./report-format";
 const MAX_LISTED = 64;
 
 export class Arrivals implements ArrivalCounter {
+  mapsShown = 0;
   private readonly byGroup = new Map<number, { count: number }>();
   private spanning = 0;
   private routed = 0;
@@ -26,6 +27,10 @@ export class Arrivals implements ArrivalCounter {
 
   addRouted(): void {
     this.routed++;
+  }
+
+  addShownMap(): void {
+    this.mapsShown++;
   }
 
   /** The rates since the last call. undefined if no request has arrived. */

@@ -62,6 +62,7 @@ const REPORT = Layout.of({
     hasTroubles: 8,
     hasArrivals: 16,
     hasDelays: 32,
+    hasMaps: 64,
   })
   .and({
     /** Both are 0 if the disk is not measured. */
@@ -82,12 +83,16 @@ const REPORT = Layout.of({
   })
   .andIf(({ hasArrivals }) => hasArrivals, { arrivals: ARRIVALS })
   .andIf(({ hasDelays }) => hasDelays, { delays: DISK_DELAYS })
+  .andIf(({ hasMaps }) => hasMaps, {
+    /** How often the node has told a client the leader of each slot, since it started. */
+    mapsShown: varint,
+  })
   .format(KIND, 1);
 
-/** `routerPort` is absent or 0 if that port is closed. `troubles` are absent or empty if there are none. So are `arrivals` and `delays`. */
+/** `routerPort` is absent or 0 if that port is closed. `troubles` are absent or empty if there are none. So are the later fields. */
 export type NodeReport = Omit<
   LaidOut<typeof REPORT>,
-  "hasRouter" | "hasTroubles" | "hasArrivals" | "hasDelays"
+  "hasRouter" | "hasTroubles" | "hasArrivals" | "hasDelays" | "hasMaps"
 >;
 
 export function encodeReport(report: NodeReport): Buffer {
@@ -98,6 +103,7 @@ export function encodeReport(report: NodeReport): Buffer {
     hasTroubles: troubles.length > 0,
     hasArrivals: report.arrivals !== undefined,
     hasDelays: report.delays !== undefined,
+    hasMaps: (report.mapsShown ?? 0) > 0,
   });
 }
 
@@ -114,6 +120,7 @@ export function decodeReport(message: Buffer): NodeReport | undefined {
     hasTroubles: _troubles,
     hasArrivals: _arrivals,
     hasDelays: _delays,
+    hasMaps: _maps,
     ...report
   } = decoded;
   return report;

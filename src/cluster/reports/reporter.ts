@@ -28,7 +28,7 @@ export interface ReporterOptions extends MeterOptions, Needs<"reports" | "clock"
   readonly processor: Processor;
   /** Counts of Redis commands, which only grow until a client resets them. */
   readonly commandCounts: () => { readonly all: number; readonly multiKey: number };
-  readonly arrivals: Pick<Arrivals, "take">;
+  readonly arrivals: Pick<Arrivals, "take" | "mapsShown">;
   readonly troubles: () => readonly Trouble[];
   readonly diskDelays: () => DiskDelays | undefined;
   readonly level: Pick<ClusterLevel, "current">;
@@ -132,6 +132,7 @@ export class Reporter extends Periodic {
   private send(): void {
     const { self, zone, disk, processor, reports, tell, clock } = this.options;
     const delays = this.options.diskDelays();
+    const { mapsShown } = this.options.arrivals;
     const report = {
       node: self,
       zone,
@@ -147,6 +148,7 @@ export class Reporter extends Periodic {
       troubles: this.options.troubles(),
       ...(this.arrivals && { arrivals: this.arrivals }),
       ...(delays && { delays }),
+      ...(mapsShown > 0 && { mapsShown }),
     };
     reports.add(report);
     tell(encodeReport(report));

@@ -2,8 +2,13 @@
 import type { ReportedArrivals } from "../../../src/cluster/reports/report-format";
 
 export interface ModelClients {
-  /** The share of the requests that arrives at each node. `leaders`: each request arrives at the leader of its shard. */
-  readonly entrances: Readonly<Record<number, number>> | "leaders";
+  /**
+   * The share of the requests that arrives at each node. `leaders`: each request arrives at the leader of its shard, in cluster mode.
+   * `map`: at its leader as of the latest reading of the map, and nothing marks it.
+   */
+  readonly entrances: Readonly<Record<number, number>> | "leaders" | "map";
+  /** They read the map when they begin, and then every so many seconds. */
+  readonly readsMapEvery?: number;
   /** Requests per second, if the cluster is fast enough. */
   readonly wanted: number;
   /** With several leading nodes, batches are smaller, so all work takes this many times as long. */
@@ -32,9 +37,10 @@ interface Flow {
 export function serve(
   all: readonly ModelClients[],
   leaders: ReadonlyMap<number, number>,
+  map: ReadonlyMap<number, number>,
   capacity: number,
 ): Served {
-  const flows = all.flatMap((clients) => flowsOf(clients, leaders));
+  const flows = all.flatMap((clients) => flowsOf(clients, clients.entrances === "map" ? map : leaders));
   const isApart = new Set(leaders.values()).size > 1;
   const work = new Map<number, number>();
   const spend = (node: number, evaluations: number): void =>
@@ -77,7 +83,7 @@ export function serve(
 function flowsOf(clients: ModelClients, leaders: ReadonlyMap<number, number>): Flow[] {
   const { entrances, wanted, shards = [...leaders.keys()] } = clients;
   return shards.flatMap((shard) =>
-    Object.entries(entrances === "leaders" ? { [leaders.get(shard)!]: 1 } : entrances).map(
+    Object.entries(typeof entrances === "string" ? { [leaders.get(shard)!]: 1 } : entrances).map(
       ([node, share]) => ({
         clients,
         shard,

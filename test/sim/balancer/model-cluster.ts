@@ -14,7 +14,7 @@ import { encodeReport } from "../../../src/cluster/reports/report-format";
 import type { LedGroup } from "../../../src/cluster/reports/report-format";
 import { ManualTime } from "../../unit/cluster/manual-time";
 import { serve } from "./model-clients";
-import type { ModelClients } from "./model-clients";
+import type { ModelClients, Served } from "./model-clients";
 
 export const GiB = 2 ** 30;
 const COPY_BYTES_PER_SECOND = 100 * 2 ** 20;
@@ -72,6 +72,8 @@ export class ModelCluster implements BalancedCluster {
   seconds = 0;
   /** Their load comes on top of that of the shards. */
   clients: readonly ModelClients[] = [];
+  /** For so many seconds after the leaders have gathered, threads have a fifth of their speed. */
+  coldSeconds = 0;
   losesReport = (_from: number, _to: number): boolean => false;
   private readonly parts: readonly {
     readonly balancer: Balancer;
@@ -82,6 +84,11 @@ export class ModelCluster implements BalancedCluster {
   private readonly random = new SeededRandom(1);
   private job: { readonly action: Job; readonly target: ModelShard; left: number } | undefined;
   private nextShard = 1;
+  private apartSecond = 0;
+  private readonly firstSeconds = new Map<ModelClients, number>();
+  /** The leaders that clients were last shown. */
+  private map: ReadonlyMap<number, number> = new Map();
+  private mapsShown = 0;
 
   /** Shard 1 begins with the first three nodes as its voters, and without keys. */
   constructor(nodes: number, zoneOf: (node: number) => string = () => "", options: ModelOptions = {}) {
@@ -313,13 +320,27 @@ export class ModelCluster implements BalancedCluster {
     }
   }
 
+  private serve(): Served {
+    const leaders = new Map(this.data.map(({ shard, leader }) => [shard, leader]));
+    for (const clients of this.clients) {
+      const first = this.firstSeconds.get(clients) ?? this.seconds;
+      this.firstSeconds.set(clients, first);
+      if (clients.readsMapEvery === undefined || (this.seconds - first) % clients.readsMapEvery > 0) continue;
+      this.map = leaders;
+      this.mapsShown++;
+    }
+    const isApart = new Set(leaders.values()).size > 1;
+    if (isApart) this.apartSecond = this.seconds;
+    const isCold = !isApart && this.seconds - this.apartSecond <= this.coldSeconds;
+    return serve(this.clients, leaders, this.map, isCold ? FULL_LOAD / 5 : FULL_LOAD);
+  }
+
   private report(): void {
     const led = new Map<number, LedGroup[]>([...this.nodes.keys()].map((node) => [node, []]));
     const used = new Map<number, number>();
     const waver = (value: number): number =>
       Math.round(value * (1 + (this.noise * (this.random.below(201) - 100)) / 100));
-    const leaders = new Map(this.data.map(({ shard, leader }) => [shard, leader]));
-    const served = serve(this.clients, leaders, FULL_LOAD);
+    const served = this.serve();
     for (const { shard, leader, term, bytes, staleBytes, load, voters, wanted } of this.shards.values()) {
       const replicas = (wanted === voters ? voters : [...new Set([...voters, ...wanted])]).map((node) => {
         return { node, isVoter: voters.includes(node), isAnswering: this.isUp(node), lagMs: 0 };
@@ -347,6 +368,7 @@ export class ModelCluster implements BalancedCluster {
         freeBytes: Math.max(0, node.diskBytes - (used.get(node.node) ?? 0)),
         busyPercent: Math.min(100, Math.round((100 * load) / FULL_LOAD + served.busyPercentOf(node.node))),
         ...(arrivals && { arrivals: { ...arrivals, perSecond: waver(arrivals.perSecond) } }),
+        ...(node.node === 1 && { mapsShown: this.mapsShown }),
         ...node,
       });
       for (const [at, { reports }] of this.parts.entries())

@@ -9,6 +9,7 @@ import { NO_WISHES, mayLead } from "../planner/picture";
 import type { Home, Picture, ShardPicture, Wishes } from "../planner/picture";
 import { Entrances, sumOf } from "./entrances";
 import type { Rates } from "./entrances";
+import { Invitation } from "./invitation";
 import { LEADER_TUNING } from "./leader-tuning";
 import type { LeaderTuning } from "./leader-tuning";
 import { ShardHome } from "./shard-home";
@@ -37,6 +38,8 @@ export class ClientDemand {
   private readonly tuning: LeaderTuning;
   private readonly entrances: Entrances;
   private readonly trial: SpreadingTrial;
+  private readonly invitation: Invitation;
+  private mapsShown = 0;
   private readonly homes = new Map<number, ShardHome>();
   /** When each shard was first and last used together with others. */
   private readonly together = new Map<number, { readonly firstMs: number; readonly lastMs: number }>();
@@ -51,12 +54,15 @@ export class ClientDemand {
     this.tuning = { ...LEADER_TUNING, ...options.leaderTuning };
     this.entrances = new Entrances(this.tuning.lead);
     this.trial = new SpreadingTrial(this.tuning);
+    this.invitation = new Invitation(this.tuning);
+    options.reports.watch(() => this.invitation.leadersChanged(options.clock.monotonicMs()));
   }
 
   /** Call this in every round. Only the node in charge runs trials. `draw` is not called while the cluster is idle. */
   sample(draw: () => Picture, isInCharge: boolean): void {
     const nowMs = this.options.clock.monotonicMs();
     const arrivals = this.arrivals(nowMs);
+    this.countMaps(nowMs);
     const sum = (field: Exclude<keyof ReportedArrivals, "groups">): number =>
       [...arrivals.values()].reduce((total, each) => total + each[field], 0);
     const perSecond = sum("perSecond");
@@ -81,7 +87,16 @@ export class ClientDemand {
     const spanningShare = sum("spanningPerSecond") / perSecond;
     this.findHomes(picture, spanningShare, nowMs);
     const shared = picture.shards.filter(({ shard }) => this.homes.get(shard)?.isShared === true);
-    if (isInCharge && shared.length > 1) this.observeLoad(shared, perSecond, spanningShare, nowMs);
+    const attendance = {
+      isLocal: localShare(picture, arrivals) >= SOLE_SHARE,
+      isShared: shared.length > 0,
+      isSpanning: spanningShare >= SPANNING_SHARE,
+      crowdedPercent: this.crowdedPercent(picture.shards.filter(({ shard }) => this.homes.has(shard))),
+    };
+    if (!isInCharge) this.invitation.cancel();
+    else if (this.invitation.observe(attendance, nowMs)) return this.forget(nowMs);
+    if (isInCharge && shared.length > 1 && !this.invitation.isOpen)
+      this.observeLoad(shared, perSecond, spanningShare, nowMs);
     else this.trial.cancel(nowMs);
   }
 
@@ -89,6 +104,10 @@ export class ClientDemand {
     const { trial, tuning } = this;
     const nowMs = this.options.clock.monotonicMs();
     if (hasCores(picture)) return { ...NO_WISHES, whyEven: "so that each core has its share" };
+    if (this.invitation.isOpen) {
+      const whyEven = "to see whether their clients follow, because a client has read the map of slots";
+      return { ...NO_WISHES, isSpreading: true, whyEven };
+    }
     const isQuiet = nowMs - this.loadedMs > QUIET_MS;
     const isApart = trial.arrangement === "apart";
     const homes = new Map<number, Home>();
@@ -113,7 +132,7 @@ export class ClientDemand {
           !(isApart && !trial.isRunning && this.homes.get(shard)?.isShared === true),
       )
       .map(([shard]) => shard);
-    const isSpreading = (isApart && trial.isRunning) || nowMs - this.releasedMs < QUIET_MS;
+    const isSpreading = nowMs - Math.max(this.releasedMs, isApart ? trial.arrangedMs : -Infinity) < QUIET_MS;
     return { homes, together, ranking: this.entrances.ranking, isSpreading, whyEven };
   }
 
@@ -132,9 +151,20 @@ export class ClientDemand {
     );
   }
 
+  private countMaps(nowMs: number): void {
+    const reports = [...this.options.reports.nodes.values()];
+    const shown = reports.reduce((sum, { mapsShown = 0 }) => sum + mapsShown, 0);
+    if (shown > this.mapsShown) this.invitation.mapWasRead(nowMs);
+    this.mapsShown = shown;
+  }
+
   private rest(nowMs: number): void {
     this.trial.cancel(nowMs);
-    if (nowMs - this.loadedMs > FORGET_MS) this.homes.clear();
+    if (nowMs - this.loadedMs > QUIET_MS) this.invitation.forgetClients();
+    if (nowMs - this.loadedMs > FORGET_MS) {
+      this.homes.clear();
+      this.invitation.cancel();
+    }
     if (this.isPaused || nowMs - this.loadedMs < PAUSE_MS) return;
     this.isPaused = true;
     this.routedSinceMs = undefined;
@@ -153,6 +183,7 @@ export class ClientDemand {
 
   private forget(nowMs: number): void {
     this.trial.cancel(nowMs);
+    this.invitation.cancel();
     this.homes.clear();
     this.together.clear();
   }
@@ -179,7 +210,7 @@ export class ClientDemand {
       }
       const best = bestOf(candidates, rates, leader, isTogether);
       home.propose(best, nowMs, keyed.length === 1 ? tuning.loneDelayMs : 0);
-      home.isShared = home.node !== 0 && (rates.get(best) ?? 0) < SOLE_SHARE * sumOf(rates);
+      home.isShared = best !== 0 && (rates.get(best) ?? 0) < SOLE_SHARE * sumOf(rates);
       this.homes.set(shard, home);
     }
   }
@@ -190,19 +221,44 @@ export class ClientDemand {
     spanningShare: number,
     nowMs: number,
   ): void {
-    const busyOf = (node: number): number => this.options.reports.nodes.get(node)?.busyPercent ?? 0;
     const leaders = shared.map(({ leader }) => leader);
-    const nodes = [...new Set(leaders)];
-    const crowded = nodes.filter((node) => leaders.indexOf(node) !== leaders.lastIndexOf(node));
     const sample = {
       perSecond,
-      busiestPercent: Math.max(0, ...crowded.map(busyOf)),
-      totalPercent: nodes.reduce((sum, node) => sum + busyOf(node), 0),
-      leaders: leaders.join(),
+      busiestPercent: this.crowdedPercent(shared),
+      totalPercent: [...new Set(leaders)].reduce((sum, node) => sum + this.busyPercentOf(node), 0),
+      leaders,
       isSpanning: spanningShare >= COPIES_SHARE,
     };
     this.trial.observe(sample, nowMs);
   }
+
+  /** Of the busiest node that leads several of the shards. */
+  private crowdedPercent(shards: readonly ShardPicture[]): number {
+    const leading = new Set<number>();
+    let percent = 0;
+    for (const { leader } of shards) {
+      if (leading.has(leader)) percent = Math.max(percent, this.busyPercentOf(leader));
+      leading.add(leader);
+    }
+    return percent;
+  }
+
+  private busyPercentOf(node: number): number {
+    return this.options.reports.nodes.get(node)?.busyPercent ?? 0;
+  }
+}
+
+/** The share of the requests for single shards that arrive at their leaders. */
+function localShare({ shards }: Picture, arrivals: ReadonlyMap<number, ReportedArrivals>): number {
+  const leaders = new Map(shards.map(({ shard, leader }) => [shard, leader]));
+  let [local, all] = [0, 0];
+  for (const [node, { groups }] of arrivals) {
+    for (const { group, perSecond } of groups) {
+      all += perSecond;
+      if (leaders.get(group) === node) local += perSecond;
+    }
+  }
+  return local / Math.max(1, all);
 }
 
 function staying(why: string): Home {

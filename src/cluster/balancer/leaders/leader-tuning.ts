@@ -11,6 +11,12 @@ export const LEADER_TUNING = {
   lead: 1.5,
   /** Leaders stay apart only if the cluster then serves this many times the requests. */
   leastGain: 1.15,
+  /** A node must be saturated for this long before a trial spreads its leaders. A trial that fails slows the clients down meanwhile. */
+  saturatedMs: 60_000,
+  /** Gathered leaders get this many seconds to catch up with the throughput of leaders apart. Their node compiles other code first. */
+  warmUpSeconds: 12,
+  /** The time until clients that have ignored an invitation get another one. It doubles each time. */
+  reinviteMs: 30_000,
   /** The time until a trial is repeated. It doubles each time that the outcome is the same. */
   retrialMs: 300_000,
   /** If this share of the requests comes from clients that know the shards, the leaders are evened out. */

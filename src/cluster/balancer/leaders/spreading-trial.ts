@@ -1,10 +1,12 @@
 // Finds out whether leaders are better together or apart, when their clients use several nodes. No formula can tell: it depends on the
 // commands, the cores and the disks. So the balancer tries the other arrangement for five seconds, and compares the throughput.
 //
-//   together ── their node is saturated ──▶ trial ── apart is 15 % faster ──▶ apart
+//   together ── saturated for a minute ───▶ trial ── apart is 15 % faster ──▶ apart
 //      ▲                                    │   ▲                              │ │
 //      ├───────────── it is not ────────────┘   └───── minutes later ──────────┘ │
 //      └────────────────────────── one thread can do all the work ───────────────┘
+//
+// Leaders that gather need no trial, because the seconds before show the throughput apart. If that was 15 % higher, they spread again.
 import type { LeaderTuning } from "./leader-tuning";
 
 /** One second of load. */
@@ -14,8 +16,8 @@ export interface LoadSample {
   readonly busiestPercent: number;
   /** The sum over all nodes that lead one of the shards. */
   readonly totalPercent: number;
-  /** Differs from the previous one if a leader has changed. */
-  readonly leaders: string;
+  /** Of each shard. */
+  readonly leaders: readonly number[];
   /** Most requests use several shards. With leaders apart, they would take turns on the locks of their keys. */
   readonly isSpanning: boolean;
 }
@@ -34,14 +36,16 @@ const SATURATED_PERCENT = 85;
 const HOPELESS_PERCENT = 400;
 /** Throughput that rises faster says nothing yet: the load grows, or a node compiles the code of its new role. */
 const MAX_RISE = 1.15;
-/** A verdict does not apply to a load with this many times more or fewer requests. It then lasts only a tenth of its time. */
-const OTHER_LOAD = 2;
+/** A verdict does not apply to a load with this many times more or fewer requests. It then lasts only a part of its time. */
+const OTHER_LOAD = 1.5;
+const OTHER_LOAD_SHARE = 1 / 30;
 const MAX_VALID_MS = 3_600_000;
 /** A trial without a result ends after this time, and the next one waits as long. */
 const TRIAL_TIMEOUT_MS = 30_000;
 
 export class SpreadingTrial {
   arrangement: Arrangement = "together";
+  arrangedMs = -Infinity;
   private trial:
     | { readonly from: Arrangement; readonly perSecond: number; readonly atMs: number }
     | undefined;
@@ -49,7 +53,10 @@ export class SpreadingTrial {
   private cancelledMs = -Infinity;
   /** The latest ones with the same leaders. */
   private samples: readonly LoadSample[] = [];
-  private leaders = "";
+  private leaders: readonly number[] = [];
+  /** The throughput before the leaders gathered, until they have reached it. */
+  private rateApart: number | undefined;
+  private saturatedSinceMs: number | undefined;
   private isSpanning = false;
 
   constructor(private readonly tuning: LeaderTuning) {}
@@ -80,31 +87,59 @@ export class SpreadingTrial {
   }
 
   observe(sample: LoadSample, nowMs: number): void {
-    // The first sample after a change has partly measured the old leaders.
-    this.samples = sample.leaders === this.leaders ? [...this.samples.slice(1 - SAMPLES), sample] : [];
-    this.leaders = sample.leaders;
-    this.isSpanning = sample.isSpanning;
-    if (this.trial !== undefined && nowMs - this.trial.atMs > TRIAL_TIMEOUT_MS) return this.cancel(nowMs);
-    if (this.trial === undefined && sample.totalPercent > HOPELESS_PERCENT) return this.arrange("apart");
-    if (sample.isSpanning && this.trial === undefined) return this.arrange("together");
-    if (this.samples.length < SAMPLES || isRising(this.samples)) return;
-    const perSecond = meanRate(this.samples);
-    if (this.trial !== undefined) return this.judge(this.trial.perSecond, perSecond, nowMs);
+    this.record(sample, nowMs);
+    const { trial, tuning } = this;
+    if (trial !== undefined && nowMs - trial.atMs > TRIAL_TIMEOUT_MS) return this.cancel(nowMs);
+    if (trial === undefined && sample.totalPercent > HOPELESS_PERCENT) return this.arrange("apart", nowMs);
+    if (trial === undefined && sample.isSpanning) return this.arrange("together", nowMs);
+    const latest = this.samples.slice(-SAMPLES);
+    if (latest.length < SAMPLES || isRising(latest)) return;
+    const perSecond = meanRate(latest);
     const isApart = this.arrangement === "apart";
-    if (isApart && this.samples.every(({ totalPercent }) => totalPercent < SATURATED_PERCENT))
-      return this.arrange("together");
-    const isSaturated = this.samples.every(({ busiestPercent }) => busiestPercent >= SATURATED_PERCENT);
+    const before = trial?.perSecond ?? this.rateApart;
+    if (before !== undefined) {
+      const isBehind = !isApart && before >= tuning.leastGain * perSecond;
+      // With fewer requests and time to spare, the load has fallen.
+      if (trial === undefined && !(isBehind && this.saturatedSinceMs !== undefined))
+        this.rateApart = undefined;
+      else if (!isBehind || this.isWarm) this.judge(before, perSecond, nowMs);
+      return;
+    }
+    if (isApart && latest.every(({ totalPercent }) => totalPercent < SATURATED_PERCENT))
+      return this.arrange("together", nowMs);
+    const isSaturated = nowMs - (this.saturatedSinceMs ?? Infinity) >= tuning.saturatedMs;
     if (!(isApart || isSaturated) || !this.isDue(perSecond, nowMs)) return;
     this.trial = { from: this.arrangement, perSecond, atMs: nowMs };
-    this.arrange(isApart ? "together" : "apart");
+    this.arrange(isApart ? "together" : "apart", nowMs);
+  }
+
+  private record(sample: LoadSample, nowMs: number): void {
+    const { samples, leaders } = this;
+    const hasGathered =
+      this.arrangement === "together" && new Set(sample.leaders).size < new Set(leaders).size;
+    if (hasGathered && this.trial === undefined && samples.length >= SAMPLES && !sample.isSpanning)
+      this.rateApart ??= meanRate(samples.slice(-SAMPLES));
+    // The first sample after a change has partly measured the old leaders.
+    const kept = Math.max(SAMPLES, this.tuning.warmUpSeconds);
+    this.samples = sample.leaders.join() === leaders.join() ? [...samples, sample].slice(-kept) : [];
+    this.leaders = sample.leaders;
+    this.isSpanning = sample.isSpanning;
+    if (sample.busiestPercent < SATURATED_PERCENT) this.saturatedSinceMs = undefined;
+    else this.saturatedSinceMs ??= nowMs;
+  }
+
+  private get isWarm(): boolean {
+    return this.samples.length >= this.tuning.warmUpSeconds && !isRising(this.samples.slice(-2 * SAMPLES));
   }
 
   /** The load has stopped, or has become one that needs no trial. */
   cancel(nowMs: number): void {
     this.samples = [];
-    this.leaders = "";
+    this.leaders = [];
+    this.rateApart = undefined;
+    this.saturatedSinceMs = undefined;
     if (this.trial === undefined) return;
-    this.arrange(this.trial.from);
+    this.arrange(this.trial.from, nowMs);
     this.trial = undefined;
     this.cancelledMs = nowMs;
   }
@@ -115,7 +150,7 @@ export class SpreadingTrial {
     if (verdict === undefined) return true;
     const ratio = perSecond / verdict[this.arrangement];
     const isOtherLoad = ratio > OTHER_LOAD || ratio < 1 / OTHER_LOAD;
-    return nowMs - verdict.atMs >= (isOtherLoad ? verdict.validMs / 10 : verdict.validMs);
+    return nowMs - verdict.atMs >= (isOtherLoad ? OTHER_LOAD_SHARE * verdict.validMs : verdict.validMs);
   }
 
   private judge(before: number, now: number, nowMs: number): void {
@@ -126,17 +161,21 @@ export class SpreadingTrial {
       this.verdict?.winner === winner ? Math.min(2 * this.verdict.validMs, MAX_VALID_MS) : retrialMs;
     this.verdict = { together, apart, winner, atMs: nowMs, validMs };
     this.trial = undefined;
-    this.arrange(winner);
+    this.arrange(winner, nowMs);
   }
 
-  private arrange(arrangement: Arrangement): void {
-    if (arrangement !== this.arrangement) this.samples = [];
+  private arrange(arrangement: Arrangement, nowMs: number): void {
+    if (arrangement === this.arrangement) return;
     this.arrangement = arrangement;
+    this.arrangedMs = nowMs;
+    this.samples = [];
+    this.rateApart = undefined;
   }
 }
 
 function isRising(samples: readonly LoadSample[]): boolean {
-  return meanRate(samples.slice(SAMPLES / 2)) > MAX_RISE * meanRate(samples.slice(0, SAMPLES / 2));
+  const half = Math.floor(samples.length / 2);
+  return meanRate(samples.slice(half)) > MAX_RISE * meanRate(samples.slice(0, half));
 }
 
 function meanRate(samples: readonly LoadSample[]): number {

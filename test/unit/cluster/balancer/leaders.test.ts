@@ -1,6 +1,7 @@
 // Tests how leaders follow their clients, on a model of a cluster. Each node has a balancer, and that of shard 1's leader decides.
 import { SeededRandom, nodeOfCore } from "../../../../src/base/index";
 import type { LeaderTuning } from "../../../../src/cluster/balancer/leaders/leader-tuning";
+import type { ModelClients } from "../../../sim/balancer/model-clients";
 import { FULL_LOAD, GiB, ModelCluster } from "../../../sim/balancer/model-cluster";
 
 const MINUTE = 60;
@@ -93,15 +94,47 @@ const RULES: readonly [name: string, canary: Tuning, check: (tuning: Tuning) => 
     },
   ],
   [
-    "leaders of a saturated node come back within 20 s if spreading gains little",
+    "leaders of a saturated node come back within seconds if spreading gains little",
     { leastGain: 1 },
     async (tuning) => {
       const cluster = await started(tuning);
       cluster.clients = [LITTLE_GAIN];
-      await cluster.pass(20);
+      await cluster.pass(80);
       expect(cluster.actions).toHaveLength(6);
       expect(nodesThatLead(cluster)).toBe(1);
       expect(reasonsOf(cluster)).toMatch(/a trial has measured \d+ requests a second together/);
+    },
+  ],
+  [
+    "a saturation of less than a minute causes no trial",
+    { saturatedMs: 0 },
+    async (tuning) => {
+      const cluster = await started(tuning);
+      cluster.clients = [LITTLE_GAIN];
+      expect(await stepsWithin(cluster, MINUTE)).toBe(2);
+    },
+  ],
+  [
+    "gathered leaders stay although their node is slow at first",
+    { warmUpSeconds: 0 },
+    async (tuning) => {
+      const cluster = await started(tuning);
+      cluster.coldSeconds = 9;
+      cluster.clients = [LITTLE_GAIN];
+      expect(await stepsWithin(cluster, MINUTE)).toBe(2);
+    },
+  ],
+  [
+    "invitations that clients ignore become rare",
+    { reinviteMs: 0 },
+    async (tuning) => {
+      const cluster = await started(tuning);
+      cluster.clients = [{ entrances: { 1: 1 }, wanted: HEAVY, readsMapEvery: 3 }];
+      await cluster.pass(20);
+      expect(cluster.actions).toHaveLength(6);
+      expect(leadersOf(cluster)).toEqual([1, 1, 1]);
+      await cluster.pass(9 * MINUTE);
+      expect(await stepsWithin(cluster, 20 * MINUTE)).toBe(4);
     },
   ],
   [
@@ -110,7 +143,7 @@ const RULES: readonly [name: string, canary: Tuning, check: (tuning: Tuning) => 
     async (tuning) => {
       const cluster = await started(tuning);
       cluster.clients = [LITTLE_GAIN];
-      await cluster.pass(20);
+      await cluster.pass(80);
       expect(await stepsWithin(cluster, 4 * MINUTE)).toBe(0);
       // Two leaders leave and return, after five and after fifteen minutes.
       expect(await stepsWithin(cluster, 25 * MINUTE)).toBe(8);
@@ -262,6 +295,72 @@ describe("clients on all nodes", () => {
     const entrances = Object.fromEntries([...cluster.nodes.keys()].map((node) => [node, 1 / 6]));
     cluster.clients = [{ entrances, wanted: HEAVY, spanning: 0.2 }];
     expect(await stepsWithin(cluster, 6 * MINUTE)).toBe(0);
+  });
+});
+
+describe("clients that follow the map outside cluster mode", () => {
+  const following = (readsMapEvery: number): ModelClients => ({
+    entrances: "map",
+    wanted: HEAVY,
+    readsMapEvery,
+  });
+  const EARLIER: Record<string, readonly ModelClients[]> = {
+    "a light load on one node": [{ entrances: { 2: 1 }, wanted: LIGHT }],
+    "a heavy load on one node": [{ entrances: { 2: 1 }, wanted: HEAVY }],
+    "clients that read the map and ignore it": [{ entrances: { 2: 1 }, wanted: HEAVY, readsMapEvery: 3 }],
+    "a heavy load on all nodes": [{ ...LITTLE_GAIN, readsMapEvery: 3 }],
+    "requests over several shards": [{ entrances: { 3: 1 }, wanted: HEAVY, spanning: 1 }],
+  };
+
+  describe.each([3, 7, Infinity])("and read it every %d s", (seconds) => {
+    test.each(Object.keys(EARLIER))("have leaders apart within 20 s after %s", async (earlier) => {
+      const cluster = await started();
+      cluster.clients = EARLIER[earlier]!;
+      await cluster.pass(40);
+      expect(nodesThatLead(cluster)).toBe(1);
+      cluster.clients = [following(seconds)];
+      await cluster.pass(20);
+      expect(nodesThatLead(cluster)).toBe(3);
+      cluster.clients = [following(seconds)];
+      expect(await stepsWithin(cluster, 12 * MINUTE)).toBe(0);
+    });
+  });
+
+  test("and plain clients on all nodes each get their leaders, however often they take turns", async () => {
+    const cluster = await started();
+    for (let turn = 0; turn < 8; turn++) {
+      for (const [clients, nodes] of [
+        [{ ...LITTLE_GAIN, readsMapEvery: 3 }, 1],
+        [following(3), 3],
+      ] as const) {
+        cluster.clients = [clients];
+        await cluster.pass(12);
+        expect(nodesThatLead(cluster)).toBe(nodes);
+        expect(await stepsWithin(cluster, 25)).toBe(0);
+      }
+    }
+  });
+
+  test("get their leaders back if they never read it again", async () => {
+    const cluster = await started();
+    cluster.clients = EARLIER["a light load on one node"]!;
+    await cluster.pass(10);
+    cluster.clients = [following(Infinity)];
+    await cluster.pass(10);
+    expect(reasonsOf(cluster)).toContain("to see whether their clients follow");
+    await cluster.pass(30);
+    expect(leadersOf(cluster)).toEqual([2, 2, 2]);
+    expect(await stepsWithin(cluster, 12 * MINUTE)).toBe(0);
+  });
+
+  test.each([
+    ["is light", { wanted: LIGHT, readsMapEvery: 3 }],
+    ["spans shards", { wanted: HEAVY, readsMapEvery: 3, spanning: 0.2 }],
+    ["has ignored the only map that was read", { wanted: HEAVY, readsMapEvery: Infinity }],
+  ])("are not suspected behind a load that %s", async (_, load) => {
+    const cluster = await started();
+    cluster.clients = [{ entrances: { 2: 1 }, ...load }];
+    expect(await stepsWithin(cluster, 5 * MINUTE)).toBe(2);
   });
 });
 

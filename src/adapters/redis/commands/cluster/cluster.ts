@@ -167,8 +167,12 @@ function* getkeysinslot(context: SlotContext): Steps {
 
 /** For the subcommands by which clients choose their mode. */
 function ifShown(describe: (context: ClusterContext) => void): (context: ClusterContext) => void {
-  return (context) =>
-    clusterShownTo(context) === "none" ? context.reply.error(ERR_NO_CLUSTER) : describe(context);
+  return (context) => {
+    const shown = clusterShownTo(context);
+    if (shown === "none") return context.reply.error(ERR_NO_CLUSTER);
+    if (shown === "leaders") context.server.placement.arrivals?.addShownMap();
+    describe(context);
+  };
 }
 
 export const CLUSTER: Row<SlotContext> = container(
