@@ -32,6 +32,10 @@ export interface ApiAccess {
   readonly audit?: Audit;
   readonly throttle?: LoginThrottle;
   readonly tokens?: Pick<Tokens, "check" | "userOf">;
+  /** Set while the node may not know the current users. `isForData`: without them, this port serves nothing. */
+  readonly userFetch?:
+    | { readonly isForData: boolean; holds(needsLeader: boolean, again: () => void): boolean }
+    | undefined;
   denied(call: DeniedCall, remoteAddress: string): void;
 }
 
@@ -66,6 +70,11 @@ const FOREIGN_NAME: LoginFailure = {
   failure: "forbidden",
   message:
     "Without a password, this port must be called as localhost or by a loopback address, and not by a web page.",
+};
+
+const USERS_UNKNOWN: LoginFailure = {
+  failure: "unavailable",
+  message: "This node has found no leader since it started.",
 };
 
 const TOKEN_FAILURES: Readonly<Record<TokenFailure, LoginFailure>> = {
@@ -108,6 +117,17 @@ export class ApiLogin {
   ) {
     this.isLocal = isLoopbackAddress(remoteAddress);
     if (this.isLocal && access.users.areOptional) this.isKnown = true;
+  }
+
+  /**
+   * Call this before a request is judged. `held`: the node is about to learn the current users, and calls `again` then. A request of the manager
+   * that changes nothing is served without a leader.
+   */
+  awaitUsers(again: () => void, right?: Right): "held" | LoginFailure | undefined {
+    const { userFetch } = this.access;
+    if (userFetch === undefined) return undefined;
+    if (userFetch.holds(userFetch.isForData || (right !== "view" && right !== "login"), again)) return "held";
+    return userFetch.isForData ? USERS_UNKNOWN : undefined;
   }
 
   identify(headers: LoginHeaders): User | LoginFailure {

@@ -31,7 +31,12 @@ export class KnownUsers {
     return { version: this.ahead.at(-1)?.version ?? this.version, rows };
   }
 
-  /** Takes the state that this node has stored. */
+  /** The complete state. */
+  get committed(): Pick<UserChanges, "version" | "rows"> {
+    return { version: this.version, rows: this.rows };
+  }
+
+  /** Takes a committed state. */
   replace(version: ByteString, rows: UserChanges["rows"]): void {
     this.version = version;
     this.rows = new Map(rows);

@@ -1,7 +1,7 @@
 // The database of a node, as every protocol gets it: its groups, transactions over them, users and settings. It knows no protocol.
 import type { TableCommand, UserFile, UserSource } from "../access/index";
 import type { Clock, ClusterLevel, Scheduler, SeededRandom, Tracer } from "../base/index";
-import type { Forwarder, LeaderWaits } from "../dispatch/index";
+import type { Forwarder, LeaderWaits, Receiver } from "../dispatch/index";
 import type { Evaluator, KeyEvents, Placement } from "../kv/index";
 import { DataLimit } from "../kv/index";
 import type { Storage } from "../storage/index";
@@ -24,6 +24,7 @@ import { redisParameters } from "./settings/redis-parameters";
 import { SharedSettings } from "./settings/shared-settings";
 import { AccessControl } from "./users/access-control";
 import { MissedChanges } from "./users/missed-changes";
+import { USERS_SERVICE, UserFetch } from "./users/user-fetch";
 
 export interface DatabaseOptions {
   readonly nodeId: number;
@@ -96,6 +97,8 @@ export class Database {
   feeds: Feeds | undefined;
   /** The storage may have failed, so nothing may use it unasked. */
   isStopped = false;
+  /** Set while a member that has started may not know the current users. Every protocol lets it hold requests back. */
+  userFetch: UserFetch | undefined;
   /** The nodes that were connected at the last tick. */
   private greeted: readonly number[] = [];
   private cancelTick: (() => void) | undefined;
@@ -168,10 +171,40 @@ export class Database {
     this.scheduleTick();
   }
 
+  get lacksUsers(): boolean {
+    return this.userFetch !== undefined;
+  }
+
+  /** For a member that has not led since its start. Call this before clients can connect. */
+  fetchUsers(): void {
+    const { options } = this;
+    this.userFetch = new UserFetch(options, options.network!.forwarder.calls, (fetched) => {
+      this.refresh();
+      if (fetched !== undefined) {
+        this.access.fetched(fetched.version, new Map(fetched.users));
+        this.sharedSettings.take(fetched.settings);
+      }
+      this.userFetch = undefined;
+    });
+    this.userFetch.start();
+  }
+
+  /** Other nodes are about to connect. */
+  offerServices(receiver: Receiver): void {
+    receiver.offer(USERS_SERVICE, (_, answer) => {
+      if (this.isStopped || !this.options.evaluator.available) return answer(undefined);
+      this.refresh();
+      const { version, rows } = this.access.committedUsers;
+      answer({ version, users: [...rows], settings: this.sharedSettings.all });
+    });
+    for (const protocol of this.protocols) protocol.offerServices?.(receiver);
+  }
+
   /** Resolves when the protocols have ended their connections. */
   async close(): Promise<void> {
     this.isStopped = true;
     this.dataLimit.stop();
+    this.userFetch?.stop();
     this.cancelTick?.();
     const closed = this.protocols.map(async (protocol) => protocol.close?.());
     for (const { evaluator } of this.options.placement.all) evaluator?.doubt?.giveUp();

@@ -1,5 +1,5 @@
 // The part of a protocol that lives on every node, as the database and the node see it. A protocol implements only the hooks that it needs.
-import type { UsersListener } from "../access/index";
+import type { User, UsersListener } from "../access/index";
 import type { ByteString } from "../base/index";
 import type { Receiver } from "../dispatch/index";
 import type { Evaluator, NotReady, GroupSession } from "../kv/index";
@@ -37,8 +37,8 @@ export interface Protocol {
   /** Another node has sent a message that the database does not handle itself. */
   receive?(message: BusMessage): void;
   readonly userListener?: UsersListener;
-  /** Clients have connected before this node knew of a password. */
-  requireLogins?(): void;
+  /** This user's clients have logged in before the node knew that their credentials were revoked. */
+  requireLogins?(user: User, hadPassword: boolean): void;
   /** A setting has changed of which the protocol may keep a copy. */
   limitsChanged?(): void;
 

@@ -106,6 +106,7 @@ export class Node {
     this.diskHealth?.start();
     loadRedisTable(config, database);
     database.start();
+    if (!this.isAlone && this.options.standby === undefined) database.fetchUsers();
     tellOfStoredSettings(database, logger);
   }
 
@@ -236,8 +237,10 @@ export class Node {
     if (placement.standby !== undefined) return this.storageFailure?.message;
     if (this.diskHealth?.isLeftBehind === true) return "this node's disk does not answer";
     const isPlaced = catalog.routes.catalog.groups.some(({ replicas }) => replicas !== undefined);
-    if (isPlaced) return whyMostAreLeaderless(placement.all);
-    return whyNotReady(first.evaluator, this.cluster?.view) ?? whyOneIsLeaderless(placement.all);
+    const reason = isPlaced
+      ? whyMostAreLeaderless(placement.all)
+      : (whyNotReady(first.evaluator, this.cluster?.view) ?? whyOneIsLeaderless(placement.all));
+    return reason ?? (this.database.lacksUsers ? "this node does not know the current users yet" : undefined);
   }
 
   get isDamaged(): boolean {

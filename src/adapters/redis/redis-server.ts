@@ -369,8 +369,8 @@ export class RedisServer implements ConnectionServer, Protocol {
     return calls;
   }
 
-  requireLogins(): void {
-    for (const client of this.clients.values()) client.authenticated = false;
+  requireLogins(user: User, hadPassword: boolean): void {
+    this.userListener.endLogins(user, hadPassword);
   }
 
   /** Accepts a new connection. The simulation calls this with its own sockets. */

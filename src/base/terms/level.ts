@@ -87,6 +87,8 @@ export const Level = {
   clientMemory: 7,
   /** The row that decides a planned switch. */
   decidedSwitch: 7,
+  /** A member that starts asks the leader of group 1 for the users. */
+  fetchedUsers: 8,
   /** Strings with patches, and strings in chunks that are not longer than one. */
   stringPatches: 8,
 } as const;

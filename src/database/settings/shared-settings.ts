@@ -52,6 +52,11 @@ export class SharedSettings {
     return (broadcasts.areWanted || this.committed.size > 0) && mayShare;
   }
 
+  /** The committed values. */
+  get all(): readonly StoredSetting[] {
+    return Array.from(this.committed.values(), ({ name, value, version }) => ({ name, value, version }));
+  }
+
   /** The names of the parameters whose stored values differ from the node's options, by which of the two counts. */
   get differences(): Record<"stored" | "configured", readonly ByteString[]> {
     const differing = [...this.committed.values()].filter(
@@ -115,7 +120,7 @@ export class SharedSettings {
   /** A node has connected. If it is new, it would otherwise be without the password until it has all data of group 1. */
   greet(node: number): void {
     if (this.committed.size === 0) return;
-    this.options.broadcasts.tell(node, { kind: "sharedSettings", settings: [...this.committed.values()] });
+    this.options.broadcasts.tell(node, { kind: "sharedSettings", settings: this.all });
   }
 
   /** Two parameters may be names of one setting, so the values are set in the order of their changes. */

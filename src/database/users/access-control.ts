@@ -158,6 +158,16 @@ export class AccessControl {
     this.options.broadcasts.tell(node, { kind: "users", changes });
   }
 
+  get committedUsers(): Pick<UserChanges, "version" | "rows"> {
+    return this.known.committed;
+  }
+
+  /** The leader has told this node all committed users. */
+  fetched(version: ByteString, rows: UserChanges["rows"]): void {
+    if (version > this.known.version)
+      this.options.missedChanges.taking(version, () => this.replace(version, rows));
+  }
+
   /** Reads the stored users if they are newer than those in memory. */
   refresh(): void {
     const version = this.storedVersion();
@@ -175,7 +185,10 @@ export class AccessControl {
 
   private readAgain(): void {
     const version = this.storedVersion();
-    const rows = version === "" ? this.unstored : readAllUsers(this.options.storage, GROUP);
+    this.replace(version, version === "" ? this.unstored : readAllUsers(this.options.storage, GROUP));
+  }
+
+  private replace(version: ByteString, rows: UserChanges["rows"]): void {
     this.keepDefaultUser({ version, rows });
     this.known.replace(version, rows);
     this.useKnown();

@@ -1,14 +1,18 @@
-// A node that was down, or is new, hears of a password only after it has opened its ports. As in Redis, a client that has connected before a
-// password was set stays logged in. But clients of such a node have connected after that, so they must log in.
+// A node that was down, or is new, hears of some changes only after it has opened its ports. As in Redis, a client that has logged in before a
+// password was changed stays logged in. But clients of such a node have logged in after that, so their logins end.
 import { bytesOf, timeInEra } from "../../base/index";
 import type { ByteString, Clock } from "../../base/index";
+import type { UserRules, Users } from "../../access/index";
 import { VERSION_BYTES } from "../../storage/index";
 import type { Protocol } from "../protocol";
 
 interface Server {
-  readonly access: { readonly users: { readonly areOptional: boolean } };
+  readonly access: { readonly users: Users };
   readonly protocols: readonly Pick<Protocol, "requireLogins">[];
+  readonly lacksUsers: boolean;
 }
+
+type Credentials = Pick<UserRules, "isEnabled" | "needsNoPassword" | "passwords">;
 
 export class MissedChanges {
   private readonly startedMs: number;
@@ -30,10 +34,24 @@ export class MissedChanges {
 
   /** Runs `take`, which makes a change count on this node. */
   taking(version: ByteString, take: () => void): void {
-    const { access, protocols } = this.server;
-    const wasOpen = access.users.areOptional;
+    const { access, lacksUsers, protocols } = this.server;
+    if (!lacksUsers && !this.includes(version)) return take();
+    const before = access.users.all.map((user) => {
+      const { isEnabled, needsNoPassword, passwords } = user.rules;
+      return { user, isEnabled, needsNoPassword, passwords };
+    });
     take();
-    if (!wasOpen || access.users.areOptional || !this.includes(version)) return;
-    for (const protocol of protocols) protocol.requireLogins?.();
+    for (const { user, ...old } of before) {
+      // This brings the default user's password up to date.
+      if (access.users.get(user.name) === undefined || stillAdmits(user.rules, old)) continue;
+      for (const protocol of protocols) protocol.requireLogins?.(user, !old.needsNoPassword);
+    }
   }
+}
+
+/** Whether every login that `old` has allowed would still succeed. */
+function stillAdmits(now: Credentials, old: Credentials): boolean {
+  if (!old.isEnabled || !now.isEnabled) return !old.isEnabled;
+  if (now.needsNoPassword || old.needsNoPassword) return now.needsNoPassword;
+  return old.passwords.every((password) => now.passwords.includes(password));
 }

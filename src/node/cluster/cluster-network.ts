@@ -149,7 +149,7 @@ export class ClusterNetwork {
   /** Opens the port for other nodes, and runs the commands of their clients. */
   async listen(database: Database): Promise<void> {
     this.database = database;
-    for (const protocol of database.protocols) protocol.offerServices?.(this.options.receiver);
+    database.offerServices(this.options.receiver);
     await this.links.listen();
     this.options.directory.tell(this.row);
   }

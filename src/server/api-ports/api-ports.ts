@@ -48,7 +48,7 @@ function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptio
   const whyUnhealthy = (): string | undefined => node.storageFailure?.message;
   const held = portShare(config);
   const http = { whyUnhealthy, logger, tracer, limits: { ...HTTP_LIMITS, ...held } };
-  const loadDataRoutes = () => router.routes(accessOf(node, clock, "http"), held);
+  const loadDataRoutes = () => router.routes(accessOf(node, clock, "http", true), held);
   return [
     {
       name: "kv",
@@ -192,7 +192,7 @@ export class ApiPorts {
         warn(`Another node on this host may use its default, ${port}.`);
         continue;
       }
-      const access = accessOf(this.node, this.options.clock, api.via);
+      const access = accessOf(this.node, this.options.clock, api.via, DATA_PORTS.includes(name));
       const opened = new ApiPort({
         newLogin: (address, known) => new ApiLogin(access, address, known),
         certificates,
@@ -227,11 +227,17 @@ function sharesItsHost({ cluster }: FullNode, config: ServerConfig): boolean {
   return [...hosts].some(([id, host]) => machineOf(id) !== config.nodeId && host === own);
 }
 
-function accessOf(node: FullNode, clock: Clock, via: AuditEvent["via"]): ApiAccess {
+const DATA_PORTS: readonly string[] = ["kv", "dynamodb", "router"];
+
+function accessOf(node: FullNode, clock: Clock, via: AuditEvent["via"], isForData: boolean): ApiAccess {
   const { access } = node.database;
   return {
     users: access.users,
     throttle: access.throttle,
+    get userFetch() {
+      const { userFetch } = node.database;
+      return userFetch && { isForData, holds: userFetch.holds.bind(userFetch) };
+    },
     tokens: node.access.tokens,
     audit: node.access.audit.record,
     denied(call, address) {

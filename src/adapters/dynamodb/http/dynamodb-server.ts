@@ -10,7 +10,7 @@ import { HTTP_LIMITS, HttpConnections, TurnEndReplies, closeIfStranger } from ".
 import type { HttpConnection } from "../../../ports/index";
 import { ACTIONS } from "../actions/all-actions";
 import { DynamoDbApi } from "../dynamodb-api";
-import { DynamoError } from "../store/index";
+import { DynamoError, unavailable } from "../store/index";
 import type { TaskScope } from "../store/index";
 import { callerOf } from "./callers";
 import { Exchange } from "./exchange";
@@ -110,7 +110,14 @@ export class DynamoDbServer {
     const target = String(request.headers["x-amz-target"] ?? "");
     const action = request.method === "POST" ? ACTIONS.get(target) : undefined;
     const { login } = connection;
-    const caller = callerOf(request, login, this.keys, this.scope.clock.wallMs(), isNamedOrigin);
+    const early = login.awaitUsers(() => {
+      if (!request.socket.destroyed) this.requested(request, response, connection);
+    });
+    if (early === "held") return;
+    const caller =
+      early === undefined
+        ? callerOf(request, login, this.keys, this.scope.clock.wallMs(), isNamedOrigin)
+        : unavailable(early.message);
     const exchange = new Exchange(this.scope, request, response, action, !login.isKnown);
     if (caller instanceof DynamoError) {
       if (++connection.failedLogins >= MAX_FAILED_LOGINS) request.socket.destroy();

@@ -91,7 +91,9 @@ export class GrpcServer {
     const connection: Connection = { session, login, resets, hasWideWindows: false, failedLogins: 0 };
     this.sessions.add(session);
     session.on("close", () => this.sessions.delete(session));
-    session.on("stream", (stream, headers) => this.called(connection, stream, headers));
+    session.on("stream", (stream, headers) =>
+      this.called(connection, stream.on("error", ignoreReset), headers),
+    );
   }
 
   /** Tells clients to go elsewhere, and lets their open calls finish. */
@@ -109,12 +111,13 @@ export class GrpcServer {
   }
 
   private called(connection: Connection, stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
-    stream.on("error", ignoreReset);
     const { scope } = this;
     const { login, resets, session } = connection;
     const method = this.methods.get(headers[":path"] ?? "");
     headers.host = headers[":authority"] ?? headers.host;
-    const user = login.identify(headers);
+    const again = (): void => (stream.destroyed ? undefined : this.called(connection, stream, headers));
+    const user = login.awaitUsers(again) ?? login.identify(headers);
+    if (user === "held") return;
     if ("failure" in user) {
       this.refuse(stream, method, statusOfLogin(user), user.message);
       if (++connection.failedLogins >= MAX_FAILED_LOGINS) session.destroy();

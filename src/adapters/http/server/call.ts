@@ -1,7 +1,7 @@
 // One request, from its headers to its reply.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Span } from "../../../base/index";
-import type { LoginFailure, LoginHeaders, Right, User } from "../../../access/index";
+import type { ApiLogin, LoginFailure, LoginHeaders, Right, User } from "../../../access/index";
 import type { CallStatistics, Logger } from "../../../observability/index";
 import { HttpError } from "./http-error";
 
@@ -10,6 +10,7 @@ export interface HttpLogin<U = User> {
   readonly remoteAddress: string;
   /** Some request of this connection has logged in. */
   readonly isKnown: boolean;
+  readonly awaitUsers?: ApiLogin["awaitUsers"];
   /** The caller, if it has the right. A promise is only for credentials that the connection has not shown before. */
   authorize(headers: LoginHeaders, right: Right): U | LoginFailure | Promise<U | LoginFailure>;
 }

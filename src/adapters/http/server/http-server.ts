@@ -199,9 +199,12 @@ export class HttpServer<U extends object = User> {
       closeIfStranger(call.login, call.response);
       return proceed(undefined);
     }
-    const user = login.authorize(request.headers, right);
-    if (user instanceof Promise) user.then(proceed).catch((error: unknown) => call.fail(error));
-    else proceed(user);
+    const judge = (): void => {
+      const user = login.awaitUsers?.(judge, right) ?? login.authorize(request.headers, right);
+      if (user instanceof Promise) user.then(proceed).catch((error: unknown) => call.fail(error));
+      else if (user !== "held") proceed(user);
+    };
+    judge();
   }
 
   /** undefined if the connection has closed. */

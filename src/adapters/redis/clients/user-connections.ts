@@ -13,10 +13,17 @@ export class UserConnections implements UsersListener {
   constructor(private readonly server: Server) {}
 
   deleted(user: User): void {
+    this.endLogins(user, true);
+  }
+
+  /** A library sends its password only when it connects. So the connection ends, unless its client has sent none and only runs commands. */
+  endLogins(user: User, hadPassword: boolean): void {
+    const { defaultUser } = this.server.access.users;
     for (const client of this.clientsOf(user)) {
-      client.user = this.server.access.users.defaultUser;
+      if (!client.authenticated && user === defaultUser) continue;
+      client.user = defaultUser;
       client.authenticated = false;
-      client.finishAndClose();
+      if (hadPassword || user !== defaultUser || isListening(client)) client.finishAndClose();
     }
   }
 
@@ -24,8 +31,7 @@ export class UserConnections implements UsersListener {
     const wasDisabled = before.isEnabled && !user.rules.isEnabled;
     if (user.allowsAll && !wasDisabled) return;
     for (const client of this.clientsOf(user)) {
-      const isListening = client.isSubscribed || client.isMonitor || waitsForData(client);
-      if (isListening && (wasDisabled || !this.mayListen(client))) client.finishAndClose();
+      if (isListening(client) && (wasDisabled || !this.mayListen(client))) client.finishAndClose();
     }
   }
 
@@ -56,6 +62,10 @@ export class UserConnections implements UsersListener {
         ),
     );
   }
+}
+
+function isListening(client: ClientContext): boolean {
+  return client.isSubscribed || client.isMonitor || waitsForData(client);
 }
 
 function waitsForData({ unblock, isStandIn }: ClientContext): boolean {

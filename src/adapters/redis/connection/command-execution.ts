@@ -2,7 +2,7 @@
 // the connection is suspended: no later command runs until this one has ended. command-evaluation.ts shows what a command may wait for.
 import { assert, waiting } from "../../../base/index";
 import type { Retries } from "../../../dispatch/index";
-import { effectsTooLarge } from "../../../kv/index";
+import { effectsTooLarge, hasUsableReplica } from "../../../kv/index";
 import type { Evaluator, Steps } from "../../../kv/index";
 import {
   ERR_NOT_PROPOSED,
@@ -12,6 +12,7 @@ import {
 } from "../dispatch-errors";
 import type { Pipeline } from "../forwarding/pipeline";
 import type { Command, EvaluatedFunction } from "../table/context";
+import { refusalOf } from "./admission";
 import { CommandEndings } from "./command-endings";
 import { CommandEvaluation } from "./command-evaluation";
 import { CommandForwarding } from "./command-forwarding";
@@ -68,6 +69,7 @@ export class CommandExecution extends CommandEndings {
     this.current = command;
     this.evaluation.forgetDraws();
     const definition = command.spec.function;
+    if (this.connection.server.database.userFetch !== undefined && this.holdsForUsers(command)) return;
     if (!command.isShort) {
       this.connection.server.accounting.settle(this.connection);
       if (command.spec.name === "exec") this.keeper.beforeExec();
@@ -85,6 +87,36 @@ export class CommandExecution extends CommandEndings {
     if (steps !== undefined) this.runSteps(command, steps);
     else if (command.publishes) this.published(command);
     else this.executed(command, 0);
+  }
+
+  /** Suspends the connection if its node has yet to learn the current users. */
+  awaitsUsers(needsLeader: boolean, again: () => void): boolean {
+    const { connection } = this;
+    let resume = (): void => undefined;
+    if (connection.isStandIn || connection.isRequest) return false;
+    if (!connection.server.database.userFetch!.holds(needsLeader, () => resume())) return false;
+    const wait = (given: () => void): void => {
+      resume = given;
+    };
+    this.suspend(wait, () => (connection.isClosing ? undefined : again()));
+    return true;
+  }
+
+  /** No group has a leader. The command must not wait for one with a login that may be outdated. */
+  private holdsForUsers(command: Command): boolean {
+    const { connection } = this;
+    const definition = command.spec.function;
+    if (definition.kind !== "evaluated" || connection.isStandIn || connection.isRequest) return false;
+    const { acceptsStaleReads, placement, server, site } = connection;
+    if (acceptsStaleReads && command.isRead && hasUsableReplica(placement, site, server.nodeId)) return false;
+    const again = (): void => {
+      const refusal = refusalOf(connection, command, connection.args);
+      if (refusal === undefined) this.runAgain(command);
+      else this.ended(command, refusal);
+    };
+    if (definition.withoutLeader?.(connection) === true) this.executed(command, 0);
+    else if (!this.awaitsUsers(true, again)) this.notRun(command);
+    return true;
   }
 
   // The next three are separate methods, so that `run` creates no closures.

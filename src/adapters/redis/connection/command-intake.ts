@@ -53,6 +53,7 @@ export class CommandIntake {
     // Not every command is placed.
     client.spansGroups = false;
     if (pipeline !== undefined && this.follows(pipeline)) return;
+    if (server.database.userFetch !== undefined && execution.awaitsUsers(false, () => this.take())) return;
     server.statistics.commandsTotal++;
     const command = server.table.resolve(args);
     if (command === undefined) {

@@ -118,7 +118,10 @@ interface NodeServices
   extends
     Pick<Shared, "clock" | "diskSpace" | "evaluator" | "nodeId" | "random" | "scheduler" | "storage">,
     Pick<Database, "access"> {
-  readonly database: Pick<Database, "dataLimit" | "parameters" | "sharedSettings" | "startedAtMs">;
+  readonly database: Pick<
+    Database,
+    "dataLimit" | "parameters" | "sharedSettings" | "startedAtMs" | "userFetch"
+  >;
   readonly program: Program;
   readonly ports: Pick<Ports, "api" | "port" | "tlsPort">;
   readonly checkpoints: Checkpoints;
