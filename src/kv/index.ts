@@ -57,6 +57,7 @@ export {
   parseWithKeySets,
 } from "./ownership/ownership-row";
 export type { Incoming, Outgoing, OwnershipRow } from "./ownership/ownership-row";
+export { JoinedView } from "./long/joined-view";
 export { OwnedView } from "./long/owned-view";
 export type { ReadView } from "./long/owned-view";
 export {

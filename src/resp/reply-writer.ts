@@ -55,7 +55,7 @@ export class ReplyWriter {
   private bytes: Buffer = NO_BYTES;
   private position = 0;
 
-  constructor(private readonly pool: OutputBlockPool) {}
+  constructor(readonly pool: OutputBlockPool) {}
 
   /** The number of bytes written but not yet taken. Also a mark for `rollback`. */
   get length(): number {

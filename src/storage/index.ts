@@ -42,6 +42,8 @@ export {
   needsStamp,
   orderedKeyOfRow,
   slotOfRow,
+  databaseOfRow,
+  withDatabase,
   slotOffset,
   stamped,
   stampedKey,

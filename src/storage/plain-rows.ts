@@ -2,7 +2,7 @@
 // database, and each one is locked and watched by itself. This file knows the parts of them that other rooms need: what decides the
 // owner of a row, and where its commit time stands. README.md, "Key spaces", has the layout.
 import type { ByteString } from "../base/index";
-import { VERSION_BYTES, u32String } from "./keys";
+import { VERSION_BYTES, getU32String, u32String } from "./keys";
 import { MetaField, Space, kindOfSpace } from "./row-kinds";
 import { versionBytes } from "./value-header";
 
@@ -34,6 +34,20 @@ export function slotOffset(key: ByteString): number | undefined {
 export function slotOfRow(key: ByteString): number | undefined {
   const at = slotOffset(key);
   return at === undefined ? undefined : (key.charCodeAt(at) << 8) | key.charCodeAt(at + 1);
+}
+
+/** In the rows of a Redis key, the physical database stands before the slot. */
+const DATABASE_BYTES = 4;
+
+export function databaseOfRow(key: ByteString): number {
+  return getU32String(key, slotOffset(key)! - DATABASE_BYTES);
+}
+
+/** The key that the row has in another physical database. */
+export function withDatabase(key: ByteString, database: number): ByteString {
+  if (databaseOfRow(key) === database) return key;
+  const end = slotOffset(key)!;
+  return key.slice(0, end - DATABASE_BYTES) + u32String(database) + key.slice(end);
 }
 
 /** The ordered key to which a row belongs. undefined for all other rows. */

@@ -61,6 +61,10 @@ export class PinnedReader implements Reader {
     this.nowMs = view.nowMs;
   }
 
+  get hasMissed(): boolean {
+    return this.missingRows.size + this.missingPages.size > 0;
+  }
+
   /** Fetches everything that reads have missed. */
   load(arrived: () => void): void {
     const { rows, pages, view } = this;

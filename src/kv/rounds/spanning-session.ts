@@ -5,7 +5,7 @@
 // host's physical databases. A *guest* may have other ids for them, so its keys are translated.
 import { assert, slotOf, slotOfString } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import { getU32String, slotOffset, slotOfRow, u32String } from "../../storage/index";
+import { databaseOfRow, slotOfRow, withDatabase } from "../../storage/index";
 import type { SlotSample, ValueHeader } from "../../storage/index";
 import type { Splice } from "../batches/batch";
 import type { StoredHash } from "../hash-fields/stored-fields";
@@ -28,9 +28,6 @@ export interface SpannedGroup {
 export interface SlotOwners<Group> {
   siteOf(slot: number): { readonly evaluator: Group | undefined };
 }
-
-/** In the key of a row, the physical database stands before the slot. */
-const DATABASE_BYTES = 4;
 
 export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implements Session {
   /** The host comes first. */
@@ -89,7 +86,7 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
   }
 
   private rowIn(session: GroupSession, key: ByteString): ByteString {
-    return session === this.host ? key : withDatabase(key, this.idIn(session, databaseOf(key)));
+    return session === this.host ? key : withDatabase(key, this.idIn(session, databaseOfRow(key)));
   }
 
   // ── Keys ──────────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -251,7 +248,7 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
     const lower = this.rowIn(session, from);
     const page = session.scan(lower, this.rowIn(session, to), limits);
     if (page === notReady || lower === from) return page;
-    const back = (key: ByteString): ByteString => withDatabase(key, databaseOf(from));
+    const back = (key: ByteString): ByteString => withDatabase(key, databaseOfRow(from));
     return { ...page, keys: page.keys.map(back), next: page.next && back(page.next) };
   }
 
@@ -382,14 +379,4 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
 
 function needsAllGroups(): never {
   assert(false, "a command on all keys runs as a transaction");
-}
-
-function databaseOf(key: ByteString): number {
-  return getU32String(key, slotOffset(key)! - DATABASE_BYTES);
-}
-
-function withDatabase(key: ByteString, database: number): ByteString {
-  if (databaseOf(key) === database) return key;
-  const end = slotOffset(key)!;
-  return key.slice(0, end - DATABASE_BYTES) + u32String(database) + key.slice(end);
 }

@@ -11,7 +11,8 @@ import type { DataContext } from "../table/data-context";
  */
 export function* readPinned(context: DataContext, run: (reader: Reader) => Steps): Steps {
   const { connection, session } = context;
-  if (connection.transaction.isRunning) return yield* run(session);
+  // A value that is built ahead has its views already.
+  if (connection.transaction.isRunning || context.reader !== session) return yield* run(context.reader);
   const view = yield* answerOf<PinnedView | undefined>((done) => connection.evaluator.views.pin(done));
   assert(view !== undefined, "a long write whose leadership is lost takes no further step");
   try {

@@ -2,7 +2,7 @@
 import type { ByteString, Span } from "../../../base/index";
 import type { TrackedClient } from "../tracking/tracked-client";
 import type { KeyWait } from "../blocking/key-wait";
-import type { StagedCopy, WantedCopy } from "../table/data-context";
+import type { StagedValue, WantedValue } from "../table/data-context";
 
 /** A command that is traced, until it has its reply. */
 export interface CommandTrace {
@@ -69,8 +69,8 @@ export class ClientState {
   /** The present command has reached for keys of other groups. It will be taken back, and a transaction will run it again. */
   reachesFar = false;
   outgrowsReply = false;
-  wantedCopy: WantedCopy | undefined = undefined;
-  stagedCopy: StagedCopy | undefined = undefined;
+  wantedValue: WantedValue | undefined = undefined;
+  stagedValue: StagedValue | undefined = undefined;
   /** CLIENT PAUSE holds the present command back. */
   isHeld = false;
   /** The client has closed its side of the connection. It still reads replies, but a command must not wait for ever. */

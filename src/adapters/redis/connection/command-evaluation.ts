@@ -9,7 +9,7 @@
 //      │                               ├─ many long reads run ──▶ wait ──▶ evaluate again
 //      │                               └─ leadership is lost ──▶ wait for a leader ──▶ evaluate again
 //      ├─ a blocking command finds nothing ──▶ wait for data ──▶ evaluate again
-//      ├─ copies a large value to another group of this node ──▶ stage its rows ──▶ evaluate again
+//      ├─ makes a large value from other groups of this node ──▶ stage its rows ──▶ evaluate again
 //      ├─ its groups cannot all take part ──▶ transaction ───▶ reply
 //      ├─ another node leads ──▶ forward ────────────────────▶ reply
 //      ├─ the same, and the client accepts stale reads ──▶ long read of this node's data ──▶ reply
@@ -24,7 +24,7 @@ import { passesBusyScript, whenIdleOrPassing } from "./busy-groups";
 import type { CommandEndings } from "./command-endings";
 import type { CommandForwarding } from "./command-forwarding";
 import { ALL_GROUPS } from "./command-site";
-import { copyAhead } from "./copies-ahead";
+import { stageAhead } from "./values-ahead";
 import type { ExecutingClient } from "./executing-client";
 import { holdingOf, runStepsInTurn, tooLong } from "./first-turn";
 import type { TooLong } from "./first-turn";
@@ -215,7 +215,7 @@ export class CommandEvaluation {
       evaluator.session.defersElements = readsOneMember(command);
     }
     this.momentIsRead = true;
-    if (sites !== undefined) connection.wantedCopy = undefined;
+    if (sites !== undefined) connection.wantedValue = undefined;
     const hasAllGroups = sites === undefined || connection.include(sites);
     const outcome = hasAllGroups ? this.runInTurn(definition, attempt, sites !== undefined) : tooLong;
     if (connection.session !== evaluator.session) {
@@ -323,10 +323,10 @@ export class CommandEvaluation {
 
   private runLongOverGroups(command: Command): void {
     const { connection, execution } = this;
-    const copying = copyAhead(connection, command);
-    if (copying === undefined) return execution.transact(command);
+    const staging = stageAhead(connection, command);
+    if (staging === undefined) return execution.transact(command);
     execution.suspend(
-      (resume) => runLocally(connection, copying, () => resume()),
+      (resume) => runLocally(connection, staging, () => resume()),
       () => execution.runAgain(command),
     );
   }

@@ -1,7 +1,7 @@
 // The client and the server, as the commands on values see them. They cannot reach users, other clients, the cluster or the
 // socket. context.ts has the services that other families may ask for.
 import type { Arguments, ReplyWriter } from "../../../resp/index";
-import type { Evaluator, Reader, Session } from "../../../kv/index";
+import type { Evaluator, Reader, Session, Steps } from "../../../kv/index";
 import type { LiveSettings } from "../../../database/index";
 import type { ByteString, ClusterLevel, SeededRandom } from "../../../base/index";
 import type { ValueHeader } from "../../../storage/index";
@@ -29,6 +29,8 @@ export interface DataContext {
   readonly session: Session;
   /** Only reads data. The same as `session`, except in a long read. */
   readonly reader: Reader;
+  /** Set while a value is built ahead. It gets the result instead of the key. */
+  readonly keepResult?: (built: BuiltValue) => void;
 }
 
 export interface DataServer {
@@ -57,9 +59,11 @@ export interface DataClient {
   hasWaited: boolean;
   /** The reply of the present command will exceed its limit. A long write is taken back at its next pause. */
   outgrowsReply: boolean;
-  /** Set by a command that is about to copy the rows of a value. In another group, they may be copied ahead (connection/copies-ahead.ts). */
-  wantedCopy: WantedCopy | undefined;
-  stagedCopy: StagedCopy | undefined;
+  /** The keys of the present command lie in several groups. */
+  spansGroups: boolean;
+  /** Set by such a command if it makes a value, which may then be built ahead (connection/values-ahead.ts). */
+  wantedValue: WantedValue | undefined;
+  stagedValue: StagedValue | undefined;
   /** The evaluator of the command's group, if this node has one. */
   readonly evaluator: Pick<Evaluator, "leadershipTerm" | "views">;
   /** `isRunning`: the command is part of EXEC or of a script. */
@@ -68,15 +72,25 @@ export interface DataClient {
   sendsDirectly(parts: readonly Buffer[]): boolean;
 }
 
-export type WantedCopy = Readonly<
-  Record<"from" | "to", { readonly logical: number; readonly key: ByteString }>
->;
+/** A value that a command makes from its other keys. */
+export interface WantedValue {
+  readonly logical: number;
+  /** The argument that names its key. */
+  readonly keyAt: number;
+  /** Reads the other keys through `reader`, and puts only rows of a new incarnation. Returns undefined after an error. */
+  build(context: DataContext): Steps<BuiltValue | undefined>;
+}
 
-export interface StagedCopy {
-  /** Counts this copy, and the earlier ones that were in vain. */
+export interface BuiltValue {
+  readonly header: Omit<ValueHeader, "expiryMs">;
+  readonly event?: { readonly eventClass: number; readonly name: string };
+}
+
+export interface StagedValue {
+  /** Counts this try, and the earlier ones that were in vain. */
   readonly tries: number;
-  /** The version of the staged rows, if they are still a true copy. The present evaluation must then put their header. */
-  take(wanted: WantedCopy): Pick<ValueHeader, "versionMs" | "versionCounter"> | undefined;
+  /** The value, if the keys that it was made from are unchanged. The present evaluation must then put its header. */
+  take(reader: Reader): BuiltValue | undefined;
   /** Leaves the rows to the sweeper. */
   end(): void;
 }

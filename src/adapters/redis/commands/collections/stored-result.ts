@@ -1,7 +1,10 @@
 // The end of commands such as SINTERSTORE, whose result replaces the value of a key.
 import { fitsHeader, fitsResult } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import type { DataContext } from "../../table/data-context";
+import { loaded } from "../../../../kv/index";
+import type { Steps } from "../../../../kv/index";
+import { staging } from "../../table/rows";
+import type { BuiltValue, DataContext, DataEvaluation } from "../../table/data-context";
 import type { ValuePlace } from "../types/stored-value";
 import { NotificationClass, notify } from "../key-events";
 
@@ -19,6 +22,8 @@ export function storeResult(
   event: string,
 ): void {
   const { reply, session } = context;
+  if (context.keepResult !== undefined)
+    return context.keepResult({ header: result, event: { eventClass, name: event } });
   if (result.length > 0) {
     if (header !== null) session.abandonElements(database, key, header);
     session.putHeader(database, key, { ...result, expiryMs: 0 });
@@ -28,4 +33,26 @@ export function storeResult(
     notify(context, NotificationClass.generic, "del", key);
   }
   reply.integer(result.length);
+}
+
+/** A command that ends with `storeResult` for the key in its first argument. Over several groups, a large result is built ahead. */
+export function storingResult(run: (context: DataContext) => Steps): DataEvaluation {
+  function* build(context: DataContext): Steps<BuiltValue | undefined> {
+    const kept: BuiltValue[] = [];
+    yield* run({ ...context, keepResult: (built) => void kept.push(built) });
+    return kept[0];
+  }
+  function* overGroups(context: DataContext): Steps {
+    const { args, connection, session } = context;
+    connection.wantedValue = { logical: connection.database, keyAt: 1, build };
+    const [database, key] = [session.database(connection.database), args.string(1)];
+    const header = connection.stagedValue && (yield* loaded(() => session.header(database, key)));
+    const built = connection.stagedValue?.take(session);
+    if (header === undefined || built?.event === undefined) return yield* run(context);
+    storeResult(context, { database, key, header }, built.header, built.event.eventClass, built.event.name);
+  }
+  return staging((context) => {
+    const { spansGroups, transaction } = context.connection;
+    return spansGroups && !transaction.isRunning ? overGroups(context) : run(context);
+  });
 }

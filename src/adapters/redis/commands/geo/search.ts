@@ -5,7 +5,7 @@ import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
 import { PackedCursor } from "../../../../storage/index";
-import type { DataContext, DataFunction } from "../../table/data-context";
+import type { DataContext } from "../../table/data-context";
 import { eachParts } from "../collections/counted-tree/leaf-parts";
 import type { LeafPart } from "../collections/counted-tree/leaf-parts";
 import { withResultSize } from "../sorted-sets/result-size";
@@ -32,7 +32,7 @@ interface FoundPlace {
   readonly distanceM: number;
 }
 
-export function search(form: SearchForm, event = "georadiusstore"): DataFunction {
+export function search(form: SearchForm, event = "georadiusstore"): (context: DataContext) => Steps {
   return function* (context) {
     const { args, reply, server } = context;
     const set = yield* loaded(() => readSortedSet(context, form.keyAt));

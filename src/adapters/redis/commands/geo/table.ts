@@ -1,6 +1,7 @@
 // The table of commands for places. They are stored in sorted sets, so there is no type of their own.
-import { Access, Flags, evaluated, inGroup, key, twoKeys, staging } from "../../table/rows";
+import { Access, Flags, evaluated, inGroup, key, twoKeys } from "../../table/rows";
 import type { Keys, Row } from "../../table/rows";
+import { storingResult } from "../collections/stored-result";
 import type { KeySpecification } from "../../table/context";
 import { positionsAt } from "../../table/command-keys";
 import type { DataCommand, DataContext } from "../../table/data-context";
@@ -45,7 +46,7 @@ export const GEO_COMMANDS: readonly DataCommand[] = inGroup("geo", [
     -8,
     Flags.add,
     twoKeys(Access.overwrite, Access.read),
-    staging(search({ keyAt: 2, targetAt: 1 }, "geosearchstore")),
+    storingResult(search({ keyAt: 2, targetAt: 1 }, "geosearchstore")),
   ),
   storing("georadius", -6, AROUND_POSITION),
   evaluated("georadius_ro", -6, Flags.read, key(Access.read), search(AROUND_POSITION)),

@@ -11,13 +11,14 @@ import {
   CHUNK_BYTES,
   getU32String,
   ValueType,
+  changedHeader,
   companionOf,
   hasElementRows,
   hasFieldTimes,
   stringRowKeys,
 } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import type { DataContext } from "../../table/data-context";
+import type { BuiltValue, DataContext } from "../../table/data-context";
 import { STEP_BYTES } from "../pace";
 import { readPinned } from "../pinned-read";
 import { elementsOf } from "../strings/string-values";
@@ -42,10 +43,10 @@ export function* copyElements(
   const { connection, session } = context;
   const { type, encoding, expiryMs, length, rest } = source;
   if (!hasElementRows(source)) return { type, encoding, expiryMs, length, rest, ...session.newVersion() };
-  if (!connection.transaction.isRunning) {
-    connection.wantedCopy = { from, to };
-    const staged = connection.stagedCopy?.take(connection.wantedCopy);
-    if (staged !== undefined) return { type, encoding, expiryMs, length, rest, ...staged };
+  if (connection.spansGroups && !connection.transaction.isRunning) {
+    connection.wantedValue = { logical: to.logical, keyAt: 2, build: (ahead) => copyAhead(ahead, from, to) };
+    const staged = connection.stagedValue?.take(session);
+    if (staged !== undefined) return { ...staged.header, expiryMs };
   }
   const isLarge = length > (type === ValueType.string ? STEP_BYTES : ROW_PAGE.maxRows);
   if (isLarge) yield "long";
@@ -59,6 +60,20 @@ export function* copyElements(
   const rows = (reader: Reader): Steps => copyAllRows(session, reader, copy, prefix, target);
   yield* isLarge ? readPinned(context, rows) : rows(session);
   return copy;
+}
+
+function* copyAhead(
+  { reader, session }: DataContext,
+  from: KeyPlace,
+  to: KeyPlace,
+): Steps<BuiltValue | undefined> {
+  const database = reader.database(from.logical);
+  const source = yield* loaded(() => reader.header(database, from.key));
+  if (source === null) return undefined;
+  const header = changedHeader(source, session.newVersion());
+  const target = elementsOf(session.database(to.logical), to.key, header);
+  yield* copyAllRows(session, reader, source, elementsOf(database, from.key, source), target);
+  return { header };
 }
 
 /** The rows of a string have known keys, so they are copied as bytes, without a scan. */
@@ -78,7 +93,7 @@ function* copyChunks(session: Session, source: ValueHeader, prefix: ByteString, 
 }
 
 /** Puts copies of all rows of a value. Their keys begin with `target` instead of `prefix`. */
-export function* copyAllRows(
+function* copyAllRows(
   writer: Pick<RowWriter, "put">,
   reader: Reader,
   header: ValueHeader,

@@ -46,7 +46,7 @@ export function showing(operation: SetOperation): DataFunction {
   };
 }
 
-export function storing(operation: SetOperation, event: string): DataFunction {
+export function storing(operation: SetOperation, event: string): (context: DataContext) => Steps {
   return function* (context) {
     const { args, connection } = context;
     const sets = yield* lookUpAll(context, [ValueType.set], 2, args.count);
@@ -70,7 +70,7 @@ export function storing(operation: SetOperation, event: string): DataFunction {
           ? "stage"
           : true;
       });
-    yield* isLong ? readPinned(context, build) : build(session);
+    yield* isLong ? readPinned(context, build) : build(context.reader);
 
     const header = yield* loaded(() => session.header(database, key));
     const result = { type: ValueType.set, ...version, length: builder.length, ...builder.finish() };

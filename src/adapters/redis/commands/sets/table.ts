@@ -13,8 +13,8 @@ import {
   keyRange,
   twoKeys,
   sharing,
-  staging,
 } from "../../table/rows";
+import { storingResult } from "../collections/stored-result";
 import { lengthCommand } from "../lookup";
 import { sadd, sismember, smismember, smove, srem } from "./sets";
 import { smembers, sscan } from "./set-contents";
@@ -39,21 +39,21 @@ export const SET_COMMANDS: readonly DataCommand[] = inGroup("set", [
     -3,
     Flags.add,
     keyAnd(Access.update, keyRange(Access.read, 2)),
-    staging(storing(intersection, "sinterstore")),
+    storingResult(storing(intersection, "sinterstore")),
   ),
   evaluated(
     "sunionstore",
     -3,
     Flags.add,
     keyAnd(Access.overwrite, keyRange(Access.read, 2)),
-    staging(storing(union, "sunionstore")),
+    storingResult(storing(union, "sunionstore")),
   ),
   evaluated(
     "sdiffstore",
     -3,
     Flags.add,
     keyAnd(Access.overwrite, keyRange(Access.read, 2)),
-    staging(storing(difference, "sdiffstore")),
+    storingResult(storing(difference, "sdiffstore")),
   ),
   evaluated("sintercard", -3, Flags.read, countedKeys(Access.read, 1), sintercard),
   evaluated(

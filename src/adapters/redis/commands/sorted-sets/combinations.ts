@@ -7,7 +7,7 @@ import type { Reader, Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
 import { ValueType } from "../../../../storage/index";
 import { ERR_LIMIT_NEGATIVE, ERR_NOT_INTEGER, ERR_SYNTAX, ERR_WEIGHT, noInputKeys } from "../../errors";
-import type { DataContext, DataFunction } from "../../table/data-context";
+import type { DataContext } from "../../table/data-context";
 import { matchesAmong, unmatched } from "../collections/member-lookup";
 import type { Matches } from "../collections/member-lookup";
 import { ranksOf } from "../collections/named-runs";
@@ -209,7 +209,7 @@ function workOf(operation: Operation, inputs: readonly Input[]): number {
   );
 }
 
-export function combination(operation: Operation, outcome: Outcome): DataFunction {
+export function combination(operation: Operation, outcome: Outcome): (context: DataContext) => Steps {
   const name = `z${operation}${{ reply: "", store: "store", count: "card" }[outcome]}`;
   const countAt = outcome === "store" ? 2 : 1;
   function* answer(

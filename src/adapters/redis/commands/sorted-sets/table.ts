@@ -11,9 +11,9 @@ import {
   keyAnd,
   keyRange,
   twoKeys,
-  staging,
   sharing,
 } from "../../table/rows";
+import { storingResult } from "../collections/stored-result";
 import type { DataCommand } from "../../table/data-context";
 import { lengthCommand } from "../lookup";
 import { blockingPop, multiPop } from "../collections/multi-pops";
@@ -46,7 +46,7 @@ export const SORTED_SET_COMMANDS: readonly DataCommand[] = inGroup("sorted-set",
   evaluated("zrevrangebyscore", -4, Flags.read, key(Access.read), range("score", true)),
   evaluated("zrangebylex", -4, Flags.read, key(Access.read), range("member", false)),
   evaluated("zrevrangebylex", -4, Flags.read, key(Access.read), range("member", true)),
-  evaluated("zrangestore", -5, Flags.add, twoKeys(Access.overwrite, Access.read), staging(zrangestore)),
+  evaluated("zrangestore", -5, Flags.add, twoKeys(Access.overwrite, Access.read), storingResult(zrangestore)),
   evaluated("zremrangebyrank", 4, Flags.write, key(Access.delete), sharing(removeRange("rank"))),
   evaluated("zremrangebyscore", 4, Flags.write, key(Access.delete), sharing(removeRange("score"))),
   evaluated("zremrangebylex", 4, Flags.write, key(Access.delete), sharing(removeRange("member"))),
@@ -60,9 +60,9 @@ export const SORTED_SET_COMMANDS: readonly DataCommand[] = inGroup("sorted-set",
   evaluated("zinter", -3, Flags.read, INPUTS, combination("inter", "reply")),
   evaluated("zdiff", -3, Flags.read, INPUTS, combination("diff", "reply")),
   evaluated("zintercard", -3, Flags.read, INPUTS, combination("inter", "count")),
-  evaluated("zunionstore", -4, Flags.add, TARGET_AND_INPUTS, staging(combination("union", "store"))),
-  evaluated("zinterstore", -4, Flags.add, TARGET_AND_INPUTS, staging(combination("inter", "store"))),
-  evaluated("zdiffstore", -4, Flags.add, TARGET_AND_INPUTS, staging(combination("diff", "store"))),
+  evaluated("zunionstore", -4, Flags.add, TARGET_AND_INPUTS, storingResult(combination("union", "store"))),
+  evaluated("zinterstore", -4, Flags.add, TARGET_AND_INPUTS, storingResult(combination("inter", "store"))),
+  evaluated("zdiffstore", -4, Flags.add, TARGET_AND_INPUTS, storingResult(combination("diff", "store"))),
   evaluated("zrandmember", -2, Flags.read, key(Access.read), zrandmember, Tips.varying),
   evaluated("zscan", -3, Flags.read, key(Access.read), zscan, Tips.varying),
 ]);

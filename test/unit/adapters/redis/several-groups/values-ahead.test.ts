@@ -1,4 +1,4 @@
-// RENAME and COPY of a large value between groups with one leader stage its rows ahead, and need no transaction.
+// RENAME, COPY and the STORE commands between groups with one leader stage the rows of a large value ahead, and need no transaction.
 import { slotOfString } from "../../../../../src/base/index";
 import { deleteOrphans } from "../../../../../src/kv/sweeper/orphans";
 import type { Reply } from "../../../../../src/resp/index";
@@ -160,4 +160,50 @@ test("if the client leaves, writers go on, and the sweeper gets the rows", () =>
     0,
     true,
   ]);
+});
+
+describe("a STORE command", () => {
+  const THIRD = keyOf(1, "third");
+
+  test.each<[Words, number, Words, Reply]>([
+    [["SUNIONSTORE", TO, FROM, THIRD], COUNT + 1, ["SISMEMBER", TO, "extra"], 1],
+    [["SDIFFSTORE", TO, FROM, THIRD], COUNT - 1, ["SISMEMBER", TO, "m7"], 0],
+    [["ZUNIONSTORE", TO, 2, FROM, THIRD, "WEIGHTS", 2, 5], COUNT + 1, ["ZSCORE", TO, "m7"], "7"],
+    [["ZINTERSTORE", TO, 1, FROM], COUNT, ["ZRANGE", TO, 0, 1], ["m0", "m1"]],
+    [["ZUNIONSTORE", TO, 2, TO, FROM], COUNT + 1, ["ZSCORE", TO, "old"], "1"],
+  ])("%j lets other keys of its groups be written", (words, length, question, answer) => {
+    const scene = new Scene();
+    const { other } = scene;
+    other.call("SADD", THIRD, "m7", "extra");
+    other.call("SADD", TO, "old");
+    scene.begin(...words);
+    expect([1, 2, 3].map((group) => other.call("SET", keyOf(group, "other"), 1))).toEqual(["OK", "OK", "OK"]);
+    expect(other.call("SMEMBERS", TO)).toEqual(["old"]);
+    expect([scene.reply(), other.call(...question), scene.transactions]).toEqual([length, answer, 0]);
+  });
+
+  test("is made again if a source changes", () => {
+    const scene = new Scene().begin("SUNIONSTORE", TO, FROM, THIRD);
+    scene.other.call("EVAL", `return redis.call('SADD', '${THIRD}', 'late')`, 1, `{${THIRD}}`);
+    expect(scene.reply()).toBe(COUNT + 1);
+  });
+
+  test("leaves out a source that has expired meanwhile", () => {
+    const scene = new Scene();
+    scene.other.call("SADD", THIRD, "extra");
+    scene.other.call("PEXPIRE", THIRD, 2000);
+    scene.begin("SUNIONSTORE", TO, FROM, THIRD).cluster.pass(2000);
+    expect(scene.reply()).toBe(COUNT);
+  });
+
+  test("reads a database whose id is not its number", () => {
+    const scene = new Scene();
+    const { other } = scene;
+    other.call("SADD", THIRD, "extra");
+    other.call("SWAPDB", 0, 5);
+    other.call("SELECT", 5);
+    scene.slow.call("SELECT", 5);
+    expect(scene.begin("SUNIONSTORE", TO, FROM, THIRD).reply()).toBe(COUNT + 1);
+    expect(other.call("SMEMBERS", TO)).toHaveLength(COUNT + 1);
+  });
 });
