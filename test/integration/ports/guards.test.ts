@@ -8,7 +8,7 @@ import { request as httpsRequest } from "node:https";
 import type { RequestOptions } from "node:https";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
+import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { eventually } from "../../cluster/deadlines";
 import { basic } from "../router/router-client";
@@ -16,13 +16,14 @@ import { BasaltProcess, ENTRY, temporaryDirectory } from "../support/basalt-proc
 import { KvClient } from "../support/kv-client";
 import type { KvClientOptions } from "../support/kv-client";
 import { RedisClient } from "../support/redis-client";
+import { LateClient } from "./late-client";
 
 const PORTS = ["kv", "dynamodb", "router", "manager"].flatMap((name) => [`--${name}-port`, "0"]);
 const LIST_TABLES = { "x-amz-target": "DynamoDB_20120810.ListTables" };
 
 const directory = temporaryDirectory("guards");
 const processes: BasaltProcess[] = [];
-const clients: KvClient[] = [];
+const clients: { close(): void }[] = [];
 
 async function start(...flags: readonly string[]): Promise<BasaltProcess> {
   const path = join(directory.path, String(processes.length));
@@ -33,8 +34,9 @@ async function start(...flags: readonly string[]): Promise<BasaltProcess> {
 }
 
 function kvClient({ ports }: BasaltProcess, options: KvClientOptions = {}): KvClient {
-  clients.push(new KvClient(ports["kv"]!, options));
-  return clients.at(-1)!;
+  const client = new KvClient(ports["kv"]!, options);
+  clients.push(client);
+  return client;
 }
 
 /** The status and the body, on a new connection. With `ca`, that has TLS. */
@@ -120,37 +122,42 @@ test("a gRPC stream ends when its user is deleted or disabled, or gets another p
   expect(watchers.get("kept")).toHaveLength(1);
 });
 
-// From version 1.67 on, the HTTP/2 library of a busy client ends the connection itself, when it reads a thousand frames for calls that
-// it has given up. No server can prevent that.
-const CLIENT_BEARS_LATE_ANSWERS = Number(process.versions["nghttp2"]!.split(".")[1]) < 67;
+test("thousands of deadlines that a busy server misses end no other call", async () => {
+  const server = await start();
+  const client = kvClient(server);
+  const events: object[] = [];
+  client.watch({}, (event) => events.push(event));
+  await client.put("k", "v");
+  const [hasty, patient] = [new Set<string>(), new Set<string>()];
+  for (let round = 0; round < 3; round++) {
+    server.signal("SIGSTOP");
+    const calls = Array.from({ length: 700 }, () => client.call("RawKV/RawGet", { key: "k" }, 600));
+    const put = client.put("k", "v");
+    for (const { status } of await Promise.all(calls)) hasty.add(status);
+    server.signal("SIGCONT");
+    patient.add((await put).status);
+  }
+  hasty.delete("OK");
+  expect([[...hasty], [...patient], events.length]).toEqual([["DEADLINE_EXCEEDED"], ["OK"], 1]);
+});
 
-test.each(CLIENT_BEARS_LATE_ANSWERS ? ["server", "client"] : ["server"])(
-  "thousands of deadlines that a busy %s misses end no other call",
-  async (busy) => {
-    const server = await start();
-    const client = kvClient(server);
-    const events: object[] = [];
-    client.watch({}, (event) => events.push(event));
-    await client.put("k", "v");
-    const [hasty, patient] = [new Set<string>(), new Set<string>()];
-    for (let round = 0; round < 3; round++) {
-      if (busy === "server") server.signal("SIGSTOP");
-      const calls = Array.from({ length: 700 }, () => client.call("RawKV/RawGet", { key: "k" }, 600));
-      const put = client.put("k", "v");
-      if (busy === "client") {
-        // The calls leave, and their answers stay unread until the deadline has passed.
-        for (let turn = 0; turn < 2; turn++) await sleep(1);
-        await nextTurn();
-        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 700);
-      }
-      for (const { status } of await Promise.all(calls)) hasty.add(status);
-      server.signal("SIGCONT");
-      patient.add((await put).status);
-    }
-    hasty.delete("OK");
-    expect([[...hasty], [...patient], events.length]).toEqual([["DEADLINE_EXCEEDED"], ["OK"], 1]);
-  },
-);
+test("over a thousand resets of calls that were answered already end no other call", async () => {
+  const server = await start();
+  await kvClient(server).put("k", "v");
+  const client = new LateClient(server.ports["kv"]!);
+  clients.push(client);
+  const patient = client.begin(60_000);
+  for (let round = 0; round < 2; round++) {
+    const hasty = Array.from({ length: 700 }, () => client.begin(600));
+    for (const call of hasty) client.sendRequest(call);
+    await sleep(700);
+    for (const call of hasty) client.reset(call);
+  }
+  client.sendRequest(patient);
+  const hasEnded = (): boolean => client.isClosed || client.answered.has(patient);
+  await eventually(60_000, "the call gets no answer", () => hasEnded() || undefined);
+  expect([client.answered.has(patient), new Set(client.goAways)]).toEqual([true, new Set([0])]);
+});
 
 describe("with TLS", () => {
   const file = (name: string): string => join(directory.path, `${name}.pem`);

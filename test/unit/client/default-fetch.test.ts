@@ -5,7 +5,7 @@ import { promisify } from "node:util";
 const PROGRAM = `
   const { defaultFetch } = require(${JSON.stringify(require.resolve("../../../src/client/exchange"))});
   new Headers();
-  const name = Symbol.for("undici.globalDispatcher.1");
+  const name = [2, 1].map((version) => Symbol.for("undici.globalDispatcher." + version)).find((each) => each in globalThis);
   globalThis[name] = new globalThis[name].constructor({ headersTimeout: 1 });
   const waiting = [];
   const server = require("node:http").createServer((_, response) => waiting.push(response));

@@ -424,7 +424,8 @@ test.each([0, 1])(
       expect(nearest(0, copies.length).sort((one, other) => one - other)).toEqual(copies);
     };
     open(schema);
-    write(0, vectors.length, (key) => vectors[key]!);
+    // Several threads would insert a larger batch, in an order that differs between runs.
+    for (let first = 0; first < vectors.length; first += 50) write(first, 50, (key) => vectors[key]!);
     check(0);
     write(0, 10);
     check(10);
