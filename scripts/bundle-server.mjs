@@ -45,7 +45,7 @@ const code = outputFiles[0].text.replace(
 // A program may start a node at this moment.
 writeFileSync(`${BUNDLE}.fresh`, `// ${createHash("sha256").update(code).digest("hex")}\n${code}`);
 renameSync(`${BUNDLE}.fresh`, BUNDLE);
-execFileSync(process.execPath, [join(FOLDER, "embedded-loader.js"), "--only-load"], {
+execFileSync(process.execPath, [join(FOLDER, "embedded-loader.js"), "--store"], {
   env: {},
   stdio: "inherit",
 });

@@ -19,7 +19,6 @@ const READY_MS = 60_000;
 const LOOPBACKS: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", "::": "::1" };
 
 class EmbeddedServer implements NodeCalls {
-  hasReset = false;
   private controls: NodeControls | undefined;
 
   async start({ options, defaults }: StartRequest): Promise<StartedNode> {
@@ -51,7 +50,6 @@ class EmbeddedServer implements NodeCalls {
   }
 
   reset(): Promise<void> {
-    this.hasReset = true;
     return this.controls!.reset();
   }
 }
@@ -101,7 +99,8 @@ async function answerOf(server: NodeCalls, { id, name, argument }: Call): Promis
   }
 }
 
-export function serveProgram(): { readonly hasReset: boolean } {
+/** `started` is called when the call `start` has its answer. */
+export function serveProgram(started?: () => void): void {
   // A member with damaged files replaces its process to repair them (ProcessRestart), which closes the channel.
   if (process.send === undefined) {
     REAL_PROCESS.complain("Its files are damaged. A restart repairs them.");
@@ -110,6 +109,10 @@ export function serveProgram(): { readonly hasReset: boolean } {
   const server = new EmbeddedServer();
   // `dieWithParent` misses a program that has ended before that call.
   process.on("disconnect", () => process.kill(process.pid, "SIGKILL"));
-  process.on("message", (call: Call) => void answerOf(server, call).then((answer) => process.send!(answer)));
-  return server;
+  process.on("message", (call: Call) => {
+    void answerOf(server, call).then((answer) => {
+      process.send!(answer);
+      if (call.name === "start") started?.();
+    });
+  });
 }

@@ -1,6 +1,7 @@
 // Installs a package in a project, and runs the examples of docs/embedding.md with Jest, Vitest and node:test.
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { reportLine } from "../../../scripts/test-reporter/report-line";
 import { REPOSITORY, temporaryDirectory } from "../../integration/support/basalt-process";
 import { run } from "./programs";
 
@@ -47,9 +48,9 @@ test.each([
     { length: 8 },
     () => JSON.parse(inProject("node", "-e", TIMING)) as Record<string, number>,
   );
-  console.log(
-    name,
-    times.map(({ startMs, resetMs }) => `${startMs!.toFixed()} and ${resetMs!.toFixed()} ms`),
+  const shown = (key: string): string => times.map((each) => each[key]!.toFixed()).join(", ");
+  reportLine(
+    `${name} package: start() takes ${shown("startMs")} ms, and the first reset() ${shown("resetMs")} ms`,
   );
   const median = (key: string): number => times.map((each) => each[key]!).sort((a, b) => a - b)[4]!;
 

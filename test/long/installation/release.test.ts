@@ -1,6 +1,7 @@
 // Installs the package of `npm run release` on a Debian 12 that has only Node.js, and no network. Needs root.
 import { cpSync, existsSync } from "node:fs";
 import { join } from "node:path";
+import { reportLine } from "../../../scripts/test-reporter/report-line";
 import { REPOSITORY, temporaryDirectory } from "../../integration/support/basalt-process";
 import { makeDebianWithNode, runInDebian } from "./fresh-debian";
 import { run } from "./programs";
@@ -49,7 +50,7 @@ test("a release answers within 15 seconds on a Debian 12 that has only Node.js",
 
   const said = runInDebian(root, SESSION, { hasNetwork: false });
   const elapsedMs = Number(/first PONG after (\d+) ms/.exec(said)?.[1]);
-  console.log(`From the package to the first PONG: ${elapsedMs} ms`);
+  reportLine(`- from the package to the first PONG: ${elapsedMs} ms`);
   expect(said).toContain("\n[3]\n");
   expect(said).toContain("\n*2\n:1\n$4\nbook\n");
   expect(said).toContain('\n["Kings"]\n');
