@@ -8,6 +8,7 @@ export type CertificateState = "expiring" | "expired";
 interface WatchedFile {
   /** The option that names the file, without dashes. */
   readonly option: string;
+  readonly path: string | undefined;
   /** The contents in use, which a renewal replaces. */
   readonly pem: () => Buffer | undefined;
   /** The latest warning. */
@@ -29,9 +30,9 @@ export class CertificateExpiry {
   ) {}
 
   /** Does nothing for an option that has no file, or is watched already. */
-  watch(option: string, pem: WatchedFile["pem"]): void {
+  watch(option: string, path: string | undefined, pem: WatchedFile["pem"]): void {
     if (pem() === undefined || this.files.some((file) => file.option === option)) return;
-    this.files.push({ option, pem });
+    this.files.push({ option, path, pem });
     this.timer ??= setInterval(() => this.warn(), POLL_MS).unref();
     this.warn();
   }
@@ -66,7 +67,7 @@ export class CertificateExpiry {
       if (state === undefined) continue;
       const endMs = Math.min(...this.endsOf(file));
       this.logger[state === "expired" ? "error" : "warn"](
-        { validUntil: new Date(endMs).toISOString() },
+        { file: file.path, validUntil: new Date(endMs).toISOString() },
         `a certificate in the file of --${option} ${endMs <= atMs ? "has expired" : "expires soon"}: replace it`,
       );
     }

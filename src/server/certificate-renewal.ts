@@ -6,30 +6,36 @@ import type { OwnCertificate } from "../config/index";
 import type { Logger } from "../observability/index";
 
 const POLL_MS = 60_000;
+const AGAIN_MS = 1000;
+
+type Renewed = Pick<OwnCertificate, "whenRenewed">;
 
 /**
  * Returns the certificate that `read` returns. If the files change, the same object gets the new contents, and listeners of
  * `whenRenewed` are called. If the new files cannot work, the old ones stay in use, and the log says why.
  */
-export function renewed<T extends OwnCertificate>(read: () => T, logger: Logger, lookMs = POLL_MS): T {
+export function renewed<T extends object>(read: () => T, logger: Logger, lookMs = POLL_MS): T & Renewed {
   const listeners: (() => void)[] = [];
-  const files: T = { ...read(), whenRenewed: (listener: () => void) => void listeners.push(listener) };
-  let lastProblem = "";
-  setInterval(() => {
+  const files = { ...read(), whenRenewed: (listener: () => void) => void listeners.push(listener) };
+  const renew = (failed: (error: unknown) => void): void => {
     try {
       const found = read();
-      lastProblem = "";
       if (isSame(found, files)) return;
       Object.assign(files, found);
       for (const listener of listeners) listener();
       logger.info("the certificate was renewed");
     } catch (error) {
-      // A tool may be replacing the files at this moment, so only a lasting problem is reported.
-      const problem = errorText(error);
-      if (problem !== lastProblem) lastProblem = problem;
-      else logger.warn({ problem }, "the renewed certificate cannot be used; the old one stays in use");
+      failed(error);
     }
-  }, lookMs).unref();
+  };
+  const warn = (error: unknown): void =>
+    logger.warn(
+      { problem: errorText(error) },
+      "the renewed certificate cannot be used; the old one stays in use",
+    );
+  // A tool may be replacing the files at this moment, so only a second failure is reported.
+  const tryAgain = (): void => void setTimeout(() => renew(warn), Math.min(AGAIN_MS, lookMs)).unref();
+  setInterval(() => renew(tryAgain), lookMs).unref();
   return files;
 }
 

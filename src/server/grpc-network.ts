@@ -29,8 +29,8 @@ export async function loadNetwork(
   const { adminServices } = await import("../adapters/grpc/index.js");
   const given = readTlsFiles(config, clock.wallMs());
   const tls = given && renewed(() => readTlsFiles(config, clock.wallMs()) ?? given, logger);
-  expiry.watch("tls-cert", () => tls?.certificate);
-  expiry.watch("tls-ca", () => tls?.authority);
+  expiry.watch("tls-cert", config.tlsCert, () => tls?.certificate);
+  expiry.watch("tls-ca", config.tlsCa, () => tls?.authority);
   const secrets = clusterSecretsOf(config);
   checkProtection(config);
   return {

@@ -38,7 +38,7 @@ export function redisCertificates(
     userField: config.redisTlsClientsUser === "off" ? undefined : config.redisTlsClientsUser,
   });
   const files = renewed(read, logger);
-  expiry.watch(isOwn ? "redis-tls-cert" : "tls-cert", () => files.certificate);
-  expiry.watch("redis-tls-ca", () => files.clientAuthority);
+  expiry.watch(isOwn ? "redis-tls-cert" : "tls-cert", certificate, () => files.certificate);
+  expiry.watch("redis-tls-ca", redisTlsCa, () => files.clientAuthority);
   return files;
 }

@@ -30,12 +30,12 @@ export async function startRouter(config: RouterConfig, logger: Logger): Promise
   const { catalogMirror: mirrorUrl, cluster: seeds, user, password } = config;
   if (seeds.length === 0 && mirrorUrl === "")
     throw badOption("Give --cluster with the router ports of some nodes, or --catalog-mirror.");
-  const [certificates, tls] = [portCertificates(config, logger), nodeTls(config)];
+  const [certificates, tls] = [portCertificates(config, logger), renewed(() => nodeTls(config), logger)];
   const expiry = new CertificateExpiry(config.certificateWarning, { wallMs: Date.now }, logger);
-  expiry.watch("api-tls-cert", () => certificates?.certificate);
-  expiry.watch("api-tls-ca", () => certificates?.clientAuthority);
-  expiry.watch("tls-cert", () => tls.cert);
-  expiry.watch("tls-ca", () => tls.ca);
+  expiry.watch("api-tls-cert", config.apiTlsCert, () => certificates?.certificate);
+  expiry.watch("api-tls-ca", config.apiTlsCa, () => certificates?.clientAuthority);
+  expiry.watch("tls-cert", config.tlsCert, () => tls.cert);
+  expiry.watch("tls-ca", config.tlsCa, () => tls.ca);
   const table = new CommandTable(ALL_COMMANDS);
   const mirror = mirrorUrl === "" ? undefined : await openMirror(mirrorUrl);
   const hasLogin = user !== "default" || password !== "";

@@ -15,7 +15,7 @@ function watching(option: string, contents: Buffer, nowMs: number) {
   const [now, lines] = [{ ms: nowMs, contents }, [] as string[]];
   const logger = pino({ level: "info" }, { write: (line: string) => void lines.push(line) });
   const expiry = new CertificateExpiry(14 * 86_400, { wallMs: () => now.ms }, logger);
-  expiry.watch(option, () => now.contents);
+  expiry.watch(option, "/etc/node.pem", () => now.contents);
   expiry.stop();
   return { expiry, now, lines };
 }
@@ -35,7 +35,7 @@ test("the log warns two weeks ahead, then daily, and at once when the certificat
     ["expiring", 3],
     ["expired", 4],
   ]);
-  expect(lines.at(-1)).toMatch(/2120-01-01.*--tls-cert has expired/);
+  expect(lines.at(-1)).toMatch(/"\/etc\/node.pem".*2120-01-01.*--tls-cert has expired/);
   const metrics = new Metrics();
   expiry.addMetrics(metrics);
   expect(await metrics.text()).toContain(`_expiry_timestamp_seconds{option="tls-cert"} ${END_MS / 1000}`);

@@ -1,11 +1,15 @@
 // New files of certificates are used without a restart, by both kinds of ports.
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { createServer } from "node:https";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import type { TLSSocket } from "node:tls";
 import { pino } from "pino";
 import type { OwnCertificate, TlsFiles } from "../../../src/config/index";
 import { OutputBlockPool } from "../../../src/resp/index";
+import { NodePools } from "../../../src/adapters/http/proxy/node-pools";
 import { listenTls } from "../../../src/adapters/redis/sockets/net-sockets";
 import { renewed } from "../../../src/server/certificate-renewal";
 import { FAST_CLOCK, connected, eventually, startNode, stopNodes } from "../peers/linked-node";
@@ -16,7 +20,7 @@ const pem = (name: string): Buffer => readFileSync(join(CERTIFICATES, `${name}.p
 const ownOf = (name: string): OwnCertificate => ({ certificate: pem(name), key: pem(`${name}-key`) });
 
 /** The files at first have the certificate "node". `replace` replaces it. */
-function files() {
+function files(lookMs = LOOK_MS) {
   let name = "node";
   const lines: string[] = [];
   const logger = pino({ level: "info" }, { write: (line: string) => void lines.push(line) });
@@ -27,7 +31,7 @@ function files() {
   const replace = (by: string): void => {
     name = by;
   };
-  return { given: renewed(read, logger, LOOK_MS), replace, lines };
+  return { given: renewed(read, logger, lookMs), replace, lines };
 }
 
 /** The serial number of the certificate that a server shows. */
@@ -50,6 +54,48 @@ test("a renewed certificate takes the place of the old one; a broken one does no
   replace("chained");
   await eventually(() => lines.some((line) => line.includes("was renewed")));
   expect(given.certificate).toEqual(pem("chained"));
+});
+
+test("files that cannot work are reported a second after the poll that finds them, unless they work by then", () => {
+  jest.useFakeTimers();
+  const { replace, lines } = files(60_000);
+  replace("broken");
+  jest.advanceTimersByTime(60_000);
+  replace("chained");
+  jest.advanceTimersByTime(1000);
+  replace("broken");
+  jest.advanceTimersByTime(60_000);
+  jest.useRealTimers();
+  expect(lines).toEqual([expect.stringContaining("was renewed"), expect.stringContaining("half a file")]);
+});
+
+test("a router shows its renewed certificate to the nodes", async () => {
+  const { certificate: cert, key } = ownOf("node");
+  const server = createServer(
+    { cert, key, requestCert: true, rejectUnauthorized: false },
+    ({ socket }, response) =>
+      response.setHeader("connection", "close").end((socket as TLSSocket).getPeerCertificate().serialNumber),
+  );
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  let name = "node";
+  const read = () => ({
+    cert: pem(name),
+    key: pem(`${name}-key`),
+    ca: pem("authority"),
+    checkServerIdentity: () => undefined,
+  });
+  const tls = renewed(read, pino({ level: "silent" }), LOOK_MS);
+  const pools = new NodePools({ connections: 1, tls });
+  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  try {
+    const first = await pools.get(url, "/", {});
+    name = "chained";
+    await eventually(() => tls.cert.equals(pem("chained")));
+    expect((await pools.get(url, "/", {})).text).not.toBe(first.text);
+  } finally {
+    await pools.close();
+    server.close();
+  }
 });
 
 /** Files in which only the trusted authorities change. `trust` resolves when they have been read again. */

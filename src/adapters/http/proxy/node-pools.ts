@@ -1,6 +1,6 @@
 // The connections of a router to the nodes. Each shard has a limited pool at each node, so a slow shard delays no other. Requests that
 // wait for data have pools of their own, because they may hold a connection for hours.
-import { Pool } from "undici";
+import { Pool, buildConnector } from "undici";
 import type { Dispatcher } from "undici";
 import { errorText } from "../../../base/index";
 
@@ -8,7 +8,13 @@ export interface NodePoolOptions {
   /** For each shard and node. */
   readonly connections: number;
   /** For https. Each part is in PEM. */
-  readonly tls: { readonly ca?: Buffer; readonly cert?: Buffer; readonly key?: Buffer };
+  readonly tls: {
+    readonly ca?: Buffer;
+    readonly cert?: Buffer;
+    readonly key?: Buffer;
+    /** Calls `listener` whenever these parts have new contents. */
+    readonly whenRenewed?: (listener: () => void) => void;
+  };
 }
 
 export type Headers = Record<string, string | undefined>;
@@ -47,8 +53,15 @@ export class NodePools {
   private readonly pools = new Map<string, Map<string, NodePool>>();
   private readonly failedMs = new Map<string, number>();
   private readonly pruning = setInterval(() => this.prune(), IDLE_MS).unref();
+  private connector: buildConnector.connector;
 
-  constructor(private readonly options: NodePoolOptions) {}
+  constructor(private readonly options: NodePoolOptions) {
+    const build = () => buildConnector({ ...options.tls, timeout: CONNECT_MS });
+    this.connector = build();
+    options.tls.whenRenewed?.(() => {
+      this.connector = build();
+    });
+  }
 
   /** `name` is a shard's id, "" for requests without a key, or WAITING. */
   of(url: string, name: string): NodePool {
@@ -101,7 +114,7 @@ export class NodePools {
       name === WAITING ? MAX_WAITING : name === CONTROL ? CONTROL_CONNECTIONS : this.options.connections;
     const dispatcher = new Pool(url, {
       connections,
-      connect: { ...this.options.tls, timeout: CONNECT_MS },
+      connect: (target, done) => this.connector(target, done),
       keepAliveTimeout: IDLE_MS,
       keepAliveMaxTimeout: IDLE_MS,
       // Each request has its own time limit.
