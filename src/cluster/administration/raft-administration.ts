@@ -34,7 +34,7 @@ interface Promotion extends Removal {
 }
 
 /** The nodes of the cluster, and the members of the groups besides group 1. The leader of group 1 asks it. */
-export type MemberDirectory = Omit<Membership, "nodes" | "isSettled" | "join">;
+export type MemberDirectory = Omit<Membership, "isReplaced" | "nodes" | "isSettled" | "join">;
 
 export interface RaftAdministrationOptions extends Needs<"scheduler" | "logger"> {
   readonly group: (id: number) => RaftGroup | undefined;

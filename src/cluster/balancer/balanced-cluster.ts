@@ -35,8 +35,8 @@ export interface Roster {
 export interface ClusterLayout {
   /** undefined: every node holds every shard. */
   readonly copies: number | undefined;
-  /** A machine has left the cluster. */
-  readonly hasShrunk?: boolean;
+  /** A recovery has given up a machine, and no other one has its id. */
+  readonly hasLostNodes?: boolean;
   readonly hasJob: boolean;
   /** When the balancer's latest job has failed or was cancelled. 0 if it has not. */
   readonly givenUpMs: number;

@@ -10,6 +10,7 @@ import { groupsOf } from "../jobs/job-plans";
 import type { Jobs } from "../jobs/jobs";
 import type { NodeDirectory } from "../nodes/node-directory";
 import type { NodeRow } from "../nodes/node-row";
+import type { Bans } from "../recovery/bans";
 import type { ReplicaControl } from "../replicas/replica-control";
 import type { BalancedCluster, Change, ClusterLayout, Roster } from "./balanced-cluster";
 
@@ -17,6 +18,7 @@ export interface CatalogClusterOptions {
   readonly first: Pick<RaftGroup, "configuration">;
   readonly directory: Pick<NodeDirectory, "nodes">;
   readonly catalog: Pick<ShardCatalog, "routes">;
+  readonly bans: Pick<Bans, "has">;
   readonly replicaControl: ReplicaControl;
   readonly jobs: Pick<Jobs, "list" | "submit" | "balancerGroups"> & Partial<Pick<Jobs, "isReadOnly">>;
 }
@@ -31,7 +33,7 @@ export class CatalogCluster implements BalancedCluster {
   }
 
   layout(): ClusterLayout {
-    const { first, replicaControl, jobs, catalog, directory } = this.options;
+    const { first, replicaControl, jobs, catalog, directory, bans } = this.options;
     const { factor, votingNodes, isPlacing } = replicaControl;
     const { routes, orderedRoutes } = catalog.routes.catalog;
     const ordered = new Set(orderedRoutes.map(({ group }) => group));
@@ -65,8 +67,10 @@ export class CatalogCluster implements BalancedCluster {
     const givenUpMs = latest?.state === "done" ? 0 : (latest?.endedMs ?? 0);
     // Nodes whose ids are too high for placement may outnumber the factor. Then every node still keeps every shard.
     const copies = isPlacing || votingNodes.length <= (factor ?? 0) ? factor : undefined;
-    const hasShrunk = [...directory.nodes.values()].some((row) => row.isRemoved && coreOf(row.node) === 1);
-    return { copies, hasShrunk, hasJob: !all.every(isFinished), givenUpMs, members, shards };
+    const hasLostNodes = [...directory.nodes.values()].some(
+      (row) => row.isRemoved && coreOf(row.node) === 1 && bans.has(row),
+    );
+    return { copies, hasLostNodes, hasJob: !all.every(isFinished), givenUpMs, members, shards };
   }
 
   async start(change: Change): Promise<string | undefined> {

@@ -111,8 +111,8 @@ export class Survey {
     const machines = machineCount(voting);
     // The balancer can put only one copy on each machine.
     const possible = layout.copies && Math.min(layout.copies, machines);
-    // Until a machine has left, one copy is enough for a server alone, and three for a cluster that has yet to grow.
-    const enough = layout.hasShrunk === true ? Infinity : machines > 1 ? SAFE_COPIES : 0;
+    // Three copies survive a loss, so they are healthy. So is a server alone, unless a recovery has left it so.
+    const enough = machines > 1 || layout.hasLostNodes === true ? SAFE_COPIES : 0;
     const wanted = Math.min(layout.copies ?? 0, enough);
     return {
       isOn: settings.mode === "on",

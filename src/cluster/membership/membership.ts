@@ -21,6 +21,8 @@ export interface MembershipOptions extends Needs<"replicas" | "scheduler" | "log
 
 const READ_TIMEOUT_MS = 5000;
 const WRITE_TIMEOUT_MS = 5000;
+/** Shorter than the timeout of an introduction. */
+const VERDICT_TIMEOUT_MS = 1000;
 /** How long an administrator waits for the groups besides group 1. They go on afterwards. */
 const FOLLOW_TIMEOUT_MS = 20_000;
 const SHOWN_GROUPS = 5;
@@ -96,6 +98,20 @@ export class Membership {
     const addressOf = (id: number): string => this.addressOf(id);
     const answer = await changeMembers(this.first, "addLearner", node, { scheduler, logger, addressOf });
     if ("refusal" in answer) throw notNow(answer.refusal.reason);
+  }
+
+  /**
+   * Whether the cluster has given a member's id to another directory. Incarnations have no order, so a node that lags would take the new
+   * directory for the old one. Only a leader with a lease can tell, and any other node says no.
+   */
+  async isReplaced({ node, incarnation }: Pick<NodeRow, "node" | "incarnation">): Promise<boolean> {
+    const { directory, scheduler } = this.options;
+    const { hasLease, status } = this.first;
+    const { lastIndex } = status;
+    if (!hasLease || !(await eventually(scheduler, VERDICT_TIMEOUT_MS, () => directory.reaches(lastIndex))))
+      return false;
+    const known = directory.nodes.get(node)?.incarnation ?? NOT_STARTED;
+    return known !== NOT_STARTED && known !== incarnation;
   }
 
   /** A first core that keeps every group would share its machine with each replica of a further core. */

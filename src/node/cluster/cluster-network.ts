@@ -237,11 +237,24 @@ export class ClusterNetwork {
       const isTaken = row?.isRemoved === false && !other.isFounded && !this.options.bans.has(row);
       return { ...this.meeting.hear(other), nodes: isTaken ? [row] : [] };
     }
+    if (other.isFounded && row !== undefined && row.incarnation !== other.incarnation)
+      await this.refuseReplaced(other);
     const outdated = this.starts.whyOutdated(other);
     if (outdated !== undefined) throw new BasaltError("OLD_COPY", outdated);
     this.refuseSecondProcess(other);
     this.search.hear(other.nodes);
     return { ...this.meeting.hear(other), nodes: [this.row, ...this.search.connected] };
+  }
+
+  /** The leader decides, because this node's row may be the outdated one. Without its answer, the caller asks again. */
+  private async refuseReplaced(other: Introduction): Promise<void> {
+    const { config, directory, group, membership } = this.options;
+    if (await membership.isReplaced(other)) throw new BasaltError("NODE_REMOVED", replacementOf(other.node));
+    const address = directory.latestAddressOf(group.leader);
+    if (address === "" || group.leader === config.nodeId || group.leader === other.node) return;
+    await this.links.introduce(address, "meet", other).catch((error: unknown) => {
+      if (!(error instanceof BasaltError) || error.code === "NODE_REMOVED") throw error;
+    });
   }
 
   /** For other members. */
@@ -387,4 +400,11 @@ export class ClusterNetwork {
 
 function removalOf(node: number): string {
   return `Node ${node} was removed from the cluster. It can join again with an empty data directory.`;
+}
+
+function replacementOf(node: number): string {
+  return (
+    `Node ${node} was replaced by a node with another data directory, so this one is out of date and may not take part. ` +
+    "Use the other directory. If that is lost, let the node join again with an empty one (--rejoin yes)."
+  );
 }

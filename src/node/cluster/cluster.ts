@@ -203,7 +203,13 @@ export class Cluster {
     options.receiver.offer(MOVE_SERVICE, options.moves.serve);
     const balancing = new Balancing({
       ...shared,
-      cluster: new CatalogCluster({ ...shared, first: group, jobs, replicaControl: placed.control }),
+      cluster: new CatalogCluster({
+        ...shared,
+        first: group,
+        jobs,
+        bans: options.bans,
+        replicaControl: placed.control,
+      }),
       mayLead: (node) => isConnected(node) && this.space.takesSnapshot(node) && !membership.isLeaving(node),
     });
     this.balancing = balancing;

@@ -12,6 +12,7 @@ import { RecoveryWorld } from "../recovery/recovery-world";
 import { REPLICA_CANARIES } from "../replicas/replica-canaries";
 import { ShardWorld } from "../shards/shard-world";
 import { LONE_STANDBY_CANARIES, STANDBY_CANARIES } from "../standby/standby-canaries";
+import { VOLUME_CANARIES } from "../volumes/volume-canaries";
 import { VolumeWorld } from "../volumes/volume-world";
 import { runSimulation } from "../world";
 
@@ -237,8 +238,8 @@ export const RECOVERY: Simulator = {
 /** Nodes with --rejoin come back with empty directories. */
 export const VOLUMES: Simulator = {
   name: "volumes",
-  canaries: [],
-  run: (seed) => new VolumeWorld(seed).run(),
+  canaries: VOLUME_CANARIES.map(({ name }) => ({ name, withinSeeds: 30 })),
+  run: (seed, canary) => withCanary(VOLUME_CANARIES, canary, () => new VolumeWorld(seed).run()),
 };
 
 export const SIMULATORS: readonly Simulator[] = [

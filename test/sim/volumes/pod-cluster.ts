@@ -46,10 +46,10 @@ export class PodCluster extends BareCluster {
     member.disk = new MemoryDisk();
   }
 
-  /** Starts a further, empty node with the id of a member. Nobody supervises it. */
-  addTwinOf(node: number): Member {
+  /** Starts a further node with the id of a member. Nobody supervises it. */
+  addTwinOf(node: number, disk = new MemoryDisk()): Member {
     const twin = new Member(node, this);
-    Object.assign(twin, { host: "twin", config: this.member(node).config }).boot();
+    Object.assign(twin, { host: "twin", disk, config: this.member(node).config }).boot();
     return twin;
   }
 

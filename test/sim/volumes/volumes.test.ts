@@ -1,6 +1,7 @@
 // The simulator of lost volumes, and schedules that few of its seeds reach.
 import { KNOWN_CLUSTER } from "../../../src/cluster/start/known-cluster";
 import { ReplyError } from "../../../src/resp/index";
+import { BareCluster } from "../recovery/bare-cluster";
 import type { Member } from "../recovery/bare-cluster";
 import { recover } from "../recovery/recovery-world";
 import { sumOfSeeds } from "../runner/seed-tests";
@@ -114,6 +115,44 @@ test("an empty node does not replace one with its id that still runs", () =>
     expect(cluster.member(3).disk.incarnation).toBe(incarnation);
   }));
 
+test.each([2, 3])(
+  "a directory that was replaced says so and stops, also if it reaches only node %d",
+  (reached) =>
+    withPods(3, 3, async (cluster) => {
+      const one = cluster.member(1);
+      const old = one.disk;
+      comeBackEmpty(cluster, 1);
+      await cluster.untilWhole();
+      one.end("kill");
+      await cluster.sleep(5000);
+      const twin = cluster.addTwinOf(1, old);
+      cluster.network.cut(1, 5 - reached);
+      // The log would call the other nodes unreachable after 1.5 s.
+      await cluster.until("it has stopped", () => twin.exit !== undefined, 1400);
+      expect(twin.exit).toMatchObject({
+        code: "NODE_REMOVED",
+        message: expect.stringMatching(/^Node 1 was replaced/),
+      });
+    }),
+);
+
+test("a node that has missed a replacement does not stop the new directory", () => {
+  const cluster = new PodCluster({ nodes: 5, config: { replicas: 5 } });
+  return cluster.run(async () => {
+    await cluster.found();
+    const [one, two] = cluster.members as [Member, Member];
+    await cluster.sleep(1000);
+    cluster.isolate(two);
+    comeBackEmpty(cluster, 1);
+    await cluster.until("node 1 has joined", () => !isOutside(one));
+    cluster.network.healAll();
+    for (const node of [3, 4, 5]) cluster.network.cut(2, node);
+    await cluster.sleep(10_000);
+    cluster.network.healAll();
+    await cluster.untilWhole();
+  });
+});
+
 test("a node may stop unless that costs a shard its majority", () =>
   withPods(3, 3, async (cluster) => {
     const [one, two, three] = cluster.members as [Member, Member, Member];
@@ -132,6 +171,22 @@ test("a node may stop unless that costs a shard its majority", () =>
     await cluster.sleep(50);
     expect(neededNodes(one)).toEqual([]);
   }));
+
+test("a cluster that has shrunk below its copies is healthy, except with two nodes", () => {
+  const cluster = new BareCluster({ nodes: 5, config: { replicas: 5 } });
+  return cluster.run(async () => {
+    await cluster.found();
+    const problems: string[][] = [];
+    while (cluster.running.length > 1) {
+      const leaving = cluster.running.find((member) => member !== cluster.leaderOf(1))!;
+      await cluster.remove(leaving.nodeId);
+      if (leaving.life !== undefined) leaving.end("kill");
+      await cluster.sleep(10_000);
+      problems.push(cluster.problems().map(({ text }) => text));
+    }
+    expect(problems).toEqual([[], [], ["the cluster has nodes for only 2 of 3 copies"], []]);
+  });
+});
 
 test("the note of a known cluster keeps its format", () => {
   expect(Buffer.from(KNOWN_CLUSTER.encode("a:7379"), "latin1").toString("hex")).toBe("010006613a37333739");

@@ -1,0 +1,21 @@
+// Bugs that the simulator of lost volumes must find. Each replaces one method for the length of a run.
+import { NOT_STARTED } from "../../../src/cluster/nodes/node-row";
+import { Release } from "../../../src/cluster/repair/release";
+import type { MethodCanary } from "../archives/archive-canaries";
+
+/** The node stays a voter of its groups, and any directory may join with its id. */
+function forgetDirectory(this: Release, node: number): Promise<void> {
+  const { directory } = this["options"];
+  const row = directory.nodes.get(node);
+  if (row !== undefined) directory.tell({ ...row, incarnation: NOT_STARTED });
+  return Promise.resolve();
+}
+
+export const VOLUME_CANARIES: readonly MethodCanary[] = [
+  {
+    name: "an empty node takes the earlier one's place as a voter",
+    owner: Release.prototype,
+    method: "release",
+    replacement: forgetDirectory,
+  },
+];
