@@ -156,7 +156,7 @@ test("over a thousand resets of calls that were answered already end no other ca
   client.sendRequest(patient);
   const hasEnded = (): boolean => client.isClosed || client.answered.has(patient);
   await eventually(60_000, "the call gets no answer", () => hasEnded() || undefined);
-  expect([client.answered.has(patient), new Set(client.goAways)]).toEqual([true, new Set([0])]);
+  expect([client.answered.has(patient), client.goAways.filter((code) => code !== 0)]).toEqual([true, []]);
 });
 
 describe("with TLS", () => {

@@ -11,7 +11,7 @@ import { BusySet, assert } from "../../../base/index";
 import type { Clock, Tracer } from "../../../base/index";
 import type { CallStatistics } from "../../../observability/index";
 import type { Method, StatusName } from "./method";
-import { ResetBudget } from "./reset-budget";
+import { RESET_LIMITS, ResetBudget } from "./reset-budget";
 import { ServerCall, respondWithStatus, statusOfLogin } from "./server-call";
 import type { CallConnection, CallLimits, CallScope } from "./server-call";
 
@@ -62,6 +62,7 @@ export class GrpcServer {
     settings: { maxConcurrentStreams: STREAMS_PER_CONNECTION, maxHeaderListSize: MAX_HEADER_BYTES },
     // In MB. Node's own limit would reset streams without a status, so `heldBytes` is reached first.
     maxSessionMemory: (2 * CALL_LIMITS.heldBytes) / MiB,
+    ...RESET_LIMITS,
   });
 
   constructor(
@@ -87,7 +88,7 @@ export class GrpcServer {
     this.http2.emit("connection", socket);
     const session = began;
     assert(session !== undefined, "a connection gets its session at once");
-    const resets = new ResetBudget(this.scope.clock, session);
+    const resets = RESET_LIMITS === undefined ? new ResetBudget(this.scope.clock, session) : undefined;
     const connection: Connection = { session, login, resets, hasWideWindows: false, failedLogins: 0 };
     this.sessions.add(session);
     session.on("close", () => this.sessions.delete(session));
@@ -134,7 +135,7 @@ export class GrpcServer {
     if (Number.isNaN(timeoutMs))
       return this.refuse(stream, method, "INVALID_ARGUMENT", "grpc-timeout is malformed.");
     if (scope.calls.size >= scope.limits.openCalls) {
-      resets.ended(resets.began(timeoutMs), false);
+      resets?.ended(resets.began(timeoutMs), false);
       return this.refuse(
         stream,
         method,

@@ -1,8 +1,11 @@
 // A client resets the stream of each call that it cancels, or whose deadline it has missed. Node's HTTP/2 takes 1,000 resets at once, and 33
 // more each second, for an attack. It then ends the connection with an error, and all its open calls fail. Node 20 cannot change these numbers.
 //
-// So a connection is retired before that, by an orderly GOAWAY. Its open calls go on, and Node no longer counts their resets. The client
-// opens a new connection for further calls, and repeats by itself those that had not been accepted.
+// Later versions get far higher numbers, and no budget. A retirement could harm them: nghttp2 1.68 takes a thousand frames that cross a GOAWAY
+// for an attack, too.
+//
+// On Node 20, a connection is retired before the limit, by an orderly GOAWAY. Its open calls go on, and Node no longer counts their resets.
+// The client opens a new connection for further calls, and repeats by itself those that had not been accepted.
 //
 // A reset may cross its answer, if the client, the network or the server is slow. Node counts such a reset, but does not report it. So an answer
 // counts as a reset, too, unless the client acknowledges a later PING before the call's deadline. One PING covers many answers.
@@ -11,6 +14,11 @@
 // Example: a PING leaves at 0 ms, and the server stands still until 700. A call with a timeout of 600 ms may have been reset by then.
 import type { ServerHttp2Session } from "node:http2";
 import type { Clock } from "../../../base/index";
+
+/** Options for Node's server; undefined if it has none. */
+export const RESET_LIMITS = process.versions.node.startsWith("20.")
+  ? undefined
+  : { streamResetBurst: 100_000, streamResetRate: 10_000 };
 
 /** For the counted resets and the calls that may still be reset. One read from the socket can bring the resets of all of those. */
 const BURST = 900;

@@ -33,7 +33,7 @@ export interface CallScope {
 /** The state that the calls of a connection share. */
 export interface CallConnection {
   readonly login: ApiLogin;
-  readonly resets: ResetBudget;
+  readonly resets: ResetBudget | undefined;
 }
 
 /** A call without a deadline waits this long for a leader. With a later deadline, it waits for the longer time at most. */
@@ -100,7 +100,7 @@ export class ServerCall implements Call {
     this.waitsSinceMs = scope.clock.monotonicMs();
     this.beganMs = this.waitsSinceMs;
     this.reader = new RequestReader(this, method.maxRequestBytes, (request) => this.received(request));
-    this.resetMs = connection.resets.began(timeoutMs);
+    this.resetMs = connection.resets?.began(timeoutMs);
     scope.calls.add(this);
     stream.on("data", (chunk: Buffer) => {
       if (this.phase === "receiving") this.reader.take(chunk);
@@ -261,7 +261,7 @@ export class ServerCall implements Call {
     this.reader.clear();
     this.request = undefined;
     this.work = undefined;
-    this.connection.resets.ended(this.resetMs, status === "CANCELLED" || status === "DEADLINE_EXCEEDED");
+    this.connection.resets?.ended(this.resetMs, status === "CANCELLED" || status === "DEADLINE_EXCEEDED");
     statistics.record(this.method.path, status, this.waitsSinceMs - this.beganMs);
   }
 

@@ -21,7 +21,7 @@ let logged: object[];
 
 const listener = createServer((socket) => {
   sockets.push(socket);
-  server.serve(socket, login as ApiLogin);
+  server.serve(socket, Object.assign(login, { awaitUsers: () => undefined }) as unknown as ApiLogin);
 });
 
 beforeAll(async () => {

@@ -12,6 +12,7 @@ import { status as Status } from "@grpc/grpc-js";
 import { ApiLogin, Users } from "../../../../src/access/index";
 import { GrpcServer } from "../../../../src/adapters/grpc/server/grpc-server";
 import type { Call, Method } from "../../../../src/adapters/grpc/server/method";
+import { RESET_LIMITS } from "../../../../src/adapters/grpc/server/reset-budget";
 import { CallStatistics, createLogger } from "../../../../src/observability/index";
 import { ApiPort } from "../../../../src/ports/index";
 import { SystemClock } from "../../../../src/server/event-loop";
@@ -182,7 +183,7 @@ test("the work of a call is cancelled by its deadline, by its client, and by a l
   expect(await call(newSession(), "Echo")).toBe("OK");
 });
 
-test("calls that may have waited beyond their deadlines retire their connection in order", async () => {
+test("calls that may have waited beyond their deadlines retire their connection in order, if Node's limit needs that", async () => {
   const clock = new SystemClock();
   let nowMs = 0;
   clock.monotonicMs = (): number => nowMs;
@@ -204,7 +205,10 @@ test("calls that may have waited beyond their deadlines retire their connection 
     await burst();
   }
   held[0]!.reply(Buffer.alloc(1));
-  expect([codes[0], await patient]).toEqual([constants.NGHTTP2_NO_ERROR, "OK"]);
+  expect([codes[0], await patient]).toEqual([
+    RESET_LIMITS === undefined ? constants.NGHTTP2_NO_ERROR : undefined,
+    "OK",
+  ]);
 });
 
 test("calls and bytes are limited, small calls pass large ones, and what ends makes room", async () => {
