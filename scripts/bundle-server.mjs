@@ -1,51 +1,73 @@
-// Puts the compiled server into one file, for `start()` (src/embedded/README.md). Finding and reading its 1,300 modules one by
-// one would take half of the time of a start. scripts/setup runs this after the compiler.
+// Puts the 1,600 modules of the compiled server into few files.
+//
+//    node scripts/bundle-server.mjs           one file for `start()`. Finding and reading the modules would take half of the time of a start
+//    node scripts/bundle-server.mjs FOLDER    one file for each process and thread of a release. npm's time to install grows with its files
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { build } from "esbuild";
 
-const FOLDER = resolve("build/src/cli");
-const BUNDLE = join(FOLDER, "embedded-bundle.js");
+const COMPILED = resolve("build/src");
+const BUNDLE = join(COMPILED, "cli/embedded-bundle.js");
+/** How a module names the program of a process or thread, such as `join(__dirname, "..", "main.js")`. */
+const PROGRAM = /\(__dirname, ((?:"[^"]+", )*"[^"]+\.js")\)/g;
 
-/** Modules find the addon, their threads and their data by `__dirname`, so each keeps its own. */
-const ownFolders = {
-  name: "own-folders",
-  setup(bundler) {
-    bundler.onLoad({ filter: /\.js$/ }, ({ path }) => {
-      const way = JSON.stringify(relative(FOLDER, dirname(path)));
-      const code = readFileSync(path, "utf8");
-      return { contents: code.replaceAll("__dirname", `require("node:path").join(__dirname, ${way})`) };
-    });
-  },
-};
+/** Returns the programs that the modules name, too. */
+async function bundle(entry, options) {
+  const programs = [];
+  // Modules find the addon, their threads and their data by `__dirname`, so each keeps its own.
+  const load = ({ path }) => {
+    const way = JSON.stringify(relative(dirname(entry), dirname(path)));
+    const code = readFileSync(path, "utf8");
+    for (const [, parts] of code.matchAll(PROGRAM))
+      programs.push(join(dirname(path), ...JSON.parse(`[${parts}]`)));
+    return { contents: code.replaceAll("__dirname", `require("node:path").join(__dirname, ${way})`) };
+  };
+  const { outputFiles } = await build({
+    entryPoints: [entry],
+    bundle: true,
+    platform: "node",
+    packages: "external",
+    plugins: [{ name: "own-folders", setup: (bundler) => bundler.onLoad({ filter: /\.js$/ }, load) }],
+    logLevel: "warning",
+    ...options,
+  });
+  return { outputFiles, programs };
+}
 
-const { outputFiles } = await build({
-  entryPoints: [join(FOLDER, "embedded-main.js")],
-  bundle: true,
-  platform: "node",
-  packages: "external",
-  // src/cli/embedded-loader.ts calls this function.
-  banner: {
-    js: "(function (require, __dirname, __filename) { const module = { exports: {} }, { exports } = module;",
-  },
-  footer: { js: "return module.exports; })" },
-  minifyWhitespace: true,
-  lineLimit: 200,
-  plugins: [ownFolders],
-  write: false,
-  logLevel: "warning",
-});
-// The loader reads Latin-1, which is quickest. esbuild escapes other characters, except in regular expressions.
-const code = outputFiles[0].text.replace(
-  /[^\0-\x7f]/g,
-  (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`,
-);
-// A program may start a node at this moment.
-writeFileSync(`${BUNDLE}.fresh`, `// ${createHash("sha256").update(code).digest("hex")}\n${code}`);
-renameSync(`${BUNDLE}.fresh`, BUNDLE);
-execFileSync(process.execPath, [join(FOLDER, "embedded-loader.js"), "--store"], {
-  env: {},
-  stdio: "inherit",
-});
+/** Each program keeps its path. The release takes the bundle for `start()` as it is. */
+async function bundleForRelease(folder) {
+  const entries = new Set(["cli/main.js", "embedded/index.js"].map((name) => join(COMPILED, name)));
+  for (const entry of entries) {
+    const { programs } = await bundle(entry, { outfile: join(folder, relative(COMPILED, entry)) });
+    for (const program of programs) if (program !== BUNDLE) entries.add(program);
+  }
+}
+
+async function bundleForStart() {
+  const { outputFiles } = await bundle(join(COMPILED, "cli/embedded-main.js"), {
+    // src/cli/embedded-loader.ts calls this function.
+    banner: {
+      js: "(function (require, __dirname, __filename) { const module = { exports: {} }, { exports } = module;",
+    },
+    footer: { js: "return module.exports; })" },
+    minifyWhitespace: true,
+    lineLimit: 200,
+    write: false,
+  });
+  // The loader reads Latin-1, which is quickest. esbuild escapes other characters, except in regular expressions.
+  const code = outputFiles[0].text.replace(
+    /[^\0-\x7f]/g,
+    (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+  // A program may start a node at this moment.
+  writeFileSync(`${BUNDLE}.fresh`, `// ${createHash("sha256").update(code).digest("hex")}\n${code}`);
+  renameSync(`${BUNDLE}.fresh`, BUNDLE);
+  execFileSync(process.execPath, [join(COMPILED, "cli/embedded-loader.js"), "--store"], {
+    env: {},
+    stdio: "inherit",
+  });
+}
+
+await (process.argv[2] === undefined ? bundleForStart() : bundleForRelease(process.argv[2]));

@@ -50,13 +50,14 @@ const SEARCH_ADDON = `basalt_search.${PLATFORM}.node`;
 const BUILD_TOOLS = ["node-addon-api", "node-api-headers", "node-gyp", "typescript", "esbuild", "usearch"];
 /** These are part of the console's bundle. */
 const BUNDLED = ["@fontsource-variable/geist", "preact", "uplot"];
-/** Of the compiled server. Bytecode suits only the processor that has made it. */
-const UNREAD = IS_CROSS_BUILD ? /\.(map|bytecode)$/ : /\.map$/;
+/** For `start()`. Bytecode suits only the processor and the version of V8 that have made it. */
+const EMBEDDED = ["js", ...(IS_CROSS_BUILD ? [] : [`${process.arch}-${process.versions.v8}.bytecode`])].map(
+  (ending) => `build/src/cli/embedded-bundle.${ending}`,
+);
 const FILES = [
   "LICENSE",
   "README.md",
   "build/console",
-  "build/src",
   "docs",
   "scripts/basalt",
   "scripts/check-system.js",
@@ -114,8 +115,13 @@ function makeMainPackage(folder: string, source: Manifest, platformFolder: strin
   const needed = Object.entries(source.dependencies).filter(
     ([name]) => ![...BUILD_TOOLS, ...BUNDLED].includes(name),
   );
-  for (const name of FILES)
-    cpSync(join(ROOT, name), join(folder, name), { recursive: true, filter: (path) => !UNREAD.test(path) });
+  run(ROOT, process.execPath, "build/src/cli/embedded-loader.js", "--store");
+  run(ROOT, process.execPath, "scripts/bundle-server.mjs", join(folder, "build/src"));
+  for (const name of [...FILES, ...EMBEDDED])
+    cpSync(join(ROOT, name), join(folder, name), {
+      recursive: true,
+      filter: (path) => !path.endsWith(".map"),
+    });
   const isLoaded = loadedFiles(
     ROOT,
     needed.map(([name]) => name),
@@ -140,7 +146,7 @@ function makeMainPackage(folder: string, source: Manifest, platformFolder: strin
     os: platform["os"],
     cpu: platform["cpu"],
     libc: platform["libc"],
-    files: FILES,
+    files: [...FILES, "build/src"],
     dependencies: Object.fromEntries(needed),
     optionalDependencies: { [platform.name]: platform.version },
     bundleDependencies: [...needed.map(([name]) => name), platform.name],

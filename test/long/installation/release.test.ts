@@ -30,8 +30,14 @@ const SESSION = String.raw`
   kill -TERM $!
   wait $!
   echo "stopped cleanly"
+  basalt serve --data-dir /tmp/cores --cores 2 &
+  until (ask 'INCR cores') 2>/dev/null | grep '^:'; do kill -0 $!; ((SECONDS < 100)); sleep 0.2; done
+  kill -TERM $!
+  wait $!
+  echo "two cores have served"
   basalt serve --no-such-option || echo "refused with $?"
   cd /usr/local/lib/node_modules/@basalt-db/server
+  node -e 'require(".").start().then((db) => db.reset().then(db.stop))'
   node -e 'for (const name in require("./package.json").dependencies) require(name)'
   cd node_modules/@basalt-db/server-*
   for library in lib/*; do test -s "licenses/$(basename "$library").txt"; done
@@ -58,7 +64,8 @@ test("a release answers within 15 seconds on a Debian 12 that has only Node.js",
   expect(said).toContain("<title>Basalt</title>");
   expect(said).toContain("mem_allocator:jemalloc-");
   expect(said).toContain("--min-semi-space-size");
-  expect(said).toContain("stopped cleanly\nrefused with 1\n");
+  expect(said).toContain("stopped cleanly\n");
+  expect(said).toContain("two cores have served\nrefused with 1\n");
   expect(said).toMatch(/^Apache-2\.0$[^]*^librocksdb\.so\.[\d.]+txt$/m);
   expect(said).toMatch(/^libsqlite3\.so[^]*^libstemmer\.so[^]*^usearch$/m);
   expect(elapsedMs).toBeLessThan(15_000);
