@@ -4,7 +4,7 @@
 //    node scripts/bundle-server.mjs FOLDER    one file for each process and thread of a release. npm's time to install grows with its files
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { build } from "esbuild";
 
@@ -13,7 +13,7 @@ const BUNDLE = join(COMPILED, "cli/embedded-bundle.js");
 /** How a module names the program of a process or thread, such as `join(__dirname, "..", "main.js")`. */
 const PROGRAM = /\(__dirname, ((?:"[^"]+", )*"[^"]+\.js")\)/g;
 
-/** Returns the programs that the modules name, too. */
+/** Returns the bundle in ASCII, and the programs that its modules name. */
 async function bundle(entry, options) {
   const programs = [];
   // Modules find the addon, their threads and their data by `__dirname`, so each keeps its own.
@@ -30,23 +30,32 @@ async function bundle(entry, options) {
     platform: "node",
     packages: "external",
     plugins: [{ name: "own-folders", setup: (bundler) => bundler.onLoad({ filter: /\.js$/ }, load) }],
+    write: false,
     logLevel: "warning",
     ...options,
   });
-  return { outputFiles, programs };
+  // V8 then keeps one byte for each character. esbuild escapes other characters, except in comments and regular expressions.
+  const code = outputFiles[0].text.replace(
+    /[^\0-\x7f]/g,
+    (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+  return { code, programs };
 }
 
 /** Each program keeps its path. The release takes the bundle for `start()` as it is. */
 async function bundleForRelease(folder) {
   const entries = new Set(["cli/main.js", "embedded/index.js"].map((name) => join(COMPILED, name)));
   for (const entry of entries) {
-    const { programs } = await bundle(entry, { outfile: join(folder, relative(COMPILED, entry)) });
+    const { code, programs } = await bundle(entry);
+    const path = join(folder, relative(COMPILED, entry));
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, code);
     for (const program of programs) if (program !== BUNDLE) entries.add(program);
   }
 }
 
 async function bundleForStart() {
-  const { outputFiles } = await bundle(join(COMPILED, "cli/embedded-main.js"), {
+  const { code } = await bundle(join(COMPILED, "cli/embedded-main.js"), {
     // src/cli/embedded-loader.ts calls this function.
     banner: {
       js: "(function (require, __dirname, __filename) { const module = { exports: {} }, { exports } = module;",
@@ -54,13 +63,7 @@ async function bundleForStart() {
     footer: { js: "return module.exports; })" },
     minifyWhitespace: true,
     lineLimit: 200,
-    write: false,
   });
-  // The loader reads Latin-1, which is quickest. esbuild escapes other characters, except in regular expressions.
-  const code = outputFiles[0].text.replace(
-    /[^\0-\x7f]/g,
-    (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
   // A program may start a node at this moment.
   writeFileSync(`${BUNDLE}.fresh`, `// ${createHash("sha256").update(code).digest("hex")}\n${code}`);
   renameSync(`${BUNDLE}.fresh`, BUNDLE);
