@@ -34,7 +34,10 @@ export interface ApiAccess {
   readonly tokens?: Pick<Tokens, "check" | "userOf">;
   /** Set while the node may not know the current users. `isForData`: without them, this port serves nothing. */
   readonly userFetch?:
-    | { readonly isForData: boolean; holds(needsLeader: boolean, again: () => void): boolean }
+    | {
+        readonly isForData: boolean;
+        waitFor(needsLeader: boolean): ((resume: () => void) => void) | undefined;
+      }
     | undefined;
   denied(call: DeniedCall, remoteAddress: string): void;
 }
@@ -126,7 +129,9 @@ export class ApiLogin {
   awaitUsers(again: () => void, right?: Right): "held" | LoginFailure | undefined {
     const { userFetch } = this.access;
     if (userFetch === undefined) return undefined;
-    if (userFetch.holds(userFetch.isForData || (right !== "view" && right !== "login"), again)) return "held";
+    const wait = userFetch.waitFor(userFetch.isForData || (right !== "view" && right !== "login"));
+    wait?.(again);
+    if (wait !== undefined) return "held";
     return userFetch.isForData ? USERS_UNKNOWN : undefined;
   }
 

@@ -3,7 +3,7 @@
 import { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import type { Http2Stream } from "node:http2";
-import { CommandExecution } from "../../src/adapters/redis/connection/command-execution";
+import { Router } from "../../src/adapters/redis/path/routing/router";
 
 const DELAY_MS = 1;
 
@@ -44,7 +44,7 @@ const path = process.env["SLOW_PATH"] ?? "";
 const flag = FLAGS.get(path);
 
 if (flag !== undefined) slowWrites((port) => port === portAfter(flag));
-else if (path === "redis") slow(CommandExecution.prototype, "run", () => true);
+else if (path === "redis") slow(Router.prototype, "run", () => true);
 // The members of the gate's cluster use Node's sockets only among themselves.
 else if (path === "cluster") slowWrites(() => process.argv.includes("--cluster"));
 else throw new Error(`SLOW_PATH names no path: ${path}`);

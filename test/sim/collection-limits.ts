@@ -5,7 +5,7 @@ import type { SeededRandom } from "../../src/base/index";
 import * as treeEditor from "../../src/adapters/redis/commands/collections/counted-tree/tree-editor";
 import * as references from "../../src/adapters/redis/commands/json/references";
 import { ROW_PAGE } from "../../src/adapters/redis/commands/pages";
-import * as preparedWrites from "../../src/adapters/redis/connection/prepared-writes";
+import * as preparedWrites from "../../src/adapters/redis/path/execution/prepared-writes";
 import * as listEnds from "../../src/adapters/redis/commands/lists/list-ends";
 import * as partedRows from "../../src/adapters/redis/commands/sorted-sets/parted-rows";
 import * as stringEdits from "../../src/adapters/redis/commands/strings/string-edits";

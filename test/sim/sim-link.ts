@@ -2,7 +2,7 @@
 // both directions, cut at random places, and the operations that they carry. Nothing moves unless the world moves it.
 import { assert } from "../../src/base/index";
 import type { SeededRandom } from "../../src/base/index";
-import { Connection } from "../../src/adapters/redis/connection/connection";
+import { Connection } from "../../src/adapters/redis/path/connection/connection";
 import type { RedisServer } from "../../src/adapters/redis/index";
 import type { ClientSocket } from "../../src/adapters/redis/sockets/socket-layer";
 import { ReplyParser, encodeCommand } from "../../src/resp/index";
@@ -29,7 +29,8 @@ export class SimLink implements ClientSocket {
   private readonly fromServer: { block: OutputBlock; at: number }[] = [];
   private wire: Buffer = Buffer.alloc(0);
   private readonly parser = new ReplyParser();
-  readonly connection: Connection;
+  readonly connection: Connection["client"];
+  private readonly handler: Connection;
   private needsDrain = false;
 
   constructor(
@@ -42,8 +43,9 @@ export class SimLink implements ClientSocket {
   ) {
     const handler = server.accept(this);
     assert(handler instanceof Connection, "the server has room for the simulation's clients");
-    this.connection = handler;
-    this.replied = new ReplyCount(handler, () => this.replying());
+    this.handler = handler;
+    this.connection = handler.client;
+    this.replied = new ReplyCount(handler.client, () => this.replying());
   }
 
   /** The server has run the command `running`, and writes its reply. */
@@ -116,7 +118,7 @@ export class SimLink implements ClientSocket {
     const bytes = random.chance(0.6) ? waiting.length : random.between(1, waiting.length);
     if (bytes < waiting.length) this.toServer.push(waiting.subarray(bytes));
     const chunk = Buffer.from(waiting.subarray(0, bytes));
-    this.connection.chunk(chunk);
+    this.handler.chunk(chunk);
     return chunk;
   }
 
@@ -136,7 +138,7 @@ export class SimLink implements ClientSocket {
     }
     if (this.fromServer.length === 0 && this.needsDrain && !this.isClosed) {
       this.needsDrain = false;
-      this.connection.drained();
+      this.handler.drained();
     }
     return bytes;
   }
@@ -163,7 +165,7 @@ export class SimLink implements ClientSocket {
   disconnect(): void {
     this.isClosed = true;
     this.dropOutput();
-    this.connection.closed();
+    this.handler.closed();
   }
 
   /** The server is gone. The client may still read output that was on its way. */

@@ -5,7 +5,7 @@
 // each command was evaluated and which entries were committed.
 import { BasaltError, HIGHEST_LEVEL, assert } from "../../src/base/index";
 import type { SeededRandom } from "../../src/base/index";
-import type { Connection } from "../../src/adapters/redis/connection/connection";
+import type { ClientLoop } from "../../src/adapters/redis/path/client-loop";
 import type { RedisServer } from "../../src/adapters/redis/index";
 import { NodeLevel } from "../../src/cluster/index";
 import type { OpenGroup } from "../../src/cluster/index";
@@ -183,7 +183,7 @@ export class SimProcess {
     return this.surroundings.limits.longExecs;
   }
 
-  operationOf({ socket }: Connection): Operation {
+  operationOf({ peer: socket }: ClientLoop): Operation {
     assert(socket instanceof SimLink, "the simulation's clients use its links");
     return socket.running;
   }

@@ -1,33 +1,41 @@
-// Creates the connections of a server, and knows those that count as clients. There are four kinds: sockets that were accepted,
-// requests of other protocols, stand-ins for the clients of other nodes, and repetitions of commands whose leader was lost.
+// Creates the clients of a server, and knows those that are listed. There are four kinds: connections, requests of other protocols, stand-ins
+// for the clients of other nodes, and repetitions of commands whose leader was lost.
 import { coreOf } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import type { ClientName, Retries } from "../../dispatch/index";
+import type { ClientName, NodeReceipts, Retries } from "../../dispatch/index";
 import type { Placement } from "../../kv/index";
 import type { OutputBlockPool } from "../../resp/index";
 import { isDenied } from "./clients/protected-mode";
 import { RefusedClients } from "./clients/refused-clients";
 import { Strangers } from "./clients/strangers";
-import { Connection } from "./connection/connection";
-import type { ConnectionServer } from "./connection/executing-client";
-import { Repetition } from "./connection/recovery/repetition";
-import type { KeptCommand } from "./connection/replies/reply-gate";
+import type { ClientMemory } from "./clients/client-memory";
 import { ERR_DENIED, ERR_MAX_CLIENTS } from "./dispatch-errors";
-import { StandIn } from "./forwarding/stand-in";
+import type { Client, Origin, PathServer, Runner } from "./path/client";
+import { ClientLoop } from "./path/client-loop";
+import type { ClientParts } from "./path/client-loop";
+import { Connection } from "./path/connection/connection";
+import { OwnCaller } from "./path/connection/own-caller";
+import { DetachedClient } from "./path/detached-client";
+import type { KeptCommand } from "./path/replies/reply-gate";
+import { StandIn } from "./path/stand-ins/stand-in";
 import type { ClientSocket, SocketHandler } from "./sockets/socket-layer";
 
 export class ClientList {
+  /** By their ids: all listed clients, those of this node among them, and those with a connection. */
+  readonly all = new Map<number, ClientLoop>();
+  readonly own = new Map<number, ClientLoop>();
+  readonly connected = new Map<number, ClientLoop>();
   private readonly connections = new Map<number, Connection>();
-  /** By their ids. */
-  readonly all: ReadonlyMap<number, Connection> = this.connections;
   readonly strangers: Strangers;
   private readonly refused: RefusedClients;
   private idsTotal = 0;
-  private standInCount = 0;
 
   /** Of the server, only its clock and scheduler need to exist yet. */
   constructor(
-    private readonly server: ConnectionServer,
+    private readonly server: PathServer & {
+      readonly clientMemory: ClientMemory;
+      readonly strangers: Strangers;
+    },
     private readonly pool: OutputBlockPool,
   ) {
     this.strangers = new Strangers(server.clock);
@@ -37,7 +45,7 @@ export class ClientList {
   get freePlaces(): number {
     const { cores, settings } = this.server;
     const { maxClients } = settings;
-    return Math.ceil(maxClients / (cores?.count ?? 1)) - (this.connections.size - this.standInCount);
+    return Math.ceil(maxClients / (cores?.count ?? 1)) - this.own.size;
   }
 
   /** The cores of a server take turns, so that their ids differ. Clients of other cores may remember an id, so a restart leaves a gap. */
@@ -51,15 +59,18 @@ export class ClientList {
     if (this.freePlaces <= 0 && !this.strangers.makeRoom()) return this.reject(socket, ERR_MAX_CLIENTS);
     if (isDenied(settings, access.users, socket.remoteAddress)) return this.reject(socket, ERR_DENIED);
     statistics.connectionsTotal++;
-    const connection = this.newConnection(socket);
-    this.add(connection);
-    if (socket.certifiedUsers !== undefined) this.logInAs(connection, socket.certifiedUsers);
-    this.strangers.connected(connection);
+    const connection = new Connection(socket, this.ownParts(false), this.server);
+    const { client } = connection;
+    this.add(client);
+    this.connected.set(client.id, client);
+    this.connections.set(client.id, connection);
+    if (socket.certifiedUsers !== undefined) this.logInAs(client, socket.certifiedUsers);
+    this.strangers.connected(client);
     return connection;
   }
 
   /** Takes the first name of an enabled user. Without one, the client stays as it is, and may use AUTH. */
-  private logInAs(connection: Connection, names: readonly ByteString[]): void {
+  private logInAs(connection: Client, names: readonly ByteString[]): void {
     const { access, clock } = this.server;
     const user = names.map((name) => access.users.get(name)).find((each) => each?.rules.isEnabled === true);
     if (user !== undefined) {
@@ -72,66 +83,65 @@ export class ClientList {
     }
   }
 
-  /** Creates a connection for requests/. It is a client only from `add` to `remove`. */
-  newRequestConnection(socket: ClientSocket): Connection {
-    const connection = this.newConnection(socket);
-    connection.isRequest = true;
-    connection.authenticated = true;
-    return connection;
-  }
-
-  /**
-   * Creates a stand-in for a client of another node, which has accepted it already. With a placement, it runs the command of a transaction.
-   * Then it is no client, so that only the transaction can end it.
-   */
-  standIn(client: ClientName, placement?: Placement): StandIn {
-    return new StandIn(client, this.pool, (socket) => {
-      const connection = this.newConnection(socket, placement);
-      connection.isStandIn = true;
-      connection.homeNode = client.node;
-      if (placement === undefined) this.add(connection);
-      return connection;
+  /** Creates a client for requests/. It is listed only from `add` to `remove`. */
+  newRequestClient(origin: Origin): ClientLoop {
+    return Object.assign(new ClientLoop(origin, this.ownParts(true)), {
+      seesAllShards: true,
+      authenticated: true,
     });
   }
 
-  /** Creates the context in which the shared requests of another node run. It is no client, and its socket stays unused. */
-  sharedStandIn(client: ClientName): Connection {
-    const { connection } = this.standIn(client, this.server.placement);
-    connection.user = this.server.access.userOfOtherNode(undefined);
-    return connection;
+  /** Creates a stand-in for a client of another node, which has accepted it already. */
+  standIn(name: ClientName, receipts: NodeReceipts): StandIn {
+    const standIn = this.unlistedStandIn(name, undefined, receipts);
+    this.all.set(standIn.client.id, standIn.client);
+    return standIn;
   }
 
-  newRepetition(
-    commands: readonly KeptCommand[],
-    retries: Retries,
-    done: (replies: readonly Buffer[]) => void,
-  ): Repetition {
-    const { author, database, isRequest, protocol, user } = commands[0]!;
-    return new Repetition(commands, this.pool, done, (socket) => {
-      const connection = this.newConnection(socket);
-      connection.reply.protocol = protocol;
-      connection.execution.forwarding.ownRetries = retries;
-      return Object.assign(connection, { author, database, isRequest, user, authenticated: true });
+  /** With a placement, it runs the command of a transaction, and only that can end it. */
+  unlistedStandIn(name: ClientName, placement?: Placement, receipts?: NodeReceipts): StandIn {
+    return new StandIn(name, { server: this.server, id: this.newId(), pool: this.pool, placement }, receipts);
+  }
+
+  /** Creates the context in which the shared requests of another node run. */
+  sharedStandIn(name: ClientName): ClientLoop {
+    return Object.assign(this.unlistedStandIn(name).client, {
+      user: this.server.access.userOfOtherNode(undefined),
     });
   }
 
-  add(connection: Connection): void {
-    this.connections.set(connection.id, connection);
-    if (connection.isStandIn) this.standInCount++;
+  newRepetition(commands: readonly KeptCommand[], ownRetries: Retries): Runner {
+    const { author, database, protocol, seesAllShards, user } = commands[0]!;
+    const repetition = new DetachedClient("", this.ownParts(true));
+    Object.assign(repetition.client, { author, database, ownRetries, seesAllShards, user });
+    repetition.client.reply.protocol = protocol;
+    return repetition;
   }
 
-  remove({ id, isStandIn }: Connection): void {
-    if (this.connections.delete(id) && isStandIn) this.standInCount--;
+  add(client: ClientLoop): void {
+    this.all.set(client.id, client);
+    this.own.set(client.id, client);
   }
 
-  /** Ends all connections at once, also those that were refused. */
+  remove({ id }: Client): void {
+    for (const list of [this.all, this.own, this.connected, this.connections]) list.delete(id);
+  }
+
+  /** Call this every second. */
+  checkOutputs(): void {
+    this.server.clientMemory.review();
+    for (const connection of this.connections.values()) connection.checkOutput();
+  }
+
+  /** Ends all clients at once, also those that were refused. */
   disconnect(): void {
-    for (const connection of this.connections.values()) connection.socket.destroy();
+    for (const { origin } of this.all.values()) origin.destroy();
     this.refused.disconnect();
   }
 
-  private newConnection(socket: ClientSocket, placement?: Placement): Connection {
-    return new Connection(this.server, this.newId(), socket, this.pool, placement);
+  private ownParts(isInternal: boolean): ClientParts {
+    const { server, pool } = this;
+    return { server, id: this.newId(), pool, newCaller: (client) => new OwnCaller(client, isInternal) };
   }
 
   private reject(socket: ClientSocket, error: string): SocketHandler {

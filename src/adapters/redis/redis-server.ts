@@ -40,25 +40,24 @@ import { SwitchMessages } from "./cluster/switch-messages";
 import { Topology } from "./cluster/topology";
 import { NodeFeeds } from "./feeds/node-feeds";
 import { VALUE_TEXTS } from "./feeds/value-texts";
-import { StandIns } from "./forwarding/stand-ins";
+import { StandIns } from "./path/stand-ins/stand-ins";
 import { isReadableRow } from "./readable-rows";
 import type { User } from "../../access/index";
 import { SEARCH_SERVICE } from "../../search/index";
 import type { SearchLoader } from "../../search/index";
 import { searchOf } from "./commands/search/search-host";
 import type { CommandTable } from "./table/command-table";
-import { HotKeys } from "./connection/spanning/hot-keys";
-import type { Connection } from "./connection/connection";
-import type { ConnectionServer } from "./connection/executing-client";
+import { HotKeys } from "./path/spanning/hot-keys";
+import type { ClientLoop } from "./path/client-loop";
+import type { PathServer, Runner } from "./path/client";
 import type { CommandContext, Subscriber, Preparation } from "./table/context";
 import { Checkpoints } from "./accounting/checkpoints";
 import { CommandAccounting } from "./accounting/command-accounting";
 import { newStatistics, placeholderCommand, resetStatistics } from "./accounting/server-statistics";
-import type { Repetition } from "./connection/recovery/repetition";
-import { CommandForwarder } from "./forwarding/command-forwarder";
-import { SHARED_SERVICE } from "./forwarding/shared/messages";
-import { SharedService } from "./forwarding/shared/shared-service";
-import type { StandIn } from "./forwarding/stand-in";
+import { CommandForwarder } from "./path/forwarding/command-forwarder";
+import { SHARED_SERVICE } from "./path/forwarding/shared-messages";
+import { SharedService } from "./path/stand-ins/shared-service";
+import type { StandIn } from "./path/stand-ins/stand-in";
 import { GroupReads } from "./keyspace/group-reads";
 import { VIEW_SERVICE } from "./keyspace/view-messages";
 import { ViewService } from "./keyspace/view-service";
@@ -96,7 +95,7 @@ const TRACKING_SHARE = 1 / 8;
 const MULTI_KEY =
   /^(mget|mset|msetnx|exec|eval.*|fcall.*|rename.*|copy|b?lmove|b?rpoplpush|smove|[sz](inter|union|diff).*)$/;
 
-export class RedisServer implements ConnectionServer, Protocol {
+export class RedisServer implements PathServer, Protocol {
   readonly evaluator: Evaluator;
   readonly placement: Placement;
   readonly groupReads: GroupReads;
@@ -169,7 +168,7 @@ export class RedisServer implements ConnectionServer, Protocol {
   readonly awaits = placeholderCommand("await");
   readonly ports: Ports;
   readonly clientList: ClientList;
-  readonly clients: ReadonlyMap<number, Connection>;
+  readonly clients: ReadonlyMap<number, ClientLoop>;
   readonly strangers: Strangers;
   /** Grows when CONFIG SET changes the limits. Connections that are no clients at that moment keep the old ones. */
   parserLimitsVersion = 0;
@@ -197,10 +196,17 @@ export class RedisServer implements ConnectionServer, Protocol {
     const { memoryBytes = Infinity, log } = options;
     const { clients, statistics } = this;
     const cores = options.cores?.count ?? 1;
-    this.clientMemory = new ClientMemory({ settings, clients, statistics, memoryBytes, cores, log });
+    this.clientMemory = new ClientMemory({
+      settings,
+      clients: this.clientList.connected,
+      statistics,
+      memoryBytes,
+      cores,
+      log,
+    });
     this.longReadQueue = new LongReadQueue(this.clientMemory, clock, options.scheduler);
     this.replyBacklog = new ReplyBacklog(this.clientMemory, options.scheduler, options.network?.links);
-    this.accounting = new CommandAccounting(settings, clock, options.cores && this.statistics);
+    this.accounting = new CommandAccounting(settings, clock, statistics);
     this.scripts = new ScriptEngine(clock, settings, options.scriptLog ?? (() => undefined));
     this.rates = new TrafficRates(clock.monotonicMs());
     const broadcasts = database.broadcasts;
@@ -222,7 +228,7 @@ export class RedisServer implements ConnectionServer, Protocol {
     database.keyEvents = this.notifications;
     this.monitors = new Monitors(clock, this.broadcasts);
     this.pause = new ClientPause(clock, options.scheduler);
-    this.clientWatch = new ClientWatch(this);
+    this.clientWatch = new ClientWatch(this, this.clientList);
     this.pushedOutput = new PushedOutput(options.scheduler);
     this.tracking = new Tracking({
       settings,
@@ -241,8 +247,7 @@ export class RedisServer implements ConnectionServer, Protocol {
     this.cores = options.cores;
     this.nodeId = options.nodeId;
     this.placement = options.placement;
-    const forwarder =
-      options.network && new CommandForwarder(options.network.forwarder, this.placement, options);
+    const forwarder = options.network && new CommandForwarder(options.network.forwarder, this.placement);
     this.forwarder = forwarder;
     this.tracer = options.tracer;
     this.leaderWaits = options.leaderWaits;
@@ -382,7 +387,7 @@ export class RedisServer implements ConnectionServer, Protocol {
   standInOn(evaluator: Evaluator, connection: number): StandIn {
     const { nodeId: node } = this;
     const client = { node, process: 0, connection };
-    return this.clientList.standIn(
+    return this.clientList.unlistedStandIn(
       client,
       new SinglePlacement({ group: 0, leader: node, term: 0, evaluator }),
     );
@@ -392,7 +397,7 @@ export class RedisServer implements ConnectionServer, Protocol {
     return this.forwarder?.nodes.hasReceipts === true && !this.database.isStopped;
   }
 
-  newRepetition(...given: Parameters<ClientList["newRepetition"]>): Repetition {
+  newRepetition(...given: Parameters<ClientList["newRepetition"]>): Runner {
     return this.clientList.newRepetition(...given);
   }
 
@@ -442,7 +447,7 @@ export class RedisServer implements ConnectionServer, Protocol {
     for (const connection of this.clients.values()) connection.parser.setLimits(this.parserLimits);
   }
 
-  forget(connection: Connection): void {
+  forget(connection: ClientLoop): void {
     this.clientList.remove(connection);
     this.forwarder?.release(connection.id);
     this.subscriptions.removeAll(connection);
@@ -452,13 +457,13 @@ export class RedisServer implements ConnectionServer, Protocol {
   }
 
   /** Sends a connection's new messages at the end of the turn, in one write. */
-  flushAtTurnEnd(connection: Connection): void {
+  flushAtTurnEnd(connection: ClientLoop): void {
     this.pushedOutput.flushAtTurnEnd(connection);
   }
 
   drain(): Promise<void> {
     void this.ports.close();
-    return drain(this.clients, this.clock, this.scheduler);
+    return drain(this.clientList.own, this.clock, this.scheduler);
   }
 
   /**

@@ -9,7 +9,7 @@
 import { Level } from "../../base/index";
 import type { ByteString, Clock, ClusterLevel } from "../../base/index";
 import { jsonCodec } from "../../dispatch/index";
-import type { LeaderWaits, PeerCalls, PeerService } from "../../dispatch/index";
+import type { LeaderWaits, PeerCalls, PeerService, Wait } from "../../dispatch/index";
 import type { Evaluator, Placement, Site } from "../../kv/index";
 import type { StoredSetting } from "../settings/stored-settings";
 
@@ -74,14 +74,12 @@ export class UserFetch {
   }
 
   /**
-   * Returns true if a request has to wait. Then `again` is called when it should be judged again. Like any wait for a leader, this ends after
-   * ten seconds. Then a request that `needsLeader` must be refused.
+   * How a request waits before it is judged again. Undefined if it need not. Like any wait for a leader, this ends after ten seconds. Then a
+   * request that `needsLeader` must be refused.
    */
-  holds(needsLeader: boolean, again: () => void): boolean {
-    if (this.isStopped || !(needsLeader || this.knowsLeader)) return false;
-    const wait = this.scope.leaderWaits.of(this.scope.placement.all.length > 1 ? undefined : this.first);
-    wait?.(() => again());
-    return wait !== undefined;
+  waitFor(needsLeader: boolean): Wait | undefined {
+    if (this.isStopped || !(needsLeader || this.knowsLeader)) return undefined;
+    return this.scope.leaderWaits.of(this.scope.placement.all.length > 1 ? undefined : this.first);
   }
 
   private get first(): Site {

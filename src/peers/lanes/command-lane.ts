@@ -9,7 +9,7 @@ import type { LaneStream } from "./lane-stream";
 import { RequestLane } from "./request-lane";
 
 const MIB = 1024 * 1024;
-/** Longest command, with its transaction. Replies have the same limit (redis/forwarding/stand-in.ts). */
+/** Longest command, with its transaction. Replies have the same limit (redis/path/detached-client.ts). */
 const MAX_REQUEST_BYTES = 128 * MIB;
 /** Limits the unanswered requests to a node, and so the memory that they need there. */
 const MAX_UNANSWERED_BYTES = 256 * MIB;

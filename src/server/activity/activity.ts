@@ -22,8 +22,8 @@ export function activityOf({ redis }: FullNode, stopped: AbortSignal): NodeActiv
     slowCommands: () => redis.accounting.slowLog.newest(MAX_SLOW_COMMANDS),
     listClients: () => listClients(redis),
     closeClient({ id, address }) {
-      const client = redis.clients.get(id);
-      if (client === undefined || !isOwn(client) || client.socket.remoteAddress !== address) return false;
+      const client = redis.clientList.own.get(id);
+      if (client === undefined || client.isClosed || client.peer.remoteAddress !== address) return false;
       client.cutOff();
       return true;
     },
@@ -37,16 +37,11 @@ export function activityOf({ redis }: FullNode, stopped: AbortSignal): NodeActiv
 }
 
 /** A stand-in is listed by the node of its client. */
-function isOwn({ isStandIn, isClosed }: Connection): boolean {
-  return !isStandIn && !isClosed;
-}
-
-function listClients({ clients, clock }: Redis): ReturnType<NodeActivity["listClients"]> {
-  const own = [...clients.values()].filter(isOwn);
+function listClients({ clientList, clock }: Redis): ReturnType<NodeActivity["listClients"]> {
+  const own = [...clientList.own.values()].filter(({ isClosed }) => !isClosed);
   const sources = new Map<string, { host: string; user: string; clients: number }>();
-  for (const { socket, user, isRequest } of own) {
-    // The address of a request has no port.
-    const host = isRequest ? socket.remoteAddress : socket.remoteAddress.replace(/:\d+$/, "");
+  for (const { peer, user } of own) {
+    const host = peer.remoteAddress.replace(/:\d+$/, "");
     const name = `${host} ${user.name}`;
     sources.set(name, { host, user: user.name, clients: (sources.get(name)?.clients ?? 0) + 1 });
   }
@@ -59,7 +54,7 @@ function listClients({ clients, clock }: Redis): ReturnType<NodeActivity["listCl
     sources: [...sources.values()].sort((a, b) => b.clients - a.clients).slice(0, MAX_SOURCES),
     clients: listed.map(({ client, bytes }) => ({
       id: client.id,
-      address: client.socket.remoteAddress,
+      address: client.peer.remoteAddress,
       name: client.name.slice(0, MAX_NAME_BYTES),
       user: client.user.name,
       library: `${client.libraryName} ${client.libraryVersion}`.trim().slice(0, MAX_NAME_BYTES),
@@ -72,8 +67,8 @@ function listClients({ clients, clock }: Redis): ReturnType<NodeActivity["listCl
   };
 }
 
-function bufferedBytesOf({ parser, transaction, replies, socket }: Connection): number {
-  return parser.pendingBytes + transaction.queuedBytes + replies.pendingBytes + socket.bufferedBytes;
+function bufferedBytesOf({ parser, transaction, replies, peer }: Connection): number {
+  return parser.pendingBytes + transaction.queuedBytes + replies.pendingBytes + peer.bufferedBytes;
 }
 
 function stateOf(client: Connection): ActiveClient["state"] {

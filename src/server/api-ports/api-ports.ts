@@ -236,7 +236,7 @@ function accessOf(node: FullNode, clock: Clock, via: AuditEvent["via"], isForDat
     throttle: access.throttle,
     get userFetch() {
       const { userFetch } = node.database;
-      return userFetch && { isForData, holds: userFetch.holds.bind(userFetch) };
+      return userFetch && { isForData, waitFor: userFetch.waitFor.bind(userFetch) };
     },
     tokens: node.access.tokens,
     audit: node.access.audit.record,

@@ -132,8 +132,8 @@ export class TrafficSampler {
   private longestWaitMs(): number {
     const nowMs = this.clock.monotonicMs();
     let sinceMs = nowMs;
-    for (const client of this.node.redis.clients.values()) {
-      if (client.lastInteractionMs < sinceMs && client.isBusy && !client.isStandIn && !client.isBlocked)
+    for (const client of this.node.redis.clientList.own.values()) {
+      if (client.lastInteractionMs < sinceMs && client.isBusy && !client.isBlocked)
         sinceMs = client.lastInteractionMs;
     }
     return Math.round(nowMs - sinceMs);

@@ -31,8 +31,9 @@ export class NodeRouter {
 
   /** The node stops. Requests that wait for data get their 503 while their connections are still open. */
   stop(): void {
-    for (const client of this.node.redis.clients.values())
-      if (client.isRequest && client.isBlocked) client.finishAndClose();
+    const { connected, own } = this.node.redis.clientList;
+    for (const client of own.values())
+      if (client.isBlocked && !connected.has(client.id)) client.finishAndClose();
   }
 
   private async load(access: ApiAccess, unread: HeldLimit): Promise<readonly Route[]> {

@@ -9,14 +9,13 @@ import type { Evaluator, GroupSession, Steps } from "../../../src/kv/index";
 import type { CommandSpec } from "../../../src/adapters/redis/index";
 import type { CommandContext, EvaluatedFunction } from "../../../src/adapters/redis/table/context";
 import type { KeyLock } from "../../../src/kv/locks/key-locks";
-import type { Connection } from "../../../src/adapters/redis/connection/connection";
+import type { ClientLoop } from "../../../src/adapters/redis/path/client-loop";
 import { compareOrder } from "./history";
 import type { Operation, Order } from "./history";
-import type { ClientContext } from "../../../src/adapters/redis/connection/client-context";
 
 export interface NotedProcess {
   /** The operation that this connection is running. For a stand-in, the operation of the client that it represents. */
-  operationOf(connection: Connection): Operation;
+  operationOf(connection: ClientLoop): Operation;
   readonly epoch: number;
   /** The last batch that storage has applied. */
   readonly appliedSequence: number;
@@ -101,7 +100,7 @@ export class EvaluationNotes {
     };
     const run = longReads.run.bind(longReads);
     longReads.run = (client, start, done) => {
-      this.pinning = this.process.operationOf(client as Connection);
+      this.pinning = this.process.operationOf(client as ClientLoop);
       const read = run(client, start, done);
       this.pinning = undefined;
       return read;
@@ -129,7 +128,7 @@ export class EvaluationNotes {
   }
 
   /** The connection's next command comes from another client. */
-  forgetOrderOf({ id }: Connection): void {
+  forgetOrderOf({ id }: ClientLoop): void {
     this.lastOrders.delete(id);
   }
 
@@ -165,7 +164,7 @@ export class EvaluationNotes {
     const isWhole = !isNested(spec, context);
     if (isLong && isWhole) {
       // Its client may leave before it ends.
-      this.process.operationOf(context.connection as Connection).isUnderWay = true;
+      this.process.operationOf(context.connection as ClientLoop).isUnderWay = true;
       this.expired.length = 0;
     } else if (spec.name === "exec" && this.goesLong(context)) {
       yield "long";
@@ -181,13 +180,13 @@ export class EvaluationNotes {
     // A command that reaches for another group is taken back, and a transaction runs it again.
     if (isNested(spec, context) || context.connection.reachesFar || this.goesOnWaiting(context)) return;
     const isLong = context.session === this.evaluator.longWrites.session;
-    const { awaited, isClosed, replyLog } = context.connection as Connection;
+    const { awaited, isClosed, caller } = context.connection as ClientLoop;
     // A stand-in that was closed takes its long write back.
-    if (isLong && isClosed && replyLog?.hasTicket === true) return;
+    if (isLong && isClosed && caller.receipts?.hasTicket === true) return;
     this.evaluated(context, !isLong && this.committedView);
     // Reads and waits may delete expired keys, however often they run.
     if (!context.session.hasWritten || awaited !== undefined || spec.flags.includes("readonly")) return;
-    const operation = this.process.operationOf(context.connection as Connection);
+    const operation = this.process.operationOf(context.connection as ClientLoop);
     if (context.session.fits) {
       operation.writes ??= [];
       operation.writes.push(operation.order!);
@@ -200,9 +199,9 @@ export class EvaluationNotes {
    */
   private goesOnWaiting({ connection, session }: CommandContext): boolean {
     if (connection.awaited === undefined) return false;
-    const operation = this.process.operationOf(connection as Connection);
+    const operation = this.process.operationOf(connection as ClientLoop);
     // What was certain under an earlier leader stays so.
-    const isCertain = (connection as Connection)["execution"].waits.blocked?.["hasFoundNothing"] === true;
+    const isCertain = (connection as ClientLoop).router.waits.blocked?.["hasFoundNothing"] === true;
     const wasWaiting = isCertain || this.waitingIn.get(operation) === this.process.epoch;
     this.waitingIn.set(operation, this.process.epoch);
     return wasWaiting && !session.hasWritten;
@@ -238,7 +237,7 @@ export class EvaluationNotes {
       order = this.order(before.sequence, before.committed || before.sequence !== open.sequence);
     }
     this.lastOrders.set(connection.id, order);
-    const operation = this.process.operationOf(connection as Connection);
+    const operation = this.process.operationOf(connection as ClientLoop);
     operation.nowMs = session.nowMs;
     operation.order = { ...order, wrote: session.hasWritten };
     this.takeBack = (): void => {
@@ -268,6 +267,6 @@ const RUN_OTHERS: ReadonlySet<string | undefined> = new Set([
 
 /** Whether EXEC or a script is running this command. Then it is a part of their operation. */
 export function isNested(spec: CommandSpec, { connection }: CommandContext): boolean {
-  const { lastCommand } = connection as ClientContext;
+  const { lastCommand } = connection as ClientLoop;
   return RUN_OTHERS.has(lastCommand) && spec.name !== lastCommand;
 }

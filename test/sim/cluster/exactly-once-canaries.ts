@@ -45,7 +45,7 @@ export const EXACTLY_ONCE_CANARIES: readonly { name: string; sabotage: ClusterSa
       sabotage: (process) =>
         withRunEvaluations(process, (evaluation) => {
           const take = evaluation.take.bind(evaluation);
-          evaluation.take = (): boolean => take() || !evaluation.connection.transaction.isOpen;
+          evaluation.take = (): boolean => take() || !evaluation.client.transaction.isOpen;
         }),
     },
     {

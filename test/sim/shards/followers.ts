@@ -1,9 +1,9 @@
 // Finds the commands that run in the transaction of another one: those behind it in a pipeline, and those of other clients on a hot key.
 import { assert } from "../../../src/base/index";
 import type { TransactionCommand } from "../../../src/transactions/coordinator/transaction-command";
-import type { Connection } from "../../../src/adapters/redis/connection/connection";
-import type { PipelinedCommand } from "../../../src/adapters/redis/connection/spanning/spanning-pipeline";
-import { SpanningCommand } from "../../../src/adapters/redis/forwarding/spanning-command";
+import type { ClientLoop } from "../../../src/adapters/redis/path/client-loop";
+import type { PipelinedCommand } from "../../../src/adapters/redis/path/spanning/hot-keys";
+import { SpanningCommand } from "../../../src/adapters/redis/path/spanning/spanning-command";
 import type { Operation } from "../checks/history";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import { LocalClient } from "./local-client";
@@ -30,12 +30,12 @@ export function watchFollowers(
   return (command) => {
     if (!(command instanceof SpanningCommand) || command["together"] === undefined) return [];
     // Its commands are not in the history.
-    if ((command["client"] as Connection).socket instanceof LocalClient) return [];
+    if ((command["client"] as ClientLoop).peer instanceof LocalClient) return [];
     const operations = command["together"].map((each, at) => {
       const waited = waiting.get(each);
       const origin =
         waited === undefined
-          ? process.originOf((command["client"] as Connection).id)
+          ? process.originOf((command["client"] as ClientLoop).id)
           : process.findOrigin(({ connection }) => connection.cancel === waited.cancel);
       assert(origin !== undefined, "only the client's own node joins its commands");
       return origin.operations[origin.runningAt + (waited?.position ?? at)]!;

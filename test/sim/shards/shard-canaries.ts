@@ -4,7 +4,7 @@ import { slotOfString } from "../../../src/base/index";
 import { FIRST_TIME } from "../../../src/kv/index";
 import type { TransactionOutcome } from "../../../src/transactions/index";
 import { decodeBusMessage } from "../../../src/database/bus/bus-message";
-import { Connection } from "../../../src/adapters/redis/connection/connection";
+import { Connection } from "../../../src/adapters/redis/path/connection/connection";
 import type { ClusterProcess, ClusterSabotage } from "../cluster/nodes/cluster-process";
 import { WiredLinks } from "../cluster/nodes/wired-links";
 import { STRINGS } from "./shard-keys";
@@ -234,7 +234,7 @@ export const SHARD_CANARIES: readonly ShardCanary[] = [
       server.accept = (socket) => {
         const connection = accept(socket);
         if (connection instanceof Connection)
-          Object.defineProperty(connection.replies, "firstAwaited", { value: undefined });
+          Object.defineProperty(connection.client.replies, "firstAwaited", { value: undefined });
         return connection;
       };
     },

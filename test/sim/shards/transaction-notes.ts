@@ -13,8 +13,8 @@ import type { TransactionCommand } from "../../../src/transactions/coordinator/t
 import { SharedWrites } from "../../../src/transactions/coordinator/blind-writes";
 import type { WatchedKeys } from "../../../src/transactions/coordinator/watched-keys";
 import { headerKey } from "../../../src/storage/index";
-import type { Connection } from "../../../src/adapters/redis/connection/connection";
-import { SpanningCommand } from "../../../src/adapters/redis/forwarding/spanning-command";
+import type { ClientLoop } from "../../../src/adapters/redis/path/client-loop";
+import { SpanningCommand } from "../../../src/adapters/redis/path/spanning/spanning-command";
 import type { CommandSpec } from "../../../src/adapters/redis/index";
 import type { CommandContext } from "../../../src/adapters/redis/table/context";
 import { SEVERAL_GROUPS } from "../cluster/clients/cluster-history";
@@ -299,12 +299,12 @@ export class TransactionNotes {
   }
 
   /** The same command. Its evaluation by a transaction is noted. */
-  observed(spec: CommandSpec, operationOf: (connection: Connection) => Operation): CommandSpec {
+  observed(spec: CommandSpec, operationOf: (connection: ClientLoop) => Operation): CommandSpec {
     const { function: definition } = spec;
     if (definition.kind === "local") return spec;
     const { run, short } = definition;
     const ended = (context: CommandContext): void => {
-      if (!isNested(spec, context)) this.evaluated(context, operationOf(context.connection as Connection));
+      if (!isNested(spec, context)) this.evaluated(context, operationOf(context.connection as ClientLoop));
     };
     function* following(context: CommandContext, steps: Steps): Steps {
       yield* steps;
@@ -346,7 +346,7 @@ export class TransactionNotes {
 /** The client's command that a transaction runs. */
 function operationOf(process: ClusterProcess, command: TransactionCommand): Operation {
   assert(command instanceof SpanningCommand, "only clients begin transactions");
-  return process.operationOf(command["client"] as Connection);
+  return process.operationOf(command["client"] as ClientLoop);
 }
 
 /** Writes were stopped after an earlier attempt. Commands that have shared the transaction are then sent again, each by itself. */

@@ -7,10 +7,11 @@ import { Confirmation } from "../../../database/index";
 import type { ReleaseSource } from "../../../kv/index";
 import { ReplyError, ReplyParser } from "../../../resp/index";
 import type { Arguments, Reply } from "../../../resp/index";
-import type { ClientWith, Command } from "../table/context";
-import type { ClientContext } from "../connection/client-context";
+import type { Command } from "../table/command";
+import type { ClientWith } from "../table/context";
+import type { Client } from "../path/client";
 
-type ScriptClient = ClientWith<"socket" | "user", "access" | "database">;
+type ScriptClient = ClientWith<"peer" | "user", "access" | "database">;
 type Described = Pick<AuditEvent, "action" | "resourceId" | "detail">;
 
 const ACTIONS: Readonly<Record<string, string>> = {
@@ -33,19 +34,19 @@ const SECRET_PARAMETER = /pass|auth|secret/;
 const MAX_WORDS = 64;
 
 /** The audited commands of each client's open transaction, by their place in it. */
-const queuedOf = new WeakMap<ClientContext, Map<number, Described>>();
+const queuedOf = new WeakMap<Client, Map<number, Described>>();
 
 /** "127.0.0.1:6379" and "[::1]:6379" without the port. */
-export function ipOf({ socket }: Pick<ScriptClient, "socket">): string {
-  return socket.remoteAddress.replace(/:\d+$/, "").replace(/^\[|\]$/g, "");
+export function ipOf({ peer }: Pick<ScriptClient, "peer">): string {
+  return peer.remoteAddress.replace(/:\d+$/, "").replace(/^\[|\]$/g, "");
 }
 
-export function auditRefused(client: ClientContext, command: Command, error: string): void {
+export function auditRefused(client: Client, command: Command, error: string): void {
   if (command.name in ACTIONS) record(client, describe(client, command, client.args), error);
   else if (command.name === "exec") auditExec(client, new ReplyError(error));
 }
 
-export function auditQueued(client: ClientContext, command: Command): void {
+export function auditQueued(client: Client, command: Command): void {
   if (!(command.name in ACTIONS)) return;
   const queued = queuedOf.get(client) ?? new Map<number, Described>();
   const { args, server, transaction } = client;
@@ -70,11 +71,7 @@ export function scriptAudit(client: ScriptClient, command: Command): () => void 
  * The reply begins at `replyAt`, which is negative if a part of it has left already. Returns a source for a gate before the reply, with the one
  * sequence 1. It is released when the entry is durable.
  */
-export function auditAnswered(
-  client: ClientContext,
-  command: Command,
-  replyAt: number,
-): ReleaseSource | undefined {
+export function auditAnswered(client: Client, command: Command, replyAt: number): ReleaseSource | undefined {
   if (command.name === "multi" && client.transaction.queued.length === 0) queuedOf.delete(client);
   if (!(command.name in ACTIONS) && !(command.name === "exec" && queuedOf.has(client))) return undefined;
   const parser = new ReplyParser();
@@ -90,7 +87,7 @@ export function auditAnswered(
   return stored;
 }
 
-function auditExec(client: ClientContext, reply: Reply | undefined): boolean {
+function auditExec(client: Client, reply: Reply | undefined): boolean {
   const queued = [...(queuedOf.get(client) ?? [])];
   queuedOf.delete(client);
   const changes = queued.filter(([at, described]) => {
@@ -105,9 +102,9 @@ function errorIn(reply: Reply | undefined): string | undefined {
 }
 
 /** Returns true if the entry records a change. */
-function record(client: ClientContext, described: Described, error: string | undefined): boolean {
+function record(client: Client, described: Described, error: string | undefined): boolean {
   const { audit } = client.server.access;
-  if (client.isStandIn || audit === undefined) return false;
+  if (audit === undefined) return false;
   const code = error?.split(" ", 1)[0];
   const isStranger = code === "NOAUTH";
   return audit.enter({

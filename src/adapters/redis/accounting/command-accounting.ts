@@ -22,8 +22,8 @@ export interface AccountedClient {
   readonly args: Arguments;
   readonly reply: ReplyWriter;
   readonly name: string;
-  readonly isStandIn?: boolean;
-  readonly socket: { readonly remoteAddress: string };
+  readonly isCountedElsewhere?: boolean;
+  readonly peer: { readonly remoteAddress: string };
   /** When the current command began, or the first of the commands that are timed together. */
   commandStartedMs: number;
   /** Commands that were answered but not timed yet. */
@@ -31,7 +31,7 @@ export interface AccountedClient {
 }
 
 /** Enough to record a command whose time is known. */
-type NamedClient = Pick<AccountedClient, "name" | "reply" | "socket">;
+type NamedClient = Pick<AccountedClient, "name" | "reply" | "peer">;
 
 /** A command that a script has called. */
 export interface InnerCall {
@@ -69,8 +69,7 @@ export class CommandAccounting {
   constructor(
     private readonly settings: LiveSettings,
     private readonly clock: Clock,
-    /** Set if the figures of several cores are added up. A forwarded command then counts only on the core of its client. */
-    private readonly summed?: { commandsTotal: number },
+    private readonly statistics: { commandsTotal: number },
   ) {
     this.slowLog = new SlowLog(settings.slowlogMaxEntries);
   }
@@ -81,10 +80,9 @@ export class CommandAccounting {
    */
   answered(client: AccountedClient, command: Command, replyAt: number, goesOn: boolean): void {
     const { timedTogether } = client;
-    if (this.summed !== undefined && client.isStandIn === true) {
+    if (client.isCountedElsewhere === true) {
       const startedMs = client.commandStartedMs;
       client.commandStartedMs = this.clock.monotonicMs();
-      if (this.summed.commandsTotal > 0) this.summed.commandsTotal--;
       return this.noteIfSlow(client, command, client.args, (client.commandStartedMs - startedMs) * 1000);
     }
     if (goesOn && command.isShort && !this.timesEach) {
@@ -118,7 +116,7 @@ export class CommandAccounting {
 
   private noteIfSlow(client: NamedClient, command: Command, args: Arguments, elapsedUs: number): void {
     const { settings } = this;
-    if (command.isStandIn) return;
+    if (command.isUnlisted) return;
     if (settings.slowlogSlowerThanUs >= 0 && elapsedUs >= settings.slowlogSlowerThanUs) {
       this.noteSlow(client, command, args, elapsedUs);
     }
@@ -153,6 +151,7 @@ export class CommandAccounting {
   }
 
   private noteReply(reply: ReplyWriter, command: Command, replyAt: number): void {
+    this.statistics.commandsTotal++;
     command.callsTotal++;
     if (replyAt < 0 || reply.byteAt(replyAt) !== MINUS) return;
     this.errors.count(reply.written, replyAt + 1);
@@ -182,7 +181,7 @@ export class CommandAccounting {
       atSeconds: Math.floor(this.clock.wallMs() / 1000),
       durationUs: Math.round(elapsedUs),
       words: loggedWords(args),
-      client: client.socket.remoteAddress,
+      client: client.peer.remoteAddress,
       clientName: shortened(client.name),
     });
   }

@@ -55,9 +55,9 @@ export function memoryFigures(server: MeasuredServer): MemoryFigures {
   const { cacheBytes = 0, threadBytes = 0 } = server.search.figures ?? {};
   const searchBytes = cacheBytes + threadBytes;
   let [clientBytes, socketBytes] = [0, 0];
-  for (const { countedBytes, socket } of server.clients.values()) {
+  for (const { countedBytes, peer } of server.clients.values()) {
     clientBytes += countedBytes;
-    if (socket.buffersInAddon === true) socketBytes += socket.bufferedBytes;
+    if (peer.buffersInAddon === true) socketBytes += peer.bufferedBytes;
   }
   const usedBytes =
     socketBytes +

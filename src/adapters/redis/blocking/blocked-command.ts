@@ -12,7 +12,7 @@ import type { ByteString } from "../../../base/index";
 import { isReleased } from "../../../kv/index";
 import type { AwaitedBatch, Evaluator, KeyWaiter } from "../../../kv/index";
 import type { KeyWait } from "./key-wait";
-import type { ClientContext } from "../connection/client-context";
+import type { Client } from "../path/client";
 
 /** Timers count in 31 bits, so longer times are waited for in several steps. */
 const LONGEST_DELAY_MS = 2 ** 30;
@@ -41,7 +41,7 @@ export class BlockedCommand implements KeyWaiter {
   private stopAsking: (() => void) | undefined;
 
   constructor(
-    private readonly client: ClientContext,
+    private readonly client: Client,
     timeoutMs: number,
   ) {
     this.database = client.database;

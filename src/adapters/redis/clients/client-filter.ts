@@ -65,7 +65,7 @@ export function parseFilter(args: Arguments, from: number, users: Users): Client
 }
 
 export function isMeant(
-  connection: Pick<OtherClient, "createdAtMs" | "id" | "isSubscribed" | "socket" | "user">,
+  connection: Pick<OtherClient, "createdAtMs" | "id" | "isSubscribed" | "peer" | "user">,
   filter: ClientFilter,
   me: number,
   nowMs: number,
@@ -75,6 +75,6 @@ export function isMeant(
   if (filter.id !== undefined && connection.id !== filter.id) return false;
   if (filter.user !== undefined && connection.user.name !== filter.user) return false;
   if (filter.type !== undefined && typeOf(connection) !== filter.type) return false;
-  if (filter.address !== undefined && connection.socket.remoteAddress !== filter.address) return false;
-  return filter.localAddress === undefined || connection.socket.localAddress === filter.localAddress;
+  if (filter.address !== undefined && connection.peer.remoteAddress !== filter.address) return false;
+  return filter.localAddress === undefined || connection.peer.localAddress === filter.localAddress;
 }

@@ -2,7 +2,7 @@
 //
 // Where Basalt has no such figure, the field shows the closest one. `obl` counts reply bytes not yet handed to the
 // socket, `omem` those that the kernel has not taken yet.
-import type { ClientContext } from "../connection/client-context";
+import type { Client } from "../path/client";
 import { isUnixAddress } from "../sockets/socket-layer";
 import { heldBytesOf } from "./held-bytes";
 
@@ -28,11 +28,11 @@ export function clientTypeNamed(word: string): ClientType | undefined {
   }
 }
 
-export function typeOf(connection: Pick<ClientContext, "isSubscribed">): ClientType {
+export function typeOf(connection: Pick<Client, "isSubscribed">): ClientType {
   return connection.isSubscribed ? "pubsub" : "normal";
 }
 
-function flagsOf(connection: ClientContext): string {
+function flagsOf(connection: Client): string {
   const { transaction } = connection;
   const flags = [
     connection.isMonitor ? "O" : "",
@@ -44,7 +44,7 @@ function flagsOf(connection: ClientContext): string {
     connection.isBlocked ? "b" : "",
     transaction.watcher?.touched === true ? "d" : "",
     connection.isClosing ? "c" : "",
-    isUnixAddress(connection.socket.remoteAddress) ? "U" : "",
+    isUnixAddress(connection.peer.remoteAddress) ? "U" : "",
     connection.acceptsStaleReads ? "r" : "",
     connection.noEvict ? "e" : "",
     connection.noTouch ? "T" : "",
@@ -57,21 +57,21 @@ function secondsSince(nowMs: number, thenMs: number): number {
 }
 
 /** The client's line, without a line end. */
-export function lineOf(connection: ClientContext): string {
-  const { server, socket, transaction, parser, replies, args } = connection;
+export function lineOf(connection: Client): string {
+  const { server, peer, transaction, parser, replies, args } = connection;
   const { subscriptions } = server;
   const { clock } = server;
   let argumentBytes = 0;
   for (let i = 0; i < args.count; i++) argumentBytes += args.length(i);
   const writtenBytes = connection.reply.length;
-  const socketBytes = socket.bufferedBytes;
+  const socketBytes = peer.bufferedBytes;
   const queryBytes = parser.pendingBytes;
   const total = CONNECTION_BYTES + heldBytesOf(connection) + (connection.isBlocked ? 0 : argumentBytes);
   const fields: readonly (readonly [name: string, value: string | number])[] = [
     ["id", connection.id],
-    ["addr", socket.remoteAddress],
-    ["laddr", socket.localAddress],
-    ["fd", socket.fileDescriptor],
+    ["addr", peer.remoteAddress],
+    ["laddr", peer.localAddress],
+    ["fd", peer.fileDescriptor],
     ["name", connection.name],
     ["age", secondsSince(clock.wallMs(), connection.createdAtMs)],
     ["idle", secondsSince(clock.monotonicMs(), connection.lastInteractionMs)],
@@ -90,7 +90,7 @@ export function lineOf(connection: ClientContext): string {
     ["oll", socketBytes > 0 ? 1 : 0],
     ["omem", socketBytes],
     ["tot-mem", total],
-    ["events", (connection.isReading ? "r" : "") + (replies.pendingBytes > 0 ? "w" : "")],
+    ["events", (connection.origin.isPaused === true ? "" : "r") + (replies.pendingBytes > 0 ? "w" : "")],
     ["cmd", connection.lastCommand ?? "NULL"],
     ["user", connection.user.name],
     ["redir", connection.tracking?.mode.redirect ?? -1],

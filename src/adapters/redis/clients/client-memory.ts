@@ -1,19 +1,20 @@
 // Keeps the memory that all clients of a node hold within `maxmemory-clients`: their input, their unread output, and their state.
 //
-//   a quarter of the limit in unread replies   the commands of slow readers wait (connection/replies/output-pace.ts)
+//   a quarter of the limit in unread replies   the commands of slow readers wait (path/connection/output-pace.ts)
 //   three quarters in all                      the input of slow readers waits, too
 //   the limit                                  the clients that hold most are evicted
 //
 // Each client reports its size when that may have grown. Output leaves without notice, so all are counted again before an eviction.
 import { DEFAULT_CLIENT_MEMORY_PERCENT } from "../../../database/index";
 import type { LiveSettings } from "../../../database/index";
-import type { ClientContext } from "../connection/client-context";
+import type { Client } from "../path/client";
 import { ERR_EVICTED } from "../dispatch-errors";
 import { heldBytesOf, singleBytesOf } from "./held-bytes";
 
 export interface ClientMemoryScope {
   readonly settings: LiveSettings;
-  readonly clients: ReadonlyMap<number, ClientContext>;
+  /** Those with a connection. The limits of stand-ins hold on the nodes of their clients, and those of requests at their own ports. */
+  readonly clients: ReadonlyMap<number, Client>;
   readonly statistics: { evictedClientsTotal: number };
   /** `--memory` of this core, and the number of cores that share a limit in bytes. */
   readonly memoryBytes: number;
@@ -43,7 +44,7 @@ export class ClientMemory {
   }
 
   /** Call this when the client may hold more, and when it has left. It may evict any client. */
-  count(client: ClientContext): void {
+  count(client: Client): void {
     this.recount(client);
     if (this.totalBytes > this.checkAtBytes) this.evict();
   }
@@ -65,9 +66,8 @@ export class ClientMemory {
     );
   }
 
-  /** The limits of stand-ins hold on the nodes of their clients, and those of requests at their own ports. */
-  private recount(client: ClientContext): void {
-    const heldBytes = client.isClosed || client.isStandIn || client.isRequest ? 0 : heldBytesOf(client);
+  private recount(client: Client): void {
+    const heldBytes = client.isClosed ? 0 : heldBytesOf(client);
     this.totalBytes += heldBytes - client.countedBytes;
     client.countedBytes = heldBytes;
   }
@@ -101,7 +101,7 @@ export class ClientMemory {
       if (!client.parser.hasFailed) evicted++;
       // A client that does not read would not see an error.
       if (2 * (client.replies.pendingBytes + client.pausedReadBytes) > client.countedBytes) client.cutOff();
-      else client.refuseInput(ERR_EVICTED);
+      else client.origin.refuseInput?.(ERR_EVICTED);
       this.recount(client);
     }
     statistics.evictedClientsTotal += evicted;

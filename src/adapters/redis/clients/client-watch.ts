@@ -1,15 +1,18 @@
 // Checks all clients once a second. It disconnects clients that were silent for too long, and clients that do not read
 // their output. After a planned switch, it ends the waits of blocked clients, whose data will come only to the new primary.
 import { Periodic } from "../../../base/index";
-import type { ConnectionServer } from "../connection/executing-client";
-import type { ClientContext } from "../connection/client-context";
+import type { PathServer } from "../path/client";
+import type { Client } from "../path/client";
 
 const PERIOD_MS = 1000;
 
 export class ClientWatch extends Periodic {
   private wasSwitched = false;
 
-  constructor(private readonly server: ConnectionServer) {
+  constructor(
+    private readonly server: PathServer,
+    private readonly limits: { checkOutputs(): void },
+  ) {
     super(server.scheduler, PERIOD_MS);
   }
 
@@ -21,9 +24,8 @@ export class ClientWatch extends Periodic {
     if (isSwitched && !this.wasSwitched)
       for (const connection of clients.values()) connection.unblock?.(true);
     this.wasSwitched = isSwitched;
-    this.server.clientMemory.review();
+    this.limits.checkOutputs();
     for (const connection of clients.values()) {
-      connection.checkOutput();
       if (longestSilenceMs === 0 || !isMeasured(connection)) continue;
       if (nowMs - connection.lastInteractionMs > longestSilenceMs) connection.cutOff();
     }
@@ -31,6 +33,6 @@ export class ClientWatch extends Periodic {
 }
 
 /** A client that waits for messages or for its own command is expected to be silent. */
-function isMeasured(connection: ClientContext): boolean {
+function isMeasured(connection: Client): boolean {
   return !connection.isBlocked && !connection.isSubscribed && !connection.isMonitor && !connection.isBusy;
 }

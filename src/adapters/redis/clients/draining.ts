@@ -10,7 +10,6 @@ const SILENCE_MS = 100;
 const TIMEOUT_MS = 1000;
 
 export interface DrainedConnection {
-  readonly isStandIn: boolean;
   /** A command is running or waits for its commit. */
   readonly isBusy: boolean;
   /** When the client last sent something; monotonic. */
@@ -26,7 +25,7 @@ export async function drain(
   clock: Clock,
   scheduler: Scheduler,
 ): Promise<void> {
-  const clients = (): DrainedConnection[] => [...connections.values()].filter((each) => !each.isStandIn);
+  const clients = (): DrainedConnection[] => [...connections.values()];
   const endMs = clock.monotonicMs() + TIMEOUT_MS;
   for (const each of clients()) each.leave();
   while (clients().length > 0 && clock.monotonicMs() < endMs) {

@@ -1,5 +1,5 @@
 // The approximate memory that one client makes its node keep, besides that of an idle connection.
-import type { ClientContext } from "../connection/client-context";
+import type { Client } from "../path/client";
 
 /** A wait has its keys as bytes, as strings, and with their database. */
 const WAIT_COPIES = 3;
@@ -7,7 +7,7 @@ const WAIT_COPIES = 3;
 const SPANNING_WAIT_COPIES = 5;
 const WAITED_KEY_BYTES = 200;
 
-export function heldBytesOf(client: ClientContext): number {
+export function heldBytesOf(client: Client): number {
   const { parser, replies, transaction } = client;
   let bytes = parser.pendingBytes + replies.pendingBytes + transaction.queuedBytes + transaction.watchedBytes;
   bytes +=
@@ -18,14 +18,14 @@ export function heldBytesOf(client: ClientContext): number {
   return client.isBlocked ? bytes + waitBytesOf(client) : bytes;
 }
 
-function waitBytesOf({ args, spansGroups }: ClientContext): number {
+function waitBytesOf({ args, spansGroups }: Client): number {
   if (args.count === 0) return 0;
   const copies = spansGroups ? SPANNING_WAIT_COPIES : WAIT_COPIES;
   return copies * (args.end(args.count - 1) - args.start(0)) + WAITED_KEY_BYTES * args.count;
 }
 
 /** The part of that which is one command, or one reply with the few before it. Messages of other clients have no such bound. */
-export function singleBytesOf(client: ClientContext): number {
+export function singleBytesOf(client: Client): number {
   const { isMonitor, isSubscribed, parser, pausedReadBytes, replies } = client;
   const commandBytes = client.isBlocked ? waitBytesOf(client) : parser.incompleteBytes;
   return Math.max(commandBytes, isSubscribed || isMonitor ? 0 : replies.pendingBytes + pausedReadBytes);

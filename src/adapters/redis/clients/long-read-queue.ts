@@ -9,18 +9,18 @@ import type { Clock, Scheduler } from "../../../base/index";
 /** Of `maxmemory-clients`, for each place. */
 const READ_BYTES = 8 * 1024 * 1024;
 const LEAST_PLACES = 8;
-const STAND_IN_PLACES = 3;
+const GATHERING_PLACES = 3;
 const STALLED_MS = 100;
 const LONGEST_MS = 1000;
 
 interface ReadingClient {
   readonly lastInteractionMs: number;
-  /** It never waits for its client. It gathers the whole reply, which is then copied for the network. */
-  readonly isStandIn: boolean;
+  /** If it gathers whole replies, the read never waits for it, and the reply is then copied for the network. */
+  readonly origin: { readonly gathersReplies?: boolean };
 }
 
-function placesOf({ isStandIn }: ReadingClient): number {
-  return isStandIn ? STAND_IN_PLACES : 1;
+function placesOf({ origin }: ReadingClient): number {
+  return origin.gathersReplies === true ? GATHERING_PLACES : 1;
 }
 
 export class LongReadQueue {
@@ -77,7 +77,8 @@ export class LongReadQueue {
       this.hasTimer = false;
       const nowMs = this.clock.monotonicMs();
       for (const { client, sinceMs } of this.active.values()) {
-        const stalledMs = client.isStandIn ? 0 : nowMs - Math.max(sinceMs, client.lastInteractionMs);
+        const stalledMs =
+          client.origin.gathersReplies === true ? 0 : nowMs - Math.max(sinceMs, client.lastInteractionMs);
         if (stalledMs >= STALLED_MS || nowMs - sinceMs >= LONGEST_MS) this.free(client);
       }
       this.wake();

@@ -20,7 +20,7 @@ export interface Monitor {
 /** The client that ran a command. */
 export interface MonitoredClient {
   readonly database: number;
-  readonly socket: { readonly remoteAddress: string };
+  readonly peer: { readonly remoteAddress: string };
 }
 
 const REDACTED = '"(redacted)"';
@@ -106,7 +106,7 @@ export class Monitors {
   private line(client: MonitoredClient, database: number, words: string): Buffer {
     const microseconds = Math.floor(this.clock.wallMs() * 1000);
     const time = `${Math.floor(microseconds / 1e6)}.${String(microseconds % 1e6).padStart(6, "0")}`;
-    const { remoteAddress } = client.socket;
+    const { remoteAddress } = client.peer;
     const origin = isUnixAddress(remoteAddress) ? `unix:${remoteAddress.replace(/:0$/, "")}` : remoteAddress;
     return Buffer.from(`+${time} [${database} ${origin}] ${words}\r\n`, "latin1");
   }

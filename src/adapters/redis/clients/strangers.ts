@@ -7,7 +7,7 @@ import type { ClientSocket } from "../sockets/socket-layer";
 export interface Stranger {
   readonly mustAuthenticate: boolean;
   readonly isClosed: boolean;
-  readonly socket: Pick<ClientSocket, "remoteAddress" | "bufferedBytes">;
+  readonly peer: Pick<ClientSocket, "remoteAddress" | "bufferedBytes">;
   readonly parser: { readonly pendingBytes: number };
   readonly replies: { readonly pendingBytes: number };
   cutOff(): void;
@@ -39,7 +39,7 @@ export class Strangers {
   /** Call it after the input of a client that had not logged in was handled. */
   heard(client: Stranger): void {
     if (!client.mustAuthenticate || client.isClosed) return this.forget(client);
-    const outputBytes = client.replies.pendingBytes + client.socket.bufferedBytes;
+    const outputBytes = client.replies.pendingBytes + client.peer.bufferedBytes;
     if (outputBytes > MAX_OUTPUT_BYTES) this.drop(client);
     else if (outputBytes <= TURN_OUTPUT_BYTES && client.parser.pendingBytes <= LOGIN_BYTES)
       this.holding.leave(client);
@@ -74,6 +74,6 @@ export class Strangers {
   }
 }
 
-function hostOf({ socket: { remoteAddress } }: Stranger): string {
+function hostOf({ peer: { remoteAddress } }: Stranger): string {
   return remoteAddress.slice(0, remoteAddress.lastIndexOf(":"));
 }

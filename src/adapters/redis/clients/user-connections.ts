@@ -2,10 +2,10 @@
 // monitors, and those that wait for data. Their connections also end when the user is disabled, or loses the right to that data.
 import { allowsChannel, denialOf } from "../access/permission";
 import type { User, UserRules, UsersListener } from "../../../access/index";
-import type { ConnectionServer } from "../connection/executing-client";
-import type { ClientContext } from "../connection/client-context";
+import type { PathServer } from "../path/client";
+import type { Client } from "../path/client";
 
-type Server = Pick<ConnectionServer, "access" | "clients" | "subscriptions" | "table">;
+type Server = Pick<PathServer, "access" | "clients" | "subscriptions" | "table">;
 
 const SUBSCRIBING = { channel: "subscribe", pattern: "psubscribe", shard: "ssubscribe" } as const;
 
@@ -35,7 +35,7 @@ export class UserConnections implements UsersListener {
     }
   }
 
-  private mayListen(client: ClientContext): boolean {
+  private mayListen(client: Client): boolean {
     const { user, args } = client;
     if (client.isMonitor && !mayRun(user, "monitor")) return false;
     if (client.isSubscribed && !this.mayStaySubscribed(client)) return false;
@@ -43,11 +43,11 @@ export class UserConnections implements UsersListener {
     return awaiting === undefined || denialOf(user, awaiting, args) === undefined;
   }
 
-  private *clientsOf(user: User): Iterable<ClientContext> {
+  private *clientsOf(user: User): Iterable<Client> {
     for (const client of this.server.clients.values()) if (client.user === user) yield client;
   }
 
-  private mayStaySubscribed(client: ClientContext): boolean {
+  private mayStaySubscribed(client: Client): boolean {
     const { subscriptions } = this.server;
     const { selectors } = client.user.rules;
     return (["channel", "pattern", "shard"] as const).every((kind) =>
@@ -64,12 +64,12 @@ export class UserConnections implements UsersListener {
   }
 }
 
-function isListening(client: ClientContext): boolean {
+function isListening(client: Client): boolean {
   return client.isSubscribed || client.isMonitor || waitsForData(client);
 }
 
-function waitsForData({ unblock, isStandIn }: ClientContext): boolean {
-  return unblock !== undefined && !isStandIn;
+function waitsForData({ unblock, homeNode }: Client): boolean {
+  return unblock !== undefined && homeNode === undefined;
 }
 
 function mayRun({ rules }: User, command: string): boolean {

@@ -12,13 +12,13 @@ import { ERR_CLUSTER_DOWN, ERR_CROSS_SLOT } from "../errors";
 import { keyPositions } from "../table/command-keys";
 import type { Command } from "../table/context";
 import type { Endpoint } from "./topology";
-import type { ClientContext } from "../connection/client-context";
+import type { Client } from "../path/client";
 
 const NO_SLOT = -1;
 const SEVERAL_SLOTS = -2;
 
 /** The error for a command that may not run on this node; undefined if it may. */
-export function redirectionOf(client: ClientContext, command: Command, args: Arguments): string | undefined {
+export function redirectionOf(client: Client, command: Command, args: Arguments): string | undefined {
   const { server, transaction } = client;
   const { allowsCrossSlot } = server.settings;
   // Only EXEC knows all keys.
@@ -52,9 +52,9 @@ export function redirectionOf(client: ClientContext, command: Command, args: Arg
       : ERR_CLUSTER_DOWN;
   const master = topology.member(leader);
   // This node has just been elected, or clients cannot connect to the leader. Then the command is forwarded or refused.
-  if (leader === topology.view.self || master === undefined || !topology.serves(master, client.socket))
+  if (leader === topology.view.self || master === undefined || !topology.serves(master, client.peer))
     return undefined;
-  return moved(slot, topology.endpointOf(master, client.socket));
+  return moved(slot, topology.endpointOf(master, client.peer));
 }
 
 /** The common slot of `slot` and the command's keys. */

@@ -1,4 +1,4 @@
-// For commands with `preparesWrite` or `sharesGroup` (connection/prepared-writes.ts).
+// For commands with `preparesWrite` or `sharesGroup` (path/execution/prepared-writes.ts).
 
 import type { Steps } from "../../../kv/index";
 import { BEFORE_WRITING } from "../table/command";

@@ -3,7 +3,7 @@ import type { Scheduler } from "../../../base/index";
 import { OwnedView, PinnedReader, answersOf, hasUsableReplica } from "../../../kv/index";
 import type { Evaluator, LongReadClient, Placement, ReadView, Site, Steps } from "../../../kv/index";
 import type { KeySet } from "../../../routing/index";
-import type { AskingClient, CommandForwarder } from "../forwarding/command-forwarder";
+import type { AskingClient, CommandForwarder } from "../path/forwarding/command-forwarder";
 import type { OwningView } from "../../../routing/index";
 import type { GroupView } from "./group-view";
 import { readPoints } from "./read-points";

@@ -9,7 +9,7 @@ import type { Coordinator, LockEvent } from "../../../transactions/index";
 import type { LongReadClient, Site, Steps } from "../../../kv/index";
 import type { LeaderWaits } from "../../../dispatch/index";
 import type { Route } from "../../../routing/index";
-import type { AskingClient } from "../forwarding/command-forwarder";
+import type { AskingClient } from "../path/forwarding/command-forwarder";
 import { GroupPins, release } from "./group-pins";
 import type { Freshness, GroupPinsOptions, PinnedGroup } from "./group-pins";
 import type { GroupView } from "./group-view";

@@ -19,7 +19,7 @@ import { assert } from "../../../base/index";
 import { answersOf, effectsNotProposed } from "../../../kv/index";
 import type { Evaluator, LongReadClient, Reader, Site, Steps } from "../../../kv/index";
 import { ReplyParser, encodeCommand } from "../../../resp/index";
-import type { AskingClient, CommandForwarder } from "../forwarding/command-forwarder";
+import type { AskingClient, CommandForwarder } from "../path/forwarding/command-forwarder";
 
 export interface ReadPoint {
   readonly group: number;

@@ -1,4 +1,4 @@
-// Runs commands for callers that have no connection, such as those of the HTTP router. Each request borrows an ordinary Connection, so
+// Runs commands for callers that have no connection, such as those of the HTTP router. Each request borrows an ordinary client, so
 // rights, forwarding, transactions and "exactly once" are those of the Redis port. While it runs, it is a client like any other: it
 // counts against `maxclients`, CLIENT LIST shows it, and CLIENT KILL ends it.
 import { Level } from "../../../base/index";
@@ -9,10 +9,10 @@ import type { DataServer } from "../table/data-context";
 import { isDatabase } from "../commands/integer-arguments";
 import { failure } from "./request-outcome";
 import type { RequestFailure, RequestOutcome } from "./request-outcome";
-import { RequestSocket } from "./request-socket";
-import type { CommandRequest, RequestScope } from "./request-socket";
+import { RequestRunner } from "./request-runner";
+import type { CommandRequest, RequestScope } from "./request-runner";
 
-const MAX_IDLE_SOCKETS = 256;
+const MAX_IDLE_RUNNERS = 256;
 
 interface RequestServer extends Pick<DataServer, "level" | "settings"> {
   readonly clientList: ClientList;
@@ -22,7 +22,7 @@ interface RequestServer extends Pick<DataServer, "level" | "settings"> {
 }
 
 export class CommandRequests {
-  private readonly idle: RequestSocket[] = [];
+  private readonly idle: RequestRunner[] = [];
   private readonly scope: RequestScope;
   private limitsVersion = 0;
 
@@ -30,12 +30,12 @@ export class CommandRequests {
     this.scope = {
       pool: server.program.pool,
       heldBytes: 0,
-      connect: (socket) => server.clientList.newRequestConnection(socket),
+      connect: (runner) => server.clientList.newRequestClient(runner),
       newClientId: () => server.clientList.newId(),
-      ended: (socket, isReusable) => {
-        server.clientList.remove(socket.connection);
-        if (isReusable && this.idle.length < MAX_IDLE_SOCKETS) this.idle.push(socket);
-        else socket.close();
+      ended: (runner, isReusable) => {
+        server.clientList.remove(runner.client);
+        if (isReusable && this.idle.length < MAX_IDLE_RUNNERS) this.idle.push(runner);
+        else runner.close();
       },
     };
   }
@@ -45,17 +45,17 @@ export class CommandRequests {
     const refusal = this.refusalOf(request);
     if (refusal !== undefined) return void done(refusal);
     if (this.limitsVersion !== this.server.parserLimitsVersion) this.dropIdle();
-    let socket = this.idle.pop();
-    while (socket?.connection.isClosing === true) socket = this.idle.pop();
-    const chosen = socket ?? new RequestSocket(this.scope);
-    this.server.clientList.add(chosen.connection);
+    let runner = this.idle.pop();
+    while (runner?.client.isClosing === true) runner = this.idle.pop();
+    const chosen = runner ?? new RequestRunner(this.scope);
+    this.server.clientList.add(chosen.client);
     chosen.run(request, done);
     return () => chosen.cancel(request);
   }
 
   private dropIdle(): void {
     this.limitsVersion = this.server.parserLimitsVersion;
-    for (const socket of this.idle.splice(0)) socket.close();
+    for (const runner of this.idle.splice(0)) runner.close();
   }
 
   private refusalOf({ commands, database, isTransaction }: CommandRequest): RequestFailure | undefined {

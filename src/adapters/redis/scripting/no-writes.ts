@@ -8,7 +8,7 @@ import type { Command } from "../table/context";
 import type { ScriptEngine } from "./script-engine";
 import { scriptFlagsOf } from "./script-flags";
 import { storedScript } from "./stored-scripts";
-import type { ClientContext } from "../connection/client-context";
+import type { Client } from "../path/client";
 
 export interface ScriptCall {
   readonly command: { readonly name: string };
@@ -20,7 +20,7 @@ const SCRIPT_CALLS: ReadonlySet<string> = new Set(["eval", "evalsha", "fcall"]);
 
 /** The command, or the queued commands of EXEC, that count as writes. Undefined unless all of them are scripts. */
 export function scriptsThatMayWrite(
-  { args, transaction }: ClientContext,
+  { args, transaction }: Client,
   command: Command,
 ): readonly ScriptCall[] | undefined {
   const all = command.name === "exec" ? transaction.queued : [{ command, args }];
@@ -30,7 +30,7 @@ export function scriptsThatMayWrite(
 
 /** Tells `done` whether all the scripts are known and have the flag. It runs after this function has returned. */
 export function findNoWritesFlags(
-  client: ClientContext,
+  client: Client,
   calls: readonly ScriptCall[],
   done: (areFound: boolean) => void,
 ): void {

@@ -1,8 +1,8 @@
 // Decides whether a script may call a command, by the same checks as Redis, in the same order.
 import { innerDenial } from "../clients/denials";
-import { foreignKeys } from "../connection/command-site";
-import { hasTooLongKey, isLong } from "../connection/key-limit";
-import { readOnlyRefusal } from "../connection/read-only";
+import { foreignKeys } from "../path/routing/sites";
+import { hasTooLongKey, isLong } from "../path/admission/key-limit";
+import { readOnlyRefusal } from "../path/admission/read-only";
 import { ERR_DATA_IS_FULL, ERR_DISK_IS_SHORT } from "../dispatch-errors";
 import {
   ERR_KEY_TOO_LONG,
@@ -12,11 +12,11 @@ import {
   ERR_SCRIPT_UNKNOWN_COMMAND,
 } from "../errors";
 import type { Command, ScriptLimits } from "../table/context";
-import type { ClientContext } from "../connection/client-context";
+import type { Client } from "../path/client";
 
 /** The error for a command that may not run; undefined if it may. */
 export function refusalInScript(
-  client: ClientContext,
+  client: Client,
   command: Command | undefined,
   { isReadOnly, ignoresSpace }: ScriptLimits,
   hasWritten: boolean,

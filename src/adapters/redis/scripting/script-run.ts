@@ -27,7 +27,7 @@ export type ScriptContext = DenialContext &
     | "refusalInScript"
     | "replies"
     | "runInner"
-    | "socket"
+    | "peer"
     | "tracking"
     | "transaction",
     "accounting" | "broadcasts" | "database" | "diskSpace" | "monitors" | "scripts" | "table" | "tracking"
@@ -208,7 +208,7 @@ export class ScriptRun {
     this.running.calls.push({ command, elapsedUs, weight, hasFailed });
     if (command.isAudited && !hasFailed) announce(this.context, scriptAudit(connection, command));
     if (server.monitors.isEmpty) return;
-    const shown = { database: connection.database, socket: { remoteAddress: "lua" } };
+    const shown = { database: connection.database, peer: { remoteAddress: "lua" } };
     const line = server.monitors.lineOf(shown, command, connection.args, connection.database);
     if (line !== undefined) announce(this.context, (sequence) => server.monitors.tell(line, sequence));
   }

@@ -4,7 +4,7 @@
 // rows.ts builds the rows.
 //
 // A command has one form. `run` is usually a generator (src/kv/steps.ts): it yields "load" when rows are not in memory,
-// and "pause" after about a millisecond of work. CommandExecution decides whether it takes one turn or a thousand, not
+// and "pause" after about a millisecond of work. The execution decides whether it takes one turn or a thousand, not
 // the command:
 //
 //   first turn            run as an ordinary evaluation; most commands end here
@@ -44,13 +44,13 @@ export interface Evaluation<Context> {
   /** Whether a write command changes nothing with these arguments. Then it can be a long read, whose reply is sent in parts. */
   readonly onlyReads?: (args: Arguments) => boolean;
   /**
-   * The command may compute for long, so it should do that without holding its group (connection/prepared-writes.ts). It reads only
+   * The command may compute for long, so it should do that without holding its group (path/execution/prepared-writes.ts). It reads only
    * its own keys, through `reader`. It touches `session` only after `beforeWriting`, and then reads nothing through the former reader.
    * Others may write at each "stage" after that, so it keeps no header of the session beyond one.
    */
   readonly preparesWrite?: boolean;
   /**
-   * When others may write during a long command with these arguments (connection/prepared-writes.ts). It must read only its own keys.
+   * When others may write during a long command with these arguments (path/execution/prepared-writes.ts). It must read only its own keys.
    * - `"at any pause"`: before its last pause, it writes nothing but rows of new incarnations.
    * - `"at stages"`: at each "stage", and while it has written nothing.
    */
@@ -335,7 +335,7 @@ export class Command<Context = never> {
   /** Is pipelined, has a key in argument 1, and uses only keys that it names at fixed positions. */
   readonly hasFixedKeys: boolean;
   /** Represents requests that are not in the table, such as unknown commands. */
-  readonly isStandIn: boolean;
+  readonly isUnlisted: boolean;
   /** From the arrival of its bytes to the release of its reply. */
   readonly latencyUs = new LatencyHistogram();
   /** From the beginning of its execution to its written reply. Empty while latency-tracking is off. */
@@ -351,7 +351,7 @@ export class Command<Context = never> {
   /** Calls by scripts, also those that were taken back. */
   scriptCallsTotal = 0;
 
-  constructor(spec: CommandSpec<Context>, container?: string, isStandIn = false) {
+  constructor(spec: CommandSpec<Context>, container?: string, isUnlisted = false) {
     this.spec = inOneShape(spec);
     const name = container === undefined ? spec.name : `${container}|${spec.name}`;
     this.name = name;
@@ -391,7 +391,7 @@ export class Command<Context = never> {
       !this.isAudited;
     this.hasFixedKeys =
       this.isPipelined && spec.keys[0] === 1 && spec.findKeys === undefined && !this.hasMovableKeys;
-    this.isStandIn = isStandIn;
+    this.isUnlisted = isUnlisted;
   }
 
   resetFigures(): void {

@@ -16,8 +16,7 @@ import type {
   Placement,
   Steps,
 } from "../../../kv/index";
-import type { ClientState } from "../connection/client-state";
-import type { ClientSocket } from "../sockets/socket-layer";
+import type { ClientState, Peer } from "../path/client-state";
 import type { Ports } from "../sockets/ports";
 import type { Program } from "../program";
 import type { Arguments, CommandParser } from "../../../resp/index";
@@ -35,9 +34,9 @@ import type { SlotMap } from "../cluster/slot-map";
 import type { Topology } from "../cluster/topology";
 import type { KeySampler } from "../commands/keyspace/key-sampler";
 import type { GroupReads } from "../keyspace/group-reads";
-import type { ReplyStream } from "../connection/replies/reply-stream";
-import type { TransactionState } from "../connection/transaction-state";
-import type { CommandForwarder } from "../forwarding/command-forwarder";
+import type { ReplyStream } from "../path/replies/reply-stream";
+import type { TransactionState } from "../path/transaction-state";
+import type { CommandForwarder } from "../path/forwarding/command-forwarder";
 import type { Publisher } from "../pubsub/publisher";
 import type { RemoteSubscriptions } from "../pubsub/remote-subscriptions";
 import type { Subscriptions } from "../pubsub/subscriptions";
@@ -101,7 +100,7 @@ export interface ServerServices extends DataServer, NodeServices, ClusterService
   ): void;
 }
 
-/** A write that is being prepared (connection/prepared-writes.ts), and the commands that wait for its end. */
+/** A write that is being prepared (path/execution/prepared-writes.ts), and the commands that wait for its end. */
 export interface Preparation {
   readonly evaluator: Evaluator;
   readonly databases: readonly number[];
@@ -194,9 +193,9 @@ export type OtherClient = Pick<
 
 export type Subscriber = Pick<ClientServices, "protocol" | "push">;
 
-interface Identity extends Pick<ClientState, "countedBytes" | "homeNode" | "isRequest" | "isStandIn"> {
+interface Identity extends Pick<ClientState, "countedBytes" | "homeNode"> {
   readonly id: number;
-  readonly socket: Pick<ClientSocket, "bufferedBytes" | "buffersInAddon" | "localAddress" | "remoteAddress">;
+  readonly peer: Peer;
   readonly createdAtMs: number;
   /** The client's line in CLIENT LIST. */
   readonly listing: string;
@@ -251,7 +250,7 @@ interface Output {
 interface InnerCommands {
   /** The words of the current command. During EXEC, those of the queued command that is running. */
   args: Arguments;
-  /** Runs a command of any family (connection/inner-steps.ts). */
+  /** Runs a command of any family (path/execution/inner-steps.ts). */
   runInner(command: Command, mayStage: boolean): Steps | undefined;
   /** The error if a script may not call this command (scripting/script-refusal.ts). */
   refusalInScript(

@@ -61,7 +61,7 @@ export interface DataClient {
   outgrowsReply: boolean;
   /** The keys of the present command lie in several groups. */
   spansGroups: boolean;
-  /** Set by such a command if it makes a value, which may then be built ahead (connection/values-ahead.ts). */
+  /** Set by such a command if it makes a value, which may then be built ahead (path/execution/values-ahead.ts). */
   wantedValue: WantedValue | undefined;
   stagedValue: StagedValue | undefined;
   /** The evaluator of the command's group, if this node has one. */

@@ -1,10 +1,13 @@
 // Finds the clients' operations for commands that run on another connection: forwarded ones, and those that run again after a lost leadership.
 import { assert } from "../../../../src/base/index";
 import type { ForwardAnswer, ForwardedRequest } from "../../../../src/dispatch/index";
-import type { Connection } from "../../../../src/adapters/redis/connection/connection";
-import type { KeptCommand } from "../../../../src/adapters/redis/connection/replies/reply-gate";
-import { SHARED_SERVICE } from "../../../../src/adapters/redis/forwarding/shared/messages";
-import type { StandIn } from "../../../../src/adapters/redis/forwarding/stand-in";
+import type { ClientLoop } from "../../../../src/adapters/redis/path/client-loop";
+import type { KeptCommand } from "../../../../src/adapters/redis/path/replies/reply-gate";
+import { SHARED_SERVICE } from "../../../../src/adapters/redis/path/forwarding/shared-messages";
+import type { StandIn } from "../../../../src/adapters/redis/path/stand-ins/stand-in";
+import type { DetachedClient } from "../../../../src/adapters/redis/path/detached-client";
+import type { Run } from "../../../../src/adapters/redis/path/forwarding/run";
+import { RequestRunner } from "../../../../src/adapters/redis/requests/request-runner";
 import { READPOINT } from "../../../../src/adapters/redis/keyspace/read-points";
 import { unrecordedOperation } from "../../checks/history";
 import type { Operation } from "../../checks/history";
@@ -21,7 +24,7 @@ interface Given {
 
 /** A connection that runs commands for a client of its own node. */
 export interface Origin {
-  readonly connection: Connection;
+  readonly connection: ClientLoop;
   readonly operations: readonly Operation[];
   readonly runningAt: number;
   readonly running: Operation;
@@ -44,6 +47,8 @@ export class ForwardedOperations {
   private readonly operations = new WeakMap<ForwardedRequest, readonly Operation[]>();
   /** The number of a client's commands up to the last one that is under way to another node. */
   private readonly sentUpTo = new WeakMap<Origin, number>();
+  /** Of the run that is leaving. */
+  private sending: readonly Operation[] | undefined;
   private readonly exchanges: Exchange[] = [];
   private readonly given = new WeakMap<StandIn, Given>();
   private readonly kept = new WeakMap<KeptCommand, Operation>();
@@ -51,27 +56,44 @@ export class ForwardedOperations {
 
   /** A process forwards commands of one of its clients to another node. */
   sent(process: ClusterProcess, request: ForwardedRequest): readonly Operation[] {
-    const { client, isFirst, count } = request;
     if (request.operation === SHARED_SERVICE) {
       const operations = this.shared.sent(request);
       this.count += operations.length;
       return operations;
     }
     if (request.isInquiry === true || request.operation !== undefined) return [];
-    const isLocal = isUnrecorded(process.server.clients.get(client.connection));
-    if (isLocal || request.command.includes(READPOINT)) {
-      const unrecorded = Array.from({ length: isLocal ? count : 1 }, unrecordedOperation);
-      this.operations.set(request, unrecorded);
-      return unrecorded;
-    }
-    const link = this.originOf(process, client.connection);
-    assert(link !== undefined, "a command is forwarded for a client of the node");
-    const start = isFirst ? link.runningAt : this.sentUpTo.get(link)!;
-    const operations = spreadTo(request.ticket?.group, link) ?? link.operations.slice(start, start + count);
-    assert(operations.length === count, "only commands of the client are forwarded");
-    this.sentUpTo.set(link, start + count);
+    const operations = this.sending ?? this.askedBy(process, request);
     this.operations.set(request, operations);
-    this.count += count;
+    this.count += operations.length;
+    return operations;
+  }
+
+  /** For a question to a stand-in, which is no run. */
+  private askedBy(
+    process: ClusterProcess,
+    { client, command, count }: ForwardedRequest,
+  ): readonly Operation[] {
+    if (command.includes(READPOINT)) return [unrecordedOperation()];
+    if (isUnrecorded(process.server.clients.get(client.connection)))
+      return Array.from({ length: count }, unrecordedOperation);
+    const link = this.originOf(process, client.connection);
+    assert(link !== undefined, "a stand-in is asked for a client of the node");
+    return [link.running];
+  }
+
+  private operationsOf(process: ClusterProcess, client: ClientLoop, run: Run): readonly Operation[] {
+    if (isUnrecorded(client)) return Array.from({ length: run.count }, unrecordedOperation);
+    const link = this.originOf(process, client.id);
+    assert(link !== undefined, "a command is forwarded for a client of the node");
+    const spread = client.router.pipeline["spread"];
+    const start = run.isBehind ? this.sentUpTo.get(link)! : link.runningAt;
+    const operations =
+      spread?.["order"]
+        .slice(spread["replied"])
+        .flatMap((each, at) => (each === run ? [link.operations[link.runningAt + at]!] : [])) ??
+      link.operations.slice(start, start + run.count);
+    assert(operations.length === run.count, "only commands of the client are forwarded");
+    this.sentUpTo.set(link, start + run.count);
     return operations;
   }
 
@@ -109,22 +131,30 @@ export class ForwardedOperations {
   watch(process: ClusterProcess): void {
     const { server } = process;
     this.watchRepetitions(process);
-    this.shared.watch(process, (connection, group, count) => {
-      if (isUnrecorded(connection)) return Array.from({ length: count }, unrecordedOperation);
-      const link = this.originOf(process, connection.id);
-      assert(link !== undefined, "a run is shared for a client of the node");
-      return spreadTo(group, link) ?? link.operations.slice(link.runningAt, link.runningAt + count);
-    });
-    const create = server.clientList.standIn.bind(server.clientList);
-    server.clientList.standIn = (...client) => {
+    const ofRuns = new WeakMap<object, readonly Operation[]>();
+    this.shared.watch(process, (run) => ofRuns.get(run)!);
+    const forwarder = server.forwarder!;
+    const send = forwarder.send.bind(forwarder);
+    forwarder.send = (client, run, oldest): void => {
+      const operations = this.operationsOf(process, client as ClientLoop, run);
+      ofRuns.set(run, operations);
+      this.sending = operations;
+      send(client, run, oldest);
+      this.sending = undefined;
+    };
+    // A part of a pipeline that stays on the client's node does not pass the network.
+    const sendRequest = forwarder.nodes.send.bind(forwarder.nodes);
+    forwarder.nodes.send = (node, site, request, ...rest): void => {
+      if (node === process.node.nodeId) this.sent(process, request);
+      sendRequest(node, site, request, ...rest);
+    };
+    const create = server.clientList.unlistedStandIn.bind(server.clientList);
+    server.clientList.unlistedStandIn = (...client) => {
       const standIn = create(...client);
       const operations: Operation[] = [];
-      this.given.set(standIn, { operations, replied: new ReplyCount(standIn.connection) });
+      this.given.set(standIn, { operations, replied: new ReplyCount(standIn.client) });
       const run = standIn.run.bind(standIn);
       standIn.run = (request, done): void => {
-        // A part of a pipeline that stays on the client's node has not passed the network.
-        const isLocal = request.client.node === process.node.nodeId && client[1] === undefined;
-        if (isLocal) this.sent(process, request);
         const own = this.operations.get(request) ?? [this.runningFor(process, request)];
         // MULTI and the queued commands belong to the EXEC.
         for (let i = 0; i < request.preludeCommands; i++) operations.push(own[0]!);
@@ -146,7 +176,7 @@ export class ForwardedOperations {
 
   runningOn(standIn: StandIn): Operation {
     const given = this.given.get(standIn);
-    const operation = this.shared.running.get(standIn.connection) ?? given?.operations[given.replied.value];
+    const operation = this.shared.running.get(standIn.client) ?? given?.operations[given.replied.value];
     assert(operation !== undefined, "a stand-in runs only commands that it was given");
     return operation;
   }
@@ -162,7 +192,7 @@ export class ForwardedOperations {
     const create = server.newRepetition.bind(server);
     server.newRepetition = (commands, ...rest) => {
       const repetition = create(commands, ...rest);
-      const connection = repetition["connection"] as Connection;
+      const connection = (repetition as DetachedClient).client;
       // MULTI and the queued commands belong to the EXEC.
       const operations = commands.flatMap((each) => {
         const operation = this.kept.get(each) ?? unrecordedOperation();
@@ -200,15 +230,6 @@ export class ForwardedOperations {
 }
 
 /** FT.DROPINDEX DD sends requests of its own. */
-function isUnrecorded(connection: Connection | undefined): boolean {
-  return connection?.socket instanceof LocalClient || connection?.isRequest === true;
-}
-
-/** The commands of a request, if the client's pipeline is spread over several groups. */
-function spreadTo(group: number | undefined, link: Origin): Operation[] | undefined {
-  const commands = link.connection.execution["spread"]?.["commands"] ?? [];
-  if (commands.length === 0) return undefined;
-  return commands.flatMap(({ reply, site }, at) =>
-    reply === undefined && site.group === group ? [link.operations[link.runningAt + at]!] : [],
-  );
+function isUnrecorded(connection: ClientLoop | undefined): boolean {
+  return connection?.peer instanceof LocalClient || connection?.origin instanceof RequestRunner;
 }

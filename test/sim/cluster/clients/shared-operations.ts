@@ -1,11 +1,9 @@
 // Finds the clients' operations for the commands of shared requests.
-import type { Connection } from "../../../../src/adapters/redis/connection/connection";
-import { QuietCommand } from "../../../../src/adapters/redis/connection/quiet-command";
-import { SHARED_SERVICE } from "../../../../src/adapters/redis/forwarding/shared/messages";
-import type { RunEvaluation } from "../../../../src/adapters/redis/forwarding/shared/run-evaluation";
-import { STAND_IN_REQUESTS } from "../../../../src/adapters/redis/forwarding/shared/run-sharer";
-import type { Sharer } from "../../../../src/adapters/redis/forwarding/shared/shared-request";
-import type { SharedService } from "../../../../src/adapters/redis/forwarding/shared/shared-service";
+import type { ClientLoop } from "../../../../src/adapters/redis/path/client-loop";
+import { SHARED_SERVICE } from "../../../../src/adapters/redis/path/forwarding/shared-messages";
+import type { RunEvaluation } from "../../../../src/adapters/redis/path/stand-ins/run-evaluation";
+import { STAND_IN_REQUESTS } from "../../../../src/adapters/redis/path/forwarding/command-forwarder";
+import type { SharedService } from "../../../../src/adapters/redis/path/stand-ins/shared-service";
 import type { ForwardedRequest } from "../../../../src/dispatch/index";
 import type { Operation } from "../../checks/history";
 import type { ClusterProcess } from "../nodes/cluster-process";
@@ -15,7 +13,7 @@ type Run = readonly Operation[];
 
 export class SharedOperations {
   /** By the leader's connection for a node. */
-  readonly running = new WeakMap<Connection, Operation>();
+  readonly running = new WeakMap<ClientLoop, Operation>();
   /** Of the request that is leaving. */
   private sending: readonly Run[] = [];
   private readonly runs = new WeakMap<ForwardedRequest, readonly Run[]>();
@@ -30,25 +28,11 @@ export class SharedOperations {
     if (runs !== undefined) this.runs.set(decoded, runs);
   }
 
-  watch(process: ClusterProcess, runOf: (connection: Connection, group: number, count: number) => Run): void {
-    const forwarder = process.server.forwarder!;
-    const requests = forwarder.sharedRequests;
-    const added = new WeakMap<Sharer, Run>();
-    let sharing: Run = [];
-    const share = forwarder.share.bind(forwarder);
-    forwarder.share = (to, site, client, outgoing, ...rest): void => {
-      sharing = runOf(client as Connection, site.group, outgoing.count);
-      share(to, site, client, outgoing, ...rest);
-    };
-    const requestFor = requests.requestFor.bind(requests);
-    requests.requestFor = (node, written, sharer, nowMs) => {
-      const quiet = sharer instanceof QuietCommand ? (sharer["connection"] as Connection) : undefined;
-      added.set(sharer, quiet === undefined ? sharing : [process.operationOf(quiet)]);
-      return requestFor(node, written, sharer, nowMs);
-    };
+  watch(process: ClusterProcess, operationsOf: (run: object) => Run): void {
+    const requests = process.server.forwarder!.sharedRequests;
     const send = requests["send"].bind(requests);
     requests["send"] = (shared): void => {
-      this.sending = shared.sharers.map((sharer) => added.get(sharer)!);
+      this.sending = shared.runs.map(operationsOf);
       send(shared);
     };
     // A request for the node's own groups is served within `send`, and does not pass the network.
@@ -58,7 +42,7 @@ export class SharedOperations {
   }
 
   private follow(process: ClusterProcess, evaluation: RunEvaluation, runs: readonly Run[]): void {
-    const { connection } = evaluation;
+    const { client: connection } = evaluation;
     let operations: Operation[] = [];
     const begin = evaluation.begin.bind(evaluation);
     evaluation.begin = (position, ticket): void => {
@@ -99,7 +83,7 @@ function withSharedService({ server }: ClusterProcess, change: (service: SharedS
 }
 
 /** The requests of simulated clients often overlap, which would make runs rare. So a third of the connections forget that at once. Another third never does. */
-export function encourageSharing(connection: Connection): void {
+export function encourageSharing(connection: ClientLoop): void {
   if (connection.id % 3 === 0) connection.standInRequests = STAND_IN_REQUESTS;
   if (connection.id % 3 === 1) connection.standInRequests = 0;
 }

@@ -2,10 +2,10 @@
 // world provides time, network, disk and clients. Hooks report to the checkers from outside.
 import { BasaltError, assert } from "../../../../src/base/index";
 import type { SeededRandom } from "../../../../src/base/index";
-import type { Connection } from "../../../../src/adapters/redis/connection/connection";
-import { StandIn } from "../../../../src/adapters/redis/forwarding/stand-in";
+import type { ClientLoop } from "../../../../src/adapters/redis/path/client-loop";
+import { StandIn } from "../../../../src/adapters/redis/path/stand-ins/stand-in";
 import type { CommandSpec, RedisServer } from "../../../../src/adapters/redis/index";
-import type { StandIns } from "../../../../src/adapters/redis/forwarding/stand-ins";
+import type { StandIns } from "../../../../src/adapters/redis/path/stand-ins/stand-ins";
 import type { OpenArchive } from "../../../../src/archive/index";
 import type {
   ArchiveLimits,
@@ -318,10 +318,10 @@ export class ClusterProcess implements Replica {
     return this.surroundings.proposals.lastWithin(this.epoch, this.appliedIndex);
   }
 
-  operationOf({ id, socket }: Connection): Operation {
+  operationOf({ caller, id, peer: socket }: ClientLoop): Operation {
     if (socket instanceof ClusterLink) return socket.running;
     const { forwarded } = this.surroundings.path;
-    if (socket instanceof StandIn) return forwarded.runningOn(socket);
+    if (caller instanceof StandIn) return forwarded.runningOn(caller);
     return this.originOf(id)?.running ?? unrecordedOperation();
   }
 

@@ -3,7 +3,7 @@ import type { SeededRandom } from "../../../../src/base/index";
 import type { OpenGroup } from "../../../../src/cluster/index";
 import type { Evaluator, Sweeper } from "../../../../src/kv/index";
 import type { CommandSpec } from "../../../../src/adapters/redis/index";
-import type { Connection } from "../../../../src/adapters/redis/connection/connection";
+import type { ClientLoop } from "../../../../src/adapters/redis/path/client-loop";
 import type { CommandContext, EvaluatedFunction } from "../../../../src/adapters/redis/table/context";
 import type { StoredEntry } from "../../../../src/storage/types";
 import { EvaluationNotes } from "../../checks/evaluation-notes";
@@ -72,7 +72,7 @@ export class ShardReplica extends FurtherGroup implements NotedProcess {
     return this.records.proposals.lastWithin(this.epoch, this.appliedIndex);
   }
 
-  operationOf(connection: Connection): Operation {
+  operationOf(connection: ClientLoop): Operation {
     return this.process.operationOf(connection);
   }
 
@@ -98,7 +98,7 @@ export function observedBy(
   if (others.kind === "local") return spec;
   const noted = new Map<NotedGroup, EvaluatedFunction>();
   const of = ({ connection }: CommandContext): EvaluatedFunction => {
-    const group = groups.find(({ evaluator }) => evaluator === (connection as Connection).evaluator);
+    const group = groups.find(({ evaluator }) => evaluator === (connection as ClientLoop).evaluator);
     if (group === undefined) return others;
     if (!noted.has(group)) noted.set(group, group.notes.observed(spec).function as EvaluatedFunction);
     return noted.get(group)!;

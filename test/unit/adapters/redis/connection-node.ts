@@ -7,7 +7,7 @@ import type { LiveSettings } from "../../../../src/database/settings/live-settin
 import { KvNode } from "../../kv/kv-node";
 import type { KvNodeOptions } from "../../kv/kv-node";
 import { CommandTable } from "../../../../src/adapters/redis/index";
-import type { Connection } from "../../../../src/adapters/redis/connection/connection";
+import type { ClientLoop } from "../../../../src/adapters/redis/path/client-loop";
 import type { CommandSpec } from "../../../../src/adapters/redis/index";
 import type { ClientSocket, SocketHandler } from "../../../../src/adapters/redis/sockets/socket-layer";
 import { ALL_COMMANDS } from "../../../../src/adapters/redis/commands/index";
@@ -231,7 +231,7 @@ export function heldCommand(name: string): HeldCommand {
           yield (resume) =>
             held.ends.push((part, sequence = 0) => {
               reply.raw(part);
-              if (sequence !== 0) endWith((connection as Connection).execution, sequence);
+              if (sequence !== 0) endWith((connection as ClientLoop).router.execution, sequence);
               resume();
             });
         },
@@ -242,7 +242,7 @@ export function heldCommand(name: string): HeldCommand {
 }
 
 /** The command that runs ends with a sequence for its reply to wait for, as a long write does. */
-function endWith(execution: Connection["execution"], sequence: number): void {
+function endWith(execution: ClientLoop["router"]["execution"], sequence: number): void {
   const finished = execution["finished"].bind(execution);
   execution["finished"] = (command) => {
     execution["finished"] = finished;

@@ -8,7 +8,7 @@ import type {
   ForwardingTransport,
   Receiver,
 } from "../../../../src/dispatch/index";
-import type { StandIns } from "../../../../src/adapters/redis/forwarding/stand-ins";
+import type { StandIns } from "../../../../src/adapters/redis/path/stand-ins/stand-ins";
 
 interface Attached {
   readonly receiver: Receiver;

@@ -1,7 +1,7 @@
 // Three complete nodes in one process, each with a Raft host, an evaluator and a Redis server over in-memory storage. A
 // test can cut the network between them. Everything is deterministic: time passes and disks work only when a test says
 // so. This file is shared by tests and holds no test.
-import type { StandIns } from "../../../../src/adapters/redis/forwarding/stand-ins";
+import type { StandIns } from "../../../../src/adapters/redis/path/stand-ins/stand-ins";
 import type { RedisServer } from "../../../../src/adapters/redis/redis-server";
 import { HIGHEST_LEVEL, SeededRandom, assert, slotOfString } from "../../../../src/base/index";
 import type { ByteString } from "../../../../src/base/index";
@@ -31,7 +31,7 @@ import { fixedLevel } from "../../../support/fixed-level";
 import { TestScheduler } from "../../kv/kv-node";
 import { ELECTION_MS, HostCluster, TICK_MS } from "../../raft/host/host-cluster";
 import type { HostNode } from "../../raft/host/host-node";
-import type { Connection } from "../../../../src/adapters/redis/connection/connection";
+import type { Connection } from "../../../../src/adapters/redis/path/connection/connection";
 import { TestSocket } from "./connection-node";
 import { InProcessForwarding } from "./in-process-forwarding";
 import { reusedTable } from "./reused-tables";
@@ -60,7 +60,7 @@ export class ClusterClient {
 
   /** All further requests go to a stand-in, as those of a client whose requests overlap do. */
   withStandIn(): this {
-    (this.handler as Connection).standInRequests = Infinity;
+    (this.handler as Connection).client.standInRequests = Infinity;
     return this;
   }
 

@@ -24,7 +24,7 @@ import type { DenialContext } from "../../clients/denials";
 
 type LoginContext = DenialContext &
   ContextWith<
-    "authenticated" | "id" | "mustAuthenticate" | "name" | "parser" | "socket",
+    "authenticated" | "id" | "mustAuthenticate" | "name" | "parser" | "peer",
     "evaluator" | "placement" | "scheduler" | "topology"
   >;
 

@@ -9,7 +9,7 @@ import type { ByteString, Glob } from "../../../../base/index";
 import type { SubscriptionKind } from "../../../../database/index";
 import type { Steps } from "../../../../kv/index";
 import { MAX_KEY_BYTES } from "../../../../storage/index";
-import { earlierCommandsEnded } from "../../connection/earlier-commands";
+import { earlierCommandsEnded } from "../../path/routing/earlier-commands";
 import type { ContextWith } from "../../table/context";
 import {
   ERR_CHANNEL_TOO_COSTLY,

@@ -8,7 +8,7 @@
 //   WAIT      1, the lowest count
 import type { Steps } from "../../../../kv/index";
 import { encodeCommand } from "../../../../resp/index";
-import { earlierCommandsEnded } from "../../connection/earlier-commands";
+import { earlierCommandsEnded } from "../../path/routing/earlier-commands";
 import { ERR_NOT_PROPOSED } from "../../dispatch-errors";
 import {
   ERR_NOT_INTEGER,
@@ -19,11 +19,11 @@ import {
   ERR_WAITAOF_LOCAL,
 } from "../../errors";
 import type { ContextWith } from "../../table/context";
-import type { AskingClient } from "../../forwarding/command-forwarder";
+import type { AskingClient } from "../../path/forwarding/command-forwarder";
 import { writeReply } from "../nested-replies";
 
 type WaitContext = ContextWith<
-  "inputEnded" | "isClosing" | "isStandIn" | "replies" | "unblock",
+  "inputEnded" | "isClosing" | "homeNode" | "replies" | "unblock",
   "forwarder" | "leaderWaits" | "placement" | "scheduler" | "topology"
 > & { readonly connection: AskingClient };
 
@@ -51,9 +51,10 @@ function* synced(context: WaitContext, wanted: bigint, timeoutAt: number): Steps
   const own = new OwnCount(server);
   const wait: { endedBy?: "time" | "error"; isLate?: true; resume?: (() => void) | undefined } = {};
   const wake = (): void => scheduler.atTurnEnd("evaluate", () => wait.resume?.());
-  const others = connection.isStandIn
-    ? undefined
-    : new OtherCounts(context, ["WAIT", wanted, timeoutMs], wake);
+  const others =
+    connection.homeNode !== undefined
+      ? undefined
+      : new OtherCounts(context, ["WAIT", wanted, timeoutMs], wake);
   let cancelGrace: (() => void) | undefined;
   const end = (withError: boolean): void => {
     wait.endedBy = withError ? "error" : "time";
@@ -93,7 +94,7 @@ function* synced(context: WaitContext, wanted: bigint, timeoutAt: number): Steps
 
 /** Another node believes that this one leads a group, and asks what the members have synced. */
 function isAskedInVain({ connection, server }: WaitContext): boolean {
-  return connection.isStandIn && server.topology.view.ledGroups.length === 0;
+  return connection.homeNode !== undefined && server.topology.view.ledGroups.length === 0;
 }
 
 /** Every write that was answered is on a majority. */

@@ -104,7 +104,7 @@ function nodeLine(
 export function nodes(context: ClusterContext): void {
   const { connection, reply, server } = context;
   const map = new MasterMap(context);
-  const lines = map.members.map((member) => `${nodeLine(server, map, member, connection.socket)}\n`);
+  const lines = map.members.map((member) => `${nodeLine(server, map, member, connection.peer)}\n`);
   reply.verbatim("txt", lines.join(""));
 }
 
@@ -113,7 +113,7 @@ export function replicaLines(context: ClusterContext, member: ClusterMember): re
   const { connection, server } = context;
   const map = new MasterMap(context);
   if (!map.isMaster(member)) return undefined;
-  return map.replicasOf(member).map((replica) => nodeLine(server, map, replica, connection.socket));
+  return map.replicasOf(member).map((replica) => nodeLine(server, map, replica, connection.peer));
 }
 
 /** CLUSTER SLOTS: each range with its master, and with the other members that have it and that clients can use. */
@@ -121,7 +121,7 @@ export function slots(context: ClusterContext): void {
   const { connection, reply, server } = context;
   const { topology } = server;
   const map = new MasterMap(context);
-  const client = connection.socket;
+  const client = connection.peer;
   const ranges = map.ranges.filter(({ master }) => topology.serves(master, client));
   const usable = map.members.filter((member) => map.isHealthy(member) && topology.serves(member, client));
   reply.array(ranges.length);
@@ -150,7 +150,7 @@ export function shards(context: ClusterContext): void {
     const ordered = [...shard].sort((one, other) => one.id - other.id);
     writeReply(reply, {
       slots: ranges.flatMap(({ first, last }) => [first, last]),
-      nodes: ordered.map((member) => described(server.topology, map, member, connection.socket)),
+      nodes: ordered.map((member) => described(server.topology, map, member, connection.peer)),
     });
   }
 }

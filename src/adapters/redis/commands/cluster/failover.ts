@@ -38,7 +38,7 @@ export function failover({ args, connection, reply, server }: ClusterContext): v
   const { host, port, timeoutMs, isForced } = options;
   if (isForced && (timeoutMs === undefined || host === undefined)) return reply.error(ERR_FAILOVER_FORCE);
   const target = replicas.find((member) => {
-    const endpoint = topology.endpointOf(member, connection.socket);
+    const endpoint = topology.endpointOf(member, connection.peer);
     return endpoint.host === host && endpoint.port === port;
   });
   if (host !== undefined) {

@@ -36,13 +36,13 @@ export function role({ connection, reply, server }: ClusterContext): void {
   const [master, { view }] = [masterOf(server), topology];
   if (isMaster(server)) {
     const replicas = replicasOf(server).map((member) => {
-      const { host, port } = topology.endpointOf(member, connection.socket);
+      const { host, port } = topology.endpointOf(member, connection.peer);
       return [host, String(port), String(member.syncedIndex)];
     });
     return writeReply(reply, ["master", view.lastIndex, replicas]);
   }
   const { host, port } =
-    master === undefined ? { host: "", port: 0 } : topology.endpointOf(master, connection.socket);
+    master === undefined ? { host: "", port: 0 } : topology.endpointOf(master, connection.peer);
   const link = topology.hasLeader || isStandby(server) ? ["connected", view.appliedIndex] : ["connect", -1];
   writeReply(reply, ["slave", host, port, ...link]);
 }

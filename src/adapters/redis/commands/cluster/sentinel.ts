@@ -38,7 +38,7 @@ function writeTexts(reply: ReplyWriter, fields: Fields): void {
 /** The fields that masters, replicas and Sentinels share. */
 function addressFields({ connection, server }: ClusterContext, member: ClusterMember, name?: string): Fields {
   const { topology } = server;
-  const { host, port } = topology.endpointOf(member, connection.socket);
+  const { host, port } = topology.endpointOf(member, connection.peer);
   return { name: name ?? `${host}:${port}`, ip: host, port: port, runid: topology.idOf(member.id) };
 }
 
@@ -66,7 +66,7 @@ function masterFields(context: ClusterContext, master: ClusterMember, name: Byte
 /** Whether argument 2 names the master. If not, replies with the error. */
 function isKnown({ args, connection, reply, server }: ClusterContext): boolean {
   const isKnownName =
-    server.masterNames.accepts(args.string(2)) && server.topology.masterFor(connection.socket) !== undefined;
+    server.masterNames.accepts(args.string(2)) && server.topology.masterFor(connection.peer) !== undefined;
   if (!isKnownName) reply.error(ERR_NO_SUCH_MASTER);
   return isKnownName;
 }
@@ -74,17 +74,17 @@ function isKnown({ args, connection, reply, server }: ClusterContext): boolean {
 /** SENTINEL GET-MASTER-ADDR-BY-NAME name. While no node leads, this is the last leader, as with Redis Sentinel. */
 function getMasterAddress({ args, connection, reply, server }: ClusterContext): void {
   const { topology } = server;
-  const master = topology.masterFor(connection.socket);
+  const master = topology.masterFor(connection.peer);
   if (!server.masterNames.accepts(args.string(2)) || master === undefined) return reply.nullArray();
   // From now on, the client must hear of any other leader.
   server.leaderChanged();
-  const { host, port } = topology.endpointOf(master, connection.socket);
+  const { host, port } = topology.endpointOf(master, connection.peer);
   writeReply(reply, [host, String(port)]);
 }
 
 function masters(context: ClusterContext): void {
   const { connection, reply, server } = context;
-  const master = server.topology.masterFor(connection.socket);
+  const master = server.topology.masterFor(connection.peer);
   reply.array(master === undefined ? 0 : 1);
   if (master !== undefined) writeTexts(reply, masterFields(context, master, server.masterNames.first));
 }
@@ -103,8 +103,8 @@ function replicas(context: ClusterContext): void {
   const { topology } = server;
   const leader = topology.master;
   const { host, port } =
-    leader === undefined ? { host: "", port: 0 } : topology.endpointOf(leader, connection.socket);
-  const members = topology.replicaServers.filter((member) => topology.serves(member, connection.socket));
+    leader === undefined ? { host: "", port: 0 } : topology.endpointOf(leader, connection.peer);
+  const members = topology.replicaServers.filter((member) => topology.serves(member, connection.peer));
   reply.array(members.length);
   for (const member of members) {
     const isUp = topology.isHealthy(member);
@@ -128,7 +128,7 @@ function sentinels(context: ClusterContext): void {
   const { connection, reply, server } = context;
   const { topology } = server;
   const others = voters(context).filter(
-    (member) => member.id !== topology.view.self && topology.serves(member, connection.socket),
+    (member) => member.id !== topology.view.self && topology.serves(member, connection.peer),
   );
   reply.array(others.length);
   for (const member of others) {

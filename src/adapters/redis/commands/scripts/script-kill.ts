@@ -2,11 +2,11 @@
 import { answerOf } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { ERR_NO_SCRIPT_RUNS, busyWith } from "../../errors";
-import { encodeArguments } from "../../forwarding/command-forwarder";
+import { encodeArguments } from "../../path/forwarding/command-forwarder";
 import type { ContextWith } from "../../table/context";
-import type { AskingClient } from "../../forwarding/command-forwarder";
+import type { AskingClient } from "../../path/forwarding/command-forwarder";
 
-export type KillContext = ContextWith<"isStandIn", "forwarder" | "nodeId" | "scripts" | "topology"> & {
+export type KillContext = ContextWith<"homeNode", "forwarder" | "nodeId" | "scripts" | "topology"> & {
   readonly connection: AskingClient;
 };
 
@@ -36,7 +36,7 @@ export function askOtherNodes(
   done: (answers: Answers) => void,
 ): void {
   const { forwarder, topology, nodeId } = server;
-  const asksOthers = !connection.isStandIn && !connection.transaction.isRunning;
+  const asksOthers = connection.homeNode === undefined && !connection.transaction.isRunning;
   const others = asksOthers ? topology.others(nodeId).filter(({ isConnected }) => isConnected) : [];
   if (forwarder === undefined || others.length === 0) return done([]);
   const answers: (string | undefined)[] = [];

@@ -21,7 +21,7 @@ import {
 } from "../../../../search/index";
 import type { Definition, ListedIndex, ShardInfo } from "../../../../search/index";
 import { Space, databaseRange, userKeyOfHeader } from "../../../../storage/index";
-import { earlierCommandsEnded } from "../../connection/earlier-commands";
+import { earlierCommandsEnded } from "../../path/routing/earlier-commands";
 import type { RequestOutcome } from "../../requests/request-outcome";
 import { NotificationClass, notify } from "../key-events";
 import { HEADER_PAGE } from "../keyspace/header-page";
@@ -90,7 +90,7 @@ export function* deleteAtOnce(context: SearchContext, index: ListedIndex): Steps
 export function isDeletedInBatches({ args, connection, server }: SearchContext): boolean {
   const options = wordsFrom(args, 2).join("").toUpperCase();
   const deletes = options === (args.string(0).toUpperCase() === "FT.DROP" ? "" : "DD");
-  return deletes && !connection.isStandIn && server.level.understands(Level.search);
+  return deletes && connection.homeNode === undefined && server.level.understands(Level.search);
 }
 
 export function* deleteInBatches(context: SearchContext): Steps {
@@ -187,7 +187,7 @@ class Deletion {
     commands: readonly (readonly ByteString[])[],
   ): (done: (outcome: RequestOutcome) => void) => void {
     const { connection, server } = this.context;
-    const address = connection.socket.remoteAddress.replace(/:\d+$/, "").replace(/[[\]]/g, "");
+    const address = connection.peer.remoteAddress.replace(/:\d+$/, "").replace(/[[\]]/g, "");
     return (done) => server.runRequest(commands, this.user, address, done);
   }
 

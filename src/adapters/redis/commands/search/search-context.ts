@@ -7,7 +7,7 @@ import type { SharedChangeContext } from "../unkeyed-rows";
 
 export type SearchContext = SharedChangeContext &
   ContextWith<
-    "hasLeft" | "isStandIn" | "protocol" | "replies" | "sendPart" | "socket" | "user",
+    "hasLeft" | "homeNode" | "protocol" | "replies" | "sendPart" | "peer" | "user",
     "clock" | "nodeId" | "placement" | "runRequest" | "scheduler" | "search"
   >;
 

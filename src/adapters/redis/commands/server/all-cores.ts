@@ -14,7 +14,7 @@ import type { Redirected } from "../../tracking/tracking";
 import { infoText } from "./info-report";
 import type { KeyspaceFigures } from "./info-keyspace";
 
-export type AllCoresContext = ContextWith<"socket", "answer" | "cores" | "ports">;
+export type AllCoresContext = ContextWith<"peer", "answer" | "cores" | "ports">;
 
 const PARTS = {
   info: (
@@ -82,7 +82,7 @@ export function onAllCores<Name extends keyof Parts>(
     reply((results.length > 0 ? results : [server.answer(question)]) as ReturnType<Parts[Name]>[]);
   // A transaction cannot wait. A cluster client uses the port of each core, and adds up the replies itself.
   const isOwnPort = (port: number): boolean =>
-    port !== 0 && connection.socket.localAddress.endsWith(`:${port}`);
+    port !== 0 && connection.peer.localAddress.endsWith(`:${port}`);
   if (
     cores === undefined ||
     connection.transaction.isRunning ||

@@ -1,4 +1,4 @@
-// DEBUG: for tests and for a look at how data is stored. `connection/admission.ts` decides who may use it. SLEEP delays its
+// DEBUG: for tests and for a look at how data is stored. `path/admission/refusals.ts` decides who may use it. SLEEP delays its
 // own connection, not the whole server.
 import { slotOfString } from "../../../../base/index";
 import { loaded } from "../../../../kv/index";

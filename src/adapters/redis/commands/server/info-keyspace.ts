@@ -10,7 +10,7 @@ export interface KeyspaceFigures extends KeyCount {
   readonly database: number;
 }
 
-export type CountContext = ReadContext & ContextWith<"isRequest", "placement" | "storage">;
+export type CountContext = ReadContext & ContextWith<"seesAllShards", "placement" | "storage">;
 
 /** For each logical database. */
 type GroupCounts = readonly KeyCount[];
@@ -20,7 +20,7 @@ const DATABASES = [...Array(LOGICAL_DATABASES).keys()];
 /** Counts the keys of all databases that have any. Returns undefined if they cannot be counted now. */
 export function* countAllKeys(context: CountContext): Steps<readonly KeyspaceFigures[] | undefined> {
   // Clients in cluster mode add up the figures of all masters.
-  const isPart = context.server.settings.clusterMode && !context.connection.isRequest;
+  const isPart = context.server.settings.clusterMode && !context.connection.seesAllShards;
   const groups =
     (yield* countByTallies(context)) ??
     (yield* readAllGroups(context, countByReads, isPart ? "ledApplied" : "applied"));

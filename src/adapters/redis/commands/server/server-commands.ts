@@ -16,7 +16,7 @@ import type { ReadContext } from "../read-steps";
 export type InfoContext = AllCoresContext &
   ReadContext &
   ContextWith<
-    "isRequest" | "libraryName" | "name",
+    "seesAllShards" | "libraryName" | "name",
     | "clients"
     | "clock"
     | "peakMemoryBytes"

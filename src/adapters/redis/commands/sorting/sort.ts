@@ -4,7 +4,7 @@ import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { ValueType } from "../../../../storage/index";
 import { mayReadAllKeys } from "../../access/permission";
-import { reachFar } from "../../connection/command-site";
+import { reachFar } from "../../path/routing/sites";
 import {
   ERR_SORT_BY_DENIED,
   ERR_SORT_BY_IN_CLUSTER,

@@ -26,7 +26,7 @@ type TransactionContext = DenialContext &
     | "reachesFar"
     | "replies"
     | "runInner"
-    | "socket"
+    | "peer"
     | "tellMonitors"
     | "transaction",
     "accounting" | "monitors"

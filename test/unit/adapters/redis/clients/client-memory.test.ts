@@ -1,4 +1,5 @@
 // Tests maxmemory-clients: whatever clients make a node keep has one limit, and those who hold most go first.
+import type { Connection } from "../../../../../src/adapters/redis/path/connection/connection";
 import { encodeCommand } from "../../../../../src/resp/index";
 import { ConnectionNode } from "../connection-node";
 import type { TestClient } from "../connection-node";
@@ -25,8 +26,7 @@ function deafClient(node: ConnectionNode, ...commands: string[]) {
 function passSeconds(node: ConnectionNode, seconds: number) {
   for (let second = 0; second < seconds; second++) {
     node.clock.monotonic += 1000;
-    node.server.clientMemory.review();
-    for (const connection of node.server.clients.values()) connection.checkOutput();
+    node.server.clientList.checkOutputs();
     node.settle();
   }
 }
@@ -176,7 +176,7 @@ test("the reads of another node's clients wait while many replies to that node a
   });
   const [behind, other] = [2, 3].map((homeNode) => {
     const client = node.client();
-    Object.assign(client["handler"], { homeNode });
+    (client["handler"] as Connection).client.homeNode = homeNode;
     client.send(`INCR n${homeNode}`, `GET n${homeNode}`, `INCR n${homeNode}`);
     return client;
   });
@@ -195,7 +195,9 @@ test("large replies to another node that wait for their commit hold its reads ba
   const standIns = Array.from({ length: 10 }, () => node.client());
   node.client().send(`XADD events * a ${LARGE} b ${LARGE}`);
   for (const client of standIns) {
-    Object.assign(client["handler"], { homeNode: 2, isStandIn: true });
+    const origin = client["handler"] as Connection;
+    origin.client.homeNode = 2;
+    origin.outputChanged = () => node.server.replyBacklog.count(origin.client);
     client.send("XREAD BLOCK 0 STREAMS events 0");
   }
   expect(node.pool.lentBytes).toBeLessThan(MIB);

@@ -379,7 +379,7 @@ test("a silent client is disconnected after the timeout, unless it subscribes or
   node.clock.monotonic += 9000;
   ask(node, active, "PING");
   node.clock.monotonic += 1001;
-  new ClientWatch(node.server)["poll"]();
+  new ClientWatch(node.server, node.server.clientList)["poll"]();
   expect([silent, active, subscribed, monitor].map(({ socket }) => socket.destroyed)).toEqual([
     true,
     false,

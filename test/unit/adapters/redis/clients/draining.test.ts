@@ -5,7 +5,6 @@ import { TestScheduler } from "../../../kv/kv-node";
 import { ConnectionNode } from "../connection-node";
 
 class TestConnection implements DrainedConnection {
-  isStandIn = false;
   isBusy = false;
   lastInteractionMs = 0;
   isEnded = false;
@@ -34,14 +33,13 @@ test("silent clients are ended, busy ones are waited for", async () => {
   const scheduler = new TestScheduler();
   const time = { nowMs: 1000 };
   const clock = { wallMs: () => time.nowMs, monotonicMs: () => time.nowMs };
-  const [silent, busy, standIn] = [new TestConnection(), new TestConnection(), new TestConnection()];
+  const [silent, busy] = [new TestConnection(), new TestConnection()];
   busy.isBusy = true;
-  standIn.isStandIn = true;
-  const connections = new Map([silent, busy, standIn].map((each, id) => [id, each]));
+  const connections = new Map([silent, busy].map((each, id) => [id, each]));
   const drained = drain(connections, clock, scheduler);
   await pass(scheduler, time, 20);
-  expect([silent, busy, standIn].map(({ isEnded }) => isEnded)).toEqual([true, false, false]);
-  expect([silent, busy, standIn].map(({ leaves }) => leaves)).toEqual([true, true, false]);
+  expect([silent, busy].map(({ isEnded }) => isEnded)).toEqual([true, false]);
+  expect([silent, busy].map(({ leaves }) => leaves)).toEqual([true, true]);
   connections.delete(0);
   connections.delete(1);
   await pass(scheduler, time, 20);

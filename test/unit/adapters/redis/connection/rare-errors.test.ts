@@ -2,9 +2,9 @@
 // gigabyte or a failed self-test. Each text is compared completely. test/compat/error-texts.test.ts covers the other
 // errors.
 import { Databases } from "../../../../../src/kv/databases";
-import { refusalOf } from "../../../../../src/adapters/redis/connection/admission";
+import { refusalOf } from "../../../../../src/adapters/redis/path/admission/refusals";
 import { ALL_COMMANDS, CommandTable } from "../../../../../src/adapters/redis/index";
-import type { Connection } from "../../../../../src/adapters/redis/connection/connection";
+import type { ClientLoop } from "../../../../../src/adapters/redis/path/client-loop";
 import * as estimates from "../../../../../src/adapters/redis/commands/hyperloglogs/estimate";
 import { Sketch } from "../../../../../src/adapters/redis/commands/hyperloglogs/sketch";
 import { Arguments } from "../../../../../src/resp/index";
@@ -100,7 +100,7 @@ function wordsOfLength(...lengths: readonly number[]): Arguments {
   return args;
 }
 
-function connectionOf(node: RedisNode): Connection {
+function connectionOf(node: RedisNode): ClientLoop {
   const [connection] = node.server.clients.values();
   return connection!;
 }

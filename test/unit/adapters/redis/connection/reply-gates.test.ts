@@ -2,7 +2,7 @@
 // loss of one group replaces only the replies that waited for that group.
 import { SeededRandom } from "../../../../../src/base/index";
 import type { ReleaseSource, ReleaseWaiter } from "../../../../../src/kv/index";
-import { ReplyStream } from "../../../../../src/adapters/redis/connection/replies/reply-stream";
+import { ReplyStream } from "../../../../../src/adapters/redis/path/replies/reply-stream";
 import { ERR_NOT_PROPOSED, ERR_UNKNOWN_OUTCOME } from "../../../../../src/adapters/redis/dispatch-errors";
 import { Command } from "../../../../../src/adapters/redis/table/command";
 import { OutputBlockPool } from "../../../../../src/resp/index";
@@ -57,8 +57,7 @@ class Stream {
       {
         clock: new TestClock(),
         pool,
-        socket: this.socket,
-        statistics: { netOutputBytesTotal: 0, writesTotal: 0 },
+        origin: { peer: this.socket, write: (block) => this.socket.write(block) },
         roomMade: () => undefined,
         brokenOff: () => undefined,
         stateLost: () => void this.statesLost++,

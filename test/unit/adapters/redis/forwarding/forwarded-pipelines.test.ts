@@ -28,7 +28,7 @@ test("commands that arrive in several turns leave before the first one is answer
   statistics.answered = 0;
   for (let i = 0; i < 10; i++) follower.send("APPEND", "key", i);
   expect(statistics.answered).toBe(0);
-  expect(cluster.node(2).server.clients.values().next().value?.isReading).toBe(true);
+  expect(cluster.node(2).server.clients.values().next().value?.origin.isPaused).toBe(false);
   expect(later(cluster, follower)).toEqual([[1, 2, 3, 4, 5, 6, 7, 8, 9, 10]]);
   // Four requests leave at once. The other commands share the next one.
   expect(statistics.answered).toBe(5);

@@ -1,7 +1,7 @@
 // Tests the commands that the clients of a follower send to the leader in one request, and every reason to forward one as usual instead.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { SHARED_SERVICE } from "../../../../../src/adapters/redis/forwarding/shared/messages";
+import { SHARED_SERVICE } from "../../../../../src/adapters/redis/path/forwarding/shared-messages";
 import { plainRequest } from "../../../../../src/dispatch/index";
 import { vectorsFolder } from "../../../vectors";
 import { ELECTION_MS, TICK_MS } from "../../../raft/host/host-cluster";
@@ -76,19 +76,24 @@ function holdBack(cluster: RedisCluster, what: "requests" | "answers"): Intercep
   return messages;
 }
 
-test.each([5, 6])(
-  "the writes of a turn share a request, with the bytes of the vectors (level %i)",
-  (level) => {
-    const { cluster, messages } = ledByOne(level);
-    expect(repliesOf(cluster, sendEach(cluster, vectors.commands))).toEqual(VECTOR_REPLIES);
-    expect(kindsOf(messages)).toEqual([SHARED_SERVICE]);
-    expect(messages[0]!.request.command.toString("hex")).toBe(
-      level === 5 ? vectors.request : vectors.requestOfFormat2,
-    );
-    expect(messages[1]!.answer).toMatchObject({ reply: Buffer.from(vectors.answer, "hex") });
-    expect(cluster.node(2).forwarder.statistics.answered).toBe(vectors.commands.length);
-  },
-);
+test("the writes of a turn share a request, with the bytes of the vectors", () => {
+  const { cluster, messages } = ledByOne();
+  expect(repliesOf(cluster, sendEach(cluster, vectors.commands))).toEqual(VECTOR_REPLIES);
+  expect(kindsOf(messages)).toEqual([SHARED_SERVICE]);
+  expect(messages[0]!.request.command.toString("hex")).toBe(vectors.requestOfFormat2);
+  expect(messages[1]!.answer).toMatchObject({ reply: Buffer.from(vectors.answer, "hex") });
+  expect(cluster.node(2).forwarder.statistics.answered).toBe(vectors.commands.length);
+});
+
+test("a leader answers the shared request of a node of level 5", () => {
+  const { cluster } = ledByOne();
+  cluster.forwarding.intercept = (message) => {
+    if (message.answer === undefined)
+      Object.assign(message.request, { command: Buffer.from(vectors.request, "hex") });
+    message.pass();
+  };
+  expect(repliesOf(cluster, sendEach(cluster, vectors.commands))).toEqual(VECTOR_REPLIES);
+});
 
 test.each(["the same leader", "the next leader"])(
   "after a lost answer, %s tells which writes ran",
@@ -121,11 +126,8 @@ test("a request that arrives after its inquiry does not run", () => {
   expect(leader.call("GET", "counter")).toBe("1");
 });
 
-test.each([
-  [5, 4],
-  [6, 1],
-])("at level %i, reads and writes of several databases and protocols need %i requests", (level, count) => {
-  const { cluster, messages } = ledByOne(level);
+test("reads and writes of several databases and protocols need one request", () => {
+  const { cluster, messages } = ledByOne();
   const [selecting, modern] = [cluster.connect(2), cluster.connect(2)];
   selecting.call("SELECT", 3);
   modern.call("HELLO", 3);
@@ -137,7 +139,7 @@ test.each([
   selecting.send("GET", "key");
   modern.send("GET", "absent");
   expect(repliesOf(cluster, [...clients, selecting, modern])).toEqual(["value", 5, 1, null, null]);
-  expect(kindsOf(messages)).toEqual(new Array(count).fill(SHARED_SERVICE));
+  expect(kindsOf(messages)).toEqual([SHARED_SERVICE]);
   const nulls = messages.map(({ answer }) => (answer?.kind === "answered" ? answer.reply.toString() : ""));
   expect(nulls.join("").match(/\$-1|_/g)).toEqual(["$-1", "_"]);
 });
@@ -307,15 +309,10 @@ test("the client's node checks the rights of its user", () => {
   expect(kindsOf(messages)).toEqual([SHARED_SERVICE]);
 });
 
-test("pipelines below level 6, and all commands below level 5, go to stand-ins", () => {
+test("below level 6, all commands go to stand-ins", () => {
   const { cluster, messages } = ledByOne(5);
-  const pipelining = cluster.connect(2);
-  pipelining.sendAll(["GET", "key"], ["GET", "key"]);
-  expect(repliesOf(cluster, [pipelining])).toEqual(["value", "value"]);
-  expect(kindsOf(messages)).not.toContain(SHARED_SERVICE);
-  const older = ledByOne(4);
-  expect(older.cluster.connect(2).call("GET", "key")).toBe("value");
-  expect(kindsOf(older.messages)).toEqual(["usual"]);
+  expect(cluster.connect(2).call("GET", "key")).toBe("value");
+  expect(kindsOf(messages)).toEqual(["usual"]);
 });
 
 describe("runs", () => {
@@ -401,8 +398,8 @@ describe("runs", () => {
   });
 });
 
-describe("a quiet connection", () => {
-  function quiet() {
+describe("a client that waits for each reply", () => {
+  function forwarding() {
     const { cluster, leader } = ledByOne();
     const client = cluster.connect(2);
     client.call("GET", "key");
@@ -411,25 +408,23 @@ describe("a quiet connection", () => {
     return { cluster, leader, client, server, connection: connection! };
   }
 
-  test("passes by its parser and reply stream, and its commands still count", () => {
-    const { client, connection, server } = quiet();
-    const push = jest.spyOn(connection.parser, "push");
+  test("has its commands counted on its own node", () => {
+    const { client, connection, server } = forwarding();
     expect([client.call("INCR", "n"), client.call("INCR", "key")]).toEqual([
       1,
       expect.stringMatching(/^ERR/),
     ]);
-    expect(push).not.toHaveBeenCalled();
     expect([connection.lastCommand, connection.isBusy, connection.replies.answeredCount]).toEqual([
       "incr",
       false,
-      1,
+      3,
     ]);
     expect(server.table.byFullName("incr")).toMatchObject({ callsTotal: 2, failedTotal: 1 });
     expect(server.statistics.commandsTotal).toBe(3);
   });
 
   test("follows SELECT, MULTI, CLIENT REPLY and a pause", () => {
-    const { client, cluster, server } = quiet();
+    const { client, cluster, server } = forwarding();
     expect([client.call("SELECT", 1), client.call("GET", "key")]).toEqual(["OK", null]);
     expect([client.call("MULTI"), client.call("INCR", "n"), client.call("EXEC")]).toEqual([
       "OK",
@@ -447,7 +442,7 @@ describe("a quiet connection", () => {
   });
 
   test("keeps the order if more commands come", () => {
-    const { client, cluster } = quiet();
+    const { client, cluster } = forwarding();
     for (const words of [["INCR", "n"], ["PING"], ["GET", "n"]]) client.send(...words);
     expect(repliesOf(cluster, [client])).toEqual([1, "PONG", "1"]);
   });
@@ -455,11 +450,12 @@ describe("a quiet connection", () => {
   test.each(["finishAndClose", "leave", "peerEnded"] as const)(
     "gets its reply before it ends by %s",
     (end) => {
-      const { client, cluster, connection } = quiet();
+      const { client, cluster, connection } = forwarding();
       client.send("INCR", "n");
-      connection[end]();
+      if (end === "peerEnded") client["handler"].peerEnded!();
+      else connection[end]();
       expect(repliesOf(cluster, [client])).toEqual([1]);
-      expect(connection["endSent"]).toBe(true);
+      expect(connection["isEndSent"]).toBe(true);
     },
   );
 });

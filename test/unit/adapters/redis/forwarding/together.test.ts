@@ -1,5 +1,5 @@
 // A client's node forwards to another node that leads several groups.
-import { SHARED_SERVICE } from "../../../../../src/adapters/redis/forwarding/shared/messages";
+import { SHARED_SERVICE } from "../../../../../src/adapters/redis/path/forwarding/shared-messages";
 import type { Script } from "../../../../../src/adapters/redis/scripting/script-engine";
 import { Level, slotOfString } from "../../../../../src/base/index";
 import { ELECTION_MS, TICK_MS } from "../../../raft/host/host-cluster";

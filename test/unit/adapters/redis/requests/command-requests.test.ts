@@ -1,6 +1,6 @@
 // Commands for callers without a connection, on three nodes in memory. Node n leads group n.
 import { CommandRequests, ParsedCommand } from "../../../../../src/adapters/redis/index";
-import type { CommandRequest } from "../../../../../src/adapters/redis/requests/request-socket";
+import type { CommandRequest } from "../../../../../src/adapters/redis/requests/request-runner";
 import type { RequestOutcome } from "../../../../../src/adapters/redis/requests/request-outcome";
 import { SeededRandom, slotOfString } from "../../../../../src/base/index";
 import { TypedReply } from "../../../../../src/resp/index";

@@ -1,5 +1,5 @@
 // Long commands on documents and sketches compute on a snapshot, so that other clients can write meanwhile.
-import type { PreparedWrite } from "../../../../../../src/adapters/redis/connection/prepared-writes";
+import type { PreparedWrite } from "../../../../../../src/adapters/redis/path/execution/prepared-writes";
 import { deleteOrphans } from "../../../../../../src/kv/sweeper/orphans";
 import { Space, elementPrefixLength } from "../../../../../../src/storage/index";
 import type { Reply } from "../../../../../../src/resp/index";

@@ -1,0 +1,102 @@
+// The waits of one client's blocking commands for data (blocking/blocked-command.ts).
+import { BlockedCommand } from "../../blocking/blocked-command";
+import type { Ask } from "../../blocking/blocked-command";
+import type { KeyWait, RemoteWait } from "../../blocking/key-wait";
+import { ERR_SWITCHED, ERR_UNBLOCKED } from "../../errors";
+import type { Command } from "../../table/context";
+import type { Client } from "../client";
+import type { CommandLife } from "../command-life";
+import type { Routes } from "./execution";
+
+export class DataWaits {
+  /** The current command, if it has waited or is waiting. */
+  blocked: BlockedCommand | undefined;
+
+  constructor(
+    private readonly client: Client,
+    private readonly life: CommandLife,
+    private readonly routes: Routes,
+  ) {}
+
+  /** The command has found nothing on this node, which leads. This is certain when batch `sequence` is committed. */
+  beginHere(command: Command, wait: KeyWait, sequence: number): void {
+    const blocked = this.blockedBy(command, wait);
+    blocked.foundNothing({ source: this.client.evaluator, sequence });
+    this.suspend(command, (resume) => blocked.waitHere(wait, resume));
+  }
+
+  /** The command has found nothing on node `to`, which leads. */
+  beginAt(to: number, command: Command, wait: RemoteWait): void {
+    const { client } = this;
+    const forwarder = client.server.forwarder!;
+    this.beginElsewhere(command, wait, (answered) => {
+      forwarder.awaitData(to, client.site, client, answered);
+      return () => forwarder.stopAwaiting(client.id);
+    });
+  }
+
+  /** The command has found nothing. `ask` tells when others may have data. */
+  beginElsewhere(command: Command, wait: RemoteWait, ask: Ask): void {
+    const blocked = this.blockedBy(command, wait);
+    blocked.foundNothing();
+    this.suspend(command, (resume) => blocked.waitElsewhere(ask, resume));
+  }
+
+  /** No node leads. Returns false if the command has not begun to wait, or has no time left, so that it should end with an error. */
+  outlastsElection(command: Command): boolean {
+    const { blocked, client } = this;
+    if (blocked === undefined || (blocked.hasEnded && blocked.over === undefined)) return false;
+    const { changes } = client.server.leaderWaits;
+    this.suspend(command, (resume) => blocked.waitElsewhere((answered) => changes.next(answered), resume));
+    return true;
+  }
+
+  /** The client must end. Returns false if a command is under way that must end first. */
+  cancel(): boolean {
+    if (this.blocked?.isWaiting !== true) return false;
+    this.end();
+    this.client.phase = "ready";
+    return true;
+  }
+
+  private end(): void {
+    const { blocked, client } = this;
+    this.blocked = undefined;
+    client.endWait = undefined;
+    blocked?.end();
+    client.args = client.parser.args;
+  }
+
+  private blockedBy(command: Command, { timeoutMs, lastWords = [] }: RemoteWait): BlockedCommand {
+    const { client } = this;
+    if (this.blocked === undefined) {
+      client.endWait?.();
+      client.endWait = () => this.end();
+      this.blocked = new BlockedCommand(client, timeoutMs);
+      client.args = client.parser.takeCommand();
+      if (!client.server.monitors.isEmpty) client.tellMonitors(command);
+    }
+    if (lastWords.length > 0) client.args = client.args.endingWith(lastWords);
+    return this.blocked;
+  }
+
+  /** Lets the client wait, unless the wait is over. Then the command runs again, or replies that it has waited in vain. */
+  private suspend(command: Command, wait: (resume: () => void) => void): void {
+    const { client, life } = this;
+    const goOn = (): void => {
+      const { blocked } = this;
+      // The time of the wait is not that of the command.
+      client.commandStartedMs = client.server.clock.monotonicMs();
+      life.startedMs = client.commandStartedMs;
+      if (blocked?.over === undefined) return this.routes.again(command);
+      const isSwitched = client.server.placement.readOnly?.isSwitched === true;
+      if (blocked.over === "error") client.reply.error(isSwitched ? ERR_SWITCHED : ERR_UNBLOCKED);
+      else client.reply.nullArray();
+      // Like any read, it follows earlier commands that have to run again.
+      if (blocked.hasTimedOut) client.caller.keep?.(command, 0);
+      life.answered(command, 0);
+    };
+    if (this.blocked?.over !== undefined) goOn();
+    else life.wait("blocked", wait, goOn);
+  }
+}
