@@ -18,12 +18,15 @@ import { STEP_BYTES } from "../pace";
 import type { ValuePlace } from "../types/stored-value";
 import { spreadIfBusy } from "../collections/busy-values";
 import { changeValue, editFields, lookUpHash, putValues, tellRemoval } from "./hash-access";
+import { spliceField } from "./one-field";
 
 type Done = (reply: ReplyWriter, added: number) => void;
 
 /** Puts the pairs of field and value in the arguments. Then calls `done` with the number of new fields. */
 function putFields(context: DataContext, command: string, done: Done): void | NotReady | Steps {
   const { args, connection, reply, session } = context;
+  const spliced = spliceField(context, false);
+  if (spliced !== undefined) return spliced === notReady ? notReady : done(reply, spliced);
   if (args.count % 2 !== 0) return reply.error(wrongArity(command));
   for (let i = 3; i < args.count; i += 2) {
     if (args.length(i) > ELEMENT_MAX_BYTES) return reply.error(ERR_TOO_LARGE);
@@ -85,6 +88,8 @@ export function hmset(context: DataContext): void | NotReady | Steps {
 
 export function hsetnx(context: DataContext): void | NotReady {
   const { args, reply, session } = context;
+  const spliced = spliceField(context, true);
+  if (spliced !== undefined) return spliced === notReady ? notReady : reply.integer(spliced);
   const hash = placeToChange(context, ValueType.hash);
   if (hash === notReady) return notReady;
   if (hash === undefined || refusesNames(context, 2, 2)) return;

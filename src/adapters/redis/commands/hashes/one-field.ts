@@ -1,4 +1,4 @@
-// The short form of HSET: one field of an existing packed hash. It works on the bytes of the row, and creates no string.
+// Puts one field into an existing packed hash, for HSET, HMSET and HSETNX. It works on the bytes of the row, and creates no string.
 import { putVarint } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
 import type { NotReady } from "../../../../kv/index";
@@ -10,8 +10,6 @@ import {
   ValueEncoding,
   ValueType,
 } from "../../../../storage/index";
-import { useSteps } from "../../table/command";
-import type { UseSteps } from "../../table/command";
 import type { DataContext } from "../../table/data-context";
 import { tellsEvents } from "../key-events";
 
@@ -20,29 +18,31 @@ const MAX_BYTES = Math.min(PACKED_MAX_BYTES, 0x3fff);
 /** The new packed strings. Only used within one call. */
 const source = Buffer.allocUnsafeSlow(MAX_BYTES + 4);
 
-export function hsetShort(context: DataContext): void | NotReady | UseSteps {
-  const { args, connection, reply, session } = context;
-  if (args.count !== 4 || args.length(2) + args.length(3) > MAX_BYTES) return useSteps;
+/** Takes the field and value from arguments 2 and 3. Returns the number of new fields, or undefined if the hash has to be changed in another way. */
+export function spliceField(context: DataContext, onlyIfAbsent: boolean): number | NotReady | undefined {
+  const { args, connection, session } = context;
+  if (args.count !== 4 || args.length(2) + args.length(3) > MAX_BYTES) return undefined;
   const database = session.database(connection.database);
   if (!session.maySplice(database, args.buffer, args.start(1), args.end(1)) || tellsEvents(context))
-    return useSteps;
+    return undefined;
   const row = session.headerOf(database, args.buffer, args.start(1), args.end(1));
   if (row === notReady) return notReady;
-  if (row?.type !== ValueType.hash || row.encoding !== ValueEncoding.packed) return useSteps;
+  if (row?.type !== ValueType.hash || row.encoding !== ValueEncoding.packed) return undefined;
   const { bytes, restStart, restEnd } = row;
-  if (restEnd - restStart > MAX_BYTES) return useSteps;
+  if (restEnd - restStart > MAX_BYTES) return undefined;
   const valueAt = valueOfField(bytes, restStart, restEnd, args);
   const isNew = valueAt < 0;
-  // The other form counts such changes.
-  if (!isNew && restEnd - restStart > BUSY_PACKED_BYTES) return useSteps;
+  if (!isNew && onlyIfAbsent) return 0;
+  // The other way counts such changes.
+  if (!isNew && restEnd - restStart > BUSY_PACKED_BYTES) return undefined;
   const from = isNew ? restEnd : valueAt;
   const to = isNew ? restEnd : endOf(bytes, valueAt);
   const end = pack(args, 3, isNew ? pack(args, 2, 0) : 0);
   const length = row.length + Number(isNew);
   const restBytes = restEnd - restStart - (to - from) + end;
-  if (to > restEnd || length > PACKED_MAX_ELEMENTS || restBytes > PACKED_MAX_BYTES) return useSteps;
+  if (to > restEnd || length > PACKED_MAX_ELEMENTS || restBytes > PACKED_MAX_BYTES) return undefined;
   session.putSpliced(row, { length, from, to, source, start: 0, end });
-  reply.integer(Number(isNew));
+  return Number(isNew);
 }
 
 /** Where the packed value of the field in argument 2 begins, or -1. */

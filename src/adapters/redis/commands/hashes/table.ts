@@ -7,14 +7,10 @@ import { hincrby, hincrbyfloat } from "./hash-counters";
 import { hgetall, hkeys, hscan, hvals } from "./hash-contents";
 import { hrandfield } from "./hash-random";
 import { hpersist, readsTime, setsTime } from "./field-expiry";
-import { hsetShort } from "./one-field";
 import { hgetdel, hgetex, hsetex } from "./timed-fields";
 
 export const HASH_COMMANDS: readonly DataCommand[] = inGroup("hash", [
-  evaluated("hset", -4, Flags.fastAdd, key(Access.update), {
-    short: hsetShort,
-    run: hset,
-  }),
+  evaluated("hset", -4, Flags.fastAdd, key(Access.update), hset),
   evaluated("hmset", -4, Flags.fastAdd, key(Access.update), hmset),
   evaluated("hsetnx", 4, Flags.fastAdd, key(Access.insert), hsetnx),
   evaluated("hget", 3, Flags.fastRead, key(Access.read), hget),

@@ -6,6 +6,8 @@ import type { NotReady, Reader, Session, Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
 import { CHUNK_BYTES, ValueEncoding, changedHeader, chunkKey, patchesKey } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
+import type { DataContext } from "../../table/data-context";
+import { tellsEvents } from "../key-events";
 import { Pace, STEP_BYTES } from "../pace";
 import type { ValuePlace } from "../types/stored-value";
 import { copyRows } from "../pages";
@@ -21,39 +23,57 @@ import { chunkedHeader, elementsOf, putString } from "./string-values";
 const IN_PLACE_BYTES = 4 * 1024 * 1024;
 const IN_PLACE_SHARE = 1 / 8;
 
-/** Puts the string in argument `value` at the key in argument `key`, as a new incarnation. */
-export function* putArgument(
-  session: Session,
-  database: number,
-  args: Arguments,
-  key: number,
+/**
+ * Replaces the key in argument 1 by the string in argument `value`, and then calls `done`. Only a string of more than 1 MiB has steps.
+ * `isRead`: the command has read the old value anyway, so its rows are deleted at once.
+ */
+export function putArgument(
+  context: DataContext,
   value: number,
   expiryMs: number,
+  isRead: boolean,
+  done: (context: DataContext) => void,
+): void | NotReady | Steps {
+  const { args, connection, session } = context;
+  const database = session.database(connection.database);
+  const isLong = args.length(value) > STEP_BYTES;
+  const readsOld = isRead || (!isLong && replacesRows(session, database, args, 1, value));
+  // Most puts need no text of their key.
+  const key = readsOld || isLong || session.hasLocks || tellsEvents(context) ? args.string(1) : undefined;
+  const header = readsOld ? session.header(database, key!) : null;
+  if (header === notReady) return notReady;
+  if (isLong) return putLongArgument(context, { database, key: key!, header }, value, expiryMs, done);
+  if (key !== undefined && session.beforePut(database, key) === notReady) return notReady;
+  putShortArgument(session, database, args, 1, value, expiryMs);
+  if (header !== null) session.abandonElements(database, key!, header);
+  done(context);
+}
+
+function* putLongArgument(
+  context: DataContext,
+  { database, key, header: old }: ValuePlace,
+  value: number,
+  expiryMs: number,
+  done: (context: DataContext) => void,
 ): Steps {
-  const name = args.string(key);
-  if (args.length(value) <= STEP_BYTES) {
-    const readsOld = replacesRows(session, database, args, key, value);
-    const old = readsOld ? yield* loaded(() => session.header(database, name)) : null;
-    yield* loaded(() => session.beforePut(database, name));
-    putShortArgument(session, database, args, key, value, expiryMs);
-    if (old !== null) session.abandonElements(database, name, old);
-    return;
-  }
+  const { args, session } = context;
   yield "long";
   const header = chunkedHeader(session, args.length(value), expiryMs);
   yield* putChunks(
     session,
-    elementsOf(database, name, header),
+    elementsOf(database, key, header),
     args.buffer,
     args.start(value),
     args.end(value),
   );
-  yield* loaded(() => session.beforePut(database, name));
-  session.putHeader(database, name, header);
+  yield* loaded(() => session.beforePut(database, key));
+  session.putHeader(database, key, header);
+  if (old !== null) session.abandonElements(database, key, old);
+  done(context);
 }
 
 /** Whether a put probably replaces a string in chunks. Left to the sweeper's search, the old chunks of busy keys would fill the disk. */
-export function replacesRows(
+function replacesRows(
   session: Session,
   database: number,
   args: Arguments,

@@ -3,7 +3,7 @@
 import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Reader, Steps } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
-import { CHUNK_BYTES, ValueEncoding, ValueType, keyExpiryOf } from "../../../../storage/index";
+import { ValueEncoding, ValueType, keyExpiryOf } from "../../../../storage/index";
 import { ERR_SYNTAX } from "../../errors";
 import { useSteps } from "../../table/command";
 import type { UseSteps } from "../../table/command";
@@ -13,9 +13,10 @@ import { expiryTime } from "../keys/expiry-time";
 import { areHeadersReady, countLookup, isWrongType, lookUpOr, placeToChange } from "../lookup";
 import { ELEMENTS_A_TURN, Pace, STEP_BYTES } from "../pace";
 import type { StoredValue } from "../types/stored-value";
-import { putArgument, putShortArgument, replacesRows } from "./long-strings";
+import { putArgument } from "./long-strings";
 import { LONG_STRING_BYTES, eachPart, partsOf, replyWithString } from "./string-chunks";
 import { expiryOf, stringOptionsOf } from "./string-options";
+import type { StringOptions } from "./string-options";
 
 /** The headers of this many keys are read together. */
 export const KEYS_AT_ONCE = 64;
@@ -119,63 +120,78 @@ export function* mget(context: DataContext): Steps {
 
 // ── SET and its variants ────────────────────────────────────────────────────────────────────────────────────────────
 
-/** SET of an inline value that does not depend on the old one, and SET NX, with which locks and rate limiters begin. */
-export function setShort(context: DataContext): void | NotReady | UseSteps {
-  const { args, connection, reply, session } = context;
-  if (args.length(2) > CHUNK_BYTES || session.hasLocks || tellsEvents(context)) return useSteps;
-  const database = session.database(connection.database);
-  if (replacesRows(session, database, args, 1, 2)) return useSteps;
-  let expiryMs: number | string = 0;
-  if (args.count > 3) {
-    const options = stringOptionsOf(args, 3, "set");
-    if (options === undefined || options.wantsOld || options.keepsExpiry || options.onlyIfPresent)
-      return useSteps;
-    if (options.expectedAt > 0) return useSteps;
-    expiryMs = expiryOf(context, options, "set");
-    if (typeof expiryMs === "string") return reply.error(expiryMs);
-    if (options.onlyIfAbsent) {
-      const header = session.headerOf(database, args.buffer, args.start(1), args.end(1));
-      if (header === notReady) return notReady;
-      if (header !== null) return reply.null();
-    }
-  }
-  putShortArgument(session, database, args, 1, 2, expiryMs);
-  reply.ok();
+const PLAIN_SET = {
+  keepsExpiry: false,
+  onlyIfAbsent: false,
+  onlyIfPresent: false,
+  wantsOld: false,
+  expectedAt: 0,
+  timeAt: 0,
+} as const;
+
+type Conditions = Pick<StringOptions, keyof typeof PLAIN_SET>;
+
+function replyOk(context: DataContext): void {
+  tellSet(context, 1);
+  context.reply.ok();
 }
 
-export function* set(context: DataContext): Steps {
-  const { args, connection, reply, session } = context;
+function replyOkWithTime(context: DataContext): void {
+  tellSet(context, 1, true);
+  context.reply.ok();
+}
+
+export function set(context: DataContext): void | NotReady | Steps {
+  const { args, reply } = context;
+  if (args.count === 3) return putArgument(context, 2, 0, false, replyOk);
   const options = stringOptionsOf(args, 3, "set");
   if (options === undefined) return reply.error(ERR_SYNTAX);
   const expiryMs = expiryOf(context, options, "set");
   if (typeof expiryMs === "string") return reply.error(expiryMs);
+  return options.wantsOld || options.expectedAt > 0
+    ? readAndSet(context, options, expiryMs)
+    : setIf(context, options, expiryMs);
+}
 
-  const { wantsOld, keepsExpiry, onlyIfAbsent, onlyIfPresent, expectedAt, timeAt } = options;
-  const database = session.database(connection.database);
-  if (wantsOld || keepsExpiry || onlyIfAbsent || onlyIfPresent || expectedAt > 0) {
-    const key = args.string(1);
-    const header = yield* loaded(() => session.header(database, key));
-    if ((wantsOld || expectedAt > 0) && isWrongType(context, header, ValueType.string)) return;
-    const differs =
-      expectedAt > 0 &&
-      (header === null || !(yield* isEqual(context, { database, key, header }, expectedAt)));
-    if (wantsOld) {
-      if (header === null) reply.null();
-      else yield* replyWithOld(session, reply, { database, key, header });
-      countLookup(context, header !== null);
-    }
-    if (differs || (header === null ? onlyIfPresent : onlyIfAbsent)) {
-      if (!wantsOld) reply.null();
-      return;
-    }
-    const expiry = header !== null && keepsExpiry ? keyExpiryOf(header) : expiryMs;
-    yield* putArgument(session, database, args, 1, 2, expiry);
-    if (header !== null) session.abandonElements(database, key, header);
-  } else {
-    yield* putArgument(session, database, args, 1, 2, expiryMs);
-  }
-  tellSet(context, 1, timeAt > 0);
-  if (!wantsOld) reply.ok();
+/** Replies unless the client has got the old value. */
+function setIf(context: DataContext, conditions: Conditions, expiryMs: number): void | NotReady | Steps {
+  const { args, connection, reply, session } = context;
+  const { expectedAt, keepsExpiry, onlyIfAbsent, onlyIfPresent, timeAt, wantsOld } = conditions;
+  const readsOld = wantsOld || keepsExpiry || onlyIfAbsent || onlyIfPresent || expectedAt > 0;
+  const old = readsOld
+    ? session.headerOf(session.database(connection.database), args.buffer, args.start(1), args.end(1))
+    : null;
+  if (old === notReady) return notReady;
+  if (old === null ? onlyIfPresent : onlyIfAbsent) return wantsOld ? undefined : reply.null();
+  const done = wantsOld
+    ? (): void => tellSet(context, 1, timeAt > 0)
+    : timeAt > 0
+      ? replyOkWithTime
+      : replyOk;
+  return putArgument(
+    context,
+    2,
+    old !== null && keepsExpiry ? keyExpiryOf(old) : expiryMs,
+    old !== null,
+    done,
+  );
+}
+
+/** The old value is compared or returned first, which may take several turns. */
+function* readAndSet(context: DataContext, conditions: Conditions, expiryMs: number): Steps {
+  const { reply, session } = context;
+  const { expectedAt, wantsOld } = conditions;
+  const place = yield* loaded(() => placeToChange(context, ValueType.string));
+  if (place === undefined) return;
+  const { header } = place;
+  const differs =
+    expectedAt > 0 && (header === null || !(yield* isEqual(context, { ...place, header }, expectedAt)));
+  if (wantsOld) {
+    if (header === null) reply.null();
+    else yield* replyWithOld(session, reply, { ...place, header });
+    countLookup(context, header !== null);
+  } else if (differs) reply.null();
+  if (!differs) yield* (yield* loaded(() => setIf(context, conditions, expiryMs))) ?? [];
 }
 
 /** Whether a string has the bytes of argument `at`. */
@@ -211,37 +227,34 @@ export function tellSet(context: DataContext, keyAt: number, hasTime = false): v
   if (hasTime) notify(context, NotificationClass.generic, "expire", key);
 }
 
-export function* setnx(context: DataContext): Steps {
-  const { args, connection, reply, session } = context;
-  const database = session.database(connection.database);
-  const header = yield* loaded(() => session.header(database, args.string(1)));
-  if (header !== null) return reply.integer(0);
-  yield* putArgument(session, database, args, 1, 2, 0);
+function replyOne(context: DataContext): void {
   tellSet(context, 1);
-  reply.integer(1);
+  context.reply.integer(1);
+}
+
+export function setnx(context: DataContext): void | NotReady | Steps {
+  const { args, connection, reply, session } = context;
+  const old = session.headerOf(
+    session.database(connection.database),
+    args.buffer,
+    args.start(1),
+    args.end(1),
+  );
+  if (old === notReady) return notReady;
+  return old === null ? putArgument(context, 2, 0, false, replyOne) : reply.integer(0);
 }
 
 /** SETEX and PSETEX. */
 export function setWithTime(command: string, unitMs: number): DataFunction {
-  return function* (context) {
-    const { args, connection, reply, session } = context;
+  return (context) => {
+    const { args, reply, session } = context;
     const expiryMs = expiryTime(args, 2, unitMs, session.nowMs, command, true);
-    if (typeof expiryMs === "string") return reply.error(expiryMs);
-    yield* putArgument(session, session.database(connection.database), args, 1, 3, expiryMs);
-    tellSet(context, 1, true);
-    reply.ok();
+    return typeof expiryMs === "string"
+      ? reply.error(expiryMs)
+      : putArgument(context, 3, expiryMs, false, replyOkWithTime);
   };
 }
 
-export function* getset(context: DataContext): Steps {
-  const { args, reply, session } = context;
-  const place = yield* loaded(() => placeToChange(context, ValueType.string));
-  if (place === undefined) return;
-  const { database, key, header } = place;
-  if (header === null) reply.null();
-  else yield* replyWithOld(session, reply, { database, key, header });
-  countLookup(context, header !== null);
-  yield* putArgument(session, database, args, 1, 2, 0);
-  if (header !== null) session.abandonElements(database, key, header);
-  tellSet(context, 1);
+export function getset(context: DataContext): Steps {
+  return readAndSet(context, { ...PLAIN_SET, wantsOld: true }, 0);
 }

@@ -3,7 +3,7 @@ import { ValueType } from "../../../../storage/index";
 import type { DataCommand } from "../../table/data-context";
 import { Access, Flags, evaluated, inGroup, key, keyRange, sharing, staging } from "../../table/rows";
 import { lengthCommand } from "../lookup";
-import { get, getShort, getset, mget, mgetShort, set, setShort, setWithTime, setnx } from "./strings";
+import { get, getShort, getset, mget, mgetShort, set, setWithTime, setnx } from "./strings";
 import { COUNTED_PAIRS, mset, msetex, msetnx } from "./string-pairs";
 import { stringOptionsOf } from "./string-options";
 import { getdel, getex } from "./string-endings";
@@ -20,7 +20,6 @@ export const STRING_COMMANDS: readonly DataCommand[] = inGroup("string", [
     key(["RW", "access", "update", "variable_flags"]),
     {
       run: set,
-      short: setShort,
       sharesGroup: (args) =>
         stringOptionsOf(args, 3, "set")?.wantsOld === false ? "at any pause" : undefined,
     },
