@@ -10,7 +10,7 @@ import {
   truncateSync,
   writeFileSync,
 } from "node:fs";
-import { tmpdir } from "node:os";
+import os, { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { searchAddon } from "../../../src/addon/index";
@@ -32,6 +32,8 @@ let directory: string;
 let engine: Engine;
 
 beforeEach(() => {
+  // Several threads would build another graph in each run, and a search in a graph is approximate.
+  jest.spyOn(os, "availableParallelism").mockReturnValue(1);
   directory = mkdtempSync(join(tmpdir(), "basalt-search-"));
 });
 
@@ -424,8 +426,7 @@ test.each([0, 1])(
       expect(nearest(0, copies.length).sort((one, other) => one - other)).toEqual(copies);
     };
     open(schema);
-    // Several threads would insert a larger batch, in an order that differs between runs.
-    for (let first = 0; first < vectors.length; first += 50) write(first, 50, (key) => vectors[key]!);
+    write(0, vectors.length, (key) => vectors[key]!);
     check(0);
     write(0, 10);
     check(10);
