@@ -25,6 +25,7 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
   search: { title: "Search", load: () => import("./search/main.js") },
   cache: { title: "Hit rates of a cache", load: () => import("./cache/main.js") },
   beside: { title: "Latency beside long commands", load: () => import("./beside/main.js") },
+  events: { title: "Latency through a cluster's busy days", load: () => import("./events/main.js") },
   restart: { title: "Restart after kill -9", load: () => import("./restart/main.js") },
   churn: { title: "A node that ages under load", load: () => import("./churn/main.js") },
   soak: { title: "Growth under a lasting load", load: () => import("./soak/main.js") },

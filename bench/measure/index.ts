@@ -16,5 +16,5 @@ export {
   totalUs,
 } from "./process-usage";
 export type { CpuTime, ProcessUsage } from "./process-usage";
-export { ThreadClock } from "./thread-times";
+export { ThreadClock, threadFile, threadsOf } from "./thread-times";
 export { isQuiet, untilQuiet } from "./quiet";

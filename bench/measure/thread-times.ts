@@ -17,7 +17,7 @@ export class ThreadClock {
     const main = String(this.pid);
     let [workUs, helpersUs] = [0, 0];
     for (const thread of readdirSync(`/proc/${main}/task`)) {
-      const us = Number.parseInt(this.fileOf(thread, "schedstat") ?? "0", 10) / 1000;
+      const us = Number.parseInt(threadFile(this.pid, thread, "schedstat") ?? "0", 10) / 1000;
       if (thread !== main && this.nameOf(thread) === this.nameOf(main)) helpersUs += us;
       else workUs += us;
     }
@@ -25,17 +25,26 @@ export class ThreadClock {
   }
 
   private nameOf(thread: string): string {
-    if (!this.names.has(thread)) this.names.set(thread, this.fileOf(thread, "comm") ?? "");
+    if (!this.names.has(thread)) this.names.set(thread, threadFile(this.pid, thread, "comm") ?? "");
     return this.names.get(thread)!;
   }
+}
 
-  /** Undefined if the thread has just ended. */
-  private fileOf(thread: string, name: string): string | undefined {
-    try {
-      return readFileSync(`/proc/${this.pid}/task/${thread}/${name}`, "latin1");
-    } catch (error) {
-      if (["ENOENT", "ESRCH"].includes((error as NodeJS.ErrnoException).code ?? "")) return undefined;
-      throw error;
-    }
+/** Empty if the process has ended. */
+export function threadsOf(pid: number): string[] {
+  return unlessEnded(() => readdirSync(`/proc/${pid}/task`)) ?? [];
+}
+
+/** Undefined if the thread has just ended. */
+export function threadFile(pid: number, thread: string, name: string): string | undefined {
+  return unlessEnded(() => readFileSync(`/proc/${pid}/task/${thread}/${name}`, "latin1"));
+}
+
+function unlessEnded<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (["ENOENT", "ESRCH"].includes((error as NodeJS.ErrnoException).code ?? "")) return undefined;
+    throw error;
   }
 }

@@ -29,12 +29,12 @@ export async function countWork(metricsPorts: readonly number[]): Promise<() => 
   };
 }
 
-async function scrape(ports: readonly number[]): Promise<string[]> {
+export async function scrape(ports: readonly number[]): Promise<string[]> {
   const pages = ports.map(async (port) => (await fetch(`http://127.0.0.1:${port}/metrics`)).text());
   return (await Promise.all(pages)).flatMap((page) => page.split("\n"));
 }
 
-function sumOf(series: RegExp, lines: readonly string[]): number {
+export function sumOf(series: RegExp, lines: readonly string[]): number {
   const found = lines.filter((line) => series.test(line));
   if (found.length === 0) throw new BasaltError("BAD_REPLY", `No metric matches ${series.source}.`);
   return found.reduce((sum, line) => sum + Number(line.slice(line.lastIndexOf(" "))), 0);
