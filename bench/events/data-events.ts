@@ -8,7 +8,7 @@ import type { Stage } from "./stage";
 import { readThreads } from "./thread-use";
 
 const EXPIRING_KEYS = 1_000_000;
-const DOCUMENTS = { count: 50_000, words: 20, vocabulary: 20_000 };
+const DOCUMENTS = { count: 20_000, words: 20, vocabulary: 20_000 };
 /** RocksDB compacts after six flushes. */
 const FLUSHES = 7;
 /** The reclaimers use less CPU time for their estimates. */
@@ -63,7 +63,12 @@ export const base: ClusterEvent = {
   prepare: addBallast,
   run: ({ stage }) =>
     stage.cluster.withAdmin(async (admin, leader) => {
-      await admin.call(leader, "startArchive", { target: stage.rig.directory(), keepMs: 3_600_000, maxWaitingBytes: 2 ** 30 }, CALL_MS);
+      await admin.call(
+        leader,
+        "startArchive",
+        { target: stage.rig.directory(), keepMs: 3_600_000, maxWaitingBytes: 2 ** 30 },
+        CALL_MS,
+      );
       await stage.until(
         "the archive has a window",
         async () => (await admin.call(leader, "archiveStatus", {}, CALL_MS)).windows.length > 0,

@@ -85,6 +85,7 @@ export interface NativeEngine {
   flush(): void;
   reclaimSpace(): void;
   reclaimDeletions(roomBytes: number): void;
+  setPace(restPerWork: number): void;
   checkpoint(load: number, name: string, kept: number): void;
   measureGroup(load: number, group: number): void;
   releaseMemory(load: number): void;

@@ -9,22 +9,21 @@ type Snapshots = Storage["groupSnapshots"];
 
 const FRAME_BYTES = 1024 * 1024;
 
-/** Uploads an exported snapshot, and returns its size. `check` throws a BasaltError once the storage must be left alone. */
+/** Uploads an exported snapshot, and returns its size. `paced` runs each read, and throws a BasaltError once the storage must be left alone. */
 export async function writeBase(
   files: ArchiveFiles,
   snapshots: Snapshots,
   description: SnapshotDescription,
   history: number,
-  check: () => void,
+  paced: (read: () => Promise<Uint8Array>) => Promise<Uint8Array>,
 ): Promise<number> {
   const { id, group, applied } = description;
   async function* frames(): AsyncGenerator<Buffer> {
     yield encodeSnapshotDescription(description);
     for (const [file, { bytes }] of description.files.entries()) {
       for (let offset = 0; offset < bytes; offset += FRAME_BYTES) {
-        check();
-        const chunk = await outcomeOf<Uint8Array>((done) =>
-          snapshots.readChunk(id, file, offset, FRAME_BYTES, done),
+        const chunk = await paced(() =>
+          outcomeOf((done) => snapshots.readChunk(id, file, offset, FRAME_BYTES, done)),
         );
         yield Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
       }

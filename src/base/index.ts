@@ -21,6 +21,7 @@ export { countWithin } from "./collections/count-within";
 export { SLOT_COUNT, crc32c, keyHash, keyHashOfString, murmur3, slotOf, slotOfString } from "./bytes/hashes";
 export { Layout, StoredFormat } from "./bytes/layout";
 export type { LaidOut } from "./bytes/layout";
+export { Pacer } from "./time/pacer";
 export { Periodic } from "./time/periodic";
 export { xxhash32 } from "./bytes/xxhash";
 export { WordCopier, copyBytes, copyWords, textOf, writeText } from "./bytes/short-bytes";

@@ -1,5 +1,6 @@
 // The program's entry point, started by scripts/basalt. It connects the command line to the real process. The server
 // is loaded only for `serve`, so that help and version appear at once.
+import { constants, getPriority, setPriority } from "node:os";
 import { packageVersion, withoutLogins } from "../config/index";
 import { createLogger, flushLogger } from "../observability/index";
 import { runCommandLine } from "./command-line";
@@ -16,6 +17,9 @@ async function main(): Promise<number> {
   const hasSecrets = hideSecrets();
   const givenMask = keepFilesPrivate();
   const version = packageVersion();
+  // A backup often runs beside a node, whose clients come first.
+  if (process.argv[2] === "backup")
+    setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL));
   return runCommandLine(process.argv.slice(2), {
     version,
     environment: process.env,

@@ -1,5 +1,6 @@
 // The surroundings that the parts of a node's control plane share. A part that is tested alone names its few `Needs` instead.
 import type { Audit } from "../access/index";
+import type { Pacer } from "../base/index";
 import type { ServerConfig } from "../config/index";
 import type { PeerCalls } from "../dispatch/index";
 import type { Evaluator, ReadOnlyGroups, Site } from "../kv/index";
@@ -16,6 +17,7 @@ import type { Surroundings } from "./surroundings";
 export interface ClusterScope extends Surroundings {
   readonly self: number;
   readonly config: ServerConfig;
+  readonly pacer: Pacer;
   /** All groups of this node. Group 1 comes first. Groups come and go while the node runs. */
   readonly replicas: readonly Replica[];
   /** All groups of the cluster. Group 1 comes first. */

@@ -1,6 +1,6 @@
 // The database of a node, as every protocol gets it: its groups, transactions over them, users and settings. It knows no protocol.
 import type { TableCommand, UserFile, UserSource } from "../access/index";
-import type { Clock, ClusterLevel, Scheduler, SeededRandom, Tracer } from "../base/index";
+import type { Clock, ClusterLevel, Pacer, Scheduler, SeededRandom, Tracer } from "../base/index";
 import type { Forwarder, LeaderWaits, Receiver } from "../dispatch/index";
 import type { Evaluator, KeyEvents, Placement } from "../kv/index";
 import { DataLimit } from "../kv/index";
@@ -31,6 +31,8 @@ export interface DatabaseOptions {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly random: SeededRandom;
+  /** For the background work of protocols. */
+  readonly pacer?: Pacer | undefined;
   readonly tracer?: Tracer | undefined;
   readonly storage: Storage;
   /** Decides which rows and messages are allowed. */

@@ -13,7 +13,7 @@ import { Database, UNMEASURED_DISK } from "../database/index";
 import type { DatabaseOptions, DiskSpace, GroupState, LiveSettings, Protocol } from "../database/index";
 import { NodeHost } from "../raft/host/index";
 import { LeaderWaits, NodeReceipts, Operations, Receiver } from "../dispatch/index";
-import { BasaltError, assert } from "../base/index";
+import { BasaltError, Pacer, assert } from "../base/index";
 import { AllKeysLock } from "../transactions/index";
 import { Cluster } from "./cluster/cluster";
 import { NO_NETWORK } from "./cluster/links";
@@ -57,18 +57,19 @@ interface Dispatch {
 /** The node does nothing until `start`. Throws a BasaltError if the options cannot work. The storage then stays open. */
 export function assembleNode<M extends Makers>(machine: NodeOptions, makers: M): NodeWith<M> {
   const above: Above = { protocols: [] };
-  const host = newHost(machine, above);
+  const pacer = newPacer(machine, above);
+  const host = newHost(machine, pacer, above);
   // Only the host reads the machine's wall clock, which may jump.
   const options = { ...machine, clock: host.time };
-  const shards = newShards(host, options, above);
+  const shards = newShards(host, pacer, options, above);
   try {
     const settings = settingsOf(options.config);
-    const monitor = newDiskMonitor(settings, options, above);
+    const monitor = newDiskMonitor(settings, pacer, options, above);
     const diskSpace = monitor ?? UNMEASURED_DISK;
     const dispatch = newDispatch(shards, options);
     dispatch.receiver.offer(ROUND_SERVICE, shards.rounds.serve);
     const newControl = (given: NodeOptions): Cluster | undefined => {
-      above.control = newCluster(shards, { diskSpace, ...dispatch }, given, above);
+      above.control = newCluster(shards, { diskSpace, pacer, ...dispatch }, given, above);
       return above.control;
     };
     const cluster = newControl(options);
@@ -79,7 +80,12 @@ export function assembleNode<M extends Makers>(machine: NodeOptions, makers: M):
     const loneControl = (): Cluster => newControl({ ...options, network: NO_NETWORK, tuning })!;
     const made = Object.entries(makers).map(([name, make]) => [name, make()] as const);
     const commands = made.flatMap(([, protocol]) => protocol.commands ?? []);
-    const database = newDatabase(shards, cluster, { settings, diskSpace, commands, ...dispatch }, options);
+    const database = newDatabase(
+      shards,
+      cluster,
+      { settings, diskSpace, pacer, commands, ...dispatch },
+      options,
+    );
     const operations = newOperations(database, dispatch.receiver);
     const access = newAccess(database, operations, shards.times, options);
     const diskHealth = newDiskHealth(shards, options, above);
@@ -105,7 +111,20 @@ export function assembleNode<M extends Makers>(machine: NodeOptions, makers: M):
   }
 }
 
-function newHost(options: NodeOptions, above: Above): NodeHost {
+function newPacer({ config, clock, processor }: NodeOptions, above: Above): Pacer {
+  return new Pacer(clock, {
+    requests: () =>
+      above.protocols.reduce(
+        (sum, each) => sum + (each.requestsTotal ?? 0),
+        above.node?.operations.requestsTotal ?? 0,
+      ),
+    requestsPerSecondElsewhere: () => above.node?.shards.reports.requestsPerSecondBeside(config.nodeId) ?? 0,
+    busyMs: () => processor?.busyMs() ?? 0,
+    idleMs: () => processor?.idleMs() ?? 0,
+  });
+}
+
+function newHost(options: NodeOptions, pacer: Pacer, above: Above): NodeHost {
   const { config, logger, clock, scheduler, random, disk, tuning } = options;
   return new NodeHost({
     nodeId: config.nodeId,
@@ -115,6 +134,7 @@ function newHost(options: NodeOptions, above: Above): NodeHost {
     random: random.fork(),
     transport: { send: (batch) => above.cluster?.links.send(batch) },
     beforeWaiting: () => above.protocols.forEach((each) => each.flushSockets?.()),
+    pacer,
     snapshotEvent: snapshotLog(logger),
     timeEvent: timeLog(logger),
     diskRoom: {
@@ -133,14 +153,10 @@ function newHost(options: NodeOptions, above: Above): NodeHost {
   });
 }
 
-function newShards(host: NodeHost, options: NodeOptions, above: Above): NodeShards {
+function newShards(host: NodeHost, pacer: Pacer, options: NodeOptions, above: Above): NodeShards {
   return new NodeShards(host, options, {
     groupState: groupStateOf(above),
-    requests: () =>
-      above.protocols.reduce(
-        (sum, each) => sum + (each.requestsTotal ?? 0),
-        above.node?.operations.requestsTotal ?? 0,
-      ),
+    pacer,
     isHeld: () => above.node?.database.isHeld === true,
     elected: () => {
       above.control?.reporter.soon();
@@ -155,6 +171,7 @@ function newShards(host: NodeHost, options: NodeOptions, above: Above): NodeShar
 
 function newDiskMonitor(
   settings: LiveSettings,
+  pacer: Pacer,
   { config, logger, scheduler, disk: { storage, readSpace, keepReserve } }: NodeOptions,
   above: Above,
 ): DiskSpaceMonitor | undefined {
@@ -170,6 +187,7 @@ function newDiskMonitor(
       // The reserve is a file, and the JavaScript thread would wait for it.
       if (above.node?.diskHealth?.isPrompt !== false) keepReserve?.(reading);
       above.cluster?.space.measured();
+      storage.setPace?.(pacer.restPerWork);
     },
     scheduler,
     logger,
@@ -210,7 +228,7 @@ function newDispatch(
 
 function newCluster(
   shards: NodeShards,
-  shared: Dispatch & { readonly diskSpace: DiskSpace },
+  shared: Dispatch & { readonly diskSpace: DiskSpace; readonly pacer: Pacer },
   {
     config,
     logger,
@@ -282,7 +300,7 @@ function noArchive(): Promise<never> {
 function newDatabase(
   { first, placement, transactions }: NodeShards,
   cluster: Cluster | undefined,
-  shared: Pick<DatabaseOptions, "settings" | "diskSpace" | "commands" | "leaderWaits">,
+  shared: Pick<DatabaseOptions, "settings" | "diskSpace" | "pacer" | "commands" | "leaderWaits">,
   { config, logger, clock, scheduler, random, processNumber, disk, users, tracer }: NodeOptions,
 ): Database {
   const { storage, level } = disk;

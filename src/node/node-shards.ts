@@ -2,6 +2,7 @@
 //
 //   catalog ──changes──▶ groups (opens and deletes replicas) ──▶ sites ──▶ placement (the group of a key) ◀──released slots── offers
 import { Level, machineCount } from "../base/index";
+import type { Pacer } from "../base/index";
 import {
   Bans,
   ClusterReports,
@@ -29,8 +30,7 @@ import type { NodeOptions } from "./node-options";
 /** The parts that are built on top of the shards. */
 export interface ShardUsers {
   readonly groupState: GroupState;
-  /** The number of requests of clients so far. */
-  readonly requests: () => number;
+  readonly pacer: Pacer;
   /** Whether clients are paused. */
   readonly isHeld: () => boolean;
   /** Hears of each group before any client can use it. */
@@ -66,7 +66,7 @@ export class NodeShards {
   constructor(
     readonly host: NodeHost,
     options: NodeOptions,
-    { groupState, requests, isHeld, opened, elected }: ShardUsers,
+    { groupState, pacer, isHeld, opened, elected }: ShardUsers,
   ) {
     const { config, logger, clock, scheduler, hotRowsBytes, standby, tuning = {} } = options;
     const { storage, start } = options.disk;
@@ -117,6 +117,7 @@ export class NodeShards {
       statistics: new EvaluatorStatistics(),
       sweeperStatistics: new SweeperStatistics(),
       standby,
+      pacer,
       rowsPerSecond: config.sweepRate,
       evaluatorOptions: tuning.evaluator,
       isHeld,
@@ -171,7 +172,7 @@ export class NodeShards {
       ...shared,
       placement,
       calls: this.calls,
-      requests,
+      pacer,
       state: groupState,
       isRecovering: () => this.bans.isUnfinished,
       chunkBytes: tuning.moves?.chunkBytes,

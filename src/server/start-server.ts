@@ -2,7 +2,6 @@
 import { statfs } from "node:fs/promises";
 import { randomInt } from "node:crypto";
 import type { Server } from "node:net";
-import { availableParallelism, loadavg } from "node:os";
 import * as path from "node:path";
 import { archiveOpener } from "../archive/index";
 import { loadAddon } from "../addon/index";
@@ -48,6 +47,7 @@ import { openMirror } from "./mirror/open-mirror";
 import { controlsOf } from "./node-controls";
 import type { NodeControls } from "./node-controls";
 import { servePasswordResets } from "./password-resets";
+import { REAL_PROCESSOR } from "./processor";
 import { NodeRouter } from "./router/node-router";
 import { standbyStateOf } from "./standby/directory-role";
 import type { OtlpTracer } from "./traces/otlp-tracer";
@@ -334,10 +334,7 @@ async function openNode(
       config: withPeers,
       random: new SeededRandom(randomInt(2 ** 47)),
       processNumber: randomInt(2 ** 47),
-      processor: {
-        busyMs: () => performance.eventLoopUtilization().active,
-        spareCores: () => Math.max(0, Math.floor(availableParallelism() - loadavg()[0]!)),
-      },
+      processor: REAL_PROCESSOR,
       disk,
       standby,
       network: standby === undefined ? await loadNetwork(withPeers, disk.start, surroundings) : undefined,

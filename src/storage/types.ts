@@ -272,6 +272,8 @@ export interface Storage extends RowStorage {
    * written, it also has values compressed. Until their old copies are freed, that takes up to `roomBytes` of the disk.
    */
   reclaimDeletions(roomBytes?: number): void;
+  /** Exports and the compression of values rest this many times as long as they work (`Pacer`). Absent if they take no time. */
+  setPace?(restPerWork: number): void;
 
   findGarbage(group: number, request: GarbageRequest, done: (garbage: Garbage) => void): void;
   /** The tallies that have rows, by rising id. They come from memory, and include expired rows. */

@@ -62,6 +62,7 @@ Napi::Function EngineObject::Define(Napi::Env env) {
           InstanceMethod<&EngineObject::Flush>("flush"),
           InstanceMethod<&EngineObject::ReclaimSpace>("reclaimSpace"),
           InstanceMethod<&EngineObject::ReclaimDeletions>("reclaimDeletions"),
+          InstanceMethod<&EngineObject::SetPace>("setPace"),
           InstanceMethod<&EngineObject::Checkpoint>("checkpoint"),
           InstanceMethod<&EngineObject::ReleaseMemory>("releaseMemory"),
           InstanceMethod<&EngineObject::MeasureGroup>("measureGroup"),
@@ -315,6 +316,11 @@ Napi::Value EngineObject::Flush(const Info& info) {
 
 Napi::Value EngineObject::ReclaimSpace(const Info& info) {
   engine_->ReclaimSpace();
+  return info.Env().Undefined();
+}
+
+Napi::Value EngineObject::SetPace(const Info& info) {
+  engine_->SetPace(info[0].ToNumber().DoubleValue());
   return info.Env().Undefined();
 }
 

@@ -50,6 +50,7 @@ class EngineObject : public Napi::ObjectWrap<EngineObject> {
   Value Flush(const Info& info);
   Value ReclaimSpace(const Info& info);
   Value ReclaimDeletions(const Info& info);
+  Value SetPace(const Info& info);
   Value Checkpoint(const Info& info);
   Value PendingDiskMicros(const Info& info);
   Value TakeLongestDiskMicros(const Info& info);

@@ -75,6 +75,7 @@ class Engine {
   void ReclaimSpace();
   /** The same, but only where it pays, and seldom while much is written. Called every few seconds. */
   void ReclaimDeletions(uint64_t room_bytes);
+  void SetPace(double rest_per_work) { instances_.rest_per_work = rest_per_work; }
   /** Reads rows of one moment on other threads, and calls `done` there, unless a read fails. Without a snapshot, they are the latest. */
   void LoadRows(uint32_t group, const std::vector<Slice>& keys, SnapshotHandle snapshot, Tier first_tier, uint32_t max_value_bytes,
                 std::function<void(const Page&)> done);

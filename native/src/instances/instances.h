@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "base/outcome.h"
+#include "base/pace.h"
 #include "instances/disk-watch.h"
 #include "instances/engine-options.h"
 #include "rocksdb/cache.h"
@@ -78,6 +79,7 @@ class Instances {
   bool keeps_values_in_log = false;
   /** Values are moving into the tables, so segments will soon be empty by themselves. */
   mutable std::atomic<bool> is_inlining{false};
+  RestPerWork rest_per_work{0};
   /** Held while entries are applied, and by other threads that change a row after they have read it. */
   mutable std::mutex row_changes;
 

@@ -38,16 +38,18 @@ class InliningFilterFactory : public rocksdb::CompactionFilterFactory {
 }  // namespace
 
 InliningScope::InliningScope(rocksdb::DB* database, rocksdb::ColumnFamilyHandle* family, const Segments* segments,
-                             std::function<bool()> should_stop)
-    : database_(database), family_(family), segments_(segments), should_stop_(std::move(should_stop)) {
+                             const RestPerWork* rest_per_work, std::function<bool()> should_stop)
+    : database_(database), family_(family), segments_(segments), should_stop_(std::move(should_stop)), pace_(rest_per_work) {
   inlining_scope = this;
 }
 
 InliningScope::~InliningScope() { inlining_scope = nullptr; }
 
 bool InliningScope::Inline(Slice key, Slice row, std::string* value) {
+  if (!status_.ok() || should_stop_()) return false;
+  pace_.GiveWay();
   const std::optional<ValueReference> reference = DecodeValueReference(*segments_, row);
-  if (!reference || reference->length > kMaxInlinedBytes || !status_.ok() || should_stop_()) return false;
+  if (!reference || reference->length > kMaxInlinedBytes) return false;
   value->resize(reference->length);
   Status status;
   {

@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 
+#include "base/pace.h"
 #include "rocksdb/compaction_filter.h"
 #include "rocksdb/db.h"
 #include "wal/segments.h"
@@ -21,7 +22,7 @@ class InliningScope {
  public:
   /** After `should_stop` has returned true, the remaining rows are copied as they are. */
   InliningScope(rocksdb::DB* database, rocksdb::ColumnFamilyHandle* family, const Segments* segments,
-                std::function<bool()> should_stop);
+                const RestPerWork* rest_per_work, std::function<bool()> should_stop);
   ~InliningScope();
   InliningScope(const InliningScope&) = delete;
   InliningScope& operator=(const InliningScope&) = delete;
@@ -39,6 +40,7 @@ class InliningScope {
   rocksdb::ColumnFamilyHandle* const family_;
   const Segments* const segments_;
   const std::function<bool()> should_stop_;
+  Pace pace_;
   /** The disk was asked for the values up to this key. */
   std::string read_ahead_until_;
   uint64_t inlined_bytes_ = 0;

@@ -61,7 +61,7 @@ bool ValueInliner::MoveLevel0Down(const rocksdb::ColumnFamilyMetaData& family) {
 
 bool ValueInliner::Rewrite(const Table& table, const rocksdb::LevelMetaData& level, const Pass& pass) {
   instances_->is_inlining = true;
-  InliningScope scope(instances_->data(), instances_->key_values, &instances_->segments, pass.should_stop);
+  InliningScope scope(instances_->data(), instances_->key_values, &instances_->segments, &instances_->rest_per_work, pass.should_stop);
   const bool is_done = CompactTables(instances_->data(), instances_->key_values, {table}, level, TableCompression());
   status_ = scope.status();
   if (is_done) Add(statistics_->inlined_bytes, scope.inlined_bytes());

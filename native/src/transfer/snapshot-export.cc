@@ -12,6 +12,8 @@ namespace {
 
 /** The rows of one part. Other walks, such as counts, wait while it is written. */
 constexpr uint64_t kPartBytes = uint64_t{4} << 20;
+/** A part that gives way to clients takes longer. */
+constexpr uint64_t kPacedPartBytes = uint64_t{1} << 20;
 constexpr auto kPause = std::chrono::milliseconds(10);
 
 std::string SpaceBegin(uint32_t group, uint8_t space) {
@@ -75,12 +77,14 @@ bool SnapshotExport::Continue(const std::atomic<bool>& stop) {
   return false;
 }
 
+uint64_t SnapshotExport::PartBytes() const { return instances_->rest_per_work > 0 ? kPacedPartBytes : kPartBytes; }
+
 rocksdb::ReadOptions SnapshotExport::ScanOptions(const Slice* upper) const {
   rocksdb::ReadOptions options;
   options.snapshot = snapshot_.get();
   options.iterate_upper_bound = upper;
   options.fill_cache = false;
-  options.readahead_size = size_t{1} << 20;
+  options.readahead_size = PartBytes() / 4;
   return options;
 }
 
@@ -94,7 +98,9 @@ Status SnapshotExport::WritePart(const std::atomic<bool>& stop) {
   uint64_t bytes = 0;
   std::string buffer;
   Status read;
-  for (rows->Seek(next_key_); status.ok() && rows->Valid() && bytes < kPartBytes && !stop; rows->Next()) {
+  Pace pace(&instances_->rest_per_work);
+  for (rows->Seek(next_key_); status.ok() && rows->Valid() && bytes < PartBytes() && !stop; rows->Next()) {
+    pace.GiveWay();
     file_is_full = writer_->FileSize() >= limits_.file_bytes;
     if (file_is_full) break;
     Slice value = rows->value();
@@ -134,7 +140,8 @@ Status SnapshotExport::CheckReadable([[maybe_unused]] const std::string& from,
   rocksdb::ReadOptions options = ScanOptions(&upper);
   options.ignore_range_deletions = true;
   std::unique_ptr<rocksdb::Iterator> rows(instances_->data()->NewIterator(options, family()));
-  for (rows->Seek(from); rows->Valid(); rows->Next()) continue;
+  Pace pace(&instances_->rest_per_work);
+  for (rows->Seek(from); rows->Valid(); rows->Next()) pace.GiveWay();
   if (!rows->status().ok()) {
     events_->Fail(Outcome("STORAGE_CORRUPT", "Rows for a snapshot cannot be read (" + rows->status().ToString() +
                                                  ")."));

@@ -58,6 +58,7 @@ class SnapshotExport {
   Status FinishFile(const std::string& end);
   /** Reports unreadable rows that an iterator may skip silently. */
   Status CheckReadable(const std::string& from, const std::string& to) const;
+  uint64_t PartBytes() const;
   rocksdb::ReadOptions ScanOptions(const Slice* upper) const;
   ColumnFamilyHandle* family() const;
   /** The end of the group's range in the current column family. */

@@ -12,6 +12,8 @@ type Content = Iterable<Buffer> | AsyncIterable<Buffer>;
 /** Most files are small. */
 const FIRST_READ_BYTES = 16 * 1024;
 const READ_BYTES = 1024 * 1024;
+/** One sync of a whole base would delay the syncs of the log, if they share a disk. */
+const SYNC_EVERY_BYTES = 4 * 1024 * 1024;
 const NO_LINKS = ["EPERM", "ENOTSUP", "ENOSYS"];
 
 export class FolderStore implements ObjectStore {
@@ -115,7 +117,14 @@ export class FolderStore implements ObjectStore {
     const file = await this.call(() => open(partial, "wx", 0o600));
     try {
       try {
-        for await (const bytes of content) await this.call(() => file.appendFile(bytes));
+        let unsyncedBytes = 0;
+        for await (const bytes of content) {
+          await this.call(() => file.appendFile(bytes));
+          unsyncedBytes += bytes.length;
+          if (unsyncedBytes < SYNC_EVERY_BYTES) continue;
+          await this.call(() => file.datasync());
+          unsyncedBytes = 0;
+        }
         await this.call(() => file.sync());
       } finally {
         await this.call(() => file.close());

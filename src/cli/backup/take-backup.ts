@@ -23,6 +23,8 @@ type Begun = AdminMethods["beginBackup"]["response"];
 
 const TIMEOUT_MS = 60_000;
 const END_TIMEOUT_MS = 2000;
+/** One sync of a whole file would delay the syncs of a node, if they share a disk. */
+const SYNC_EVERY_BYTES = 4 * 1024 * 1024;
 
 /** After a failure, the folder is empty again. */
 export async function takeBackup(job: BackupJob): Promise<Manifest> {
@@ -98,6 +100,7 @@ class Download {
         if (piece.length === 0) break;
         await file.appendFile(piece);
         hash.update(piece);
+        if ((offset % SYNC_EVERY_BYTES) + piece.length >= SYNC_EVERY_BYTES) await file.datasync();
         offset += piece.length;
         this.bytes += piece.length;
         written(this.bytes);

@@ -17,7 +17,7 @@ export interface ArchiveLimits {
   readonly auditEveryMs: number;
 }
 
-export interface ArchiveRunOptions extends Needs<"self" | "storage" | "scheduler" | "clock"> {
+export interface ArchiveRunOptions extends Needs<"self" | "storage" | "scheduler" | "clock" | "pacer"> {
   readonly openArchive: OpenArchive;
   readonly archiveLimits?: ArchiveLimits | undefined;
 }
@@ -45,6 +45,8 @@ const LIMITS: ArchiveLimits = {
 };
 /** The log is read on the JavaScript thread, so clients get a turn after each page. */
 const PAGE_BYTES = MIB;
+/** While there are clients, a page has this size, or a multiple of what they have written since the last one. */
+const PACED_PAGE = { bytes: 64 * 1024, ofWritten: 4 };
 /** When the segments of a node have this size in memory, each further one gets a single page. */
 const MAX_COLLECTED_BYTES = 128 * MIB;
 const HUNG_MS = 15_000;
@@ -130,30 +132,33 @@ export class ArchiveRun {
 
   /** Uploads one segment of applied entries, which ends with `last` at the latest. undefined if the replica no longer has the first one. */
   async upload(
-    { group, raft }: Replica,
+    { group, raft, evaluator }: Replica,
     start: SegmentStart & { readonly keeperId: string },
     last: number,
   ): Promise<Segment | undefined> {
-    const { storage, scheduler } = this.options;
+    const { storage, pacer } = this.options;
     const { files } = await this.reach(start.keeperId);
     const segment = new Segment(start);
     const hasNext = (): boolean =>
       !raft.failed && segment.last < last && raft.log.firstIndex() <= segment.last + 1;
+    let writtenBytes = evaluator.statistics.bytesTotal;
     try {
       while (hasNext()) {
+        const pacedBytes = PACED_PAGE.ofWritten * (evaluator.statistics.bytesTotal - writtenBytes);
+        writtenBytes = evaluator.statistics.bytesTotal;
+        const pageBytes = pacer.yields ? Math.max(PACED_PAGE.bytes, pacedBytes) : Infinity;
         const before = segment.bytes;
         segment.add(
           storage.readEntries(
             group,
             segment.last + 1,
             last + 1,
-            Math.min(PAGE_BYTES, this.limits.segmentBytes),
+            Math.min(pageBytes, PAGE_BYTES, this.limits.segmentBytes),
           ),
         );
         this.collectedBytes += segment.bytes - before;
         if (segment.bytes >= this.limits.segmentBytes || this.collectedBytes >= MAX_COLLECTED_BYTES) break;
-        await new Promise<void>((resume) => scheduler.after(0, resume));
-        this.check();
+        await this.sleep(0);
       }
       if (segment.bytes === 0) return undefined;
       await segment.write(files, group);
@@ -163,6 +168,22 @@ export class ArchiveRun {
     this.statistics.segmentsTotal++;
     this.statistics.bytesTotal += segment.bytes;
     return segment;
+  }
+
+  /** Runs a step of a base, and then gives way to clients. Throws once the storage must be left alone. */
+  readonly paced = async <T>(step: () => Promise<T>): Promise<T> => {
+    const { clock, pacer } = this.options;
+    this.check();
+    const beganMs = clock.monotonicMs();
+    const result = await step();
+    const restMs = pacer.restMs(clock.monotonicMs() - beganMs);
+    if (restMs > 0) await this.sleep(restMs);
+    return result;
+  };
+
+  private async sleep(ms: number): Promise<void> {
+    await new Promise<void>((resume) => this.options.scheduler.after(ms, resume));
+    this.check();
   }
 
   /** Returns the sentence of an expected failure, or "" if there is none. */

@@ -271,7 +271,7 @@ export class ShardArchiver {
     const base = await outcomeOf<SnapshotDescription>((done) => snapshots.export(group, EXPORT, done));
     try {
       tenure.check();
-      const baseBytes = await writeBase(files, snapshots, base, history, run.check);
+      const baseBytes = await writeBase(files, snapshots, base, history, run.paced);
       const { index, hlcMs: baseMs } = base.applied;
       run.statistics.basesTotal++;
       run.statistics.bytesTotal += baseBytes;

@@ -20,6 +20,8 @@ export const SHARED_FILE = 0;
 const IDLE_MS = 60_000;
 const PAGE = { maxRows: 2000, maxBytes: 256 * 1024 } as const;
 const PIECE_BYTES = 1024 * 1024;
+/** Reading and sending a page take this many times as long as encoding it. */
+const WORK_PER_ENCODING = 3;
 
 interface BackupFile {
   readonly pages: AsyncIterator<Rows>;
@@ -38,7 +40,7 @@ interface Backup {
 export class PinnedBackups {
   private readonly backups = new Map<string, Backup>();
 
-  constructor(private readonly options: Needs<"self" | "scheduler">) {}
+  constructor(private readonly options: Needs<"self" | "scheduler" | "clock" | "pacer">) {}
 
   async pin(
     { tenure, state, group }: MoveScope,
@@ -70,7 +72,7 @@ export class PinnedBackups {
       const page = await file.pages.next();
       if (this.backups.get(id) !== backup) return undefined;
       if (page.done === true) break;
-      if (page.value.keys.length > 0) file.ready = frameOf(chunkOfRows(page.value));
+      if (page.value.keys.length > 0) file.ready = await this.encode(page.value);
     }
     const piece = file.ready.subarray(0, PIECE_BYTES);
     file.ready = file.ready.subarray(PIECE_BYTES);
@@ -89,6 +91,16 @@ export class PinnedBackups {
   stop(): void {
     for (const { cancelTimeout } of this.backups.values()) cancelTimeout();
     this.backups.clear();
+  }
+
+  /** Then it gives way to clients. */
+  private async encode(page: Rows): Promise<Buffer> {
+    const { clock, pacer, scheduler } = this.options;
+    const beganMs = clock.monotonicMs();
+    const frame = frameOf(chunkOfRows(page));
+    const restMs = pacer.restMs(WORK_PER_ENCODING * (clock.monotonicMs() - beganMs));
+    if (restMs > 0) await new Promise<void>((resume) => scheduler.after(restMs, resume));
+    return frame;
   }
 
   private keep(id: string, group: number, view: PinnedView, keys: KeySet): void {

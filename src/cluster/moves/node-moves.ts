@@ -1,5 +1,6 @@
 // The moves of one node: it serves their requests for the groups that it leads, and brings its own to other leaders.
 import { Layout } from "../../base/index";
+import type { Pacer } from "../../base/index";
 import type { CallHandler, PeerCalls, PeerService } from "../../dispatch/index";
 import type { Evaluator, HlcTime, Site } from "../../kv/index";
 import { KeySet } from "../../routing/index";
@@ -51,8 +52,7 @@ export interface NodeMovesOptions
   extends Omit<Surroundings, "storage">, Pick<MoveScope, "storage" | "state"> {
   readonly placement: Pick<RoutePlacement, "all" | "hasSharedRows" | "owners" | "standby">;
   readonly calls: PeerCalls;
-  /** The number of requests of clients so far. */
-  readonly requests: () => number;
+  readonly pacer: Pacer;
   /** A recovery is under way, so a target may have lost rows that its source takes for delivered. */
   readonly isRecovering?: () => boolean;
   readonly chunkBytes?: number | undefined;
@@ -97,7 +97,7 @@ export class NodeMoves {
   private isStopped = false;
 
   constructor(private readonly options: NodeMovesOptions) {
-    this.throttle = new Throttle(options.clock, options.requests);
+    this.throttle = new Throttle(options.clock, options.pacer);
   }
 
   /** This node begins to lead a group, or goes on after a failed handover. */

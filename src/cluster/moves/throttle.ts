@@ -1,43 +1,28 @@
 // Limits how fast a node reads rows for moves. There are two limits:
 //
 //   rate    All moves of the node with the same rate share it.
-//   share   While the node serves clients, a move works only for a part of the time. Its steps take longer on a busy machine, and so do its pauses.
+//   pacer   While there are clients, a move rests after each step. Its steps take longer on a busy machine, and so do its rests.
 //
 // A rate of 0 lifts both.
-import type { Clock } from "../../base/index";
+import type { Clock, Pacer } from "../../base/index";
 
 /** Shorter waits are saved up. */
 const MIN_WAIT_MS = 5;
-/** A pause is this many times as long as the step before it. */
-const REST_PER_WORK = 4;
-/** A step that has waited for an election has not worked all that time. */
-const MAX_REST_MS = 500;
-/** Monitoring and background jobs make fewer requests than this. */
-const BUSY_REQUESTS_PER_MS = 0.1;
-const SAMPLE_MS = 200;
+/** For the rest of a step, a move waits for other threads and for commits. */
+const WORKING_SHARE = 0.4;
 
 export class Throttle {
   /** By the rate. */
   private readonly freeAtMs = new Map<number, number>();
-  private sample = { atMs: Number.NEGATIVE_INFINITY, requests: 0, isBusy: false };
 
-  /** `requests` counts those of clients, and those that other nodes have forwarded for theirs. */
   constructor(
     private readonly clock: Clock,
-    private readonly requests: () => number,
+    private readonly pacer: Pacer,
   ) {}
 
   /** Whether a move has to leave time to clients. */
   yields(bytesPerSecond: number): boolean {
-    const atMs = this.clock.monotonicMs();
-    const { sample } = this;
-    if (atMs - sample.atMs >= SAMPLE_MS) {
-      const requests = this.requests();
-      // After a long time without a move, only the last moments count. They are not known, so any request does.
-      const spanMs = Math.min(atMs - sample.atMs, 2 * MAX_REST_MS);
-      this.sample = { atMs, requests, isBusy: requests - sample.requests > BUSY_REQUESTS_PER_MS * spanMs };
-    }
-    return bytesPerSecond !== 0 && this.sample.isBusy;
+    return bytesPerSecond !== 0 && this.pacer.yields;
   }
 
   /** Returns how long to wait after a step that has read these bytes, and began at `beganMs`. */
@@ -47,7 +32,7 @@ export class Throttle {
     for (const [rate, atMs] of this.freeAtMs) if (atMs < nowMs - MIN_WAIT_MS) this.freeAtMs.delete(rate);
     const atMs = (this.freeAtMs.get(bytesPerSecond) ?? nowMs - MIN_WAIT_MS) + (bytes * 1000) / bytesPerSecond;
     this.freeAtMs.set(bytesPerSecond, atMs);
-    const restMs = this.yields(bytesPerSecond) ? Math.min(MAX_REST_MS, REST_PER_WORK * (nowMs - beganMs)) : 0;
+    const restMs = this.pacer.restMs(WORKING_SHARE * (nowMs - beganMs));
     return Math.max(restMs, atMs - nowMs < MIN_WAIT_MS ? 0 : atMs - nowMs);
   }
 }

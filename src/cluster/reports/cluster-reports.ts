@@ -40,6 +40,15 @@ export class ClusterReports {
     return this.byGroup.get(group);
   }
 
+  /** Of the clients of all other nodes. */
+  requestsPerSecondBeside(self: number): number {
+    const oldestMs = this.clock.monotonicMs() - SILENT_MS;
+    let sum = 0;
+    for (const { node, heardMs, arrivals } of this.byNode.values())
+      if (node !== self && heardMs >= oldestMs) sum += arrivals?.perSecond ?? 0;
+    return sum;
+  }
+
   /** `changed` hears of groups whose leader or term has changed. */
   watch(changed: (groups: readonly number[]) => void): void {
     this.watchers.push(changed);

@@ -19,13 +19,15 @@ export interface Processor {
   /** The time for which the JavaScript thread has worked since it started. */
   busyMs(): number;
   spareCores(): number;
+  /** The time for which the cores of the machine were idle, as a sum. */
+  idleMs(): number;
 }
 
 export interface ReporterOptions extends MeterOptions, Needs<"reports" | "clock" | "scheduler"> {
   readonly zone: string;
   readonly replicas: readonly MeteredGroup[];
   readonly disk: ReportedDisk;
-  readonly processor: Processor;
+  readonly processor: Omit<Processor, "idleMs">;
   /** Counts of Redis commands, which only grow until a client resets them. */
   readonly commandCounts: () => { readonly all: number; readonly multiKey: number };
   readonly arrivals: Pick<Arrivals, "take" | "mapsShown">;

@@ -1,6 +1,6 @@
 // The Raft groups of this node, each with its evaluator. Groups 2 and up come and go while the node runs, as the catalog says.
 import { MAX_GENERATION, generationOfReplica, replicaIdOf } from "../../base/index";
-import type { Clock } from "../../base/index";
+import type { Clock, Pacer } from "../../base/index";
 import { Evaluator, Sweeper, idlePause } from "../../kv/index";
 import type {
   EvaluatorLimits,
@@ -37,6 +37,7 @@ export interface ShardGroupsOptions extends Omit<Surroundings, "logger"> {
   readonly sweeperStatistics: SweeperStatistics;
   readonly transactions: TransactionGroups;
   readonly rounds: RoundQuestions;
+  readonly pacer: Pacer;
   readonly standby?: StandbyState | undefined;
   /** For all sweepers of the node together. */
   readonly rowsPerSecond: number;
@@ -235,6 +236,7 @@ export class ShardGroups {
       isHeld,
       statistics: sweeperStatistics,
       idle: this.idle,
+      pacer: options.pacer,
     });
     sweeper.expires = this.isExpiring;
     if (this.isSweeping) sweeper.start();

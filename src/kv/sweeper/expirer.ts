@@ -2,6 +2,9 @@
 //
 // A *search* reads the due keys of one database in pages. Searches and hashes take turns, so a million keys that expire in one
 // database, or a million fields in one hash, do not hold up the others. Commands run between the turns.
+//
+// While there are clients, turns are short and the pacer puts rests between them. That lasts only while the keys with an expiry become
+// fewer. So writers cannot add them faster than they are deleted.
 import type { ByteString } from "../../base/index";
 import { EXPIRY_KINDS, Space, databaseOfKey, userKeyOfHeader } from "../../storage/index";
 import type { ExpiringPage, ExpiringRequest, Tally } from "../../storage/index";
@@ -21,10 +24,15 @@ const KEYS_A_TURN = 1000;
 /** A check reads the whole header, so large ones come in shorter pages. */
 const HEADER_BYTES_A_TURN = 4 * 1024 * 1024;
 const FIELDS_A_TURN = 1000;
+/** A turn that gives way to clients has this share of the keys, bytes and fields. */
+const PACED_SHARE = 1 / 8;
+/** It gives way only while the keys with an expiry become fewer by this many for each millisecond. */
+const LEAST_PROGRESS_PER_MS = 1;
 /** Rewriting a header takes as long as deleting this many fields. */
 const FIELDS_OF_A_HEADER = 10;
 
-export interface ExpirerScope extends Required<Omit<SweeperOptions, "rowsPerSecond">> {
+export interface ExpirerScope
+  extends Required<Omit<SweeperOptions, "rowsPerSecond" | "pacer">>, Pick<SweeperOptions, "pacer"> {
   /** Of storage. Cheap while the group is idle. */
   readonly appliedIndex: () => number;
 }
@@ -37,6 +45,9 @@ export class Expirer {
   private readonly dueHashes = new Set<ByteString>();
   private fieldsInTurn = 0;
   private roundMs = -Infinity;
+  /** When the current work began, and the keys with an expiry at that time. */
+  private backlog = { sinceMs: 0, keys: 0 };
+  private isPaced = false;
   private known: { readonly index: number; readonly tallies: readonly Tally[] } | undefined;
   private cancel: (() => void) | undefined;
   private stopped = false;
@@ -94,25 +105,36 @@ export class Expirer {
     }
     if (evaluator.congested) return evaluator.whenRelieved(() => this.schedule(0));
     if (this.checks.loading > 0) return this.schedule(TURN_PAUSE_MS);
-    if (!this.isWorking || evaluator.clock.monotonicMs() >= this.roundMs + ROUND_MS) this.beginRound();
+    const beganMs = evaluator.clock.monotonicMs();
+    if (!this.isWorking || beganMs >= this.roundMs + ROUND_MS) this.beginRound();
     this.expireSomeFields();
+    const workMs = evaluator.clock.monotonicMs() - beganMs;
     const at = searches.findIndex(({ kind }) => kind === "keys" || this.dueHashes.size < KEYS_A_TURN);
-    if (at < 0) return this.pause();
+    if (at < 0) return this.pause(workMs);
     const search = searches.splice(at, 1)[0]!;
     const { storage, group } = this.scope;
-    storage.findExpiring(group, search, (page) => evaluator.whenFree(() => this.checkPage(search, page)));
+    storage.findExpiring(group, { ...search, maxRows: this.ofTurn(search.maxRows) }, (page) =>
+      evaluator.whenFree(() => this.checkPage(search, page, workMs)),
+    );
   }
 
-  private pause(): void {
+  private ofTurn(count: number): number {
+    return this.isPaced ? Math.ceil(PACED_SHARE * count) : count;
+  }
+
+  private pause(workMs: number): void {
     if (this.stopped || !this.evaluator.available) return this.schedule(IDLE_MS);
-    this.schedule(this.isWorking ? TURN_PAUSE_MS : Math.max(ROUND_MS, this.waitMs));
+    if (!this.isWorking) return this.schedule(Math.max(ROUND_MS, this.waitMs));
+    this.schedule(Math.max(TURN_PAUSE_MS, this.isPaced ? this.scope.pacer!.restMs(workMs) : 0));
   }
 
   private beginRound(): void {
     const { evaluator, searches } = this;
     const untilMs = evaluator.hlc.nowMs();
     this.roundMs = evaluator.clock.monotonicMs();
-    for (const { id: database, firstMs, rows, bytes } of this.tallies) {
+    const { tallies } = this;
+    this.judgeProgress(tallies.reduce((sum, { expiring }) => sum + expiring, 0));
+    for (const { id: database, firstMs, rows, bytes } of tallies) {
       const maxRows = Math.min(KEYS_A_TURN, Math.ceil((HEADER_BYTES_A_TURN * rows) / bytes));
       for (const kind of EXPIRY_KINDS) {
         if (firstMs[kind] === 0 || firstMs[kind] > untilMs) continue;
@@ -122,15 +144,25 @@ export class Expirer {
     }
   }
 
-  private checkPage(search: ExpiringRequest, { rows, done }: ExpiringPage): void {
+  private judgeProgress(keys: number): void {
+    if (!this.isWorking) this.backlog = { sinceMs: this.roundMs, keys };
+    // Deletions show in the tallies only when they are applied.
+    const elapsedMs = this.roundMs - this.backlog.sinceMs - IDLE_MS;
+    const isGaining = elapsedMs < 0 || this.backlog.keys - keys >= LEAST_PROGRESS_PER_MS * elapsedMs;
+    this.isPaced = isGaining && this.scope.pacer?.yields === true;
+  }
+
+  private checkPage(search: ExpiringRequest, { rows, done }: ExpiringPage, workMs: number): void {
+    const { clock } = this.evaluator;
+    const beganMs = clock.monotonicMs();
     this.scope.statistics.rowsExaminedTotal += rows.length;
     for (const { key } of rows) {
       if (search.kind === "fields") this.dueHashes.add(key);
       else this.checks.evaluate(() => this.expire(key));
     }
     if (!done) this.searches.push({ ...search, after: rows.at(-1) });
-    if (this.isWorking) this.turn();
-    else this.pause();
+    if (this.isWorking && !this.isPaced) this.turn();
+    else this.pause(workMs + clock.monotonicMs() - beganMs);
   }
 
   /** The key may have moved to another group, or its database may have been flushed. */
@@ -151,7 +183,7 @@ export class Expirer {
   private expireSomeFields(): void {
     this.fieldsInTurn = 0;
     for (const row of this.dueHashes) {
-      if (this.fieldsInTurn >= FIELDS_A_TURN) break;
+      if (this.fieldsInTurn >= this.ofTurn(FIELDS_A_TURN)) break;
       this.dueHashes.delete(row);
       this.fieldsInTurn += FIELDS_OF_A_HEADER;
       this.checks.evaluate(() => this.expireFields(row));
@@ -167,7 +199,7 @@ export class Expirer {
     if (header === notReady) return notReady;
     if (header === null && session.hasWritten) this.scope.statistics.expiredTotal++;
     if (header === null || !hasDueFields(header, session.nowMs)) return false;
-    const changed = session.expireFields({ database, key, header }, FIELDS_A_TURN);
+    const changed = session.expireFields({ database, key, header }, this.ofTurn(FIELDS_A_TURN));
     if (changed === notReady) return notReady;
     this.fieldsInTurn += header.length - changed.length;
     if (hasDueFields(changed, session.nowMs)) this.dueHashes.add(row);

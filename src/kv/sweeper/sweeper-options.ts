@@ -1,5 +1,5 @@
 // The options of both parts of a sweeper: sweeper.ts and expirer.ts.
-import type { Scheduler } from "../../base/index";
+import type { Pacer, Scheduler } from "../../base/index";
 import type { Storage } from "../../storage/index";
 import { SharedPause } from "./shared-pause";
 
@@ -20,6 +20,8 @@ export interface SweeperOptions {
   readonly group: number;
   /** Shared by all sweepers of a node. By default, the sweeper has its own. */
   readonly idle?: SharedPause;
+  /** Without it, expiry never gives way to clients. */
+  readonly pacer?: Pacer | undefined;
   /** The most rows to examine per second in the search for garbage. Expiry has no such limit. */
   readonly rowsPerSecond: number;
   /** Nothing is deleted while this returns true, because writes are held. */

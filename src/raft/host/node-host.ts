@@ -5,7 +5,7 @@
 // turns and randomness are passed in, so simulations run this code unchanged. It runs on the JavaScript thread and blocks
 // only to sync a small log batch that nearly all clients are waiting for.
 import { assert, nodeOfReplica, replicaIdOf } from "../../base/index";
-import type { Clock, Scheduler } from "../../base/index";
+import type { Clock, Pacer, Scheduler } from "../../base/index";
 import type { Storage, StorageListener } from "../../storage/index";
 import type { NodeId, RandomSource } from "../core/index";
 import { DEFAULT_COMPACTION } from "./log/compaction";
@@ -45,6 +45,8 @@ export interface NodeHostOptions {
   readonly compaction?: Partial<CompactionLimits>;
   /** Asked before each compaction of a group's log. */
   readonly holdOf?: (group: number) => LogHold | undefined;
+  /** Snapshots are sent more slowly while it has background work rest. */
+  readonly pacer?: Pick<Pacer, "restPerWork">;
   readonly snapshotLimits?: Partial<SnapshotLimits>;
   /** Hears how transfers of snapshots begin and end. */
   readonly snapshotEvent?: (event: SnapshotEvent) => void;
@@ -119,7 +121,7 @@ export class NodeHost implements StorageListener {
     this.timekeeper = new Timekeeper({ nodeId, time: this.time, peers: this.clocks, probe, tell });
     const { log } = this;
     const limits = { ...DEFAULT_SNAPSHOT_LIMITS, ...options.snapshotLimits };
-    this.budget = new SendBudget((limits.bytesPerSecond * TICK_MS) / 1000);
+    this.budget = new SendBudget((limits.bytesPerSecond * TICK_MS) / 1000, options.pacer);
     const observer = new SnapshotObserver(clock, options.snapshotEvent);
     this.snapshotStatistics = observer.statistics;
     const sendSnapshot = (to: NodeId, snapshot: SnapshotMessage): void =>

@@ -55,6 +55,8 @@ export class IndexFeed {
   keysLeft = 0;
   msPerKey = 0.2;
   updatedMs = 0;
+  /** The time that the latest update has taken. */
+  updateMs = 0;
   private changedMs = 0;
   /** When the next chore is due. Infinity while one runs, and while there are none. */
   private choreMs = Infinity;
@@ -205,6 +207,7 @@ export class IndexFeed {
     const changes = length > 0 || update.pass === "ends" || update.emptiedSlots !== undefined;
     return job(thread, "update", { ...this.writing, ...update }, (status) => {
       this.updatedMs = clock.monotonicMs();
+      this.updateMs = this.updatedMs - startedMs;
       if (isAlone && length >= UPDATE_LIMITS.leastKeys)
         this.msPerKey += ((this.updatedMs - startedMs) / length - this.msPerKey) / 4;
       this.keysLeft = Math.max(0, this.keysLeft - length);

@@ -2,7 +2,7 @@
 //
 //   1. Pin a view of the applied rows.
 //   2. Read the keys that the log has changed up to that view, and send them to the index's thread.
-//   3. While the index is being built, do the same for one more page of all keys, unless the disk is short of space.
+//   3. While the index is being built, do the same for one more page of all keys, unless the disk is short of space, or the build rests for clients.
 //   4. Start the waiting queries. The thread runs them before the next update, so index and view show exactly the same.
 //
 // A view judges expiry by the time of its last entry, which is the same on all replicas and never goes back.
@@ -41,6 +41,8 @@ const RETRY_MS = { second: 1000, most: 60_000 };
 /** The log has at most one line about documents that are left out in this time. */
 const FAILURE_LOG_MS = 60_000;
 const KEY_PAGE = { maxBytes: 256 * 1024, valuePrefixBytes: VALUE_HEADER_MAX_BYTES, isBulk: true };
+/** A page of a build that gives way to clients. */
+const PACED_PAGE = { documents: 32, mostRows: 512 };
 
 export interface IndexSurroundings extends SearchSurroundings {
   /** `isBehind` of some index may have changed. */
@@ -99,6 +101,9 @@ export class ShardIndex implements FeedOwner {
   private reported: BasaltError | undefined;
   private retry = { atMs: -Infinity, afterMs: 0 };
   private loggedFailureMs = -Infinity;
+  private isResting = false;
+  /** So many rows have about the documents of a paced page. */
+  private pacedRows = PACED_PAGE.documents;
 
   constructor(
     private readonly surroundings: IndexSurroundings,
@@ -237,7 +242,7 @@ export class ShardIndex implements FeedOwner {
       while (
         (yield* this.round()) &&
         this.reported === undefined &&
-        (this.waiters.size > 0 || this.builtShare < 1 || this.backlog.keyCount >= this.feed.keysPerUpdate)
+        (this.waiters.size > 0 || this.mayBuild || this.backlog.keyCount >= this.feed.keysPerUpdate)
       );
       if (this.reported !== undefined) throw this.reported;
       this.phase = "idle";
@@ -349,11 +354,26 @@ export class ShardIndex implements FeedOwner {
     if (hasChanges)
       yield* this.send(view, keys, {}, backlog.lostUpTo === 0 ? { ...before, index, term } : before);
     const { passFrom } = before;
-    if (passFrom === undefined || feed.status.isDiskShort) return hasChanges;
+    if (passFrom === undefined || feed.status.isDiskShort || !this.mayBuild) return hasChanges;
+    yield* this.buildPage(view, passFrom, all.upper);
+    return true;
+  }
 
+  private get mayBuild(): boolean {
+    return this.builtShare < 1 && (!this.isResting || this.isBuildAwaited);
+  }
+
+  private get isBuildAwaited(): boolean {
+    return [...this.waiters].some(({ acceptsUnfinished }) => !acceptsUnfinished);
+  }
+
+  private *buildPage(view: ShardView, from: ByteString, upper: ByteString): Steps {
+    const { surroundings, feed } = this;
+    const isPaced = surroundings.pacer?.yields === true && !this.isBuildAwaited;
+    const maxRows = isPaced ? this.pacedRows : feed.keysPerUpdate;
     // The view's own scan includes the keys that are on their way to this group.
     const page = yield* answerOf<ScanPage>((done) =>
-      view.pinned.scan(passFrom, all.upper, { ...KEY_PAGE, maxRows: feed.keysPerUpdate }, done),
+      view.pinned.scan(from, upper, { ...KEY_PAGE, maxRows }, done),
     );
     const documents = surroundings.documentsOf(view.newReader(), this.definition);
     const met = page.keys
@@ -364,7 +384,18 @@ export class ShardIndex implements FeedOwner {
     const isSent = yield* this.send(view, own, { pass: page.done ? "ends" : undefined }, after, true);
     if (isSent && page.done)
       surroundings.log.info({ ...this.facts, documents: feed.status.documents }, "a search index is built");
-    return true;
+    const fitting = Math.ceil((PACED_PAGE.documents * page.keys.length) / Math.max(1, own.length));
+    this.pacedRows = Math.max(1, Math.min(fitting, 2 * this.pacedRows, PACED_PAGE.mostRows));
+    if (isPaced && !page.done) this.rest(surroundings.pacer.restMs(feed.updateMs));
+  }
+
+  private rest(ms: number): void {
+    if (this.isResting) return;
+    this.isResting = true;
+    this.surroundings.scheduler.after(ms, () => {
+      this.isResting = false;
+      if (!this.surroundings.isStopped()) this.work();
+    });
   }
 
   /** With `mayPause`, it stops when the disk is short, and returns false. */

@@ -1,6 +1,6 @@
 // The parts of a node that search needs. It does not know how hashes and JSON documents are stored, so the Redis adapter reads them.
 
-import type { ByteString } from "../../base/index";
+import type { ByteString, Pacer } from "../../base/index";
 import type { Reader, Steps } from "../../kv/index";
 import type { Storage, ValueHeader } from "../../storage/index";
 import type { Definition } from "../language/definition";
@@ -35,6 +35,8 @@ export type SearchLog = Record<"info" | "warn", (facts: object, text: string) =>
 export interface SearchSurroundings extends StepSurroundings {
   readonly storage: Storage;
   readonly log: SearchLog;
+  /** Without it, builds never give way to clients. */
+  readonly pacer?: Pacer | undefined;
   readonly documentsOf: (reader: Reader, definition: Definition) => DocumentSource;
   /** `minFreeDiskBytes` may change at any time. */
   readonly settings: { readonly minFreeDiskBytes: number };

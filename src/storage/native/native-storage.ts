@@ -205,6 +205,10 @@ export class NativeStorage implements Storage {
     this.usable.reclaimSpace();
   }
 
+  setPace(restPerWork: number): void {
+    this.usable.setPace(restPerWork);
+  }
+
   reclaimDeletions(roomBytes = 0): void {
     this.usable.reclaimDeletions(roomBytes);
   }

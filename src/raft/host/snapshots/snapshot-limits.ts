@@ -1,4 +1,5 @@
 // How fast snapshots are sent. Log entries share the network and the disk with them and must not wait.
+import type { Pacer } from "../../../base/index";
 
 export interface SnapshotLimits {
   readonly chunkBytes: number;
@@ -18,7 +19,10 @@ export const DEFAULT_SNAPSHOT_LIMITS: SnapshotLimits = {
 export class SendBudget {
   private leftBytes = 0;
 
-  constructor(private readonly bytesPerTick: number) {}
+  constructor(
+    private readonly bytesPerTick: number,
+    private readonly pacer?: Pick<Pacer, "restPerWork">,
+  ) {}
 
   tick(): void {
     // The last chunk of a tick may exceed the budget. The next tick pays for it.
@@ -30,6 +34,6 @@ export class SendBudget {
   }
 
   spend(bytes: number): void {
-    this.leftBytes -= bytes;
+    this.leftBytes -= bytes * (1 + (this.pacer?.restPerWork ?? 0));
   }
 }
