@@ -1,6 +1,6 @@
 // Events in which the nodes work through much data.
 import { BasaltError, SeededRandom } from "../../src/base/index";
-import { asking, grpcAddressOf } from "../servers/index";
+import { asking } from "../servers/index";
 import { addBallast, flush } from "./event";
 import type { ClusterEvent } from "./event";
 import { CALL_MS } from "./stage";
@@ -53,27 +53,23 @@ export const compression: ClusterEvent = {
 
 export const backup: ClusterEvent = {
   title: "a backup",
-  async run({ stage: { rig, entrance } }) {
-    await rig.command("backup", rig.directory(), "--address", grpcAddressOf(entrance));
+  async run({ stage: { rig, address } }) {
+    await rig.command("backup", rig.directory(), "--address", address);
   },
 };
 
 export const base: ClusterEvent = {
   title: "the archive's base",
   prepare: addBallast,
-  run: ({ stage }) =>
-    stage.cluster.withAdmin(async (admin, leader) => {
-      await admin.call(
-        leader,
-        "startArchive",
-        { target: stage.rig.directory(), keepMs: 3_600_000, maxWaitingBytes: 2 ** 30 },
-        CALL_MS,
-      );
-      await stage.until(
-        "the archive has a window",
-        async () => (await admin.call(leader, "archiveStatus", {}, CALL_MS)).windows.length > 0,
-      );
-    }),
+  async run({ stage }) {
+    const { admin, address, rig } = stage;
+    const setting = { target: rig.directory(), keepMs: 3_600_000, maxWaitingBytes: 2 ** 30 };
+    await admin.call(address, "startArchive", setting, CALL_MS);
+    await stage.until(
+      "the archive has a window",
+      async () => (await admin.call(address, "archiveStatus", {}, CALL_MS)).windows.length > 0,
+    );
+  },
   async finish({ stage }) {
     await mustHave(stage, "basalt_archive_bases_total");
     await stage.cluster.withAdmin((admin, leader) => admin.call(leader, "stopArchive", {}, 3 * CALL_MS));
@@ -82,9 +78,16 @@ export const base: ClusterEvent = {
 
 export const move: ClusterEvent = {
   title: "a move of slots",
-  async run({ stage }) {
-    const slots = (await stage.slotsOf(3)).filter((_, at) => at % 2 === 0);
-    await stage.cluster.runJob({ kind: "move", keys: { slots, ordered: [] }, shard: 2 });
+  async run({ stage, begin }) {
+    const { admin, address } = stage;
+    const keys = { slots: (await stage.slotsOf(3)).filter((_, at) => at % 2 === 0), ordered: [] };
+    begin();
+    const { id } = await admin.call(address, "submitJob", { kind: "move", keys, shard: 2 }, CALL_MS);
+    await stage.until("the slots have moved", async () => {
+      const job = (await admin.call(address, "listJobs", {}, CALL_MS)).jobs.find((each) => each.id === id)!;
+      if (job.state === "failed") throw new BasaltError("JOB_FAILED", `The move has failed: ${job.failure}`);
+      return job.state === "done";
+    });
   },
 };
 

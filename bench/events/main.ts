@@ -27,7 +27,7 @@ const WINDOW_SECONDS = 0.5;
 const LEAST_NAMED_PERCENT = 4;
 
 export const SUMMARY =
-  "Measures p99 on three nodes during backups, moves, restarts and other events. Takes about four minutes.";
+  "Measures p99 on three nodes during backups, moves, restarts and other events. Takes about six minutes.";
 export const OPTIONS = {
   only: { placeholder: "NAMES", meaning: `only some events, of ${NAMES.join(",")}` },
   repeat: { placeholder: "N", meaning: "repetitions, each on a new cluster", fallback: "1" },

@@ -31,7 +31,7 @@ async function restart(stage: Stage, node: ServerProcess): Promise<void> {
   await node.restart();
   await caughtUp(stage, node, SHARDS);
   await stage.until("the cluster is healthy", async () => {
-    const { shards } = await stage.admin.call(grpcAddressOf(stage.entrance), "getHealth", {}, CALL_MS);
+    const { shards } = await stage.admin.call(stage.address, "getHealth", {}, CALL_MS);
     return shards.every(({ health }) => health === "healthy");
   });
 }

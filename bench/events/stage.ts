@@ -46,6 +46,11 @@ export class Stage {
     return stage;
   }
 
+  /** That of the node of the clients. It leads when an event begins. */
+  get address(): string {
+    return grpcAddressOf(this.entrance);
+  }
+
   /** Does nothing if the load is running. */
   async startLoad(): Promise<void> {
     if (this.load !== undefined) return;
@@ -110,7 +115,7 @@ export class Stage {
   untilGathered(): Promise<void> {
     const id = this.cluster.members.indexOf(this.entrance) + 1;
     return this.until("the leaders follow the clients", async () => {
-      const { shards } = await this.admin.call(grpcAddressOf(this.entrance), "getHealth", {}, CALL_MS);
+      const { shards } = await this.admin.call(this.address, "getHealth", {}, CALL_MS);
       return shards.every(({ leader }) => leader === id);
     });
   }

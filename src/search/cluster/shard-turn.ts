@@ -5,7 +5,7 @@ import type { Scheduler } from "../../base/index";
 import { answerOf } from "../../kv/index";
 import type { Site, Steps } from "../../kv/index";
 import { timeout } from "../language/words";
-import type { ShardIndex, Turn } from "../replicas/shard-index";
+import type { ShardIndex, Turn, Waiter } from "../replicas/shard-index";
 import { ShardView } from "../replicas/shard-view";
 
 /** FT.INFO waits this long for the end of a build, and so does a query right after FT.ALTER. So a small index is complete at once. */
@@ -41,23 +41,22 @@ export class ShardTurn {
   /** Returns whether the index is built within this time. */
   *awaitBuild(index: ShardIndex, point: ReadPoint, waitMs: number): Steps<boolean> {
     if (index.builtShare === 1 || index.isPaused || waitMs <= 0) return index.builtShare === 1;
-    const turn = yield* this.turn(index, point, false, waitMs);
+    const turn = yield* this.turn(index, point, "watch", waitMs);
     if (turn instanceof ShardView) turn.release();
     return index.builtShare === 1;
   }
 
   /** The caller must call the index's thread at once. undefined if this node has lost its leadership. */
   *viewAt(index: ShardIndex, point: ReadPoint, acceptsUnfinished: boolean): Steps<ShardView | undefined> {
+    const build = acceptsUnfinished ? "ignore" : "hurry";
     let turn =
-      index.isPaused && !acceptsUnfinished
-        ? undefined
-        : yield* this.turn(index, point, acceptsUnfinished, this.leftMs());
+      index.isPaused && !acceptsUnfinished ? undefined : yield* this.turn(index, point, build, this.leftMs());
     if (turn === "due") {
       // A reply may leave out an expired key only if its time is logged (kv/long/long-reads.ts).
       if ((yield* this.point("log"))?.term !== point.term) return undefined;
       const logged = yield* this.point("read");
       if (logged === undefined) return undefined;
-      turn = yield* this.turn(index, { ...logged, nowMs: point.nowMs }, acceptsUnfinished, this.leftMs());
+      turn = yield* this.turn(index, { ...logged, nowMs: point.nowMs }, build, this.leftMs());
     }
     if (turn instanceof ShardView || turn === "due") return turn === "due" ? undefined : turn;
     if (turn !== undefined) throw turn;
@@ -74,7 +73,7 @@ export class ShardTurn {
   private turn(
     index: ShardIndex,
     point: ReadPoint,
-    acceptsUnfinished: boolean,
+    build: Waiter["build"],
     waitMs: number,
   ): Steps<Turn | undefined> {
     return answerOf((resume) => {
@@ -83,7 +82,7 @@ export class ShardTurn {
         cancel();
         resume(turn);
       };
-      const waiter = { index: point.index, nowMs: point.nowMs, acceptsUnfinished, done };
+      const waiter = { index: point.index, nowMs: point.nowMs, build, done };
       index.wait(waiter);
       if (!index.waiters.has(waiter)) return;
       cancel = this.surroundings.scheduler.after(

@@ -43,6 +43,8 @@ const FAILURE_LOG_MS = 60_000;
 const KEY_PAGE = { maxBytes: 256 * 1024, valuePrefixBytes: VALUE_HEADER_MAX_BYTES, isBulk: true };
 /** A page of a build that gives way to clients. */
 const PACED_PAGE = { documents: 32, mostRows: 512 };
+/** The build of a smaller shard never rests, so that FT.INFO finds it complete at once. */
+const SMALL_SHARD_KEYS = 1000;
 
 export interface IndexSurroundings extends SearchSurroundings {
   /** `isBehind` of some index may have changed. */
@@ -78,7 +80,8 @@ export interface Waiter {
   /** The query's read point. */
   readonly index: number;
   readonly nowMs: number;
-  readonly acceptsUnfinished: boolean;
+  /** Unless it ignores a build, it waits for its end. `hurry` also ends the rests that the build takes for other clients. */
+  readonly build: "ignore" | "watch" | "hurry";
   /** Must call the thread before it returns. */
   readonly done: (turn: Turn) => void;
 }
@@ -312,7 +315,7 @@ export class ShardIndex implements FeedOwner {
 
   /** The index must be equal to the view. Returns false if that is not enough for the waiter. */
   private serve(waiter: Waiter, view: ShardView): boolean {
-    if (waiter.index > view.pinned.index || (!waiter.acceptsUnfinished && this.builtShare < 1)) return false;
+    if (waiter.index > view.pinned.index || (waiter.build !== "ignore" && this.builtShare < 1)) return false;
     assert(this.feed.keysLeft === 0, "no query runs between the updates of one view");
     const { dueMs } = this.feed.status;
     if (this.waiters.delete(waiter))
@@ -364,12 +367,17 @@ export class ShardIndex implements FeedOwner {
   }
 
   private get isBuildAwaited(): boolean {
-    return [...this.waiters].some(({ acceptsUnfinished }) => !acceptsUnfinished);
+    return [...this.waiters].some(({ build }) => build === "hurry");
+  }
+
+  private get isLarge(): boolean {
+    const tallies = this.surroundings.storage.readTallies(this.evaluator.group, Space.header);
+    return tallies.reduce((sum, { rows }) => sum + rows, 0) > SMALL_SHARD_KEYS;
   }
 
   private *buildPage(view: ShardView, from: ByteString, upper: ByteString): Steps {
     const { surroundings, feed } = this;
-    const isPaced = surroundings.pacer?.yields === true && !this.isBuildAwaited;
+    const isPaced = surroundings.pacer?.yields === true && !this.isBuildAwaited && this.isLarge;
     const maxRows = isPaced ? this.pacedRows : feed.keysPerUpdate;
     // The view's own scan includes the keys that are on their way to this group.
     const page = yield* answerOf<ScanPage>((done) =>

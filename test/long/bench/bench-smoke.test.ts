@@ -107,6 +107,18 @@ test("a failed part of the manual's figures does not lose the others", () => {
   expect(readdirSync(out).sort()).toEqual([expect.stringMatching(/-features\.md$/), "peers.svg"]);
 });
 
+test("events happen, and each gets a row and a place in the chart", () => {
+  const out = join(directory, "reports");
+  const sizes = ["--scale", "0.01", "--warm-up-seconds", "0", "--quiet-seconds", "0.5"];
+  const only = ["--only", "backup,move,index,expiry,restart"];
+  const { status, stdout, stderr } = bench("events", ...only, ...sizes, "--out", out, "--dir", dataDir);
+  expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
+  expect(stdout.match(/^\| .* \| \*\*[\d.]+ ×\*\* \|/gm)).toHaveLength(5);
+  const chart = readdirSync(out).find((name) => name.endsWith("-p99.svg"))!;
+  expect(readFileSync(join(out, chart), "utf8")).toContain(">expiry<");
+  expect(readdirSync(dataDir)).toEqual([]);
+});
+
 test("--help prints the usage, and an unknown option is refused", () => {
   const help = bench("--help");
   expect(help.status).toBe(0);

@@ -1,6 +1,7 @@
 // The search commands on one node.
 import type { Reply } from "../../../src/resp/index";
 import { fixedLevel } from "../../support/fixed-level";
+import { FixedPacer } from "../../support/fixed-pacer";
 import { RedisNode } from "../adapters/redis/redis-node";
 import type { CommandClient } from "../adapters/redis/redis-node";
 import { blobOf } from "./plain-model";
@@ -619,6 +620,30 @@ test("the earlier definition answers until an altered index is built", () => {
   expect(run("FT.SEARCH books '@year:[0 1900]' NOCONTENT")).toEqual([1, "b:2"]);
   indexes.tick();
   expect(indexes.figures.map(({ state }) => state)).toEqual(["ready"]);
+});
+
+test("a build rests for clients between short pages, follows changes meanwhile, and hurries for a query", () => {
+  const { node, client, run } = newShop();
+  const { indexes } = node.server.search.loaded;
+  const pacer = new FixedPacer(100_000);
+  Object.assign(indexes["surroundings"], { pacer });
+  client.pipeline(...Array.from({ length: 1100 }, (_, at) => ["HSET", `p:${at}`, "n", at]));
+  run("FT.CREATE paced PREFIX 1 p: SCHEMA n NUMERIC");
+  const documentsAfter = (ms: number): number => {
+    node.kv.scheduler.pass(ms);
+    for (let turn = 0; turn < 50; turn++) node.turn();
+    return infoOf(run("FT.INFO paced"))["num_docs"] as number;
+  };
+  documentsAfter(0);
+  const first = documentsAfter(0);
+  expect(documentsAfter(0)).toBe(first);
+  const second = documentsAfter(100_000);
+  expect(second - first).toBeGreaterThan(20);
+  expect(second - first).toBeLessThan(40);
+  run("HSET p:new n 1");
+  expect(documentsAfter(0)).toBe(second + 1);
+  expect(run("FT.SEARCH paced * LIMIT 0 0")).toEqual([1101]);
+  expect(pacer.rests).toBe(2);
 });
 
 test("from dialect 3 on, LOAD shows all values of a path, and steps use the first", () => {

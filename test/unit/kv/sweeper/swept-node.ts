@@ -1,7 +1,7 @@
 // A node whose sweeper runs only when the test lets time pass. It is shared by the sweeper's tests and holds no test.
 import { ConnectionNode } from "../../adapters/redis/connection-node";
 import type { ConnectionNodeOptions } from "../../adapters/redis/connection-node";
-import type { ByteString } from "../../../../src/base/index";
+import type { ByteString, Pacer } from "../../../../src/base/index";
 import { Sweeper } from "../../../../src/kv/index";
 import { Space, notInMemory, userKeyOfHeader } from "../../../../src/storage/index";
 import { GROUP } from "../kv-node";
@@ -12,13 +12,14 @@ export class SweptNode extends ConnectionNode {
   /** If set, writes are held, as CLIENT PAUSE does. */
   isHeld = false;
 
-  constructor(options: ConnectionNodeOptions & { rowsPerSecond?: number } = {}) {
+  constructor(options: ConnectionNodeOptions & { rowsPerSecond?: number; pacer?: Pacer } = {}) {
     super(options);
     this.sweeper = new Sweeper(this.evaluator, {
       storage: this.storage,
       scheduler: this.scheduler,
       group: GROUP,
       rowsPerSecond: options.rowsPerSecond ?? 10_000,
+      pacer: options.pacer,
       isHeld: () => this.isHeld,
     });
     this.sweeper.start();

@@ -47,6 +47,18 @@ function restore({ storage, ask }: Side, id: number): Promise<BasaltError | unde
   return ask((done) => storage.groupSnapshots.restore(id, state, done));
 }
 
+test("an export that gives way to clients ends, and has files of the same sizes", async () => {
+  const node = open();
+  const random = new SeededRandom(1);
+  for (let row = 0; row < 30; row++)
+    await node.write(put(`\x10row${row}`, random.bytes(100_000).toString("latin1")));
+  const sizes = async (): Promise<number[]> =>
+    (await exportGroup(nativeSide(node.storage), GROUP)).files.map(({ bytes }) => bytes);
+  const unpaced = await sizes();
+  node.storage.setPace(10);
+  expect(await sizes()).toEqual(unpaced);
+});
+
 test("a transfer goes on after the receiver was closed, and the log goes on behind the snapshot", async () => {
   const source = await sender();
   const { id, files } = source.description;
