@@ -17,7 +17,7 @@ export interface EvaluatorOptions extends Partial<EvaluatorLimits> {
   readonly statistics?: EvaluatorStatistics;
   /** Without these, the group takes part in no round. */
   readonly rounds?: RoundServices;
-  /** On a standby, only `Evaluator.copy` changes rows. The effects of evaluations, such as the deletion of an expired key, are dropped. */
+  /** On a standby, only `Evaluator.leadership.copy` changes rows. The effects of evaluations, such as the deletion of an expired key, are dropped. */
   readonly standby?: StandbyState | undefined;
   /** Tells whether the present evaluation rests on a guess and will be taken back. By default, none does. */
   readonly isVoid?: () => boolean;

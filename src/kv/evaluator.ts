@@ -1,46 +1,125 @@
 // The evaluator of one group: it runs commands on the leader, collects their effects in batches, and releases their
 // replies. A batch becomes one Raft entry. The next batch need not wait until that entry is committed. README.md in
-// this folder follows a command from its session to its reply. This file joins the parts, and follows changes of leadership. Adapters call the methods of evaluations.ts.
+// this folder follows a command from its session to its reply. This file joins the parts, and has the life of an evaluation: it begins, and then it is
+// finished, abandoned, or tried again when its rows are loaded. leadership.ts follows the Raft group.
 //
 // An evaluator belongs to one JavaScript thread. Clock, scheduler and storage are passed in, so simulation runs this
 // very code.
-//
-// Rules:
-// - Nothing is evaluated before an entry of the leader's own term has been applied.
-// - A batch is proposed only in the term in which it was evaluated.
-// - When leadership is lost, the overlay is dropped. Every reply that was not released is in doubt (batches/doubt.ts).
-// - Too many bytes that are not applied cause congestion: adapters then stop reading commands.
-import { assert } from "../base/index";
-import type { ByteString } from "../base/index";
-import type { GroupHandle, GroupListener } from "../raft/host/index";
-import { MetaField, metaKey, notInMemory } from "../storage/index";
+import { assert, timeInEra } from "../base/index";
+import type { Clock, Scheduler } from "../base/index";
+import type { GroupHandle } from "../raft/host/index";
+import type { RowStorage } from "../storage/index";
+import { Awaiting } from "./batches/awaiting";
+import { effectsNotProposed, effectsTooLarge } from "./batches/batch";
+import { firstBatch } from "./batches/batch-buffers";
 import { BatchPipeline } from "./batches/batch-pipeline";
-import { propose } from "./batches/proposals";
+import type { Doubt } from "./batches/doubt";
+import type { RowWriter } from "./batches/held-changes";
+import type { Holding } from "./batches/held-changes";
+import type { ReleaseWaiter } from "./batches/release";
 import { Databases } from "./databases";
-import type { EvaluatorOptions } from "./evaluator-options";
-import { Evaluations } from "./evaluations";
+import { limitsOf } from "./evaluator-options";
+import type { EvaluatorLimits, EvaluatorOptions, GroupTransactions } from "./evaluator-options";
+import { EvaluatorStatistics } from "./evaluator-statistics";
+import type { KeyUsage } from "./eviction/key-usage";
+import { GroupFeeds } from "./feeds/group-feeds";
 import { StreamRescue } from "./feeds/stream-rescue";
+import { isLater } from "./hlc-time";
+import { HybridClock } from "./hybrid-clock";
 import { EvaluatedChanges } from "./key-events/evaluated-changes";
-import { KeyChanges } from "./key-events/key-changes";
-import type { CommittedEntry, KeyChangeListener } from "./key-events/key-changes";
+import type { CommittedEntry } from "./key-events/key-changes";
 import { KeyWaits } from "./key-events/key-waits";
+import type { KeyWaiter } from "./key-events/key-waits";
 import { presentValue } from "./key-events/present-value";
+import { RecentChanges } from "./key-events/recent-changes";
+import { Watches } from "./key-events/watches";
+import { Leadership } from "./leadership";
+import type { HlcTime } from "./locks/attempt";
+import { KeyLocks } from "./locks/key-locks";
 import { LongReads } from "./long/long-reads";
 import { LongWrites } from "./long/long-writes";
 import { PinnedViews } from "./long/pinned-views";
+import type { NodeMemory } from "./node-memory";
 import { Ownership } from "./ownership/ownership";
+import { beginWith, finishSpan, loadSpan, mayJoin } from "./rounds/spanning-evaluation";
+import { SpanningSession } from "./rounds/spanning-session";
+import type { SlotOwners } from "./rounds/spanning-session";
 import { Loads } from "./rows/loads";
 import { MarkerRuns } from "./rows/marker-runs";
-import { RoundRecovery } from "./rounds/round-recovery";
-import type { PartAnswer } from "./rounds/round-services";
-import type { RoundMember } from "./rounds/round";
-import { readOldHeads } from "./rounds/round-rows";
-import type { PartName, Reign } from "./rounds/round-rows";
+import { Overlay } from "./rows/overlay";
+import { RowCache } from "./rows/row-cache";
 import { GroupSession } from "./session";
+import type { KeyEvents, Session } from "./session";
 
-export class Evaluator extends Evaluations implements GroupListener {
+/** After this many attempts, the next one may block on the disk, so that every command ends. */
+const ATTEMPTS_IN_MEMORY = 3;
+
+export class Evaluator {
+  readonly group: number;
+  readonly limits: EvaluatorLimits;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly storage: RowStorage;
+  readonly hlc: HybridClock;
+  private readonly cache: RowCache;
+  readonly memory: NodeMemory;
+  readonly usage: KeyUsage;
+  /** Uses of keys before this time are unknown, because another leader has served them. */
+  leadsSinceMs = 0;
+  /** The last batch that has deleted orphaned elements. */
+  orphanSequence = 0;
+  readonly overlay: Overlay;
+  readonly awaiting = new Awaiting();
+  /** The keys that clients watch between WATCH and EXEC, and those that transactions over several groups have read. */
+  readonly watches = new Watches();
+  /** The keys that transactions over several groups have locked. */
+  readonly locks: KeyLocks;
+  /** Set by the group's participant in such transactions. */
+  transactions: GroupTransactions | undefined;
+  readonly recentChanges: RecentChanges = new RecentChanges(() => {
+    const { isEmpty, sequence } = this.overlay.open;
+    return isEmpty ? sequence - 1 : sequence;
+  });
+  /** The map of databases, in the latest and in the committed view. */
+  databases = new Databases(null);
+  readonly feeds: GroupFeeds = new GroupFeeds(this);
+  private readonly relieved: (() => void)[] = [];
+  /** The term in which commands are evaluated, or were evaluated last. */
+  leadershipTerm = 0;
+  /** True from `leading` to `following`: the batches and the overlay belong to the present leadership. */
+  leads = false;
+  /** Size of the batches that are proposed and not applied. */
+  inFlightBytes = 0;
+  /** True while commands may be evaluated. */
+  available = false;
+  /** The last log entry that was applied since this node started. */
+  appliedIndex = 0;
+  /** The last log entry that this node knows to be committed, whether or not it leads. */
+  committedIndex = 0;
+  /**
+   * True while a long write holds the group. Then only committed views may begin, and everything else waits for
+   * `whenIdle`. This is a field because every command reads it. Only `LongWrites` changes it.
+   */
+  busy = false;
+  /** Set by the evictor while it falls behind. */
+  isOverfull = false;
+  /** The same for a search index. */
+  isIndexBehind = false;
+  /** Set by an adapter that publishes events about keys. */
+  events: KeyEvents | undefined;
+  /** Called when commands may be evaluated again: in a new term, or after a failed handover. */
+  onLeading: ((term: number) => void) | undefined;
+  /** Receives the time from sealing to commit for every batch. */
+  onCommit: ((ms: number) => void) | undefined;
+  /** Adds the receipts of forwarded commands to a batch. */
+  beforeSeal: ((batch: RowWriter) => void) | undefined;
+  /** Receives the committed entries while keys move to another group. */
+  onEntries: ((entries: readonly CommittedEntry[]) => void) | undefined;
+  /** The same while the group has a search index. */
+  onIndexedEntries: ((entries: readonly CommittedEntry[]) => void) | undefined;
+  readonly statistics: EvaluatorStatistics;
   readonly session: GroupSession;
-  private readonly recovery: RoundRecovery | undefined;
+  readonly leadership: Leadership;
   readonly batches: BatchPipeline;
   /** The clients that wait for data. After each command, an adapter calls `serve` if a key is ready. */
   readonly keyWaits: KeyWaits = new KeyWaits((physical, userKey) => presentValue(this, physical, userKey));
@@ -52,17 +131,35 @@ export class Evaluator extends Evaluations implements GroupListener {
       this.overlay.rowsIn(lower, upper, false).every(({ sequence }) => sequence <= this.releasedSequence),
   );
   readonly streamRescue: StreamRescue = new StreamRescue(this);
-  protected readonly evaluatedChanges: EvaluatedChanges;
-  private readonly keyChanges = new KeyChanges();
+  private readonly evaluatedChanges: EvaluatedChanges;
   readonly longWrites: LongWrites;
   readonly longReads: LongReads;
   /** Snapshots of the data. */
   readonly views: PinnedViews;
-  protected readonly loads: Loads;
+  private readonly loads: Loads;
+  /** Set while the present evaluation spans other groups. */
+  private span: SpanningSession<this> | undefined;
+  private attempt = 0;
 
-  constructor(raft: GroupHandle, options: EvaluatorOptions) {
-    super(raft, options);
+  constructor(
+    private readonly raft: GroupHandle,
+    readonly options: EvaluatorOptions,
+  ) {
     const { clock, scheduler, storage, memory } = options;
+    this.group = raft.id;
+    this.limits = limitsOf(options);
+    this.clock = clock;
+    this.scheduler = scheduler;
+    this.storage = storage;
+    this.memory = memory;
+    this.usage = memory.usage;
+    this.statistics = options.statistics ?? new EvaluatorStatistics();
+    this.hlc = new HybridClock(clock);
+    this.locks = new KeyLocks(scheduler);
+    // The rows of a transaction come from other nodes, and are read once.
+    this.cache = new RowCache(() => memory.allowanceUsed(), options.claimAllKeys === undefined);
+    this.cache.headers.admitsAll = !memory.hasHotRows;
+    this.overlay = new Overlay(this.cache, firstBatch());
     this.evaluatedChanges = new EvaluatedChanges(
       this.watches,
       this.keyWaits,
@@ -86,19 +183,49 @@ export class Evaluator extends Evaluations implements GroupListener {
     this.views = new PinnedViews(this);
     this.longReads = new LongReads(this);
     this.loads = new Loads(this);
-    const { hlc, limits, statistics, views } = this;
-    const services = options.rounds;
-    this.recovery =
-      services &&
-      new RoundRecovery({ group: raft, hlc, limits, scheduler, services, statistics, storage, views });
+    this.leadership = new Leadership(this, raft);
   }
 
   /** The group was removed from this node. */
   close(): void {
-    this.following();
+    this.leadership.following();
     this.doubt?.giveUp();
     this.cache.clear(this.overlay.open.sequence);
     this.memory.leave(this, this.cache);
+  }
+
+  /** Like `available`, but also during the short pauses of a standby, for which commands only wait. */
+  get serves(): boolean {
+    return this.available || this.options.standby !== undefined;
+  }
+
+  /** Gives the group to a long write, or takes it back. */
+  hold(isHeld: boolean): void {
+    this.busy = isHeld;
+    // The stages of a long write may have deleted expired keys.
+    if (!isHeld) this.recentChanges.touchAll();
+  }
+
+  /** Drops all cached rows. Returns false, and does nothing, unless everything that was evaluated is applied. */
+  forgetRows(): boolean {
+    const { open, appliedSequence } = this.overlay;
+    if (!open.isEmpty || appliedSequence !== open.sequence - 1) return false;
+    this.overlay.clear(open);
+    return true;
+  }
+
+  get cacheStatistics(): { rows: number; bytes: number; hitsTotal: number; missesTotal: number } {
+    return { rows: this.cache.rows, bytes: this.cache.bytes, ...this.cache.statistics };
+  }
+
+  /** Also counts the effects of prepared transactions, which stay in memory. */
+  changeInFlight(bytes: number): void {
+    this.inFlightBytes += bytes;
+    this.memory.inFlightBytes += bytes;
+  }
+
+  relieve(): void {
+    for (const resume of this.relieved.splice(0)) resume();
   }
 
   /** True if adapters must stop reading commands until `whenRelieved` calls back. */
@@ -135,161 +262,9 @@ export class Evaluator extends Evaluations implements GroupListener {
     return hitsTotal + missesTotal + this.batches.operationsTotal;
   }
 
-  get reign(): Reign {
-    return { term: this.leadershipTerm, sinceMs: Math.floor(this.leadsSinceMs) };
-  }
-
   /** Keys that this group has released may have no owner. A transaction over all keys would miss them. On a standby, their target has them at once. */
   get isHandingOverKeys(): boolean {
     return this.ownership.row?.move?.phase === "released" && this.options.standby === undefined;
-  }
-
-  get followsLog(): boolean {
-    return this.onEntries !== undefined || this.keyChanges.isHeard;
-  }
-
-  /** Tells the new leader of another group whether this group has logged its part of a round. Undefined: ask again. */
-  tellOfPart(part: PartName, done: (answer: PartAnswer | undefined) => void): void {
-    const { term, sinceMs } = this.reign;
-    const isOwn = this.leads && part.reign.term === term && part.reign.sinceMs === sinceMs;
-    if (!isOwn) return this.recovery!.tell(part, done);
-    if (part.sequence <= this.overlay.committedSequence)
-      return done({ isLogged: true, clock: this.hlc.read() });
-    // The other group will show the round's effects, while reads here would still miss them.
-    this.renewTerm();
-    done(undefined);
-  }
-
-  /** The batches in flight rest on a round whose outcome this leader may never learn. Its next term finds out. */
-  renewTerm(): void {
-    this.following();
-    this.options.rounds!.renewTerm();
-  }
-
-  /**
-   * Logs rows on a standby, and returns the index of their last entry, or 0 if the disk has failed. As after a loss of leadership, nothing in
-   * memory is valid any more. Call `leading` when the entry is applied.
-   */
-  copy(write: (session: GroupSession) => void): number {
-    const { hlc, limits, raft, session } = this;
-    this.following();
-    this.databases = new Databases(this.metaRow(MetaField.databases));
-    session.begin(false, "anywhere", hlc.nowMs());
-    write(session);
-    const batch = this.overlay.open;
-    this.batches.clear();
-    this.recentChanges.touchAll();
-    return propose({ group: raft, hlc, limits, scheduler: this.scheduler }, batch, this.leadershipTerm);
-  }
-
-  // ── Called by the Raft host ───────────────────────────────────────────────────────────────────────────────────────
-
-  logSynced(): void {
-    this.batches.timing.logSynced();
-  }
-
-  leading(term: number): void {
-    // If this node leads the term already, a handover has failed, and the state is still valid.
-    if (this.leads && this.leadershipTerm === term) return this.evaluateIn(term);
-    const applied = this.storage.readApplied(this.group);
-    this.hlc.observe(applied.hlcMs, applied.hlcCounter);
-    if (this.recovery === undefined || this.options.standby !== undefined) this.beginTerm(term);
-    else this.recovery.leading(term, () => this.beginTerm(term));
-  }
-
-  private evaluateIn(term: number): void {
-    this.available = true;
-    this.onLeading?.(term);
-  }
-
-  private beginTerm(term: number): void {
-    this.leadershipTerm = term;
-    this.leadsSinceMs = this.clock.wallMs();
-    this.orphanSequence = 0;
-    this.databases = new Databases(this.metaRow(MetaField.databases));
-    this.leads = true;
-    this.ownership.load(this.metaRow(MetaField.ownedKeys));
-    // The unfinished work in a standby's rows belongs to its primary, whose log ends it.
-    if (this.options.standby === undefined) this.takeUpWork();
-    this.evaluateIn(term);
-  }
-
-  private takeUpWork(): void {
-    if (this.recovery !== undefined) this.batches.proposals.oldHeads = readOldHeads(this.storage, this.group);
-    this.feeds.leading();
-    this.transactions?.leading();
-    this.streamRescue.leading();
-  }
-
-  private metaRow(field: number): ByteString | null {
-    const row = this.storage.get(this.group, metaKey(field), "anywhere");
-    assert(row !== notInMemory, "a read that may block is answered");
-    return row;
-  }
-
-  /**
-   * A handover begins. The open batch is proposed without the effects of a long write, which is dropped. Nothing more
-   * is evaluated.
-   */
-  yielding(): void {
-    this.recovery?.cancel();
-    if (!this.available) return;
-    this.available = false;
-    this.longWrites.takeBack();
-    this.batches.seal();
-    this.batches.hurryEnds(0);
-    this.longWrites.lost();
-    this.relieve();
-  }
-
-  get isDraining(): boolean {
-    return this.batches.isDraining;
-  }
-
-  failing(): void {
-    this.available = false;
-  }
-
-  following(): void {
-    this.recovery?.following();
-    if (!this.leads) return;
-    // Waiters may turn to another group at once. So first all groups stop whose batches rest on those of this one.
-    const broken = new Set<RoundMember>();
-    this.batches.roundBroken(broken);
-    this.available = false;
-    this.leads = false;
-    this.changeInFlight(-this.inFlightBytes);
-    this.batches.lost();
-    this.ownership.load(null);
-    this.feeds.following();
-    this.streamRescue.following();
-    this.watches.touchAll();
-    this.markerRuns.clear();
-    this.transactions?.following();
-    this.locks.clear();
-    this.longWrites.lost();
-    this.keyWaits.leadershipLost();
-    this.views.leadershipLost();
-    this.relieve();
-    this.memory.freed();
-    for (const member of broken) if (member !== this.batches) member.renewTerm();
-  }
-
-  /** A snapshot has replaced all rows of the group. No row in memory is valid any more. */
-  restored(index: number): void {
-    this.following();
-    this.doubt?.giveUp();
-    this.committedIndex = index;
-    this.appliedIndex = index;
-    this.batches.clear();
-    this.keyChanges.restored();
-    this.views.appliedUpTo(index);
-  }
-
-  /** From now on, `listener` hears of all changed keys. It costs nothing while nobody listens. */
-  listenToChanges(listener: KeyChangeListener | undefined): void {
-    const isBehind = !this.leads && this.appliedIndex < this.committedIndex;
-    this.keyChanges.listen(listener, isBehind ? this.committedIndex : undefined);
   }
 
   /** `listener` hears of the keys that each evaluation changes, before they are committed. */
@@ -297,27 +272,233 @@ export class Evaluator extends Evaluations implements GroupListener {
     this.evaluatedChanges.listener = listener;
   }
 
-  entriesCommitted(entries: readonly (CommittedEntry & { readonly term: number })[]): void {
-    this.keyChanges.add(entries);
-    this.onEntries?.(entries);
-    this.onIndexedEntries?.(entries);
-    if (this.doubt?.isOpen === true) this.doubt.entriesCommitted(entries);
+  // ── Evaluations ───────────────────────────────────────────────────────────────────────────────────────────────────
+
+  /**
+   * Begins an evaluation that sees the effects of every earlier command, committed or not, and may write.
+   *
+   * `attempt` counts the earlier evaluations of this command that ended `notReady`. With `sameMoment` the evaluation
+   * uses the clock reading of the previous one, which must have begun in the same turn. With `holding`, the command may go on
+   * with changes that the open batch holds.
+   */
+  beginLatest(attempt = 0, sameMoment = false, holding: Holding = "nothing"): GroupSession {
+    // A command that meets a lock must not have changed anything, so it reads the header.
+    return this.begin(false, attempt, sameMoment, this.locks.count === 0 ? holding : "nothing");
   }
 
-  committed(index: number): void {
-    this.committedIndex = index;
-    this.batches.committed(index);
-    if (this.leads) this.keyChanges.release(index);
+  /**
+   * Begins an evaluation that sees only committed effects, so its reply need not wait for a commit. Only for reads, and
+   * only while no earlier reply to the same client waits for a commit: otherwise the client could miss its own write.
+   */
+  beginCommitted(attempt = 0, sameMoment = false): GroupSession {
+    return this.begin(true, attempt, sameMoment, "nothing");
   }
 
-  applied(index: number): void {
-    const sequence = this.batches.applied(index);
-    this.appliedIndex = index;
-    this.keyChanges.release(index);
-    this.views.appliedUpTo(index);
-    if (sequence === 0) return;
-    this.views.applied(sequence);
-    this.feeds.applied();
-    this.memory.freed();
+  private begin(committed: boolean, attempt: number, sameMoment: boolean, holding: Holding): GroupSession {
+    assert(this.available, "evaluation without leadership");
+    assert(committed || !this.busy, "nothing else is evaluated during a long write");
+    // Reads fill the cache, too. At this point no command holds a row, so old rows may go.
+    this.cache.rotateWhenFull();
+    const nowMs = sameMoment ? this.hlc.lastReadMs() : this.hlc.nowMs();
+    assert(this.span === undefined, "the last evaluation has ended");
+    this.attempt = attempt;
+    this.session.begin(committed, attempt < ATTEMPTS_IN_MEMORY ? "memory" : "anywhere", nowMs, holding);
+    return this.session;
+  }
+
+  /**
+   * Whether this node certainly leads now. Then an evaluation shows everything that any client has been told. Otherwise
+   * call `confirm` before the evaluation.
+   */
+  get isCurrent(): boolean {
+    return this.raft.hasLease;
+  }
+
+  /**
+   * Finds out whether this node still leads, and calls `resume` on a later turn. If it does, an evaluation that begins
+   * then shows everything that any client had been told before this call.
+   */
+  confirm(resume: (confirmed: boolean) => void): void {
+    assert(this.available, "only a leader is confirmed");
+    this.raft.confirmLeadership((confirmed) => this.scheduler.atTurnEnd("evaluate", () => resume(confirmed)));
+  }
+
+  /**
+   * Ends a successful evaluation. Its operations join the open batch. Returns the sequence that the reply must wait
+   * for, 0 if the reply may be sent now, `effectsTooLarge`, or `effectsNotProposed`.
+   */
+  finish(): number {
+    const { span } = this;
+    if (span === undefined) return this.finishOf(this.session);
+    this.span = undefined;
+    return finishSpan(span);
+  }
+
+  /**
+   * The same for effects that no client waits for. They join the next batch that is awaited, or leave after some
+   * milliseconds.
+   */
+  finishCalmly(): number {
+    const { open } = this.overlay;
+    const { isAwaited } = open;
+    const sequence = this.finish();
+    open.isAwaited = isAwaited;
+    return sequence;
+  }
+
+  finishOf(session: GroupSession): number {
+    const sequence = this.keep(session);
+    this.watches.evaluated(sequence >= 0);
+    if (sequence >= 0) session.effects.tellAnnouncements(this, sequence);
+    return sequence;
+  }
+
+  private keep(session: GroupSession): number {
+    if (session.hasWritten) {
+      if (!session.fits) {
+        session.rollback();
+        return effectsTooLarge;
+      }
+      if (this.options.standby !== undefined) {
+        session.effects.dropEffects();
+        return this.awaitedBy(0);
+      }
+      this.keepEffects(session);
+      this.batches.written();
+      if (!this.available) return effectsNotProposed;
+    }
+    return this.awaitedBy(session.view.observedSequence);
+  }
+
+  keepEffects(session: GroupSession): void {
+    this.statistics.expiredTotal += session.effects.expiredKeys;
+    if (this.evaluatedChanges.isNeeded) session.effects.tellChanges(this.evaluatedChanges);
+    if (session.effects.captured !== undefined) this.feeds.keep(session.effects.captured);
+    const { open } = this.overlay;
+    // A view that shows this batch judges expiry at its time or later. So no later evaluation may judge at an earlier
+    // time.
+    open.judgedMs = Math.max(open.judgedMs, session.stampMs);
+    open.isAwaited = true;
+    this.hlc.observe(session.stampMs, 0);
+  }
+
+  /** The batch that the reply to an evaluation waits for, or 0. */
+  awaitedBy(observedSequence: number): number {
+    if (observedSequence <= this.releasedSequence) {
+      this.awaiting.goesOn();
+      return 0;
+    }
+    if (observedSequence === this.overlay.open.sequence) this.batches.hurry();
+    this.awaiting.waits();
+    return observedSequence;
+  }
+
+  /** Takes an evaluation back, as if it had not run. */
+  abandon(): void {
+    this.activeSession.rollback();
+    this.span = undefined;
+  }
+
+  /**
+   * Call this after `notReady`. Takes the evaluation back and calls `retry` when its rows are loaded, or when the lock that it
+   * has met has ended.
+   */
+  loadThen(retry: () => void): void {
+    const { span } = this;
+    this.span = undefined;
+    if (span !== undefined) return loadSpan(span, retry);
+    this.session.rollback();
+    this.load(this.session, retry);
+  }
+
+  load(session: GroupSession, retry: () => void): void {
+    this.awaiting.goesOn();
+    if (session.awaitedLock !== undefined) {
+      session.awaitedLock.waiters.push(retry);
+      if (session.awaitedLock.isEnding) this.batches.hurry();
+      return;
+    }
+    this.statistics.loadsTotal++;
+    this.loads.load(session, retry);
+  }
+
+  /** Batches up to this one are committed. A reply that depends on no later batch may be sent. */
+  get releasedSequence(): number {
+    return this.batches.releasedSequence;
+  }
+
+  /** Registers for the release or the loss of a batch that `finish` returned. */
+  waitFor(sequence: number, waiter: ReleaseWaiter): void {
+    this.batches.waitFor(sequence, waiter);
+  }
+
+  get doubt(): Doubt | undefined {
+    return this.batches.doubt;
+  }
+
+  /** Logs the present time, for a reply that leaves out an expired key. Returns the same as `finish`. */
+  logTime(): number {
+    this.beginLatest().fixTime();
+    return this.finish();
+  }
+
+  /** The time of the newest committed batch. No later leader judges expiry at an earlier time. */
+  get committedClockMs(): number {
+    return this.options.standby === undefined ? timeInEra(this.batches.committedClockMs) : Infinity;
+  }
+
+  /** Whether a committed batch has a clock at or above `time`. Then every later write of this group gets a later time, under any leader. */
+  isClosed({ ms, counter }: HlcTime): boolean {
+    const { standby } = this.options;
+    if (standby !== undefined) return !isLater({ ms, counter }, standby.closedTime);
+    const { committedClockMs, committedClockCounter } = this.batches;
+    return ms < committedClockMs || (ms === committedClockMs && counter <= committedClockCounter);
+  }
+
+  /** Returns the same as `finish`. The time is closed when that batch is committed. */
+  closeTime({ ms, counter }: HlcTime): number {
+    // Only a later step closes it.
+    if (this.options.standby !== undefined) return effectsNotProposed;
+    this.hlc.observe(ms, counter);
+    return this.logTime();
+  }
+
+  /** Registers a client that has found no data. Call it directly behind the evaluation. */
+  awaitKeys(waiter: KeyWaiter): void {
+    this.keyWaits.add(waiter, this.databases.physical(waiter.database, undefined));
+  }
+
+  // ── Rounds (rounds/README.md) ─────────────────────────────────────────────────────────────────────────────────────
+
+  /** Whether the open batches of both groups can be committed together. */
+  mayJoin(other: this): boolean {
+    return mayJoin(this, other);
+  }
+
+  /** If `mayJoin` allows it: the open batch takes effect only together with that of `other`, and so after all of its earlier ones. */
+  join(other: this): void {
+    this.batches.rounds.join(other.batches.rounds);
+  }
+
+  /** Later writes in the other groups of the present evaluation take effect only with this group's open batch, even if it has only read there. */
+  joinOthers(): void {
+    for (const other of this.span?.groups ?? []) this.join(other);
+  }
+
+  /** The session of the present evaluation, in all its groups. */
+  get activeSession(): Session {
+    return this.span ?? this.session;
+  }
+
+  /**
+   * Extends the present evaluation to another group. `finish`, `abandon` and `loadThen` then cover that group,
+   * too. Returns false if it cannot take part now.
+   */
+  invite(other: this, owners: SlotOwners<this>): boolean {
+    if (other === this || this.span?.groups.includes(other) === true) return true;
+    if (!beginWith(this, other, this.attempt)) return false;
+    this.span ??= new SpanningSession<this>(this, owners);
+    this.span.add(other);
+    return true;
   }
 }

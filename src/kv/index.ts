@@ -7,7 +7,7 @@ export { PART_NAME, lastLogged, readPendingOperations, readPendingPart } from ".
 export type { PartName } from "./rounds/round-rows";
 export type { PartAnswer, RoundServices } from "./rounds/round-services";
 export type { KeyEvents, Session } from "./session";
-export type { Savepoint } from "./session-effects";
+export type { Savepoint } from "./session/effects";
 export { PinnedView } from "./long/pinned-view";
 export { PinnedReader } from "./long/pinned-reader";
 export { eachPage, isLive, runFrom } from "./reader";

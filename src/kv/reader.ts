@@ -60,7 +60,7 @@ export interface Reader {
 }
 
 /** `bytes` of a reader that has only texts. */
-export function bytesByGet(reader: Reader, key: ByteString): Buffer | null | NotReady {
+export function bytesByGet(reader: Pick<Reader, "get">, key: ByteString): Buffer | null | NotReady {
   const value = reader.get(key);
   return typeof value === "string" ? bytesOf(value) : value;
 }

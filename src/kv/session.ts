@@ -8,7 +8,8 @@
 // - *latest* shows everything that was evaluated. The reply waits for the highest batch on which it depends.
 // - *committed* shows only committed effects, and cannot write. The reply waits for nothing.
 //
-// Headers of Redis keys are addressed by database and user key, all other rows by their logical key.
+// Headers of Redis keys are addressed by database and user key, all other rows by their logical key. This file knows what keys mean: expiry, versions,
+// tombstones and events. Its parts in session/ keep the state of an evaluation.
 import { assert, keyHash, keyHashOfString, textOf } from "../base/index";
 import type { ByteString } from "../base/index";
 import {
@@ -32,7 +33,7 @@ import {
   tombstoneValue,
   versionBytes,
 } from "../storage/index";
-import type { ValueHeader } from "../storage/index";
+import type { ReadTier, SlotSample, ValueHeader } from "../storage/index";
 import type { Splice } from "./batches/batch";
 import { PLAIN_PHYSICAL } from "./databases";
 import { usageHash } from "./eviction/key-usage";
@@ -42,10 +43,25 @@ import { FIELDS_EXPIRED_BY_COMMAND, deleteExpiredFields } from "./hash-fields/ex
 import type { StoredHash } from "./hash-fields/stored-fields";
 import { authorRow } from "./key-events/key-changes";
 import type { HeaderRow } from "./rows/header-row";
-import type { EffectScope } from "./session-effects";
-import { SessionHeld } from "./session-held";
+import type { HeldHeader, Holding } from "./batches/held-changes";
+import type { EvaluatorOptions } from "./evaluator-options";
+import type { KeyUsage } from "./eviction/key-usage";
+import type { HybridClock } from "./hybrid-clock";
+import type { KeyLock, KeyLocks } from "./locks/key-locks";
+import { countByPages, countByTallies } from "./long/session-counts";
+import { sampleByPages } from "./long/slot-samples";
+import type { Announcement, Reader, SlotRange } from "./reader";
+import type { Overlay } from "./rows/overlay";
+import type { ScanLimits, ScanResult } from "./rows/scan";
+import { Effects } from "./session/effects";
+import type { EffectScope, Savepoint } from "./session/effects";
+import { RowReads } from "./session/row-reads";
+import type { ReadScope } from "./session/row-reads";
+import { SessionView } from "./session/view";
+import type { Rewrites } from "./values/rewrites";
+import type { Gap, NamedRows, Run } from "./values/run";
 import { notReady } from "./steps";
-import type { NotReady } from "./steps";
+import type { NotReady, Page, Steps } from "./steps";
 import { NODE_MAX_BYTES } from "./values/node-table";
 
 /** The largest value of one element. It must fit into a Raft entry. */
@@ -78,35 +94,290 @@ export interface KeyEvents {
   fieldsExpired(session: Session, database: number, userKey: ByteString, wereAll: boolean): void;
 }
 
+/** The parts of the evaluator that a session uses. The evaluator owns them. */
+interface SessionScope extends ReadScope, EffectScope {
+  /** Only a transaction over several groups has `claimAllKeys`. Its storage has no tallies. */
+  readonly options: Pick<EvaluatorOptions, "claimAllKeys" | "isVoid">;
+  readonly hlc: HybridClock;
+  readonly usage: KeyUsage;
+  readonly leadsSinceMs: number;
+  readonly memory: { readonly rewrites: Rewrites };
+  readonly events: KeyEvents | undefined;
+}
+
 /** The members of a session that only make sense within one group. */
 type OfOneGroup =
-  | "captured"
-  | "deferred"
-  | "defersHeaders"
-  | "defersElements"
   | "append"
   | "beforeBulkChange"
   | "beforeRowChange"
   | "begin"
-  | "beginAsGuest"
-  | "dropEffects"
-  | "expiredKeys"
-  | "hasMissed"
-  | "missing"
-  | "missingScans"
-  | "observedSequence"
-  | "passesReadLocks"
-  | "readFrom"
+  | "beginWith"
+  | "effects"
+  | "rows"
   | "scanNamed"
-  | "staged"
   | "stampMs"
-  | "tellAnnouncements"
-  | "tellChanges";
+  | "view";
 
 /** The session of a command on Redis keys. It may span several groups (rounds/spanning-session.ts). */
 export type Session = Omit<GroupSession, OfOneGroup>;
 
-export class GroupSession extends SessionHeld<EffectScope & { readonly events: KeyEvents | undefined }> {
+export class GroupSession implements Reader {
+  readonly view: SessionView;
+  readonly rows: RowReads;
+  readonly effects: Effects;
+  private readonly overlay: Overlay;
+  private readonly locks: KeyLocks;
+  private readonly hlc: HybridClock;
+  /** The group may enter the next era during a long write. */
+  private eraMs = 0;
+  /** False while a command only inspects keys. Each evaluation begins with true. */
+  countsUse = true;
+  /** A command that reads a key and then writes it has used it once. */
+  private lastUsed = 0;
+
+  constructor(private readonly scope: SessionScope) {
+    this.overlay = scope.overlay;
+    this.locks = scope.locks;
+    this.hlc = scope.hlc;
+    this.view = new SessionView(scope.locks);
+    this.rows = new RowReads(scope, this.view);
+    this.effects = new Effects(scope, this.view);
+  }
+
+  // ── The evaluation ────────────────────────────────────────────────────────────────────────────────────────────────
+
+  /** `nowMs` must not be before that of the last evaluation. */
+  begin(committed: boolean, tier: ReadTier, nowMs: number, holding: Holding = "nothing"): void {
+    this.view.begin(committed, nowMs);
+    this.rows.begin(tier);
+    this.effects.begin(holding);
+    this.eraMs = this.hlc.eraMs;
+    this.lastUsed = 0;
+    this.countsUse = true;
+  }
+
+  /** Begins to take part in the evaluation of another group. */
+  beginWith({ effects, rows, view }: GroupSession): void {
+    this.begin(view.committed, rows.tier, view.nowMs, this.locks.count === 0 ? effects.holding : "nothing");
+    this.effects.host = effects;
+    if (effects.captured !== undefined) this.nameChanges(effects.captured.event);
+  }
+
+  /** The time at which this evaluation judges expiry. */
+  get nowMs(): number {
+    return this.view.nowMs;
+  }
+
+  /** `nowMs` as the milliseconds of a timestamp. Compare this with versions and commit times. */
+  get stampMs(): number {
+    return this.eraMs + this.view.nowMs;
+  }
+
+  /** False in the committed view. A reading command that needs to write then returns `inLatestView()`. */
+  get mayWrite(): boolean {
+    return !this.view.committed;
+  }
+
+  /** A command begins. Feeds report its changes as this event. */
+  nameChanges(event: string): void {
+    this.effects.captured?.beginCommand(event);
+  }
+
+  get bytesRead(): number {
+    return this.rows.bytesRead;
+  }
+
+  get latestNeeded(): boolean {
+    return this.view.latestNeeded;
+  }
+
+  get awaitedLock(): KeyLock | undefined {
+    return this.view.awaitedLock;
+  }
+
+  get hasWritten(): boolean {
+    return this.effects.hasWritten;
+  }
+
+  get fits(): boolean {
+    return this.effects.fits;
+  }
+
+  savepoint(others?: readonly Savepoint[]): Savepoint {
+    return this.effects.savepoint(others);
+  }
+
+  rollbackTo(savepoint: Savepoint): void {
+    this.effects.rollbackTo(savepoint);
+  }
+
+  rollback(): void {
+    this.effects.rollback();
+  }
+
+  announce(announcement: Announcement): void {
+    this.effects.announce(announcement);
+  }
+
+  withoutWatches(write: () => void): void {
+    this.effects.withoutWatches(write);
+  }
+
+  /** Asks for another evaluation, in the latest view. The command returns the result of this call. */
+  inLatestView(): NotReady {
+    assert(this.view.committed, "the latest view cannot be left for itself");
+    this.view.latestNeeded = true;
+    return notReady;
+  }
+
+  /** Makes the reply wait for everything that was evaluated before, not only for the rows that were read. */
+  observeAll(): void {
+    this.view.observe(this.overlay.newestSequence);
+  }
+
+  // ── Reading ───────────────────────────────────────────────────────────────────────────────────────────────────────
+
+  /** The physical id of a logical database (0 to 15). */
+  database(logical: number): number {
+    const { databases } = this.scope;
+    if (this.view.committed) return databases.physical(logical, this.overlay.committedSequence);
+    this.view.observe(databases.sequence);
+    return databases.physical(logical, undefined);
+  }
+
+  /** The live header of a user key; null if there is none or it has expired. */
+  header(database: number, userKey: ByteString): ValueHeader | null | NotReady {
+    const held = this.effects.held?.find(database, userKey);
+    if (held?.header !== undefined) return this.judgeHeld(database, userKey, held);
+    if (this.locks.count !== 0 && this.view.meetsLock(database, userKey)) return notReady;
+    const row = this.judge(database, this.rows.header(database, userKey));
+    return this.effects.holding === "all" && row !== null && row !== notReady
+      ? this.effects.keep(database, userKey, row)
+      : row;
+  }
+
+  /** `header` for the user key [start, end) of `source`. Most reads use this form, because it creates no string. */
+  headerOf(database: number, source: Buffer, start: number, end: number): HeaderRow | null | NotReady {
+    if (this.effects.held !== undefined) this.effects.releaseHeader(database, textOf(source, start, end));
+    if (this.locks.count !== 0 && this.view.meetsLock(database, textOf(source, start, end))) return notReady;
+    return this.judge(database, this.rows.headerOf(database, source, start, end));
+  }
+
+  /** The row if its key exists and has not expired. It makes the text and the hash of its key only if they are needed. */
+  private judge(database: number, row: HeaderRow | null | NotReady): HeaderRow | null | NotReady {
+    if (row === notReady) return notReady;
+    if (row === null || row.type === 0) return null;
+    const { nowMs } = this.view;
+    const { expiryMs } = row;
+    if (expiryMs !== 0 && expiryMs <= nowMs) return this.meetExpired(database, row.userKey, row);
+    if (this.scope.usage.records(nowMs)) this.use(database, row.keyHash, false);
+    return row;
+  }
+
+  private judgeHeld(database: number, userKey: ByteString, held: HeldHeader): ValueHeader | null | NotReady {
+    const { view } = this;
+    const { header, sequence } = held;
+    this.overlay.cache.statistics.hitsTotal++;
+    view.observe(sequence);
+    if (!header) return null;
+    if (header.expiryMs !== 0 && header.expiryMs <= view.nowMs)
+      return this.meetExpired(database, userKey, header);
+    if (this.scope.usage.records(view.nowMs)) this.use(database, held.keyHash, false);
+    return header;
+  }
+
+  /** Whether the header of the user key [start, end) of `source` is best changed as bytes, with `headerOf` and `putSpliced`. */
+  maySplice(database: number, source: Buffer, start: number, end: number): boolean {
+    return (
+      this.effects.holding !== "all" &&
+      this.effects.held?.find(database, textOf(source, start, end))?.header === undefined
+    );
+  }
+
+  /** Whether `header` would answer now. Does not look at the row, so an expired key is not deleted. */
+  isHeaderReady(database: number, userKey: ByteString): boolean {
+    return (
+      this.effects.held?.find(database, userKey)?.header !== undefined ||
+      this.rows.isHeaderReady(database, userKey)
+    );
+  }
+
+  /** Whether the hot rows have seen element rows of this key. Only a hint, which reads nothing. */
+  hadElements(database: number, source: Buffer, start: number, end: number): boolean {
+    const row = this.overlay.cache.headers.find(database, source, start, end);
+    return row !== undefined && hasElementRows(row);
+  }
+
+  get(key: ByteString): ByteString | null | NotReady {
+    return this.rows.get(key);
+  }
+
+  bytes(key: ByteString, length = 0): Buffer | null | NotReady {
+    return this.rows.bytes(key, length);
+  }
+
+  getNode(prefix: ByteString, number: number): ByteString | null | NotReady {
+    const { overlay } = this;
+    let value = this.effects.held?.node(prefix, number);
+    if (value === undefined) {
+      const node = overlay.cache.nodes.find(overlay, prefix, number);
+      if (node === undefined || (this.view.committed && node.sequence > overlay.committedSequence))
+        return this.rows.get(nodeKey(prefix, number));
+      this.view.observe(node.sequence);
+      ({ value } = node);
+    } else this.view.observe(this.effects.batch.sequence);
+    this.rows.bytesRead += value?.length ?? 0;
+    return value;
+  }
+
+  scan(from: ByteString, to: ByteString, limits: ScanLimits): ScanResult | NotReady {
+    this.effects.beforeRange(from, to);
+    return this.rows.scan(from, to, limits);
+  }
+
+  scanNamed(prefix: ByteString, edition: number, limits: ScanLimits): Page | NotReady {
+    return this.rows.scanNamed(prefix, edition, limits, this);
+  }
+
+  cachedRun(rows: NamedRows, subKey: ByteString): Run | Gap | NotReady {
+    return this.rows.cachedRun(rows, subKey);
+  }
+
+  keepPage(page: Page): void {
+    this.rows.keepPage(page);
+  }
+
+  countKeys(logical: number, which: "live" | "lasting"): Steps<number> {
+    this.effects.releaseAll();
+    if (this.view.committed || this.scope.options.claimAllKeys !== undefined)
+      return countByPages(this, logical, which);
+    this.observeAll();
+    return countByTallies(this, this.scope, logical, which);
+  }
+
+  sampleSlots(range: SlotRange): Steps<readonly SlotSample[]> {
+    return sampleByPages(this, range);
+  }
+
+  /** How long a key was not used, and its counter for the LFU policies. */
+  usageOf({ database, key, header }: StoredHash, nowMs: number): { idleMs: number; frequency: number } {
+    const { usage, leadsSinceMs } = this.scope;
+    const hash = usageHash(database, keyHashOfString(key));
+    return {
+      idleMs: usage.idleMs(hash, header.versionMs, nowMs, leadsSinceMs),
+      frequency: usage.frequency(hash, header.versionMs, nowMs),
+    };
+  }
+
+  private use(database: number, keyHash: number, isWrite: boolean): void {
+    const hash = usageHash(database, keyHash);
+    if (!this.countsUse || hash === this.lastUsed) return;
+    this.lastUsed = hash;
+    this.scope.usage.touch(hash, this.view.nowMs, isWrite);
+  }
+
+  // ── Writing ───────────────────────────────────────────────────────────────────────────────────────────────────────
+
   /** Puts a string as a new incarnation, straight from the bytes of the arguments, without reading the key. */
   putInlineString(
     database: number,
@@ -118,14 +389,16 @@ export class GroupSession extends SessionHeld<EffectScope & { readonly events: K
     valueEnd: number,
     expiryMs: number,
   ): void {
-    const { hlc, batch } = this;
+    const { hlc } = this;
+    const { batch } = this.effects;
     if (keyEnd - keyStart > MAX_KEY_BYTES) return this.refuseAsTooLarge();
     if (this.scope.events?.wantsCreated === true) {
       this.tellCreated(database, source.toString("latin1", keyStart, keyEnd));
     }
     // The new version tells the time of this use.
     if (this.scope.usage.counting !== undefined) this.use(database, keyHash(source, keyStart, keyEnd), true);
-    if (this.held !== undefined) this.releaseHeader(database, textOf(source, keyStart, keyEnd));
+    if (this.effects.held !== undefined)
+      this.effects.releaseHeader(database, textOf(source, keyStart, keyEnd));
     hlc.advance();
     batch.putInlineString(
       database,
@@ -139,7 +412,16 @@ export class GroupSession extends SessionHeld<EffectScope & { readonly events: K
       hlc.ms,
       hlc.counter,
     );
-    this.captured?.string(database, source, keyStart, keyEnd, valueSource, valueStart, valueEnd, expiryMs);
+    this.effects.captured?.string(
+      database,
+      source,
+      keyStart,
+      keyEnd,
+      valueSource,
+      valueStart,
+      valueEnd,
+      expiryMs,
+    );
     this.wrote();
   }
 
@@ -150,28 +432,33 @@ export class GroupSession extends SessionHeld<EffectScope & { readonly events: K
     if (userKey.length > MAX_KEY_BYTES) return this.refuseAsTooLarge();
     if (this.scope.events?.wantsCreated === true) this.tellCreated(database, userKey);
     if (this.scope.usage.counting !== undefined) this.use(database, keyHashOfString(userKey), true);
-    this.writeHeader(database, userKey, header);
+    this.effects.writeHeader(database, userKey, header);
     this.wrote();
   }
 
   /** Changes the header that `headerOf` has just returned. Ask `maySplice` before that call. */
   putSpliced(row: HeaderRow, splice: Splice): void {
-    this.batch.putSpliced(row, splice);
-    this.captured?.touched(row.database, row.userKey);
+    this.effects.batch.putSpliced(row, splice);
+    this.effects.captured?.touched(row.database, row.userKey);
     this.wrote();
   }
 
   /** A small change is about to write a long header again. Returns true if that has happened often, so that its elements should move to rows. */
   isOftenRewritten(userKey: ByteString, { versionMs, versionCounter }: ValueHeader): boolean {
     // Feeds report the value of a collection only while it is packed.
-    if (this.captured !== undefined) return false;
+    if (this.effects.captured !== undefined) return false;
     const version = Math.imul(versionMs + versionCounter, 0x9e37_79b1);
     return this.scope.memory.rewrites.isOften(keyHashOfString(userKey) ^ version);
   }
 
   /** Gives a key that was just put the idle time or the counter that it had elsewhere. */
   setUsage(database: number, userKey: ByteString, idleSeconds?: number, frequency?: number): void {
-    this.scope.usage.set(usageHash(database, keyHashOfString(userKey)), this.nowMs, idleSeconds, frequency);
+    this.scope.usage.set(
+      usageHash(database, keyHashOfString(userKey)),
+      this.view.nowMs,
+      idleSeconds,
+      frequency,
+    );
   }
 
   /**
@@ -179,14 +466,14 @@ export class GroupSession extends SessionHeld<EffectScope & { readonly events: K
    * reads the header. No pause may lie between this call and the put.
    */
   beforePut(database: number, userKey: ByteString): void | NotReady {
-    if (this.locks.count !== 0 && this.meetsLock(database, userKey)) return notReady;
+    if (this.locks.count !== 0 && this.view.meetsLock(database, userKey)) return notReady;
     if (this.scope.events?.wantsPrevious === true && this.header(database, userKey) === notReady)
       return notReady;
   }
 
   /** Call this before a put or a deletion of a plain row: the row may be locked, also for reading. */
   beforeRowChange(key: ByteString): void | NotReady {
-    if (this.locks.count !== 0 && this.awaits(this.locks.on(PLAIN_PHYSICAL, key, false, true)))
+    if (this.locks.count !== 0 && this.view.awaits(this.locks.on(PLAIN_PHYSICAL, key, false, true)))
       return notReady;
   }
 
@@ -197,7 +484,7 @@ export class GroupSession extends SessionHeld<EffectScope & { readonly events: K
 
   /** Whether `beforePut` would succeed now. Has no effect. */
   isReadyForPut(database: number, userKey: ByteString): boolean {
-    if (this.locks.count !== 0 && this.meetsLock(database, userKey)) return false;
+    if (this.locks.count !== 0 && this.view.meetsLock(database, userKey)) return false;
     return this.scope.events?.wantsPrevious !== true || this.isHeaderReady(database, userKey);
   }
 
@@ -212,7 +499,7 @@ export class GroupSession extends SessionHeld<EffectScope & { readonly events: K
    * collection.
    */
   removeHeader(database: number, userKey: ByteString, header: ValueHeader): void {
-    this.writeHeader(database, userKey, null);
+    this.effects.writeHeader(database, userKey, null);
     this.abandonElements(database, userKey, header);
     this.scope.usage.forget(usageHash(database, keyHashOfString(userKey)));
     this.wrote();
@@ -224,13 +511,13 @@ export class GroupSession extends SessionHeld<EffectScope & { readonly events: K
     const version = versionBytes(header.versionMs, header.versionCounter);
     const prefix = elementPrefix(database, userKey, version);
     if (header.type === ValueType.string && header.length <= DELETED_STRING_MAX_BYTES) {
-      for (const key of stringRowKeys(prefix, header)) this.batch.delete(key);
+      for (const key of stringRowKeys(prefix, header)) this.effects.batch.delete(key);
       return this.wrote();
     }
     this.hlc.advance();
     const tombstone = tombstoneValue(this.hlc.ms, this.hlc.counter);
-    this.batch.put(collectionTombstoneKey(prefix), tombstone);
-    if (hasFieldTimes(header)) this.batch.put(collectionTombstoneKey(companionOf(prefix)), tombstone);
+    this.effects.batch.put(collectionTombstoneKey(prefix), tombstone);
+    if (hasFieldTimes(header)) this.effects.batch.put(collectionTombstoneKey(companionOf(prefix)), tombstone);
     this.wrote();
   }
 
@@ -238,9 +525,9 @@ export class GroupSession extends SessionHeld<EffectScope & { readonly events: K
     const { database, key } = hash;
     if (!this.mayDeleteExpired(database, key)) return notReady;
     const isCostly = hasElementRows(hash.header) && this.overlay.operationCount > MAX_OPERATIONS_TO_SEARCH;
-    this.captured?.because("hexpired");
+    this.effects.captured?.because("hexpired");
     const header = isCostly ? hash.header : deleteExpiredFields(this, hash, maxFields);
-    this.captured?.because(undefined);
+    this.effects.captured?.because(undefined);
     if (header === notReady) return notReady;
     this.fixTime();
     const logical = this.scope.databases.logical(database);
@@ -255,16 +542,16 @@ export class GroupSession extends SessionHeld<EffectScope & { readonly events: K
   put(key: ByteString, value: ByteString | Uint8Array): void {
     const maxBytes = isPlainRow(key) ? PLAIN_ROW_MAX_BYTES : ELEMENT_MAX_BYTES;
     if (value.length > maxBytes || !mayBeRowKey(key)) return this.refuseAsTooLarge();
-    this.beforeRow(key);
-    if (typeof value === "string") this.batch.put(key, value);
-    else this.batch.putBytes(key, value);
+    this.effects.beforeRow(key);
+    if (typeof value === "string") this.effects.batch.put(key, value);
+    else this.effects.batch.putBytes(key, value);
     this.captureRow(key, value);
     this.wrote();
   }
 
   /** Puts a row of a counted tree, or deletes it with null. The evaluation must also write another row of the same key. */
   putNode(prefix: ByteString, number: number, value: ByteString | null): void {
-    const held = this.holding === "nothing" ? undefined : this.beginHolding();
+    const held = this.effects.holding === "nothing" ? undefined : this.effects.beginHolding();
     if (held !== undefined && !held.isFull && (value === null || value.length <= NODE_MAX_BYTES)) {
       held.changeNode(prefix, number, value);
       return this.wrote();
@@ -284,8 +571,8 @@ export class GroupSession extends SessionHeld<EffectScope & { readonly events: K
   }
 
   delete(key: ByteString): void {
-    this.beforeRow(key);
-    if (mayBeRowKey(key)) this.batch.delete(key);
+    this.effects.beforeRow(key);
+    if (mayBeRowKey(key)) this.effects.batch.delete(key);
     this.captureRow(key, null);
     this.wrote();
   }
@@ -295,8 +582,8 @@ export class GroupSession extends SessionHeld<EffectScope & { readonly events: K
    * cached already, or be read before this batch is applied, and the evaluation must not be taken back.
    */
   append(operations: Buffer, count: number, isUnread = false): void {
-    const { batch } = this;
-    this.releaseAll();
+    const { batch } = this.effects;
+    this.effects.releaseAll();
     this.overlay.cache.nodes.clear();
     if (isUnread) this.overlay.indexAll();
     batch.append(operations, count);
@@ -306,10 +593,10 @@ export class GroupSession extends SessionHeld<EffectScope & { readonly events: K
 
   /** Deletes the rows in [lower, upper). The range lies in one space. */
   deleteRange(lower: ByteString, upper: ByteString): void {
-    this.beforeRange(lower, upper);
-    if (this.batch.garbage?.has(lower) !== true && lower.charCodeAt(0) === Space.element)
+    this.effects.beforeRange(lower, upper);
+    if (this.effects.batch.garbage?.has(lower) !== true && lower.charCodeAt(0) === Space.element)
       this.overlay.cache.nodes.clear();
-    this.batch.deleteRange(rowBound(lower), rowBound(upper));
+    this.effects.batch.deleteRange(rowBound(lower), rowBound(upper));
     this.wrote();
   }
 
@@ -318,8 +605,8 @@ export class GroupSession extends SessionHeld<EffectScope & { readonly events: K
    * names. Their copies may stay in memory, which saves a search among the hot rows.
    */
   deleteGarbage(lower: ByteString, upper: ByteString): void {
-    this.batch.garbage ??= new Set();
-    this.batch.garbage.add(lower);
+    this.effects.batch.garbage ??= new Set();
+    this.effects.batch.garbage.add(lower);
     this.deleteRange(lower, upper);
   }
 
@@ -333,12 +620,12 @@ export class GroupSession extends SessionHeld<EffectScope & { readonly events: K
 
   /** Call this before a change of rows that no transaction can have locked one by one, because the group does not own their keys. */
   beforeBulkChange(): void | NotReady {
-    if (this.awaits(this.locks.wholeFor(false, true))) return notReady;
+    if (this.view.awaits(this.locks.wholeFor(false, true))) return notReady;
   }
 
   /** Call this before a change of the map of databases. No pause may lie in between. */
   beforeDatabaseChange(): void | NotReady {
-    if (this.awaits(this.locks.present[0])) return notReady;
+    if (this.view.awaits(this.locks.present[0])) return notReady;
   }
 
   /**
@@ -347,13 +634,13 @@ export class GroupSession extends SessionHeld<EffectScope & { readonly events: K
    */
   flushDatabases(logical: readonly number[]): boolean {
     if (!this.scope.databases.canReplace(logical.length)) return false;
-    this.releaseAll();
-    this.captured?.flushed(logical, this.database(0));
-    const { replaced, row } = this.scope.databases.replace(logical, this.batch.sequence);
-    this.batch.put(metaKey(MetaField.databases), row);
+    this.effects.releaseAll();
+    this.effects.captured?.flushed(logical, this.database(0));
+    const { replaced, row } = this.scope.databases.replace(logical, this.effects.batch.sequence);
+    this.effects.batch.put(metaKey(MetaField.databases), row);
     this.hlc.advance();
     for (const id of replaced) {
-      this.batch.put(databaseTombstoneKey(id), tombstoneValue(this.hlc.ms, this.hlc.counter));
+      this.effects.batch.put(databaseTombstoneKey(id), tombstoneValue(this.hlc.ms, this.hlc.counter));
     }
     this.wrote();
     return true;
@@ -361,10 +648,10 @@ export class GroupSession extends SessionHeld<EffectScope & { readonly events: K
 
   /** Exchanges the contents of two logical databases. */
   swapDatabases(first: number, second: number): void {
-    this.releaseAll();
-    this.captured?.swapped(first, second, this.database(0));
-    const row = this.scope.databases.swap(first, second, this.batch.sequence);
-    this.batch.put(metaKey(MetaField.databases), row);
+    this.effects.releaseAll();
+    this.effects.captured?.swapped(first, second, this.database(0));
+    const row = this.scope.databases.swap(first, second, this.effects.batch.sequence);
+    this.effects.batch.put(metaKey(MetaField.databases), row);
     this.wrote();
   }
 
@@ -373,9 +660,9 @@ export class GroupSession extends SessionHeld<EffectScope & { readonly events: K
    * time.
    */
   fixTime(): void {
-    assert(!this.committed, "only a latest view can fix the time");
+    assert(!this.view.committed, "only a latest view can fix the time");
     this.hlc.observe(this.stampMs, 0);
-    this.batch.required = true;
+    this.effects.batch.required = true;
     this.wrote();
   }
 
@@ -384,9 +671,9 @@ export class GroupSession extends SessionHeld<EffectScope & { readonly events: K
    * its last batch.
    */
   sign(author: ByteString): void {
-    const operations = this.batch.operationCount - this.markCount;
-    if (this.committed || operations === 0) return;
-    this.batch.put(...authorRow(author, operations));
+    const operations = this.effects.batch.operationCount - this.effects.markCount;
+    if (this.view.committed || operations === 0) return;
+    this.effects.batch.put(...authorRow(author, operations));
     this.wrote();
   }
 
@@ -394,12 +681,12 @@ export class GroupSession extends SessionHeld<EffectScope & { readonly events: K
 
   /** The first feed begins with the row that defines it. */
   private captureRow(key: ByteString, value: ByteString | Uint8Array | null): void {
-    if (this.captured !== undefined) this.captured.row(key, value);
-    else if (key === FEED_LIST_ROW) this.beginCapture().row(key, value);
+    if (this.effects.captured !== undefined) this.effects.captured.row(key, value);
+    else if (key === FEED_LIST_ROW) this.effects.beginCapture().row(key, value);
   }
 
   private refuseAsTooLarge(): void {
-    this.hasTooLargeValue = true;
+    this.effects.hasTooLargeValue = true;
     this.wrote();
   }
 
@@ -411,27 +698,27 @@ export class GroupSession extends SessionHeld<EffectScope & { readonly events: K
   }
 
   private wrote(): void {
-    assert(!this.committed, "a committed view does not write");
-    this.observedSequence = this.batch.sequence;
+    assert(!this.view.committed, "a committed view does not write");
+    this.view.observedSequence = this.effects.batch.sequence;
   }
 
   /** If not, the evaluation must end with `notReady`. */
   private mayDeleteExpired(database: number, userKey: ByteString): boolean {
-    if (this.committed) {
-      this.latestNeeded = true;
+    if (this.view.committed) {
+      this.view.latestNeeded = true;
       return false;
     }
     // A transaction that has locked the key for reading has seen it alive.
-    return this.locks.count === 0 || !this.awaits(this.locks.on(database, userKey, false, true));
+    return this.locks.count === 0 || !this.view.awaits(this.locks.on(database, userKey, false, true));
   }
 
-  protected meetExpired(database: number, userKey: ByteString, row: ValueHeader): null | NotReady {
+  private meetExpired(database: number, userKey: ByteString, row: ValueHeader): null | NotReady {
     if (!this.mayDeleteExpired(database, userKey)) return notReady;
     const isByFields = keyExpiryOf(row) !== row.expiryMs;
-    this.captured?.because(isByFields ? "hexpired" : "expired");
+    this.effects.captured?.because(isByFields ? "hexpired" : "expired");
     this.removeHeader(database, userKey, row);
-    this.captured?.because(undefined);
-    if (!isByFields) this.expiredKeys++;
+    this.effects.captured?.because(undefined);
+    if (!isByFields) this.effects.expiredKeys++;
     const { events, databases } = this.scope;
     if (events !== undefined) {
       const logical = databases.logical(database);

@@ -154,11 +154,11 @@ export class StandbyGroups implements Place {
     if (isInUse()) await eventually(scheduler, limits.readersMs, () => !isInUse());
     const isOvertaking = isInUse();
     state.overtakeReaders();
-    for (const { evaluator } of replicas) evaluator.yielding();
+    for (const { evaluator } of replicas) evaluator.leadership.yielding();
     // A transaction loses its locks in the groups that change. Nothing would end those in the others.
-    if (isOvertaking) for (const { evaluator } of replicas) evaluator.following();
+    if (isOvertaking) for (const { evaluator } of replicas) evaluator.leadership.following();
     await change();
-    for (const { evaluator } of replicas) evaluator.leading(evaluator.leadershipTerm);
+    for (const { evaluator } of replicas) evaluator.leadership.leading(evaluator.leadershipTerm);
     refresh();
     state.open();
   }
@@ -167,7 +167,9 @@ export class StandbyGroups implements Place {
   private async log(writes: Writes): Promise<void> {
     const applied = [...writes].map(([group, all]) => {
       const { evaluator } = this.replicaOf(group);
-      const index = evaluator.copy((session: GroupSession) => all.forEach((write) => write(session)));
+      const index = evaluator.leadership.copy((session: GroupSession) =>
+        all.forEach((write) => write(session)),
+      );
       if (index === 0) throw new BasaltError("STANDBY_STOPPED", "The standby's disk takes no more writes.");
       return new Promise<void>((resolve) => void evaluator.views.whenApplied(index, resolve));
     });

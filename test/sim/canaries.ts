@@ -143,8 +143,8 @@ export const CANARIES: readonly Canary[] = [
     withinSeeds: 200,
     sabotage: {
       evaluator: (evaluator) => {
-        const following = evaluator.following.bind(evaluator);
-        evaluator.following = (): void => {
+        const following = evaluator.leadership.following.bind(evaluator.leadership);
+        evaluator.leadership.following = (): void => {
           evaluator.batches.releasedSequence = evaluator.overlay.open.sequence;
           following();
         };
@@ -190,7 +190,7 @@ export const CANARIES: readonly Canary[] = [
         const sealed = (resume: () => void): void => {
           evaluator.batches.seal();
           if (!evaluator.available) return;
-          evaluator.longWrites.session.staged();
+          evaluator.longWrites.session.effects.mark();
           resume();
         };
         const { longWrites } = evaluator;

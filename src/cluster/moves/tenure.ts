@@ -73,7 +73,7 @@ export class Tenure {
         continue;
       }
       const session = evaluator.beginLatest(MAY_BLOCK);
-      session.passesReadLocks = true;
+      session.view.passesReadLocks = true;
       const result = change(session);
       if (result === notReady) {
         await this.wait((resume) => evaluator.loadThen(resume));

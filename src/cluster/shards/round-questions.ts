@@ -53,7 +53,7 @@ export class RoundQuestions {
   readonly serve: CallHandler<PartName | undefined, PartAnswer | undefined> = (part, done) => {
     const evaluator = part && this.options.siteOf(part.group)?.evaluator;
     if (part === undefined || evaluator === undefined || this.isStopped) done(undefined);
-    else evaluator.tellOfPart(part, done);
+    else evaluator.leadership.tellOfPart(part, done);
   };
 
   /** Call this before the storage is closed. */

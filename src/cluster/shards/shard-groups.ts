@@ -225,7 +225,7 @@ export class ShardGroups {
       };
     });
     options.transactions.add(raft, evaluator);
-    raft.listen(evaluator);
+    raft.listen(evaluator.leadership);
     const sweeper = new Sweeper(evaluator, {
       storage,
       scheduler,

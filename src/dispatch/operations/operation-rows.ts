@@ -62,7 +62,7 @@ export class OperationRows implements Rows {
     private readonly readOnly?: ReadOnlyGroups,
   ) {
     // Changes are checked by themselves.
-    session.passesReadLocks = true;
+    session.view.passesReadLocks = true;
   }
 
   get nowMs(): number {
@@ -93,7 +93,7 @@ export class OperationRows implements Rows {
 
   withKeys(): Evaluator {
     assert(this.place.group !== undefined, "an operation uses Redis keys in one group");
-    this.session.passesReadLocks = !this.session.mayWrite;
+    this.session.view.passesReadLocks = !this.session.mayWrite;
     return this.place.evaluator;
   }
 

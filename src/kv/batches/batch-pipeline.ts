@@ -2,60 +2,42 @@
 //
 //   open ──seal, propose──▶ uncommitted ──committed──▶ unapplied ──applied──▶ done
 //
-// seal-timing.ts decides when a batch is sealed. The open batches of several groups can be joined in a round (rounds/README.md). They are then sealed and committed together.
+// seal-timing.ts decides when a batch is sealed. The open batches of several groups can be joined in a round (rounds/group-rounds.ts).
 import { RingQueue, assert } from "../../base/index";
-import type { Clock, Scheduler } from "../../base/index";
 import type { GroupHandle } from "../../raft/host/index";
 import type { Databases } from "../databases";
 import type { EvaluatorLimits, EvaluatorOptions } from "../evaluator-options";
-import type { EvaluatorStatistics } from "../evaluator-statistics";
-import type { HybridClock } from "../hybrid-clock";
-import { Round } from "../rounds/round";
-import type { RoundBatch, RoundMember } from "../rounds/round";
-import type { PartName, Reign } from "../rounds/round-rows";
+import { GroupRounds } from "../rounds/group-rounds";
+import type { RoundOwner, RoundParts } from "../rounds/group-rounds";
 import type { Overlay } from "../rows/overlay";
 import type { Awaiting } from "./awaiting";
 import type { Batch } from "./batch";
 import { BatchBuffers, firstBatch } from "./batch-buffers";
-import { Doubt } from "./doubt";
+import type { Doubt } from "./doubt";
 import type { RowWriter } from "./held-changes";
 import { Proposals } from "./proposals";
 import type { ReleaseSource, ReleaseWaiter } from "./release";
 import { SealTiming } from "./seal-timing";
 
 /** The evaluator, as the pipeline sees it. */
-export interface BatchOwner extends ReleaseSource {
-  readonly available: boolean;
+export interface BatchOwner extends ReleaseSource, RoundOwner {
   /** A long write holds the group, and the open batch is its own. */
   readonly busy: boolean;
-  readonly leadershipTerm: number;
-  readonly reign: Reign;
   readonly options: Pick<EvaluatorOptions, "rounds" | "standby">;
-  /** Somebody expects the log to have the effects of every released batch. A round's batch is then released with its end. */
-  readonly followsLog: boolean;
+  readonly leadership: RoundOwner["leadership"] & { following(): void };
   readonly databases: Databases;
   /** Receives the time from sealing to commit for every batch. */
   readonly onCommit: ((ms: number) => void) | undefined;
   /** May add rows to a batch that is about to be sealed. */
   readonly beforeSeal: ((batch: RowWriter) => void) | undefined;
   readonly feeds: { seal(): void };
-  /** This node does not lead any more. */
-  following(): void;
-  /** Nothing more may be evaluated. */
-  failing(): void;
-  renewTerm(): void;
   /** The size of all batches that are proposed and not applied has changed. */
   changeInFlight(bytes: number): void;
 }
 
-interface PipelineParts {
+interface PipelineParts extends RoundParts {
   readonly group: GroupHandle;
-  readonly clock: Clock;
-  readonly scheduler: Scheduler;
-  readonly hlc: HybridClock;
-  readonly overlay: Overlay;
   readonly awaiting: Awaiting;
-  readonly statistics: EvaluatorStatistics;
 }
 
 /** The effects of a round also lie in the entry of its part, and then in that of its end. */
@@ -63,21 +45,17 @@ function bytesInFlight({ length, round }: Batch): number {
   return round === undefined ? length : 2 * length;
 }
 
-export class BatchPipeline implements RoundMember {
-  readonly hlc: HybridClock;
+export class BatchPipeline {
   private readonly overlay: Overlay;
   readonly proposals: Proposals;
   readonly timing: SealTiming;
   private readonly buffers: BatchBuffers;
   /** Sealed batches, oldest first. */
-  private readonly uncommitted = new RingQueue<Batch>();
+  readonly uncommitted = new RingQueue<Batch>();
   private readonly unapplied = new RingQueue<Batch>();
-  /** The batch of a committed round, while its waiters wait for its end. */
-  private unreleased: Batch | undefined;
+  readonly rounds: GroupRounds;
   /** Batches up to this one are committed, and their waiters have heard it. */
   releasedSequence = 0;
-  /** A view waits until the batches up to this one are applied. */
-  private shownSequence = 0;
   /** The operations of this group alone. `statistics` has those of the whole node. */
   operationsTotal = 0;
   /** The latest time at which an applied batch judged expiry. */
@@ -94,10 +72,10 @@ export class BatchPipeline implements RoundMember {
     private readonly parts: PipelineParts,
   ) {
     this.overlay = parts.overlay;
-    this.hlc = parts.hlc;
     this.proposals = new Proposals({ ...parts, limits }, owner);
     const { proposals, uncommitted } = this;
     this.timing = new SealTiming({ ...parts, limits, owner, proposals, uncommitted }, () => this.seal());
+    this.rounds = new GroupRounds(this, owner, parts);
     this.buffers = new BatchBuffers(limits.maxBatchBytes);
   }
 
@@ -114,10 +92,6 @@ export class BatchPipeline implements RoundMember {
     this.timing.hurry();
   }
 
-  holdsBack(): boolean {
-    return this.timing.holdsBack();
-  }
-
   /** Seals the open batch, and proposes it unless a round is before it. Afterwards the owner is not available if leadership was lost. */
   seal(): void {
     const { isEmpty, round } = this.overlay.open;
@@ -132,7 +106,8 @@ export class BatchPipeline implements RoundMember {
     const batch = this.overlay.open;
     this.timing.stopLingering();
     batch.writeHeld();
-    const { hlc, owner } = this;
+    const { owner } = this;
+    const { hlc } = this.parts;
     owner.beforeSeal?.(batch);
     owner.feeds.seal();
     batch.maySyncInPlace = this.parts.awaiting.seal(batch);
@@ -158,75 +133,6 @@ export class BatchPipeline implements RoundMember {
     statistics.batchBytes.record(length);
   }
 
-  // ── Rounds ────────────────────────────────────────────────────────────────────────────────────────────────────────
-
-  /** The open batches of both groups will take effect together. */
-  join(other: BatchPipeline): void {
-    const { open } = this.overlay;
-    const theirs = other.overlay.open;
-    if (other === this || (open.round !== undefined && open.round === theirs.round)) return;
-    if (open.round === undefined) {
-      this.owner.options.rounds!.use();
-      new Round(this.parts.scheduler).add(this, open);
-    }
-    open.round!.add(other, theirs);
-    this.timing.schedule();
-  }
-
-  mayPropose(batch: RoundBatch): boolean {
-    return this.proposals.isNext(batch);
-  }
-
-  nameOf({ sequence }: RoundBatch): PartName {
-    return { group: this.parts.group.id, reign: this.owner.reign, sequence };
-  }
-
-  proposePart(partners: readonly PartName[]): void {
-    const batch = this.proposals.waiting.peek()!;
-    this.parts.statistics.partsTotal++;
-    this.proposals.proposePart(batch, this.nameOf(batch), partners);
-  }
-
-  roundCommitted(): void {
-    const { owner, proposals } = this;
-    const batch = this.commitOldest(this.parts.clock.monotonicMs());
-    // Other nodes read such rows and times from their own copies, as soon as they have applied the leader's commit index.
-    if (batch.changesOtherRows || batch.required || owner.followsLog) this.unreleased = batch;
-    else this.release(batch);
-    const isEndAwaited =
-      this.unreleased !== undefined || !owner.available || batch.sequence <= this.shownSequence;
-    // A proposal may find that leadership is lost. All members must have committed the round by then.
-    this.parts.scheduler.atTurnEnd("evaluate", () => {
-      proposals.advance();
-      this.timing.sealIfDue();
-      if (isEndAwaited) proposals.end();
-      else proposals.endLater();
-    });
-  }
-
-  /** A view waits until the batches up to this one are applied. So their ends must not linger. */
-  hurryEnds(sequence: number): void {
-    this.shownSequence = Math.max(this.shownSequence, sequence);
-    if (!this.proposals.isEmpty) this.parts.scheduler.atTurnEnd("evaluate", () => this.proposals.end());
-  }
-
-  /** Sealed batches or the end of a round are not proposed yet. */
-  get isDraining(): boolean {
-    return !this.proposals.isEmpty;
-  }
-
-  roundBroken(broken: Set<RoundMember>): void {
-    if (broken.has(this)) return;
-    broken.add(this);
-    this.owner.failing();
-    for (let at = 0; at < this.uncommitted.length; at++) this.uncommitted.at(at)!.round?.break(broken);
-    this.overlay.open.round?.break(broken);
-  }
-
-  renewTerm(): void {
-    this.owner.renewTerm();
-  }
-
   // ── After sealing ─────────────────────────────────────────────────────────────────────────────────────────────────
 
   /** Registers for the outcome of a batch that is not committed. */
@@ -236,7 +142,8 @@ export class BatchPipeline implements RoundMember {
       open.waiters.push(waiter);
       return;
     }
-    if (sequence === this.unreleased?.sequence) return void this.unreleased.waiters.push(waiter);
+    const { unreleased } = this.rounds;
+    if (sequence === unreleased?.sequence) return void unreleased.waiters.push(waiter);
     const first = this.uncommitted.peek();
     assert(first !== undefined && sequence >= first.sequence, "waiting for a batch that is decided");
     this.uncommitted.at(sequence - first.sequence)!.waiters.push(waiter);
@@ -244,8 +151,8 @@ export class BatchPipeline implements RoundMember {
 
   /** The log is committed up to `index`. */
   committed(index: number): void {
-    const { overlay, uncommitted, unreleased } = this;
-    if (unreleased !== undefined && unreleased.index <= index) this.release(unreleased);
+    const { overlay, uncommitted } = this;
+    this.rounds.committed(index);
     const nowMs = this.parts.clock.monotonicMs();
     while (uncommitted.length > 0 && uncommitted.peek()!.index <= index)
       this.release(this.commitOldest(nowMs));
@@ -254,7 +161,7 @@ export class BatchPipeline implements RoundMember {
   }
 
   /** From now on, the committed view shows the batch. */
-  private commitOldest(nowMs: number): Batch {
+  commitOldest(nowMs: number): Batch {
     const { owner } = this;
     const batch = this.uncommitted.shift()!;
     const elapsedMs = nowMs - batch.sealedAtMs;
@@ -269,8 +176,7 @@ export class BatchPipeline implements RoundMember {
     return batch;
   }
 
-  private release({ sequence, waiters }: Batch): void {
-    this.unreleased = undefined;
+  release({ sequence, waiters }: Batch): void {
     this.releasedSequence = sequence;
     for (let i = 0; i < waiters.length; i++) waiters[i]!.released();
   }
@@ -304,35 +210,21 @@ export class BatchPipeline implements RoundMember {
   /** Leadership was lost, and with it every batch that is not committed. */
   lost(): void {
     const { open } = this.overlay;
-    const { releasedSequence, unreleased } = this;
+    const { releasedSequence, rounds } = this;
+    const { unreleased } = rounds;
     const firstNotProposed = (this.proposals.waiting.peek() ?? open).sequence;
     const sealed = Array.from({ length: this.uncommitted.length }, () => this.uncommitted.shift()!);
-    this.doubt = this.doubtAbout(sealed.filter(({ sequence }) => sequence < firstNotProposed));
+    this.doubt = rounds.doubtAbout(sealed.filter(({ sequence }) => sequence < firstNotProposed));
     this.proposals.clear();
     this.timing.lost();
     this.unapplied.clear();
-    this.unreleased = undefined;
+    rounds.unreleased = undefined;
     // Notify the waiters before the overlay is cleared: until then they rely on `releasedSequence`.
     for (const batch of [unreleased, ...sealed, open]) {
       for (const waiter of batch?.waiters ?? [])
         waiter.lost(releasedSequence + 1, firstNotProposed, this.owner);
     }
     this.clear();
-  }
-
-  /** Only the last proposed batch can belong to a round. Its part may be committed already. */
-  private doubtAbout(proposed: readonly Batch[]): Doubt {
-    const { round, sequence = 0 } = proposed.at(-1) ?? {};
-    const partIndex = this.proposals.unended?.index ?? 0;
-    const indexes = proposed.map((batch) => (batch.round === undefined ? batch.index : partIndex));
-    const uncommitted = indexes.filter((index) => index !== 0);
-    const lost = {
-      term: this.owner.leadershipTerm,
-      firstSequence: this.overlay.committedSequence + 1 + indexes.length - uncommitted.length,
-      indexes: uncommitted,
-      part: round && { sequence, round },
-    };
-    return new Doubt(lost, this.parts.scheduler);
   }
 
   /** Forgets the open batch and all rows in memory. */

@@ -55,7 +55,7 @@ export class Proposals {
 
   constructor(
     private readonly scope: ProposalScope,
-    private readonly owner: { readonly leadershipTerm: number; following(): void },
+    private readonly owner: { readonly leadershipTerm: number; readonly leadership: { following(): void } },
   ) {}
 
   /** A batch that is sealed now would have to wait. */
@@ -161,7 +161,7 @@ export class Proposals {
 
   private log(batch: Batch): number {
     const index = propose(this.scope, batch, this.owner.leadershipTerm);
-    if (index === 0) this.owner.following();
+    if (index === 0) this.owner.leadership.following();
     return index;
   }
 }

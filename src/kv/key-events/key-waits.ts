@@ -75,7 +75,7 @@ export class KeyWaits {
   /** The latest time at which a waiter began. */
   private latestMs = 0;
   /** Other groups in which the last command has made keys ready. */
-  private guests: KeyWaits[] = [];
+  private others: KeyWaits[] = [];
   /** True within `serve`. */
   isServing = false;
 
@@ -96,12 +96,12 @@ export class KeyWaits {
   }
 
   get hasReady(): boolean {
-    return this.ready.length > 0 || this.replaced.length > 0 || this.guests.length > 0;
+    return this.ready.length > 0 || this.replaced.length > 0 || this.others.length > 0;
   }
 
   /** The next `serve` also serves the waiters of another group. */
-  servesAlso(guest: KeyWaits): void {
-    this.guests.push(guest);
+  servesAlso(other: KeyWaits): void {
+    this.others.push(other);
   }
 
   /** Waits from now on, behind those who have waited for longer. `physical` belongs to the waiter's logical database. */
@@ -191,9 +191,9 @@ export class KeyWaits {
         const value = this.lookAt(key.physical, key.userKey);
         if (value !== undefined && (value.length > 0 || this.hasReaders(key))) this.ready.push(key);
       }
-      for (let at = 0; at < this.ready.length || this.guests.length > 0;) {
+      for (let at = 0; at < this.ready.length || this.others.length > 0;) {
         if (at < this.ready.length) this.serveKey(this.ready[at++]!);
-        else this.guests.shift()!.serve();
+        else this.others.shift()!.serve();
       }
     } finally {
       this.ready = [];
@@ -255,7 +255,7 @@ export class KeyWaits {
     for (const waiter of waiters) this.delete(waiter);
     this.ready = [];
     this.replaced = [];
-    this.guests = [];
+    this.others = [];
     for (const waiter of waiters) waiter.leadershipLost();
   }
 }

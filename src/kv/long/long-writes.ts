@@ -127,12 +127,12 @@ export class LongWrites {
 
   /** Like "stage", however few the rows are. If leadership is lost, the write is dropped, and `resume` is not called. */
   readonly stage = (resume: () => void): void => {
-    const { captured } = this.session;
+    const { captured } = this.session.effects;
     // A stage may delete expired keys, and stays even if the write is dropped.
     if (captured !== undefined) this.evaluator.feeds.keep(captured);
     this.evaluator.batches.seal();
     if (!this.evaluator.available) return;
-    this.session.staged();
+    this.session.effects.mark();
     resume();
   };
 
@@ -165,11 +165,11 @@ export class LongWrites {
         if (cache.rows > 0) overlay.indexAll();
       },
       load: (loads, arrived) => {
-        if (loads >= LOADS_IN_MEMORY) session.readFrom("anywhere");
+        if (loads >= LOADS_IN_MEMORY) session.rows.tier = "anywhere";
         evaluator.load(session, arrived);
       },
       pause: (request, resume) => {
-        session.readFrom("memory");
+        session.rows.tier = "memory";
         if (request !== "stage" || overlay.open.length < evaluator.limits.stageBytes) return resume();
         this.stage(() => (evaluator.congested ? evaluator.whenRelieved(resume) : resume()));
       },

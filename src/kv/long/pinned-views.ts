@@ -26,7 +26,10 @@ export interface ViewScope {
   readonly longWrites: { readonly session: { readonly stampMs: number } };
   confirm(resume: (confirmed: boolean) => void): void;
   /** Knows the latest time at which the batches up to a log index judged expiry, with its era. */
-  readonly batches: { judgedMsUpTo(index: number): number; hurryEnds(sequence: number): void };
+  readonly batches: {
+    judgedMsUpTo(index: number): number;
+    readonly rounds: { hurryEnds(sequence: number): void };
+  };
 }
 
 /** The last log entry that a view shows, and the time by which it judges expiry. */
@@ -111,7 +114,7 @@ export class PinnedViews {
     };
     if (sequence <= appliedSequence) return run(scope.available);
     scope.storage.hurryApply?.();
-    scope.batches.hurryEnds(sequence);
+    scope.batches.rounds.hurryEnds(sequence);
     this.waiting.push({ sequence, run });
   }
 

@@ -1,4 +1,4 @@
-// The life of an evaluation in several groups: which groups may be its guests, and how it ends.
+// The life of an evaluation in several groups: which groups may be its other groups, and how it ends.
 import { effectsNotProposed, effectsTooLarge } from "../batches/batch";
 import type { BatchPipeline } from "../batches/batch-pipeline";
 import type { ReleaseSource } from "../batches/release";
@@ -43,29 +43,29 @@ export function mayJoin(one: SpanningGroup, other: SpanningGroup): boolean {
   return areNear && one.hlc.eraMs === other.hlc.eraMs && rounds.mayUse();
 }
 
-/** Begins the guest's evaluation, in the view and at the time of the host's. Returns false if it cannot take part now. */
-export function beginAsGuest(host: SpanningGroup, guest: SpanningGroup, attempt: number): boolean {
+/** Begins the other group's evaluation, in the view and at the time of the host's. Returns false if it cannot take part now. */
+export function beginWith(host: SpanningGroup, other: SpanningGroup, attempt: number): boolean {
   const { session } = host;
-  if (!mayJoin(host, guest) || !guest.isCurrent || (session.mayWrite && guest.congested)) return false;
-  if (guest.hlc.ms > session.stampMs) {
-    // The guest has judged expiry at a later time. The host's next evaluation will be late enough.
-    host.hlc.observe(guest.hlc.ms, 0);
+  if (!mayJoin(host, other) || !other.isCurrent || (session.mayWrite && other.congested)) return false;
+  if (other.hlc.ms > session.stampMs) {
+    // The other group has judged expiry at a later time. The host's next evaluation will be late enough.
+    host.hlc.observe(other.hlc.ms, 0);
     return false;
   }
-  if (attempt >= ATTEMPTS_IN_MEMORY) session.readFrom("anywhere");
-  guest.overlay.cache.rotateWhenFull();
-  guest.hlc.nowMs();
-  guest.session.beginAsGuest(session);
+  if (attempt >= ATTEMPTS_IN_MEMORY) session.rows.tier = "anywhere";
+  other.overlay.cache.rotateWhenFull();
+  other.hlc.nowMs();
+  other.session.beginWith(session);
   return true;
 }
 
 /** Returns the same as `Evaluator.finish`. */
 export function finishSpan(span: Span): number {
   const sequence = keep(span);
-  const [host, ...guests] = span.groups as [SpanningGroup, ...SpanningGroup[]];
+  const [host, ...others] = span.groups as [SpanningGroup, ...SpanningGroup[]];
   for (const { watches } of span.groups) watches.evaluated(sequence >= 0);
-  for (const { keyWaits } of guests) if (keyWaits.hasReady) host.keyWaits.servesAlso(keyWaits);
-  if (sequence >= 0) host.session.tellAnnouncements(host, sequence);
+  for (const { keyWaits } of others) if (keyWaits.hasReady) host.keyWaits.servesAlso(keyWaits);
+  if (sequence >= 0) host.session.effects.tellAnnouncements(host, sequence);
   return sequence;
 }
 
@@ -76,14 +76,14 @@ function keep(span: Span): number {
     span.rollback();
     return effectsTooLarge;
   }
-  if (host.options.standby !== undefined) for (const { session } of groups) session.dropEffects();
+  if (host.options.standby !== undefined) for (const { session } of groups) session.effects.dropEffects();
   const isFinal = ({ releasedSequence, session }: SpanningGroup): boolean =>
-    session.observedSequence <= releasedSequence;
+    session.view.observedSequence <= releasedSequence;
   if (!span.hasWritten && groups.every(isFinal)) return host.awaitedBy(0);
   // A group that was only read joins, too. Otherwise a later write there could be committed before the effects that this command has seen or made.
   for (const group of groups) {
     group.keepEffects(group.session);
-    host.batches.join(group.batches);
+    host.batches.rounds.join(group.batches.rounds);
   }
   const { sequence } = host.overlay.open;
   for (const { batches } of groups) batches.written();
@@ -94,7 +94,8 @@ function keep(span: Span): number {
 export function loadSpan(span: Span, retry: () => void): void {
   span.rollback();
   const locked = span.groups.find(({ session }) => session.awaitedLock !== undefined);
-  const awaited = locked === undefined ? span.groups.filter(({ session }) => session.hasMissed) : [locked];
+  const awaited =
+    locked === undefined ? span.groups.filter(({ session }) => session.rows.hasMissed) : [locked];
   let left = awaited.length;
   const arrived = (): void => {
     if (--left === 0) retry();

@@ -2,7 +2,7 @@
 // the session of the key's group. `Evaluator.finish` then joins their batches in one round.
 //
 // The first group is the *host*. It has the rows that belong to no key, such as scripts, and the reply waits for its batch. The command sees the
-// host's physical databases. A *guest* may have other ids for them, so its keys are translated.
+// host's physical databases. The others may have other ids for them, so its keys are translated.
 import { assert, slotOf, slotOfString } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { databaseOfRow, slotOfRow, withDatabase } from "../../storage/index";
@@ -16,7 +16,7 @@ import type { HeaderRow } from "../rows/header-row";
 import type { Gap, NamedRows, Run } from "../values/run";
 import type { ScanLimits, ScanResult } from "../rows/scan";
 import type { GroupSession, Session } from "../session";
-import type { Savepoint } from "../session-effects";
+import type { Savepoint } from "../session/effects";
 import { notReady } from "../steps";
 import type { NotReady, Page, Steps } from "../steps";
 
@@ -53,11 +53,11 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
     this.lastOwner = host.session;
   }
 
-  /** The guest's evaluation has begun. Add it before the first command on its keys. */
-  add(guest: Group): void {
-    const { session } = guest;
+  /** The group's evaluation has begun. Add it before the first command on its keys. */
+  add(other: Group): void {
+    const { session } = other;
     if (session.mayWrite) this.starts[this.groups.length] = session.savepoint();
-    this.groups.push(guest);
+    this.groups.push(other);
     this.lastKey = undefined;
   }
 
@@ -343,7 +343,7 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
 
   rollbackTo(savepoint: Savepoint): void {
     for (const [at, { session }] of this.groups.entries())
-      session.rollbackTo(at === 0 ? savepoint : (savepoint.guests?.[at - 1] ?? this.starts[at]!));
+      session.rollbackTo(at === 0 ? savepoint : (savepoint.others?.[at - 1] ?? this.starts[at]!));
   }
 
   rollback(): void {

@@ -31,18 +31,18 @@ export class Loads {
 
   /** Starts the reads that the last evaluation of `session` missed. Calls `arrived` when all of them have finished. */
   load(session: GroupSession, arrived: () => void): void {
-    assert(session.hasMissed, "a command was not ready and nothing was missing");
+    assert(session.rows.hasMissed, "a command was not ready and nothing was missing");
     let waiting = 0;
     const oneArrived = (): void => {
       if (--waiting === 0) arrived();
     };
-    waiting += this.deferred.add(session.deferred, oneArrived);
-    if (!session.hasMissed) return;
+    waiting += this.deferred.add(session.rows.deferred, oneArrived);
+    if (!session.rows.hasMissed) return;
     const { group, storage } = this.scope;
-    const missing = session.missing.splice(0);
+    const missing = session.rows.missing.splice(0);
     const parts = missing.length === 1 ? [missing] : jobsOf([...new Set(missing)], MAX_SHARED);
-    waiting += session.missingScans.length + parts.length;
-    for (const request of session.missingScans.splice(0)) storage.loadScan(group, request, oneArrived);
+    waiting += session.rows.missingScans.length + parts.length;
+    for (const request of session.rows.missingScans.splice(0)) storage.loadScan(group, request, oneArrived);
     for (const keys of parts) this.add(keys, oneArrived);
   }
 

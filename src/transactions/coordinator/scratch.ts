@@ -62,17 +62,17 @@ export class Scratch {
   begin(guessing: GuessingEvaluation | undefined): void {
     this.drop();
     this.options.rows.begin(guessing);
-    this.evaluator.leading(++this.term);
+    this.evaluator.leadership.leading(++this.term);
   }
 
   /** The effects that were proposed are committed. Releases the reply. */
   commit(): void {
-    this.evaluator.committed(this.group.lastIndex);
+    this.evaluator.leadership.committed(this.group.lastIndex);
   }
 
   /** The evaluation has not happened. Its reply becomes an error, and its announcements are dropped. */
   drop(): void {
-    this.evaluator.following();
+    this.evaluator.leadership.following();
     // No log will ever decide these batches. Clients that have one of their messages would wait for that.
     this.evaluator.doubt?.discard();
   }

@@ -51,7 +51,7 @@ export function applyEffects(
   { attempt, participants }: Pick<PreparedRecord, "attempt" | "participants">,
   commitTime: HlcTime,
 ): void {
-  const { captured } = session;
+  const { captured } = session.effects;
   if (captured !== undefined) captured.transaction = { name: nameOf(attempt), groups: participants };
   for (const effect of effects) {
     if (captured !== undefined) captured.event = eventOf(effect);

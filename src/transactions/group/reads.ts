@@ -99,7 +99,7 @@ export class TransactionReads {
     const wantsLocks = request.locksAll || (request.locks && request.keys.length > 0);
     if (wantsLocks && !this.lock(request, () => this.read(request, done, tries), refuse)) return;
     const session = evaluator.beginLatest(tries);
-    session.passesReadLocks = true;
+    session.view.passesReadLocks = true;
     evaluator.locks.reader = attempt;
     const rows = this.rowsOf(request, session);
     const sequence = rows === notReady ? 0 : evaluator.finish();

@@ -226,8 +226,8 @@ export class EvaluationNotes {
     const { session, connection } = context;
     const { open, committedSequence } = this.evaluator.overlay;
     const groups = this.evaluator["span"]?.groups ?? [];
-    const joins = groups.some((group) => group.session.observedSequence > group.releasedSequence);
-    const { observedSequence } = groups[0]?.session ?? (session as GroupSession);
+    const joins = groups.some((group) => group.session.view.observedSequence > group.releasedSequence);
+    const { observedSequence } = (groups[0]?.session ?? (session as GroupSession)).view;
     const writes = session.hasWritten || joins || observedSequence === open.sequence;
     const seen = inCommittedView ? committedSequence : Math.max(observedSequence, committedSequence);
     let order = writes ? this.order(open.sequence, false) : this.order(seen, true);

@@ -61,8 +61,8 @@ export function noteLeading(evaluator: Evaluator, leading: (term: number) => voi
 
 /** Calls `lost` whenever leadership ends. A refused proposal can also end it, before the group reports that. */
 export function noteLosses(evaluator: Evaluator, lost: () => void): void {
-  const following = evaluator.following.bind(evaluator);
-  evaluator.following = (): void => {
+  const following = evaluator.leadership.following.bind(evaluator.leadership);
+  evaluator.leadership.following = (): void => {
     if (evaluator["leads"]) lost();
     following();
   };

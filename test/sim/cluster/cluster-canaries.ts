@@ -178,8 +178,8 @@ export const CLUSTER_CANARIES: readonly ClusterCanary[] = [
   {
     name: "the clock of a new leader may start below the times of the last leader",
     sabotage: ({ evaluator }) => {
-      const leading = evaluator.leading.bind(evaluator);
-      evaluator.leading = (term): void => {
+      const leading = evaluator.leadership.leading.bind(evaluator.leadership);
+      evaluator.leadership.leading = (term): void => {
         const hlc = evaluator.hlc;
         const observe = hlc.observe.bind(hlc);
         hlc.observe = (): void => undefined;
@@ -237,10 +237,10 @@ export const CLUSTER_CANARIES: readonly ClusterCanary[] = [
     name: "a reply is released by the wrong group",
     concerns: ({ counters }) => counters !== undefined,
     sabotage: ({ evaluator, second }) => {
-      const committed = evaluator.committed.bind(evaluator);
-      evaluator.committed = (index): void => {
+      const committed = evaluator.leadership.committed.bind(evaluator.leadership);
+      evaluator.leadership.committed = (index): void => {
         committed(index);
-        second?.evaluator.committed(index);
+        second?.evaluator.leadership.committed(index);
       };
     },
   },

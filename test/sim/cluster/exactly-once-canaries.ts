@@ -92,8 +92,8 @@ export const EXACTLY_ONCE_CANARIES: readonly { name: string; sabotage: ClusterSa
     {
       name: "a deposed leader takes any entry at the index of its batch for its own",
       sabotage: ({ evaluator }) => {
-        const committed = evaluator.entriesCommitted.bind(evaluator);
-        evaluator.entriesCommitted = (entries): void =>
+        const committed = evaluator.leadership.entriesCommitted.bind(evaluator.leadership);
+        evaluator.leadership.entriesCommitted = (entries): void =>
           committed(
             entries.map((entry) => ({ ...entry, term: Math.min(entry.term, evaluator.leadershipTerm) })),
           );

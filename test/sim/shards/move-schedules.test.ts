@@ -232,7 +232,7 @@ test("imported rows invalidate no client's cache", async () => {
     allChanged: () => void changed.push("all"),
     told: () => undefined,
   };
-  cluster.process(1).replicas[2]!.evaluator.listenToChanges(listener);
+  cluster.process(1).replicas[2]!.evaluator.leadership.listenToChanges(listener);
   await cluster.send(2, `SET ${KEY} 1`);
   await cluster.ended(await cluster.move(KEY, 3));
   expect(changed).toEqual([]);

@@ -261,7 +261,7 @@ export const SHARD_CANARIES: readonly ShardCanary[] = [
     sabotage: (process) =>
       process.eachReplica(({ evaluator }) => {
         for (const session of [evaluator.session, evaluator.longWrites.session])
-          session["meetsLockOfAll"] = () => false;
+          session.view.meetsLockOfAll = () => false;
       }),
   },
   {

@@ -55,20 +55,20 @@ export class ShardRounds {
         return finish();
       };
       const { batches } = evaluator;
-      const proposePart = batches.proposePart.bind(batches);
-      batches.proposePart = (partners) => {
+      const proposePart = batches.rounds.proposePart.bind(batches.rounds);
+      batches.rounds.proposePart = (partners) => {
         if (partners.every((partner) => partner.group > group.id)) figures.rounds++;
         proposePart(partners);
       };
-      const recovery = evaluator["recovery"]!;
+      const recovery = evaluator.leadership["recovery"]!;
       const end = recovery["end"].bind(recovery);
       recovery["end"] = (...part) => {
         figures["rounds ended by a new leader"]++;
         end(...part);
       };
       // A new leader tells other groups of its parts before it evaluates anything.
-      const leading = evaluator.leading.bind(evaluator);
-      evaluator.leading = (term) => {
+      const leading = evaluator.leadership.leading.bind(evaluator.leadership);
+      evaluator.leadership.leading = (term) => {
         this.world.order.committed(group.id, group.status.appliedIndex);
         leading(term);
       };

@@ -37,14 +37,14 @@ describe("batches", () => {
     }
     expect(node.group.lastIndex).toBe(before);
     node.group.logIsBusy = false;
-    node.evaluator.logSynced();
+    node.evaluator.leadership.logSynced();
     expect(node.group.lastIndex).toBe(before + 1);
     expect(readPayloadHeader(node.group.payloads.get(before + 1)!).operationCount).toBe(3);
     // Once the log is free, every turn seals its own batch again.
     put(node, KEY, "4");
     node.endTurn();
     expect(node.group.lastIndex).toBe(before + 2);
-    node.evaluator.logSynced();
+    node.evaluator.leadership.logSynced();
     expect(node.group.lastIndex).toBe(before + 2);
   });
 
@@ -152,9 +152,9 @@ describe("batches", () => {
     expect(node.group.lastIndex).toBe(before + 1);
     put(node, KEY, "lost");
     node.endTurn();
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     node.group.logIsBusy = false;
-    node.evaluator.logSynced();
+    node.evaluator.leadership.logSynced();
     expect(node.group.lastIndex).toBe(before + 1);
     node.lead(node.group.term + 1);
     const leading = node.group.lastIndex;
@@ -289,7 +289,7 @@ describe("congestion", () => {
     node.endTurn();
     let relieved = 0;
     node.evaluator.whenRelieved(() => relieved++);
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     expect(relieved).toBe(1);
     expect(node.evaluator.congested).toBe(false);
   });
@@ -312,7 +312,7 @@ describe("leadership", () => {
     node.evaluator.beginLatest().flushDatabases([0]);
     node.evaluator.finish();
     node.endTurn();
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     node.group.cut(kept + 1);
     node.lead(2);
     expect(node.evaluator.beginLatest().get(KEY)).toBe("survives");
@@ -332,7 +332,7 @@ describe("leadership", () => {
     node.evaluator.beginLatest().header(0, "a");
     node.evaluator.finish();
     node.settle();
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     node.clock.wall -= 200_000;
     node.lead(2);
     expect(node.evaluator.hlc.nowMs()).toBe(node.clock.wall + 200_000);

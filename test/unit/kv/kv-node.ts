@@ -169,7 +169,7 @@ export class KvNode {
       logSynced: () => undefined,
       applied: (_, index) => {
         this.appliedIndex = index;
-        if (index <= this.committedIndex) this.evaluator.applied(index);
+        if (index <= this.committedIndex) this.evaluator.leadership.applied(index);
       },
       persisted: () => undefined,
       failed: (error) => {
@@ -207,7 +207,7 @@ export class KvNode {
     this.commitAll();
     while (this.storage.pendingApply) this.storage.stepApply();
     while (this.storage.deliver());
-    this.evaluator.leading(term);
+    this.evaluator.leadership.leading(term);
   }
 
   endTurn(): void {
@@ -236,8 +236,8 @@ export class KvNode {
     });
     this.committedIndex = index;
     this.storage.submitApply(this.group.id, index);
-    this.evaluator.entriesCommitted(entries);
-    this.evaluator.committed(index);
+    this.evaluator.leadership.entriesCommitted(entries);
+    this.evaluator.leadership.committed(index);
   }
 
   commitAll(): void {

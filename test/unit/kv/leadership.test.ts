@@ -36,12 +36,12 @@ describe("a handover", () => {
     node.evaluator.waitFor(sealed, waiters[0]!);
     node.evaluator.waitFor(open, waiters[1]!);
     const before = node.group.lastIndex;
-    node.evaluator.yielding();
+    node.evaluator.leadership.yielding();
     expect(node.group.lastIndex).toBe(before + 1);
     expect(node.evaluator.available).toBe(false);
     node.commitAll();
     expect(waiters.map(({ told }) => told)).toEqual([["released"], ["released"]]);
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     expect(waiters.map(({ told }) => told)).toEqual([["released"], ["released"]]);
   });
 
@@ -50,9 +50,9 @@ describe("a handover", () => {
     const sequence = put(node, "a");
     const waiting = waiter();
     node.evaluator.waitFor(sequence, waiting);
-    node.evaluator.yielding();
+    node.evaluator.leadership.yielding();
     expect(waiting.told).toEqual([]);
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     expect(waiting.told).toEqual([`lost ${sequence} ${sequence + 1}`]);
     expect(node.evaluator.inFlightBytes).toBe(0);
   });
@@ -60,9 +60,9 @@ describe("a handover", () => {
   test("after a failed handover, the leader continues in the same term with the batches that are not committed", () => {
     const node = new KvNode();
     put(node, "a");
-    node.evaluator.yielding();
-    node.evaluator.yielding();
-    node.evaluator.leading(node.group.term);
+    node.evaluator.leadership.yielding();
+    node.evaluator.leadership.yielding();
+    node.evaluator.leadership.leading(node.group.term);
     expect(node.evaluator.available).toBe(true);
     expect(node.evaluator.beginLatest().get(KEY)).toBe("a");
     expect(node.evaluator.finish()).toBe(1);
@@ -84,11 +84,11 @@ describe("a handover", () => {
     let idle = 0;
     node.evaluator.whenIdle(() => idle++);
     const before = node.group.lastIndex;
-    node.evaluator.yielding();
+    node.evaluator.leadership.yielding();
     expect(done).toEqual([effectsNotProposed]);
     expect(idle).toBe(1);
     expect(node.group.lastIndex).toBe(before);
-    node.evaluator.leading(node.group.term);
+    node.evaluator.leadership.leading(node.group.term);
     expect(node.evaluator.beginLatest().get(KEY)).toBe(null);
     node.evaluator.abandon();
   });
@@ -103,7 +103,7 @@ describe("a leader that returns", () => {
     node.evaluator.abandon();
     put(node, "lost");
     node.endTurn();
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     node.group.cut(node.group.lastIndex);
     node.lead(node.group.term + 1);
     expect(node.evaluator.beginLatest().get(KEY)).toBe("kept");
@@ -115,7 +115,7 @@ describe("a leader that returns", () => {
     put(node, "a");
     node.settle();
     const { hlcMs } = node.storage.readApplied(node.group.id);
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     node.clock.wall -= 60_000;
     node.lead(node.group.term + 1);
     expect(node.evaluator.hlc.nowMs()).toBeGreaterThanOrEqual(hlcMs);
@@ -168,7 +168,7 @@ describe("without a lease", () => {
     expect(views).toHaveLength(2);
     views[1]!.release();
     pin();
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     node.group.confirm(false);
     node.endTurn();
     expect(views).toHaveLength(3);
@@ -210,7 +210,7 @@ describe("without a lease", () => {
     node.endTurn();
     expect(done.splice(3)).toEqual([0]);
     run(reading);
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     expect(done[3]).toBe(effectsNotProposed);
     node.group.confirm(false);
     node.endTurn();

@@ -150,7 +150,7 @@ class ModelRun {
     const { node, random } = this;
     node.endTurn();
     this.sealed();
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     this.openSequence++;
     if (random.chance(0.5)) node.storage.deliver();
     const kept = random.between(node.committedIndex, node.group.lastIndex);

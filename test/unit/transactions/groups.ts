@@ -78,7 +78,7 @@ export class Groups {
   /** The leader of a group dies, and another one takes over with everything that was committed. */
   replaceLeader(group: number): void {
     const node = this.node(group);
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     node.group.cut(node.committedIndex + 1);
     node.lead(node.group.term + 1);
   }

@@ -184,7 +184,7 @@ describe("a key that a transaction has locked for reading", () => {
     groups.node(HOME).clock.wall += 100;
     const { evaluator } = groups.node(HOME);
     const session = evaluator.beginLatest();
-    session.passesReadLocks = true;
+    session.view.passesReadLocks = true;
     expect(session.header(session.database(0), "a")).toBe(notReady);
     expect(session.awaitedLock).toBeDefined();
     evaluator.abandon();

@@ -74,9 +74,9 @@ test("the home forgets an outcome although the last answer comes during a handov
   groups.answerTo(HOME, { kind: "commit", attempt });
   const { evaluator } = groups.node(HOME);
   const { records } = evaluator.transactions as unknown as { records: { isEmpty: boolean } };
-  evaluator.yielding();
+  evaluator.leadership.yielding();
   groups.deliver();
-  evaluator.leading(evaluator.leadershipTerm);
+  evaluator.leadership.leading(evaluator.leadershipTerm);
   expect([values(groups), records.isEmpty]).toEqual([["1", "1"], false]);
   talk(groups);
   expect(records.isEmpty).toBe(true);
@@ -148,7 +148,7 @@ test("a leader that has lost its leadership does not deny a prepare that it has 
   const proposed = groups.ask(HOME, onHome);
   groups.node(HOME).endTurn();
   const open = groups.ask(HOME, preparing(attemptOf(2), BOTH, [putting("c", "1")]));
-  groups.node(HOME).evaluator.following();
+  groups.node(HOME).evaluator.leadership.following();
   groups.node(HOME).endTurn();
   expect([proposed.answer, open.answer]).toEqual([{ kind: "unanswered" }, { kind: "notLeader" }]);
 });

@@ -55,7 +55,7 @@ class Node {
       });
       this.evaluators.set(group, evaluator);
       this.participants.set(group, participant);
-      raft.listen(evaluator);
+      raft.listen(evaluator.leadership);
     }
   }
 

@@ -295,7 +295,7 @@ export class ClientLoop extends ClientState implements Client {
   sendsDirectly(parts: readonly Buffer[]): boolean {
     // Within EXEC or a script, the reply is not the client's yet. The replies to a pipeline leave together.
     const isAlone = this.lastCommand === "get" && this.parser.pendingBytes === 0;
-    const isTrue = this.evaluator.session.observedSequence <= this.evaluator.releasedSequence;
+    const isTrue = this.evaluator.session.view.observedSequence <= this.evaluator.releasedSequence;
     return isAlone && isTrue && this.replies.sendBorrowed(parts);
   }
 

@@ -123,7 +123,8 @@ export class ChangeFeeds {
     const hadAny = listeners.all.size > 0;
     if (isWanted) listeners.all.add(listener);
     else listeners.all.delete(listener);
-    if (hadAny !== listeners.all.size > 0) evaluator.listenToChanges(hadAny ? undefined : listeners);
+    if (hadAny !== listeners.all.size > 0)
+      evaluator.leadership.listenToChanges(hadAny ? undefined : listeners);
   }
 
   readonly serve: CallHandler<StreamPart<ChangesRequest>, StreamPart<ChangesAnswer | null>> = (

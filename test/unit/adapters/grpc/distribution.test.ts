@@ -197,7 +197,7 @@ describe("routes of ordered keys", () => {
 });
 
 test("a node that does not lead names the leader", async () => {
-  node.evaluator.following();
+  node.evaluator.leadership.following();
   const request = { expectedCatalogVersion: 4, routeId: 3, splitKey: slot(6000) };
   const refusal = { code: "FAILED_PRECONDITION", message: "Node 2 leads the group." };
   await expect(client.call(address, "splitRange", request, TIMEOUT_MS)).rejects.toMatchObject(refusal);

@@ -222,7 +222,7 @@ export class ClusterNode {
         each.id,
         new Participant(evaluator, { ...scope, level: { current: level ?? HIGHEST_LEVEL } }),
       );
-      each.listen(evaluator);
+      each.listen(evaluator.leadership);
       return evaluator;
     });
     const evaluator = this.evaluators[0]!;
@@ -350,7 +350,7 @@ export class RedisCluster {
         const { leader } = groups[at]!;
         if (!isWanted) return;
         if (leader === 0 || this.disconnected.has(leader)) return void scheduler.after(5, ask);
-        this.node(leader).evaluators[at]!.tellOfPart(part, (answer) =>
+        this.node(leader).evaluators[at]!.leadership.tellOfPart(part, (answer) =>
           scheduler.after(5, () => (answer === undefined ? ask() : isWanted && done(answer))),
         );
       };

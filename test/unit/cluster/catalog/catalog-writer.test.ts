@@ -100,7 +100,7 @@ test("without leadership, changes are refused and the copy stays", async () => {
   expect(await node.after(node.split(1, 1, 5000))).toBe("changed");
   const pending = node.split(2, 2, 100);
   node.endTurn();
-  node.evaluator.following();
+  node.evaluator.leadership.following();
   expect(await pending).toBe("unknown");
   expect(await node.split(2, 2, 100)).toBe("notLeading");
   expect(await node.writer.timestamp()).toBeUndefined();
@@ -111,7 +111,7 @@ test("timestamps rise, also under a new leader whose clock is slow", async () =>
   const node = new CatalogNode();
   const first = await node.after(node.writer.timestamp());
   const second = await node.after(node.writer.timestamp());
-  node.evaluator.following();
+  node.evaluator.leadership.following();
   node.clock.wall -= 60_000;
   node.lead(2);
   const third = await node.after(node.writer.timestamp());

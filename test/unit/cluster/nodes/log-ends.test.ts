@@ -52,7 +52,7 @@ test("a new leader that has not heard from a member keeps the member's position"
   let ends = ENDS;
   const positions = endsOf(node, () => ends);
   pass(node, positions);
-  node.evaluator.following();
+  node.evaluator.leadership.following();
   node.lead(2);
   ends = ENDS.map((end) => ({ ...end, index: end.node === 1 ? 0 : 300 }));
   write(node);
@@ -80,7 +80,7 @@ test("a node alone, and a node that does not lead, write nothing", () => {
     node,
     endsOf(node, () => ENDS.slice(0, 1)),
   );
-  node.evaluator.following();
+  node.evaluator.leadership.following();
   pass(
     node,
     endsOf(node, () => ENDS),

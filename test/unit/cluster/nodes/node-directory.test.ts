@@ -95,7 +95,7 @@ test("a directory that was stopped leaves the storage alone, also if rows were b
 
 test("a node that does not lead writes nothing", () => {
   const node = new KvNode();
-  node.evaluator.following();
+  node.evaluator.leadership.following();
   const directory = directoryOf(node);
   directory.tell(ROW);
   wait(node);
@@ -104,13 +104,13 @@ test("a node that does not lead writes nothing", () => {
 
 test("a new leader does not bring back an old address", () => {
   const node = new KvNode();
-  node.evaluator.following();
+  node.evaluator.leadership.following();
   const directory = directoryOf(node);
   directory.tell(ROW);
   wait(node);
   // Another leader has written a newer row.
   const replaced = { ...ROW, incarnation: 259 };
-  node.evaluator.leading(++node.group.term);
+  node.evaluator.leadership.leading(++node.group.term);
   node.evaluator.beginLatest().put(nodeRowKey(3), NODE_ROW.encode(replaced));
   node.evaluator.finish();
   node.settle();
@@ -121,13 +121,13 @@ test("a new leader does not bring back an old address", () => {
 
 test("a restarted node writes down its new address, although the old one arrives later", () => {
   const node = new KvNode();
-  node.evaluator.following();
+  node.evaluator.leadership.following();
   const directory = directoryOf(node);
   const own = { ...ROW, node: node.storage.nodeId, redisAddress: "new:1" };
   directory.tell(own);
   wait(node);
   // The log of the earlier process is applied only now.
-  node.evaluator.leading(++node.group.term);
+  node.evaluator.leadership.leading(++node.group.term);
   node.evaluator.beginLatest().put(nodeRowKey(own.node), NODE_ROW.encode({ ...own, redisAddress: "old:1" }));
   node.evaluator.finish();
   node.settle();

@@ -126,7 +126,7 @@ test.each([0, 1, 2, 3, 4, 5])(
     node.apply();
     const whole = kept === 5;
     expect(stored(node, KEY)).toBe(whole ? "new" : "old");
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     node.group.cut(before + kept + 1);
     node.lead(2);
     expect([stored(node, KEY), stored(node, "\x20part4")]).toEqual(
@@ -163,7 +163,7 @@ test("a long write that loses leadership counts as not proposed and leaves nothi
     );
     if (!inStage) {
       node.evaluator.whenIdle(() => idle++);
-      node.evaluator.following();
+      node.evaluator.leadership.following();
     }
     node.scheduler.pass(1);
     expect({ sequences, idle, closed }).toEqual({

@@ -65,7 +65,7 @@ describe("pinned views", () => {
     pinned.view!.release();
     put(node, "\x20b", "1");
     const waiting = pin(node);
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     expect(waiting).toEqual({ view: undefined, given: true });
     expect(pin(node)).toEqual({ view: undefined, given: true });
   });

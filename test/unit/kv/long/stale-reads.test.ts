@@ -46,7 +46,7 @@ test("a stale read shows applied state, with and without leadership", () => {
   node.settle();
   write(node.evaluator, "key", header("new"));
   expect(readStale(node, "key")).toEqual(["old", 0]);
-  node.evaluator.following();
+  node.evaluator.leadership.following();
   expect(node.evaluator.available).toBe(false);
   expect(readStale(node, "key")).toEqual(["old", 0]);
   expect(readStale(node, "absent")).toEqual([null, 0]);
@@ -56,7 +56,7 @@ test("a stale read omits expired keys without logging the time", () => {
   const node = new KvNode();
   write(node.evaluator, "key", header("value", node.clock.wall + 1000));
   node.settle();
-  node.evaluator.following();
+  node.evaluator.leadership.following();
   const { lastIndex } = node.group;
   expect(readStale(node, "key")).toEqual(["value", 0]);
   node.clock.wall += 1000;

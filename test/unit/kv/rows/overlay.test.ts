@@ -233,7 +233,7 @@ describe("a load that was overtaken", () => {
     node.load(false);
     write(node, put(KEY, "new"));
     node.endTurn();
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     node.lead(2);
     node.report!();
     expect(get(node, KEY, false)).toBe("new");

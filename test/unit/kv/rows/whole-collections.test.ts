@@ -32,7 +32,7 @@ test("storage is not asked for an element that a whole collection lacks", () => 
 test("storage is asked again when rows were dropped", () => {
   const reads: ByteString[] = [];
   const node = nodeWith(reads);
-  node.evaluator.following();
+  node.evaluator.leadership.following();
   node.lead(2);
   reads.length = 0;
   expect([get(node, "a"), get(node, "b")]).toEqual(["value", null]);

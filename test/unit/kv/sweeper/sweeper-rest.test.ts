@@ -225,11 +225,11 @@ describe("an expired key that the sweeper could not delete", () => {
   });
 
   test("a key is deleted later if leadership was being handed over", () => {
-    const node = named(({ evaluator }) => evaluator.yielding());
+    const node = named(({ evaluator }) => evaluator.leadership.yielding());
     node.live(5000);
     expect([node.spaces.headers, node.sweeper.isResting]).toEqual([102, false]);
     // The handover fails, so this node still leads. No entry has been applied since.
-    node.evaluator.leading(node.group.term);
+    node.evaluator.leadership.leading(node.group.term);
     expectReclaimed(node);
   });
 
@@ -257,7 +257,7 @@ describe("an expired key that the sweeper could not delete", () => {
 test("a new term begins with a pass", () => {
   const node = resting();
   const { passes } = figures(node);
-  node.evaluator.following();
+  node.evaluator.leadership.following();
   node.live(5000);
   node.lead(2);
   expect(node.sweeper.isResting).toBe(false);

@@ -87,7 +87,7 @@ test("the sweeper examines no more rows per second than its rate allows", () => 
 test("the sweeper proposes nothing without leadership and continues when it is back", () => {
   const node = new SweptNode();
   node.ask(`HSET h a ${LONG}`, "DEL h");
-  node.evaluator.following();
+  node.evaluator.leadership.following();
   const before = node.group.lastIndex;
   node.sweep(5);
   expect(node.group.lastIndex).toBe(before);

@@ -79,7 +79,7 @@ class World {
       session.deleteRange(prefix, prefixEnd(prefix)!);
       for (const key of next.keys()) if (key.startsWith(prefix)) next.delete(key);
     }
-    if (random.chance(0.3)) this.check(session, next, "latest", () => session.readFrom("anywhere"));
+    if (random.chance(0.3)) this.check(session, next, "latest", () => (session.rows.tier = "anywhere"));
     if (random.chance(0.2)) return evaluator.abandon();
     this.pending.set(evaluator.finish(), next);
     this.latest = next;
@@ -89,7 +89,7 @@ class World {
     const { evaluator } = this.node;
     const session =
       view === "latest" ? evaluator.beginLatest(0, false, "collections") : evaluator.beginCommitted();
-    this.check(session, this[view], view, () => session.readFrom("anywhere"));
+    this.check(session, this[view], view, () => (session.rows.tier = "anywhere"));
     evaluator.finish();
   }
 
@@ -128,7 +128,7 @@ class World {
     this.committed = [...this.pending.values()].at(-1) ?? this.committed;
     this.pending.clear();
     this.latest = this.committed;
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     node.lead(node.group.term + 1);
   }
 

@@ -88,7 +88,7 @@ export class Evaluation {
       return this.routes.transact(command);
     }
     if (evaluator.activeSession !== evaluator.session && execution.order.isPending && this.isOrdered)
-      evaluator.joinGuests();
+      evaluator.joinOthers();
     if (client.author !== undefined) evaluator.activeSession.sign(client.author);
     receipts?.evaluated(command, evaluator.activeSession, evaluator);
     execution.finished(command, evaluator.finish());
@@ -127,8 +127,8 @@ export class Evaluation {
     else evaluator.beginLatest(attempt, client.momentIsRead, holdingOf(client, definition));
     if (!committed) evaluator.session.nameChanges(command.event);
     if (defers) {
-      evaluator.session.defersHeaders = true;
-      evaluator.session.defersElements = readsOneMember(command);
+      evaluator.session.rows.defersHeaders = true;
+      evaluator.session.rows.defersElements = readsOneMember(command);
     }
     client.momentIsRead = true;
     if (sites !== undefined) client.wantedValue = undefined;

@@ -36,8 +36,8 @@ export function runStepsInTurn(
     if (step.value === "pause") {
       const nowMs = client.server.clock.monotonicMs();
       pausedMs ??= nowMs;
-      const hasGuests = isSpanning || client.session !== client.evaluator.session;
-      if (nowMs < pausedMs + (hasGuests ? SPANNING_SLICE_MS : SLICE_MS)) continue;
+      const isOverGroups = isSpanning || client.session !== client.evaluator.session;
+      if (nowMs < pausedMs + (isOverGroups ? SPANNING_SLICE_MS : SLICE_MS)) continue;
     }
     steps.return();
     return step.value === "load" && attempt < MAX_RESTARTS ? notReady : tooLong;

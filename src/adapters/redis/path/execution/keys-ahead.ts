@@ -50,9 +50,9 @@ export function missKeysAhead(client: Client, isTransaction: boolean): number {
       const end = args.end(at);
       // The rows of a transaction come from the leaders of their groups.
       if (isTransaction) session.isHeaderReady(physical, args.string(at));
-      else if (!deferHeader(overlay, session.deferred, physical, args.buffer, start, end)) {
+      else if (!deferHeader(overlay, session.rows.deferred, physical, args.buffer, start, end)) {
         if (args.count === 3 && args.length(2) <= MAX_NAME_BYTES && readsOneMember(command))
-          deferMember(overlay, session.deferred, physical, args.buffer, start, end, args.string(2));
+          deferMember(overlay, session.rows.deferred, physical, args.buffer, start, end, args.string(2));
       }
       keys++;
     }

@@ -154,5 +154,7 @@ export class ReplyLog implements ReceiptRules {
 
 /** Whether the present evaluation has neither made nor seen uncommitted effects. A script may have drawn further groups into it. */
 export function isFinal({ activeSession, releasedSequence, session }: Evaluator): boolean {
-  return activeSession === session && !session.hasWritten && session.observedSequence <= releasedSequence;
+  return (
+    activeSession === session && !session.hasWritten && session.view.observedSequence <= releasedSequence
+  );
 }

@@ -158,7 +158,7 @@ export class RunEvaluation {
     const { evaluator } = this.client;
     const host = receipts.evaluator;
     if (evaluator !== host && (this.isGated || !isFinal(evaluator))) host.join(evaluator);
-    if (this.isGated) evaluator.joinGuests();
+    if (this.isGated) evaluator.joinOthers();
     if (command.isRead || !evaluator.activeSession.hasWritten) return;
     const { bytes, length } = this.writes;
     const reply =

@@ -61,7 +61,7 @@ test("errors that replace lost replies are counted", () => {
   const node = new RedisNode();
   const client = node.connect();
   client.send(["SET", "a", 1], ["SET", "b", 1]);
-  node.kv.evaluator.following();
+  node.kv.evaluator.leadership.following();
   client.send(["SET", "c", 1]);
   expect(node.server.accounting.errors.byCode.get("TRYAGAIN")).toBe(3);
 });
@@ -109,8 +109,8 @@ test("the duration of a command includes the time to load its rows", () => {
   const node = new RedisNode();
   const client = node.connect();
   client.call("SET", "a", 1);
-  node.kv.evaluator.following();
-  node.kv.evaluator.leading(node.kv.group.term);
+  node.kv.evaluator.leadership.following();
+  node.kv.evaluator.leadership.leading(node.kv.group.term);
   node.isInMemory = () => false;
   client.send(["GET", "a"]);
   node.advance(25);

@@ -311,7 +311,7 @@ describe("MONITOR", () => {
     const monitor = monitored(node);
     node.client().send("SET a 1");
     node.endTurn();
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     node.endTurn();
     expect(shown(monitor)).toEqual([]);
   });

@@ -126,7 +126,7 @@ test("messages that wait for a commit take limited memory, and are dropped if th
   expect(broadcasts.statistics.droppedTotal).toBe(2);
 
   broadcasts.send(large, write());
-  node.evaluator.following();
+  node.evaluator.leadership.following();
   node.settle();
   expect(sent).toHaveLength(4);
 });

@@ -9,7 +9,7 @@ const MIB = 1024 * KIB;
 
 /** Empties the row cache. From now on, every row that storage holds has to be loaded from the disk. */
 function makeCold(node: RedisNode): void {
-  node.kv.evaluator.following();
+  node.kv.evaluator.leadership.following();
   node.kv.lead(node.kv.group.term + 1);
   node.isInMemory = () => false;
 }

@@ -15,7 +15,7 @@ describe("a lost reply", () => {
     const client = node.client();
     client.send("SET a 1", command);
     node.endTurn();
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     expect(client.text()).toMatch(/^-UNKNOWN /);
     expect(client.socket.ended).toBe(true);
   });
@@ -30,7 +30,7 @@ describe("a lost reply", () => {
       client.send("MULTI", "SET a 1", command);
       client.send("EXEC");
       node.endTurn();
-      node.evaluator.following();
+      node.evaluator.leadership.following();
       node.endTurn();
       expect(client.replies().at(-1)).toMatch(/^-UNKNOWN /);
       expect(client.socket.ended).toBe(ends);
@@ -43,7 +43,7 @@ describe("a lost reply", () => {
     client.send("SELECT 2", "SET a 1", "PING", "GET a", "CLIENT GETNAME");
     client.replies();
     node.endTurn();
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     expect(client.socket.ended).toBe(false);
     node.lead(2);
     client.send("CLIENT INFO");
@@ -57,7 +57,7 @@ test("a lost reply that the client did not want causes no error", () => {
   client.send("CLIENT REPLY OFF");
   client.send("SET a 1", "GET a");
   node.endTurn();
-  node.evaluator.following();
+  node.evaluator.leadership.following();
   expect([client.text(), client.socket.ended]).toEqual(["", false]);
 });
 

@@ -241,7 +241,7 @@ describe("a reply in parts", () => {
     node.evaluator.beginLatest().fixTime();
     held.ends[0]!("$1\r\nb\r\n", node.evaluator.finish());
     node.propose();
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     // … and the second one finds that it can no longer log the time.
     held.ends[1]!("$1\r\nb\r\n", effectsNotProposed);
     for (const client of [one, other]) {

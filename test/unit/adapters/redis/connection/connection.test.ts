@@ -138,7 +138,7 @@ describe("after leadership is lost", () => {
     client.send("SET c 1", "GET a");
     node.commit(first);
     expect(client.replies()).toEqual(["OK"]);
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     expect(client.replies()).toEqual([UNKNOWN, UNKNOWN, UNKNOWN, TRY_AGAIN, TRY_AGAIN]);
     client.send("SET d 1", "GET a", "PING");
     expect(client.replies()).toEqual([TRY_AGAIN, TRY_AGAIN, "PONG"]);
@@ -151,7 +151,7 @@ describe("after leadership is lost", () => {
     node.propose();
     reader.send("INCR b", "GET a");
     node.propose();
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     expect(writer.replies()).toEqual([UNKNOWN]);
     expect(reader.replies()).toEqual([UNKNOWN, UNKNOWN]);
   });
@@ -180,7 +180,7 @@ describe("after leadership is lost", () => {
     node.propose();
     held.write[0]!("*2\r\n$1\r\nx\r\n");
     expect(client.text()).toBe("");
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     expect(client.replies()).toEqual([UNKNOWN]);
     held.ends[0]!("$1\r\ny\r\n");
     expect(client.replies()).toEqual([["x", "y"], "PONG"]);
@@ -191,7 +191,7 @@ describe("after leadership is lost", () => {
     const client = node.client();
     client.send("SET n 0", ...Array.from({ length: 400 }, () => "INCR n"));
     expect(client.socket.paused).toBe(true);
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     for (let round = 0; round < 10; round++) node.endTurn();
     expect(client.replies()).toHaveLength(401);
     expect(client.socket.paused).toBe(false);
@@ -206,7 +206,7 @@ describe("after leadership is lost", () => {
     node.evaluator.waitFor(node.evaluator.finish(), waiter);
     node.propose();
     expect(told).toEqual([]);
-    node.evaluator.following();
+    node.evaluator.leadership.following();
     expect(told).toEqual(["lost"]);
   });
 });

@@ -25,7 +25,7 @@ function coldStreams(): RedisNode {
     client.pipeline(...ids.map((id) => ["XADD", key, id, "f", "v".repeat(50)]));
     client.pipeline(["XDEL", key, ...ids.slice(ENTRIES)], ["XGROUP", "CREATE", key, "g", ENTRIES]);
   }
-  node.kv.evaluator.following();
+  node.kv.evaluator.leadership.following();
   node.kv.lead(node.kv.group.term + 1);
   node.isInMemory = () => false;
   return node;
@@ -89,7 +89,7 @@ test("a wait that ends just when leadership is lost does not affect the client's
   const id = client.call("CLIENT", "ID") as number;
   client.send(["BLPOP", "l", 0]);
   node.turn();
-  node.kv.evaluator.following();
+  node.kv.evaluator.leadership.following();
   other.send(["CLIENT", "UNBLOCK", id]);
   node.kv.lead(node.kv.group.term + 1);
   node.turn();

@@ -21,7 +21,7 @@ test("after a lost leadership, a write is reported as unknown or as not run", ()
   client.send("SET a 1");
   node.propose();
   client.send("SET b 1");
-  node.evaluator.following();
+  node.evaluator.leadership.following();
   const texts = [
     "UNKNOWN outcome unknown: leadership was lost or the disk failed before the command was committed. It may or may not take effect, so check the data before you send it again",
     "TRYAGAIN This node is not the leader at present. The command was not run, so send it again",

@@ -279,7 +279,7 @@ describe("WATCH", () => {
   test("a change of leadership aborts transactions that watch keys", () => {
     const { it, client } = node();
     client.call("WATCH", "k");
-    it.kv.evaluator.following();
+    it.kv.evaluator.leadership.following();
     it.kv.lead(2);
     expect(client.pipeline(["MULTI"], ["PING"], ["EXEC"])[2]).toBe(null);
   });
@@ -369,7 +369,7 @@ describe("a long EXEC", () => {
     const { it, client } = node();
     client.call("HSET", "h", "f", "v");
     // The change of leadership empties the row cache.
-    it.kv.evaluator.following();
+    it.kv.evaluator.leadership.following();
     it.kv.lead(2);
     it.isInMemory = () => false;
     client.send(
@@ -393,7 +393,7 @@ describe("a long EXEC", () => {
     client.send(["MULTI"], ...many(300), ["DEBUG", "SLEEP", 1], ["EXEC"], ["PING"]);
     it.kv.endTurn();
     expect(it.kv.evaluator.busy).toBe(true);
-    it.kv.evaluator.following();
+    it.kv.evaluator.leadership.following();
     it.kv.lead(2);
     const replies = [];
     for (let turn = 0; turn < 50; turn++) {

@@ -105,11 +105,11 @@ test("when the leader has refused a command, it refuses all later ones until tha
   const follower = cluster.connect(2);
   follower.call("SET", "x", 0);
   // Node 1 begins a handover that fails. It refuses SET x 1, and leads again before SET x 2 arrives.
-  evaluator.yielding();
+  evaluator.leadership.yielding();
   follower.send("SET", "x", 1);
   cluster.hop();
   expect(evaluator.available).toBe(false);
-  evaluator.leading(host.group.status.term);
+  evaluator.leadership.leading(host.group.status.term);
   follower.send("SET", "x", 2);
   cluster.hop();
   expect(later(cluster, follower)).toEqual([["OK", "OK"]]);
@@ -272,7 +272,7 @@ test("commands whose batch was never proposed are sent again, and earlier ones a
   host.scheduler.endTurn();
   follower.sendAll(["APPEND", "x", "c"], ["APPEND", "x", "d"]);
   cluster.hop();
-  evaluator.following();
+  evaluator.leadership.following();
   cluster.lead(3);
   expect(later(cluster, follower)).toEqual([[2, 3, 4]]);
   expect(follower.call("GET", "x")).toBe("abcd");

@@ -136,7 +136,7 @@ test("a long write that is lost or refused causes no events", () => {
   expect(client.replies().pop()).toMatch(/^-/);
   expect(told(listener)).toEqual([]);
   client.send("SET c 1", `SET a ${LONG}`);
-  node.evaluator.following();
+  node.evaluator.leadership.following();
   node.settle();
   node.scheduler.pass(1);
   expect(told(listener)).toEqual([]);

@@ -153,7 +153,7 @@ test("an event is sent when its write is committed, and never if the write is lo
   expect(told(listener)).toEqual(["set a"]);
   client.send("SET b 1");
   node.endTurn();
-  node.evaluator.following();
+  node.evaluator.leadership.following();
   node.endTurn();
   expect(told(listener)).toEqual([]);
 });

@@ -87,7 +87,7 @@ test("a message after a lost write is not sent, and other messages keep their pl
   publisher.send("PUBLISH c true");
   client.send("SET mine 2");
   node.endTurn();
-  node.evaluator.following();
+  node.evaluator.leadership.following();
   node.endTurn();
   const replies = client.text();
   expect(replies).not.toContain("falsehood");
@@ -260,7 +260,7 @@ test("a message that waits for the end of a reply is dropped if the write before
   const publisher = node.client();
   publisher.send("PUBLISH c true", "SET a 1", "PUBLISH c falsehood");
   node.endTurn();
-  node.evaluator.following();
+  node.evaluator.leadership.following();
   held.ends[0]!("\r\n");
   node.endTurn();
   expect(client.text()).toBe("+part\r\n>3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$4\r\ntrue\r\n");

@@ -63,7 +63,7 @@ test("MONITOR shows a script once, before its commands, also if it has to start 
   const node = new RedisNode();
   const [monitor, client] = [node.connect(), node.connect()];
   client.call("FUNCTION", "LOAD", LIBRARY);
-  node.kv.evaluator.following();
+  node.kv.evaluator.leadership.following();
   node.kv.lead(node.kv.group.term + 1);
   node.isInMemory = () => false;
   monitor.call("MONITOR");

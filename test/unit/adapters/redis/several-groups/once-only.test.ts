@@ -14,7 +14,7 @@ test("a forwarded write is not repeated because the group of the write before it
   const client = cluster.connect(2);
   client.sendAll(["INCR", "a"], ["INCR", "foo"]);
   cluster.hop();
-  cluster.node(1).evaluator.following();
+  cluster.node(1).evaluator.leadership.following();
   cluster.node(1).host.group.transferLeadership(3);
   cluster.pass(4 * ELECTION_MS);
   expect(client.taken()[1]).toBe(1);

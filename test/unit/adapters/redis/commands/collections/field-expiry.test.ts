@@ -174,7 +174,7 @@ describe.each(SIZES)("in a %s hash", (_, count) => {
     const hashes = new Hashes().fill(count);
     hashes.node.advance(100);
     expect(hashes.ask("HKEYS h")).toEqual(["kept"]);
-    hashes.node.kv.evaluator.following();
+    hashes.node.kv.evaluator.leadership.following();
     hashes.node.kv.clock.wall -= 100;
     hashes.node.kv.lead(++hashes.node.kv.group.term);
     expect(hashes.ask("HKEYS h")).toEqual(["kept"]);

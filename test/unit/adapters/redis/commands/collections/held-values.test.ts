@@ -136,7 +136,7 @@ test.each([1, 2, 3])("a value that is held between commands stays right (seed %i
     for (const each of [node, reference]) each.advance(7);
     if (round % 3 === 2) {
       node.turn();
-      node.kv.evaluator.following();
+      node.kv.evaluator.leadership.following();
       node.kv.lead(node.kv.group.term + 1);
     }
     expect(client.pipeline(...contents())).toEqual(compared.pipeline(...contents()));

@@ -24,7 +24,7 @@ function scene(...setup: Words[]): { node: RedisNode; client: CommandClient; ran
 }
 
 function restarted({ kv }: RedisNode): CommandClient {
-  kv.evaluator.following();
+  kv.evaluator.leadership.following();
   kv.storage.crash(new SeededRandom(1), { unsynced: "lost" });
   return new RedisNode({ disk: kv.disk }).connect();
 }

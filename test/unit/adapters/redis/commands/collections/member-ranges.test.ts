@@ -27,7 +27,7 @@ test("a large set is searched, also if its rows are not in memory", () => {
   const member = (at: number): string => `m${String(at).padStart(5, "0")}`;
   client.call("ZADD", "z", ...Array.from({ length: 5000 }, (_, at) => [at >> 1, member(at)]).flat());
   expect(client.call("ZLEXCOUNT", "z", `(${member(100)}`, `[${member(4000)}`)).toBe(3900);
-  node.kv.evaluator.following();
+  node.kv.evaluator.leadership.following();
   node.kv.lead(node.kv.group.term + 1);
   node.isInMemory = () => false;
   client.send(["ZRANGEBYLEX", "z", `[${member(3333)}`, `(${member(3335)}`]);

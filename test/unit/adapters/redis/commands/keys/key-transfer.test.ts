@@ -240,7 +240,7 @@ function expectNothingHappened(client: CommandClient): void {
 test("a rename that loses leadership leaves the old value, and its garbage is reclaimed", () => {
   const { node, client, staged } = interrupted();
   expect(staged).toBeGreaterThan(0);
-  node.kv.evaluator.following();
+  node.kv.evaluator.leadership.following();
   expect(client.taken()).toEqual([expect.stringMatching(/^(TRYAGAIN|UNKNOWN)/)]);
   node.kv.lead(node.kv.group.term + 1);
   const other = node.connect();

@@ -108,7 +108,7 @@ test("a SCAN cursor is valid on other connections and after a change of leadersh
   const first = node.connect();
   first.pipeline(...Array.from({ length: 40 }, (_, i) => ["SET", `k${i}`, "x"]));
   const begun = page(first.call("SCAN", 0, "COUNT", 15));
-  node.kv.evaluator.following();
+  node.kv.evaluator.leadership.following();
   node.kv.lead(2);
   const found = [...begun.keys];
   for (let { cursor } = begun; cursor !== "0";) {

@@ -203,7 +203,7 @@ test("a committed swap survives a kill, and a lost one has no effect", () => {
   const client = node.connect();
   client.pipeline(["SET", "a", 1], ["SWAPDB", 0, 9]);
   client.send(["SWAPDB", 9, 0], ["GET", "a"]);
-  node.kv.evaluator.following();
+  node.kv.evaluator.leadership.following();
   node.kv.storage.crash(new SeededRandom(1), { unsynced: "lost" });
   const again = new RedisNode({ disk: node.kv.disk }).connect();
   expect(again.pipeline(["GET", "a"], ["SELECT", 9], ["GET", "a"])).toEqual([null, "OK", "1"]);

@@ -189,7 +189,7 @@ test("a change of leadership, a swap or a flush makes the old measurement invali
     Array.from({ length: 3000 }, (_, i) => `k${i}`),
   );
   draws(client, 100);
-  node.kv.evaluator.following();
+  node.kv.evaluator.leadership.following();
   node.kv.lead(node.kv.group.term + 1);
   const other = node.connect();
   set(

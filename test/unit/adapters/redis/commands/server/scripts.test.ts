@@ -18,7 +18,7 @@ test("a script whose rows are not in memory starts again, and its effects happen
   const client = node.connect();
   client.call("MSET", "a", 1, "b", 10);
   // This empties the row cache. From now on, rows have to be loaded.
-  node.kv.evaluator.following();
+  node.kv.evaluator.leadership.following();
   node.kv.lead(node.kv.group.term + 1);
   node.isInMemory = () => false;
   const script = "local a = redis.call('INCR', 'a') return {a, redis.call('INCRBY', 'b', a)}";
@@ -50,7 +50,7 @@ test.each(["alone", "in a transaction"])(
     });
     for (let turns = 0, isAnswered = false; !isAnswered; turns++) {
       other.call("DEL", "found", "busy");
-      node.kv.evaluator.following();
+      node.kv.evaluator.leadership.following();
       node.kv.lead(node.kv.group.term + 1);
       const client = node.connect();
       if (place === "alone") client.send(["EVAL", script, 0]);

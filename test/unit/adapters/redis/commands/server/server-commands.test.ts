@@ -81,7 +81,7 @@ test("INFO returns the requested sections with correct figures", () => {
 test("INFO works without leadership, and data commands are refused as not run", () => {
   const node = new RedisNode();
   const client = node.connect();
-  node.kv.evaluator.following();
+  node.kv.evaluator.leadership.following();
   expect(String(client.call("INFO"))).toContain("role:slave");
   expect(client.call("DBSIZE")).toMatch(/^TRYAGAIN /);
   expect(client.call("SET", "a", "b")).toMatch(/^TRYAGAIN /);

@@ -1,17 +1,21 @@
-// The life of an evaluation: where its effects begin in the open batch, how they are taken back, and its announcements.
-import type { ReadTier } from "../storage/index";
-import type { Batch, ChangeListener } from "./batches/batch";
-import { HeldChanges } from "./batches/held-changes";
-import type { Holding } from "./batches/held-changes";
-import type { ReleaseSource } from "./batches/release";
-import type { EvaluatorLimits, EvaluatorOptions } from "./evaluator-options";
-import { CapturedChanges } from "./feeds/captured-changes";
-import type { GroupFeeds } from "./feeds/group-feeds";
-import type { HybridClock } from "./hybrid-clock";
-import type { Announcement } from "./reader";
-import { SessionReads } from "./session-reads";
-import type { ReadScope } from "./session-reads";
-import type { Rewrites } from "./values/rewrites";
+// The effects of one evaluation: where they begin in the open batch, which of them are held (batches/held-changes.ts), how they are taken back, and
+// what is announced when they stay.
+import type { ByteString } from "../../base/index";
+import { Space, ValueType, changedHeader } from "../../storage/index";
+import type { ValueHeader } from "../../storage/index";
+import type { Batch, ChangeListener } from "../batches/batch";
+import { HELD_REST_MAX_BYTES, HeldChanges } from "../batches/held-changes";
+import type { Holding } from "../batches/held-changes";
+import type { ReleaseSource } from "../batches/release";
+import type { Databases } from "../databases";
+import type { EvaluatorLimits, EvaluatorOptions } from "../evaluator-options";
+import { CapturedChanges } from "../feeds/captured-changes";
+import type { GroupFeeds } from "../feeds/group-feeds";
+import type { Announcement } from "../reader";
+import { HeaderRow } from "../rows/header-row";
+import type { Overlay } from "../rows/overlay";
+import { overlaps } from "../values/run-table";
+import type { SessionView } from "./view";
 
 /** A position within an evaluation, for `rollbackTo`. */
 export interface Savepoint {
@@ -25,53 +29,54 @@ export interface Savepoint {
   readonly held: number;
   readonly captured: number;
   /** The positions in the further groups of a spanning session. */
-  readonly guests: readonly Savepoint[] | undefined;
+  readonly others: readonly Savepoint[] | undefined;
 }
 
-/** The parts of the evaluator that a session uses. The evaluator owns them. */
-export interface EffectScope extends ReadScope {
-  readonly options: Pick<EvaluatorOptions, "claimAllKeys" | "isVoid">;
+/** The parts of the evaluator that effects use. */
+export interface EffectScope {
+  readonly overlay: Overlay;
+  readonly databases: Databases;
+  readonly options: Pick<EvaluatorOptions, "isVoid">;
   readonly limits: Pick<EvaluatorLimits, "maxEffectsBytes">;
-  readonly hlc: HybridClock;
-  readonly memory: { readonly rewrites: Rewrites };
   readonly feeds: GroupFeeds;
   readonly events: { readonly wantsCreated: boolean } | undefined;
 }
 
-export abstract class SessionEffects<Scope extends EffectScope> extends SessionReads<Scope> {
-  protected readonly hlc: HybridClock;
-  /** The group may enter the next era during a long write. */
-  private eraMs = 0;
-  protected batch: Batch;
+export class Effects {
+  private readonly overlay: Overlay;
+  batch: Batch;
   private markLength = 0;
-  protected markCount = 0;
+  markCount = 0;
   private markDatabases = 0;
   private markWaiters = 0;
   private markRequired = false;
-  protected hasTooLargeValue = false;
+  hasTooLargeValue = false;
   /** "nothing" from the moment at which this evaluation needs all headers in the batch. */
-  protected holding: Holding = "nothing";
+  holding: Holding = "nothing";
   /** The held changes of the open batch, if it has some and this evaluation uses them. */
-  protected held: HeldChanges | undefined = undefined;
+  held: HeldChanges | undefined = undefined;
   private readonly announcements: Announcement[] = [];
   /** The session that makes this one's announcements. They keep their order over all groups of a command. */
-  private host: SessionEffects<EffectScope> = this;
+  host: Effects = this;
   /** Expired keys that this evaluation deleted. */
   expiredKeys = 0;
   /** The changes of this evaluation that feeds want. undefined while there is no feed. */
   captured: CapturedChanges | undefined = undefined;
   private lastCaptured: CapturedChanges | undefined = undefined;
 
-  constructor(scope: Scope) {
-    super(scope);
-    this.hlc = scope.hlc;
+  /** Watches hear of every change of a held header. So one that they must not hear of is not held. */
+  private isWatched = true;
+
+  constructor(
+    private readonly scope: EffectScope,
+    private readonly view: SessionView,
+  ) {
+    this.overlay = scope.overlay;
     this.batch = scope.overlay.open;
   }
 
-  /** `nowMs` must not be before that of the last evaluation.  */
-  begin(committed: boolean, tier: ReadTier, nowMs: number, holding: Holding = "nothing"): void {
-    this.beginReading(committed, tier, nowMs);
-    this.eraMs = this.hlc.eraMs;
+  begin(holding: Holding): void {
+    const { committed } = this.view;
     // Events of new keys ask the overlay.
     this.holding = committed || this.scope.events?.wantsCreated === true ? "nothing" : holding;
     this.held = undefined;
@@ -93,7 +98,7 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
     if (this.announcements.length > 0) this.announcements.length = 0;
   }
 
-  protected beginCapture(): CapturedChanges {
+  beginCapture(): CapturedChanges {
     const { feeds } = this.scope;
     this.lastCaptured ??= new CapturedChanges(feeds, (database, key) => {
       const held = this.held?.find(database, key)?.header;
@@ -104,37 +109,33 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
     return this.captured;
   }
 
-  /** A command begins. Feeds report its changes as this event. */
-  nameChanges(event: string): void {
-    this.captured?.beginCommand(event);
-  }
-
-  protected beginHolding(): HeldChanges {
+  beginHolding(): HeldChanges {
     this.held ??= new HeldChanges(this.batch, this.overlay.cache.nodes);
     this.batch.held = this.held;
     return this.held;
   }
 
+  /** Keeps a header that was read, so that the batch's later commands need not decode it again. Returns it in a form that lasts. */
+  keep(database: number, userKey: ByteString, row: ValueHeader): ValueHeader {
+    // An empty batch may stay open for ever, and would keep the memory.
+    if (this.batch.isEmpty || restBytesOf(row) > HELD_REST_MAX_BYTES) return row;
+    const changes = this.beginHolding();
+    const held = changes.find(database, userKey) ?? changes.add(database, userKey);
+    if (held === undefined) return row;
+    const header = lasting(row);
+    changes.keep(held, header, this.view.observedSequence);
+    return header;
+  }
+
   /** Call this before anything that reads or changes headers without naming their keys. */
-  protected releaseAll(): void {
+  releaseAll(): void {
     this.held?.releaseHeaders();
     this.held?.releaseNodes(() => true);
     this.holding = "nothing";
   }
 
-  /** Begins to take part in the evaluation of another group. */
-  beginAsGuest(host: SessionEffects<EffectScope>): void {
-    this.begin(host.committed, host.tier, host.nowMs, this.locks.count === 0 ? host.holding : "nothing");
-    this.host = host;
-    if (host.captured !== undefined) this.nameChanges(host.captured.event);
-  }
-
-  /** `nowMs` as the milliseconds of a timestamp. Compare this with versions and commit times. */
-  get stampMs(): number {
-    return this.eraMs + this.nowMs;
-  }
-
-  protected mark(): void {
+  /** Also call this when the open batch was sealed in the middle of a long write, which goes on in the next batch. */
+  mark(): void {
     const batch = this.overlay.open;
     this.batch = batch;
     this.markLength = batch.length;
@@ -146,7 +147,7 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
 
   get hasWritten(): boolean {
     const { batch } = this;
-    if (this.committed) return false;
+    if (this.view.committed) return false;
     return (
       batch.operationCount !== this.markCount ||
       batch.required !== this.markRequired ||
@@ -160,16 +161,6 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
     return !this.hasTooLargeValue && this.batch.length - this.markLength <= this.scope.limits.maxEffectsBytes;
   }
 
-  /** False in the committed view. A reading command that needs to write then returns `inLatestView()`. */
-  get mayWrite(): boolean {
-    return !this.committed;
-  }
-
-  /** The open batch was sealed in the middle of a long write, which goes on in the next batch. */
-  staged(): void {
-    this.mark();
-  }
-
   /**
    * Tells the listener of every key that this evaluation changes, and of new maps of databases.
    */
@@ -181,8 +172,8 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
 
   rollback(): void {
     this.announcements.length = 0;
-    this.observedSequence = 0;
-    if (this.committed) return;
+    this.view.observedSequence = 0;
+    if (this.view.committed) return;
     const batch = this.batch;
     this.held?.rollback(0, batch.length !== this.markLength);
     if (batch.length !== this.markLength) this.overlay.rollback(this.markLength, this.markCount);
@@ -212,7 +203,7 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
    * Marks a position, so that the effects of one command among several can be taken back. A mark is void after the next
    * stage.
    */
-  savepoint(guests?: readonly Savepoint[]): Savepoint {
+  savepoint(others?: readonly Savepoint[]): Savepoint {
     const { batch } = this;
     return {
       length: batch.length,
@@ -221,17 +212,17 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
       waiters: batch.waiters.length,
       required: batch.required,
       announcements: this.announcements.length,
-      observedSequence: this.observedSequence,
+      observedSequence: this.view.observedSequence,
       held: this.held === undefined ? 0 : this.held.mark,
       captured: this.captured === undefined ? 0 : this.captured.mark(),
-      guests,
+      others,
     };
   }
 
   rollbackTo(savepoint: Savepoint): void {
     const { length, count, databases, waiters, required, announcements } = savepoint;
     const { batch } = this;
-    this.observedSequence = savepoint.observedSequence;
+    this.view.observedSequence = savepoint.observedSequence;
     this.announcements.length = announcements;
     this.held?.rollback(savepoint.held, batch.length !== length);
     if (batch.length !== length) this.overlay.rollback(length, count);
@@ -248,4 +239,65 @@ export abstract class SessionEffects<Scope extends EffectScope> extends SessionR
   announce(announcement: Announcement): void {
     this.host.announcements.push(announcement);
   }
+
+  /** Runs `write`. Its changes do not fail a transaction that watches the key. */
+  withoutWatches(write: () => void): void {
+    const { isWatched } = this;
+    this.isWatched = false;
+    try {
+      this.batch.withoutWatches(write);
+    } finally {
+      this.isWatched = isWatched;
+    }
+  }
+
+  /** null deletes the header. */
+  writeHeader(database: number, userKey: ByteString, header: ValueHeader | null): void {
+    const { batch, holding } = this;
+    this.captured?.header(database, userKey, header);
+    let held = this.held?.find(database, userKey);
+    const isWanted =
+      holding === "all" || held !== undefined || (header !== null && header.type !== ValueType.string);
+    if (
+      holding !== "nothing" &&
+      isWanted &&
+      this.isWatched &&
+      (header === null || restBytesOf(header) <= HELD_REST_MAX_BYTES)
+    ) {
+      const changes = this.beginHolding();
+      held ??= changes.add(database, userKey);
+      if (held !== undefined) return changes.change(held, header && lasting(header));
+    }
+    if (held !== undefined) this.held?.release(held);
+    if (header === null) batch.deleteHeader(database, userKey);
+    else batch.putHeader(database, userKey, header);
+  }
+
+  /** Call this before the header is read or written as bytes. */
+  releaseHeader(database: number, userKey: ByteString): void {
+    const held = this.held?.find(database, userKey);
+    if (held !== undefined) this.held?.release(held);
+  }
+
+  /** Call this before a row is written by its logical key. Commands that hold anything write the nodes of a live tree only by `putNode`. */
+  beforeRow(key: ByteString): void {
+    const space = key.charCodeAt(0);
+    if (space === Space.header) this.releaseAll();
+    else if (space === Space.element && this.holding === "nothing") this.overlay.cache.nodes.forget(key);
+  }
+
+  /** Call this before the rows in [lower, upper) are read or deleted. */
+  beforeRange(lower: ByteString, upper: ByteString): void {
+    if (lower.charCodeAt(0) === Space.header) this.releaseAll();
+    else this.held?.releaseNodes((prefix) => overlaps(prefix, lower, upper));
+  }
+}
+
+function restBytesOf(header: ValueHeader): number {
+  return header instanceof HeaderRow ? header.restEnd - header.restStart : header.rest.length;
+}
+
+/** The record of a row may be reused after this turn. */
+function lasting(header: ValueHeader): ValueHeader {
+  return header instanceof HeaderRow ? changedHeader(header, {}) : header;
 }
