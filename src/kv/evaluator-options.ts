@@ -1,6 +1,7 @@
 // How an evaluator is made: the parts that it uses, and its limits.
 import type { Clock, Scheduler } from "../base/index";
 import type { RowStorage } from "../storage/index";
+import type { LightLoad } from "./batches/light-load";
 import type { EvaluatorStatistics } from "./evaluator-statistics";
 import type { FeedList } from "./feeds/feed-list";
 import type { NodeMemory } from "./node-memory";
@@ -15,6 +16,8 @@ export interface EvaluatorOptions extends Partial<EvaluatorLimits> {
   readonly memory: NodeMemory;
   /** By default, the group has its own. */
   readonly statistics?: EvaluatorStatistics;
+  /** By default, the group has its own. */
+  readonly load?: LightLoad;
   /** Without these, the group takes part in no round. */
   readonly rounds?: RoundServices;
   /** On a standby, only `Evaluator.leadership.copy` changes rows. The effects of evaluations, such as the deletion of an expired key, are dropped. */

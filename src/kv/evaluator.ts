@@ -10,6 +10,7 @@ import type { Clock, Scheduler } from "../base/index";
 import type { GroupHandle } from "../raft/host/index";
 import type { RowStorage } from "../storage/index";
 import { Awaiting } from "./batches/awaiting";
+import { LightLoad } from "./batches/light-load";
 import { effectsNotProposed, effectsTooLarge } from "./batches/batch";
 import { firstBatch } from "./batches/batch-buffers";
 import { BatchPipeline } from "./batches/batch-pipeline";
@@ -69,7 +70,7 @@ export class Evaluator {
   /** The last batch that has deleted orphaned elements. */
   orphanSequence = 0;
   readonly overlay: Overlay;
-  readonly awaiting = new Awaiting();
+  readonly awaiting: Awaiting;
   /** The keys that clients watch between WATCH and EXEC, and those that transactions over several groups have read. */
   readonly watches = new Watches();
   /** The keys that transactions over several groups have locked. */
@@ -154,6 +155,7 @@ export class Evaluator {
     this.memory = memory;
     this.usage = memory.usage;
     this.statistics = options.statistics ?? new EvaluatorStatistics();
+    this.awaiting = new Awaiting(options.load ?? new LightLoad());
     this.hlc = new HybridClock(clock);
     this.locks = new KeyLocks(scheduler);
     // The rows of a transaction come from other nodes, and are read once.

@@ -26,6 +26,7 @@ export { LOGICAL_DATABASES, PLAIN_DATABASE, PLAIN_PHYSICAL, physicalDatabases } 
 export { effectsNotProposed, effectsTooLarge } from "./batches/batch";
 export type { Holding, RowWriter } from "./batches/held-changes";
 export { isReleased, laterOf, traceCommit, whenCommitted } from "./batches/release";
+export { LightLoad } from "./batches/light-load";
 export { awaitVerdict } from "./batches/doubt";
 export type { AwaitedBatch, ReleaseSource, ReleaseWaiter, Verdict } from "./batches/release";
 export { Run } from "./values/run";

@@ -25,16 +25,7 @@ constexpr size_t kMaxKeptBytes = 4 * kMaxBatchBytes;
 
 constexpr auto kLookInterval = std::chrono::milliseconds(1);
 constexpr int kLooksBeforeSleep = 20;
-/**
- * Under load, the thread pauses after its work, so that more entries share the next write and its report
- * (perf-reports/replication.md). There is no pause after only a few operations, or after large writes.
- */
-constexpr auto kPause = std::chrono::milliseconds(8);
-constexpr auto kLongPause = std::chrono::milliseconds(24);
-constexpr size_t kMinOperationsBeforeLongPause = 32;
 constexpr auto kHurry = std::chrono::milliseconds(100);
-constexpr size_t kMinOperationsBeforePause = 8;
-constexpr size_t kMaxBytesBeforePause = size_t{1} << 20;
 
 Status Insert(const Instances& instances, rocksdb::WriteBatch* batch) {
   rocksdb::WriteOptions options;
@@ -121,11 +112,9 @@ void ApplyThread::Stop(bool drain) {
 
 void ApplyThread::WaitForWork(std::unique_lock<std::mutex>* lock) {
   const auto has_work = [this] { return stopping_ || !targets_.empty() || !releases_.empty(); };
-  if (recent_operations_ >= kMinOperationsBeforePause && recent_bytes_ < kMaxBytesBeforePause) {
-    const auto pause = recent_operations_ < kMinOperationsBeforeLongPause ? kPause : kLongPause;
+  if (const auto pause = pacing_.NextPause(std::chrono::steady_clock::now()); pause.count() > 0) {
     wake_.wait_for(*lock, pause, [this] { return stopping_ || std::chrono::steady_clock::now() < hurries_until_; });
   }
-  recent_operations_ = recent_bytes_ = 0;
   for (int look = 0; look < kLooksBeforeSleep && !has_work(); look++) {
     wake_.wait_for(*lock, kLookInterval, [this] { return stopping_; });
   }
@@ -222,8 +211,7 @@ bool ApplyThread::Write(uint32_t group, GroupApplier* applier) {
   Add(statistics_->apply_operations, applier->collected_operations());
   Add(statistics_->apply_written_operations, written);
   Add(statistics_->apply_bytes, applier->collected_bytes());
-  recent_operations_ += applier->collected_operations();
-  recent_bytes_ += applier->collected_bytes();
+  pacing_.Applied(applier->collected_entries(), applier->collected_operations(), applier->collected_bytes());
   tallies_->Written(group);
   groups_->Applied(group, applier->record());
   std::vector<DeletedRange> ranges = applier->TakeDeletedRanges();

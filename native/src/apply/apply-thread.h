@@ -22,6 +22,7 @@
 #include <thread>
 #include <vector>
 
+#include "apply/apply-pacing.h"
 #include "apply/deleted-ranges.h"
 #include "apply/group-applier.h"
 #include "instances/instances.h"
@@ -90,9 +91,7 @@ class ApplyThread {
 
   std::map<uint32_t, std::unique_ptr<GroupApplier>> appliers_;
   rocksdb::WriteBatch batch_;
-  /** Applied since the thread last waited for work. */
-  size_t recent_operations_ = 0;
-  size_t recent_bytes_ = 0;
+  ApplyPacing pacing_;
   std::thread thread_;
 };
 

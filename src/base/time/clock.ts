@@ -32,6 +32,11 @@ export type TurnPhase = "evaluate" | "log" | "send";
 export interface Scheduler {
   /** Runs `task` once, in the given phase of this turn's end. */
   atTurnEnd(phase: TurnPhase, task: () => void): void;
+  /**
+   * Runs `task`, which handles input that the event loop has just reported. If the thread has been idle, no other input is likely
+   * to follow, and the turn may end before this returns. That saves a pass through the event loop.
+   */
+  handleInput?(task: () => void): void;
   /** Runs `task` once after `delayMs`; the returned function cancels it. */
   after(delayMs: number, task: () => void): () => void;
 }

@@ -1,7 +1,7 @@
 // The Raft groups of this node, each with its evaluator. Groups 2 and up come and go while the node runs, as the catalog says.
 import { MAX_GENERATION, generationOfReplica, replicaIdOf } from "../../base/index";
 import type { Clock, Pacer } from "../../base/index";
-import { Evaluator, Sweeper, idlePause } from "../../kv/index";
+import { Evaluator, LightLoad, Sweeper, idlePause } from "../../kv/index";
 import type {
   EvaluatorLimits,
   EvaluatorStatistics,
@@ -78,6 +78,7 @@ export class ShardGroups {
   /** Groups whose data are being deleted. */
   private readonly deleting = new Set<number>();
   private readonly idle: SharedPause;
+  private readonly load = new LightLoad();
   private isSweeping = false;
   private isExpiring = true;
 
@@ -217,7 +218,12 @@ export class ShardGroups {
     const ownClock = standby?.clockOf(clock) ?? clock;
     const shared = { storage, clock: ownClock, scheduler, memory, statistics, standby, lingerMs: LINGER_MS };
     const rounds = options.rounds.servicesOf(raft);
-    const evaluator = new Evaluator(raft, { ...shared, rounds, ...options.evaluatorOptions?.(ownClock) });
+    const evaluator = new Evaluator(raft, {
+      ...shared,
+      rounds,
+      load: this.load,
+      ...options.evaluatorOptions?.(ownClock),
+    });
     const leading = new Promise<void>((resolve) => {
       evaluator.onLeading = (term) => {
         options.leading(replica, term);

@@ -110,11 +110,11 @@ export class BatchPipeline {
     const { hlc } = this.parts;
     owner.beforeSeal?.(batch);
     owner.feeds.seal();
+    batch.sealedAtMs = this.parts.clock.monotonicMs();
     batch.maySyncInPlace = this.parts.awaiting.seal(batch);
     hlc.observe(hlc.eraMs + hlc.lastReadMs(), 0);
     batch.clockMs = hlc.ms;
     batch.clockCounter = hlc.counter;
-    batch.sealedAtMs = this.parts.clock.monotonicMs();
     owner.changeInFlight(bytesInFlight(batch));
     this.count(batch);
     this.uncommitted.push(batch);
@@ -166,6 +166,7 @@ export class BatchPipeline {
     const batch = this.uncommitted.shift()!;
     const elapsedMs = nowMs - batch.sealedAtMs;
     this.timing.committed(batch, nowMs);
+    this.parts.awaiting.load.committed(elapsedMs, batch.maySyncInPlace);
     this.unapplied.push(batch);
     this.parts.statistics.commitUs.record(elapsedMs * 1000);
     owner.onCommit?.(elapsedMs);

@@ -100,8 +100,14 @@ export class NativeSockets implements SocketGroup {
 
   // ── Input ──────────────────────────────────────────────────────────────────────────────────────────────────────────
 
-  /** Called by the addon. An event has four words: the socket, the kind of event or a chunk's slab, start, end. */
+  /** Called by the addon. */
   private readonly deliver = (count: number, ...slabs: Buffer[]): void => {
+    if (this.scheduler.handleInput === undefined) this.handle(count, slabs);
+    else this.scheduler.handleInput(() => this.handle(count, slabs));
+  };
+
+  /** An event has four words: the socket, the kind of event or a chunk's slab, start, end. */
+  private handle(count: number, slabs: readonly Buffer[]): void {
     const { events } = this;
     for (let at = 0, end = count * EVENT_WORDS; at < end; at += EVENT_WORDS) {
       const id = events[at]!;
@@ -118,7 +124,7 @@ export class NativeSockets implements SocketGroup {
         this.tell(socket, what);
       }
     }
-  };
+  }
 
   private tell(socket: NativeSocket, what: number): void {
     switch (what) {

@@ -94,6 +94,8 @@ export class Leadership {
       this.term = node.term;
       this.firstIndex = node.lastIndex;
       this.lease.begin(this.replicaId, this.configuration);
+      // Clients wait until the first entry is applied.
+      this.scope.surroundings.storage.hurryApply?.();
       return;
     }
     const wasAnnounced = this.isAnnounced;

@@ -20,10 +20,12 @@ const BUSY_LOG_BATCHES = 1;
 /**
  * Limits for syncing a log batch on this thread: it is small, and recent syncs were fast. After a sync that takes
  * longer than `LONG_SYNC_MS`, the next 16 log batches go to the log thread. This number doubles with each further slow
- * sync. Measured in perf-reports/log.md.
+ * sync. Measured in perf-reports/log.md. A single hiccup after many fast syncs does not count: shared machines have them all the time.
  */
 const MAX_AWAITED_BYTES = 64 * 1024;
 const LONG_SYNC_MS = 2;
+const HICCUP_MS = 10;
+const FAST_SYNCS_BEFORE_HICCUP = 32;
 const MIN_BATCHES_AFTER_LONG_SYNC = 16;
 const MAX_BATCHES_AFTER_LONG_SYNC = 1024;
 
@@ -40,6 +42,7 @@ export class LogBatches {
   /** Log batches left before in-place syncs resume, and how many the next slow sync will require. */
   private batchesNotAwaited = 0;
   private batchesAfterLongSync = MIN_BATCHES_AFTER_LONG_SYNC;
+  private fastSyncsInRow = 0;
 
   constructor(
     private readonly storage: Storage,
@@ -104,9 +107,12 @@ export class LogBatches {
     const startedMs = clock.monotonicMs();
     const isSynced = this.storage.submitLogInPlace(this.batch);
     this.submitted();
-    if (clock.monotonicMs() - startedMs <= LONG_SYNC_MS) {
+    const syncMs = clock.monotonicMs() - startedMs;
+    const isHiccup = syncMs <= HICCUP_MS && this.fastSyncsInRow >= FAST_SYNCS_BEFORE_HICCUP;
+    this.fastSyncsInRow = syncMs <= LONG_SYNC_MS ? this.fastSyncsInRow + 1 : 0;
+    if (syncMs <= LONG_SYNC_MS) {
       this.batchesAfterLongSync = MIN_BATCHES_AFTER_LONG_SYNC;
-    } else {
+    } else if (!isHiccup) {
       this.batchesNotAwaited = this.batchesAfterLongSync;
       this.batchesAfterLongSync = Math.min(2 * this.batchesAfterLongSync, MAX_BATCHES_AFTER_LONG_SYNC);
     }
