@@ -3,6 +3,11 @@ import { say } from "./harness/index";
 import type { Benchmark } from "./harness/index";
 
 export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
+  latency: {
+    title: "Latency and throughput, in three minutes",
+    isTool: true,
+    load: () => import("./latency/main.js"),
+  },
   redis: { title: "One node against Redis", load: () => import("./redis/main.js") },
   apps: { title: "Applications", load: () => import("./apps/main.js") },
   commands: { title: "The cost of every command", load: () => import("./commands/main.js") },
@@ -46,13 +51,24 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
   },
 };
 
-/** Returns the name of the benchmark, and the words that remain for it. */
+/** Whether the words only say where files go. */
+function choosesNoLoad(words: readonly string[]): boolean {
+  return words.every(
+    (word, at) => /^--(no-report$|(out|dir)(=|$))/.test(word) || /^--(out|dir)$/.test(words[at - 1] ?? ""),
+  );
+}
+
+/** Returns the name of the benchmark, and the words that remain for it. Without a name, the options decide. */
 export function chosenBenchmark(words: readonly string[]): readonly [string, readonly string[]] {
   const [first = "", ...rest] = words;
   if (Object.hasOwn(BENCHMARKS, first)) return [first, rest];
+  if (choosesNoLoad(words)) return ["latency", words];
   const list = Object.entries(BENCHMARKS).map(([name, { title }]) => `  ${name.padEnd(14)} ${title}`);
   const overview = `Usage: npm run bench -- [NAME] [OPTIONS]\n\n${list.join("\n")}\n`;
-  if (words.includes("--help") || words.includes("-h")) say(`${overview}\nThe default is redis:\n`);
+  if (words.includes("--help") || words.includes("-h"))
+    say(
+      `${overview}\nThe default is latency. The following options select redis instead, except for the last three:\n`,
+    );
   else if (/^[^-]/.test(first)) {
     process.stderr.write(`There is no benchmark ${JSON.stringify(first)}.\n${overview}`);
     process.exit(2);

@@ -27,7 +27,8 @@ export function percentileChart(title: string, lines: readonly Distribution[], m
     const xs = Array.from({ length }, (_, at) => 10 ** (at / POINTS_PER_DECADE));
     return { name, points: xs.map((x) => [x, latencies.percentileMs(percentileOf(x))] as const) };
   });
-  const markText = (oneIn: number): string => `${Number(percentileOf(oneIn).toFixed(4))} %`;
+  const markText = (oneIn: number): string =>
+    oneIn === 2 || Number.isInteger(Math.log10(oneIn)) ? `${Number(percentileOf(oneIn).toFixed(4))} %` : "";
   const x = { title: "percentile", isLogarithmic: true, markText };
   return lineChart({ title, x, y: LATENCY_AXIS, series, ...marks });
 }

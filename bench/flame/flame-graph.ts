@@ -66,7 +66,9 @@ function draw(frame: Frame, x: number, y: number, scale: number, total: number, 
   const box = element("rect", { x, y, width, height: ROW - 1, fill: colour(frame.name), rx: 1 });
   const tooltip = textual("title", `${frame.name} (${frame.samples} samples, ${share} %)`);
   const letters = Math.floor((width - 4) / CHARACTER);
-  const label = letters < 3 ? [] : [textElement(frame.name.slice(0, letters), x + 2, y + 12)];
+  // The colour already says that it is JavaScript.
+  const text = frame.name.replace(/^JS:/, "").slice(0, letters);
+  const label = letters < 3 ? [] : [textElement(text, x + 2, y + 12)];
   shapes.push(element("g", {}, [tooltip, box, ...label]));
   let at = x;
   for (const callee of [...frame.callees.values()].sort((one, other) => (one.name < other.name ? -1 : 1))) {
@@ -86,7 +88,7 @@ function colour(name: string): string {
   const hue = name.endsWith("_[k]")
     ? 22
     : /^(JS|LazyCompile|Function|Script|Eval|RegExp|Builtin):/.test(name)
-      ? 120
+      ? 150
       : 48;
-  return `hsl(${hue + (hash % 14) - 7}, ${60 + (hash % 20)}%, ${62 + (hash % 15)}%)`;
+  return `hsl(${hue + (hash % 14) - 7}, ${(hue === 150 ? 36 : 70) + (hash % 16)}%, ${66 + (hash % 13)}%)`;
 }

@@ -144,7 +144,9 @@ function batchMaker(
 ): () => RequestBatch {
   const random = new SeededRandom(spec.seed + 1);
   const sources = {
-    templates: requests.map((request) => requestTemplate(request.parts, request.reply, spec.valueBytes)),
+    templates: requests
+      .map((request) => requestTemplate(request.parts, request.reply, spec.valueBytes))
+      .map((template) => (spec.mayMiss === true ? { ...template, replyBytes: undefined } : template)),
     weights: requests.map((request) => request.weight),
     keys,
     keyDigits: String(spec.keys - 1).length,

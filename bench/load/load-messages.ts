@@ -27,6 +27,8 @@ export interface LoadSpec {
   /** Values compress to about half. By default, they are random bytes. */
   readonly compressible?: boolean;
   readonly keys: number;
+  /** The keys were not written before, so the size of the replies is not checked. */
+  readonly mayMiss?: boolean;
   readonly distribution: Distribution;
   readonly seed: number;
   /** Only SETs are timed, and `waitaof` adds that command to each batch of them. A batch must not mix SET and GET. */

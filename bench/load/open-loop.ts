@@ -1,11 +1,8 @@
 // Open loop: batches are due at a fixed rate. Each is sent as soon as a connection is free, and its latency counts from
 // the moment it was due. So if a server stalls, every request that became due in the meantime shows the delay.
 //
-// Node's timers have a resolution of a millisecond, which is too coarse for ten thousand requests per second. Polling
-// without a pause would take a core from the server. So the loop sleeps on a futex until the next batch is due, but at
-// most a fifth of a millisecond, because it reads no replies while it sleeps. This can make latencies slightly too
-// high, but never too low. The result also says how late batches were sent although a connection was free. One load
-// runs at a time.
+// Polling without a pause would take a core from the server. So the loop sleeps until the next batch is due, or until a reply
+// arrives. The result also says how late batches were sent although a connection was free. One load runs at a time.
 import { RingQueue } from "../../src/base/index";
 import { LatencyRecord } from "./latency-record";
 import { UNSENT } from "./latency-trace";
@@ -13,17 +10,16 @@ import type { LoadResult } from "./load-messages";
 import { nowUs } from "./loop-connections";
 import type { LoopConnection, LoopConnections } from "./loop-connections";
 import { OpenLoopSchedule } from "./open-loop-schedule";
+import { loadNap } from "./precise-nap";
+import type { Nap } from "./precise-nap";
 
-const LONGEST_NAP_US = 200;
-/** A shorter sleep costs more than it saves: the wake-up alone takes about as long. */
-const SHORTEST_NAP_US = 30;
 /** After the last due time, overdue batches may still be sent for this share of the load's duration. */
 const GRACE_SHARE = 0.5;
 
 export class OpenLoop {
   private readonly latencies = new LatencyRecord();
   private readonly lateness = new LatencyRecord();
-  private readonly futex = new Int32Array(new SharedArrayBuffer(4));
+  private nap: Nap | undefined;
   /** Free connections. The one that has waited longest comes first, so that all take part. */
   private free = new RingQueue<LoopConnection>();
   private schedule = new OpenLoopSchedule(0, 1, 0);
@@ -47,6 +43,7 @@ export class OpenLoop {
    */
   async run(seconds: number, rate: number, commands?: readonly string[]): Promise<LoadResult> {
     const { connections } = this;
+    this.nap ??= loadNap();
     connections.begin(this);
     this.latencies.reset();
     this.lateness.reset();
@@ -125,12 +122,12 @@ export class OpenLoop {
     }
   }
 
-  /** Sleeps until the next batch is due. The event loop then reads replies before the next turn. */
+  /** Sleeps until the next batch is due or a reply arrives. The event loop reads it before the next turn. */
   private readonly turn = (): void => {
     this.armed = false;
     if (this.finished === undefined) return;
-    const napUs = Math.min(LONGEST_NAP_US, this.schedule.nextDueUs - nowUs());
-    if (napUs >= SHORTEST_NAP_US) Atomics.wait(this.futex, 0, 0, napUs / 1000);
+    const napUs = Math.ceil(this.schedule.nextDueUs - nowUs());
+    if (napUs > 0 && !this.schedule.exhausted) this.nap!(napUs);
     this.proceed(nowUs());
   };
 

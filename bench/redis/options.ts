@@ -69,6 +69,7 @@ export const OPTIONS = {
     fallback: "bench",
     fallbackWith: { tiny: "tiny", values: "values" },
   },
+  standard: { meaning: "measure the standard plan; takes 35 minutes" },
   full: { meaning: "measure every combination; takes hours" },
   collections: { meaning: "measure all collections, and strings in more keys than the hot rows hold" },
   writes: { meaning: "measure a write to each type, a script, and GET from the disk" },
@@ -106,6 +107,7 @@ const LIST_OPTIONS = [
 ] as const;
 /** By their flags. Only --tiny can be combined with lists. */
 const PLANS = {
+  standard: lists.STANDARD_PLAN,
   full: lists.FULL_PLAN,
   collections: lists.COLLECTIONS_PLAN,
   writes: lists.WRITES_PLAN,
@@ -134,11 +136,15 @@ export function benchOptionsOf(given: Options): BenchOptions {
   const servers: ServerName[] =
     peers === undefined ? given.some("server", SERVER_NAMES) : ["basalt", ...peers];
   const options: BenchOptions = {
-    hasHttpApis: !hasLists && !given.has("only") && (plan ?? "full") === "full" && servers.includes("basalt"),
+    hasHttpApis:
+      !hasLists &&
+      !given.has("only") &&
+      ["standard", "full"].includes(plan ?? "standard") &&
+      servers.includes("basalt"),
     seconds: given.number("seconds", 0.05, 3600),
     warmUpSeconds: given.number("warm-up-seconds", 0, 600),
     repetitions: given.integer("repetitions", 1, 1000),
-    plan: hasLists ? [listsOf(given)] : plan === undefined ? lists.STANDARD_PLAN : PLANS[plan],
+    plan: hasLists ? [listsOf(given)] : PLANS[plan ?? "standard"],
     only: given.text("only")?.split(",") ?? [],
     keys: given.integer("keys", 1, MOST_KEYS),
     keysGiven: given.has("keys"),

@@ -82,6 +82,18 @@ test("the tiny bench measures Basalt, and redis-server beside it if that is inst
   expect(open?.openLoop).toMatchObject({ rate: 500, unsent: 0 });
 });
 
+test("the short report shows its progress, prints one screen, and writes one page", () => {
+  const out = join(directory, "reports");
+  const { status, stdout, stderr } = bench("latency", "--seconds", "1", "--out", out, "--dir", dataDir);
+  expect({ status, stderr }).toEqual({
+    status: 0,
+    stderr: expect.stringMatching(/^(\[[#.]+\] .*\n){6}$/) as unknown,
+  });
+  expect(stdout).toMatch(/three nodes[^]*BullMQ[^]*Time was short[^]*latency\.html\n$/);
+  expect([readdirSync(out), readdirSync(dataDir)]).toEqual([["latency.html"], []]);
+  expect(readFileSync(join(out, "latency.html"), "utf8")).toContain("src/adapters/redis/");
+});
+
 test("an interrupted bench stops its servers and removes their data", async () => {
   const server = redisInstalled ? "redis" : "basalt";
   const words = ["--tiny", "--seconds", "60", "--server", server, "--dir", dataDir];

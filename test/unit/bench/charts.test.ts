@@ -107,7 +107,7 @@ test("a chart by percentile ends where fewer than five requests are slower", () 
   expect(texts.filter((text) => text.endsWith("%"))).toEqual(
     expect.arrayContaining(["50 %", "99 %", "99.9 %"]),
   );
-  expect(texts).not.toContain("99.95 %");
+  expect(texts).not.toContain("99.99 %");
 });
 
 test("bars are proportional to their ratios, and the line at 1 divides their colours", () => {

@@ -2,6 +2,7 @@
 import { flameGraph } from "../../../bench/flame/flame-graph";
 import { costTable, costsOf, partOf } from "../../../bench/flame/parts";
 import { SAMPLE_US } from "../../../bench/flame/perf";
+import { foldV8Profile } from "../../../bench/flame/sampled-server";
 import { foldPerfScript, foldedText, innermost, threads } from "../../../bench/flame/stacks";
 
 const SCRIPT = `node  29/29
@@ -30,6 +31,25 @@ test("stacks are folded from the outermost frame inwards, with paths relative to
     ["rocksdb:low;[unknown]", 1],
   ]);
   expect(foldedText(stacks).split("\n")[2]).toBe("rocksdb:low;[unknown] 1");
+});
+
+test("a profile of V8 is folded without idle time", () => {
+  const frames = [
+    ["(root)", "", 0, [2, 3]],
+    ["(idle)", "", 50, []],
+    ["", "file:///home/project/build/src/kv/batch.js", 2, [4]],
+    ["flush", "", 3, []],
+  ] as const;
+  const nodes = frames.map(([functionName, url, hitCount, children], at) => ({
+    id: at + 1,
+    callFrame: { functionName, url, scriptId: "1", lineNumber: 6, columnNumber: 0 },
+    hitCount,
+    children: [...children],
+  }));
+  expect([...foldV8Profile({ nodes })]).toEqual([
+    ["JS:(anonymous) src/kv/batch.js:7", 2],
+    ["JS:(anonymous) src/kv/batch.js:7;(native code)", 3],
+  ]);
 });
 
 test("the innermost frames are listed with their share of all samples", () => {

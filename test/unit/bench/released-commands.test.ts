@@ -95,7 +95,7 @@ beforeEach(() => {
   // The real perf takes a second to show that it may record.
   writeFileSync(join(directory, "perf"), "#!/bin/sh\n", { mode: 0o755 });
   process.env["PATH"] = `${directory}:${PATH}`;
-  jest.spyOn(process.stdout, "write").mockReturnValue(true);
+  for (const stream of [process.stdout, process.stderr]) jest.spyOn(stream, "write").mockReturnValue(true);
   for (const suite of suites) jest.spyOn(suite, "prepare").mockRejectedValue(STARTED);
 });
 afterEach(() => {
@@ -135,6 +135,15 @@ test.each(RELEASED)("%s is accepted, and all its options are read", async (line)
   // This machine may lack a peer.
   const code: unknown = expect.stringMatching(/^(STARTED|NOT_INSTALLED)$/);
   expect(await begin(line)).toMatchObject({ error: { code }, unread: [] });
+});
+
+test.each([
+  ["", "latency"],
+  ["--out DIR --no-report --dir=DIR", "latency"],
+  ["--standard", "redis"],
+  ["--out DIR --seconds 1", "redis"],
+])("the options '%s' select %s", (line, name) => {
+  expect(chosenBenchmark(line.match(/\S+/g) ?? [])[0]).toBe(name);
 });
 
 test.each([

@@ -283,7 +283,10 @@ describe("an awaited batch", () => {
     node.syncMs = 5;
     expect([untilInPlace(), untilInPlace()]).toEqual([0, 16]);
     // After many fast syncs, only a second slow one counts, or a very slow one.
-    for (const [syncMs, expected] of [[5, [0, 0, 16]], [50, [0, 16, 32]]] as const) {
+    for (const [syncMs, expected] of [
+      [5, [0, 0, 16]],
+      [50, [0, 16, 32]],
+    ] as const) {
       node.syncMs = 0.3;
       Array.from({ length: 32 }, untilInPlace);
       node.syncMs = syncMs;
