@@ -153,15 +153,21 @@ test("rows that are only on disk can be read from memory after a load", async ()
   expect(node.storage.getBehind(GROUP, buffer, 4, buffer.length, "memory")).toBe(NOT_IN_MEMORY_LENGTH);
   expect(rowsOf(node.storage, GROUP, [key], "memory")).toEqual([notInMemory]);
   expect(node.storage.scan(GROUP, { ...ALL_HEADERS, upper: row("20") }, "memory")).toBe(notInMemory);
-  const values = await new Promise((resolve) =>
-    node.storage.loadMany(GROUP, [key, row("no"), row("empty")], resolve),
-  );
-  expect(values).toEqual(["value 7", null, ""]);
-  expect(node.storage.get(GROUP, key, "memory")).toBe("value 7");
-  const page = await new Promise<ScanPage>((resolve) => node.storage.loadScan(GROUP, ALL_HEADERS, resolve));
-  expect(page.keys.length).toBe(23);
-  expect(page.values).toContain(long);
-  expect(node.storage.scan(GROUP, { ...ALL_HEADERS, upper: row("20") }, "memory")).not.toBe(notInMemory);
+  const loadAndRead = async () => {
+    const values = await new Promise((resolve) =>
+      node.storage.loadMany(GROUP, [key, row("no"), row("empty")], resolve),
+    );
+    expect(values).toEqual(["value 7", null, ""]);
+    const value = node.storage.get(GROUP, key, "memory");
+    const page = await new Promise<ScanPage>((resolve) => node.storage.loadScan(GROUP, ALL_HEADERS, resolve));
+    expect(page.keys.length).toBe(23);
+    expect(page.values).toContain(long);
+    return [value, node.storage.scan(GROUP, { ...ALL_HEADERS, upper: row("20") }, "memory")];
+  };
+  // Opening starts one compaction. If that ends between a load and its read, the loaded blocks are of the old tables.
+  let reads = await loadAndRead();
+  if (reads.includes(notInMemory)) reads = await loadAndRead();
+  expect(reads).toMatchObject(["value 7", { done: true }]);
 });
 
 test("a key or bound that is longer than any row's is refused", () => {
