@@ -62,7 +62,7 @@ export const snapshot: ClusterEvent = {
   },
 };
 
-/** The leader of all shards is killed. The event begins when they all take writes again, so the chart shows the gap before it. */
+/** The leader of all shards is killed. The event begins when the requests that waited for the election are answered, so the chart shows that gap before it. */
 export const failover: ClusterEvent = {
   title: "ten seconds after a failover",
   async run({ stage, begin }) {
@@ -71,6 +71,8 @@ export const failover: ClusterEvent = {
     await sleep(BEFORE_KILL_MS);
     await leader.kill();
     await asking(stage.entrance.port, (node) => node.askAll(PROBES));
+    await stage.stopLoad();
+    await stage.startLoad();
     begin();
     await sleep(AFTER_FAILOVER_MS);
   },
