@@ -57,7 +57,7 @@ function causeIn(line: ByteString): string[] {
   return MISTAKES.filter(([form]) => form.test(line)).map(([, sentence]) => sentence);
 }
 
-interface Place {
+interface FileLine {
   readonly file: string;
   readonly number: number;
 }
@@ -67,7 +67,7 @@ function errorsOfLine(
   users: Map<ByteString, UserRules>,
   [keyword, name, ...words]: readonly ByteString[],
   defaults: RuleDefaults,
-  { file, number }: Place,
+  { file, number }: FileLine,
 ): readonly string[] {
   const place = `${file}:${number}`;
   if (trimmed(keyword!) !== "user" || name === undefined) {

@@ -21,9 +21,9 @@ export interface Edited<Result> {
 /** `depth` is the number of containers around the value. Returns undefined if the edit does not apply to it. */
 export type Edit<Result> = (value: Json, depth: number) => Steps<Edited<Result> | undefined>;
 
-interface Place<Result> {
+interface MatchNode<Result> {
   isMatch: boolean;
-  inner: Map<number, Place<Result>> | undefined;
+  inner: Map<number, MatchNode<Result>> | undefined;
   result: Result | undefined;
 }
 
@@ -43,17 +43,17 @@ export function* editMatches<Result>(
   readonly changes: number;
 }> {
   const { work } = source;
-  const newPlace = (): Place<Result> => ({ isMatch: false, inner: undefined, result: undefined });
+  const newPlace = (): MatchNode<Result> => ({ isMatch: false, inner: undefined, result: undefined });
   const top = newPlace();
-  const placeOf = ({ parent, index }: Match): Place<Result> => {
+  const placeOf = ({ parent, index }: Match): MatchNode<Result> => {
     if (parent === undefined) return top;
     const place = placeOf(parent);
-    place.inner ??= new Map<number, Place<Result>>();
+    place.inner ??= new Map<number, MatchNode<Result>>();
     const { inner } = place;
     if (!inner.has(index)) inner.set(index, newPlace());
     return inner.get(index)!;
   };
-  const places: Place<Result>[] = [];
+  const places: MatchNode<Result>[] = [];
   for (const match of matches) {
     const place = placeOf(match);
     place.isMatch = true;
@@ -77,7 +77,7 @@ class Rewriter<Result> {
     private bytes: number,
   ) {}
 
-  *rewrite(old: Json, place: Place<Result>, depth: number): Steps<Json | typeof deleted | undefined> {
+  *rewrite(old: Json, place: MatchNode<Result>, depth: number): Steps<Json | typeof deleted | undefined> {
     const { source } = this;
     const { isMatch, inner } = place;
     const changed =
@@ -98,7 +98,7 @@ class Rewriter<Result> {
 
   private *rewriteMembers(
     old: Json,
-    inner: ReadonlyMap<number, Place<Result>>,
+    inner: ReadonlyMap<number, MatchNode<Result>>,
     depth: number,
   ): Steps<Json | undefined> {
     const container = yield* this.source.open(old);

@@ -30,7 +30,7 @@ import type { Ownership } from "./ownership/ownership";
 import type { RoundMember } from "./rounds/round";
 import { RoundRecovery } from "./rounds/round-recovery";
 import { readOldHeads } from "./rounds/round-rows";
-import type { PartName, Reign } from "./rounds/round-rows";
+import type { PartName, LeaderEpoch } from "./rounds/round-rows";
 import type { PartAnswer } from "./rounds/round-services";
 import type { MarkerRuns } from "./rows/marker-runs";
 import type { Overlay } from "./rows/overlay";
@@ -95,7 +95,7 @@ export class Leadership implements GroupListener {
       new RoundRecovery({ group: raft, hlc, limits, scheduler, services, statistics, storage, views });
   }
 
-  get reign(): Reign {
+  get leaderEpoch(): LeaderEpoch {
     return { term: this.scope.leadershipTerm, sinceMs: Math.floor(this.scope.leadsSinceMs) };
   }
 
@@ -106,8 +106,8 @@ export class Leadership implements GroupListener {
   /** Tells the new leader of another group whether this group has logged its part of a round. Undefined: ask again. */
   tellOfPart(part: PartName, done: (answer: PartAnswer | undefined) => void): void {
     const { scope } = this;
-    const { term, sinceMs } = this.reign;
-    const isOwn = scope.leads && part.reign.term === term && part.reign.sinceMs === sinceMs;
+    const { term, sinceMs } = this.leaderEpoch;
+    const isOwn = scope.leads && part.leaderEpoch.term === term && part.leaderEpoch.sinceMs === sinceMs;
     if (!isOwn) return this.recovery!.tell(part, done);
     if (part.sequence <= scope.overlay.committedSequence)
       return done({ isLogged: true, clock: scope.hlc.read() });

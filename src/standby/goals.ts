@@ -15,7 +15,7 @@ export interface Break {
   readonly reason: string;
 }
 
-export interface Place {
+export interface StandbyProgress {
   readonly momentMs: number;
   /** A new shard has none. */
   readonly positions: ReadonlyMap<number, Position>;
@@ -47,7 +47,11 @@ export function firstGoal(window: ArchiveWindow, limitMs: number): Goal {
 }
 
 /** undefined if there is nothing to do. `limitMs` is a time without an era. */
-export function nextGoal(window: ArchiveWindow, place: Place, limitMs: number): Goal | Break | undefined {
+export function nextGoal(
+  window: ArchiveWindow,
+  place: StandbyProgress,
+  limitMs: number,
+): Goal | Break | undefined {
   const { spans } = window;
   const { momentMs, positions } = place;
   const wanted = newestUpTo(window, limitMs);
@@ -85,7 +89,7 @@ export function nextGoal(window: ArchiveWindow, place: Place, limitMs: number): 
 export async function breakInStore(
   files: ArchiveFiles,
   window: ArchiveWindow,
-  { groups, positions }: Place & { readonly groups: readonly number[] },
+  { groups, positions }: StandbyProgress & { readonly groups: readonly number[] },
   { span, ms }: Goal,
 ): Promise<Break | undefined> {
   for (const shard of groups.filter((each) => each in span.shards)) {
@@ -100,7 +104,7 @@ function lostFiles(shard: number): Break {
   return { reason: `The store has lost files of shard ${shard}.` };
 }
 
-function hasHistories({ shards }: Span, positions: Place["positions"]): boolean {
+function hasHistories({ shards }: Span, positions: StandbyProgress["positions"]): boolean {
   return [...positions].every(
     ([shard, { history }]) => !(shard in shards) || (shards[shard]!.history ?? 0) === history,
   );

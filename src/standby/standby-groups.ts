@@ -9,7 +9,7 @@ import type { Replica, ShardCatalog } from "../cluster/index";
 import type { GroupSession, StandbyState } from "../kv/index";
 import { FIRST_GROUP } from "../routing/index";
 import type { Storage } from "../storage/index";
-import type { Place } from "./goals";
+import type { StandbyProgress } from "./goals";
 import type { Step } from "./merged-logs";
 import type { StandbyLimits } from "./standby-limits";
 import { POSITION, readIdleTimes, writeIdleTimes } from "./standby-rows";
@@ -35,7 +35,7 @@ const IDLE_STORE_MS = 10_000;
 export const OPEN_BATCH_MS = 1000;
 const LAST_COUNTER = 0xffff;
 
-export class StandbyGroups implements Place {
+export class StandbyGroups implements StandbyProgress {
   readonly positions = new Map<number, Position>();
   readonly statistics = { stepsTotal: 0, bytesTotal: 0 };
   private readonly unfinished: UnfinishedWork;

@@ -67,12 +67,12 @@ export class UnfinishedWork {
   ofRounds(): Writes {
     const { storage } = this;
     const writes: Writes = new Map();
-    // Every part names all others, so each reign is read only once.
+    // Every part names all others, so each leader epoch is read only once.
     const lastParts = new Map<string, number>();
     const hasLogged = (part: PartName): boolean => {
-      const reign = `${part.group} ${part.reign.term} ${part.reign.sinceMs}`;
-      if (!lastParts.has(reign)) lastParts.set(reign, lastLogged(storage, part));
-      return lastParts.get(reign)! >= part.sequence;
+      const leaderEpoch = `${part.group} ${part.leaderEpoch.term} ${part.leaderEpoch.sinceMs}`;
+      if (!lastParts.has(leaderEpoch)) lastParts.set(leaderEpoch, lastLogged(storage, part));
+      return lastParts.get(leaderEpoch)! >= part.sequence;
     };
     for (const group of [...this.inRounds]) {
       const part = readPendingPart(storage, group);

@@ -22,7 +22,7 @@ export interface MemberSearchOptions extends Needs<"config" | "directory" | "isC
   readonly removed: (error: BasaltError) => void;
 }
 
-type Place = Introduction["nodes"][number];
+type KnownNode = Introduction["nodes"][number];
 
 /** The first search comes before the first election. */
 const FIRST_MS = 250;
@@ -37,7 +37,7 @@ export class MemberSearch extends Periodic {
   }
 
   /** The members to which this node is connected. */
-  get connected(): Place[] {
+  get connected(): KnownNode[] {
     const { directory, isConnected } = this.options;
     return [...directory.nodes.values()]
       .filter(({ node }) => isConnected(node))
@@ -45,7 +45,7 @@ export class MemberSearch extends Periodic {
   }
 
   /** Another node of this cluster has told where some members are. */
-  hear(places: readonly Place[]): void {
+  hear(places: readonly KnownNode[]): void {
     const { directory, dial } = this.options;
     for (const { node, incarnation, address } of places) {
       const row = directory.nodes.get(node);

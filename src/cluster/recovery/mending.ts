@@ -19,7 +19,7 @@ import { rowsBelow } from "../group-rows";
 import type { Jobs } from "../jobs/jobs";
 import { Tenure } from "../moves/tenure";
 import { settleOwners } from "./key-owners";
-import type { MEND, NewOwners, OWNERS, PLACES, Place } from "./recovery-messages";
+import type { MEND, NewOwners, OWNERS, PLACES, ShardReplicas } from "./recovery-messages";
 
 export interface MendingScope extends ClusterScope {
   readonly jobs: Pick<Jobs, "list" | "abandon">;
@@ -123,7 +123,7 @@ function markOf(attempt: string): number {
   return 2 ** 30 + (keyHashOfString(attempt) >>> 2);
 }
 
-function isValid({ shard, epoch, settledEpoch, voters, learners, leaving }: Place): boolean {
+function isValid({ shard, epoch, settledEpoch, voters, learners, leaving }: ShardReplicas): boolean {
   const ids = [...voters, ...learners, ...leaving];
   const isId = (id: number): boolean =>
     Number.isInteger(id) && id > 0 && id <= MAX_REPLICA_ID && generationOfReplica(id) <= epoch;

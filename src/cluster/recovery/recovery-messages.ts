@@ -102,6 +102,6 @@ export const FINISH = { ...ATTEMPT, dismisses: field(2, "bool", "For the leader 
 
 export type Survey = ValueOf<typeof SURVEY.fields>;
 export type Copy = ValueOf<typeof COPY.fields>;
-export type Place = ValueOf<typeof PLACE.fields>;
+export type ShardReplicas = ValueOf<typeof PLACE.fields>;
 export type Archived = ValueOf<typeof ARCHIVED.fields>;
 export type NewOwners = ValueOf<typeof NEW_OWNERS.fields>;

@@ -5,7 +5,7 @@ import type { OperationMethods } from "../administration/operations";
 import { isSameDirectory } from "./bans";
 import type { Ban } from "./bans";
 import { canElect, keptCopy } from "./copy-choice";
-import type { Copy, Place, Survey } from "./recovery-messages";
+import type { Copy, ShardReplicas, Survey } from "./recovery-messages";
 
 /** Calls an operation on a node. Rejects with a BasaltError whose code is the name of a gRPC status. */
 export type AskNode = <Name extends keyof OperationMethods>(
@@ -19,7 +19,7 @@ export interface Surveyed extends Survey {
 }
 
 export interface ShardState {
-  readonly place: Place;
+  readonly place: ShardReplicas;
   readonly copies: readonly Copy[];
   /** The leader, or else the copy that is kept. */
   readonly kept: Copy | undefined;

@@ -4,7 +4,7 @@ import { BasaltError, generationOfReplica, nodeOfReplica, replicaIdOf } from "..
 import type { Clock, SeededRandom } from "../../base/index";
 import { isSameDirectory } from "./bans";
 import { endOf } from "./copy-choice";
-import type { Copy, Place } from "./recovery-messages";
+import type { Copy, ShardReplicas } from "./recovery-messages";
 import { membersOf, nodeOfCopy, shardsOf } from "./recovery-plan";
 import type { AskNode, RecoveryPlan, ShardState, Surveyed } from "./recovery-plan";
 
@@ -197,7 +197,7 @@ export class RecoveryRun {
 export function mendedPlace(
   { place, copies, kept }: ShardState,
   survivors: readonly number[],
-): Place | undefined {
+): ShardReplicas | undefined {
   const { shard, settledEpoch, voters, learners, leaving } = place;
   const actedOn = kept?.epoch ?? 0;
   const staying = voters.filter((id) => survivors.includes(nodeOfReplica(id)));

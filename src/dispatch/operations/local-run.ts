@@ -24,7 +24,7 @@ import type { RowCount, TallyName } from "../../storage/index";
 import type { NotRunReason, Outcome } from "../outcome";
 import type { GroupCounts, Operation, RunOptions } from "./operation";
 import { OperationRows } from "./operation-rows";
-import type { Place } from "./operation-rows";
+import type { OperationSite } from "./operation-rows";
 import { onlyGroupOf } from "./targets";
 
 export interface Disks {
@@ -44,7 +44,7 @@ export interface OperationRequest<In, Out> {
 /** `spansGroups`: the operation has not run, and needs a transaction. */
 export type LocalOutcome<Out> = Outcome<Out> | { readonly kind: "spansGroups" };
 
-export interface LocalPlace extends Place {
+export interface LocalPlace extends OperationSite {
   readonly routes: Placement;
   readonly disks: Disks;
 }

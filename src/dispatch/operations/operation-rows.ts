@@ -33,7 +33,7 @@ import type { GroupCounts, Rows } from "./operation";
 const MAX_AHEAD_MS = 1000;
 
 /** Where an operation is evaluated. */
-export interface Place {
+export interface OperationSite {
   readonly evaluator: Evaluator;
   /** undefined for the evaluator of a transaction, which shows the rows of all groups. */
   readonly group: number | undefined;
@@ -55,7 +55,7 @@ export class OperationRows implements Rows {
   private commitTime: HlcTime | undefined;
 
   constructor(
-    private readonly place: Place,
+    private readonly place: OperationSite,
     private readonly session: GroupSession,
     /** Of the locks, from the first evaluation of this run. */
     private readonly lockMark: number,

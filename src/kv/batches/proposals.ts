@@ -47,9 +47,9 @@ export class Proposals {
   /** Sealed batches that are not proposed, oldest first. */
   readonly waiting = new RingQueue<Batch>();
   unended: Unended | undefined;
-  /** The rows of earlier reigns. */
+  /** The rows of earlier leader epochs. */
   oldHeads: readonly OldHead[] = [];
-  /** The partners of this reign's parts. */
+  /** The partners of this leader epoch's parts. */
   private groups: readonly number[] = [];
   private cancelLingering: (() => void) | undefined;
 
@@ -147,8 +147,8 @@ export class Proposals {
   }
 
   /**
-   * A group that has committed a part together with this reign has ended all its earlier ones, and will never ask about them. So the row of an
-   * earlier reign goes when all its partners have done that.
+   * A group that has committed a part together with this leader epoch has ended all its earlier ones, and will never ask about them. So the row of an
+   * earlier leader epoch goes when all its partners have done that.
    */
   private entryOf(ended: Part | undefined, next: Part | undefined): Batch {
     const entry = entryOf(ended, next);

@@ -10,7 +10,7 @@ import type { HybridClock } from "../hybrid-clock";
 import type { Overlay } from "../rows/overlay";
 import { Round } from "./round";
 import type { RoundBatch, RoundMember } from "./round";
-import type { PartName, Reign } from "./round-rows";
+import type { PartName, LeaderEpoch } from "./round-rows";
 
 /** The evaluator. */
 export interface RoundOwner {
@@ -18,7 +18,7 @@ export interface RoundOwner {
   readonly leadershipTerm: number;
   readonly options: Pick<EvaluatorOptions, "rounds">;
   readonly leadership: {
-    readonly reign: Reign;
+    readonly leaderEpoch: LeaderEpoch;
     /** Somebody expects the log to have the effects of every released batch. A round's batch is then released with its end. */
     readonly followsLog: boolean;
     /** Nothing more may be evaluated. */
@@ -92,7 +92,7 @@ export class GroupRounds implements RoundMember {
   }
 
   nameOf({ sequence }: RoundBatch): PartName {
-    return { group: this.parts.group.id, reign: this.owner.leadership.reign, sequence };
+    return { group: this.parts.group.id, leaderEpoch: this.owner.leadership.leaderEpoch, sequence };
   }
 
   proposePart(partners: readonly PartName[]): void {

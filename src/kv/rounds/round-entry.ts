@@ -13,7 +13,7 @@ export interface Part extends PendingPart {
 }
 
 export function newPart(
-  { reign, sequence }: PartName,
+  { leaderEpoch, sequence }: PartName,
   partners: readonly PartName[],
   operations: Buffer,
   operationCount: number,
@@ -21,10 +21,10 @@ export function newPart(
 ): Part {
   const groups = [...new Set([...earlierGroups, ...partners.map(({ group }) => group)])];
   const pieces = Math.ceil(operations.length / PIECE_BYTES);
-  return { reign, sequence, partners, groups, operations, operationCount, pieces };
+  return { leaderEpoch, sequence, partners, groups, operations, operationCount, pieces };
 }
 
-/** The effects of `ended` take effect, and `next` takes its place. Both belong to one reign. */
+/** The effects of `ended` take effect, and `next` takes its place. Both belong to one leader epoch. */
 export function entryOf(ended: Part | undefined, next: Part | undefined): Batch {
   const entry = new Batch(0, (ended?.operations.length ?? 0) + (next?.operations.length ?? 0) + HEAD_BYTES);
   if (ended !== undefined) {
@@ -33,7 +33,7 @@ export function entryOf(ended: Part | undefined, next: Part | undefined): Batch 
     if (next === undefined) putEndedHead(entry, ended);
   }
   if (next === undefined) return entry;
-  entry.put(...headRow(next.reign, next));
+  entry.put(...headRow(next.leaderEpoch, next));
   for (let number = 0; number < next.pieces; number++)
     entry.putBytes(
       pieceKey(number),
@@ -42,6 +42,6 @@ export function entryOf(ended: Part | undefined, next: Part | undefined): Batch 
   return entry;
 }
 
-function putEndedHead(entry: Batch, { groups, reign, sequence }: Part): void {
-  entry.put(...headRow(reign, { sequence, operationCount: 0, pieces: 0, partners: [], groups }));
+function putEndedHead(entry: Batch, { groups, leaderEpoch, sequence }: Part): void {
+  entry.put(...headRow(leaderEpoch, { sequence, operationCount: 0, pieces: 0, partners: [], groups }));
 }

@@ -63,7 +63,7 @@ export class RoundRecovery {
     this.term = 0;
   }
 
-  /** Answers for a part of an earlier reign. Undefined if this node does not lead. */
+  /** Answers for a part of an earlier leader epoch. Undefined if this node does not lead. */
   tell(part: PartName, done: (answer: PartAnswer | undefined) => void): void {
     const { group, hlc, storage } = this.scope;
     const { term } = this;

@@ -3,7 +3,7 @@
 import type { ByteString } from "../../base/index";
 import { numberOf } from "./words";
 
-export type Place = readonly [longitude: number, latitude: number];
+export type GeoPoint = readonly [longitude: number, latitude: number];
 
 /** The same sphere as for GEODIST. */
 const EARTH_RADIUS_METERS = 6_372_797.560856;
@@ -13,13 +13,13 @@ const RADIAN = 180 / Math.PI;
 export const METERS_OF_UNITS = { M: 1, KM: 1000, MI: 1609.34, FT: 0.3048 } as const;
 
 /** Reads "longitude,latitude". undefined if that is no place. */
-export function placeOf(text: ByteString): Place | undefined {
+export function placeOf(text: ByteString): GeoPoint | undefined {
   const [longitude = NaN, latitude = NaN, ...more] = text.trim().split(/[ ,]+/, 3).map(numberOf);
   const isPlace = Math.abs(longitude) <= 180 && Math.abs(latitude) <= MAX_LATITUDE && more.length === 0;
   return isPlace ? [longitude, latitude] : undefined;
 }
 
-export function metersBetween(one: Place, other: Place): number {
+export function metersBetween(one: GeoPoint, other: GeoPoint): number {
   const haversine = (degrees: number): number => Math.sin(degrees / RADIAN / 2) ** 2;
   const cosines = Math.cos(one[1] / RADIAN) * Math.cos(other[1] / RADIAN);
   const share = haversine(one[1] - other[1]) + cosines * haversine(one[0] - other[0]);

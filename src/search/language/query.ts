@@ -2,7 +2,7 @@
 
 import type { ByteString } from "../../base/index";
 import type { Field } from "./definition";
-import type { Place } from "./places";
+import type { GeoPoint } from "./places";
 import type { Relation, Shape } from "./shapes";
 
 /** Groups of words that mean the same. */
@@ -68,7 +68,7 @@ export interface NumberRange {
 export interface Circle {
   readonly kind: "circle";
   readonly field: Field;
-  readonly center: Place;
+  readonly center: GeoPoint;
   readonly meters: number;
 }
 

@@ -12,7 +12,7 @@ import { Invitation } from "../../kv/index";
 import type { Attempt, AwaitRequest } from "../protocol";
 import { nameOf } from "./records";
 
-interface Place {
+interface DataWaiter {
   /** The last attempt, which has found nothing. */
   readonly attempt: ByteString;
   readonly invitation: Invitation;
@@ -20,7 +20,7 @@ interface Place {
 
 export class DataWaits {
   /** By the node and the age of the transaction, which are the same whenever the command runs again. */
-  private readonly places = new Map<string, Place>();
+  private readonly places = new Map<string, DataWaiter>();
   /** The commands that wait, by their last attempts. */
   private readonly commands = new Map<ByteString, string>();
 

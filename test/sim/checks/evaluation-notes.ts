@@ -178,7 +178,7 @@ export class EvaluationNotes {
 
   private ended(spec: CommandSpec, context: CommandContext): void {
     // A command that reaches for another group is taken back, and a transaction runs it again.
-    if (isNested(spec, context) || context.connection.reachesFar || this.goesOnWaiting(context)) return;
+    if (isNested(spec, context) || context.connection.needsOtherGroups || this.goesOnWaiting(context)) return;
     const isLong = context.session === this.evaluator.longWrites.session;
     const { awaited, isClosed, caller } = context.connection as ClientLoop;
     // A stand-in that was closed takes its long write back.

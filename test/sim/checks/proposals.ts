@@ -35,7 +35,7 @@ export class Proposals {
       if (own.unended?.batch !== batch) return;
       this.note(epoch(), batch.sequence, {
         index: own.unended.index,
-        term: name.reign.term,
+        term: name.leaderEpoch.term,
         round: { partners, batch },
       });
     };

@@ -5,10 +5,10 @@ type Value = null | boolean | number | string | Value[] | { [name: string]: Valu
 type Holder = Record<string | number, Value>;
 
 /** The place of a value. The root lies in a holder of its own. */
-interface Place {
+interface ValueLocation {
   readonly holder: Holder;
   readonly key: string | number;
-  readonly outer: readonly Place[];
+  readonly outer: readonly ValueLocation[];
 }
 
 export const REFUSED = Symbol("refused");
@@ -20,21 +20,25 @@ export interface DocumentOutcome {
   readonly text: string | undefined;
 }
 
-const valueAt = ({ holder, key }: Place): Value => holder[key]!;
-const isSame = (one: Place, other: Place): boolean => one.holder === other.holder && one.key === other.key;
+const valueAt = ({ holder, key }: ValueLocation): Value => holder[key]!;
+const isSame = (one: ValueLocation, other: ValueLocation): boolean =>
+  one.holder === other.holder && one.key === other.key;
 const isObject = (value: Value | undefined): value is { [name: string]: Value } =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
-function childrenOf(place: Place): Place[] {
+function childrenOf(place: ValueLocation): ValueLocation[] {
   const value = valueAt(place);
   const keys = Array.isArray(value) ? [...value.keys()] : isObject(value) ? Object.keys(value) : [];
   return keys.map((key) => ({ holder: value as Holder, key, outer: [...place.outer, place] }));
 }
 
-const withDescendants = (place: Place): Place[] => [place, ...childrenOf(place).flatMap(withDescendants)];
+const withDescendants = (place: ValueLocation): ValueLocation[] => [
+  place,
+  ...childrenOf(place).flatMap(withDescendants),
+];
 
 /** Knows `.name`, `..name`, `[*]`, `[index]`, `[from:to]` and `[?(@>number)]`. */
-function follow(places: readonly Place[], segment: string): Place[] {
+function follow(places: readonly ValueLocation[], segment: string): ValueLocation[] {
   if (segment.startsWith("..")) return follow(places.flatMap(withDescendants), segment.slice(1));
   return places.flatMap((place) => {
     const children = childrenOf(place);
@@ -51,7 +55,7 @@ function follow(places: readonly Place[], segment: string): Place[] {
 }
 
 /** Each place once, the innermost first. */
-function insideOut(places: readonly Place[]): Place[] {
+function insideOut(places: readonly ValueLocation[]): ValueLocation[] {
   const distinct = places.filter((place, at) => places.findIndex((other) => isSame(place, other)) === at);
   return distinct.sort(
     (one, other) =>
@@ -59,7 +63,7 @@ function insideOut(places: readonly Place[]): Place[] {
   );
 }
 
-function outermost(places: readonly Place[]): Place[] {
+function outermost(places: readonly ValueLocation[]): ValueLocation[] {
   return insideOut(places).filter(
     ({ outer }) => !outer.some((around) => places.some((place) => isSame(place, around))),
   );
@@ -81,7 +85,11 @@ export function runOnDocument(
   [name, , path, ...rest]: readonly string[],
 ): DocumentOutcome {
   const segments = path!.match(/\.\.?\w+|\[[^\]]*\]/g) ?? [];
-  const root: Place = { holder: { root: JSON.parse(text ?? "null") as Value }, key: "root", outer: [] };
+  const root: ValueLocation = {
+    holder: { root: JSON.parse(text ?? "null") as Value },
+    key: "root",
+    outer: [],
+  };
   const isAssignment = name === "JSON.SET" || name === "JSON.MERGE";
   if (text === undefined && !(isAssignment && segments.length === 0 && rest[1] !== "XX")) {
     return {
@@ -97,7 +105,7 @@ export function runOnDocument(
 }
 
 function assign(
-  root: Place,
+  root: ValueLocation,
   segments: readonly string[],
   merges: boolean,
   given: string,
@@ -118,7 +126,7 @@ function assign(
   return objects.length > 0 ? "OK" : null;
 }
 
-function run(name: string, matches: readonly Place[], rest: readonly string[]): ModelReply {
+function run(name: string, matches: readonly ValueLocation[], rest: readonly string[]): ModelReply {
   if (name === "JSON.GET") return JSON.stringify(matches.map(valueAt));
   if (name === "JSON.DEL" || name === "JSON.CLEAR")
     return outermost(matches).filter(name === "JSON.DEL" ? remove : clear).length;
@@ -129,17 +137,17 @@ function run(name: string, matches: readonly Place[], rest: readonly string[]): 
   return name === "JSON.NUMINCRBY" ? JSON.stringify(replies) : replies;
 }
 
-function remove({ holder, key }: Place): boolean {
+function remove({ holder, key }: ValueLocation): boolean {
   return Array.isArray(holder) ? holder.splice(Number(key), 1).length > 0 : delete holder[key];
 }
 
-function clear(place: Place): boolean {
+function clear(place: ValueLocation): boolean {
   const old = valueAt(place);
   place.holder[place.key] = Array.isArray(old) ? [] : isObject(old) ? {} : typeof old === "number" ? 0 : old;
   return JSON.stringify(old) !== JSON.stringify(valueAt(place));
 }
 
-function change(name: string, { holder, key }: Place, rest: readonly string[]): ModelReply {
+function change(name: string, { holder, key }: ValueLocation, rest: readonly string[]): ModelReply {
   const old = holder[key]!;
   const given = rest.map((word) => JSON.parse(word) as Value);
   const [first, second] = given as [number, number];

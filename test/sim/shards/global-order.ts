@@ -58,7 +58,10 @@ export class GlobalOrder {
   /** The batch of an evaluation, and all others of its round. */
   private partsOf(order: Order): readonly Pick<Order, "epoch" | "group" | "sequence">[] {
     const partners = this.records.get(order.group)!.proposals.of(order)?.round?.partners ?? [];
-    return [order, ...partners.map(({ group, reign, sequence }) => ({ group, epoch: reign.term, sequence }))];
+    return [
+      order,
+      ...partners.map(({ group, leaderEpoch, sequence }) => ({ group, epoch: leaderEpoch.term, sequence })),
+    ];
   }
 
   /** The place of an evaluation among those of all groups. `returned` is the step in which its command returned. */

@@ -1,7 +1,7 @@
 // The parts of a live export that need no server.
 import { ChangedKeys } from "../../../src/cli/transfer/export/changed-keys";
 import { entriesIn } from "../../../src/cli/transfer/export/export-feed";
-import { markerText, placeIn } from "../../../src/cli/transfer/export/marker";
+import { markerText, checkpointIn } from "../../../src/cli/transfer/export/marker";
 import { recipientWith } from "../../../src/cli/transfer/export/redis-recipient";
 import type { Abilities } from "../../../src/cli/transfer/export/redis-recipient";
 import { EXPORT } from "./transfer-commands";
@@ -36,11 +36,11 @@ describe("the marker", () => {
       { feed, position: "0-0", uncopied: [], cursor: "0", run: "00000001", map: "3,0 4,1" },
     ],
   ])("%s is written and read", (text, place) => {
-    expect([markerText(place), placeIn(text)]).toEqual([text, place]);
+    expect([markerText(place), checkpointIn(text)]).toEqual([text, place]);
   });
 
   test.each([null, "hello", `2 ${feed} 0-0 - 0 00000001`])("%s is no place", (value) => {
-    expect(placeIn(value)).toBeUndefined();
+    expect(checkpointIn(value)).toBeUndefined();
   });
 });
 

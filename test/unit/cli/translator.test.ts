@@ -1,7 +1,7 @@
 // Tests what becomes of the commands of a source. Above all, each time to live is deferred, in the forms that all versions send.
 // test/long/moving/current-sources.test.ts compares the effects of the longer translations with those in Redis 8.
 import { deferred, deferredField, realField } from "../../../src/cli/transfer/changes/deferred-expiry";
-import { markerText, placeIn } from "../../../src/cli/transfer/changes/marker";
+import { markerText, checkpointIn } from "../../../src/cli/transfer/changes/marker";
 import { CopyOutdated, Translator } from "../../../src/cli/transfer/changes/translator";
 import { DatabaseMap } from "../../../src/cli/transfer/database-map";
 import { RdbInput, elementPages } from "../../../src/rdb/index";
@@ -104,7 +104,7 @@ test.each(["FLUSHALL", "FLUSHDB", "RESTORE-ASKING k 0 v", "TRIMSLOTS RANGES 1 0 
 test.each(["abc 5 0", "abc 5 3 2", "abc 5 0,def 70 0 fields #12ab"])(
   "the marker `%s` is read as written",
   (text) => {
-    expect(markerText(placeIn(text)!)).toBe(text);
+    expect(markerText(checkpointIn(text)!)).toBe(text);
   },
 );
 

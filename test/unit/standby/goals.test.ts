@@ -4,7 +4,7 @@ import type { ArchiveWindow, Loss, Span } from "../../../src/archive/index";
 import { fileName } from "../../../src/archive/file-names";
 import { ERA_MS } from "../../../src/base/index";
 import { breakInStore, firstGoal, nextGoal } from "../../../src/standby/goals";
-import type { Place } from "../../../src/standby/goals";
+import type { StandbyProgress } from "../../../src/standby/goals";
 import { MemoryObjects } from "../../sim/storage/memory-objects";
 
 function span(fromMs: number, toMs: number, history = 0): Span {
@@ -15,7 +15,7 @@ function windowOf(spans: readonly Span[], losses: readonly Loss[] = []): Archive
   return { cluster: "c", level: 6, spans, losses };
 }
 
-function at(momentMs: number, index = 10, history = 0): Place & { groups: number[] } {
+function at(momentMs: number, index = 10, history = 0): StandbyProgress & { groups: number[] } {
   return {
     momentMs,
     groups: [1],
@@ -24,7 +24,11 @@ function at(momentMs: number, index = 10, history = 0): Place & { groups: number
 }
 
 /** The goal's time, or the reason for a new start. */
-function next(window: ArchiveWindow, place: Place, limitMs = Infinity): number | string | undefined {
+function next(
+  window: ArchiveWindow,
+  place: StandbyProgress,
+  limitMs = Infinity,
+): number | string | undefined {
   const goal = nextGoal(window, place, limitMs);
   return goal !== undefined && "reason" in goal ? goal.reason : goal?.ms;
 }

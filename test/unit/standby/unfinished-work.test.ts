@@ -4,9 +4,9 @@ import type { Storage } from "../../../src/storage/index";
 
 test("a round over a hundred groups costs a few reads for each, not for each pair", () => {
   const groups = Array.from({ length: 100 }, (_, at) => at + 1);
-  const reign = { term: 1, sinceMs: 1 };
-  const partners = groups.map((group) => ({ group, reign, sequence: 7 }));
-  const [key, value] = headRow(reign, { sequence: 7, operationCount: 0, pieces: 1, partners, groups });
+  const leaderEpoch = { term: 1, sinceMs: 1 };
+  const partners = groups.map((group) => ({ group, leaderEpoch, sequence: 7 }));
+  const [key, value] = headRow(leaderEpoch, { sequence: 7, operationCount: 0, pieces: 1, partners, groups });
   const get = jest.fn((_group: number, wanted: string) => (wanted === key ? value : ""));
   const scan = (_group: number, { lower }: { lower: string }) =>
     key.startsWith(lower) ? { keys: [key], values: [value] } : { keys: [], values: [], done: true };

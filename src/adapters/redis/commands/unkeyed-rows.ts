@@ -3,7 +3,7 @@
 import type { Steps } from "../../../kv/index";
 import type { ContextWith } from "../table/context";
 
-export type SharedChangeContext = ContextWith<"placement" | "reachesFar", "coordinator" | "placement">;
+export type SharedChangeContext = ContextWith<"placement" | "needsOtherGroups", "coordinator" | "placement">;
 
 /** Call this before reading anything on which such a change depends. */
 export function* beforeUnkeyedChange({ session }: SharedChangeContext): Steps {
@@ -16,7 +16,7 @@ export function* beforeSharedChange(context: SharedChangeContext): Steps {
   const { connection, server } = context;
   // A second group may have been added a moment ago. A transaction waits until this node knows it.
   if (connection.placement.only !== undefined && connection.placement.isCurrent === false) {
-    connection.reachesFar = server.coordinator !== undefined;
+    connection.needsOtherGroups = server.coordinator !== undefined;
   }
   yield* beforeUnkeyedChange(context);
 }

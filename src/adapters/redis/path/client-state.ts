@@ -121,7 +121,7 @@ export class ClientState {
   /** The keys of the present command lie in several groups. */
   spansGroups = false;
   /** The present command has reached for keys of other groups. It will be taken back, and a transaction will run it again. */
-  reachesFar = false;
+  needsOtherGroups = false;
   outgrowsReply = false;
   wantedValue: WantedValue | undefined = undefined;
   stagedValue: StagedValue | undefined = undefined;

@@ -31,7 +31,7 @@ export type ChangesAnswer = { readonly all: boolean };
 
 type Answer = (head: ChangesAnswer | null, strings?: readonly ByteString[]) => void;
 
-class Feed implements KeyChangeListener {
+class KeySubscription implements KeyChangeListener {
   private strings: ByteString[] = [];
   private bytes = 0;
   private all = false;
@@ -103,7 +103,7 @@ class Listeners implements KeyChangeListener {
 }
 
 export class ChangeFeeds {
-  readonly feeds: OpenStreams<Feed>;
+  readonly feeds: OpenStreams<KeySubscription>;
   private readonly listeners = new WeakMap<Evaluator, Listeners>();
 
   constructor(
@@ -143,7 +143,7 @@ export class ChangeFeeds {
     }
     this.feeds.close(name);
     if (evaluator?.leads !== true || !opens) return answer(null);
-    const opened = new Feed(evaluator, this.scheduler, () => this.feeds.close(name));
+    const opened = new KeySubscription(evaluator, this.scheduler, () => this.feeds.close(name));
     this.feeds.keep(name, opened);
     this.listen(evaluator, opened, true);
     answer({ all: false });

@@ -1,6 +1,6 @@
 // `basalt import redis://… --follow`: copies a live source and then follows its changes, until the user switches over.
 //
-//   each master ──▶ its feed ──▶ key-loader, then stream-applier ──▶ Basalt
+//   each master ──▶ its upstream ──▶ key-loader, then stream-applier ──▶ Basalt
 //
 // When the connection to a master was interrupted, it continues where it stopped, also at a new master. If that no longer knows
 // the place, for example after a restart, the data of all masters are copied again. Basalt notes in a key how far it is, so its
@@ -12,15 +12,15 @@ import { DumpLoad, checkDump, keptIn, piecesOf } from "../dump-reading";
 import type { Pieces } from "../dump-reading";
 import type { ProgressLine } from "../../progress-line";
 import { isPassing } from "../redis-connection";
-import { receiveDumps } from "../servers/feed";
+import { receiveDumps } from "../servers/upstream";
 import { SourceServers } from "../servers/source-servers";
 import type { SourceOptions } from "../servers/source-servers";
 import type { SpillQueue } from "../spill-queue";
 import { KeyDeferral } from "./deferred-expiry";
-import { FeedGroup } from "./feed-group";
+import { Upstreams } from "./upstreams";
 import { ImportTarget } from "./import-target";
 import type { ReplacingOptions } from "./import-target";
-import type { Place } from "./marker";
+import type { ImportCheckpoint } from "./marker";
 import { StreamApplier } from "./stream-applier";
 import { CopyOutdated } from "./translator";
 
@@ -56,7 +56,7 @@ class Interrupted extends Error {}
 
 class Follower {
   private readonly target: ImportTarget;
-  private group: FeedGroup | undefined;
+  private group: Upstreams | undefined;
   /** The first attempt of a new import must reach the source, so that a mistake shows at once. */
   private isFirstAttempt = true;
   private isInterrupted = false;
@@ -127,17 +127,17 @@ class Follower {
     return text === "" ? "" : createHash("sha256").update(text).digest("hex").slice(0, 16);
   }
 
-  /** The feeds for the masters as they are now. */
-  private groupFor(servers: SourceServers): FeedGroup {
+  /** The upstreams for the masters as they are now. */
+  private groupFor(servers: SourceServers): Upstreams {
     if (this.group?.layout !== servers.layout) {
       this.group?.close();
-      this.group = new FeedGroup(servers, this.progress);
+      this.group = new Upstreams(servers, this.progress);
     }
     this.group.followMasters();
     return this.group;
   }
 
-  private newApplier(place: Place): StreamApplier {
+  private newApplier(place: ImportCheckpoint): StreamApplier {
     const { databases } = this.options.target;
     return new StreamApplier(place, { databases, warn: (sentence) => this.progress.say(sentence) });
   }
@@ -149,15 +149,15 @@ class Follower {
     try {
       await servers.refresh();
       const group = this.groupFor(servers);
-      const { feeds, layout } = group;
+      const { upstreams, layout } = group;
       await servers.checkSlotsRest(layout);
       progress.restart();
       progress.say(`Copying all data of ${servers.name}.`);
       await group.warnIfBlind();
-      const positions = await receiveDumps(feeds, progress, () => this.checkInterrupted());
+      const positions = await receiveDumps(upstreams, progress, () => this.checkInterrupted());
       this.isFirstAttempt = false;
       const dumps = [];
-      for (const { checked, queue } of feeds) {
+      for (const { checked, queue } of upstreams) {
         checked.clear();
         dumps.push(await checkDump(keptIn(checked, this.untilInterrupted(queue)), progress));
       }
@@ -166,7 +166,7 @@ class Follower {
       load = new DumpLoad(this.options.target, progress, deferral.defer);
       await load.connect();
       for (const dump of dumps) load.expect(dump);
-      for (const { checked } of feeds) await load.addDump(this.untilInterrupted(checked));
+      for (const { checked } of upstreams) await load.addDump(this.untilInterrupted(checked));
       await load.finish();
       const streams = positions.map((position) => ({ ...position, database: 0 }));
       const { refusals } = load;
@@ -181,7 +181,7 @@ class Follower {
       return undefined;
     } finally {
       load?.close();
-      for (const { checked } of this.group?.feeds ?? []) checked.clear();
+      for (const { checked } of this.group?.upstreams ?? []) checked.clear();
     }
   }
 
@@ -201,7 +201,7 @@ class Follower {
    * Applies the changes until the user ends the command, and then until Basalt has what Redis has now. Only Redis can tell what
    * that is: its last commands may still be on their way. Returns a sentence if it is not known whether all have arrived.
    */
-  private async applyUntilEnd(group: FeedGroup, applier: StreamApplier): Promise<string | undefined> {
+  private async applyUntilEnd(group: Upstreams, applier: StreamApplier): Promise<string | undefined> {
     let goals: readonly number[] | undefined;
     for (let endMs: number | undefined; ;) {
       await group.reconnect(applier);
@@ -223,7 +223,7 @@ class Follower {
   }
 
   /** `place` is undefined if no copy is complete. `doubt` says why it is not known whether all changes have arrived. */
-  private async end(place: Place | undefined, doubt?: string): Promise<boolean> {
+  private async end(place: ImportCheckpoint | undefined, doubt?: string): Promise<boolean> {
     const { progress } = this;
     if (place === undefined) {
       progress.say("The copy is not complete. Start the command again to begin anew.");

@@ -10,8 +10,8 @@ import type { ProgressLine } from "../../progress-line";
 import { connectToLeader, isPassing } from "../redis-connection";
 import type { RedisConnection } from "../redis-connection";
 import { endDeferral } from "./deferred-expiry";
-import { COPYING, MARKER, markerText, placeIn } from "./marker";
-import type { Place } from "./marker";
+import { COPYING, MARKER, markerText, checkpointIn } from "./marker";
+import type { ImportCheckpoint } from "./marker";
 import type { StreamApplier } from "./stream-applier";
 
 const RETRY_MS = 250;
@@ -54,16 +54,16 @@ export class ImportTarget {
   }
 
   /** Where an earlier run has stopped, if it has not ended regularly. */
-  async place(): Promise<Place | undefined> {
-    return this.with(async (connection) => placeIn(await connection.demand("GET", MARKER)));
+  async place(): Promise<ImportCheckpoint | undefined> {
+    return this.with(async (connection) => checkpointIn(await connection.demand("GET", MARKER)));
   }
 
-  note(place: Place): Promise<void> {
+  note(place: ImportCheckpoint): Promise<void> {
     return this.with(async (connection) => void (await connection.demand("SET", MARKER, markerText(place))));
   }
 
   /** The import has ended regularly. Keys expire from now on, and a later one begins anew. Returns false if Basalt has refused data. */
-  async finish({ defersFields, refusals }: Place): Promise<boolean> {
+  async finish({ defersFields, refusals }: ImportCheckpoint): Promise<boolean> {
     const { progress } = this;
     await this.with(async (connection) => {
       await endDeferral(connection, defersFields, (keys) => {

@@ -16,7 +16,7 @@ export interface StreamPlace extends Position {
   readonly database: number;
 }
 
-export interface Place {
+export interface ImportCheckpoint {
   /** One for each master of the source. */
   readonly streams: readonly StreamPlace[];
   /** The number of keys and commands up to here that Basalt has refused. */
@@ -27,7 +27,7 @@ export interface Place {
   readonly layout: string;
 }
 
-export function markerText({ streams, refusals, defersFields, layout }: Place): string {
+export function markerText({ streams, refusals, defersFields, layout }: ImportCheckpoint): string {
   const words = [
     streams.map(({ history, offset, database }) => `${history} ${offset} ${database}`).join(","),
   ];
@@ -37,7 +37,7 @@ export function markerText({ streams, refusals, defersFields, layout }: Place): 
   return words.join(" ");
 }
 
-export function placeIn(marker: Reply): Place | undefined {
+export function checkpointIn(marker: Reply): ImportCheckpoint | undefined {
   const match = typeof marker === "string" ? FORM.exec(marker) : null;
   if (match === null) return undefined;
   const [, places = "", refusals = 0, fields, layout = ""] = match;

@@ -18,8 +18,8 @@ import { shownName } from "../../texts";
 import type { RedisConnection, Words } from "../redis-connection";
 import { ChangeReader, cannotApply } from "./change-reader";
 import type { Change, SourceCommand } from "./change-reader";
-import { MARKER, markerText, placeIn } from "./marker";
-import type { Place } from "./marker";
+import { MARKER, markerText, checkpointIn } from "./marker";
+import type { ImportCheckpoint } from "./marker";
 import { Translator } from "./translator";
 import type { Translation, TranslatorOptions } from "./translator";
 
@@ -42,13 +42,13 @@ export class StreamApplier {
   private readonly refused = new WeakSet<SourceCommand>();
   private connection: RedisConnection | undefined;
   /** The place in the marker. */
-  applied: Place;
+  applied: ImportCheckpoint;
   /** Includes refusals that the marker does not count yet. */
   refusals: number;
   commandsApplied = 0;
 
   constructor(
-    place: Place,
+    place: ImportCheckpoint,
     private readonly options: Omit<TranslatorOptions, "isSharded">,
   ) {
     this.applied = place;
@@ -89,7 +89,7 @@ export class StreamApplier {
     await connection.demand("SELECT", 0);
     await connection.demand("WATCH", MARKER);
     // Unlike GET, this sees transactions that wait for their commit.
-    const marker = placeIn(await connection.demand("GETEX", MARKER, "PERSIST"));
+    const marker = checkpointIn(await connection.demand("GETEX", MARKER, "PERSIST"));
     if (marker !== undefined && offsetsOf(marker) === offsetsOf(this.applied)) return;
     const next = this.placeAfter(this.groups[0] ?? []);
     if (marker === undefined || offsetsOf(marker) !== offsetsOf(next)) {
@@ -118,7 +118,7 @@ export class StreamApplier {
     return group;
   }
 
-  private placeAfter(group: readonly StreamChange[]): Place {
+  private placeAfter(group: readonly StreamChange[]): ImportCheckpoint {
     const { applied, refusals, translator } = this;
     const streams = applied.streams.map((before, at) => {
       const { offset, database } = group.findLast(({ stream }) => stream === at) ?? before;
@@ -127,7 +127,7 @@ export class StreamApplier {
     return { ...applied, streams, refusals, defersFields: applied.defersFields || translator.defersFields };
   }
 
-  private finishGroup(place: Place): void {
+  private finishGroup(place: ImportCheckpoint): void {
     this.applied = place;
     this.groups.shift();
   }
@@ -217,7 +217,7 @@ export class StreamApplier {
   }
 }
 
-function offsetsOf({ streams }: Place): string {
+function offsetsOf({ streams }: ImportCheckpoint): string {
   return streams.map(({ offset }) => offset).join();
 }
 

@@ -17,8 +17,8 @@ import type { RedisAddress } from "../redis-address";
 import { RedisConnection, infoField } from "../redis-connection";
 import type { Words } from "../redis-connection";
 import { kindOfServer } from "../servers/source-servers";
-import { MARKER, markerText, placeIn } from "./marker";
-import type { Place } from "./marker";
+import { MARKER, markerText, checkpointIn } from "./marker";
+import type { ExportCheckpoint } from "./marker";
 import { abilitiesOf, recipientWith } from "./redis-recipient";
 
 /** Redis answers nobody while it restores a large value, or deletes all keys. */
@@ -73,8 +73,8 @@ export class ExportTarget {
     }
   }
 
-  get place(): Place | undefined {
-    return placeIn(this.marker);
+  get place(): ExportCheckpoint | undefined {
+    return checkpointIn(this.marker);
   }
 
   /** The marker does not count. */
@@ -93,7 +93,7 @@ export class ExportTarget {
   }
 
   /** Deletes all data. An interruption leaves an empty target, where an export begins anew. */
-  async clear(place: Place): Promise<void> {
+  async clear(place: ExportCheckpoint): Promise<void> {
     await this.deleteLibraries();
     if (!(await this.isEmpty())) await this.connection.demand("FLUSHALL");
     this.marker = markerText(place);
@@ -101,7 +101,7 @@ export class ExportTarget {
   }
 
   /** Empties the databases and notes the place, in one step. */
-  async note(place: Place, emptied: readonly number[] = []): Promise<void> {
+  async note(place: ExportCheckpoint, emptied: readonly number[] = []): Promise<void> {
     const { connection } = this;
     const text = markerText(place);
     const flushes: Words[] = [];

@@ -18,7 +18,7 @@ import { ExportReport } from "./export-report";
 import { DATABASES, ExportSource } from "./export-source";
 import { ExportTarget, checkKindOfTarget } from "./export-target";
 import type { RedisTargetOptions } from "./export-target";
-import type { Place } from "./marker";
+import type { ExportCheckpoint } from "./marker";
 import { Mirror, feedGone } from "./mirror";
 import { Omissions } from "./omissions";
 
@@ -177,7 +177,7 @@ class LiveExport {
   }
 
   /** Returns undefined if the target has no copy that can be continued. */
-  private async resume(source: ExportSource, target: ExportTarget): Promise<Place | undefined> {
+  private async resume(source: ExportSource, target: ExportTarget): Promise<ExportCheckpoint | undefined> {
     const { options, feedName } = this;
     const found = target.place;
     if (found === undefined || found.map !== options.target.databases.text) return undefined;
@@ -194,7 +194,7 @@ class LiveExport {
   }
 
   /** The feed comes first, so that it has every change that the scan misses. */
-  private async begin(source: ExportSource, target: ExportTarget): Promise<Place> {
+  private async begin(source: ExportSource, target: ExportTarget): Promise<ExportCheckpoint> {
     const { options, feedName } = this;
     const shown = shownAddress(options.target.address);
     if (!(feedName === undefined && options.mayDelete) && !(await target.isEmpty())) {

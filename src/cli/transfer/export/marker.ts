@@ -9,7 +9,7 @@ import type { Reply } from "../../../resp/index";
 export const MARKER = "basalt:export";
 const FORM = /^1 ([\w.-]+) (\d+-\d+) (-|\d+(?:,\d+)*) (\d+) (\w+)(?: ([\d, ]+))?$/;
 
-export interface Place {
+export interface ExportCheckpoint {
   /** The feed's name. A single copy has one, too, but no feed. */
   readonly feed: string;
   /** The target has all changes up to this entry, except in `uncopied`. */
@@ -24,11 +24,11 @@ export interface Place {
   readonly map: string;
 }
 
-export function markerText({ feed, position, uncopied, cursor, run, map }: Place): string {
+export function markerText({ feed, position, uncopied, cursor, run, map }: ExportCheckpoint): string {
   return `1 ${feed} ${position} ${uncopied.join(",") || "-"} ${cursor} ${run} ${map}`.trimEnd();
 }
 
-export function placeIn(marker: Reply): Place | undefined {
+export function checkpointIn(marker: Reply): ExportCheckpoint | undefined {
   const match = typeof marker === "string" ? FORM.exec(marker) : null;
   if (match === null) return undefined;
   const [, feed = "", position = "", databases = "", cursor = "", run = "", map = ""] = match;

@@ -16,7 +16,7 @@ import type { ExportReport } from "./export-report";
 import { DATABASES } from "./export-source";
 import type { ExportSource } from "./export-source";
 import type { ExportTarget } from "./export-target";
-import type { Place } from "./marker";
+import type { ExportCheckpoint } from "./marker";
 import type { Omissions } from "./omissions";
 
 /** The longest wait for the feed, and so for Ctrl-C to be noticed. */
@@ -56,7 +56,7 @@ export class Mirror {
   /** The target's marker must be that of `start`. */
   constructor(
     private readonly parts: MirrorParts,
-    private readonly start: Place,
+    private readonly start: ExportCheckpoint,
   ) {
     [this.readId, this.uncopied, this.cursor] = [start.position, start.uncopied, start.cursor];
   }
@@ -112,7 +112,7 @@ export class Mirror {
     if (source.trim(feed.trimming(position), (error) => report.cannotTrim(error))) this.trimmedId = position;
   }
 
-  private place(): Place {
+  private place(): ExportCheckpoint {
     const { uncopied, cursor } = this;
     return { ...this.start, position: this.changed.oldest ?? this.readId, uncopied, cursor };
   }

@@ -8,7 +8,7 @@ import { KeyFetcher, allKeys } from "../key-scan";
 import type { ProgressLine } from "../../progress-line";
 import { shownAddress } from "../redis-address";
 import type { RedisAddress } from "../redis-address";
-import { Feed, receiveDumps } from "./feed";
+import { Upstream, receiveDumps } from "./upstream";
 import { SourceServers } from "./source-servers";
 import type { SourceOptions } from "./source-servers";
 
@@ -44,21 +44,21 @@ export async function importLive(
 
 /** Returns false if nothing was copied, because the keys have to be fetched one by one. */
 async function copyDumps(servers: SourceServers, load: DumpLoad, progress: ProgressLine): Promise<boolean> {
-  const feeds = servers.masters.map(({ address }) => new Feed(address, servers.masters.length));
+  const upstreams = servers.masters.map(({ address }) => new Upstream(address, servers.masters.length));
   try {
-    await receiveDumps(feeds, progress);
-    for (const { link } of feeds) link?.close();
+    await receiveDumps(upstreams, progress);
+    for (const { link } of upstreams) link?.close();
     await servers.checkSlotsRest();
-    for (const { checked, queue } of feeds)
+    for (const { checked, queue } of upstreams)
       load.expect(await checkDump(keptIn(checked, piecesOf(queue)), progress));
-    for (const { checked } of feeds) await load.addDump(piecesOf(checked));
+    for (const { checked } of upstreams) await load.addDump(piecesOf(checked));
     return true;
   } catch (error) {
     if (!(error instanceof BasaltError) || !NO_DUMP.has(error.code)) throw error;
     progress.say(error.message);
     return false;
   } finally {
-    for (const feed of feeds) feed.close();
+    for (const upstream of upstreams) upstream.close();
   }
 }
 

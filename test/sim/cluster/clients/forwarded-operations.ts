@@ -85,11 +85,11 @@ export class ForwardedOperations {
     if (isUnrecorded(client)) return Array.from({ length: run.count }, unrecordedOperation);
     const link = this.originOf(process, client.id);
     assert(link !== undefined, "a command is forwarded for a client of the node");
-    const spread = client.router.pipeline["spread"];
+    const fanOut = client.router.pipeline["fanOut"];
     const start = run.isBehind ? this.sentUpTo.get(link)! : link.runningAt;
     const operations =
-      spread?.["order"]
-        .slice(spread["replied"])
+      fanOut?.["order"]
+        .slice(fanOut["replied"])
         .flatMap((each, at) => (each === run ? [link.operations[link.runningAt + at]!] : [])) ??
       link.operations.slice(start, start + run.count);
     assert(operations.length === run.count, "only commands of the client are forwarded");

@@ -26,7 +26,7 @@ test.each([
   const services = new RoundQuestions(options as unknown as RoundQuestionsOptions).servicesOf({
     id: 1,
   } as RaftGroup);
-  services.ask({ group: 2, reign: { term: 1, sinceMs: 1 }, sequence: 1 }, done);
+  services.ask({ group: 2, leaderEpoch: { term: 1, sinceMs: 1 }, sequence: 1 }, done);
   jest.advanceTimersByTime(waitMs);
   isRemoved = true;
   changes.changed();

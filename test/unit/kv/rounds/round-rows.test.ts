@@ -3,13 +3,13 @@ import { join } from "node:path";
 import { ROUND_SERVICE } from "../../../../src/cluster/index";
 import type { PartAnswer, PartName } from "../../../../src/kv/index";
 import { headRow, pieceKey, readPendingPart } from "../../../../src/kv/rounds/round-rows";
-import type { Head, Reign } from "../../../../src/kv/rounds/round-rows";
+import type { Head, LeaderEpoch } from "../../../../src/kv/rounds/round-rows";
 import { textOf, vectorsFolder } from "../../vectors";
 
 const { heads, pieces, question, answer } = JSON.parse(
   readFileSync(join(vectorsFolder(), "rounds.json"), "utf8"),
 ) as {
-  heads: { key: string; value: string; reign: Reign; head: Head }[];
+  heads: { key: string; value: string; leaderEpoch: LeaderEpoch; head: Head }[];
   pieces: { number: number; key: string }[];
   question: { bytes: string; part: PartName };
   answer: { bytes: string; answer: PartAnswer };
@@ -19,11 +19,14 @@ const storageWith = (key: string, value: string) => ({
   scan: () => ({ keys: [key], values: [value], done: true }),
 });
 
-test.each(heads)("the head $key is written and read as in its vector", ({ key, value, reign, head }) => {
-  expect(headRow(reign, head)).toEqual([textOf(key), textOf(value)]);
-  const pending = readPendingPart(storageWith(textOf(key), textOf(value)), 1);
-  expect(pending).toEqual(head.partners.length === 0 ? undefined : { ...head, reign });
-});
+test.each(heads)(
+  "the head $key is written and read as in its vector",
+  ({ key, value, leaderEpoch, head }) => {
+    expect(headRow(leaderEpoch, head)).toEqual([textOf(key), textOf(value)]);
+    const pending = readPendingPart(storageWith(textOf(key), textOf(value)), 1);
+    expect(pending).toEqual(head.partners.length === 0 ? undefined : { ...head, leaderEpoch });
+  },
+);
 
 test("a damaged head is an error, and does not pass for an ended round", () => {
   const { key, value } = heads[1]!;

@@ -7,7 +7,7 @@ import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { isWrongType } from "../lookup";
 import { wordsOf } from "../many-arguments";
-import { spreadIfBusy } from "./busy-values";
+import { convertIfBusy } from "./busy-values";
 import { presentNames, removePresent } from "./named-elements";
 
 export const ELEMENTS_A_CHUNK = 1000;
@@ -67,7 +67,7 @@ export function removeNamed(
     const found = presentNames(context.session, value, names);
     if (found === notReady) return notReady;
     removePresent(context.session, value, found);
-    if (found.size > 0) spreadIfBusy(context, value, found.size);
+    if (found.size > 0) convertIfBusy(context, value, found.size);
     return found.size;
   };
   return writeInChunks(context, 1, remove, (removed) => {

@@ -146,7 +146,7 @@ export function putElements(
 }
 
 /** Gives the elements of a packed hash or set rows of their own, and puts its header. */
-export function spreadElements(session: Session, { database, key, header }: StoredValue): void {
+export function convertToRows(session: Session, { database, key, header }: StoredValue): void {
   const prefix = elementsOf(database, key, header);
   session.beginElements(prefix);
   for (const [name, content] of unpackElements(header.type, header.rest))
@@ -207,7 +207,7 @@ export function removePresent(
     const rest = packedWithout(header.type, header.rest, names);
     const next = changedHeader(header, { length, rest });
     if (fitsHeader(length, rest.length)) return session.putHeader(database, key, next);
-    return spreadElements(session, { database, key, header: next });
+    return convertToRows(session, { database, key, header: next });
   }
   const prefix = elementsOf(database, key, header);
   for (const name of names) session.delete(prefix + nameSubKey(name));

@@ -18,7 +18,7 @@ import { NotificationClass, notify } from "../key-events";
 import { placeToChange } from "../lookup";
 import { integerOf, sumOf } from "../strings/counters";
 import { LONG_DOUBLE_ZERO, formatLongDouble, longDoubleOf, sumOfLongDoubles } from "../strings/long-double";
-import { spreadIfBusy } from "../collections/busy-values";
+import { convertIfBusy } from "../collections/busy-values";
 import { changeValue } from "./hash-access";
 
 /**
@@ -37,7 +37,7 @@ function changeField(
 
   const value = changeValue(session, hash, args.string(2), change);
   if (value === notReady || value === undefined) return value;
-  spreadIfBusy(context, hash, 1);
+  convertIfBusy(context, hash, 1);
   notify(context, NotificationClass.hash, event, hash.key);
   return value;
 }

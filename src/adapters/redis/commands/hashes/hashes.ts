@@ -16,7 +16,7 @@ import { isWrongType, placeToChange } from "../lookup";
 import { MAX_ARGUMENTS_AT_ONCE, wordsOf } from "../many-arguments";
 import { STEP_BYTES } from "../pace";
 import type { ValuePlace } from "../types/stored-value";
-import { spreadIfBusy } from "../collections/busy-values";
+import { convertIfBusy } from "../collections/busy-values";
 import { changeValue, editFields, lookUpHash, putValues, tellRemoval } from "./hash-access";
 import { spliceField } from "./one-field";
 
@@ -39,7 +39,7 @@ function putFields(context: DataContext, command: string, done: Done): void | No
   if (args.count - 2 > 2 * ELEMENTS_A_CHUNK) return putManyFields(context, database, key, done);
   const added = putRange(context, { database, key, header }, 2, args.count);
   if (added === notReady) return notReady;
-  if (added === 0) spreadIfBusy(context, { database, key, header }, args.count / 2 - 1);
+  if (added === 0) convertIfBusy(context, { database, key, header }, args.count / 2 - 1);
   notify(context, NotificationClass.hash, "hset", key);
   done(context.reply, added);
 }

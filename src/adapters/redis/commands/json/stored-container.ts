@@ -12,7 +12,7 @@ import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { u32String } from "../../../../storage/index";
 import { childrenRow, writeNode } from "../collections/counted-tree/counted-tree";
-import type { Place, TreeRows } from "../collections/counted-tree/counted-tree";
+import type { TreePosition, TreeRows } from "../collections/counted-tree/counted-tree";
 import { LEAF_MAX_BYTES, TreeEditor } from "../collections/counted-tree/tree-editor";
 import { ROOT } from "../collections/counted-tree/tree-nodes";
 import {
@@ -159,15 +159,15 @@ export class StoredContainer implements Container {
     return referenceTo(this.isObject ? "{" : "[", this.id, Math.max(this.weight, 1) + 1, this.tree.flush());
   }
 
-  private placeAt(rank: number): Steps<Place> {
+  private placeAt(rank: number): Steps<TreePosition> {
     return loaded(() => this.tree.at(rank));
   }
 
-  private placeOf(key: ByteString): Steps<Place> {
+  private placeOf(key: ByteString): Steps<TreePosition> {
     return loaded(() => this.tree.find(key));
   }
 }
 
-function numberAt({ element }: Place): ByteString {
+function numberAt({ element }: TreePosition): ByteString {
   return element!.slice(1, NAME_AT);
 }

@@ -6,7 +6,7 @@ import type { NotReady } from "../../../../kv/index";
 import { keyExpiryOf } from "../../../../storage/index";
 import { ERR_EXPIRE_GT_LT, ERR_EXPIRE_NX, unsupportedOption } from "../../errors";
 import type { DataContext, DataFunction } from "../../table/data-context";
-import { spreadIfLongAndBusy } from "../collections/busy-values";
+import { convertIfLongAndBusy } from "../collections/busy-values";
 import { NotificationClass, notify } from "../key-events";
 import { countLookup } from "../lookup";
 import { putExpiry } from "../strings/string-edits";
@@ -54,7 +54,7 @@ export function expire(command: ByteString, { unitMs, isRelative }: TimeUnit): D
     } else {
       const value = { database, key, header };
       if (putExpiry(context, value, expiryMs) === notReady) return notReady;
-      spreadIfLongAndBusy(context, value, definitionOf(header).spread);
+      convertIfLongAndBusy(context, value, definitionOf(header).convertToRows);
       notify(context, NotificationClass.generic, "expire", key);
     }
     reply.integer(1);

@@ -4,7 +4,7 @@ import type { ByteString } from "../../../../base/index";
 import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
 import { PACKED_MAX_ELEMENTS, PackedCursor, ValueEncoding, packString } from "../../../../storage/index";
-import type { Place } from "../collections/counted-tree/counted-tree";
+import type { TreePosition } from "../collections/counted-tree/counted-tree";
 import type { TreeBuilder } from "../collections/counted-tree/tree-builder";
 import type { TreeEditor } from "../collections/counted-tree/tree-editor";
 import type { LookupPace } from "../pace";
@@ -160,7 +160,7 @@ export class SequenceEditor extends ListView<TreeEditor> {
     this.setRun(end, EMPTY_RUN);
   }
 
-  private endOfTree(end: ListEnd): Place | NotReady {
+  private endOfTree(end: ListEnd): TreePosition | NotReady {
     return this.tree.at(end === "left" ? 0 : this.treeLength);
   }
 
@@ -169,7 +169,7 @@ export class SequenceEditor extends ListView<TreeEditor> {
   }
 
   /** The place of an element anywhere in a long list. All elements are in the tree afterwards. */
-  private placeInTree(index: number): Place | NotReady {
+  private placeInTree(index: number): TreePosition | NotReady {
     return this.moveAllToTree() === notReady ? notReady : this.tree.at(index);
   }
 

@@ -6,7 +6,7 @@ import { namedRows } from "../types/row-kinds";
 import type { TypeDefinition } from "../types/type-definition";
 import { restoredNames } from "../collections/restored-names";
 import { isValidCollection } from "../collections/packed-elements";
-import { spreadElements } from "../collections/named-elements";
+import { convertToRows } from "../collections/named-elements";
 import { eachNamedElement, eachPageOfNames } from "../collections/named-runs";
 import { SET_COMMANDS } from "./table";
 import { SET_DOCUMENTATION } from "./documentation";
@@ -14,7 +14,7 @@ import { setEncoding } from "./set-contents";
 
 export const SET_TYPE: TypeDefinition = {
   name: "set",
-  spread: spreadElements,
+  convertToRows,
   feedText: packedAsArray,
   commands: SET_COMMANDS,
   documentation: SET_DOCUMENTATION,

@@ -17,8 +17,8 @@ import {
 } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import type { DataContext } from "../../table/data-context";
-import { spreadIfLongAndBusy } from "../collections/busy-values";
-import type { Spreader } from "../collections/busy-values";
+import { convertIfLongAndBusy } from "../collections/busy-values";
+import type { RowConverter } from "../collections/busy-values";
 import { LEAF_MAX_BYTES, LEAF_MAX_ELEMENTS, TreeEditor } from "../collections/counted-tree/tree-editor";
 import type { PackedElements } from "../collections/counted-tree/tree-editor";
 import {
@@ -68,7 +68,7 @@ export class SortedSetEditor extends SortedSetView<TreeEditor> {
     const element = storedScore(score) + member;
     if (this.tree === undefined) {
       if (this.putPacked(member, old, element)) return;
-      this.spread();
+      this.convertToRows();
     }
     if (this.putInTree(member, old, element) === notReady) return notReady;
     if (old === null) this.length++;
@@ -117,7 +117,7 @@ export class SortedSetEditor extends SortedSetView<TreeEditor> {
   }
 
   /** Gives a packed set rows of its own. */
-  spread(): void {
+  convertToRows(): void {
     const { session } = this;
     this.version ??= session.newVersion();
     this.prefix = elementsOf(this.database, this.key, this.version);
@@ -138,7 +138,7 @@ export class SortedSetEditor extends SortedSetView<TreeEditor> {
 
   /** Removes a member. `old` is its score, as `scoreOf` returns it. */
   remove(member: ByteString, old: ByteString): void | NotReady {
-    if (this.tree === undefined && !fitsHeader(this.length, this.packed.length)) this.spread();
+    if (this.tree === undefined && !fitsHeader(this.length, this.packed.length)) this.convertToRows();
     if (this.tree === undefined) {
       this.removePacked(member);
     } else {
@@ -218,7 +218,7 @@ export class SortedSetEditor extends SortedSetView<TreeEditor> {
       if (header !== null) session.removeHeader(database, key, header);
       return;
     }
-    if (this.tree === undefined && !fitsHeader(length, this.packed.length)) this.spread();
+    if (this.tree === undefined && !fitsHeader(length, this.packed.length)) this.convertToRows();
     if (header !== null && this.version !== header) session.abandonElements(database, key, header);
     this.version ??= session.newVersion();
     const { tree, version } = this;
@@ -265,15 +265,15 @@ function offsetOf(packed: ByteString, rank: number): number {
 
 export const openSortedSet = opener(ValueType.sortedSet, SortedSetEditor);
 
-export const spreadSortedSet: Spreader = (session, { database, key, header }) => {
+export const convertSortedSet: RowConverter = (session, { database, key, header }) => {
   const set = new SortedSetEditor(session, database, key, header);
-  set.spread();
+  set.convertToRows();
   set.save();
 };
 
 export function saveChanged(context: DataContext, set: SortedSetEditor): void {
   set.save();
-  spreadIfLongAndBusy(context, set, spreadSortedSet);
+  convertIfLongAndBusy(context, set, convertSortedSet);
 }
 
 /** Saves a sorted set from which elements were removed, and publishes the events. */

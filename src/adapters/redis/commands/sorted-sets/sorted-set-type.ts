@@ -20,7 +20,7 @@ import { SORTED_SET_DOCUMENTATION } from "./documentation";
 import type { ScoredMember } from "./member-source";
 import { ResultSize } from "./result-size";
 import { SortedSetBuilder, staged } from "./sorted-set-builder";
-import { spreadSortedSet } from "./sorted-set-editor";
+import { convertSortedSet } from "./sorted-set-editor";
 import { eachSorted } from "./result-order";
 
 /** Few, because each may have 16 MiB. */
@@ -29,7 +29,7 @@ const ELEMENTS_A_SLICE = 16;
 export const SORTED_SET_TYPE: TypeDefinition = {
   name: "zset",
   feedText: scoresAsObject,
-  spread: spreadSortedSet,
+  convertToRows: convertSortedSet,
   commands: SORTED_SET_COMMANDS,
   documentation: SORTED_SET_DOCUMENTATION,
   rdbType: () => RdbType.sortedSet,

@@ -4,7 +4,7 @@ import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { ValueType } from "../../../../storage/index";
 import { mayReadAllKeys } from "../../access/permission";
-import { reachFar } from "../../path/routing/sites";
+import { askForOtherGroups } from "../../path/routing/sites";
 import {
   ERR_SORT_BY_DENIED,
   ERR_SORT_BY_IN_CLUSTER,
@@ -33,7 +33,7 @@ import { sortKeys, sortOptionsOf } from "./sort-options";
 import type { DeniedLookups, SortOptions } from "./sort-options";
 import { inOrder } from "./sort-order";
 
-type SortContext = ContextWith<"placement" | "reachesFar" | "transaction" | "user", "coordinator">;
+type SortContext = ContextWith<"placement" | "needsOtherGroups" | "transaction" | "user", "coordinator">;
 
 const IN_CLUSTER_MODE = { by: ERR_SORT_BY_IN_CLUSTER, get: ERR_SORT_GET_IN_CLUSTER } as const;
 const WITHOUT_RIGHTS = { by: ERR_SORT_BY_DENIED, get: ERR_SORT_GET_DENIED } as const;
@@ -44,7 +44,7 @@ function deniedLookups(context: SortContext, name: string): DeniedLookups | unde
   if (server.settings.clusterMode) return IN_CLUSTER_MODE;
   if (connection.placement.only === undefined) {
     // If a transaction can run the command again, this error is taken back.
-    reachFar(context);
+    askForOtherGroups(context);
     return IN_CLUSTER_MODE;
   }
   return mayReadAllKeys(connection.user, name) ? undefined : WITHOUT_RIGHTS;

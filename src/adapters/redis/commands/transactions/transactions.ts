@@ -23,7 +23,7 @@ type TransactionContext = DenialContext &
     | "evaluator"
     | "isClosed"
     | "name"
-    | "reachesFar"
+    | "needsOtherGroups"
     | "replies"
     | "runInner"
     | "peer"
@@ -162,7 +162,7 @@ function* exec(context: TransactionContext): Steps {
     for (let i = 0; i < queued.length; i++) {
       const { command, args: words } = queued[i]!;
       connection.args = words;
-      const place = placeOf(context);
+      const place = startOf(context);
       const denial = innerDenial(connection, command, words, "exec");
       if (denial !== undefined) reply.error(denial);
       else yield* connection.runInner(command, start === undefined && !connection.session.hasWritten) ?? [];
@@ -176,7 +176,7 @@ function* exec(context: TransactionContext): Steps {
     transaction.isRunning = false;
   }
   // The transaction will run again.
-  if (connection.reachesFar) connection.database = database;
+  if (connection.needsOtherGroups) connection.database = database;
   else transaction.discard();
 }
 
@@ -184,7 +184,7 @@ function* exec(context: TransactionContext): Steps {
 function rollsBack(
   { connection, reply }: TransactionContext,
   start: Savepoint,
-  place: Place,
+  place: CommandStart,
   at: number,
 ): boolean {
   const { replies, session } = connection;
@@ -202,12 +202,12 @@ function rollsBack(
 }
 
 /** When a queued command began, and where its reply begins within the reply of EXEC. */
-interface Place {
+interface CommandStart {
   readonly startedMs: number;
   readonly replyBytes: number;
 }
 
-function placeOf({ connection, reply, server }: TransactionContext): Place {
+function startOf({ connection, reply, server }: TransactionContext): CommandStart {
   return {
     startedMs: server.clock.monotonicMs(),
     replyBytes: reply.length - connection.replies.replyAt,
@@ -215,7 +215,11 @@ function placeOf({ connection, reply, server }: TransactionContext): Place {
 }
 
 /** A queued command has run. If the whole EXEC succeeds, the command is accounted for, and MONITOR shows it. */
-function tellOf({ args, connection, server }: TransactionContext, command: Command, place: Place): void {
+function tellOf(
+  { args, connection, server }: TransactionContext,
+  command: Command,
+  place: CommandStart,
+): void {
   const elapsedUs = (server.clock.monotonicMs() - place.startedMs) * 1000;
   connection.session.announce(() => {
     server.accounting.watcher?.ran(command, args, connection.database);

@@ -7,7 +7,7 @@ import type { ByteString } from "../../../../base/index";
 import type { DataCommand, DataContext } from "../../table/data-context";
 import type { ModuleCommand } from "../../table/rows";
 import type { DocumentationRow } from "../../documentation/documented-command";
-import type { Spreader } from "../collections/busy-values";
+import type { RowConverter } from "../collections/busy-values";
 import type { PageVisitor } from "../collections/counted-tree/leaf-parts";
 import type { RowKind, StoredValue } from "./stored-value";
 import type { Digest } from "./digest";
@@ -48,7 +48,7 @@ export interface TypeDefinition {
    */
   eachElement?(reader: Reader, value: StoredValue, range: ElementIndexes, visit: PageVisitor): Steps;
   /** Moves a packed collection to rows if it often gets a new time to live. A hash has none, because EXPIRE between HKEYS and HVALS must not reorder it. */
-  readonly spread?: Spreader;
+  readonly convertToRows?: RowConverter;
   /** For feeds: the text of a value that lies wholly in the `rest` of its header. Without this member, entries have no value. */
   feedText?(rest: ByteString): ByteString;
 }

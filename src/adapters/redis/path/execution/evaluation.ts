@@ -81,7 +81,7 @@ export class Evaluation {
       evaluator.abandon();
       committed = false;
     }
-    if (client.reachesFar || (sites !== undefined && client.awaited !== undefined)) {
+    if (client.needsOtherGroups || (sites !== undefined && client.awaited !== undefined)) {
       evaluator.abandon();
       reply.rollback(mark);
       client.awaited = undefined;
@@ -103,8 +103,8 @@ export class Evaluation {
     client.seed = undefined;
     if (earlierPreparation(client, command, evaluator) !== undefined) return false;
     const outcome = this.runOnce(command, evaluator, committed, 0, sites, false);
-    if (outcome === undefined && !client.reachesFar) return true;
-    client.reachesFar = false;
+    if (outcome === undefined && !client.needsOtherGroups) return true;
+    client.needsOtherGroups = false;
     evaluator.abandon();
     return false;
   }

@@ -162,7 +162,7 @@ export class Execution {
     const { client } = this;
     const { awaited, caller, evaluator } = client;
     client.awaited = undefined;
-    if (client.reachesFar && client.replies.takeBack()) return this.routes.overGroups(command);
+    if (client.needsOtherGroups && client.replies.takeBack()) return this.routes.overGroups(command);
     if (sequence < 0) return this.takenBack(command, sequence);
     if (sequence > 0) this.order.awaits(evaluator, sequence);
     if (awaited !== undefined) caller.foundNothing(command, awaited, sequence);

@@ -191,7 +191,7 @@ function* signedSteps(
     return client.session.rollback();
   }
   // A stand-in that was closed meanwhile has lost the reply, so it cannot log a receipt.
-  if (client.reachesFar || (client.isClosed && client.caller.receipts?.hasTicket === true))
+  if (client.needsOtherGroups || (client.isClosed && client.caller.receipts?.hasTicket === true))
     return client.session.rollback();
   if (client.author !== undefined) client.session.sign(client.author);
   client.caller.receipts?.evaluated(command, client.session, client.evaluator);

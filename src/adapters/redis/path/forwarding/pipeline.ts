@@ -9,7 +9,7 @@
 // happens when a leader is lost, and the next one tells which commands have run. If nobody can tell, they get an error.
 //
 // Only scripts and commands on data join a pipeline, and only for groups that are together with the first one (routing/together.ts). That one has
-// all tickets. Independent commands for other groups spread it (spread.ts). Any other command waits until the pipeline is empty. So a client's
+// all tickets. Independent commands for other groups make it fan out (fan-out.ts). Any other command waits until the pipeline is empty. So a client's
 // state, such as its database, never changes while commands are under way.
 import { RingQueue } from "../../../../base/index";
 import { ReplyCounter } from "../../../../resp/index";
@@ -21,7 +21,7 @@ import { hasOneSlot, sitesOf } from "../routing/sites";
 import { STAND_IN_REQUESTS } from "./command-forwarder";
 import type { CommandForwarder } from "./command-forwarder";
 import { Run } from "./run";
-import { Spread, mayBeSpread } from "./spread";
+import { FanOut, mayFanOut } from "./fan-out";
 
 /** Commands that come while this many runs are not answered travel together in the next one. */
 const MAX_RUNS = 4;
@@ -37,7 +37,7 @@ export class Pipeline {
   /** A command of the open run has keys in several slots. */
   private hasWideCommand = false;
   /** Replaces `sent` and `open`. */
-  private spread: Spread | undefined;
+  private fanOut: FanOut | undefined;
   private bytes = 0;
   /** Continues the client, which waits for the answers or for a leader. */
   private resume: (() => void) | undefined;
@@ -67,10 +67,10 @@ export class Pipeline {
       this.addTo(this.open, command);
       return true;
     }
-    if (this.sent.length > 0 || this.hasWideCommand || !mayBeSpread(client, command, this.open)) return false;
-    this.spread ??= new Spread(client, this.open!, this.newRun);
+    if (this.sent.length > 0 || this.hasWideCommand || !mayFanOut(client, command, this.open)) return false;
+    this.fanOut ??= new FanOut(client, this.open!, this.newRun);
     this.open = undefined;
-    const run = this.spread.runFor(client.site);
+    const run = this.fanOut.runFor(client.site);
     if (run !== undefined) this.addTo(run, command);
     return run !== undefined;
   }
@@ -104,7 +104,7 @@ export class Pipeline {
   /** Sends the commands that were added in this turn. */
   send(): void {
     const { client, open } = this;
-    if (open === undefined) return this.spread?.send();
+    if (open === undefined) return this.fanOut?.send();
     const oldest = this.sent.peek();
     // Only a stand-in knows whether the run before this one has run.
     if (oldest !== undefined) client.standInRequests = STAND_IN_REQUESTS;
@@ -125,11 +125,11 @@ export class Pipeline {
   }
 
   private readonly arrived = (run: Run): void => {
-    const { client, spread } = this;
+    const { client, fanOut } = this;
     // Replies keep their order. The commands of a run that is not in the queue were taken back.
-    if (client.isClosed || (spread?.has(run) === true ? !spread.isAnswered : this.sent.peek() !== run))
+    if (client.isClosed || (fanOut?.has(run) === true ? !fanOut.isAnswered : this.sent.peek() !== run))
       return;
-    client.resume(spread === undefined ? this.answer : this.answerSpread);
+    client.resume(fanOut === undefined ? this.answer : this.answerFanOut);
     if (client.forwardedCount === 0 && !this.waitsForLeader) this.goOn();
   };
 
@@ -149,10 +149,10 @@ export class Pipeline {
     }
   };
 
-  private readonly answerSpread = (): void => {
+  private readonly answerFanOut = (): void => {
     const nowMs = this.client.server.clock.monotonicMs();
-    if (!this.spread!.answer((run) => this.reply(run, nowMs), this.hold.bind(this))) return;
-    this.spread = undefined;
+    if (!this.fanOut!.answer((run) => this.reply(run, nowMs), this.hold.bind(this))) return;
+    this.fanOut = undefined;
     this.bytes = 0;
   };
 

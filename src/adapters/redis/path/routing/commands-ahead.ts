@@ -80,7 +80,7 @@ export function mayShare({ server, tracking, transaction }: Client, command: Com
   );
 }
 
-/** Finds writes in a pipeline that change their leader often. With `--ordered-pipelines no`, they are spread instead (forwarding/spread.ts). */
+/** Finds writes in a pipeline that change their leader often. With `--ordered-pipelines no`, they fan out instead (forwarding/fan-out.ts). */
 export class MixedWrites {
   /** Commands run one after another until the client has this many replies. */
   private usualUntil = 0;

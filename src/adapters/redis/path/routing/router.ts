@@ -75,7 +75,7 @@ export class Router implements Routes {
 
   overGroups(command: Command, retry?: Retry): void {
     const { client } = this;
-    client.reachesFar = false;
+    client.needsOtherGroups = false;
     client.placement.arrivals?.addSpanning();
     // A command that has waited for data has its place in the queues of its transaction.
     const sites =
@@ -90,7 +90,7 @@ export class Router implements Routes {
   transact(command: Command): void {
     const { client } = this;
     const wasHandedBack = command === client.handedBack;
-    client.reachesFar = false;
+    client.needsOtherGroups = false;
     client.handedBack = undefined;
     if (client.caller.receipts?.handsBack() === true) return this.handBack(command);
     const host = wasHandedBack ? undefined : remoteHostOf(client, command);

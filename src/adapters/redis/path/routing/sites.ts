@@ -30,7 +30,7 @@ export function siteOf(client: Client, command: Command, args: Arguments): Site 
     if (transaction.watchedAt !== 0) search.addGroup(transaction.watchedGroup);
   }
   const isWatched = (name === "exec" || name === "watch") && transaction.spanningWatch !== undefined;
-  if (!search.isSpread && !isWatched) return search.sites[0] ?? placement.all[0]!;
+  if (!search.spansGroups && !isWatched) return search.sites[0] ?? placement.all[0]!;
   const isLocal = command.spec.function.kind === "local";
   return isLocal || server.coordinator === undefined ? ERR_SEVERAL_GROUPS : severalGroups;
 }
@@ -103,15 +103,15 @@ export function countArrival({ acceptsStaleReads, server }: Client, command: Com
  * The command of the client reaches for keys that it has not named, and they may be in other groups. Whatever it does now is taken
  * back, and a transaction runs it again. Returns false if it must fail instead.
  */
-export function reachFar({
+export function askForOtherGroups({
   connection,
   server,
-}: ContextWith<"reachesFar" | "transaction", "coordinator">): boolean {
-  connection.reachesFar =
+}: ContextWith<"needsOtherGroups" | "transaction", "coordinator">): boolean {
+  connection.needsOtherGroups =
     server.coordinator !== undefined &&
     mayCrossGroups(server.settings) &&
     !connection.transaction.needsOwnNode;
-  return connection.reachesFar;
+  return connection.needsOtherGroups;
 }
 
 function mayCrossGroups({ allowsCrossSlot, clusterMode }: Client["server"]["settings"]): boolean {
@@ -131,9 +131,10 @@ export function foreignKeys(client: Client, command: Command, args: Arguments): 
   if (sites !== undefined) {
     if (only === undefined && sites.every((each) => each === site)) return undefined;
     placement.arrivals?.addSpanning();
-    if (!client.reachesFar && mayCrossGroups(server.settings) && include(client, sites)) return undefined;
+    if (!client.needsOtherGroups && mayCrossGroups(server.settings) && include(client, sites))
+      return undefined;
   }
-  reachFar(client);
+  askForOtherGroups(client);
   return ERR_FOREIGN_KEY;
 }
 
@@ -168,7 +169,7 @@ class SiteSearch {
   constructor(private readonly placement: Placement) {}
 
   /** The command concerns several groups. */
-  get isSpread(): boolean {
+  get spansGroups(): boolean {
     return this.needsAll || this.sites.length > 1;
   }
 

@@ -44,7 +44,7 @@ export interface Step {
 }
 
 /** A place between two elements, or that of the element which follows it. */
-export interface Place {
+export interface TreePosition {
   /** From the root down. Empty in an empty tree. */
   readonly steps: readonly Step[];
   /** The number of elements before this place. */
@@ -87,7 +87,7 @@ export class CountedTree {
   }
 
   /** The place of the element with this rank. A rank of `length` gives the place behind the last element. */
-  at(rank: number): Place | NotReady {
+  at(rank: number): TreePosition | NotReady {
     const descent = this.descend(rank, undefined);
     if (descent === notReady) return notReady;
     const packed = this.leafRow(descent);
@@ -102,7 +102,7 @@ export class CountedTree {
    * The place of the first element that is not less than `key`. Only for a tree with an order. Without `withRank`, it is found
    * faster, but its rank may be wrong.
    */
-  find(key: ByteString, withRank = true): Place | NotReady {
+  find(key: ByteString, withRank = true): TreePosition | NotReady {
     const descent = this.descend(0, key, withRank);
     if (descent === notReady) return notReady;
     const packed = this.leafRow(descent);
@@ -267,12 +267,12 @@ export function countsRow(node: number): number {
   return node * 2 + 1;
 }
 
-function placeOf(descent: Descent, cursor: PackedCursor, index: number): Place {
+function placeOf(descent: Descent, cursor: PackedCursor, index: number): TreePosition {
   cursor.next();
   return placed(descent, cursor, index);
 }
 
-function placed({ steps, leaf, before }: Descent, cursor: PackedCursor, index: number): Place {
+function placed({ steps, leaf, before }: Descent, cursor: PackedCursor, index: number): TreePosition {
   const { packed, at, end } = cursor;
   const element = at === end ? undefined : cursor.text;
   return { steps, rank: before + index, leaf, packed, index, at, end, element };

@@ -19,7 +19,7 @@ import { loaded, notReady } from "../../../../../kv/index";
 import type { NotReady, Steps } from "../../../../../kv/index";
 import { PackedCursor, packString } from "../../../../../storage/index";
 import { CountedTree, childrenRow, countsRow, writeNode } from "./counted-tree";
-import type { Place, Step, TreeRows } from "./counted-tree";
+import type { TreePosition, Step, TreeRows } from "./counted-tree";
 import { deleteDropped } from "./dropped-rows";
 import {
   CHILD_COST_BYTES,
@@ -90,12 +90,12 @@ export class TreeEditor extends CountedTree {
   }
 
   /** Inserts an element before the place. In a tree with an order, `find(element)` has returned the place. */
-  insert(place: Place, element: ByteString): void {
+  insert(place: TreePosition, element: ByteString): void {
     this.insertPacked(place, packString(element), 1);
   }
 
   /** Inserts packed elements before the place. They must fit into a leaf. In a tree with an order, the place is one of its ends. */
-  insertPacked(place: Place, text: ByteString, added: number): void {
+  insertPacked(place: TreePosition, text: ByteString, added: number): void {
     const { steps, leaf, packed, at, index } = place;
     const step = steps[steps.length - 1];
     if (step === undefined) {
@@ -144,7 +144,7 @@ export class TreeEditor extends CountedTree {
   }
 
   /** Replaces the element at the place. In a tree with an order, the new element must belong to the same place. */
-  replace(place: Place, element: ByteString): void {
+  replace(place: TreePosition, element: ByteString): void {
     const { packed, at, end } = place;
     const text = packString(element);
     const row = packed.slice(0, at) + text + packed.slice(end);
@@ -153,7 +153,7 @@ export class TreeEditor extends CountedTree {
   }
 
   /** Removes the element at the place. */
-  remove(place: Place): void {
+  remove(place: TreePosition): void {
     const { steps, packed, at, end } = place;
     this.shrinkLeaf(steps, place.leaf, packed.slice(0, at) + packed.slice(end), 1);
   }
@@ -295,7 +295,14 @@ export class TreeEditor extends CountedTree {
    * Writes a leaf that is too large, as two or three. The new element is [at, end) of `row`. A long one gets a leaf of
    * its own, so that changes beside it do not write it again.
    */
-  private putLeaf(place: Place, row: ByteString, at: number, end: number, cut: Cut, added: number): void {
+  private putLeaf(
+    place: TreePosition,
+    row: ByteString,
+    at: number,
+    end: number,
+    cut: Cut,
+    added: number,
+  ): void {
     const { steps, leaf } = place;
     const cuts =
       cut === "last" ? [at] : cut === "first" || end - at > LEAF_MAX_BYTES / 2 ? [at, end] : [middleOf(row)];

@@ -9,7 +9,7 @@ import type { ByteString } from "../../../../../base/index";
 import { notReady } from "../../../../../kv/index";
 import type { NotReady, Steps } from "../../../../../kv/index";
 import { getU32String, u32String } from "../../../../../storage/index";
-import type { CountedTree, Place, TreeRows } from "../../collections/counted-tree/counted-tree";
+import type { CountedTree, TreePosition, TreeRows } from "../../collections/counted-tree/counted-tree";
 import { TreeEditor } from "../../collections/counted-tree/tree-editor";
 import { CountCursor, comparePart, encodeCount } from "../../collections/counted-tree/tree-nodes";
 import { ID_BYTES, LOWEST_ID } from "../stream-ids";
@@ -161,7 +161,7 @@ export class PendingEditor extends PendingEntries<TreeEditor> {
 }
 
 /** The consumer of the entry at a place, if that entry begins with `key`. */
-function consumerAt({ element }: Place, key: ByteString): number | undefined {
+function consumerAt({ element }: TreePosition, key: ByteString): number | undefined {
   if (element === undefined || comparePart(element, 0, key.length, key) !== 0) return undefined;
   return getU32String(element, key.length);
 }

@@ -1,10 +1,10 @@
-// The feeds of all masters of a source, for as long as no slot moves. It keeps them connected, and knows how far Basalt lags.
+// The upstreams of all masters of a source, for as long as no slot moves. It keeps them connected, and knows how far Basalt lags.
 import { errorText } from "../../../base/index";
 import { count, size } from "../../texts";
 import type { ProgressLine } from "../../progress-line";
 import { shownAddress } from "../redis-address";
 import { isPassing } from "../redis-connection";
-import { Feed } from "../servers/feed";
+import { Upstream } from "../servers/upstream";
 import type { ReplicationLink } from "../servers/replication-link";
 import type { SourceServers } from "../servers/source-servers";
 import { SourceWatch } from "../servers/source-watch";
@@ -14,9 +14,9 @@ import { CopyOutdated, SLOTS_HAVE_MOVED } from "./translator";
 const REFRESH_MS = 1000;
 const RECONNECT_MS = 200;
 
-export class FeedGroup {
-  /** The index of a feed is that of its stream in the applier. */
-  readonly feeds: readonly Feed[];
+export class Upstreams {
+  /** The index of an upstream is that of its stream in the applier. */
+  readonly upstreams: readonly Upstream[];
   readonly layout: string;
   private readonly watches: readonly SourceWatch[];
   private readonly timer: NodeJS.Timeout;
@@ -32,26 +32,26 @@ export class FeedGroup {
   ) {
     const { masters } = servers;
     this.layout = servers.layout;
-    this.feeds = masters.map(({ address }) => new Feed(address, masters.length));
-    this.watches = this.feeds.map((feed) => new SourceWatch(() => feed.address));
+    this.upstreams = masters.map(({ address }) => new Upstream(address, masters.length));
+    this.watches = this.upstreams.map((upstream) => new SourceWatch(() => upstream.address));
     this.timer = setInterval(() => {
       if (!this.isRefreshing) void this.refresh();
     }, REFRESH_MS);
   }
 
   get isConnected(): boolean {
-    return this.feeds.every((feed) => feed.isConnected);
+    return this.upstreams.every((upstream) => upstream.isConnected);
   }
 
   close(): void {
     clearInterval(this.timer);
-    for (const each of [...this.feeds, ...this.watches]) each.close();
+    for (const each of [...this.upstreams, ...this.watches]) each.close();
   }
 
-  /** Points the feeds to the masters that were last heard of. */
+  /** Points the upstreams to the masters that were last heard of. */
   followMasters(): void {
     if (this.servers.layout !== this.layout) throw new CopyOutdated(SLOTS_HAVE_MOVED);
-    this.servers.masters.forEach(({ address }, at) => this.feeds[at]!.moveTo(address));
+    this.servers.masters.forEach(({ address }, at) => this.upstreams[at]!.moveTo(address));
   }
 
   async warnIfBlind(): Promise<void> {
@@ -60,20 +60,20 @@ export class FeedGroup {
     if (reason !== undefined) this.progress.say(`${reason} The end of this import needs INFO to succeed.`);
   }
 
-  /** Makes one attempt for each feed that has no link. Throws `CopyOutdated` if one cannot go on. */
+  /** Makes one attempt for each upstream that has no link. Throws `CopyOutdated` if one cannot go on. */
   async reconnect(applier: StreamApplier): Promise<void> {
     this.followMasters();
     if (this.isConnected || Date.now() < this.reconnectMs) return;
-    for (const [stream, feed] of this.feeds.entries()) {
-      if (feed.isConnected) continue;
-      this.reportLoss(feed.link);
+    for (const [stream, upstream] of this.upstreams.entries()) {
+      if (upstream.isConnected) continue;
+      this.reportLoss(upstream.link);
       try {
-        const link = await feed.connect(feed.link?.received ?? applier.applied.streams[stream]);
-        if (feed.hasNewDump)
+        const link = await upstream.connect(upstream.link?.received ?? applier.applied.streams[stream]);
+        if (upstream.hasNewDump)
           throw new CopyOutdated("Redis has restarted, or no longer has the changes since then.");
         applier.rename(stream, link.received.history);
         this.progress.say(
-          `Redis goes on where the last connection has ended, at ${shownAddress(feed.address)}.`,
+          `Redis goes on where the last connection has ended, at ${shownAddress(upstream.address)}.`,
         );
       } catch (error) {
         if (!isPassing(error)) throw error;
@@ -82,9 +82,9 @@ export class FeedGroup {
     this.reconnectMs = Date.now() + RECONNECT_MS;
   }
 
-  /** Hands over a part of what waits in each feed. Returns whether there was anything. */
+  /** Hands over a part of what waits in each upstream. Returns whether there was anything. */
   pushTo(applier: StreamApplier): boolean {
-    const parts = this.feeds.map(({ queue }) => queue.take());
+    const parts = this.upstreams.map(({ queue }) => queue.take());
     parts.forEach((bytes, stream) => bytes !== undefined && applier.push(stream, bytes));
     return parts.some((bytes) => bytes !== undefined);
   }
@@ -92,7 +92,7 @@ export class FeedGroup {
   /** Tells the masters and the user how far the changes are applied. */
   noteProgress(applier: StreamApplier): void {
     let lag = 0;
-    this.feeds.forEach(({ link }, stream) => {
+    this.upstreams.forEach(({ link }, stream) => {
       const { offset } = applier.applied.streams[stream]!;
       if (link !== undefined) link.appliedOffset = offset;
       lag += Math.max(0, (this.watches[stream]!.offset ?? link?.received.offset ?? 0) - offset);
@@ -123,22 +123,22 @@ export class FeedGroup {
       await Promise.all(this.watches.map((watch) => watch.newest()))
     ).entries()) {
       if (typeof newest === "string") return newest;
-      if (newest.history !== "" && newest.history !== this.feeds[stream]!.link?.received.history)
+      if (newest.history !== "" && newest.history !== this.upstreams[stream]!.link?.received.history)
         return "Another Redis server answers at this address.";
       offsets.push(newest.offset);
     }
     return offsets;
   }
 
-  /** Resolves when a feed has bytes or has lost its link, after `wakeUp`, or after the time. */
+  /** Resolves when an upstream has bytes or has lost its link, after `wakeUp`, or after the time. */
   async wait(ms: number): Promise<void> {
     const timer = setTimeout(() => this.wakeUp(), ms);
-    await Promise.race(this.feeds.map(({ queue }) => queue.wait()));
+    await Promise.race(this.upstreams.map(({ queue }) => queue.wait()));
     clearTimeout(timer);
   }
 
   wakeUp(): void {
-    for (const { queue } of this.feeds) queue.wakeUp();
+    for (const { queue } of this.upstreams) queue.wakeUp();
   }
 
   private reportLoss(link: ReplicationLink | undefined): void {

@@ -1,4 +1,4 @@
-// Everything that one master of the source sends: a dump, and then its changes. A feed outlives its connections, and moves to
+// Everything that one master of the source sends: a dump, and then its changes. An upstream outlives its connections, and moves to
 // the new master after a failover.
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError } from "../../../base/index";
@@ -12,7 +12,7 @@ import type { Position } from "./replication-link";
 
 const POLL_MS = 20;
 
-export class Feed {
+export class Upstream {
   readonly queue: SpillQueue;
   /** Holds a dump that has been checked, until it is loaded. */
   readonly checked: SpillQueue;
@@ -20,13 +20,13 @@ export class Feed {
   /** The queue begins with a dump that nobody has begun to read. */
   hasNewDump = false;
 
-  /** `feeds` is the number of feeds that share the memory. */
+  /** `upstreams` is the number of upstreams that share the memory. */
   constructor(
     public address: RedisAddress,
-    feeds: number,
+    upstreams: number,
   ) {
-    this.queue = new SpillQueue(sharedLimits(feeds));
-    this.checked = new SpillQueue(sharedLimits(feeds));
+    this.queue = new SpillQueue(sharedLimits(upstreams));
+    this.checked = new SpillQueue(sharedLimits(upstreams));
   }
 
   get isConnected(): boolean {
@@ -56,16 +56,18 @@ export class Feed {
 }
 
 /**
- * Waits until each feed has a whole dump in its queue, and returns the positions of these dumps. The masters make them at the
+ * Waits until each upstream has a whole dump in its queue, and returns the positions of these dumps. The masters make them at the
  * same time. `checkCancelled` may throw to end the wait.
  */
 export async function receiveDumps(
-  feeds: readonly Feed[],
+  upstreams: readonly Upstream[],
   progress: ProgressLine,
   checkCancelled: () => void = () => undefined,
 ): Promise<Position[]> {
   const attempts = await Promise.allSettled(
-    feeds.map(async (feed) => (feed.hasNewDump && feed.isConnected ? feed.link! : feed.connect(undefined))),
+    upstreams.map(async (upstream) =>
+      upstream.hasNewDump && upstream.isConnected ? upstream.link! : upstream.connect(undefined),
+    ),
   );
   const links = attempts.map((attempt) => {
     if (attempt.status === "rejected") throw attempt.reason;
@@ -81,10 +83,10 @@ export async function receiveDumps(
       });
     progress.show(
       undefined,
-      () => `Receiving the data: ${size(feeds.reduce((sum, { queue }) => sum + queue.bytes, 0))}`,
+      () => `Receiving the data: ${size(upstreams.reduce((sum, { queue }) => sum + queue.bytes, 0))}`,
     );
     await sleep(POLL_MS);
   }
-  for (const feed of feeds) feed.hasNewDump = false;
+  for (const upstream of upstreams) upstream.hasNewDump = false;
   return links.map(({ fileAt, received }) => fileAt ?? received);
 }

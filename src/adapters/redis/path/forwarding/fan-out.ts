@@ -5,7 +5,7 @@
 //   node 2                 ├─ b ┤
 //   node 3                         ├─ c ┤
 //
-// Only reads are spread, and with `--ordered-pipelines no` also writes. Commands for one key go to the same node, and run there in their order.
+// Only reads fan out, and with `--ordered-pipelines no` also writes. Commands for one key go to the same node, and run there in their order.
 //
 // A node refuses the rest of its run if it no longer leads, or if its answer has become long. Later commands may have run elsewhere, so nothing is
 // taken back. That rest is sent again when its first reply is due, and the client has caught up. So at most one answer of each run waits in memory.
@@ -21,8 +21,8 @@ import type { Run } from "./run";
 
 const MAX_COMMANDS = 1000;
 
-/** Whether the client's current command may run beside those of the first run, or of a pipeline that is spread already. */
-export function mayBeSpread(client: Client, command: Command, first: Run | undefined): boolean {
+/** Whether the client's current command may run beside those of the first run, or of a pipeline that has fanned out already. */
+export function mayFanOut(client: Client, command: Command, first: Run | undefined): boolean {
   const { server, site } = client;
   // Scripts and SORT may use keys that they do not name. So they must not overtake any command.
   const isIndependent = ({ hasMovableKeys, isRead }: Pick<Command, "hasMovableKeys" | "isRead">): boolean =>
@@ -35,7 +35,7 @@ export function mayBeSpread(client: Client, command: Command, first: Run | undef
   return isIndependent(command) && first?.commands.every(isIndependent) !== false;
 }
 
-export class Spread {
+export class FanOut {
   private readonly runs: Run[];
   /** The run of each command, and how many of them have their replies. */
   private readonly order: Run[];

@@ -1,4 +1,4 @@
-// Pipelines of commands whose groups have different leaders (src/adapters/redis/path/forwarding/spread.ts). They run at the same time, and have
+// Pipelines of commands whose groups have different leaders (src/adapters/redis/path/forwarding/fan-out.ts). They run at the same time, and have
 // the replies of a single server.
 import { SeededRandom, slotOfString } from "../../../../../src/base/index";
 import type { Reply } from "../../../../../src/resp/index";
