@@ -126,7 +126,10 @@ const TABLE: readonly Line[] = [
       ),
     ],
   },
-  { rooms: [room("cli", "free", "node:*", "@grpc/grpc-js", "commander", "csv-parse", "@streamparser/json")] },
+  // The command line and its engines. They stand below the server, so that it cannot load them.
+  { rooms: [room("terminal", "free")] },
+  { rooms: [room("transfer", "free", "node:*"), room("table-transfer", "free", "node:*", "csv-parse", "@streamparser/json")] },
+  { rooms: [room("cli", "free", "node:*", "@grpc/grpc-js", "commander")] },
 ];
 
 export const ROOMS: readonly Room[] = TABLE.flatMap(({ rooms }, line) =>

@@ -88,8 +88,8 @@ function loadersOf(
       STANDBY_ACTIONS.includes(words[1] ?? "")
         ? (await import("./archive/standby-command.js")).STANDBY_ACTIONS
         : standbyCommand(line),
-    import: async () => (await import("./transfer/transfer.js")).importCommand(),
-    export: async () => (await import("./transfer/transfer.js")).exportCommand(),
+    import: async () => (await import("./transfer-commands.js")).importCommand(),
+    export: async () => (await import("./transfer-commands.js")).exportCommand(),
     config: async () => (await import("./config/config-command.js")).CONFIG,
     completion: () => completionCommand(program),
   };

@@ -2,17 +2,15 @@
 import type { BasaltError } from "../base/index";
 import { environmentName, optionName } from "../config/index";
 import type { ConfigSources, OptionTable, ValuesOf } from "../config/index";
+import type { Output } from "../terminal/index";
 
 /** A command's view of its process. Tests replace it. */
-export interface Terminal {
+export interface Terminal extends Output {
   readonly environment: NodeJS.ProcessEnv;
-  /** Whether `print` goes to a terminal, where a line can change. */
-  readonly isTerminal?: boolean;
   /** Calls `handler` when the user presses Ctrl-C, the first time. Without it, Ctrl-C ends the process. */
   readonly onInterrupt?: (handler: () => void) => void;
   /** Resolves with undefined at the end of the input. */
   readonly readLine?: () => Promise<string | undefined>;
-  readonly print: (text: string) => void;
   readonly complain: (sentence: string) => void;
 }
 

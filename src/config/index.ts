@@ -60,3 +60,6 @@ export {
 export { OPTIONS_BY_REDIS_NAME, whyNoCounterpart } from "./options/redis-names";
 export { packageVersion } from "./package-version";
 export { ioThreadsOf } from "./io-threads";
+export { readCertificates } from "./files/client-certificates";
+export type { CertificatePaths, Certificates } from "./files/client-certificates";
+export { LOST_AND_FOUND, filesBelow } from "./files/folder-files";

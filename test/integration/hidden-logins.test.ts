@@ -1,6 +1,6 @@
 // No message of the command line shows the password in an address.
 import { spawnSync } from "node:child_process";
-import { redisAddress } from "../../src/cli/transfer/redis-address";
+import { redisAddress } from "../../src/transfer/redis-address";
 import { ENTRY } from "./support/basalt-process";
 
 function refusalOf(words: string, env: NodeJS.ProcessEnv = {}): string {

@@ -2,10 +2,10 @@
 // shows that nothing was lost on the way.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { importFile } from "../../src/cli/transfer/files/import-file";
-import { ProgressLine } from "../../src/cli/progress-line";
-import { DatabaseMap } from "../../src/cli/transfer/database-map";
-import { redisAddress } from "../../src/cli/transfer/redis-address";
+import { importFile } from "../../src/transfer/files/import-file";
+import { ProgressLine } from "../../src/terminal/progress-line";
+import { DatabaseMap } from "../../src/transfer/database-map";
+import { redisAddress } from "../../src/transfer/redis-address";
 import { EXPORT, IMPORT } from "../unit/cli/transfer-commands";
 import { ReferenceServer } from "../compat/reference-server";
 import { TypedClient, isError, render } from "../compat/typed-client";

@@ -3,7 +3,7 @@ import { accessKeyOptions } from "../../config/index";
 import type { ValuesOf } from "../../config/index";
 import { epilogueOf, subcommand } from "../subcommand";
 import type { Invocation } from "../subcommand";
-import { tableText } from "../texts";
+import { tableText } from "../../terminal/index";
 import { DynamoDbClient } from "./dynamodb-client";
 import { withPortOf } from "./node-ports";
 

@@ -4,9 +4,8 @@ import type { IncomingMessage } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { text } from "node:stream/consumers";
 import { BasaltError, errorText } from "../../base/index";
-import { badOption } from "../../config/index";
-import { readCertificates } from "../transfer/redis-address";
-import type { CertificatePaths, Certificates } from "../transfer/redis-address";
+import { badOption, readCertificates } from "../../config/index";
+import type { CertificatePaths, Certificates } from "../../config/index";
 
 export interface ApiClientOptions extends CertificatePaths {
   readonly endpoint: string;

@@ -7,10 +7,9 @@ import { archiveOptions, optionName } from "../../config/index";
 import type { ValuesOf } from "../../config/index";
 import { JSON_SWITCH, withCluster } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
-import { ProgressLine } from "../progress-line";
+import { ProgressLine, count, size } from "../../terminal/index";
 import { epilogueOf, subcommand } from "../subcommand";
 import type { Invocation, Outcome } from "../subcommand";
-import { count, size } from "../texts";
 import { windowText } from "./moments";
 
 type Options = ValuesOf<typeof archiveOptions>;

@@ -6,7 +6,7 @@ import type { ArchiveFiles, ArchiveWindow, Moment, Span, TimeRange } from "../..
 import { ERA_MS, assert, eraOf, timeInEra } from "../../base/index";
 import { ENTRY_ID, momentBefore } from "../../cluster/index";
 import { badOption } from "../../config/index";
-import { timeText } from "../texts";
+import { timeText } from "../../terminal/index";
 import { earlierEntries, storedMsOf } from "./earlier-entries";
 import type { FoundEntry } from "./earlier-entries";
 import { timeOf } from "./written-times";

@@ -9,7 +9,7 @@ import type { ClusterClient } from "../cluster-client";
 import { reasonOf } from "../raft/raft-group";
 import { epilogueOf, subcommand } from "../subcommand";
 import type { Invocation, Outcome } from "../subcommand";
-import { duration } from "../texts";
+import { duration } from "../../terminal/index";
 import { exactText } from "./moments";
 import { PROMOTION_MS, cancelSwitch, switchOver } from "./switch-over";
 import type { Switched } from "./switch-over";

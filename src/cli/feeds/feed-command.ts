@@ -7,7 +7,7 @@ import { JSON_SWITCH, withCluster } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
 import { epilogueOf, subcommand } from "../subcommand";
 import type { Invocation, Outcome } from "../subcommand";
-import { count, duration, size, tableText, timeText } from "../texts";
+import { count, duration, size, tableText, timeText } from "../../terminal/index";
 
 type Call = Invocation<ValuesOf<typeof feedOptions>>;
 

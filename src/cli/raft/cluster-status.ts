@@ -2,7 +2,7 @@
 import { BasaltError } from "../../base/index";
 import type { MemberMessage, NodeReplicas, PlacementMessage } from "../../cluster/index";
 import { FIRST_GROUP } from "../../routing/index";
-import { listText, nodeAddressText, tableText } from "../texts";
+import { listText, nodeAddressText, tableText } from "../../terminal/index";
 
 type ReplicaDescription = NodeReplicas["replicas"][number];
 

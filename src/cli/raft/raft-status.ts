@@ -2,7 +2,7 @@
 import { BasaltError, RaftState } from "../../base/index";
 import type { StatusResponse } from "../../cluster/index";
 import type { MemberStatus } from "./raft-group";
-import { nodeAddressText, tableText } from "../texts";
+import { nodeAddressText, tableText } from "../../terminal/index";
 
 const ROLES: Readonly<Record<number, string>> = {
   [RaftState.follower]: "follower",

@@ -4,7 +4,7 @@ import { badOption, clientOptions } from "../../config/index";
 import type { PlacementMessage } from "../../cluster/index";
 import { JSON_SWITCH, LIST_TIMEOUT_MS, clusterCommand } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
-import { unchangedText } from "../texts";
+import { unchangedText } from "../../terminal/index";
 import { clusterStatus } from "./cluster-status";
 import { checkReplicas } from "./raft-check";
 import type { Comparison } from "./raft-check";

@@ -9,7 +9,7 @@ import type { ValuesOf } from "../../config/index";
 import { EntranceClient } from "../entrance";
 import { epilogueOf, subcommand } from "../subcommand";
 import type { Invocation } from "../subcommand";
-import { listText, tableText } from "../texts";
+import { listText, tableText } from "../../terminal/index";
 
 type Call = Invocation<ValuesOf<typeof recoverOptions>>;
 

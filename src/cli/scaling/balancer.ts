@@ -3,7 +3,7 @@ import type { BalancerStatus } from "../../cluster/index";
 import { clusterOptions } from "../../config/index";
 import { JSON_SWITCH, clusterCommand } from "../cluster-client";
 import type { ClusterClient, ClusterSettings } from "../cluster-client";
-import { listText, timeText, unchangedText } from "../texts";
+import { listText, timeText, unchangedText } from "../../terminal/index";
 
 const NAMED_SHARDS = 8;
 const IS_OFF =

@@ -6,7 +6,7 @@ import type { JobMessage, SubmitJobRequest } from "../../cluster/index";
 import { FIRST_GROUP } from "../../routing/index";
 import { LIST_TIMEOUT_MS } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
-import { ProgressLine } from "../progress-line";
+import { ProgressLine } from "../../terminal/index";
 import { endText, planText, progressText } from "./job-text";
 
 export const JOB_SWITCHES = {

@@ -1,6 +1,6 @@
 // Resharding jobs in words and tables.
 import type { JobMessage, KeysMessage, LegMessage } from "../../cluster/index";
-import { count, duration, size, tableText } from "../texts";
+import { count, duration, size, tableText } from "../../terminal/index";
 
 const NO_SPACE = "waits for disk space";
 const LISTED_RANGES = 3;

@@ -3,7 +3,7 @@ import type { PlacedShard, PlacementMessage } from "../../cluster/index";
 import { clusterOptions } from "../../config/index";
 import { JSON_SWITCH, clusterCommand } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
-import { tableText, unchangedText } from "../texts";
+import { tableText, unchangedText } from "../../terminal/index";
 
 const MAX_NUMBER = 2 ** 32 - 1;
 const WATCH = "To watch it, run: basalt replicas list\n";

@@ -4,7 +4,7 @@ import type { JobMessage, KeysMessage } from "../../cluster/index";
 import { jobOptions } from "../../config/index";
 import { JSON_SWITCH, LIST_TIMEOUT_MS, clusterCommand } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
-import { unchangedText } from "../texts";
+import { unchangedText } from "../../terminal/index";
 import { JOB_SWITCHES, listJobs, refuseJobOptions, runJob } from "./job-client";
 import { jobsText } from "./job-text";
 

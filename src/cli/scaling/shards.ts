@@ -5,7 +5,7 @@ import { slotKey, slotOfRouteKey } from "../../cluster/index";
 import type { RouteMessage } from "../../cluster/index";
 import { JSON_SWITCH, LIST_TIMEOUT_MS, clusterCommand } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
-import { tableText } from "../texts";
+import { tableText } from "../../terminal/index";
 import { JOB_SWITCHES, refuseJobOptions, runJob } from "./job-client";
 import { nodesText } from "./replicas";
 

@@ -7,7 +7,7 @@ import { JSON_SWITCH, LIST_TIMEOUT_MS, withCluster } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
 import { reasonOf } from "../raft/raft-group";
 import { epilogueOf, subcommand } from "../subcommand";
-import { timeText } from "../texts";
+import { timeText } from "../../terminal/index";
 import { BALANCER_CALLS } from "./balancer";
 import { nodesText, problemsText, shardsText, stateOf } from "./nodes";
 

@@ -4,7 +4,7 @@ import { clusterOptions } from "../../config/index";
 import type { LevelStatus } from "../../cluster/index";
 import { clusterCommand } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
-import { listText, tableText, unchangedText } from "../texts";
+import { listText, tableText, unchangedText } from "../../terminal/index";
 
 const NAMED_NODES = 16;
 

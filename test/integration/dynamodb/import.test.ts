@@ -3,15 +3,14 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import type { DynamoDB } from "@aws-sdk/client-dynamodb";
-import * as tables from "../../../src/cli/tables/import-table";
-import { importCommand } from "../../../src/cli/transfer/transfer";
+import { importCommand } from "../../../src/cli/transfer-commands";
 import { BasaltProcess, temporaryDirectory } from "../support/basalt-process";
 import { dynamoDbAt } from "../support/dynamodb-client";
 import { runnerOf } from "../../unit/cli/runner";
 
 const runImport = runnerOf(
   "import",
-  importCommand(() => Promise.resolve({ ...tables, default: tables })),
+  importCommand(),
 );
 
 const directory = temporaryDirectory("import-table");

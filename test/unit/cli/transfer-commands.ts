@@ -1,8 +1,5 @@
-// `basalt import` and `basalt export` with their code already loaded, because Jest cannot run `import()`.
-import * as runs from "../../../src/cli/transfer/runs";
-import { exportCommand, importCommand } from "../../../src/cli/transfer/transfer";
+// `basalt import` and `basalt export`, for tests that run them in their own process.
+import { exportCommand, importCommand } from "../../../src/cli/transfer-commands";
 
-const loadRuns = (): Promise<typeof runs> => Promise.resolve(runs);
-
-export const IMPORT = importCommand(undefined, loadRuns);
-export const EXPORT = exportCommand(loadRuns);
+export const IMPORT = importCommand();
+export const EXPORT = exportCommand();

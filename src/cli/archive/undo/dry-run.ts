@@ -2,10 +2,10 @@
 import type { ByteString } from "../../../base/index";
 import type { KeyRecord } from "../../../rdb/index";
 import { ReplyError } from "../../../resp/index";
-import type { ProgressLine } from "../../progress-line";
-import { count, shownName } from "../../texts";
-import type { Refusal, TargetOptions } from "../../transfer/key-loader";
-import { RedisConnection } from "../../transfer/redis-connection";
+import type { ProgressLine } from "../../../terminal/index";
+import { count, shownName } from "../../../terminal/index";
+import type { Refusal, TargetOptions } from "../../../transfer/index";
+import { RedisConnection } from "../../../transfer/index";
 
 const KEYS_A_PIPELINE = 1000;
 

@@ -3,10 +3,9 @@ import { BasaltError } from "../../../base/index";
 import type { ByteString } from "../../../base/index";
 import { ReplyError } from "../../../resp/index";
 import { fitsHeader, fitsResult } from "../../../storage/index";
-import { size } from "../../texts";
-import { databasesOf, keyPages } from "../../transfer/key-scan";
-import type { RedisAddress } from "../../transfer/redis-address";
-import { RedisConnection, infoField } from "../../transfer/redis-connection";
+import { size } from "../../../terminal/index";
+import { RedisConnection, databasesOf, infoField, keyPages } from "../../../transfer/index";
+import type { RedisAddress } from "../../../transfer/index";
 
 interface Selection {
   readonly pattern: ByteString;

@@ -2,11 +2,10 @@
 import type { ByteString } from "../../../base/index";
 import { STREAM_PREFIX } from "../../../kv/index";
 import type { Reply } from "../../../resp/index";
-import type { ProgressLine } from "../../progress-line";
-import { shownName } from "../../texts";
-import type { RedisAddress } from "../../transfer/redis-address";
-import { RedisConnection, fieldOf } from "../../transfer/redis-connection";
-import { isFeedOfExport } from "../../transfer/export/export-feed";
+import type { ProgressLine } from "../../../terminal/index";
+import { shownName } from "../../../terminal/index";
+import type { RedisAddress } from "../../../transfer/index";
+import { RedisConnection, fieldOf, isFeedOfExport } from "../../../transfer/index";
 import type { PastData } from "./past-data";
 
 /** Undefined if the user may not ask. */

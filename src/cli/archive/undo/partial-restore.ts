@@ -1,16 +1,14 @@
 // `basalt restore … --into`: brings some keys, or one table, from a restored directory back into a live cluster.
 import { unescape } from "node:querystring";
 import { pipeline } from "node:stream/promises";
-import { badOption } from "../../../config/index";
+import { badOption, readCertificates } from "../../../config/index";
 import type { ValuesOf, restoreOptions } from "../../../config/index";
 import { DynamoDbClient } from "../../apis/dynamodb-client";
-import type { ProgressLine } from "../../progress-line";
+import type { ProgressLine } from "../../../terminal/index";
 import type { Invocation } from "../../subcommand";
-import { checkTableTarget, copyTable, linesOfTable } from "../../tables/copy-table";
-import type { TableTarget } from "../../tables/import-table";
-import { readCertificates, redisAddress, withLogin } from "../../transfer/redis-address";
-import { RedisConnection, timeOf } from "../../transfer/redis-connection";
-import { isClusteredBasalt } from "../../transfer/whole-target";
+import { loadTableTransfers } from "../../../table-transfer/index";
+import type { TableTarget } from "../../../table-transfer/index";
+import { RedisConnection, isClusteredBasalt, redisAddress, timeOf, withLogin } from "../../../transfer/index";
 import type { FoundMoment } from "../moments";
 import { withPastData, withPastServer } from "./past-data";
 import type { PastMoment } from "./past-data";
@@ -99,8 +97,11 @@ function tablePart({ options, switches }: RestoreCall, into: string, table: stri
       });
   if (into === STANDARD_OUTPUT) {
     if (options.as !== undefined) throw badOption("--into - needs no --as.");
-    const print = (source: TableTarget): Promise<boolean> =>
-      pipeline(linesOfTable(source), process.stdout, { end: false }).then(() => true);
+    const print = async (source: TableTarget): Promise<boolean> => {
+      const { linesOfTable } = await loadTableTransfers();
+      await pipeline(linesOfTable(source), process.stdout, { end: false });
+      return true;
+    };
     return { isLive: false, check: () => Promise.resolve({}), copy: fromCopy(print) };
   }
   const url = /^https?:\/\//.test(into) && URL.canParse(into) ? new URL(into) : undefined;
@@ -114,7 +115,10 @@ function tablePart({ options, switches }: RestoreCall, into: string, table: stri
   const target = { client, table: options.as ?? table, key: undefined, connections: CONNECTIONS };
   return {
     isLive: true,
-    check: () => checkTableTarget(target).then(() => ({})),
-    copy: fromCopy((source, progress) => copyTable(source, target, switches.has("--dry-run"), progress)),
+    async check() {
+      await (await loadTableTransfers()).checkTableTarget(target);
+      return {};
+    },
+    copy: fromCopy(async (source, progress) => (await loadTableTransfers()).copyTable(source, target, switches.has("--dry-run"), progress)),
   };
 }

@@ -12,8 +12,8 @@ import type { ListedIndex } from "../../../search/index";
 import { startServer } from "../../../server/index";
 import { TABLE_DEFINITIONS } from "../../../storage/index";
 import type { RowStorage } from "../../../storage/index";
-import type { RedisAddress } from "../../transfer/redis-address";
-import { RedisConnection } from "../../transfer/redis-connection";
+import type { RedisAddress } from "../../../transfer/index";
+import { RedisConnection } from "../../../transfer/index";
 
 const PORTS = [
   "redisPort",

@@ -6,11 +6,10 @@ import { ReplyError } from "../../../resp/index";
 import type { Reply } from "../../../resp/index";
 import { parseDefinition } from "../../../search/index";
 import type { ListedIndex } from "../../../search/index";
-import type { ProgressLine } from "../../progress-line";
-import { shownName } from "../../texts";
-import type { RedisAddress } from "../../transfer/redis-address";
-import { RedisConnection, fieldOf } from "../../transfer/redis-connection";
-import type { Words } from "../../transfer/redis-connection";
+import type { ProgressLine } from "../../../terminal/index";
+import { shownName } from "../../../terminal/index";
+import type { RedisAddress, Words } from "../../../transfer/index";
+import { RedisConnection, fieldOf } from "../../../transfer/index";
 import type { PastData } from "./past-data";
 
 const WORDS_A_COMMAND = 10_000;

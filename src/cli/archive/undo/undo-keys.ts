@@ -4,15 +4,10 @@ import { badOption } from "../../../config/index";
 import { STREAM_PREFIX } from "../../../kv/index";
 import { fieldExpiriesOf, hasFieldExpiries, withFieldExpiries } from "../../../rdb/index";
 import type { KeyRecord } from "../../../rdb/index";
-import type { ProgressLine } from "../../progress-line";
-import { count, shownName } from "../../texts";
-import { MARKER as IMPORT_MARKER } from "../../transfer/changes/marker";
-import { DatabaseMap } from "../../transfer/database-map";
-import { DumpLoad } from "../../transfer/dump-reading";
-import { allKeys } from "../../transfer/key-scan";
-import type { RedisAddress } from "../../transfer/redis-address";
-import { RedisConnection, timeOf } from "../../transfer/redis-connection";
-import { wholeTarget } from "../../transfer/whole-target";
+import type { ProgressLine } from "../../../terminal/index";
+import { count, shownName } from "../../../terminal/index";
+import { DatabaseMap, IMPORT_MARKER, RedisConnection, allKeys, loadTransfers, timeOf, wholeTarget } from "../../../transfer/index";
+import type { RedisAddress } from "../../../transfer/index";
 import { DryRun } from "./dry-run";
 import { checkRoom } from "./eviction";
 import { liveFeedNames, sayLeftOut } from "./left-out";
@@ -48,6 +43,7 @@ export async function undoKeys(
     if (!request.mayEvict) await checkRoom(request, past.address, live);
     return chosen;
   });
+  const { DumpLoad } = await loadTransfers();
   const load = request.isDryRun ? new DryRun(target, progress) : new DumpLoad(target, progress);
   const hasFirst = request.databases?.includes(0) ?? true;
   // With SKIPINITIALSCAN, an index gets only later keys. So the indexes come first.
