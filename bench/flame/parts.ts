@@ -22,8 +22,11 @@ const BY_STACK = [
 /** The first pattern that matches the path of a source file names its part. */
 const BY_FILE = [
   ["commands, Lua", /^adapters\/redis\/(commands|scripting)\//],
-  ["transactions", /^(transactions|adapters\/redis\/connection\/spanning)\//],
-  ["forwarding, lanes", /^(peers|proto|dispatch|node\/cluster|adapters\/redis\/forwarding)\//],
+  ["transactions", /^(transactions|adapters\/redis\/path\/spanning)\//],
+  [
+    "forwarding, lanes",
+    /^(peers|proto|dispatch|node\/cluster|adapters\/redis\/path\/(forwarding|stand-ins))\//,
+  ],
   ["Redis protocol", /^(resp|adapters\/redis)\//],
   ["rows, batches", /^(kv|storage)\//],
   ["Raft", /^raft\//],

@@ -86,7 +86,7 @@ test("a frame that is too narrow to be seen is left out together with the frames
 });
 
 const COMMAND =
-  "node;JS:*run src/adapters/redis/connection/connection.js:1:1;JS:*set src/adapters/redis/commands/set.js:1:1";
+  "node;JS:*run src/adapters/redis/path/client-loop.js:1:1;JS:*set src/adapters/redis/commands/set.js:1:1";
 
 test.each([
   [COMMAND, "commands, Lua"],
@@ -106,4 +106,13 @@ test("the costs of the parts are divided by the requests, and add up", () => {
   const table = costTable(new Map([["get", costsOf(stacks, SAMPLE_US / 10)]]));
   expect(table).toContain("| rows, batches | 20.0 |");
   expect(table).toContain("| all | 40.0 |");
+});
+
+test.each([
+  ["adapters/redis/path/spanning/spanning-execution.js", "transactions"],
+  ["adapters/redis/path/forwarding/pipeline.js", "forwarding, lanes"],
+  ["adapters/redis/path/stand-ins/stand-in.js", "forwarding, lanes"],
+])("%s exists, and belongs to the part %s", (file, part) => {
+  expect(require.resolve(`../../../src/${file}`)).toContain(file);
+  expect(partOf(`node;JS:*run src/${file}:1:1`)).toBe(part);
 });
