@@ -12,6 +12,8 @@ const COMPILED = resolve("build/src");
 const BUNDLE = join(COMPILED, "cli/embedded-bundle.js");
 /** How a module names the program of a process or thread, such as `join(__dirname, "..", "main.js")`. */
 const PROGRAM = /\(__dirname, ((?:"[^"]+", )*"[^"]+\.js")\)/g;
+/** A release would lack a program that is named in any other way. */
+const OTHER_PROGRAM = /__dirname.*\.[cm]?js["'`]/;
 
 /** Returns the bundle in ASCII, and the programs that its modules name. */
 async function bundle(entry, options) {
@@ -20,6 +22,10 @@ async function bundle(entry, options) {
   const load = ({ path }) => {
     const way = JSON.stringify(relative(dirname(entry), dirname(path)));
     const code = readFileSync(path, "utf8");
+    if (OTHER_PROGRAM.test(code.replace(PROGRAM, "")))
+      throw new Error(
+        `${path} names a program in a way that the bundler cannot follow. Write join(__dirname, "NAME.js").`,
+      );
     for (const [, parts] of code.matchAll(PROGRAM))
       programs.push(join(dirname(path), ...JSON.parse(`[${parts}]`)));
     return { contents: code.replaceAll("__dirname", `require("node:path").join(__dirname, ${way})`) };

@@ -1,5 +1,6 @@
 // Rewrites three patterns of tsc's output that keep V8 from optimizing (perf-reports/runtime.md). scripts/setup runs this after
 // the compiler, so tests and users run the same code. Every line keeps its number, and a second run changes nothing.
+// test/unit/scripts/tune-output.test.ts fails if a pattern no longer matches.
 import { existsSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 

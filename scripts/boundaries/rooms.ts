@@ -128,7 +128,12 @@ const TABLE: readonly Line[] = [
   },
   // The command line and its engines. They stand below the server, so that it cannot load them.
   { rooms: [room("terminal", "free")] },
-  { rooms: [room("transfer", "free", "node:*"), room("table-transfer", "free", "node:*", "csv-parse", "@streamparser/json")] },
+  {
+    rooms: [
+      room("transfer", "free", "node:*"),
+      room("table-transfer", "free", "node:*", "csv-parse", "@streamparser/json"),
+    ],
+  },
   { rooms: [room("cli", "free", "node:*", "@grpc/grpc-js", "commander")] },
 ];
 

@@ -2,6 +2,8 @@
 // finding and compiling the same 1,400 modules. Node.js 20 has no cache of compiled code. The long tests run without this one.
 //
 // The first process that exits by itself stores V8's bytecode of each module. An entry is named by the module's path and time.
+//
+// It replaces two private functions of Node's loader (perf-reports/runtime.md). code-cache.test.ts fails if Node stops calling one.
 import {
   closeSync,
   existsSync,
@@ -29,12 +31,10 @@ interface Loaded extends Module {
 }
 const loader = Module as unknown as {
   readonly prototype: Loaded;
-  readonly _extensions: { ".js": (module: Loaded, path: string) => unknown };
   _resolveFilename: (request: string, parent: Module | undefined, ...rest: unknown[]) => string;
 };
 const { _resolveFilename: resolve } = loader;
 const { _compile: compile } = loader.prototype;
-const { ".js": load } = loader._extensions;
 const unstored = new Map<string, Script>();
 /** V8 has read an entry before its module runs, so all entries can share one buffer. */
 const entryBuffer = Buffer.allocUnsafeSlow(1024 * 1024);
@@ -63,10 +63,6 @@ loader._resolveFilename = (request, parent, ...rest) => {
   return resolve.call(Module, request, parent, ...rest);
 };
 
-// Node.js would first search for a package.json, to learn that the module is CommonJS.
-loader._extensions[".js"] = (module, path) =>
-  path.startsWith(BUILD) ? module._compile(readFileSync(path, "utf8"), path) : load(module, path);
-
 loader.prototype._compile = function (source, path, format) {
   // Cached code cannot use `import()`.
   if (
@@ -84,11 +80,7 @@ loader.prototype._compile = function (source, path, format) {
 };
 
 function requireOf(module: Module): unknown {
-  const requireModule = (name: string): unknown => {
-    const known = require.cache[compiledPathOf(name, module) ?? ""];
-    return known?.loaded === true ? known.exports : module.require(name);
-  };
-  return Object.assign(requireModule, {
+  return Object.assign((name: string): unknown => module.require(name), {
     resolve: (name: string, options?: object) => loader._resolveFilename(name, module, false, options),
     main: require.main ?? process.mainModule,
     cache: require.cache,

@@ -2,6 +2,8 @@
 //
 // This is safe because the product has no mutable state at module level (`npm run boundaries`). The modules of test/ may have
 // some, so each file gets most of them anew. `jest.mock` does not exist: hand the dependency in instead.
+//
+// This file and environment.ts rely on Jest's insides. test-runtime.test.ts fails if an upgrade changes them.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { createRequire } from "node:module";
 import { join, sep } from "node:path";

@@ -23,7 +23,7 @@ const EVENT_BYTES = 200;
 type Done = (outcome: ForwardAnswer) => void;
 
 export interface CommandListener {
-  /** A client of another node has sent a command: call `StandIns.run`. */
+  /** A client of another node has sent a command: call `StandIns.serve`. */
   readonly forwarded: (request: ForwardedRequest, done: Done) => void;
   /** A stand-in is no longer needed: call `StandIns.release`. */
   readonly released: (client: ClientName) => void;

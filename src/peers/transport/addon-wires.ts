@@ -61,7 +61,7 @@ export class AddonWires {
   }
 }
 
-/** Node has no public way to a socket's file descriptor. If its field ever changes, the trunks stay with Node. */
+/** Node has no public way to a socket's file descriptor. If its field ever changes, the trunks stay with Node, and private-fields.test.ts fails. */
 function idleDescriptorOf(socket: Socket): number | undefined {
   if (socket.readyState !== "open" || socket.readableLength > 0 || socket.writableLength > 0)
     return undefined;

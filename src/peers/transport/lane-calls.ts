@@ -1,7 +1,7 @@
 // The two sides of the gRPC call `Peer.Connect`, which carries a lane. Both use Node's `http2` directly (message-stream.ts says why).
 //
 // The accepting side shares its port with the services of @grpc/grpc-js. Version 1.14 gives no access to its HTTP/2 servers, so this
-// file takes them from a private field. If that field changes, no node can start, and every test of this room fails.
+// file takes them from a private field. If that field changes, no node can start (test/unit/peers/private-fields.test.ts).
 import { EventEmitter } from "node:events";
 import { connect } from "node:http2";
 import type {
@@ -119,7 +119,7 @@ export interface PortListener {
 /** Shows all connections and calls to `listener` before gRPC serves them. Call it when the server has opened its port. */
 export function interceptPort(server: Server, listener: PortListener): void {
   const field: unknown = Reflect.get(server, "http2Servers");
-  assert(field instanceof Map, "gRPC keeps its HTTP/2 servers in a map");
+  assert(field instanceof Map && field.size > 0, "gRPC keeps its HTTP/2 servers in a map");
   const listening: ReadonlyMap<unknown, unknown> = field;
   for (const each of listening.keys()) {
     assert(isHttp2Server(each), "the keys of this map are the servers");

@@ -8,10 +8,7 @@ import { BasaltProcess, temporaryDirectory } from "../support/basalt-process";
 import { dynamoDbAt } from "../support/dynamodb-client";
 import { runnerOf } from "../../unit/cli/runner";
 
-const runImport = runnerOf(
-  "import",
-  importCommand(),
-);
+const runImport = runnerOf("import", importCommand());
 
 const directory = temporaryDirectory("import-table");
 let server: BasaltProcess;

@@ -1,11 +1,12 @@
-// Tests the compiled `index.js` of every room: its exports must be plain properties that V8 can read fast.
-// scripts/tune-output.mjs explains why. The check runs in a process of its own, because it needs a V8 flag.
+// One test for each rewrite of scripts/tune-output.mjs. It fails if the compiler's output changes, so that the pattern no longer matches.
 import { spawnSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { NAMES_BEFORE_EXPORTS, Sample } from "./tuned-sample";
 
 const SOURCES = join(__dirname, "..", "..", "..", "src");
 
+/** It runs in a process of its own, because it needs a V8 flag. */
 const SCRIPT = `
   const doors = process.argv.slice(1).map((path) => [path, require(path)]);
   // With this flag from the start, V8 would refuse the cached code of all modules.
@@ -29,4 +30,12 @@ test("no index.js exports getters or is stored as a hash table", () => {
     encoding: "utf8",
   });
   expect(run).toMatchObject({ status: 0, stdout: "", stderr: "" });
+});
+
+test("an export is not set to undefined before it gets its value", () => {
+  expect(NAMES_BEFORE_EXPORTS).toEqual([]);
+});
+
+test("a field is set to undefined first only if the constructor may leave it out", () => {
+  expect(new Sample(0).namesBeforeConstructor).toEqual(["sometimes"]);
 });
