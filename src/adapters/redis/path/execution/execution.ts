@@ -157,7 +157,7 @@ export class Execution {
 
   // ── The end ───────────────────────────────────────────────────────────────────────────────────────────────────────
 
-  /** If `sequence` is negative, the command has had no effects. */
+  /** The reply waits for batch `sequence`. A negative one says why the command was taken back. With `client.awaited`, it has found no data. */
   finished(command: Command, sequence: number): void {
     const { client } = this;
     const { awaited, caller, evaluator } = client;

@@ -1,4 +1,4 @@
-// A command that is a run by itself, while its client waits: EXEC, WATCH, and commands that may take long. Its outcome may change the state of the
+// A command that is a run by itself, while its client waits: EXEC, WATCH, and commands that may block or take long. Its outcome may change the state of the
 // client's transaction.
 //
 // The client's own node decides everything that it can decide alone, such as permissions and the queue of MULTI.

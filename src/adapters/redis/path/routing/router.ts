@@ -1,4 +1,8 @@
 // Decides where a client's command runs. `route` has the cases, and nothing else chooses among them.
+//
+//   run ──▶ route ──▶ this node leads ──▶ execution/evaluation.ts
+//    ▲        ├─────▶ elsewhere ──▶ forwarding/
+//  again      └─────▶ overGroups ──▶ this node leads all: evaluation. Else transact ──▶ one node leads all: elsewhere. Else spanning/
 import { hasUsableReplica } from "../../../../kv/index";
 import type { Site } from "../../../../kv/index";
 import { ERR_NOT_PROPOSED } from "../../dispatch-errors";
@@ -73,6 +77,7 @@ export class Router implements Routes {
 
   // ── Several groups ────────────────────────────────────────────────────────────────────────────────────────────────
 
+  /** Evaluates the command here if this node leads all its groups. */
   overGroups(command: Command, retry?: Retry): void {
     const { client } = this;
     client.needsOtherGroups = false;
@@ -87,6 +92,7 @@ export class Router implements Routes {
     this.evaluation.evaluate(command, client.evaluator, retry, sites);
   }
 
+  /** Forwards the command if one other node leads all its groups. Otherwise this node coordinates a transaction. */
   transact(command: Command): void {
     const { client } = this;
     const wasHandedBack = command === client.handedBack;
@@ -141,6 +147,7 @@ export class Router implements Routes {
     return this.ownPipeline;
   }
 
+  /** This node does not lead the command's site. Forwards the command, or waits until that is possible. */
   private elsewhere(command: Command): void {
     const { client } = this;
     const { replies, server, site } = client;

@@ -1,6 +1,7 @@
 // Faster forms of commands that are often sent with keys of several groups: MSET, MGET, EXISTS, DEL, and pipelines of SET. They need no evaluator, since
 // their effects and replies follow directly from the headers of their keys.
 //
+// These forms serve only transactions. A command's own `short` function is something else: it runs in an evaluator, without a generator.
 // A short form gives up if a value is not simple, or if somebody listens to events. Then the command runs as usual.
 import type { ByteString } from "../../../../base/index";
 import type { Effect, ShortForm } from "../../../../transactions/index";

@@ -1,4 +1,4 @@
-// Runs a connection's command that concerns several groups. It waits until the client's earlier commands are committed. Later ones wait until
+// Runs a client's command that concerns several groups. It waits until the client's earlier commands are committed. Later ones wait until
 // the transaction has ended, or run in the same one (routing/commands-ahead.ts). So may those of other clients (hot-keys.ts).
 import { assert } from "../../../../base/index";
 import { MAX_OPTIMISTIC_KEYS } from "../../../../transactions/index";
@@ -107,6 +107,7 @@ export class SpanningExecution {
     else this.transactAlone(command, spanning);
   }
 
+  /** For commands that read nothing, such as MSET. Those of several clients share a transaction. */
   private writeBlindly(spanning: SpanningCommand, answered: (answer: Answer) => void): void {
     const { client } = this;
     const { blindWrites } = client.server.coordinator!;
