@@ -7,7 +7,17 @@ import { withPortOf } from "./apis/node-ports";
 import { ProgressLine } from "../terminal/index";
 import { subcommand } from "./subcommand";
 import type { Invocation, Subcommand } from "./subcommand";
-import { DatabaseMap, EXPORT_MARKER, IMPORT_MARKER, exportFile, isRedisAddress, loadTransfers, redisAddress, wholeTarget, withLogin } from "../transfer/index";
+import {
+  DatabaseMap,
+  EXPORT_MARKER,
+  IMPORT_MARKER,
+  exportFile,
+  isRedisAddress,
+  loadTransfers,
+  redisAddress,
+  wholeTarget,
+  withLogin,
+} from "../transfer/index";
 import type { RedisAddress } from "../transfer/index";
 import { loadTableTransfers } from "../table-transfer/index";
 
@@ -134,11 +144,7 @@ function modeOf(switches: ReadonlySet<string>): Mode {
   throw badOption("--check only compares. Run it as a second command, beside the one with --follow.");
 }
 
-async function importRedis(
-  given: string,
-  mode: Mode,
-  call: ImportCall,
-): Promise<boolean> {
+async function importRedis(given: string, mode: Mode, call: ImportCall): Promise<boolean> {
   const { options, onInterrupt = () => undefined } = call;
   const { connections, copyBy, masterName, masterUser, masterPassword } = options;
   if (

@@ -1,14 +1,7 @@
 // Reads the keys of a server with the commands that every client may use: SCAN, DUMP and PTTL.
 import { BasaltError, RingQueue } from "../base/index";
 import type { ByteString } from "../base/index";
-import {
-  PAYLOAD_END_BYTES,
-  RdbInput,
-  hashOf,
-  isCompactHash,
-  payloadType,
-  readLibraries,
-} from "../rdb/index";
+import { PAYLOAD_END_BYTES, RdbInput, hashOf, isCompactHash, payloadType, readLibraries } from "../rdb/index";
 import type { KeyRecord } from "../rdb/index";
 import { ReplyError } from "../resp/index";
 import type { Reply } from "../resp/index";

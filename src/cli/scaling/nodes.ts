@@ -5,7 +5,16 @@ import type { HealthList, NodeList, NodeMessage } from "../../cluster/index";
 import { clusterOptions } from "../../config/index";
 import { JSON_SWITCH, clusterCommand } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
-import { count, duration, listText, nodeAddressText, size, tableText, timeText, unchangedText } from "../../terminal/index";
+import {
+  count,
+  duration,
+  listText,
+  nodeAddressText,
+  size,
+  tableText,
+  timeText,
+  unchangedText,
+} from "../../terminal/index";
 import { BALANCER_CALLS, obstacleLines } from "./balancer";
 
 const POLL_MS = 1000;

@@ -121,7 +121,7 @@ function addCommandMetrics(metrics: Metrics, redis: RedisServer): void {
       counted(({ rejectedTotal }) => rejectedTotal),
     ],
     errors_total: ["Error replies", () => byLabel("code", Object.fromEntries(accounting.errors.byCode))],
-    commands_total: ["Commands received", () => statistics.commandsTotal],
+    commands_total: ["Commands that were answered", () => statistics.commandsTotal],
     unknown_commands_total: ["Commands with an unknown name", () => redis.unknownCommands.callsTotal],
     protocol_errors_total: [
       "Connections closed because of invalid RESP",

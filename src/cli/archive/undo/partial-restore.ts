@@ -119,6 +119,8 @@ function tablePart({ options, switches }: RestoreCall, into: string, table: stri
       await (await loadTableTransfers()).checkTableTarget(target);
       return {};
     },
-    copy: fromCopy(async (source, progress) => (await loadTableTransfers()).copyTable(source, target, switches.has("--dry-run"), progress)),
+    copy: fromCopy(async (source, progress) =>
+      (await loadTableTransfers()).copyTable(source, target, switches.has("--dry-run"), progress),
+    ),
   };
 }

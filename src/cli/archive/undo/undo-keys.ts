@@ -6,7 +6,15 @@ import { fieldExpiriesOf, hasFieldExpiries, withFieldExpiries } from "../../../r
 import type { KeyRecord } from "../../../rdb/index";
 import type { ProgressLine } from "../../../terminal/index";
 import { count, shownName } from "../../../terminal/index";
-import { DatabaseMap, IMPORT_MARKER, RedisConnection, allKeys, loadTransfers, timeOf, wholeTarget } from "../../../transfer/index";
+import {
+  DatabaseMap,
+  IMPORT_MARKER,
+  RedisConnection,
+  allKeys,
+  loadTransfers,
+  timeOf,
+  wholeTarget,
+} from "../../../transfer/index";
 import type { RedisAddress } from "../../../transfer/index";
 import { DryRun } from "./dry-run";
 import { checkRoom } from "./eviction";
