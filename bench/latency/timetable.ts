@@ -3,8 +3,8 @@
 
 /** Shorter loads would measure nothing. */
 const LOWEST_SCALE = 0.15;
-/** For stopping the servers and writing the report. */
-const ENDING_SECONDS = 6;
+/** For writing the report and stopping the servers, with a margin. */
+const ENDING_SECONDS = 12;
 const BAR_CHARACTERS = 20;
 const REDRAW_MS = 1000;
 

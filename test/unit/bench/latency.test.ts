@@ -89,7 +89,7 @@ test("loads become shorter when time is short, and each step shows its progress"
   const secondsOf = (name: keyof typeof steps): Promise<number> =>
     timetable.run(name, (seconds) => Promise.resolve(seconds));
   expect(await secondsOf("one")).toBe(10);
-  secondsLeft = 20;
+  secondsLeft = 26;
   expect(await secondsOf("two")).toBe(5);
   secondsLeft = -50;
   expect(await secondsOf("three")).toBe(1.5);
