@@ -3,8 +3,9 @@
 import { findCanary } from "../runner/canary-seeds";
 import { CLUSTER } from "../runner/simulators";
 import { CLUSTER_CANARIES } from "./cluster-canaries";
+import { pictureOf } from "./cluster-picture";
 import { drawFailure, runClusterSeeds } from "./cluster-seeds";
-import { runCluster } from "./cluster-world";
+import { ClusterWorld, runCluster } from "./cluster-world";
 
 const FIRST_SEED = Number(process.env["BASALT_CLUSTER_SEED"] ?? 1);
 const SEEDS = Number(process.env["BASALT_CLUSTER_SEEDS"] ?? 5);
@@ -27,18 +28,26 @@ test("a seed replays exactly, and another seed gives another run", async () => {
   expect(hashes[2]).not.toBe(hashes[0]);
 });
 
-test("the picture of a failure shows a lane for each node, the messages between them, and the notes", async () => {
-  const canary = CLUSTER_CANARIES.find(({ name }) => name.startsWith("a lease is kept"))!;
-  const { sabotage } = canary;
+test("a failure has a history, and a picture with a lane for each node", async () => {
+  const { name, sabotage } = CLUSTER_CANARIES.find((canary) => canary.name.startsWith("a lease is kept"))!;
   const { seed, step, history } = await findCanary(
     CLUSTER,
-    CLUSTER.canaries.find(({ name }) => name === canary.name)!,
+    CLUSTER.canaries.find((canary) => canary.name === name)!,
   );
   expect(history).toMatch(/\d+ (---- n\d: |c\d+ #\d+ db\d [A-Z]+ )/);
   const picture = await drawFailure({ seed, sabotage });
   expect(picture).toContain(`seed ${seed}, step ${step}: `);
   for (const node of ["n1", "n2", "n3"]) expect(picture).toContain(`>${node}</text>`);
-  expect(picture.match(/marker-end/g)!.length).toBeGreaterThan(10);
-  expect(picture).toMatch(/Heartbeat t\d+/);
-  expect(picture).toMatch(/n\d: hands over to n\d/);
+});
+
+// A failure may happen while no node sends anything, so this draws other moments.
+test("a picture shows the messages between the nodes, and the notes", async () => {
+  const world = new ClusterWorld({ seed: 1, mainMs: 8000, isRecorded: true });
+  await world.run();
+  const { recording } = world;
+  const elections = recording.events.filter(({ text }) => /^n\d: leads/.test(text));
+  const pictures = elections.map(({ step }) => pictureOf(recording, "elected", step)).join("");
+  expect(pictures).toMatch(/n\d: leads/);
+  expect(pictures).toContain("marker-end");
+  expect(pictures).toMatch(/Vote t\d+/);
 });
