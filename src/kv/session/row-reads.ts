@@ -1,7 +1,15 @@
 // Reads rows in a session's view: from the overlay, or else from storage. Rows that are not in memory are noted, so that they can be loaded.
 import { bytesOf, prefixEnd, textOf } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import { RowKeys, MAX_KEY_BYTES, headerKey, isPlainRow, mayBeRowKey, notInMemory, rowBound } from "../../storage/index";
+import {
+  RowKeys,
+  MAX_KEY_BYTES,
+  headerKey,
+  isPlainRow,
+  mayBeRowKey,
+  notInMemory,
+  rowBound,
+} from "../../storage/index";
 import type { ReadTier, RowStorage, ScanRequest } from "../../storage/index";
 import { PLAIN_PHYSICAL } from "../databases";
 import type { KeyLocks } from "../locks/key-locks";
@@ -200,7 +208,12 @@ export class RowReads {
     return ownership.row === undefined ? result : ownership.visible(result);
   }
 
-  scanNamed(prefix: ByteString, edition: number, limits: ScanLimits, scanner: Pick<RowReads, "scan">): Page | NotReady {
+  scanNamed(
+    prefix: ByteString,
+    edition: number,
+    limits: ScanLimits,
+    scanner: Pick<RowReads, "scan">,
+  ): Page | NotReady {
     const { cache, committedSequence } = this.overlay;
     const names = knownNames(cache.nodes, prefix, edition);
     if (names !== undefined) return this.pageOf(prefix, names);

@@ -79,7 +79,10 @@ class World {
       session.deleteRange(prefix, prefixEnd(prefix)!);
       for (const key of next.keys()) if (key.startsWith(prefix)) next.delete(key);
     }
-    if (random.chance(0.3)) this.check(session, next, "latest", () => (session.rows.tier = "anywhere"));
+    if (random.chance(0.3))
+      this.check(session, next, "latest", () => {
+        session.rows.tier = "anywhere";
+      });
     if (random.chance(0.2)) return evaluator.abandon();
     this.pending.set(evaluator.finish(), next);
     this.latest = next;
@@ -89,7 +92,9 @@ class World {
     const { evaluator } = this.node;
     const session =
       view === "latest" ? evaluator.beginLatest(0, false, "collections") : evaluator.beginCommitted();
-    this.check(session, this[view], view, () => (session.rows.tier = "anywhere"));
+    this.check(session, this[view], view, () => {
+      session.rows.tier = "anywhere";
+    });
     evaluator.finish();
   }
 
