@@ -1,4 +1,4 @@
-// What an event is, and the data that several events share.
+// The type of an event, and the data that several events share.
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Stage } from "./stage";

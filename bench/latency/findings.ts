@@ -92,7 +92,7 @@ export function startSentence({ start, rounds }: Findings): string {
   return `In the cluster's first ${seconds} s, p99 of SET was ${msText(first)} ms: ${(first / later).toFixed(1)} × as high as later.`;
 }
 
-/** What a reader must know about missing or weak figures. */
+/** Warnings about missing or weak figures. */
 export function caveats({ redisVersion, scale }: Findings): string[] {
   const sentences = [];
   if (redisVersion === undefined) sentences.push("Redis is absent: install redis-server to compare with it.");

@@ -13,7 +13,7 @@ import type { LeaderWaits, PeerCalls, PeerService, Wait } from "../../dispatch/i
 import type { Evaluator, Placement, Site } from "../../kv/index";
 import type { StoredSetting } from "../settings/stored-settings";
 
-/** What the leader of group 1 has committed. */
+/** The users and settings that the leader of group 1 has committed. */
 export interface CommittedAccess {
   /** Empty if no user was ever stored. */
   readonly version: ByteString;

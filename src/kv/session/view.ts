@@ -1,4 +1,4 @@
-// What one evaluation sees and depends on: its view, its time, the last batch that it has observed, and the lock that has stopped it.
+// The view of one evaluation: its visible rows, its time, the last batch that it has observed, and the lock that has stopped it.
 import type { ByteString } from "../../base/index";
 import { Space } from "../../storage/index";
 import type { KeyLock, KeyLocks } from "../locks/key-locks";

@@ -81,7 +81,7 @@ export interface Origin {
   destroy(): void;
 }
 
-/** What a client of this node (connection/own-caller.ts) does differently from the stand-in for a client of another (stand-ins/stand-in.ts). */
+/** The steps that differ between a client of this node (connection/own-caller.ts) and a stand-in (stand-ins/stand-in.ts). */
 export interface Caller {
   /** Its commands go to other nodes if this one does not lead. */
   readonly mayForward: boolean;

@@ -16,7 +16,7 @@ import { PreparedWrite } from "./prepared-writes";
 import { stageAhead } from "./values-ahead";
 import { WriteOrder } from "./write-order";
 
-/** What an evaluation that has waited keeps for its next try, if that is in the same group. */
+/** The state that a waiting evaluation keeps for its next try, if that is in the same group. */
 export interface Retry {
   readonly evaluator: Evaluator;
   readonly attempt: number;
