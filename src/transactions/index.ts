@@ -3,7 +3,7 @@ export { AllKeysLock } from "./coordinator/all-keys-lock";
 export type { LockEvent } from "./coordinator/all-keys-lock";
 export { Coordinator, Transaction } from "./coordinator/coordinator";
 export type { CoordinatorOptions } from "./coordinator/coordinator";
-export { MAX_OPTIMISTIC_KEYS, positionsBySite } from "./coordinator/optimistic-reads";
+export { MAX_OPTIMISTIC_KEYS } from "./coordinator/optimistic-reads";
 export type { AttemptEnd } from "./coordinator/transaction-attempt";
 export type { ShortForm, TransactionCommand, TransactionEnd } from "./coordinator/transaction-command";
 export { TransactionRouter } from "./coordinator/transaction-router";

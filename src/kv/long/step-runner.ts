@@ -10,9 +10,9 @@ export interface StepScope {
   /** The command must end here: its effects are too large, or its client has left. */
   readonly mustEnd: boolean;
   /** Steps begin to run in a turn. */
-  turnBegins(): void;
+  turnBegins?(): void;
   /** The turn's millisecond is used up. */
-  turnEnds(): void;
+  turnEnds?(): void;
   /** Loads the rows that reads have missed. `loads` counts the loads in a row, this one included. */
   load(loads: number, arrived: () => void): void;
   /** The command can pause here. `resume` continues it, immediately or later; without that call it has been dropped. */
@@ -52,7 +52,7 @@ export class StepRunner {
     if (this.isDropped) return;
     const { scope, steps } = this;
     if (scope.mustEnd) return this.endEarly();
-    scope.turnBegins();
+    scope.turnBegins?.();
     const sliceEndMs = this.sliceEndMs();
     for (;;) {
       const step = steps.next();
@@ -71,7 +71,7 @@ export class StepRunner {
       const nowMs = scope.clock.monotonicMs();
       if (nowMs >= sliceEndMs) {
         this.sliceEndedMs = nowMs;
-        scope.turnEnds();
+        scope.turnEnds?.();
         scope.scheduler.after(0, this.later());
         return;
       }

@@ -68,7 +68,7 @@ export class OptimisticReads {
 }
 
 /** The positions of the keys that each group owns. */
-export function positionsBySite(
+function positionsBySite(
   placement: Placement,
   keys: readonly TransactionKey[],
 ): ReadonlyMap<Site, readonly number[]> {

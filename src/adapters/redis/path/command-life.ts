@@ -1,6 +1,7 @@
 // The two things that every layer does with a client's current command: it lets the command wait, or ends it with a reply.
 import { assert, waiting } from "../../../base/index";
-import { ERR_NOT_PROPOSED } from "../dispatch-errors";
+import { answersAlone } from "../commands/transactions/transactions";
+import { ERR_FORWARD_CHANGES_CLIENT, ERR_NOT_PROPOSED } from "../dispatch-errors";
 import type { Command } from "../table/command";
 import type { Client } from "./client";
 import { WAITS } from "./client-state";
@@ -80,6 +81,32 @@ export class CommandLife {
     client.replies.answered(command, sequence, this.startedMs, changesClient);
     client.endWait?.();
     if (client.tracking !== undefined) client.server.tracking.end(client.tracking, command);
+  }
+
+  /** Answers an EXEC or WATCH that must not leave its client's node. `at`: the node that would run it alone. Otherwise returns false. */
+  endsAtHome(command: Command, at?: number): boolean {
+    const { client } = this;
+    const { name } = command.spec;
+    if (name !== "exec" && name !== "watch") return false;
+    if (answersAlone(client, name === "exec")) this.answered(command, 0);
+    else if (at !== undefined && client.transaction.hasLostWatch(at)) this.watchedKeysChanged(command);
+    else if (name === "exec" && client.transaction.needsOwnNode)
+      this.refuse(command, ERR_FORWARD_CHANGES_CLIENT);
+    else return false;
+    return true;
+  }
+
+  /** Answers an EXEC or WATCH after a watched key has changed, or is no longer watched. */
+  watchedKeysChanged(command: Command): void {
+    const { reply, transaction } = this.client;
+    if (command.spec.name === "watch") {
+      transaction.loseWatch();
+      reply.ok();
+    } else {
+      transaction.discard();
+      reply.nullArray();
+    }
+    this.answered(command, 0);
   }
 
   /** Like `refuse`, for a command that may have begun on this client. */

@@ -155,14 +155,6 @@ class LocalScope implements StepScope {
     return this.client.isClosed;
   }
 
-  turnBegins(): void {
-    // The command uses no rows.
-  }
-
-  turnEnds(): void {
-    // The same.
-  }
-
   load(): void {
     assert(false, "a command without an evaluation loads nothing");
   }

@@ -18,22 +18,15 @@ import type { Evaluator, Reader, StepRequest, Steps } from "../../../../kv/index
 import type { Arguments } from "../../../../resp/index";
 import { BEFORE_WRITING } from "../../table/command";
 import type { Sharing } from "../../table/command";
-import { keyPositions } from "../../table/command-keys";
 import type { Command, EvaluatedFunction, Preparation } from "../../table/context";
 import type { Client } from "../client";
+import { keysOf } from "../routing/sites";
 import { stepsOf, writeLong } from "./long-forms";
 
 /** The longest time for which a command holds its group at once. */
 export const HOLD_MS = 20;
 const TRIES = 3;
 const KEYS_AT_ONCE = 256;
-
-function keysOf({ args, transaction }: Client, command: Command): ByteString[] {
-  const commands = command.spec.name === "exec" ? transaction.queued : [{ command, args }];
-  return commands.flatMap((each) =>
-    keyPositions(each.command.spec, each.args).map((at) => each.args.string(at)),
-  );
-}
 
 export function isPrepared({ preparesWrite, sharesGroup }: EvaluatedFunction, args: Arguments): boolean {
   return preparesWrite === true || sharesGroup?.(args) !== undefined;
@@ -56,7 +49,7 @@ export function earlierPreparation(
       (prepares || write.isContested),
   );
   const keys = rivals.length === 0 ? [] : keysOf(client, command);
-  return rivals.find((write) => keys.some((key) => write.keys.has(key)));
+  return rivals.find((write) => keys.some(({ userKey }) => write.keys.has(userKey)));
 }
 
 /** The step after a long write of the command. */
@@ -88,7 +81,7 @@ export class PreparedWrite implements Preparation {
     assert(definition.kind === "evaluated", "only an evaluated command writes");
     const target = definition.targetDatabase?.(client.args);
     this.databases = target === undefined ? [client.database] : [client.database, target];
-    this.keys = new Set(keysOf(client, command));
+    this.keys = new Set(keysOf(client, command).map(({ userKey }) => userKey));
     this.sharing = definition.sharesGroup?.(client.args);
     this.isContested = this.sharing !== undefined;
   }

@@ -4,8 +4,7 @@
 // The client's own node decides everything that it can decide alone, such as permissions and the queue of MULTI.
 import { waitOfReply } from "../../blocking/key-wait";
 import type { RemoteWait } from "../../blocking/key-wait";
-import { answersAlone } from "../../commands/transactions/transactions";
-import { ERR_FORWARD_CHANGES_CLIENT, ERR_NOT_PROPOSED } from "../../dispatch-errors";
+import { ERR_NOT_PROPOSED } from "../../dispatch-errors";
 import type { Command } from "../../table/context";
 import type { Client } from "../client";
 import type { CommandLife } from "../command-life";
@@ -42,10 +41,8 @@ export class LoneCommand {
   send(arrived: (run: Run, wait: RemoteWait | undefined) => void): void {
     const { client, command, isExec, run } = this;
     const { transaction } = client;
+    if (this.life.endsAtHome(command, run.node)) return;
     if (!isExec && !this.isWatch) run.watched = "any";
-    else if (answersAlone(client, isExec)) return this.life.answered(command, 0);
-    else if (transaction.hasLostWatch(run.node)) return this.answerChanged();
-    else if (isExec && transaction.needsOwnNode) return this.life.refuse(command, ERR_FORWARD_CHANGES_CLIENT);
     else if (transaction.watchedAt === run.node) run.watched = "kept";
     if (isExec) run.queued = transaction.queued;
     run.add(command, client.args);
@@ -64,7 +61,7 @@ export class LoneCommand {
   answer(): void {
     const { client, command, isExec, isWatch, life, run } = this;
     const { replies, server, transaction } = client;
-    if (run.outcome === "stateLost" && (isExec || isWatch)) return this.answerChanged();
+    if (run.outcome === "stateLost" && (isExec || isWatch)) return life.watchedKeysChanged(command);
     // The leader of a change of users or settings may have been lost before it told the other nodes.
     if (
       this.index > 0 &&
@@ -80,18 +77,5 @@ export class LoneCommand {
       transaction.discard();
     }
     life.answered(command, 0);
-  }
-
-  /** The keys are not watched any more, which counts as a change. */
-  private answerChanged(): void {
-    const { reply, transaction } = this.client;
-    if (this.isWatch) {
-      transaction.loseWatch();
-      reply.ok();
-    } else {
-      transaction.discard();
-      reply.nullArray();
-    }
-    this.life.answered(this.command, 0);
   }
 }

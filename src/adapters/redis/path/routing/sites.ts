@@ -127,7 +127,7 @@ export function foreignKeys(client: Client, command: Command, args: Arguments): 
     ? placement.siteOf(slotOf(args.buffer, args.start(1), args.end(1)))
     : undefined;
   if (only === site) return undefined;
-  const sites = only === undefined ? namedSites(placement, command, args) : [only];
+  const sites = only === undefined ? sitesOf(client, command, args) : [only];
   if (sites !== undefined) {
     if (only === undefined && sites.every((each) => each === site)) return undefined;
     placement.arrivals?.addSpanning();
@@ -136,12 +136,6 @@ export function foreignKeys(client: Client, command: Command, args: Arguments): 
   }
   askForOtherGroups(client);
   return ERR_FOREIGN_KEY;
-}
-
-function namedSites(placement: Placement, command: Command, args: Arguments): Site[] | undefined {
-  const search = new SiteSearch(placement);
-  search.add(command, args);
-  return search.needsAll ? undefined : search.sites;
 }
 
 /** The keys that the present command of a client names, or the commands that EXEC will run. */

@@ -6,9 +6,7 @@ import type { AttemptEnd, Transaction } from "../../../../transactions/index";
 import { ReplyCounter } from "../../../../resp/index";
 import type { ForwardAnswer } from "../../../../dispatch/index";
 import { waitOfReply } from "../../blocking/key-wait";
-import { answersAlone } from "../../commands/transactions/transactions";
 import {
-  ERR_FORWARD_CHANGES_CLIENT,
   ERR_NOT_PROPOSED,
   ERR_READ_ONLY_REPLICA,
   ERR_TRANSACTION_OUTCOME,
@@ -26,7 +24,6 @@ import { afterEarlierCommands } from "../routing/earlier-commands";
 import { keysOf } from "../routing/sites";
 import { SpanningCommand } from "./spanning-command";
 import type { PipelinedCommand, SharedAnswer } from "./hot-keys";
-import { readHere } from "./reads-here";
 import { watchOverGroups } from "./spanning-watch";
 
 type Failure = Exclude<AttemptEnd["kind"], "committed" | "refused" | "waiting">;
@@ -66,12 +63,9 @@ export class SpanningExecution {
         () => this.run(command),
       );
     }
-    const isExec = command.spec.name === "exec";
-    const isWatch = command.spec.name === "watch";
-    if ((isExec || isWatch) && answersAlone(client, isExec)) return life.answered(command, 0);
-    if (isExec && transaction.needsOwnNode) return this.life.refuse(command, ERR_FORWARD_CHANGES_CLIENT);
-    if (isWatch) this.watch(command);
-    else if (isExec && transaction.hasWatched) this.execWatched(command);
+    if (life.endsAtHome(command)) return;
+    if (command.spec.name === "watch") this.watch(command);
+    else if (command.spec.name === "exec" && transaction.hasWatched) this.execWatched(command);
     else this.transact(command);
   }
 
@@ -84,8 +78,6 @@ export class SpanningExecution {
   private transact(command: Command): void {
     const { client } = this;
     const spanning = new SpanningCommand(this.client, command);
-    if (command.isRead && spanning.short !== undefined && readHere(client, spanning.keys, spanning.short))
-      return this.reply(command, spanning.short);
     const isAlone = this.mustRunAlone();
     const ahead = isAlone ? [] : spanningAhead(client, command);
     const together = ahead.length > 1 ? ahead : [];
@@ -272,7 +264,7 @@ export class SpanningExecution {
     if (typeof answer === "string") {
       assert(answer !== "waiting", "only a blocking command waits");
       if (answer === "leaderless" && this.waits.outlastsElection(command)) return;
-      if (answer === "refused") this.replyUnchanged(command);
+      if (answer === "refused") life.watchedKeysChanged(command);
       else this.life.refuse(command, ERRORS[answer]);
       return;
     }
@@ -307,14 +299,6 @@ export class SpanningExecution {
       reply.bytesFrom(answer[at]!, 0, answer[at]!.length);
       life.replied(command);
     });
-  }
-
-  /** A watched key has changed, so EXEC has done nothing. */
-  private replyUnchanged(command: Command): void {
-    const { client, life } = this;
-    client.transaction.discard();
-    client.reply.nullArray();
-    life.answered(command, 0);
   }
 }
 
