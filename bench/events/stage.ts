@@ -1,7 +1,7 @@
 // The cluster on which events happen, and the steady load of its clients.
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError, SLOT_COUNT, slotOfString } from "../../src/base/index";
-import { AdminClient } from "../../src/cli/index";
+import { AdminClient } from "../../src/admin-client/index";
 import type { JobMessage } from "../../src/cluster/index";
 import { quiet } from "../harness/index";
 import type { Rig } from "../harness/index";

@@ -1,7 +1,7 @@
 // A running cluster that is being measured: its processes, and which of them leads.
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError } from "../../src/base/index";
-import { AdminClient } from "../../src/cli/index";
+import { AdminClient } from "../../src/admin-client/index";
 import type { JobMessage, SubmitJobRequest } from "../../src/cluster/index";
 import { grpcAddressOf } from "./members";
 import type { ClusterKind } from "./members";

@@ -134,7 +134,9 @@ const TABLE: readonly Line[] = [
       room("table-transfer", "free", "node:*", "csv-parse", "@streamparser/json"),
     ],
   },
-  { rooms: [room("cli", "free", "node:*", "@grpc/grpc-js", "commander")] },
+  { rooms: [room("admin-client", "free", "node:*", "@grpc/grpc-js")] },
+  { rooms: ["backup", "point-in-time", "redis-conf"].map((folder) => room(folder, "free", "node:*")) },
+  { rooms: [room("cli", "free", "node:*", "commander")] },
 ];
 
 export const ROOMS: readonly Room[] = TABLE.flatMap(({ rooms }, line) =>

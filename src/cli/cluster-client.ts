@@ -1,11 +1,8 @@
 // Commands that talk to a running cluster through the gRPC port or the admin port of any node, such as `basalt raft`.
 import { BasaltError } from "../base/index";
 import type { ValuesOf, clientOptions, clusterOptions, jobOptions } from "../config/index";
-import type { PlacementMessage } from "../cluster/index";
-import { FIRST_GROUP } from "../routing/index";
-import type { AdminClientOptions, AdminMethods, RequestOf, ResponseOf } from "./admin-client";
-import { EntranceClient } from "./entrance";
-import { RaftGroupClient } from "./raft/raft-group";
+import type { AdminClientOptions } from "../admin-client/index";
+import { ClusterCalls, EntranceClient } from "../admin-client/index";
 import { epilogueOf, subcommand } from "./subcommand";
 import type { Actions, Described, Invocation, Outcome, Subcommand } from "./subcommand";
 
@@ -28,16 +25,7 @@ export interface ClusterCommand extends Described<Table>, ClusterSettings {
 }
 
 export const JSON_SWITCH = { "--json": "print JSON instead of text" } as const;
-export const LIST_TIMEOUT_MS = 5000;
 const TIMEOUT_MS = 30_000;
-const EVERYWHERE = {
-  address: "",
-  isEverywhere: true,
-  voters: [],
-  learners: [],
-  leaving: [],
-  isChanging: false,
-};
 
 export function clusterCommand(command: ClusterCommand): Subcommand {
   const actions = Object.entries(command.actions).map(([form, action]) => {
@@ -68,53 +56,17 @@ export async function withCluster(
   }
 }
 
-export class ClusterClient {
-  /** Any node of the cluster. */
-  readonly address: string;
+/** A cluster, with the command that talks to it. */
+export class ClusterClient extends ClusterCalls {
   readonly wantsJson: boolean;
 
   constructor(
-    readonly admin: EntranceClient,
+    admin: EntranceClient,
     readonly call: ClusterCall,
-    private readonly timeoutMs: number,
+    timeoutMs: number,
   ) {
-    this.address = admin.address;
+    super(admin, timeoutMs);
     this.wantsJson = call.switches.has("--json");
-  }
-
-  ask<Name extends keyof AdminMethods>(
-    name: Name,
-    request: RequestOf<Name>,
-    timeoutMs = this.timeoutMs,
-  ): ResponseOf<Name> {
-    return this.admin.call(this.address, name, request, timeoutMs);
-  }
-
-  /** Asks the leader of group 1, which stores the catalog. */
-  async askLeader<Name extends keyof AdminMethods>(
-    name: Name,
-    request: RequestOf<Name>,
-    timeoutMs = this.timeoutMs,
-  ): ResponseOf<Name> {
-    return this.admin.call(await this.group().leader(), name, request, timeoutMs);
-  }
-
-  /** The members of group 1 are those of the cluster. */
-  group(id: number = FIRST_GROUP, address = this.address): RaftGroupClient {
-    return new RaftGroupClient(this.admin, address, id);
-  }
-
-  /** Which nodes have which shards. */
-  async placement(): Promise<PlacementMessage> {
-    try {
-      return await this.ask("getPlacement", {}, LIST_TIMEOUT_MS);
-    } catch (error) {
-      if (!(error instanceof BasaltError) || error.code !== "UNIMPLEMENTED") throw error;
-    }
-    // A node of an earlier release has every shard.
-    const { replicas } = await this.ask("listReplicas", {}, LIST_TIMEOUT_MS);
-    const shards = replicas.map(({ groupId, leader }) => ({ shard: groupId, leader, ...EVERYWHERE }));
-    return { factor: 0, votingNodes: [], shards };
   }
 
   /** An argument from 1 to `maximum`. `otherwise` continues "`TEXT` is". */

@@ -90,7 +90,7 @@ function loadersOf(
         : standbyCommand(line),
     import: async () => (await import("./transfer-commands.js")).importCommand(),
     export: async () => (await import("./transfer-commands.js")).exportCommand(),
-    config: async () => (await import("./config/config-command.js")).CONFIG,
+    config: async () => (await import("./config-command.js")).CONFIG,
     completion: () => completionCommand(program),
   };
 }
@@ -155,7 +155,7 @@ connection to the primary. It takes the options of serve, and has its exit codes
       ),
     }),
     async run({ options: { delay = 0, s3Endpoint, keyFile, ...config } }, from) {
-      const { placeOf } = await import("./archive/archive-command.js");
+      const { placeOf } = await import("./archive/archive-place.js");
       return line.serve(config, { place: placeOf(from, { s3Endpoint, keyFile }), delayMs: delay * 1000 });
     },
   });

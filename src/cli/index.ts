@@ -1,4 +1,3 @@
 // The public interface of cli/. The program's entry point is main.ts, which is not exported.
 export { runCommandLine } from "./command-line";
 export { serve } from "./serve";
-export { AdminClient } from "./admin-client";

@@ -4,7 +4,7 @@ import { execFile } from "node:child_process";
 import { cpSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { AdminClient } from "../../src/cli/admin-client";
+import { AdminClient } from "../../src/admin-client/index";
 import type { JobMessage } from "../../src/cluster/jobs/job-administration";
 import { BasaltProcess, ENTRY, temporaryDirectory } from "../integration/support/basalt-process";
 import type { Exit } from "../integration/support/basalt-process";

@@ -1,7 +1,7 @@
 // Damaged files need real disks, so these cases run processes.
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { AdminClient } from "../../src/cli/admin-client";
+import { AdminClient } from "../../src/admin-client/index";
 import { eventually } from "../cluster/deadlines";
 import { withCluster } from "../cluster/process-cluster";
 import type { ProcessCluster } from "../cluster/process-cluster";

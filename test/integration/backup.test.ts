@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ACCESS_KEY_PREFIX, USERS_VERSION, USER_PREFIX } from "../../src/access/index";
-import { AdminClient } from "../../src/cli/admin-client";
+import { AdminClient } from "../../src/admin-client/index";
 import { BACKUP, RESTORE } from "../../src/cli/backup/backup-commands";
 import { encodeRestore } from "../../src/cluster/backups/restore-row";
 import type { RestoreRow } from "../../src/cluster/backups/restore-row";

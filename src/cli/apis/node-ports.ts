@@ -21,7 +21,7 @@ export async function withPortOf<Given extends Options & { server?: string; endp
   const isDefault = "value" in option.default && options[key] === option.default.value;
   if (!isDefault && options[key] !== environment[environmentName(key)])
     throw badOption(`Give either --address or --${key}.`);
-  const { EntranceClient } = await import("../entrance.js");
+  const { EntranceClient } = await import("../../admin-client/index.js");
   const { addressOf, endpointOf } = await import("../../cluster/index.js");
   const client = new EntranceClient(options);
   const { ports } = await client.entrance().finally(() => client.close());

@@ -1,7 +1,7 @@
 // `basalt archive`: starts, stops, shows and verifies continuous backup.
-import { resolve } from "node:path";
-import { archiveOpener, timesOf, verify } from "../../archive/index";
-import type { ArchiveFiles, ArchivePlace } from "../../archive/index";
+import { STORE_TIMEOUT_MS } from "../../admin-client/index";
+import { timesOf, verify } from "../../archive/index";
+import type { ArchivePlace } from "../../archive/index";
 import type { ArchiveStatus } from "../../cluster/index";
 import { archiveOptions, optionName } from "../../config/index";
 import type { ValuesOf } from "../../config/index";
@@ -10,13 +10,12 @@ import type { ClusterClient } from "../cluster-client";
 import { ProgressLine, count, size } from "../../terminal/index";
 import { epilogueOf, subcommand } from "../subcommand";
 import type { Invocation, Outcome } from "../subcommand";
-import { windowText } from "./moments";
+import { windowText, withArchive } from "../../point-in-time/index";
+import { placeOf } from "./archive-place";
 
 type Options = ValuesOf<typeof archiveOptions>;
 type Call = Invocation<Options>;
 
-/** The cluster waits up to ten minutes for a slow store. */
-export const STORE_TIMEOUT_MS = 660_000;
 const DEFAULT_KEEP_MS = 7 * 86_400_000;
 const DEFAULT_MAX_WAITING_BYTES = 2 ** 30;
 const IS_OFF = "Continuous backup is off. To turn it on, run: basalt archive start s3://BUCKET/PREFIX\n";
@@ -69,26 +68,6 @@ export const ARCHIVE = subcommand({
     },
   },
 });
-
-/** Paths become absolute, because the nodes have other working directories. */
-export function placeOf(
-  target: string,
-  { s3Endpoint = "", keyFile }: Pick<Options, "s3Endpoint" | "keyFile">,
-): ArchivePlace {
-  return {
-    target: /^\w+:/.test(target) ? target.replace(/\/+$/, "") : resolve(target),
-    endpoint: s3Endpoint,
-    keyFile: keyFile === undefined ? "" : resolve(keyFile),
-  };
-}
-
-export async function withArchive<T>(
-  place: ArchivePlace,
-  use: (files: ArchiveFiles) => Promise<T>,
-): Promise<T> {
-  const files = await archiveOpener()(place);
-  return use(files).finally(() => files.close());
-}
 
 function inCluster(
   call: Call,

@@ -4,16 +4,14 @@ import { BasaltError } from "../../base/index";
 import type { PromoteStandbyRequest, StandbyStatus } from "../../cluster/index";
 import { promoteOptions } from "../../config/index";
 import type { ValuesOf } from "../../config/index";
-import { JSON_SWITCH, LIST_TIMEOUT_MS, withCluster } from "../cluster-client";
+import { JSON_SWITCH, withCluster } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
-import { reasonOf } from "../raft/raft-group";
+import { LIST_TIMEOUT_MS, PROMOTION_MS, cancelSwitch, reasonOf, switchOver } from "../../admin-client/index";
 import { epilogueOf, subcommand } from "../subcommand";
 import type { Invocation, Outcome } from "../subcommand";
 import { duration } from "../../terminal/index";
-import { exactText } from "./moments";
-import { PROMOTION_MS, cancelSwitch, switchOver } from "./switch-over";
-import type { Switched } from "./switch-over";
-import { timeOf } from "./written-times";
+import { exactText, timeOf } from "../../point-in-time/index";
+import type { Switched } from "../../admin-client/index";
 
 type Call = Invocation<ValuesOf<typeof promoteOptions>>;
 
@@ -138,7 +136,7 @@ async function switchFrom(
     );
   let last!: Switched;
   await withCluster({ ...call, options: { ...call.options, address } }, { ifOlder }, async (primary) => {
-    last = await switchOver(primary, standby, before);
+    last = await switchOver(primary, standby, before, standby.say);
   });
   return last;
 }

@@ -8,11 +8,15 @@ import type { ClusterClient } from "../cluster-client";
 import { ProgressLine, duration, size, timeText } from "../../terminal/index";
 import { subcommand } from "../subcommand";
 import type { Outcome } from "../subcommand";
-import { bytesOf, checkedManifest, chunksOf } from "./backup-files";
-import type { Manifest } from "./backup-files";
-import { restoreBackup } from "./restore-backup";
-import { RestoreClient } from "./restore-client";
-import { takeBackup } from "./take-backup";
+import {
+  RestoreClient,
+  bytesOf,
+  checkedManifest,
+  chunksOf,
+  restoreBackup,
+  takeBackup,
+} from "../../backup/index";
+import type { Manifest } from "../../backup/index";
 
 const OF_ARCHIVES = ["dir", "keys", "db", "table", "as", "into", "s3Endpoint", "keyFile"] as const;
 
@@ -53,7 +57,7 @@ with their keys. The command names what it leaves out.`,
     const { options, switches } = call;
     if ((options.at ?? options.before) !== undefined) {
       if (switches.has("--check")) throw badOption(`To check an archive, run: basalt archive verify ${from}`);
-      return (await import("../archive/restore-moment.js")).restoreMoment(call, from).catch(explainFolder);
+      return (await import("./restore-from-archive.js")).restoreFromArchive(call, from).catch(explainFolder);
     }
     const isArchive = from.startsWith("s3://") || existsSync(join(from, "window"));
     const hasSwitch = ["--keep-expired", "--evict", "--dry-run"].some((name) => switches.has(name));

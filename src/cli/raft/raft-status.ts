@@ -1,7 +1,7 @@
 // The table that `raft status` prints.
 import { BasaltError, RaftState } from "../../base/index";
 import type { StatusResponse } from "../../cluster/index";
-import type { MemberStatus } from "./raft-group";
+import type { MemberStatus } from "../../admin-client/index";
 import { nodeAddressText, tableText } from "../../terminal/index";
 
 const ROLES: Readonly<Record<number, string>> = {

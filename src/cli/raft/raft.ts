@@ -2,14 +2,12 @@
 import { BasaltError, RaftState } from "../../base/index";
 import { badOption, clientOptions } from "../../config/index";
 import type { PlacementMessage } from "../../cluster/index";
-import { JSON_SWITCH, LIST_TIMEOUT_MS, clusterCommand } from "../cluster-client";
+import { JSON_SWITCH, clusterCommand } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
 import { unchangedText } from "../../terminal/index";
 import { clusterStatus } from "./cluster-status";
-import { checkReplicas } from "./raft-check";
-import type { Comparison } from "./raft-check";
-import { reasonOf } from "./raft-group";
-import type { RaftGroupClient } from "./raft-group";
+import { LIST_TIMEOUT_MS, checkReplicas, reasonOf } from "../../admin-client/index";
+import type { Comparison, RaftGroupClient } from "../../admin-client/index";
 import { leaderIn, statusText } from "./raft-status";
 
 export const RAFT = clusterCommand({

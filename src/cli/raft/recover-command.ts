@@ -6,7 +6,7 @@ import { RecoveryRun, nodeOfCopy, planRecovery, refusedRecovery } from "../../cl
 import type { Archived, AskNode, RecoveryPlan, ShardState } from "../../cluster/index";
 import { recoverOptions } from "../../config/index";
 import type { ValuesOf } from "../../config/index";
-import { EntranceClient } from "../entrance";
+import { EntranceClient } from "../../admin-client/index";
 import { epilogueOf, subcommand } from "../subcommand";
 import type { Invocation } from "../subcommand";
 import { listText, tableText } from "../../terminal/index";

@@ -4,7 +4,7 @@ import { BasaltError } from "../../base/index";
 import { badOption } from "../../config/index";
 import type { JobMessage, SubmitJobRequest } from "../../cluster/index";
 import { FIRST_GROUP } from "../../routing/index";
-import { LIST_TIMEOUT_MS } from "../cluster-client";
+import { LIST_TIMEOUT_MS } from "../../admin-client/index";
 import type { ClusterClient } from "../cluster-client";
 import { ProgressLine } from "../../terminal/index";
 import { endText, planText, progressText } from "./job-text";

@@ -2,7 +2,8 @@
 import { BasaltError, SLOT_COUNT } from "../../base/index";
 import type { JobMessage, KeysMessage } from "../../cluster/index";
 import { jobOptions } from "../../config/index";
-import { JSON_SWITCH, LIST_TIMEOUT_MS, clusterCommand } from "../cluster-client";
+import { LIST_TIMEOUT_MS } from "../../admin-client/index";
+import { JSON_SWITCH, clusterCommand } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
 import { unchangedText } from "../../terminal/index";
 import { JOB_SWITCHES, listJobs, refuseJobOptions, runJob } from "./job-client";

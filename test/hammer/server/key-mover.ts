@@ -1,7 +1,7 @@
 // Keeps keys moving between the shards of a hammered cluster: whenever no job is under way, it submits one for a random range of slots.
 import { BasaltError, SLOT_COUNT } from "../../../src/base/index";
 import type { SeededRandom } from "../../../src/base/index";
-import { AdminClient } from "../../../src/cli/admin-client";
+import { AdminClient } from "../../../src/admin-client/index";
 import type { ProcessCluster } from "../../cluster/process-cluster";
 import type { Alarm } from "../alarm";
 

@@ -1,6 +1,6 @@
 // Administration of a node that was started without --grpc-port.
 import { execFileSync } from "node:child_process";
-import { EntranceClient } from "../../../src/cli/entrance";
+import { EntranceClient } from "../../../src/admin-client/index";
 import { clusterOptions, loadOptions } from "../../../src/config/index";
 import { freePort } from "../../cluster/free-ports";
 import { BasaltProcess } from "../support/basalt-process";

@@ -1,8 +1,7 @@
 // Runs `basalt archive` and `basalt restore` as a user does.
 import { execFile } from "node:child_process";
-import { AdminClient } from "../../../src/cli/admin-client";
+import { AdminClient, RaftGroupClient } from "../../../src/admin-client/index";
 import type { ArchiveStatus } from "../../../src/cluster/index";
-import { RaftGroupClient } from "../../../src/cli/raft/raft-group";
 import { eventually } from "../../cluster/deadlines";
 import { ENTRY } from "./basalt-process";
 

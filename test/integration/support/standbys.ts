@@ -1,5 +1,5 @@
 // Starts standbys, and waits for them.
-import { AdminClient } from "../../../src/cli/admin-client";
+import { AdminClient } from "../../../src/admin-client/index";
 import type { StandbyStatus } from "../../../src/cluster/index";
 import { eventually } from "../../cluster/deadlines";
 import { DUMMY_AWS } from "./archive-commands";

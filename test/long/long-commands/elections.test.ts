@@ -1,7 +1,7 @@
 // On three real nodes with three shards, no long command causes an election. A node that hangs or dies is still replaced.
 import { setTimeout as sleep } from "node:timers/promises";
 import { reportLine } from "../../../scripts/test-reporter/report-line";
-import { AdminClient } from "../../../src/cli/admin-client";
+import { AdminClient } from "../../../src/admin-client/index";
 import { ReplyError } from "../../../src/resp/index";
 import { withCluster } from "../../cluster/process-cluster";
 import type { ProcessCluster } from "../../cluster/process-cluster";

@@ -2,9 +2,9 @@
 // cluster, with the code of `basalt restore`. The bank in it must be as it was at one moment.
 import { assert } from "../../../src/base/index";
 import type { SeededRandom } from "../../../src/base/index";
-import type { Manifest, RowFile } from "../../../src/cli/backup/backup-files";
-import { restoreBackup } from "../../../src/cli/backup/restore-backup";
-import type { RestoreJob } from "../../../src/cli/backup/restore-backup";
+import type { Manifest, RowFile } from "../../../src/backup/backup-files";
+import { restoreBackup } from "../../../src/backup/restore-backup";
+import type { RestoreJob } from "../../../src/backup/restore-backup";
 import type { BackupOperation, OperationMethods } from "../../../src/cluster/administration/operations";
 import { FRAME_HEAD } from "../../../src/cluster/backups/backup-rows";
 import { FRAME_HEAD_BYTES, SHARED_FILE } from "../../../src/cluster/index";

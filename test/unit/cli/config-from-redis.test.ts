@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { passwordHash } from "../../../src/access/index";
-import { CONFIG } from "../../../src/cli/config/config-command";
+import { CONFIG } from "../../../src/cli/config-command";
 import type { ServerConfig } from "../../../src/config/index";
 import { temporaryDirectory } from "../../integration/support/basalt-process";
 import { configOf, runnerOf } from "./runner";

@@ -1,6 +1,6 @@
 // While the cluster's secret changes, a node with both secrets works with nodes that know only one.
 import { setTimeout as sleep } from "node:timers/promises";
-import { AdminClient } from "../../../src/cli/admin-client";
+import { AdminClient } from "../../../src/admin-client/index";
 import { introduce } from "../../../src/peers/index";
 import { FakeAdministration, startAdminNode } from "../adapters/grpc/admin-node";
 import { FAST_CLOCK, connected, eventually, startNode, stopNodes } from "./linked-node";

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Client, credentials } from "@grpc/grpc-js";
-import { AdminClient } from "../../../src/cli/admin-client";
+import { AdminClient } from "../../../src/admin-client/index";
 import { readTlsFiles } from "../../../src/config/index";
 import type { TlsFiles } from "../../../src/config/index";
 import { CLIENT_OPTIONS, CONNECT_PATH, passBytes } from "../../../src/peers/transport/peer-service";

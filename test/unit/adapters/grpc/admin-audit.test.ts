@@ -1,7 +1,7 @@
 // What the port for nodes records of an operation.
 import type { AuditEvent } from "../../../../src/access/index";
 import { adminServices } from "../../../../src/adapters/grpc/index";
-import { AdminClient } from "../../../../src/cli/admin-client";
+import { AdminClient } from "../../../../src/admin-client/index";
 import { refused } from "../../../../src/cluster/index";
 import type { AdministeredNode } from "../../../../src/cluster/index";
 import { KvNode } from "../../kv/kv-node";

@@ -1,7 +1,7 @@
 // The Distribution service over a real connection, in front of a catalog in memory.
 import { Client, credentials } from "@grpc/grpc-js";
 import { Level } from "../../../../src/base/index";
-import { AdminClient } from "../../../../src/cli/admin-client";
+import { AdminClient } from "../../../../src/admin-client/index";
 import { CLIENT_OPTIONS } from "../../../../src/peers/transport/peer-service";
 import { definitionOf, readSchema } from "../../../../src/peers/admin/schema-file";
 import { split } from "../../../../src/routing/index";

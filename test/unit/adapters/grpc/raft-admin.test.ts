@@ -1,7 +1,7 @@
 // The RaftAdmin service over a real connection.
 import { Client, credentials } from "@grpc/grpc-js";
 import { RaftState } from "../../../../src/base/terms/raft-state";
-import { AdminClient } from "../../../../src/cli/admin-client";
+import { AdminClient } from "../../../../src/admin-client/index";
 import { passBytes } from "../../../../src/peers/transport/peer-service";
 import { stopNodes } from "../../peers/linked-node";
 import { FakeAdministration, startAdminNode } from "./admin-node";

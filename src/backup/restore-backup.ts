@@ -1,12 +1,12 @@
 // `basalt restore`: sends the rows of a checked backup to their owners in an empty cluster, compares their sums, and opens the cluster.
-import { BasaltError, SLOT_COUNT } from "../../base/index";
-import type { ByteString } from "../../base/index";
-import { NO_ROWS, TABLE_ROWS, addRows, chunkOf, rowsOf } from "../../cluster/index";
-import type { Chunk, RowSum } from "../../cluster/index";
-import { KeySet } from "../../routing/index";
-import type { KeyBorders } from "../../routing/index";
-import { slotOfRow } from "../../storage/index";
-import type { AdminMethods } from "../admin-client";
+import { BasaltError, SLOT_COUNT } from "../base/index";
+import type { ByteString } from "../base/index";
+import { NO_ROWS, TABLE_ROWS, addRows, chunkOf, rowsOf } from "../cluster/index";
+import type { Chunk, RowSum } from "../cluster/index";
+import { KeySet } from "../routing/index";
+import type { KeyBorders } from "../routing/index";
+import { slotOfRow } from "../storage/index";
+import type { AdminMethods } from "../admin-client/index";
 import type { Manifest, RowFile } from "./backup-files";
 import { PIECE_BYTES } from "./restore-client";
 import type { RestoreClient } from "./restore-client";

@@ -3,54 +3,58 @@ import { rmSync } from "node:fs";
 import { mkdtemp, readdir, rename, rm, rmdir } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { ArchiveFiles } from "../../archive/index";
-import { timeInEra } from "../../base/index";
-import { restoreDirectory } from "../../cluster/index";
-import { LOST_AND_FOUND, badOption, makeFolder, syncFolder } from "../../config/index";
-import { openNativeStorage } from "../../storage/index";
-import { ProgressLine, duration, size } from "../../terminal/index";
-import { placeOf, withArchive } from "./archive-command";
-import { findEntry, findTime } from "./moments";
+import type { ArchiveFiles, ArchivePlace } from "../archive/index";
+import { timeInEra } from "../base/index";
+import { restoreDirectory } from "../cluster/index";
+import { LOST_AND_FOUND, badOption, makeFolder, syncFolder } from "../config/index";
+import { openNativeStorage } from "../storage/index";
+import { duration, size } from "../terminal/index";
+import type { ProgressLine } from "../terminal/index";
+import { findEntry, findTime, withArchive } from "./moments";
 import type { FoundMoment } from "./moments";
-import { STANDARD_OUTPUT, partOf } from "./undo/partial-restore";
-import type { RestoreCall } from "./undo/partial-restore";
+import type { Part } from "./undo/parts";
+
+export interface MomentRequest {
+  readonly place: ArchivePlace;
+  /** As the user wrote it. An entry means the moment before it, and with `databases` only an entry that has changed one of them. */
+  readonly moment:
+    | { readonly time: string }
+    | { readonly entry: string; readonly databases: readonly number[] | undefined };
+  /** When the command began. */
+  readonly nowMs: number;
+  /** For everything, the new data directory. */
+  readonly into: string | Part;
+}
 
 interface Source extends FoundMoment {
   readonly files: ArchiveFiles;
 }
 
-const DEFAULT_DIRECTORY = "restored";
 /** The directory is built in this subfolder, so no node can start on half of it. */
 const INCOMPLETE = "incomplete";
 const ENDING_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /** Returns whether everything is back. */
-export async function restoreMoment(call: RestoreCall, from: string): Promise<boolean> {
-  const { at, before, dir, db } = call.options;
-  const nowMs = Date.now();
-  if (at !== undefined && before !== undefined) throw badOption("Give either --at or --before.");
-  const part = partOf(call);
-  if (part !== undefined && dir !== undefined)
-    throw badOption("--into needs no --dir. Its temporary directory lies in TMPDIR.");
-  const progress = new ProgressLine(
-    call.options.into === STANDARD_OUTPUT ? { print: (text) => call.complain(text.trimEnd()) } : call,
-  );
-  const say = (sentence: string): void => progress.say(sentence);
-  return withArchive(placeOf(from, call.options), async (files) => {
+export function restoreMoment(
+  { place, moment, nowMs, into }: MomentRequest,
+  progress: ProgressLine,
+): Promise<boolean> {
+  const part = typeof into === "string" ? undefined : into;
+  return withArchive(place, async (files) => {
     const live = await part?.check();
     const search = {
       files,
       nowMs: live?.nowMs ?? nowMs,
       isLive: part?.isLive === true,
       isClustered: live?.isClustered === true,
-      say,
+      say: (sentence: string) => progress.say(sentence),
     };
     const found =
-      at === undefined
-        ? await findEntry(before!, search, db === "all" ? undefined : db)
-        : await findTime(at, search);
+      "time" in moment
+        ? await findTime(moment.time, search)
+        : await findEntry(moment.entry, search, moment.databases);
     const source = { ...found, files };
-    if (part === undefined) return restoreWhole(source, dir ?? DEFAULT_DIRECTORY, progress);
+    if (typeof into === "string") return restoreWhole(source, into, progress);
     const directory = await mkdtemp(join(tmpdir(), "basalt-restore-"));
     // It has all data, and unencrypted.
     const removeAndEnd = (signal: NodeJS.Signals): void => {
@@ -60,7 +64,7 @@ export async function restoreMoment(call: RestoreCall, from: string): Promise<bo
     for (const signal of ENDING_SIGNALS) process.once(signal, removeAndEnd);
     try {
       await build(source, directory, true, progress);
-      return await part.copy(
+      return await into.copy(
         { directory, momentMs: timeInEra(found.moment.ms), databases: found.databases },
         progress,
       );

@@ -1,11 +1,11 @@
 // `basalt restore … --keys`: copies the matching keys of a restored moment into a live cluster, with the search indexes over them.
-import type { ByteString } from "../../../base/index";
-import { badOption } from "../../../config/index";
-import { STREAM_PREFIX } from "../../../kv/index";
-import { fieldExpiriesOf, hasFieldExpiries, withFieldExpiries } from "../../../rdb/index";
-import type { KeyRecord } from "../../../rdb/index";
-import type { ProgressLine } from "../../../terminal/index";
-import { count, shownName } from "../../../terminal/index";
+import type { ByteString } from "../../base/index";
+import { badOption } from "../../config/index";
+import { STREAM_PREFIX } from "../../kv/index";
+import { fieldExpiriesOf, hasFieldExpiries, withFieldExpiries } from "../../rdb/index";
+import type { KeyRecord } from "../../rdb/index";
+import type { ProgressLine } from "../../terminal/index";
+import { count, shownName } from "../../terminal/index";
 import {
   DatabaseMap,
   IMPORT_MARKER,
@@ -14,8 +14,8 @@ import {
   loadTransfers,
   timeOf,
   wholeTarget,
-} from "../../../transfer/index";
-import type { RedisAddress } from "../../../transfer/index";
+} from "../../transfer/index";
+import type { RedisAddress } from "../../transfer/index";
 import { DryRun } from "./dry-run";
 import { checkRoom } from "./eviction";
 import { liveFeedNames, sayLeftOut } from "./left-out";

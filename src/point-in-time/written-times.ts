@@ -1,5 +1,5 @@
 // Reads the times that people give to `--at`. A wrong guess would restore the wrong data, so anything with two meanings is refused.
-import { timeText } from "../../terminal/index";
+import { timeText } from "../terminal/index";
 
 /** Milliseconds since 1970, or the end of the sentence "The time …". */
 type Time = number | string;

@@ -1,9 +1,9 @@
 // Turns the settings of a redis.conf into options, parameters and users. Every value is judged by the code that will read it at the start.
 import path from "node:path";
-import { passwordHash } from "../../access/index";
-import { OPTIONS_BY_REDIS_NAME, optionName, serverOptions, whyNoCounterpart } from "../../config/index";
-import type { Option } from "../../config/index";
-import { ParameterRegistry, redisParameters, settingsWith, textOfBytes } from "../../database/index";
+import { passwordHash } from "../access/index";
+import { OPTIONS_BY_REDIS_NAME, optionName, serverOptions, whyNoCounterpart } from "../config/index";
+import type { Option } from "../config/index";
+import { ParameterRegistry, redisParameters, settingsWith, textOfBytes } from "../database/index";
 import type { Setting } from "./redis-conf";
 
 export interface Remark {

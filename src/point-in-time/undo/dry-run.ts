@@ -1,11 +1,11 @@
 // Takes the place of `DumpLoad` for --dry-run: it stores nothing, and names the live keys that would be replaced.
-import type { ByteString } from "../../../base/index";
-import type { KeyRecord } from "../../../rdb/index";
-import { ReplyError } from "../../../resp/index";
-import type { ProgressLine } from "../../../terminal/index";
-import { count, shownName } from "../../../terminal/index";
-import type { Refusal, TargetOptions } from "../../../transfer/index";
-import { RedisConnection } from "../../../transfer/index";
+import type { ByteString } from "../../base/index";
+import type { KeyRecord } from "../../rdb/index";
+import { ReplyError } from "../../resp/index";
+import type { ProgressLine } from "../../terminal/index";
+import { count, shownName } from "../../terminal/index";
+import type { Refusal, TargetOptions } from "../../transfer/index";
+import { RedisConnection } from "../../transfer/index";
 
 const KEYS_A_PIPELINE = 1000;
 

@@ -1,8 +1,8 @@
 // A Raft group of a running cluster, as its nodes describe it. Any node is enough to find the others.
 import { setTimeout as sleep } from "node:timers/promises";
-import { BasaltError, RaftState } from "../../base/index";
-import type { MemberMessage, StatusResponse } from "../../cluster/index";
-import type { AdminClient, RequestOf, ResponseOf } from "../admin-client";
+import { BasaltError, RaftState } from "../base/index";
+import type { MemberMessage, StatusResponse } from "../cluster/index";
+import type { AdminClient, RequestOf, ResponseOf } from "./admin-client";
 
 /** A node that answers at all does so at once. */
 const STATUS_TIMEOUT_MS = 2000;

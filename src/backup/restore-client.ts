@@ -1,9 +1,9 @@
 // The calls of `basalt restore`. Each goes to the leader of shard 1, and is repeated while leaders change.
 import { setTimeout as sleep } from "node:timers/promises";
-import { BasaltError } from "../../base/index";
-import type { BackupOperation, Chunk } from "../../cluster/index";
-import type { AdminClient, RequestOf, ResponseOf } from "../admin-client";
-import { RaftGroupClient } from "../raft/raft-group";
+import { BasaltError } from "../base/index";
+import type { BackupOperation, Chunk } from "../cluster/index";
+import type { AdminClient, RequestOf, ResponseOf } from "../admin-client/index";
+import { RaftGroupClient } from "../admin-client/index";
 
 /** A larger chunk is uploaded in pieces. A node takes one such chunk at a time. */
 export const PIECE_BYTES = 4 * 1024 * 1024;

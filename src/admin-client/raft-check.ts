@@ -1,5 +1,5 @@
 // `raft check`: compares the replicas of a group while it is in use.
-import { BasaltError } from "../../base/index";
+import { BasaltError } from "../base/index";
 import { reasonOf } from "./raft-group";
 import type { MemberStatus, RaftGroupClient } from "./raft-group";
 

@@ -1,11 +1,11 @@
 // Names the things beside keys and indexes that the restored moment has. `--keys` brings none of them back, and no flush deletes them.
-import type { ByteString } from "../../../base/index";
-import { STREAM_PREFIX } from "../../../kv/index";
-import type { Reply } from "../../../resp/index";
-import type { ProgressLine } from "../../../terminal/index";
-import { shownName } from "../../../terminal/index";
-import type { RedisAddress } from "../../../transfer/index";
-import { RedisConnection, fieldOf, isFeedOfExport } from "../../../transfer/index";
+import type { ByteString } from "../../base/index";
+import { STREAM_PREFIX } from "../../kv/index";
+import type { Reply } from "../../resp/index";
+import type { ProgressLine } from "../../terminal/index";
+import { shownName } from "../../terminal/index";
+import type { RedisAddress } from "../../transfer/index";
+import { RedisConnection, fieldOf, isFeedOfExport } from "../../transfer/index";
 import type { PastData } from "./past-data";
 
 /** Undefined if the user may not ask. */

@@ -1,15 +1,15 @@
 // Brings back what a flush of database 0 drops beside its keys: search indexes, their aliases and synonyms, and dictionaries.
 //
 // Only missing things are added, each by one command. So nothing of the live cluster is replaced, and a second run completes an interrupted one.
-import type { ByteString } from "../../../base/index";
-import { ReplyError } from "../../../resp/index";
-import type { Reply } from "../../../resp/index";
-import { parseDefinition } from "../../../search/index";
-import type { ListedIndex } from "../../../search/index";
-import type { ProgressLine } from "../../../terminal/index";
-import { shownName } from "../../../terminal/index";
-import type { RedisAddress, Words } from "../../../transfer/index";
-import { RedisConnection, fieldOf } from "../../../transfer/index";
+import type { ByteString } from "../../base/index";
+import { ReplyError } from "../../resp/index";
+import type { Reply } from "../../resp/index";
+import { parseDefinition } from "../../search/index";
+import type { ListedIndex } from "../../search/index";
+import type { ProgressLine } from "../../terminal/index";
+import { shownName } from "../../terminal/index";
+import type { RedisAddress, Words } from "../../transfer/index";
+import { RedisConnection, fieldOf } from "../../transfer/index";
 import type { PastData } from "./past-data";
 
 const WORDS_A_COMMAND = 10_000;

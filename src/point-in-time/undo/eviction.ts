@@ -1,11 +1,11 @@
 // A cluster with an eviction policy makes room for restored keys by deleting live ones. So an undo first adds up the room that it needs.
-import { BasaltError } from "../../../base/index";
-import type { ByteString } from "../../../base/index";
-import { ReplyError } from "../../../resp/index";
-import { fitsHeader, fitsResult } from "../../../storage/index";
-import { size } from "../../../terminal/index";
-import { RedisConnection, databasesOf, infoField, keyPages } from "../../../transfer/index";
-import type { RedisAddress } from "../../../transfer/index";
+import { BasaltError } from "../../base/index";
+import type { ByteString } from "../../base/index";
+import { ReplyError } from "../../resp/index";
+import { fitsHeader, fitsResult } from "../../storage/index";
+import { size } from "../../terminal/index";
+import { RedisConnection, databasesOf, infoField, keyPages } from "../../transfer/index";
+import type { RedisAddress } from "../../transfer/index";
 
 interface Selection {
   readonly pattern: ByteString;

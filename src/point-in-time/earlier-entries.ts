@@ -1,17 +1,17 @@
 // Walks back from an entry of an archive's audit log, through those of the same action.
-import { auditEntryOf } from "../../access/index";
-import type { StoredEntry as AuditEntry } from "../../access/index";
-import { chainOf, listingOf, momentOf, pagesOf } from "../../archive/index";
-import type { ArchiveFiles, ArchiveWindow, ShardFile } from "../../archive/index";
-import { timeInEra } from "../../base/index";
-import { FIRST_GROUP } from "../../routing/index";
+import { auditEntryOf } from "../access/index";
+import type { StoredEntry as AuditEntry } from "../access/index";
+import { chainOf, listingOf, momentOf, pagesOf } from "../archive/index";
+import type { ArchiveFiles, ArchiveWindow, ShardFile } from "../archive/index";
+import { timeInEra } from "../base/index";
+import { FIRST_GROUP } from "../routing/index";
 import {
   OperationReader,
   OperationTag,
   PAYLOAD_HEADER_BYTES,
   Space,
   readPayloadHeader,
-} from "../../storage/index";
+} from "../storage/index";
 
 export interface FoundEntry {
   readonly entry: AuditEntry;

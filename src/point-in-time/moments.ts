@@ -1,12 +1,20 @@
 // Turns `--at` and `--before` into a moment of an archive, and shows its window.
 import { setTimeout as sleep } from "node:timers/promises";
-import type { StoredEntry as AuditEntry } from "../../access/index";
-import { existingWindow, latestOf, restOf, spanAt, spanWithStamp, timesOf } from "../../archive/index";
-import type { ArchiveFiles, ArchiveWindow, Moment, Span, TimeRange } from "../../archive/index";
-import { ERA_MS, assert, eraOf, timeInEra } from "../../base/index";
-import { ENTRY_ID, momentBefore } from "../../cluster/index";
-import { badOption } from "../../config/index";
-import { timeText } from "../../terminal/index";
+import type { StoredEntry as AuditEntry } from "../access/index";
+import {
+  archiveOpener,
+  existingWindow,
+  latestOf,
+  restOf,
+  spanAt,
+  spanWithStamp,
+  timesOf,
+} from "../archive/index";
+import type { ArchiveFiles, ArchivePlace, ArchiveWindow, Moment, Span, TimeRange } from "../archive/index";
+import { ERA_MS, assert, eraOf, timeInEra } from "../base/index";
+import { ENTRY_ID, momentBefore } from "../cluster/index";
+import { badOption } from "../config/index";
+import { timeText } from "../terminal/index";
 import { earlierEntries, storedMsOf } from "./earlier-entries";
 import type { FoundEntry } from "./earlier-entries";
 import { timeOf } from "./written-times";
@@ -44,6 +52,14 @@ const COMMANDS: Readonly<Record<string, string>> = {
   swapdb: "database.swap",
   deletetable: "table.delete",
 };
+
+export async function withArchive<T>(
+  place: ArchivePlace,
+  use: (files: ArchiveFiles) => Promise<T>,
+): Promise<T> {
+  const files = await archiveOpener()(place);
+  return use(files).finally(() => files.close());
+}
 
 /** Rejects with BasaltError BAD_OPTION, with the window. */
 export async function findTime(given: string, search: Search): Promise<FoundMoment> {

@@ -1,10 +1,10 @@
 // Reads a redis.conf as Redis does: one setting on each line, with its quoting and its `include`.
 import { readFileSync, readdirSync } from "node:fs";
 import path from "node:path";
-import { Glob, errorText } from "../../base/index";
-import type { ByteString } from "../../base/index";
-import { badOption, utf8Of } from "../../config/index";
-import { Arguments, splitInline } from "../../resp/index";
+import { Glob, errorText } from "../base/index";
+import type { ByteString } from "../base/index";
+import { badOption, utf8Of } from "../config/index";
+import { Arguments, splitInline } from "../resp/index";
 
 export interface Setting {
   /** In lower case. */

@@ -1,10 +1,10 @@
 // The steps of `basalt standby promote --primary` and `cancel-switch`. Each step can be repeated, and an interruption leaves one primary at most.
-import { BasaltError } from "../../base/index";
-import { FORCE_ADVICE, OUTCOME_UNKNOWN } from "../../cluster/index";
-import type { StandbyStatus } from "../../cluster/index";
-import type { ClusterClient } from "../cluster-client";
-import { reasonOf } from "../raft/raft-group";
-import { STORE_TIMEOUT_MS } from "./archive-command";
+import { BasaltError } from "../base/index";
+import { FORCE_ADVICE, OUTCOME_UNKNOWN } from "../cluster/index";
+import type { StandbyStatus } from "../cluster/index";
+import { STORE_TIMEOUT_MS } from "./cluster-calls";
+import type { ClusterCalls } from "./cluster-calls";
+import { reasonOf } from "./raft-group";
 
 /** A standby that is far behind catches up first. */
 export const PROMOTION_MS = 24 * 3_600_000;
@@ -19,9 +19,10 @@ export interface Switched {
 
 /** Resolves when the switch is decided. The standby may still be starting as a primary. */
 export async function switchOver(
-  primary: ClusterClient,
-  standby: ClusterClient,
+  primary: ClusterCalls,
+  standby: ClusterCalls,
   before: StandbyStatus,
+  say: (text: string) => void,
 ): Promise<Switched> {
   const { cluster, switchState } = before;
   // A standby of level 6 names no state, and knows no tickets.
@@ -29,7 +30,7 @@ export async function switchOver(
   const isFirst = switchState === "none" || switchState === "";
   await primary.admin.entrance();
   const cancel = `basalt standby cancel-switch --address ${primary.address}`;
-  standby.say(`Stopping the primary's writes. If this is interrupted, run it again, or: ${cancel}\n`);
+  say(`Stopping the primary's writes. If this is interrupted, run it again, or: ${cancel}\n`);
   const stopped = await primary
     .askLeader("stopWrites", { cluster, willHandOver }, STORE_TIMEOUT_MS)
     .catch(reasonOf);
@@ -40,7 +41,7 @@ export async function switchOver(
   const { attempt, momentMs } = stopped;
   if (attempt === 0 && switchState === "stopped")
     throw new BasaltError("FAILED_PRECONDITION", `${OUTCOME_UNKNOWN} ${FORCE_ADVICE}`);
-  standby.say(`The primary takes no writes. Its archive has all of them.\n`);
+  say(`The primary takes no writes. Its archive has all of them.\n`);
 
   const step = async <T>(call: Promise<T>): Promise<T> => {
     const outcome = await call.catch(reasonOf);
@@ -59,7 +60,7 @@ export async function switchOver(
 }
 
 /** Resolves with the text for the operator. */
-export async function cancelSwitch(primary: ClusterClient, isForced: boolean, attempt = 0): Promise<string> {
+export async function cancelSwitch(primary: ClusterCalls, isForced: boolean, attempt = 0): Promise<string> {
   const answer = await primary
     .askLeader("cancelSwitch", { isForced, attempt }, STORE_TIMEOUT_MS)
     .catch(reasonOf);
@@ -76,7 +77,7 @@ export async function cancelSwitch(primary: ClusterClient, isForced: boolean, at
 
 /** A primary that does not learn the outcome is forced only by the command that has stopped it, whose standby is certainly not promoted. */
 async function afterCancelling(
-  primary: ClusterClient,
+  primary: ClusterCalls,
   { code, message }: BasaltError,
   attempt: number,
   isFirst: boolean,

@@ -17,7 +17,7 @@ import type { ValuesOf, clusterOptions } from "../config/index";
 import { SECRET_HEADER } from "../peers/index";
 import { AdminClient, NoAnswer } from "./admin-client";
 import type { AdminClientOptions, AdminMethods, RequestOf, ResponseOf } from "./admin-client";
-import { reasonOf } from "./raft/raft-group";
+import { reasonOf } from "./raft-group";
 
 export interface Entrance {
   readonly address: string;

@@ -1,13 +1,13 @@
-// The folder of a backup: its manifest, and its files of rows. ../../cluster/backups/README.md has the formats.
+// The folder of a backup: its manifest, and its files of rows. ../cluster/backups/README.md has the formats.
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { open, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { BasaltError, errorText } from "../../base/index";
-import { replaceFile, syncFolder } from "../../config/index";
-import { FRAME_HEAD, FRAME_HEAD_BYTES } from "../../cluster/index";
-import type { Chunk } from "../../cluster/index";
-import type { KeyBorders } from "../../routing/index";
+import { BasaltError, errorText } from "../base/index";
+import { replaceFile, syncFolder } from "../config/index";
+import { FRAME_HEAD, FRAME_HEAD_BYTES } from "../cluster/index";
+import type { Chunk } from "../cluster/index";
+import type { KeyBorders } from "../routing/index";
 
 export interface RowFile {
   readonly name: string;

@@ -2,10 +2,10 @@
 import { createHash, randomUUID } from "node:crypto";
 import { open, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { SHARED_FILE } from "../../cluster/index";
-import { LOST_AND_FOUND, badOption, makeFolder } from "../../config/index";
-import type { KeyBorders } from "../../routing/index";
-import type { AdminClient, AdminMethods } from "../admin-client";
+import { SHARED_FILE } from "../cluster/index";
+import { LOST_AND_FOUND, badOption, makeFolder } from "../config/index";
+import type { KeyBorders } from "../routing/index";
+import type { AdminClient, AdminMethods } from "../admin-client/index";
 import { writeManifest } from "./backup-files";
 import type { Manifest, RowFile } from "./backup-files";
 

@@ -1,19 +1,19 @@
 // The private server that reads a restored directory. Its time stands still at the restored moment, so nothing expires while it is read.
 import { randomBytes } from "node:crypto";
-import { assert } from "../../../base/index";
-import type { ByteString } from "../../../base/index";
-import { loadServerConfig, optionName } from "../../../config/index";
-import { FEED_LIST_ROW, FeedList } from "../../../kv/index";
-import type { FeedDefinition } from "../../../kv/index";
-import { createLogger } from "../../../observability/index";
-import { FIRST_GROUP } from "../../../routing/index";
-import { DICTIONARIES_ROW, INDEX_LIST_ROW, decodeDictionaries, decodeIndexList } from "../../../search/index";
-import type { ListedIndex } from "../../../search/index";
-import { startServer } from "../../../server/index";
-import { TABLE_DEFINITIONS } from "../../../storage/index";
-import type { RowStorage } from "../../../storage/index";
-import type { RedisAddress } from "../../../transfer/index";
-import { RedisConnection } from "../../../transfer/index";
+import { assert } from "../../base/index";
+import type { ByteString } from "../../base/index";
+import { loadServerConfig, optionName } from "../../config/index";
+import { FEED_LIST_ROW, FeedList } from "../../kv/index";
+import type { FeedDefinition } from "../../kv/index";
+import { createLogger } from "../../observability/index";
+import { FIRST_GROUP } from "../../routing/index";
+import { DICTIONARIES_ROW, INDEX_LIST_ROW, decodeDictionaries, decodeIndexList } from "../../search/index";
+import type { ListedIndex } from "../../search/index";
+import { startServer } from "../../server/index";
+import { TABLE_DEFINITIONS } from "../../storage/index";
+import type { RowStorage } from "../../storage/index";
+import type { RedisAddress } from "../../transfer/index";
+import { RedisConnection } from "../../transfer/index";
 
 const PORTS = [
   "redisPort",
