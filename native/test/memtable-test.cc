@@ -68,10 +68,10 @@ std::string RandomKey(std::mt19937_64* random) {
   }
 }
 
-bool Is(MemtableIndex::Place place, const Model& model, Model::const_iterator expected) {
-  if (expected == model.end()) return place.version == nullptr;
-  return place.version != nullptr && place.version->key() == Slice(expected->first.first) &&
-         place.version->tag() == expected->first.second;
+bool Is(MemtableIndex::Position position, const Model& model, Model::const_iterator expected) {
+  if (expected == model.end()) return position.version == nullptr;
+  return position.version != nullptr && position.version->key() == Slice(expected->first.first) &&
+         position.version->tag() == expected->first.second;
 }
 
 void CheckAt(const MemtableIndex& index, const Model& model, const std::string& key, uint64_t tag) {
@@ -84,18 +84,18 @@ void CheckAt(const MemtableIndex& index, const Model& model, const std::string& 
 }
 
 void CheckOrder(const MemtableIndex& index, const Model& model) {
-  MemtableIndex::Place place = index.First();
+  MemtableIndex::Position position = index.First();
   for (auto at = model.begin(); at != model.end(); ++at) {
-    CHECK(Is(place, model, at));
-    place = index.Next(place);
+    CHECK(Is(position, model, at));
+    position = index.Next(position);
   }
-  CHECK(place.version == nullptr);
-  place = index.Last();
+  CHECK(position.version == nullptr);
+  position = index.Last();
   for (auto at = model.rbegin(); at != model.rend(); ++at) {
-    CHECK(Is(place, model, std::prev(at.base())));
-    place = index.Prev(place);
+    CHECK(Is(position, model, std::prev(at.base())));
+    position = index.Prev(position);
   }
-  CHECK(place.version == nullptr);
+  CHECK(position.version == nullptr);
 }
 
 /** Checks every row by scans in both directions, and random keys by Get and by seeks. */
@@ -182,7 +182,7 @@ TEST(AnOldVersionAmongManyIsFoundQuickly) {
     }
     CHECK(version->tag() == tag && steps < 1000);
     CHECK(sample.index().Find("hot", tag).version == version);
-    const MemtableIndex::Place before = sample.index().Prev(sample.index().Find("hot", tag));
+    const MemtableIndex::Position before = sample.index().Prev(sample.index().Find("hot", tag));
     CHECK(before.version->tag() == tag + 1);
   }
 }
@@ -199,24 +199,24 @@ TEST(ReadersNeverSeeTheMemtableGoBack) {
     std::mt19937_64 random(7);
     uint64_t seen = 0;
     while (!done) {
-      const MemtableIndex::Place place = sample.index().Find(row(kRows - 1), UINT64_MAX);
-      const uint64_t tag = place.version ? place.version->tag() : 0;
+      const MemtableIndex::Position position = sample.index().Find(row(kRows - 1), UINT64_MAX);
+      const uint64_t tag = position.version ? position.version->tag() : 0;
       CHECK(tag >= seen);
       seen = tag;
       const int other = static_cast<int>(random() % kRows);
-      const MemtableIndex::Place found = sample.index().Find(row(other), UINT64_MAX);
+      const MemtableIndex::Position found = sample.index().Find(row(other), UINT64_MAX);
       CHECK(tag == 0 || (found.version != nullptr && found.version->tag() >= tag && found.version->key() == Slice(row(other))));
       if (random() % 50 != 0) continue;
       std::string last;
       int rows = 0;
-      for (MemtableIndex::Place at = sample.index().First(); at.version; rows++) {
+      for (MemtableIndex::Position at = sample.index().First(); at.version; rows++) {
         const std::string key = at.version->key().ToString();
         CHECK(last < key);
         last = key;
         at = sample.index().Seek(key + '\0', UINT64_MAX);
       }
       CHECK(tag == 0 || rows == kRows);
-      for (MemtableIndex::Place at = sample.index().Last(); at.version; at = sample.index().Prev(at)) rows--;
+      for (MemtableIndex::Position at = sample.index().Last(); at.version; at = sample.index().Prev(at)) rows--;
       CHECK(tag == 0 || rows <= 0);
     }
   };

@@ -135,24 +135,24 @@ void GroupApplier::NoteDeletedRange(const Operation& operation) {
 }
 
 size_t GroupApplier::PackSorted(size_t begin, size_t end, const Instances& instances, rocksdb::WriteBatch* batch) {
-  places_.clear();
+  sort_keys_.clear();
   for (size_t position = begin; position < end; position++) {
     const Slice& key = operations_[position].key;
     char head[16] = {};
     std::memcpy(head, key.data(), std::min(key.size(), sizeof(head)));
-    places_.push_back(Place{GetU64(head), GetU64(head + 8), static_cast<uint32_t>(position)});
+    sort_keys_.push_back(SortKey{GetU64(head), GetU64(head + 8), static_cast<uint32_t>(position)});
   }
-  std::sort(places_.begin(), places_.end(), [this](const Place& left, const Place& right) {
+  std::sort(sort_keys_.begin(), sort_keys_.end(), [this](const SortKey& left, const SortKey& right) {
     if (left.first != right.first) return left.first < right.first;
     if (left.second != right.second) return left.second < right.second;
     const int order = operations_[left.position].key.compare(operations_[right.position].key);
     return order != 0 ? order < 0 : left.position < right.position;
   });
   size_t written = 0;
-  for (size_t at = 0; at < places_.size(); at++) {
-    const Operation& operation = operations_[places_[at].position];
-    const bool overwritten = at + 1 < places_.size() && places_[at].first == places_[at + 1].first &&
-                             operations_[places_[at + 1].position].key == operation.key;
+  for (size_t at = 0; at < sort_keys_.size(); at++) {
+    const Operation& operation = operations_[sort_keys_[at].position];
+    const bool overwritten = at + 1 < sort_keys_.size() && sort_keys_[at].first == sort_keys_[at + 1].first &&
+                             operations_[sort_keys_[at + 1].position].key == operation.key;
     if (overwritten) continue;
     packed_.push_back(&operation);
     PackOne(operation, instances, batch);
@@ -189,7 +189,7 @@ void GroupApplier::PackOne(const Operation& operation, const Instances& instance
 
 void GroupApplier::Clear() {
   Empty(&operations_);
-  Empty(&places_);
+  Empty(&sort_keys_);
   Empty(&packed_);
   Empty(&blocks_);
   collected_count_ = 0;
@@ -197,7 +197,7 @@ void GroupApplier::Clear() {
 }
 
 size_t GroupApplier::capacity_bytes() const {
-  return operations_.capacity() * sizeof(Operation) + places_.capacity() * sizeof(Place) +
+  return operations_.capacity() * sizeof(Operation) + sort_keys_.capacity() * sizeof(SortKey) +
          blocks_.capacity() * sizeof(Block) + held_entries_.capacity() * sizeof(HeldEntry) +
          held_operations_.capacity() * sizeof(Operation) + packed_.capacity() * sizeof(void*);
 }

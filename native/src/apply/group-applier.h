@@ -72,7 +72,7 @@ class GroupApplier {
   void Collect(HeldEntry entry, uint64_t hlc);
 
   /** Sorts operations by the first 16 bytes of the key, then by the rest of the key, then by age. */
-  struct Place {
+  struct SortKey {
     uint64_t first;
     uint64_t second;
     uint32_t position;
@@ -87,7 +87,7 @@ class GroupApplier {
   std::vector<Operation> operations_;
   std::vector<DeletedRange> deleted_ranges_;
   ReferenceWriter references_;
-  std::vector<Place> places_;
+  std::vector<SortKey> sort_keys_;
   std::vector<const Operation*> packed_;
   /** The memory that the operations point into. */
   std::vector<Block> blocks_;

@@ -284,64 +284,64 @@ const MemtableIndex::Version* MemtableIndex::VersionAt(const Version* newest, ui
   return version;
 }
 
-MemtableIndex::Place MemtableIndex::Whole(const Row* row) {
-  if (row == nullptr) return Place();
-  return Place{row, row->newest.load(std::memory_order_acquire)};
+MemtableIndex::Position MemtableIndex::Whole(const Row* row) {
+  if (row == nullptr) return Position();
+  return Position{row, row->newest.load(std::memory_order_acquire)};
 }
 
-MemtableIndex::Place MemtableIndex::OldestOf(const Row* row) { return Place{row, row->oldest}; }
+MemtableIndex::Position MemtableIndex::OldestOf(const Row* row) { return Position{row, row->oldest}; }
 
-MemtableIndex::Place MemtableIndex::Find(Slice key, uint64_t tag) const {
+MemtableIndex::Position MemtableIndex::Find(Slice key, uint64_t tag) const {
   const Row* row = FindRow(key, HashOf(key));
-  if (row == nullptr) return Place();
+  if (row == nullptr) return Position();
   const Version* version = VersionAt(row->newest.load(std::memory_order_acquire), tag);
-  return version == nullptr ? Place() : Place{row, version};
+  return version == nullptr ? Position() : Position{row, version};
 }
 
-MemtableIndex::Place MemtableIndex::Seek(Slice key, uint64_t tag) const {
+MemtableIndex::Position MemtableIndex::Seek(Slice key, uint64_t tag) const {
   const Row* row = LastBefore(key)->Next(0);
   if (row == nullptr || row->key() != key) return Whole(row);
   // This is how a scan leaves a row with many versions.
   if (row->oldest->tag() > tag) return Whole(row->Next(0));
   const Version* version = VersionAt(row->newest.load(std::memory_order_acquire), tag);
-  return version == nullptr ? Whole(row->Next(0)) : Place{row, version};
+  return version == nullptr ? Whole(row->Next(0)) : Position{row, version};
 }
 
-MemtableIndex::Place MemtableIndex::SeekForPrev(Slice key, uint64_t tag) const {
-  const Place at = Seek(key, tag);
+MemtableIndex::Position MemtableIndex::SeekForPrev(Slice key, uint64_t tag) const {
+  const Position at = Seek(key, tag);
   if (at.row == nullptr) return Last();
   if (at.version->tag() == tag && at.row->key() == key) return at;
   return Prev(at);
 }
 
-MemtableIndex::Place MemtableIndex::First() const { return Whole(first_->Next(0)); }
+MemtableIndex::Position MemtableIndex::First() const { return Whole(first_->Next(0)); }
 
-MemtableIndex::Place MemtableIndex::Last() const {
+MemtableIndex::Position MemtableIndex::Last() const {
   const Row* row = first_;
   for (int level = height_.load(std::memory_order_relaxed) - 1; level >= 0; level--) {
     for (const Row* next = row->Next(level); next != nullptr; next = row->Next(level)) row = next;
   }
-  return row == first_ ? Place() : OldestOf(row);
+  return row == first_ ? Position() : OldestOf(row);
 }
 
-MemtableIndex::Place MemtableIndex::Next(Place place) const {
-  if (place.version->older != nullptr) return Place{place.row, place.version->older};
-  return Whole(place.row->Next(0));
+MemtableIndex::Position MemtableIndex::Next(Position position) const {
+  if (position.version->older != nullptr) return Position{position.row, position.version->older};
+  return Whole(position.row->Next(0));
 }
 
-MemtableIndex::Place MemtableIndex::Prev(Place place) const {
-  const Version* const newest = place.row->newest.load(std::memory_order_acquire);
-  if (place.version != newest) {
+MemtableIndex::Position MemtableIndex::Prev(Position position) const {
+  const Version* const newest = position.row->newest.load(std::memory_order_acquire);
+  if (position.version != newest) {
     // Find the version just newer than this one: the one that links to it.
     const Version* version = newest;
-    while (version->older != place.version) {
-      const bool leaps = version->milestone != nullptr && version->milestone->depth > place.version->depth;
+    while (version->older != position.version) {
+      const bool leaps = version->milestone != nullptr && version->milestone->depth > position.version->depth;
       version = leaps ? version->milestone : version->older;
     }
-    return Place{place.row, version};
+    return Position{position.row, version};
   }
-  const Row* row = LastBefore(place.row->key());
-  return row == first_ ? Place() : OldestOf(row);
+  const Row* row = LastBefore(position.row->key());
+  return row == first_ ? Position() : OldestOf(row);
 }
 
 }  // namespace basalt

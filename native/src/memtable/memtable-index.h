@@ -66,7 +66,7 @@ class MemtableIndex {
   struct Row;
 
   /** A position in the order of all versions. By default it is past the end. */
-  struct Place {
+  struct Position {
     const Row* row = nullptr;
     const Version* version = nullptr;
   };
@@ -84,16 +84,16 @@ class MemtableIndex {
   /** Fetches the memory that the inserts of the first kPrefetchedKeys keys will read. Only for the inserting thread. */
   void Prefetch(std::span<const Slice> keys) const;
 
-  /** The newest version of row `key` whose tag is at most `tag`, or no place. */
-  Place Find(Slice key, uint64_t tag) const;
+  /** The newest version of row `key` whose tag is at most `tag`, or the end. */
+  Position Find(Slice key, uint64_t tag) const;
   /** The first version at or after (key, tag). */
-  Place Seek(Slice key, uint64_t tag) const;
+  Position Seek(Slice key, uint64_t tag) const;
   /** The last version at or before (key, tag). */
-  Place SeekForPrev(Slice key, uint64_t tag) const;
-  Place First() const;
-  Place Last() const;
-  Place Next(Place place) const;
-  Place Prev(Place place) const;
+  Position SeekForPrev(Slice key, uint64_t tag) const;
+  Position First() const;
+  Position Last() const;
+  Position Next(Position position) const;
+  Position Prev(Position position) const;
 
   /** Memory outside the arena. */
   size_t table_bytes() const { return table_bytes_.load(std::memory_order_relaxed); }
@@ -128,8 +128,8 @@ class MemtableIndex {
   const Row* LastBefore(Slice key) const;
   /** The newest version whose tag is at most `tag`. */
   static const Version* VersionAt(const Version* newest, uint64_t tag);
-  static Place Whole(const Row* row);
-  static Place OldestOf(const Row* row);
+  static Position Whole(const Row* row);
+  static Position OldestOf(const Row* row);
 
   const Allocate allocate_;
   void* const source_;

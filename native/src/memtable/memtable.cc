@@ -88,7 +88,7 @@ class RowIterator : public MemTableRep::Iterator {
  private:
   const MemtableIndex* const index_;
   const bool only_equal_;
-  MemtableIndex::Place at_;
+  MemtableIndex::Position at_;
 };
 
 class ScanIterator final : public RowIterator {
@@ -126,8 +126,8 @@ class IndexedMemtable : public MemTableRep {
   }
   bool Contains(const char* key) const override {
     const Slice internal = UserAndTag(key);
-    const MemtableIndex::Place place = index_.Find(KeyOf(internal), TagOf(internal));
-    return place.version != nullptr && place.version->tag() == TagOf(internal);
+    const MemtableIndex::Position position = index_.Find(KeyOf(internal), TagOf(internal));
+    return position.version != nullptr && position.version->tag() == TagOf(internal);
   }
   size_t ApproximateMemoryUsage() override { return index_.table_bytes(); }
   Iterator* GetIterator(Arena*) override { return new ScanIterator(&index_); }

@@ -12,15 +12,15 @@ constexpr size_t kBlocksPerCheck = 64;
 /** A search in the tree costs as much as passing this many blocks. */
 constexpr uint64_t kBlocksPerSearch = 4;
 
-/** The place of a candidate, and a position in it. */
-using Place = std::pair<uint32_t, uint32_t>;
+/** The index of a candidate, and the position of a token in it. */
+using Hit = std::pair<uint32_t, uint32_t>;
 
 /** Uses up the lists, which are sorted and not empty. */
-bool AreClose(std::span<std::span<const Place>> lists, double slop, bool is_in_order) {
+bool AreClose(std::span<std::span<const Hit>> lists, double slop, bool is_in_order) {
   for (;;) {
     int64_t first = INT64_MAX;
     int64_t last = -1;
-    std::span<const Place>* lowest = nullptr;
+    std::span<const Hit>* lowest = nullptr;
     for (auto& list : lists) {
       while (is_in_order && !list.empty() && list[0].second <= last) list = list.subspan(1);
       if (list.empty()) return false;
@@ -233,16 +233,16 @@ Best PostingReader::FindBest(std::span<const std::string> tokens, uint32_t longe
 
 void PostingReader::MarkClose(std::span<const std::vector<std::string>> groups, std::span<const double> candidates, double slop,
                               bool is_in_order, uint8_t* marks) {
-  std::vector<std::vector<Place>> places(groups.size());
+  std::vector<std::vector<Hit>> hits(groups.size());
   for (size_t group = 0; group < groups.size(); group++) {
     for (const std::string& token : groups[group]) {
       Each<true>(token, candidates, [](size_t) {}, [&](const Posting& posting, size_t candidate) {
-        for (VarintReader positions(posting.positions); !positions.IsOver();) places[group].emplace_back(candidate, positions.Next());
+        for (VarintReader positions(posting.positions); !positions.IsOver();) hits[group].emplace_back(candidate, positions.Next());
       });
     }
-    if (groups[group].size() > 1) std::ranges::sort(places[group]);
+    if (groups[group].size() > 1) std::ranges::sort(hits[group]);
   }
-  std::vector<std::span<const Place>> rests(places.begin(), places.end()), lists;
+  std::vector<std::span<const Hit>> rests(hits.begin(), hits.end()), lists;
   for (uint32_t candidate = 0; candidate < candidates.size(); candidate++) {
     lists.clear();
     for (auto& rest : rests) {
