@@ -1,7 +1,7 @@
 // The evaluator of one group: it runs commands on the leader, collects their effects in batches, and releases their
 // replies. A batch becomes one Raft entry. The next batch need not wait until that entry is committed. README.md in
 // this folder follows a command from its session to its reply. This file joins the parts, and has the life of an evaluation: it begins, and then it is
-// finished, abandoned, or tried again when its rows are loaded. leadership.ts follows the Raft group.
+// finished, abandoned, or tried again when its rows are loaded. session/endings.ts keeps its effects, and leadership.ts follows the Raft group.
 //
 // An evaluator belongs to one JavaScript thread. Clock, scheduler and storage are passed in, so simulation runs this
 // very code.
@@ -9,9 +9,10 @@ import { assert, timeInEra } from "../base/index";
 import type { Clock, Scheduler } from "../base/index";
 import type { GroupHandle } from "../raft/host/index";
 import type { RowStorage } from "../storage/index";
+import { Backpressure } from "./batches/backpressure";
 import { Awaiting } from "./batches/awaiting";
 import { LightLoad } from "./batches/light-load";
-import { effectsNotProposed, effectsTooLarge } from "./batches/batch";
+import { effectsNotProposed } from "./batches/batch";
 import { firstBatch } from "./batches/batch-buffers";
 import { BatchPipeline } from "./batches/batch-pipeline";
 import type { Doubt } from "./batches/doubt";
@@ -28,7 +29,6 @@ import { StreamRescue } from "./feeds/stream-rescue";
 import { isLater } from "./hlc-time";
 import { HybridClock } from "./hybrid-clock";
 import { EvaluatedChanges } from "./key-events/evaluated-changes";
-import type { CommittedEntry } from "./key-events/key-changes";
 import { KeyWaits } from "./key-events/key-waits";
 import type { KeyWaiter } from "./key-events/key-waits";
 import { presentValue } from "./key-events/present-value";
@@ -51,6 +51,7 @@ import { Overlay } from "./rows/overlay";
 import { RowCache } from "./rows/row-cache";
 import { GroupSession } from "./session";
 import type { KeyEvents, Session } from "./session";
+import { Endings } from "./session/endings";
 
 /** After this many attempts, the next one may block on the disk, so that every command ends. */
 const ATTEMPTS_IN_MEMORY = 3;
@@ -84,13 +85,11 @@ export class Evaluator {
   /** The map of databases, in the latest and in the committed view. */
   databases = new Databases(null);
   readonly feeds: GroupFeeds = new GroupFeeds(this);
-  private readonly relieved: (() => void)[] = [];
+  readonly backpressure: Backpressure = new Backpressure(this);
   /** The term in which commands are evaluated, or were evaluated last. */
   leadershipTerm = 0;
   /** True from `leading` to `following`: the batches and the overlay belong to the present leadership. */
   leads = false;
-  /** Size of the batches that are proposed and not applied. */
-  inFlightBytes = 0;
   /** True while commands may be evaluated. */
   available = false;
   /** The last log entry that was applied since this node started. */
@@ -102,22 +101,12 @@ export class Evaluator {
    * `whenIdle`. This is a field because every command reads it. Only `LongWrites` changes it.
    */
   busy = false;
-  /** Set by the evictor while it falls behind. */
-  isOverfull = false;
-  /** The same for a search index. */
-  isIndexBehind = false;
   /** Set by an adapter that publishes events about keys. */
   events: KeyEvents | undefined;
-  /** Called when commands may be evaluated again: in a new term, or after a failed handover. */
-  onLeading: ((term: number) => void) | undefined;
   /** Receives the time from sealing to commit for every batch. */
   onCommit: ((ms: number) => void) | undefined;
   /** Adds the receipts of forwarded commands to a batch. */
   beforeSeal: ((batch: RowWriter) => void) | undefined;
-  /** Receives the committed entries while keys move to another group. */
-  onEntries: ((entries: readonly CommittedEntry[]) => void) | undefined;
-  /** The same while the group has a search index. */
-  onIndexedEntries: ((entries: readonly CommittedEntry[]) => void) | undefined;
   readonly statistics: EvaluatorStatistics;
   readonly session: GroupSession;
   readonly leadership: Leadership;
@@ -132,12 +121,11 @@ export class Evaluator {
       this.overlay.rowsIn(lower, upper, false).every(({ sequence }) => sequence <= this.releasedSequence),
   );
   readonly streamRescue: StreamRescue = new StreamRescue(this);
-  private readonly evaluatedChanges: EvaluatedChanges;
+  readonly endings: Endings;
   readonly longWrites: LongWrites;
   readonly longReads: LongReads;
   /** Snapshots of the data. */
   readonly views: PinnedViews;
-  private readonly loads: Loads;
   /** Set while the present evaluation spans other groups. */
   private span: SpanningSession<this> | undefined;
   private attempt = 0;
@@ -162,14 +150,7 @@ export class Evaluator {
     this.cache = new RowCache(() => memory.allowanceUsed(), options.claimAllKeys === undefined);
     this.cache.headers.admitsAll = !memory.hasHotRows;
     this.overlay = new Overlay(this.cache, firstBatch());
-    this.evaluatedChanges = new EvaluatedChanges(
-      this.watches,
-      this.keyWaits,
-      this.locks,
-      this.recentChanges,
-      this.markerRuns,
-    );
-    memory.join(this, this.cache);
+    memory.join(this.backpressure, this.cache);
     this.feeds.onStranded = this.streamRescue.stranded;
     this.batches = new BatchPipeline(this, this.limits, {
       group: raft,
@@ -184,7 +165,14 @@ export class Evaluator {
     this.longWrites = new LongWrites(new GroupSession(this), this);
     this.views = new PinnedViews(this);
     this.longReads = new LongReads(this);
-    this.loads = new Loads(this);
+    const changes = new EvaluatedChanges(
+      this.watches,
+      this.keyWaits,
+      this.locks,
+      this.recentChanges,
+      this.markerRuns,
+    );
+    this.endings = new Endings(this, changes, new Loads(this));
     this.leadership = new Leadership(this, raft);
   }
 
@@ -193,7 +181,7 @@ export class Evaluator {
     this.leadership.following();
     this.doubt?.giveUp();
     this.cache.clear(this.overlay.open.sequence);
-    this.memory.leave(this, this.cache);
+    this.memory.leave(this.backpressure, this.cache);
   }
 
   /** Like `available`, but also during the short pauses of a standby, for which commands only wait. */
@@ -220,28 +208,13 @@ export class Evaluator {
     return { rows: this.cache.rows, bytes: this.cache.bytes, ...this.cache.statistics };
   }
 
-  /** Also counts the effects of prepared transactions, which stay in memory. */
-  changeInFlight(bytes: number): void {
-    this.inFlightBytes += bytes;
-    this.memory.inFlightBytes += bytes;
-  }
-
-  relieve(): void {
-    for (const resume of this.relieved.splice(0)) resume();
-  }
-
   /** True if adapters must stop reading commands until `whenRelieved` calls back. */
   get congested(): boolean {
-    // The evictor waits for a long write, so that must not wait for the evictor.
-    return this.memory.isCongested(this) || ((this.isOverfull || this.isIndexBehind) && !this.busy);
+    return this.backpressure.isCongested;
   }
 
   whenRelieved(resume: () => void): void {
-    if (this.relieved.length === 0) this.statistics.congestionsTotal++;
-    this.relieved.push(resume);
-    // Otherwise the evictor or the index relieves the group.
-    if (!(this.isOverfull || this.isIndexBehind) || this.memory.isCongested(this))
-      this.memory.awaitRelief(this);
+    this.backpressure.whenRelieved(resume);
   }
 
   /** Calls `resume` when the present long write has ended. Another one may have begun by then. */
@@ -267,11 +240,6 @@ export class Evaluator {
   /** Keys that this group has released may have no owner. A transaction over all keys would miss them. On a standby, their target has them at once. */
   get isHandingOverKeys(): boolean {
     return this.ownership.row?.move?.phase === "released" && this.options.standby === undefined;
-  }
-
-  /** `listener` hears of the keys that each evaluation changes, before they are committed. */
-  listenToEvaluations(listener: EvaluatedChanges["listener"]): void {
-    this.evaluatedChanges.listener = listener;
   }
 
   // ── Evaluations ───────────────────────────────────────────────────────────────────────────────────────────────────
@@ -331,7 +299,7 @@ export class Evaluator {
    */
   finish(): number {
     const { span } = this;
-    if (span === undefined) return this.finishOf(this.session);
+    if (span === undefined) return this.endings.finish(this.session);
     this.span = undefined;
     return finishSpan(span);
   }
@@ -346,53 +314,6 @@ export class Evaluator {
     const sequence = this.finish();
     open.isAwaited = isAwaited;
     return sequence;
-  }
-
-  finishOf(session: GroupSession): number {
-    const sequence = this.keep(session);
-    this.watches.evaluated(sequence >= 0);
-    if (sequence >= 0) session.effects.tellAnnouncements(this, sequence);
-    return sequence;
-  }
-
-  private keep(session: GroupSession): number {
-    if (session.hasWritten) {
-      if (!session.fits) {
-        session.rollback();
-        return effectsTooLarge;
-      }
-      if (this.options.standby !== undefined) {
-        session.effects.dropEffects();
-        return this.awaitedBy(0);
-      }
-      this.keepEffects(session);
-      this.batches.written();
-      if (!this.available) return effectsNotProposed;
-    }
-    return this.awaitedBy(session.view.observedSequence);
-  }
-
-  keepEffects(session: GroupSession): void {
-    this.statistics.expiredTotal += session.effects.expiredKeys;
-    if (this.evaluatedChanges.isNeeded) session.effects.tellChanges(this.evaluatedChanges);
-    if (session.effects.captured !== undefined) this.feeds.keep(session.effects.captured);
-    const { open } = this.overlay;
-    // A view that shows this batch judges expiry at its time or later. So no later evaluation may judge at an earlier
-    // time.
-    open.judgedMs = Math.max(open.judgedMs, session.stampMs);
-    open.isAwaited = true;
-    this.hlc.observe(session.stampMs, 0);
-  }
-
-  /** The batch that the reply to an evaluation waits for, or 0. */
-  awaitedBy(observedSequence: number): number {
-    if (observedSequence <= this.releasedSequence) {
-      this.awaiting.goesOn();
-      return 0;
-    }
-    if (observedSequence === this.overlay.open.sequence) this.batches.hurry();
-    this.awaiting.waits();
-    return observedSequence;
   }
 
   /** Takes an evaluation back, as if it had not run. */
@@ -410,18 +331,7 @@ export class Evaluator {
     this.span = undefined;
     if (span !== undefined) return loadSpan(span, retry);
     this.session.rollback();
-    this.load(this.session, retry);
-  }
-
-  load(session: GroupSession, retry: () => void): void {
-    this.awaiting.goesOn();
-    if (session.awaitedLock !== undefined) {
-      session.awaitedLock.waiters.push(retry);
-      if (session.awaitedLock.isEnding) this.batches.hurry();
-      return;
-    }
-    this.statistics.loadsTotal++;
-    this.loads.load(session, retry);
+    this.endings.load(this.session, retry);
   }
 
   /** Batches up to this one are committed. A reply that depends on no later batch may be sent. */

@@ -8,6 +8,7 @@ import type { ByteString, Clock, Scheduler } from "../base/index";
 import type { GroupHandle, GroupListener } from "../raft/host/index";
 import { MetaField, metaKey, notInMemory } from "../storage/index";
 import type { RowStorage } from "../storage/index";
+import type { Backpressure } from "./batches/backpressure";
 import type { BatchPipeline } from "./batches/batch-pipeline";
 import type { Doubt } from "./batches/doubt";
 import { propose } from "./batches/proposals";
@@ -61,7 +62,7 @@ export interface LeadershipScope {
   readonly session: GroupSession;
   readonly batches: BatchPipeline;
   readonly doubt: Doubt | undefined;
-  readonly inFlightBytes: number;
+  readonly backpressure: Backpressure;
   readonly ownership: Ownership;
   readonly feeds: GroupFeeds;
   readonly streamRescue: StreamRescue;
@@ -73,14 +74,15 @@ export interface LeadershipScope {
   readonly markerRuns: MarkerRuns;
   readonly longWrites: LongWrites;
   readonly views: PinnedViews;
-  readonly onLeading: ((term: number) => void) | undefined;
-  readonly onEntries: Entries | undefined;
-  readonly onIndexedEntries: Entries | undefined;
-  changeInFlight(bytes: number): void;
-  relieve(): void;
 }
 
 export class Leadership implements GroupListener {
+  /** Called when commands may be evaluated again: in a new term, or after a failed handover. */
+  onLeading: ((term: number) => void) | undefined;
+  /** Receives the committed entries while keys move to another group. */
+  onEntries: Entries | undefined;
+  /** The same while the group has a search index. */
+  onIndexedEntries: Entries | undefined;
   private readonly recovery: RoundRecovery | undefined;
   private readonly keyChanges = new KeyChanges();
 
@@ -100,7 +102,7 @@ export class Leadership implements GroupListener {
   }
 
   get followsLog(): boolean {
-    return this.scope.onEntries !== undefined || this.keyChanges.isHeard;
+    return this.onEntries !== undefined || this.keyChanges.isHeard;
   }
 
   /** Tells the new leader of another group whether this group has logged its part of a round. Undefined: ask again. */
@@ -159,7 +161,7 @@ export class Leadership implements GroupListener {
 
   private evaluateIn(term: number): void {
     this.scope.available = true;
-    this.scope.onLeading?.(term);
+    this.onLeading?.(term);
   }
 
   private beginTerm(term: number): void {
@@ -203,7 +205,7 @@ export class Leadership implements GroupListener {
     scope.batches.seal();
     scope.batches.rounds.hurryEnds(0);
     scope.longWrites.lost();
-    scope.relieve();
+    scope.backpressure.relieve();
   }
 
   get isDraining(): boolean {
@@ -223,7 +225,7 @@ export class Leadership implements GroupListener {
     scope.batches.rounds.roundBroken(broken);
     scope.available = false;
     scope.leads = false;
-    scope.changeInFlight(-scope.inFlightBytes);
+    scope.backpressure.changeInFlight(-scope.backpressure.inFlightBytes);
     scope.batches.lost();
     scope.ownership.load(null);
     scope.feeds.following();
@@ -235,7 +237,7 @@ export class Leadership implements GroupListener {
     scope.longWrites.lost();
     scope.keyWaits.leadershipLost();
     scope.views.leadershipLost();
-    scope.relieve();
+    scope.backpressure.relieve();
     scope.memory.freed();
     for (const member of broken) if (member !== scope.batches.rounds) member.renewTerm();
   }
@@ -262,8 +264,8 @@ export class Leadership implements GroupListener {
   entriesCommitted(entries: readonly (CommittedEntry & { readonly term: number })[]): void {
     const { scope } = this;
     this.keyChanges.add(entries);
-    scope.onEntries?.(entries);
-    scope.onIndexedEntries?.(entries);
+    this.onEntries?.(entries);
+    this.onIndexedEntries?.(entries);
     if (scope.doubt?.isOpen === true) scope.doubt.entriesCommitted(entries);
   }
 

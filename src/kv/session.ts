@@ -8,25 +8,21 @@
 // - *latest* shows everything that was evaluated. The reply waits for the highest batch on which it depends.
 // - *committed* shows only committed effects, and cannot write. The reply waits for nothing.
 //
-// Headers of Redis keys are addressed by database and user key, all other rows by their logical key. This file knows what keys mean: expiry, versions,
-// tombstones and events. Its parts in session/ keep the state of an evaluation.
+// Headers of Redis keys are addressed by database and user key, all other rows by their logical key. This file has the calls of commands, and
+// rounds/spanning-session.ts has the same calls for several groups. The parts in session/ keep the state of an evaluation.
 import { assert, keyHash, keyHashOfString, textOf } from "../base/index";
 import type { ByteString } from "../base/index";
 import {
   MAX_KEY_BYTES,
-  MetaField,
   Space,
   ValueType,
   collectionTombstoneKey,
   companionOf,
-  databaseTombstoneKey,
   elementPrefix,
   hasElementRows,
   hasFieldTimes,
   isPlainRow,
-  keyExpiryOf,
   mayBeRowKey,
-  metaKey,
   nodeKey,
   rowBound,
   stringRowKeys,
@@ -36,16 +32,12 @@ import {
 import type { ReadTier, SlotSample, ValueHeader } from "../storage/index";
 import type { Splice } from "./batches/batch";
 import { PLAIN_PHYSICAL } from "./databases";
-import { usageHash } from "./eviction/key-usage";
-import type { ValueTexts } from "./feeds/captured-changes";
-import { FEED_LIST_ROW } from "./feeds/feed-list";
-import { FIELDS_EXPIRED_BY_COMMAND, deleteExpiredFields } from "./hash-fields/expired-fields";
+import { FIELDS_EXPIRED_BY_COMMAND } from "./hash-fields/expired-fields";
 import type { StoredHash } from "./hash-fields/stored-fields";
 import { authorRow } from "./key-events/key-changes";
 import type { HeaderRow } from "./rows/header-row";
 import type { HeldHeader, Holding } from "./batches/held-changes";
 import type { EvaluatorOptions } from "./evaluator-options";
-import type { KeyUsage } from "./eviction/key-usage";
 import type { HybridClock } from "./hybrid-clock";
 import type { KeyLock, KeyLocks } from "./locks/key-locks";
 import { countByPages, countByTallies } from "./long/session-counts";
@@ -53,8 +45,14 @@ import { sampleByPages } from "./long/slot-samples";
 import type { Announcement, Reader, SlotRange } from "./reader";
 import type { Overlay } from "./rows/overlay";
 import type { ScanLimits, ScanResult } from "./rows/scan";
+import { BulkChanges } from "./session/bulk-changes";
+import type { BulkScope } from "./session/bulk-changes";
 import { Effects } from "./session/effects";
 import type { EffectScope, Savepoint } from "./session/effects";
+import { KeyLifecycle } from "./session/key-lifecycle";
+import type { LifecycleEvents } from "./session/key-lifecycle";
+import { KeyUses } from "./session/key-uses";
+import type { CommandUses, UseScope } from "./session/key-uses";
 import { RowReads } from "./session/row-reads";
 import type { ReadScope } from "./session/row-reads";
 import { SessionView } from "./session/view";
@@ -72,68 +70,45 @@ const PLAIN_ROW_MAX_BYTES = ELEMENT_MAX_BYTES + 1024;
 
 const DELETED_STRING_MAX_BYTES = 1024 * 1024;
 
-/** Among more unapplied operations, as after a huge HEXPIRE, the search for expired fields would stop the node. They stay for later. */
-const MAX_OPERATIONS_TO_SEARCH = 50_000;
-
-/** Receives events about keys that commands do not report themselves. Databases are logical. */
-export interface KeyEvents {
-  /** Whether `created` is wanted. */
-  readonly wantsCreated: boolean;
-  /**
-   * Whether a write must read the old header first, so that missing and expired keys can be reported. Then no write is
-   * blind.
-   */
-  readonly wantsPrevious: boolean;
-  /** For the entries of feeds. */
-  readonly texts?: ValueTexts;
-  created(session: Session, database: number, userKey: ByteString): void;
-  /** An evaluation found an expired key and deleted it. */
-  expired(session: Session, database: number, userKey: ByteString): void;
-  evicted(session: Session, database: number, userKey: ByteString): void;
-  /** An evaluation deleted expired fields of a hash. If they were all its fields, the key is gone. */
-  fieldsExpired(session: Session, database: number, userKey: ByteString, wereAll: boolean): void;
-}
-
 /** The parts of the evaluator that a session uses. The evaluator owns them. */
-interface SessionScope extends ReadScope, EffectScope {
+interface SessionScope extends ReadScope, EffectScope, BulkScope, UseScope {
   /** Only a transaction over several groups has `claimAllKeys`. Its storage has no tallies. */
   readonly options: Pick<EvaluatorOptions, "claimAllKeys" | "isVoid">;
-  readonly hlc: HybridClock;
-  readonly usage: KeyUsage;
-  readonly leadsSinceMs: number;
   readonly memory: { readonly rewrites: Rewrites };
   readonly events: KeyEvents | undefined;
 }
 
 /** The members of a session that only make sense within one group. */
 type OfOneGroup =
-  | "append"
-  | "beforeBulkChange"
   | "beforeRowChange"
   | "begin"
   | "beginWith"
   | "effects"
+  | "lifecycle"
   | "rows"
   | "scanNamed"
   | "stampMs"
   | "view";
 
 /** The session of a command on Redis keys. It may span several groups (rounds/spanning-session.ts). */
-export type Session = Omit<GroupSession, OfOneGroup>;
+export interface Session extends Omit<GroupSession, OfOneGroup | "uses"> {
+  readonly uses: CommandUses;
+}
+
+export type KeyEvents = LifecycleEvents<Session>;
 
 export class GroupSession implements Reader {
   readonly view: SessionView;
   readonly rows: RowReads;
   readonly effects: Effects;
+  readonly uses: KeyUses;
+  readonly lifecycle: KeyLifecycle<Session>;
+  readonly bulk: BulkChanges;
   private readonly overlay: Overlay;
   private readonly locks: KeyLocks;
   private readonly hlc: HybridClock;
   /** The group may enter the next era during a long write. */
   private eraMs = 0;
-  /** False while a command only inspects keys. Each evaluation begins with true. */
-  countsUse = true;
-  /** A command that reads a key and then writes it has used it once. */
-  private lastUsed = 0;
 
   constructor(private readonly scope: SessionScope) {
     this.overlay = scope.overlay;
@@ -142,6 +117,9 @@ export class GroupSession implements Reader {
     this.view = new SessionView(scope.locks);
     this.rows = new RowReads(scope, this.view);
     this.effects = new Effects(scope, this.view);
+    this.uses = new KeyUses(scope, this.view);
+    this.lifecycle = new KeyLifecycle<Session>(scope, this, this.view, this.effects);
+    this.bulk = new BulkChanges(scope, this, this.view, this.effects);
   }
 
   // ── The evaluation ────────────────────────────────────────────────────────────────────────────────────────────────
@@ -152,8 +130,7 @@ export class GroupSession implements Reader {
     this.rows.begin(tier);
     this.effects.begin(holding);
     this.eraMs = this.hlc.eraMs;
-    this.lastUsed = 0;
-    this.countsUse = true;
+    this.uses.begin();
   }
 
   /** Begins to take part in the evaluation of another group. */
@@ -269,8 +246,8 @@ export class GroupSession implements Reader {
     if (row === null || row.type === 0) return null;
     const { nowMs } = this.view;
     const { expiryMs } = row;
-    if (expiryMs !== 0 && expiryMs <= nowMs) return this.meetExpired(database, row.userKey, row);
-    if (this.scope.usage.records(nowMs)) this.use(database, row.keyHash, false);
+    if (expiryMs !== 0 && expiryMs <= nowMs) return this.lifecycle.meetExpired(database, row.userKey, row);
+    if (this.scope.usage.records(nowMs)) this.uses.note(database, row.keyHash, false);
     return row;
   }
 
@@ -281,8 +258,8 @@ export class GroupSession implements Reader {
     view.observe(sequence);
     if (!header) return null;
     if (header.expiryMs !== 0 && header.expiryMs <= view.nowMs)
-      return this.meetExpired(database, userKey, header);
-    if (this.scope.usage.records(view.nowMs)) this.use(database, held.keyHash, false);
+      return this.lifecycle.meetExpired(database, userKey, header);
+    if (this.scope.usage.records(view.nowMs)) this.uses.note(database, held.keyHash, false);
     return header;
   }
 
@@ -359,23 +336,6 @@ export class GroupSession implements Reader {
     return sampleByPages(this, range);
   }
 
-  /** How long a key was not used, and its counter for the LFU policies. */
-  usageOf({ database, key, header }: StoredHash, nowMs: number): { idleMs: number; frequency: number } {
-    const { usage, leadsSinceMs } = this.scope;
-    const hash = usageHash(database, keyHashOfString(key));
-    return {
-      idleMs: usage.idleMs(hash, header.versionMs, nowMs, leadsSinceMs),
-      frequency: usage.frequency(hash, header.versionMs, nowMs),
-    };
-  }
-
-  private use(database: number, keyHash: number, isWrite: boolean): void {
-    const hash = usageHash(database, keyHash);
-    if (!this.countsUse || hash === this.lastUsed) return;
-    this.lastUsed = hash;
-    this.scope.usage.touch(hash, this.view.nowMs, isWrite);
-  }
-
   // ── Writing ───────────────────────────────────────────────────────────────────────────────────────────────────────
 
   /** Puts a string as a new incarnation, straight from the bytes of the arguments, without reading the key. */
@@ -391,12 +351,13 @@ export class GroupSession implements Reader {
   ): void {
     const { hlc } = this;
     const { batch } = this.effects;
-    if (keyEnd - keyStart > MAX_KEY_BYTES) return this.refuseAsTooLarge();
+    if (keyEnd - keyStart > MAX_KEY_BYTES) return this.effects.refuseAsTooLarge();
     if (this.scope.events?.wantsCreated === true) {
-      this.tellCreated(database, source.toString("latin1", keyStart, keyEnd));
+      this.lifecycle.tellCreated(database, source.toString("latin1", keyStart, keyEnd));
     }
     // The new version tells the time of this use.
-    if (this.scope.usage.counting !== undefined) this.use(database, keyHash(source, keyStart, keyEnd), true);
+    if (this.scope.usage.counting !== undefined)
+      this.uses.note(database, keyHash(source, keyStart, keyEnd), true);
     if (this.effects.held !== undefined)
       this.effects.releaseHeader(database, textOf(source, keyStart, keyEnd));
     hlc.advance();
@@ -422,25 +383,25 @@ export class GroupSession implements Reader {
       valueEnd,
       expiryMs,
     );
-    this.wrote();
+    this.effects.wrote();
   }
 
   /**
    * Puts a header row. A new incarnation takes its version from `newVersion`. Otherwise keep the version that was read.
    */
   putHeader(database: number, userKey: ByteString, header: ValueHeader): void {
-    if (userKey.length > MAX_KEY_BYTES) return this.refuseAsTooLarge();
-    if (this.scope.events?.wantsCreated === true) this.tellCreated(database, userKey);
-    if (this.scope.usage.counting !== undefined) this.use(database, keyHashOfString(userKey), true);
+    if (userKey.length > MAX_KEY_BYTES) return this.effects.refuseAsTooLarge();
+    if (this.scope.events?.wantsCreated === true) this.lifecycle.tellCreated(database, userKey);
+    if (this.scope.usage.counting !== undefined) this.uses.note(database, keyHashOfString(userKey), true);
     this.effects.writeHeader(database, userKey, header);
-    this.wrote();
+    this.effects.wrote();
   }
 
   /** Changes the header that `headerOf` has just returned. Ask `maySplice` before that call. */
   putSpliced(row: HeaderRow, splice: Splice): void {
     this.effects.batch.putSpliced(row, splice);
     this.effects.captured?.touched(row.database, row.userKey);
-    this.wrote();
+    this.effects.wrote();
   }
 
   /** A small change is about to write a long header again. Returns true if that has happened often, so that its elements should move to rows. */
@@ -449,16 +410,6 @@ export class GroupSession implements Reader {
     if (this.effects.captured !== undefined) return false;
     const version = Math.imul(versionMs + versionCounter, 0x9e37_79b1);
     return this.scope.memory.rewrites.isOften(keyHashOfString(userKey) ^ version);
-  }
-
-  /** Gives a key that was just put the idle time or the counter that it had elsewhere. */
-  setUsage(database: number, userKey: ByteString, idleSeconds?: number, frequency?: number): void {
-    this.scope.usage.set(
-      usageHash(database, keyHashOfString(userKey)),
-      this.view.nowMs,
-      idleSeconds,
-      frequency,
-    );
   }
 
   /**
@@ -501,8 +452,8 @@ export class GroupSession implements Reader {
   removeHeader(database: number, userKey: ByteString, header: ValueHeader): void {
     this.effects.writeHeader(database, userKey, null);
     this.abandonElements(database, userKey, header);
-    this.scope.usage.forget(usageHash(database, keyHashOfString(userKey)));
-    this.wrote();
+    this.uses.forget(database, userKey);
+    this.effects.wrote();
   }
 
   /** Leaves the elements of a replaced header to the sweeper, by a tombstone. The few rows of a string are cheaper to delete at once. */
@@ -512,28 +463,17 @@ export class GroupSession implements Reader {
     const prefix = elementPrefix(database, userKey, version);
     if (header.type === ValueType.string && header.length <= DELETED_STRING_MAX_BYTES) {
       for (const key of stringRowKeys(prefix, header)) this.effects.batch.delete(key);
-      return this.wrote();
+      return this.effects.wrote();
     }
     this.hlc.advance();
     const tombstone = tombstoneValue(this.hlc.ms, this.hlc.counter);
     this.effects.batch.put(collectionTombstoneKey(prefix), tombstone);
     if (hasFieldTimes(header)) this.effects.batch.put(collectionTombstoneKey(companionOf(prefix)), tombstone);
-    this.wrote();
+    this.effects.wrote();
   }
 
   expireFields(hash: StoredHash, maxFields = FIELDS_EXPIRED_BY_COMMAND): ValueHeader | NotReady {
-    const { database, key } = hash;
-    if (!this.mayDeleteExpired(database, key)) return notReady;
-    const isCostly = hasElementRows(hash.header) && this.overlay.operationCount > MAX_OPERATIONS_TO_SEARCH;
-    this.effects.captured?.because("hexpired");
-    const header = isCostly ? hash.header : deleteExpiredFields(this, hash, maxFields);
-    this.effects.captured?.because(undefined);
-    if (header === notReady) return notReady;
-    this.fixTime();
-    const logical = this.scope.databases.logical(database);
-    if (header.length < hash.header.length && logical >= 0)
-      this.scope.events?.fieldsExpired(this, logical, key, false);
-    return header;
+    return this.lifecycle.expireFields(hash, maxFields);
   }
 
   /**
@@ -541,12 +481,12 @@ export class GroupSession implements Reader {
    */
   put(key: ByteString, value: ByteString | Uint8Array): void {
     const maxBytes = isPlainRow(key) ? PLAIN_ROW_MAX_BYTES : ELEMENT_MAX_BYTES;
-    if (value.length > maxBytes || !mayBeRowKey(key)) return this.refuseAsTooLarge();
+    if (value.length > maxBytes || !mayBeRowKey(key)) return this.effects.refuseAsTooLarge();
     this.effects.beforeRow(key);
     if (typeof value === "string") this.effects.batch.put(key, value);
     else this.effects.batch.putBytes(key, value);
-    this.captureRow(key, value);
-    this.wrote();
+    this.effects.captureRow(key, value);
+    this.effects.wrote();
   }
 
   /** Puts a row of a counted tree, or deletes it with null. The evaluation must also write another row of the same key. */
@@ -554,7 +494,7 @@ export class GroupSession implements Reader {
     const held = this.effects.holding === "nothing" ? undefined : this.effects.beginHolding();
     if (held !== undefined && !held.isFull && (value === null || value.length <= NODE_MAX_BYTES)) {
       held.changeNode(prefix, number, value);
-      return this.wrote();
+      return this.effects.wrote();
     }
     held?.changeNode(prefix, number, undefined);
     this.overlay.cache.nodes.replace(prefix, number, undefined);
@@ -573,22 +513,8 @@ export class GroupSession implements Reader {
   delete(key: ByteString): void {
     this.effects.beforeRow(key);
     if (mayBeRowKey(key)) this.effects.batch.delete(key);
-    this.captureRow(key, null);
-    this.wrote();
-  }
-
-  /**
-   * Adds `count` operations that are encoded as in a log entry. With `isUnread`, their rows stay out of the cache. Then none of them may be
-   * cached already, or be read before this batch is applied, and the evaluation must not be taken back.
-   */
-  append(operations: Buffer, count: number, isUnread = false): void {
-    const { batch } = this.effects;
-    this.effects.releaseAll();
-    this.overlay.cache.nodes.clear();
-    if (isUnread) this.overlay.indexAll();
-    batch.append(operations, count);
-    if (isUnread) [batch.indexedLength, batch.indexedCount] = [batch.length, batch.operationCount];
-    this.wrote();
+    this.effects.captureRow(key, null);
+    this.effects.wrote();
   }
 
   /** Deletes the rows in [lower, upper). The range lies in one space. */
@@ -597,7 +523,7 @@ export class GroupSession implements Reader {
     if (this.effects.batch.garbage?.has(lower) !== true && lower.charCodeAt(0) === Space.element)
       this.overlay.cache.nodes.clear();
     this.effects.batch.deleteRange(rowBound(lower), rowBound(upper));
-    this.wrote();
+    this.effects.wrote();
   }
 
   /**
@@ -618,43 +544,6 @@ export class GroupSession implements Reader {
     return this.scope.options.claimAllKeys?.() ?? true;
   }
 
-  /** Call this before a change of rows that no transaction can have locked one by one, because the group does not own their keys. */
-  beforeBulkChange(): void | NotReady {
-    if (this.view.awaits(this.locks.wholeFor(false, true))) return notReady;
-  }
-
-  /** Call this before a change of the map of databases. No pause may lie in between. */
-  beforeDatabaseChange(): void | NotReady {
-    if (this.view.awaits(this.locks.present[0])) return notReady;
-  }
-
-  /**
-   * Empties logical databases in O(1), by giving them new physical ids. Returns false, and does nothing, if no unused
-   * ids are left.
-   */
-  flushDatabases(logical: readonly number[]): boolean {
-    if (!this.scope.databases.canReplace(logical.length)) return false;
-    this.effects.releaseAll();
-    this.effects.captured?.flushed(logical, this.database(0));
-    const { replaced, row } = this.scope.databases.replace(logical, this.effects.batch.sequence);
-    this.effects.batch.put(metaKey(MetaField.databases), row);
-    this.hlc.advance();
-    for (const id of replaced) {
-      this.effects.batch.put(databaseTombstoneKey(id), tombstoneValue(this.hlc.ms, this.hlc.counter));
-    }
-    this.wrote();
-    return true;
-  }
-
-  /** Exchanges the contents of two logical databases. */
-  swapDatabases(first: number, second: number): void {
-    this.effects.releaseAll();
-    this.effects.captured?.swapped(first, second, this.database(0));
-    const row = this.scope.databases.swap(first, second, this.effects.batch.sequence);
-    this.effects.batch.put(metaKey(MetaField.databases), row);
-    this.wrote();
-  }
-
   /**
    * Call this if the reply omits an expired key. It logs `nowMs`, so that no later leader judges expiry at an earlier
    * time.
@@ -663,7 +552,7 @@ export class GroupSession implements Reader {
     assert(!this.view.committed, "only a latest view can fix the time");
     this.hlc.observe(this.stampMs, 0);
     this.effects.batch.required = true;
-    this.wrote();
+    this.effects.wrote();
   }
 
   /**
@@ -674,57 +563,6 @@ export class GroupSession implements Reader {
     const operations = this.effects.batch.operationCount - this.effects.markCount;
     if (this.view.committed || operations === 0) return;
     this.effects.batch.put(...authorRow(author, operations));
-    this.wrote();
-  }
-
-  // ──────────────────────────────────────────────────────────────────────────────────────────────────────────────────
-
-  /** The first feed begins with the row that defines it. */
-  private captureRow(key: ByteString, value: ByteString | Uint8Array | null): void {
-    if (this.effects.captured !== undefined) this.effects.captured.row(key, value);
-    else if (key === FEED_LIST_ROW) this.effects.beginCapture().row(key, value);
-  }
-
-  private refuseAsTooLarge(): void {
-    this.effects.hasTooLargeValue = true;
-    this.wrote();
-  }
-
-  /** Reports a new key, if the command has read the header and found none. */
-  private tellCreated(database: number, userKey: ByteString): void {
-    const row = this.overlay.header(database, userKey, false);
-    const logical = this.scope.databases.logical(database);
-    if (row?.type === 0 && logical >= 0) this.scope.events?.created(this, logical, userKey);
-  }
-
-  private wrote(): void {
-    assert(!this.view.committed, "a committed view does not write");
-    this.view.observedSequence = this.effects.batch.sequence;
-  }
-
-  /** If not, the evaluation must end with `notReady`. */
-  private mayDeleteExpired(database: number, userKey: ByteString): boolean {
-    if (this.view.committed) {
-      this.view.latestNeeded = true;
-      return false;
-    }
-    // A transaction that has locked the key for reading has seen it alive.
-    return this.locks.count === 0 || !this.view.awaits(this.locks.on(database, userKey, false, true));
-  }
-
-  private meetExpired(database: number, userKey: ByteString, row: ValueHeader): null | NotReady {
-    if (!this.mayDeleteExpired(database, userKey)) return notReady;
-    const isByFields = keyExpiryOf(row) !== row.expiryMs;
-    this.effects.captured?.because(isByFields ? "hexpired" : "expired");
-    this.removeHeader(database, userKey, row);
-    this.effects.captured?.because(undefined);
-    if (!isByFields) this.effects.expiredKeys++;
-    const { events, databases } = this.scope;
-    if (events !== undefined) {
-      const logical = databases.logical(database);
-      if (logical >= 0 && isByFields) events.fieldsExpired(this, logical, userKey, true);
-      else if (logical >= 0) events.expired(this, logical, userKey);
-    }
-    return null;
+    this.effects.wrote();
   }
 }

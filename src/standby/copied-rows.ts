@@ -42,7 +42,7 @@ export class CopiedRows {
   }
 
   writeTo(session: GroupSession): void {
-    for (const { operations, count } of this.runs) session.append(operations, count);
+    for (const { operations, count } of this.runs) session.bulk.append(operations, count);
   }
 
   private keep(operations: Buffer, count: number): void {

@@ -132,8 +132,8 @@ export const CANARIES: readonly Canary[] = [
             sweeping = false;
           };
         }
-        const meetExpired = session["meetExpired"].bind(session);
-        session["meetExpired"] = (database, userKey, row) =>
+        const meetExpired = session.lifecycle.meetExpired.bind(session.lifecycle);
+        session.lifecycle.meetExpired = (database, userKey, row) =>
           sweeping ? meetExpired(database, userKey, row) : null;
       },
     },

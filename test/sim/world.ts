@@ -279,7 +279,9 @@ export class World {
     const { process } = this.node;
     if (process === undefined || process.failure !== undefined || !process.evaluator.available) return false;
     const { storage, scheduler, evaluator } = process;
-    return !storage.pending && !scheduler.hasTurn && !evaluator.busy && evaluator.inFlightBytes === 0;
+    return (
+      !storage.pending && !scheduler.hasTurn && !evaluator.busy && evaluator.backpressure.inFlightBytes === 0
+    );
   }
 
   private async runUntil(what: string, reached: () => boolean): Promise<void> {

@@ -82,7 +82,7 @@ export class RestoreTarget {
       ([key]) => group === FIRST_GROUP || hasPrefix(key, ROWS_OF_EVERY_GROUP),
     );
     return tenure.evaluate((session) => {
-      if (session.beforeBulkChange() === notReady) return notReady;
+      if (session.bulk.beforeChange() === notReady) return notReady;
       if (incomingOf(tenure.evaluator.ownership.row, request) === undefined) return null;
       for (const [key, value] of rows) {
         const renewed = this.renew(session, key, value);
@@ -102,7 +102,7 @@ export class RestoreTarget {
       const incoming = incomingOf(row, request);
       if (row === undefined || incoming === undefined)
         return row !== undefined && row.lastMove >= request.move && row.move === undefined ? true : null;
-      if (session.beforeBulkChange() === notReady) return notReady;
+      if (session.bulk.beforeChange() === notReady) return notReady;
       for (const facts of incoming.keys.ordered.length === 0 ? [] : request.facts) {
         if (state.adopt(session, group, facts) === notReady) return notReady;
       }

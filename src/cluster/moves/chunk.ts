@@ -77,5 +77,5 @@ export function writeChunk(
     translate(reader.keyStart);
     if (reader.tag === OperationTag.deleteRange) translate(reader.valueStart);
   }
-  session.append(bytes, count, isUnread);
+  session.bulk.append(bytes, count, isUnread);
 }

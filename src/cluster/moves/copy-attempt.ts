@@ -59,7 +59,7 @@ export class CopyAttempt {
     const name = { move, attempt: outgoing.attempt };
     this.name = name;
     this.feed = new ChangeFeed(outgoing.keys, evaluator.databases.all());
-    evaluator.onEntries = this.feed.add;
+    evaluator.leadership.onEntries = this.feed.add;
     this.brake = new Brake(scope.tenure);
     this.sender = new ChunkSender({
       get chunkBytes() {
@@ -112,7 +112,7 @@ export class CopyAttempt {
     const { evaluator } = this.scope.tenure;
     this.isClosed = true;
     this.brake.release();
-    if (evaluator.onEntries === this.feed.add) evaluator.onEntries = undefined;
+    if (evaluator.leadership.onEntries === this.feed.add) evaluator.leadership.onEntries = undefined;
   }
 
   /** The attempt ends with a cancellation, with a missed change, and when FLUSHDB or SWAPDB give the rows another meaning. */

@@ -104,7 +104,7 @@ export class MoveTarget {
       // A deposed leader may still be wiping for an earlier attempt.
       if (!row.garbage.intersect(row.move.keys).isEmpty) return null;
       // A flush that the source has ended must come first here, too.
-      if (feeds !== undefined && session.beforeBulkChange() === notReady) return notReady;
+      if (feeds !== undefined && session.bulk.beforeChange() === notReady) return notReady;
       if (state.adopt(session, group, facts) === notReady) return notReady;
       hlc.observe(clock.ms, clock.counter);
       if (feeds !== undefined) tenure.evaluator.feeds.follow(feeds.source, feeds.backlogs);

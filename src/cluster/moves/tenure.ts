@@ -89,7 +89,9 @@ export class Tenure {
   async evaluateRows<T>(change: (session: GroupSession) => T): Promise<T> {
     const { evaluator } = this;
     while (evaluator.congested) await this.wait((resume) => evaluator.whenRelieved(resume));
-    return this.evaluate((session) => (session.beforeBulkChange() === notReady ? notReady : change(session)));
+    return this.evaluate((session) =>
+      session.bulk.beforeChange() === notReady ? notReady : change(session),
+    );
   }
 
   /** Runs steps while nothing else is evaluated, and no key is locked. */

@@ -225,7 +225,7 @@ export class ShardGroups {
       ...options.evaluatorOptions?.(ownClock),
     });
     const leading = new Promise<void>((resolve) => {
-      evaluator.onLeading = (term) => {
+      evaluator.leadership.onLeading = (term) => {
         options.leading(replica, term);
         resolve();
       };

@@ -31,8 +31,7 @@ export interface BatchOwner extends ReleaseSource, RoundOwner {
   /** May add rows to a batch that is about to be sealed. */
   readonly beforeSeal: ((batch: RowWriter) => void) | undefined;
   readonly feeds: { seal(): void };
-  /** The size of all batches that are proposed and not applied has changed. */
-  changeInFlight(bytes: number): void;
+  readonly backpressure: { changeInFlight(bytes: number): void };
 }
 
 interface PipelineParts extends RoundParts {
@@ -115,7 +114,7 @@ export class BatchPipeline {
     hlc.observe(hlc.eraMs + hlc.lastReadMs(), 0);
     batch.clockMs = hlc.ms;
     batch.clockCounter = hlc.counter;
-    owner.changeInFlight(bytesInFlight(batch));
+    owner.backpressure.changeInFlight(bytesInFlight(batch));
     this.count(batch);
     this.uncommitted.push(batch);
     this.proposals.waiting.push(batch);
@@ -189,7 +188,7 @@ export class BatchPipeline {
     for (let batch = unapplied.peek(); batch !== undefined; batch = unapplied.peek()) {
       if (batch.index > index) break;
       unapplied.shift();
-      owner.changeInFlight(-bytesInFlight(batch));
+      owner.backpressure.changeInFlight(-bytesInFlight(batch));
       this.appliedJudgedMs = Math.max(this.appliedJudgedMs, batch.judgedMs);
       sequence = batch.sequence;
     }

@@ -63,7 +63,7 @@ export class Evictor {
     this.upkeep = new Upkeep(evaluator, options.isHeld);
     this.victims = new Victims(evaluator.group, options);
     this.size = new LiveSize(this.upkeep, options.storage, stored);
-    evaluator.listenToEvaluations(this.size);
+    evaluator.endings.changes.listener = this.size;
   }
 
   /** If not, call `stop`. */
@@ -78,15 +78,12 @@ export class Evictor {
 
   stop(): void {
     this.upkeep.isStopped = true;
-    this.evaluator.listenToEvaluations(undefined);
+    this.evaluator.endings.changes.listener = undefined;
     this.holdWrites(false);
   }
 
   holdWrites(holds: boolean): void {
-    const { evaluator } = this;
-    if (evaluator.isOverfull === holds) return;
-    evaluator.isOverfull = holds;
-    if (!holds) evaluator.scheduler.atTurnEnd("evaluate", () => evaluator.relieve());
+    this.evaluator.backpressure.setBehind("eviction", holds);
   }
 
   /** Evicts `bytes`, of keys up to `maxRank`, and keeps `ranks` current. Does nothing while an earlier call is at work. */
@@ -178,10 +175,10 @@ export class Evictor {
 
   /** The key may have been used, or have lost its expiry, since it was chosen. */
   private isSpared({ database, userKey, rank }: Victim, header: ValueHeader): boolean {
-    const { session, isOverfull } = this.evaluator;
+    const { session, backpressure } = this.evaluator;
     if (header.expiryMs === 0 && this.options.policy.startsWith("volatile")) return true;
     // While writes wait, something has to go, even if all keys are in use.
-    if (isOverfull && this.wasFruitless) return false;
+    if (backpressure.isBehind("eviction") && this.wasFruitless) return false;
     return (this.victims.rankOf(database, userKey, header, session.nowMs) ?? rank) > rank;
   }
 

@@ -30,7 +30,7 @@ export class Upkeep {
     if (evaluator.busy)
       return new Promise((done) => evaluator.whenFree(() => done(this.evaluate(change, attempt))));
     const session = evaluator.beginLatest(attempt);
-    session.countsUse = false;
+    session.uses.areCounted = false;
     const result = change();
     if (result !== notReady) return evaluator.finish() < 0 ? undefined : result;
     if (session.awaitedLock === undefined)

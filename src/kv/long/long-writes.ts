@@ -21,6 +21,7 @@ import type { GroupFeeds } from "../feeds/group-feeds";
 import type { HybridClock } from "../hybrid-clock";
 import type { Overlay } from "../rows/overlay";
 import type { GroupSession } from "../session";
+import type { Endings } from "../session/endings";
 import { StepRunner } from "./step-runner";
 import type { StepScope } from "./step-runner";
 import type { Steps } from "../steps";
@@ -43,8 +44,7 @@ export interface LongWriteScope {
   hold(isHeld: boolean): void;
   /** `seal` proposes the open batch. Afterwards `available` is false if leadership was lost. */
   readonly batches: { seal(): void };
-  finishOf(session: GroupSession): number;
-  load(session: GroupSession, arrived: () => void): void;
+  readonly endings: Endings;
   confirm(resume: (confirmed: boolean) => void): void;
   whenRelieved(resume: () => void): void;
 }
@@ -166,7 +166,7 @@ export class LongWrites {
       },
       load: (loads, arrived) => {
         if (loads >= LOADS_IN_MEMORY) session.rows.tier = "anywhere";
-        evaluator.load(session, arrived);
+        evaluator.endings.load(session, arrived);
       },
       pause: (request, resume) => {
         session.rows.tier = "memory";
@@ -181,7 +181,7 @@ export class LongWrites {
     const { evaluator, session } = this;
     // The commit of a write proves that this node still led. A command that only read needs a confirmation.
     const isConfirmed = session.hasWritten || evaluator.isCurrent;
-    const sequence = evaluator.finishOf(session);
+    const sequence = evaluator.endings.finish(session);
     const { current } = this;
     if (isConfirmed || sequence < 0 || !evaluator.available) return this.end(sequence);
     evaluator.confirm((confirmed) => {

@@ -6,7 +6,7 @@ import type { EvaluatorOptions } from "../evaluator-options";
 import type { KeyWaits } from "../key-events/key-waits";
 import type { Watches } from "../key-events/watches";
 import type { Overlay } from "../rows/overlay";
-import type { GroupSession } from "../session";
+import type { Endings } from "../session/endings";
 import type { SpannedGroup, SpanningSession } from "./spanning-session";
 
 /** An evaluator, as a spanning evaluation sees it. */
@@ -20,11 +20,7 @@ export interface SpanningGroup extends SpannedGroup, ReleaseSource {
   readonly batches: BatchPipeline;
   readonly watches: Watches;
   readonly keyWaits: KeyWaits;
-  /** The evaluation's effects stay in the open batch. */
-  keepEffects(session: GroupSession): void;
-  /** The batch that a reply waits for, or 0. */
-  awaitedBy(sequence: number): number;
-  load(session: GroupSession, retry: () => void): void;
+  readonly endings: Endings;
 }
 
 export type Span = SpanningSession<SpanningGroup>;
@@ -79,15 +75,15 @@ function keep(span: Span): number {
   if (host.options.standby !== undefined) for (const { session } of groups) session.effects.dropEffects();
   const isFinal = ({ releasedSequence, session }: SpanningGroup): boolean =>
     session.view.observedSequence <= releasedSequence;
-  if (!span.hasWritten && groups.every(isFinal)) return host.awaitedBy(0);
+  if (!span.hasWritten && groups.every(isFinal)) return host.endings.awaitedBy(0);
   // A group that was only read joins, too. Otherwise a later write there could be committed before the effects that this command has seen or made.
   for (const group of groups) {
-    group.keepEffects(group.session);
+    group.endings.keepEffects(group.session);
     host.batches.rounds.join(group.batches.rounds);
   }
   const { sequence } = host.overlay.open;
   for (const { batches } of groups) batches.written();
-  return host.available ? host.awaitedBy(sequence) : effectsNotProposed;
+  return host.available ? host.endings.awaitedBy(sequence) : effectsNotProposed;
 }
 
 /** Takes the evaluation back. Calls `retry` when the rows that it has missed are loaded, or the lock that it has met has ended. */
@@ -100,5 +96,5 @@ export function loadSpan(span: Span, retry: () => void): void {
   const arrived = (): void => {
     if (--left === 0) retry();
   };
-  for (const group of awaited) group.load(group.session, arrived);
+  for (const group of awaited) group.endings.load(group.session, arrived);
 }

@@ -17,6 +17,7 @@ import type { Gap, NamedRows, Run } from "../values/run";
 import type { ScanLimits, ScanResult } from "../rows/scan";
 import type { GroupSession, Session } from "../session";
 import type { Savepoint } from "../session/effects";
+import type { CommandUses } from "../session/key-uses";
 import { notReady } from "../steps";
 import type { NotReady, Page, Steps } from "../steps";
 
@@ -171,14 +172,24 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
     return this.ofKey(userKey).isOftenRewritten(userKey, header);
   }
 
-  usageOf(hash: StoredHash, nowMs: number): { idleMs: number; frequency: number } {
-    const session = this.ofKey(hash.key);
-    return session.usageOf({ ...hash, database: this.idIn(session, hash.database) }, nowMs);
-  }
-
-  setUsage(database: number, userKey: ByteString, idleSeconds?: number, frequency?: number): void {
-    const session = this.ofKey(userKey);
-    session.setUsage(this.idIn(session, database), userKey, idleSeconds, frequency);
+  get uses(): CommandUses {
+    const { groups, host } = this;
+    return {
+      get areCounted(): boolean {
+        return host.uses.areCounted;
+      },
+      set areCounted(areCounted: boolean) {
+        for (const { session } of groups) session.uses.areCounted = areCounted;
+      },
+      usageOf: (hash, nowMs) => {
+        const session = this.ofKey(hash.key);
+        return session.uses.usageOf({ ...hash, database: this.idIn(session, hash.database) }, nowMs);
+      },
+      setUsage: (database, userKey, idleSeconds, frequency) => {
+        const session = this.ofKey(userKey);
+        session.uses.setUsage(this.idIn(session, database), userKey, idleSeconds, frequency);
+      },
+    };
   }
 
   /** The key is not known yet, so the version is new in all groups. */
@@ -297,14 +308,6 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
     return this.groups.reduce((sum, { session }) => sum + session.bytesRead, 0);
   }
 
-  get countsUse(): boolean {
-    return this.host.countsUse;
-  }
-
-  set countsUse(counts: boolean) {
-    for (const { session } of this.groups) session.countsUse = counts;
-  }
-
   inLatestView(): NotReady {
     return this.host.inLatestView();
   }
@@ -364,16 +367,8 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
     return needsAllGroups();
   }
 
-  beforeDatabaseChange(): void {
-    needsAllGroups();
-  }
-
-  flushDatabases(): boolean {
+  get bulk(): never {
     return needsAllGroups();
-  }
-
-  swapDatabases(): void {
-    needsAllGroups();
   }
 }
 

@@ -1,5 +1,6 @@
 // The effects of one evaluation: where they begin in the open batch, which of them are held (batches/held-changes.ts), how they are taken back, and
 // what is announced when they stay.
+import { assert } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { Space, ValueType, changedHeader } from "../../storage/index";
 import type { ValueHeader } from "../../storage/index";
@@ -10,6 +11,7 @@ import type { ReleaseSource } from "../batches/release";
 import type { Databases } from "../databases";
 import type { EvaluatorLimits, EvaluatorOptions } from "../evaluator-options";
 import { CapturedChanges } from "../feeds/captured-changes";
+import { FEED_LIST_ROW } from "../feeds/feed-list";
 import type { GroupFeeds } from "../feeds/group-feeds";
 import type { Announcement } from "../reader";
 import { HeaderRow } from "../rows/header-row";
@@ -50,7 +52,7 @@ export class Effects {
   private markDatabases = 0;
   private markWaiters = 0;
   private markRequired = false;
-  hasTooLargeValue = false;
+  private hasTooLargeValue = false;
   /** "nothing" from the moment at which this evaluation needs all headers in the batch. */
   holding: Holding = "nothing";
   /** The held changes of the open batch, if it has some and this evaluation uses them. */
@@ -98,7 +100,7 @@ export class Effects {
     if (this.announcements.length > 0) this.announcements.length = 0;
   }
 
-  beginCapture(): CapturedChanges {
+  private beginCapture(): CapturedChanges {
     const { feeds } = this.scope;
     this.lastCaptured ??= new CapturedChanges(feeds, (database, key) => {
       const held = this.held?.find(database, key)?.header;
@@ -107,6 +109,24 @@ export class Effects {
     this.lastCaptured.clear();
     this.captured = this.lastCaptured;
     return this.captured;
+  }
+
+  /** The first feed begins with the row that defines it. */
+  captureRow(key: ByteString, value: ByteString | Uint8Array | null): void {
+    if (this.captured !== undefined) this.captured.row(key, value);
+    else if (key === FEED_LIST_ROW) this.beginCapture().row(key, value);
+  }
+
+  /** Call this after every change. The reply then waits for the open batch. */
+  wrote(): void {
+    assert(!this.view.committed, "a committed view does not write");
+    this.view.observedSequence = this.batch.sequence;
+  }
+
+  /** The whole evaluation will end as too large. */
+  refuseAsTooLarge(): void {
+    this.hasTooLargeValue = true;
+    this.wrote();
   }
 
   beginHolding(): HeldChanges {

@@ -20,7 +20,7 @@ export class CandidateChecks {
     const { evaluator } = this;
     // The rows that a long write has staged look like garbage.
     if (!evaluator.available || evaluator.busy || this.isHeld()) return;
-    evaluator.beginLatest(attempt).countsUse = false;
+    evaluator.beginLatest(attempt).uses.areCounted = false;
     const outcome = check();
     // Locked keys belong to a transaction.
     if (evaluator.session.awaitedLock !== undefined) return evaluator.abandon();

@@ -201,7 +201,7 @@ export class NodeIndexes {
       }
     }
     for (const [id, index] of open) if (!wanted.has(id) && open.delete(id)) index.end(true);
-    evaluator.onIndexedEntries =
+    evaluator.leadership.onIndexedEntries =
       open.size === 0
         ? undefined
         : (entries) => {
@@ -221,9 +221,7 @@ export class NodeIndexes {
 
   private pace(evaluator: Evaluator): void {
     const isBehind = [...(this.groups.get(evaluator)?.open.values() ?? [])].some((index) => index.isBehind);
-    if (evaluator.isIndexBehind === isBehind) return;
-    evaluator.isIndexBehind = isBehind;
-    if (!isBehind) this.options.scheduler.atTurnEnd("evaluate", () => evaluator.relieve());
+    evaluator.backpressure.setBehind("index", isBehind);
   }
 
   /** The process may have ended between the drop of an index or a replica, and the deletion of its files. */

@@ -118,7 +118,7 @@ export class GroupRecords {
   ): void {
     const lock = new KeyLock(locked);
     this.evaluator.locks.add(lock);
-    this.evaluator.changeInFlight(record.effects.length);
+    this.evaluator.backpressure.changeInFlight(record.effects.length);
     this.prepared.set(nameOf(record.attempt), {
       record,
       changes,
@@ -177,7 +177,7 @@ export class GroupRecords {
     writes.onCommit(sequence, () => {
       this.prepared.delete(nameOf(attempt));
       evaluator.locks.end(lock, sequence);
-      evaluator.changeInFlight(-record.effects.length);
+      evaluator.backpressure.changeInFlight(-record.effects.length);
     });
     if (evaluator.keyWaits.hasReady) evaluator.keyWaits.serve();
     return sequence;

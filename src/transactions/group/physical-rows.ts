@@ -80,10 +80,10 @@ function applyEffect(session: Session, effect: Effect, commitTime: HlcTime): voi
       return session.deleteRange(lower, upper);
     }
     case "flush":
-      return assert(session.flushDatabases(effect.databases), "there are ids for empty databases");
+      return assert(session.bulk.flushDatabases(effect.databases), "there are ids for empty databases");
     case "swap":
       // Two equal databases stand for a transaction that only locks all keys.
-      if (effect.first !== effect.second) session.swapDatabases(effect.first, effect.second);
+      if (effect.first !== effect.second) session.bulk.swapDatabases(effect.first, effect.second);
   }
 }
 

@@ -65,8 +65,11 @@ export class EvaluationNotes {
       this.takeBack = undefined;
       return sequence;
     };
-    const [finish, finishOf] = [evaluator.finish.bind(evaluator), evaluator.finishOf.bind(evaluator)];
-    evaluator.finishOf = (session) => finished(finishOf(session));
+    const [finish, finishOf] = [
+      evaluator.finish.bind(evaluator),
+      evaluator.endings.finish.bind(evaluator.endings),
+    ];
+    evaluator.endings.finish = (session) => finished(finishOf(session));
     evaluator.finish = () => (evaluator["span"] === undefined ? finish() : finished(finish()));
     const { locks, longReads, longWrites, views } = evaluator;
     const endSequences = new WeakMap<KeyLock, number>();
@@ -106,8 +109,8 @@ export class EvaluationNotes {
       return read;
     };
     const { session } = longWrites;
-    const meetExpired = session["meetExpired"].bind(session);
-    session["meetExpired"] = (database, userKey, row) => {
+    const meetExpired = session.lifecycle.meetExpired.bind(session.lifecycle);
+    session.lifecycle.meetExpired = (database, userKey, row) => {
       this.expired.push({ database, userKey });
       return meetExpired(database, userKey, row);
     };

@@ -52,8 +52,8 @@ export function noteSweeps(
 
 /** Calls `leading` whenever leadership begins, after the node's own listener. */
 export function noteLeading(evaluator: Evaluator, leading: (term: number) => void): void {
-  const { onLeading } = evaluator;
-  evaluator.onLeading = (term): void => {
+  const { onLeading } = evaluator.leadership;
+  evaluator.leadership.onLeading = (term): void => {
     onLeading?.(term);
     leading(term);
   };

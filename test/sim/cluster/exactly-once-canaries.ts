@@ -25,8 +25,8 @@ export const EXACTLY_ONCE_CANARIES: readonly { name: string; sabotage: ClusterSa
         const add = receipts.add.bind(receipts);
         const adding: Parameters<typeof add>[] = [];
         receipts.add = (...given): void => void adding.push(given);
-        const finishOf = receipts.evaluator.finishOf.bind(receipts.evaluator);
-        receipts.evaluator.finishOf = (session): number => {
+        const finishOf = receipts.evaluator.endings.finish.bind(receipts.evaluator.endings);
+        receipts.evaluator.endings.finish = (session): number => {
           const own = adding.at(-1)?.[1].id;
           for (const given of adding.splice(0)) if (given[1].id === own) add(...given);
           return finishOf(session);

@@ -232,7 +232,7 @@ describe("batches", () => {
     const session = node.evaluator.beginLatest();
     session.put(KEY, "lost");
     for (let i = 0; i < 17; i++) session.put(`\x20${i}`, "x".repeat(1 << 20));
-    session.flushDatabases([0]);
+    session.bulk.flushDatabases([0]);
     expect(session.get(KEY)).toBe("lost");
     expect(node.evaluator.finish()).toBe(effectsTooLarge);
     expect(node.evaluator.beginLatest().get(KEY)).toBe("kept");
@@ -280,7 +280,7 @@ describe("congestion", () => {
       node.storage.deliver();
       expect(relieved).toBe(index >= indexes[2]! ? 1 : 0);
     }
-    expect(node.evaluator.inFlightBytes).toBe(0);
+    expect(node.evaluator.backpressure.inFlightBytes).toBe(0);
   });
 
   test("congestion ends with the leadership", () => {
@@ -309,7 +309,7 @@ describe("leadership", () => {
     node.endTurn();
     const kept = node.group.lastIndex;
     put(node, KEY, "is cut");
-    node.evaluator.beginLatest().flushDatabases([0]);
+    node.evaluator.beginLatest().bulk.flushDatabases([0]);
     node.evaluator.finish();
     node.endTurn();
     node.evaluator.leadership.following();

@@ -54,7 +54,7 @@ describe("a handover", () => {
     expect(waiting.told).toEqual([]);
     node.evaluator.leadership.following();
     expect(waiting.told).toEqual([`lost ${sequence} ${sequence + 1}`]);
-    expect(node.evaluator.inFlightBytes).toBe(0);
+    expect(node.evaluator.backpressure.inFlightBytes).toBe(0);
   });
 
   test("after a failed handover, the leader continues in the same term with the batches that are not committed", () => {

@@ -258,7 +258,7 @@ export function runScript(
         break;
       }
       case "flush":
-        session.flushDatabases(action.logical);
+        session.bulk.flushDatabases(action.logical);
         change((state) => {
           for (const logical of action.logical) {
             const id = state.get(NEXT_ID)!;
@@ -268,7 +268,7 @@ export function runScript(
         });
         break;
       case "swap":
-        session.swapDatabases(action.first, action.second);
+        session.bulk.swapDatabases(action.first, action.second);
         change((state) => {
           const [first, second] = [databaseName(action.first), databaseName(action.second)];
           const id = state.get(first)!;

@@ -161,7 +161,7 @@ test("a transaction reads its keys, prepares all groups, and tells the home", ()
 test("a group that was added later takes part in FLUSHALL", () => {
   const groups = new Groups();
   groups.sites.push({ group: 3, leader: 2, term: 1, evaluator: undefined });
-  groups.run(commandOf([], (session) => void session.flushDatabases([0, 1])));
+  groups.run(commandOf([], (session) => void session.bulk.flushDatabases([0, 1])));
   expect(groups.ended).toBe("committed");
   expect(groups.of("prepare").map(({ group }) => group)).toEqual([1, 2, 3]);
   for (const { effects } of groups.of("prepare"))
@@ -169,7 +169,7 @@ test("a group that was added later takes part in FLUSHALL", () => {
 });
 
 describe("a group without slots may be removed during FLUSHALL, so only the home knows what its no means", () => {
-  const flushAll = commandOf([], (session) => void session.flushDatabases([0]));
+  const flushAll = commandOf([], (session) => void session.bulk.flushDatabases([0]));
   const REFUSED: TransactionOutcome = { kind: "refused", floor: CLOCK };
 
   /** Group 3 has no slots. `refuser` answers its first prepare with `no`. */

@@ -63,7 +63,7 @@ class Node {
     const leading = [...this.evaluators.values()].map(
       (evaluator) =>
         new Promise<void>((resolve) => {
-          evaluator.onLeading = () => resolve();
+          evaluator.leadership.onLeading = () => resolve();
         }),
     );
     this.host.start();

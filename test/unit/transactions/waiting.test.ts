@@ -344,7 +344,7 @@ test("a prepare waits while too many effects are in flight, but the end of a tra
   groups.settle();
   expect([next.answer?.kind, groups.read(HOME, "large")?.length]).toEqual(["done", 2000]);
   groups.answerTo(HOME, { kind: "abort", attempt: attemptOf(2) });
-  expect(groups.node(HOME).evaluator.inFlightBytes).toBe(0);
+  expect(groups.node(HOME).evaluator.backpressure.inFlightBytes).toBe(0);
 });
 
 test("the same holds while the end of that transaction is committed but not applied", () => {

@@ -20,7 +20,7 @@ export function groupFigures(placement: Placement): GroupFigures {
     sum.hotRowsBytes += bytes;
     sum.hitsTotal += hitsTotal;
     sum.missesTotal += missesTotal;
-    sum.inFlightBytes += evaluator.inFlightBytes;
+    sum.inFlightBytes += evaluator.backpressure.inFlightBytes;
     sum.watchers += evaluator.watches.watcherCount;
   }
   return sum;

@@ -382,6 +382,6 @@ export class ClusterProcess implements Replica {
     const { storage, evaluator, core, second, replicas } = this;
     if (this.failure !== undefined || storage.pending || second?.isIdle === false) return false;
     if (replicas.some((each) => each !== this && !each.isIdle)) return false;
-    return !evaluator.busy && evaluator.inFlightBytes === 0 && core.applied === core.lastIndex;
+    return !evaluator.busy && evaluator.backpressure.inFlightBytes === 0 && core.applied === core.lastIndex;
   }
 }

@@ -70,6 +70,6 @@ export class FurtherGroup implements Replica {
 
   get isIdle(): boolean {
     const { evaluator, core } = this;
-    return !evaluator.busy && evaluator.inFlightBytes === 0 && core.applied === core.lastIndex;
+    return !evaluator.busy && evaluator.backpressure.inFlightBytes === 0 && core.applied === core.lastIndex;
   }
 }

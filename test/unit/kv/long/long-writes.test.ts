@@ -96,7 +96,7 @@ test("staged rows are applied ahead in entries of their own, and back-pressure l
   run(node, function* (session) {
     for (let i = 0; i < 160; i++) {
       session.put(`\x20${String(i).padStart(4, "0")}`, value);
-      mostInFlight = Math.max(mostInFlight, node.evaluator.inFlightBytes);
+      mostInFlight = Math.max(mostInFlight, node.evaluator.backpressure.inFlightBytes);
       yield "stage";
     }
     expect(stored(node, "\x200000")).toBe(value);

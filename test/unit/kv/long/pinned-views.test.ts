@@ -84,7 +84,7 @@ describe("pinned views", () => {
     node.loadAll();
     expect(count).toBe(1);
     pinned.view!.release();
-    node.evaluator.beginLatest().flushDatabases([0]);
+    node.evaluator.beginLatest().bulk.flushDatabases([0]);
     node.evaluator.finish();
     const flushed = pin(node);
     node.settle();
@@ -102,7 +102,7 @@ describe("pinned views", () => {
     setHeader(node, "old", 0);
     const pinned = pin(node);
     node.endTurn();
-    node.evaluator.beginLatest().flushDatabases([0]);
+    node.evaluator.beginLatest().bulk.flushDatabases([0]);
     node.evaluator.finish();
     setHeader(node, "new", 0);
     node.endTurn();

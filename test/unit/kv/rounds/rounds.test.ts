@@ -46,7 +46,7 @@ describe.each([
   const [single, client] = [new RedisNode().connect(), cluster.connect(1)];
   if (differs) {
     for (const [at, evaluator] of cluster.node(1).evaluators.entries()) {
-      for (let flushes = 0; flushes < at; flushes++) evaluator.beginLatest().flushDatabases([0, 1]);
+      for (let flushes = 0; flushes < at; flushes++) evaluator.beginLatest().bulk.flushDatabases([0, 1]);
       evaluator.finish();
     }
   }
@@ -110,10 +110,10 @@ test("the effects of a round count twice while they are in flight", () => {
   silence(cluster, 1);
   cluster.connect(1).send("MSET", A, "v".repeat(10_000), B, 1);
   cluster.settle();
-  expect(evaluator.inFlightBytes).toBeGreaterThan(20_000);
+  expect(evaluator.backpressure.inFlightBytes).toBeGreaterThan(20_000);
   cluster.hosts.arrives = () => true;
   cluster.pass(ELECTION_MS);
-  expect(evaluator.inFlightBytes).toBe(0);
+  expect(evaluator.backpressure.inFlightBytes).toBe(0);
 });
 
 test("effects of several pieces end whole", () => {

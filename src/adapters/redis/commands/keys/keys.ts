@@ -31,9 +31,9 @@ export function del(context: DataContext): void | NotReady | Steps {
 export function withoutUse(run: DataFunction): DataFunction {
   return (context) => {
     const { session } = context;
-    session.countsUse = false;
+    session.uses.areCounted = false;
     const outcome = run(context);
-    session.countsUse = true;
+    session.uses.areCounted = true;
     return outcome;
   };
 }

@@ -43,12 +43,12 @@ const refcount = ofValue(({ reply }, { header }) => {
 
 const freq = ofValue(({ reply, reader, server, session }, value) => {
   if (!server.settings.evictionPolicy.endsWith("lfu")) return reply.error(ERR_NO_FREQUENCY);
-  reply.integer(session.usageOf(value, reader.nowMs).frequency);
+  reply.integer(session.uses.usageOf(value, reader.nowMs).frequency);
 });
 
 const idletime = ofValue(({ reply, reader, server, session }, value) => {
   if (server.settings.evictionPolicy.endsWith("lfu")) return reply.error(ERR_NO_IDLE_TIME);
-  reply.integer(Math.floor(session.usageOf(value, reader.nowMs).idleMs / 1000));
+  reply.integer(Math.floor(session.uses.usageOf(value, reader.nowMs).idleMs / 1000));
 });
 
 export const OBJECT: Row<DataContext> = container("object", [

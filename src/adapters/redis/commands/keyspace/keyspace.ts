@@ -129,10 +129,10 @@ export function isFlushMode(args: Arguments, at: number): boolean {
 export function flushing(isAll: boolean): DataFunction {
   return ({ args, connection, reply, session }): void | NotReady => {
     if (!isFlushMode(args, 1)) return reply.error(ERR_SYNTAX);
-    if (session.beforeDatabaseChange() === notReady) return notReady;
+    if (session.bulk.beforeDatabaseChange() === notReady) return notReady;
     const databases = isAll ? [...Array(LOGICAL_DATABASES).keys()] : [connection.database];
     if (databases.includes(0) && dropIndexes(session) === notReady) return notReady;
-    if (session.flushDatabases(databases)) reply.ok();
+    if (session.bulk.flushDatabases(databases)) reply.ok();
     else reply.error(ERR_NO_DATABASE_IDS);
   };
 }
@@ -144,8 +144,8 @@ export function swapdb({ args, reply, server, session }: DataContext): void | No
   const second = int32Of(args, 2);
   if (typeof second === "string") return reply.error(ERR_SECOND_DATABASE);
   if (!isDatabase(first) || !isDatabase(second)) return reply.error(ERR_DATABASE);
-  if (session.beforeDatabaseChange() === notReady) return notReady;
-  if (first !== second) session.swapDatabases(first, second);
+  if (session.bulk.beforeDatabaseChange() === notReady) return notReady;
+  if (first !== second) session.bulk.swapDatabases(first, second);
   reply.ok();
 }
 

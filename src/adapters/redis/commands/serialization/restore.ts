@@ -120,7 +120,7 @@ export function* restore(context: DataContext): Steps {
   if (replaced !== null) session.removeHeader(database, key, replaced);
   if (!isExpired) {
     session.putHeader(database, key, header);
-    session.setUsage(database, key, options.idleSeconds, options.counter);
+    session.uses.setUsage(database, key, options.idleSeconds, options.counter);
     notify(context, NotificationClass.generic, "restore", key);
   } else if (replaced !== null) notify(context, NotificationClass.generic, "del", key);
   reply.ok();
