@@ -109,10 +109,16 @@ spec:
           image: registry.example/basalt-server:0.1.0
           securityContext: {"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true}
           # With an empty volume, the node joins the cluster of the other pods. It founds one only if all of them are empty.
+          # They know each other by NODE_COUNT alone, so a pod with a higher number must not get any data.
           command:
             - sh
             - -c
             - |
+              if [ "$POD_NUMBER" -gt "${NODE_COUNT:-$POD_NUMBER}" ]; then
+                echo "The other pods do not know pod $POD_NUMBER, and could found a second cluster without it." \
+                  "Raise \`nodes\` from $NODE_COUNT: with helm upgrade, or else in the ConfigMap basalt-size." >&2
+                [ -d "$BASALT_DATA_DIR" ] || { echo "Until then, this pod does not join." >&2; exit 2; }
+              fi
               members=$FIRST_MEMBERS
               for id in $(seq 4 "${NODE_COUNT:-3}"); do members=$members,$id=basalt-$id.$NODES_DOMAIN:7379; done
               exec basalt serve --node-id "$POD_NUMBER" ${ZONE:+--zone "$ZONE"} --advertise-host "$POD_HOST" \
@@ -130,7 +136,7 @@ spec:
                 fieldRef: { fieldPath: metadata.namespace }
             - name: NODE_COUNT
               valueFrom:
-                configMapKeyRef: { name: basalt-size, key: nodes, optional: true }
+                configMapKeyRef: { name: basalt-size, key: nodes }
             # Clients of Sentinel and of cluster mode are given these names, so they must work in every namespace.
             - { name: NODES_DOMAIN, value: "basalt-nodes.$(POD_NAMESPACE).svc" }
             - { name: SERVICE_HOST, value: "basalt.$(POD_NAMESPACE).svc" }

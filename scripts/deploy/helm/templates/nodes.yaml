@@ -48,10 +48,16 @@ spec:
         - name: basalt
           {{- include "basalt.container" . | nindent 10 }}
           # With an empty volume, the node joins the cluster of the other pods. It founds one only if all of them are empty.
+          # They know each other by NODE_COUNT alone, so a pod with a higher number must not get any data.
           command:
             - sh
             - -c
             - |
+              if [ "$POD_NUMBER" -gt "${NODE_COUNT:-$POD_NUMBER}" ]; then
+                echo "The other pods do not know pod $POD_NUMBER, and could found a second cluster without it." \
+                  "Raise \`nodes\` from $NODE_COUNT: with helm upgrade, or else in the ConfigMap {{ $name }}-size." >&2
+                [ -d "$BASALT_DATA_DIR" ] || { echo "Until then, this pod does not join." >&2; exit 2; }
+              fi
               members=$FIRST_MEMBERS
               for id in $(seq 4 "${NODE_COUNT:-3}"); do members=$members,$id={{ $name }}-$id.$NODES_DOMAIN:7379; done
               exec basalt serve --node-id "$POD_NUMBER" ${ZONE:+--zone "$ZONE"} --advertise-host "$POD_HOST" \
@@ -69,7 +75,7 @@ spec:
                 fieldRef: { fieldPath: metadata.namespace }
             - name: NODE_COUNT
               valueFrom:
-                configMapKeyRef: { name: {{ $name }}-size, key: nodes, optional: true }
+                configMapKeyRef: { name: {{ $name }}-size, key: nodes }
             # Clients of Sentinel and of cluster mode are given these names, so they must work in every namespace.
             {{- $domain := printf "$(POD_NAMESPACE).svc.%s" .Values.clusterDomain | trimSuffix "." }}
             - { name: NODES_DOMAIN, value: "{{ $name }}-nodes.{{ $domain }}" }

@@ -137,6 +137,12 @@ const STEPS: Record<string, (load: CountingLoad) => Promise<void>> = {
     assert.match(readFileSync(join(directory, "db-1.log"), "utf8"), /the cluster has added this node/);
   },
 
+  async "scale without the chart"() {
+    await sh("kubectl scale statefulset/db --replicas 4");
+    await until("the added pod runs", () => kubelet.pod("db-4")?.exitCodes[0] === 2);
+    assert.match(readFileSync(join(directory, "db-4.log"), "utf8"), /Raise `nodes` from 3/);
+  },
+
   async "grow to four nodes"() {
     const before = [1, 2, 3].map(pod);
     await upgrade("nodes=4");
@@ -151,7 +157,8 @@ const STEPS: Record<string, (load: CountingLoad) => Promise<void>> = {
     await succeed(1, "nodes drain 4 --wait");
     load.avoided.add(pod(4));
     await succeed(1, "raft remove 4");
-    await upgrade("nodes=3");
+    // Since `kubectl scale`, Helm shares the number of pods with kubectl.
+    await upgrade("nodes=3 --force-conflicts");
     await sh("kubectl delete pvc data-db-4");
     await untilHealthy(3);
   },
