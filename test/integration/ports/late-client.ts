@@ -4,7 +4,7 @@
 import { connect } from "node:net";
 import type { Socket } from "node:net";
 
-const Type = { data: 0, headers: 1, reset: 3, settings: 4, goAway: 7, windowUpdate: 8 } as const;
+const Type = { data: 0, headers: 1, reset: 3, settings: 4, ping: 6, goAway: 7, windowUpdate: 8 } as const;
 const Flag = { endStream: 1, acknowledged: 1, endHeaders: 4 } as const;
 const HEAD_BYTES = 9;
 const CANCEL = 8;
@@ -14,6 +14,7 @@ const REQUEST = Buffer.from("00000000030a016b", "hex");
 export class LateClient {
   /** The calls that have got a message. */
   readonly answered = new Set<number>();
+  hasPong = false;
   /** The error code of each GOAWAY. */
   readonly goAways: number[] = [];
   isClosed = false;
@@ -35,7 +36,7 @@ export class LateClient {
   }
 
   /** Opens a call of RawGet, and returns its stream. */
-  begin(timeoutMs: number): number {
+  begin(timeoutMs: number, more: Readonly<Record<string, string>> = {}): number {
     const headers = {
       ":method": "POST",
       ":scheme": "http",
@@ -44,6 +45,7 @@ export class LateClient {
       "content-type": "application/grpc",
       "grpc-timeout": `${timeoutMs}m`,
       te: "trailers",
+      ...more,
     };
     const literal = (text: string): string => String.fromCharCode(text.length) + text;
     const fields = Object.entries(headers).map(([name, value]) => `\0${literal(name)}${literal(value)}`);
@@ -60,6 +62,11 @@ export class LateClient {
     this.send(Type.reset, 0, stream, uint32(CANCEL));
   }
 
+  /** The server answers when it has read all earlier frames. */
+  ping(): void {
+    this.send(Type.ping, 0, 0, Buffer.alloc(8));
+  }
+
   close(): void {
     this.socket.destroy();
   }
@@ -74,6 +81,7 @@ export class LateClient {
     while (rest.length >= HEAD_BYTES && rest.length >= HEAD_BYTES + rest.readUIntBE(0, 3)) {
       const [type, flags] = rest.subarray(3);
       if (type === Type.data) this.answered.add(rest.readUInt32BE(5));
+      if (type === Type.ping && flags === Flag.acknowledged) this.hasPong = true;
       if (type === Type.goAway) this.goAways.push(rest.readUInt32BE(HEAD_BYTES + 4));
       if (type === Type.settings && flags === 0) this.send(type, Flag.acknowledged, 0, Buffer.alloc(0));
       rest = rest.subarray(HEAD_BYTES + rest.readUIntBE(0, 3));

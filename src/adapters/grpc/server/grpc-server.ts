@@ -6,7 +6,7 @@ import { createServer } from "node:http2";
 import type { IncomingHttpHeaders, ServerHttp2Session, ServerHttp2Stream } from "node:http2";
 import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { ApiLogin } from "../../../access/index";
+import type { ApiLogin, LoginFailure } from "../../../access/index";
 import { BusySet, assert } from "../../../base/index";
 import type { Clock, Tracer } from "../../../base/index";
 import type { CallStatistics } from "../../../observability/index";
@@ -25,6 +25,12 @@ const MAX_HEADER_BYTES = 16 * 1024;
 const WINDOW_BYTES = 4 * MiB;
 /** A connection is closed after this many calls in a row that have not logged in. */
 const MAX_FAILED_LOGINS = 256;
+/** Calls of all connections that wait until a starting node knows its users. None has logged in, and a reset does not end the wait. */
+const MAX_WAITING_LOGINS = 1000;
+const TOO_MANY_WAITING: LoginFailure = {
+  failure: "unavailable",
+  message: "This node is starting, and too many calls wait for it. Try again.",
+};
 /** A quiet stream ends within this time after its login has ended. */
 const CHECK_MS = 1000;
 /** How long open calls may take when the server stops. */
@@ -58,6 +64,7 @@ export class GrpcServer {
   private readonly scope: CallScope;
   private readonly sessions = new Set<ServerHttp2Session>();
   private readonly checks: NodeJS.Timeout;
+  private waitingLogins = 0;
   private readonly http2 = createServer({
     settings: { maxConcurrentStreams: STREAMS_PER_CONNECTION, maxHeaderListSize: MAX_HEADER_BYTES },
     // In MB. Node's own limit would reset streams without a status, so `heldBytes` is reached first.
@@ -116,9 +123,15 @@ export class GrpcServer {
     const { login, resets, session } = connection;
     const method = this.methods.get(headers[":path"] ?? "");
     headers.host = headers[":authority"] ?? headers.host;
-    const again = (): void => (stream.destroyed ? undefined : this.called(connection, stream, headers));
-    const user = login.awaitUsers(again) ?? login.identify(headers);
-    if (user === "held") return;
+    const again = (): void => {
+      this.waitingLogins--;
+      if (!stream.destroyed) this.called(connection, stream, headers);
+    };
+    const user =
+      this.waitingLogins >= MAX_WAITING_LOGINS
+        ? TOO_MANY_WAITING
+        : (login.awaitUsers(again) ?? login.identify(headers));
+    if (user === "held") return void this.waitingLogins++;
     if ("failure" in user) {
       this.refuse(stream, method, statusOfLogin(user), user.message);
       if (++connection.failedLogins >= MAX_FAILED_LOGINS) session.destroy();

@@ -1,7 +1,7 @@
 // A client resets the stream of each call that it cancels, or whose deadline it has missed. Node's HTTP/2 takes 1,000 resets at once, and 33
 // more each second, for an attack. It then ends the connection with an error, and all its open calls fail. Node 20 cannot change these numbers.
 //
-// Later versions get far higher numbers, and no budget. A retirement could harm them: nghttp2 1.68 takes a thousand frames that cross a GOAWAY
+// Later versions get higher numbers, and no budget. A retirement could harm them: nghttp2 1.68 takes a thousand frames that cross a GOAWAY
 // for an attack, too.
 //
 // On Node 20, a connection is retired before the limit, by an orderly GOAWAY. Its open calls go on, and Node no longer counts their resets.
@@ -15,10 +15,13 @@
 import type { ServerHttp2Session } from "node:http2";
 import type { Clock } from "../../../base/index";
 
-/** Options for Node's server; undefined if it has none. */
+/**
+ * Options for Node's server; undefined if it has none. A client may reset all its open calls five times a second. The burst bounds memory:
+ * a reset stream makes room for the next one at once, but keeps about 5 KiB until the turn ends.
+ */
 export const RESET_LIMITS = process.versions.node.startsWith("20.")
   ? undefined
-  : { streamResetBurst: 100_000, streamResetRate: 10_000 };
+  : { streamResetBurst: 5000, streamResetRate: 5000 };
 
 /** For the counted resets and the calls that may still be reset. One read from the socket can bring the resets of all of those. */
 const BURST = 900;

@@ -64,6 +64,7 @@ export function respondWithStatus(stream: ServerHttp2Stream, status: StatusName,
 }
 
 export function statusOfLogin({ failure }: LoginFailure): StatusName {
+  if (failure === "unavailable") return "UNAVAILABLE";
   return failure === "forbidden" ? "PERMISSION_DENIED" : "UNAUTHENTICATED";
 }
 

@@ -10,12 +10,14 @@ import type {
 import { connect as connectSocket } from "node:net";
 import { status as Status } from "@grpc/grpc-js";
 import { ApiLogin, Users } from "../../../../src/access/index";
+import type { ApiAccess } from "../../../../src/access/index";
 import { GrpcServer } from "../../../../src/adapters/grpc/server/grpc-server";
 import type { Call, Method } from "../../../../src/adapters/grpc/server/method";
 import { RESET_LIMITS } from "../../../../src/adapters/grpc/server/reset-budget";
 import { CallStatistics, createLogger } from "../../../../src/observability/index";
 import { ApiPort } from "../../../../src/ports/index";
 import { SystemClock } from "../../../../src/server/event-loop";
+import { LateClient } from "../../../integration/ports/late-client";
 import { eventually } from "../../peers/linked-node";
 
 const KiB = 1024;
@@ -41,6 +43,7 @@ async function start({
   strangerMs = 60_000,
   connections = 10,
   clock = new SystemClock(),
+  userFetch = undefined as ApiAccess["userFetch"],
 } = {}): Promise<void> {
   held = [];
   loads = 0;
@@ -65,7 +68,7 @@ async function start({
     { deleted: ignore, changed: ignore },
   );
   port = new ApiPort({
-    newLogin: (address, known) => new ApiLogin({ users, denied: ignore }, address, known),
+    newLogin: (address, known) => new ApiLogin({ users, userFetch, denied: ignore }, address, known),
     certificates: undefined,
     alpn: [],
     limits: { connections, strangers: 2, queuedStrangers: 100, graceMs: 100, strangerMs },
@@ -282,6 +285,50 @@ test("a connection that only fails to log in is closed", async () => {
     refused++;
   expect(refused).toBeGreaterThanOrEqual(255);
   expect(refused).toBeLessThanOrEqual(256);
+});
+
+describe("a flood of calls that are reset at once", () => {
+  /** Resolves when the server has read it all, or has given up the connection. */
+  async function flood(headers: Record<string, string>): Promise<LateClient> {
+    const client = new LateClient(number);
+    for (let calls = 0; calls < 20_000; calls++) client.reset(client.begin(60_000, headers));
+    client.ping();
+    await eventually(() => client.hasPong || client.isClosed || client.goAways.length > 0);
+    client.close();
+    return client;
+  }
+
+  test.each([
+    ["without a login", {}, 256],
+    // On a slow machine, the budget is refilled during the flood.
+    ["with a login", LOGIN, 19_000],
+  ])("%s ends only its connection, before all its calls are read", async (_, headers, most) => {
+    await start();
+    const other = newSession();
+    expect(await call(other, "Echo")).toBe("OK");
+    const identify = jest.spyOn(ApiLogin.prototype, "identify").mockClear();
+    await flood({ ...headers, ":path": "/Test/Echo" });
+    expect(identify.mock.calls.length).toBeGreaterThan(0);
+    expect(identify.mock.calls.length).toBeLessThanOrEqual(most);
+    expect(await call(other, "Echo")).toBe("OK");
+  });
+
+  test("is not kept while the node waits for its users", async () => {
+    const waiting: (() => void)[] = [];
+    const userFetch = {
+      isForData: false,
+      isOver: false,
+      waitFor: () => (userFetch.isOver ? undefined : wait),
+    };
+    const wait = (resume: () => void): void => void waiting.push(resume);
+    await start({ userFetch });
+    for (let round = 0; round < 2; round++) await flood({});
+    expect(waiting).toHaveLength(1000);
+    expect(await call(newSession(), "Echo")).toBe("UNAVAILABLE");
+    userFetch.isOver = true;
+    for (const resume of waiting) resume();
+    expect(await call(newSession(), "Echo")).toBe("OK");
+  });
 });
 
 test("at the limit on connections, a stranger gives way, and a known caller does not", async () => {
