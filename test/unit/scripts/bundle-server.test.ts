@@ -44,7 +44,7 @@ test("V8 accepts the stored bytecode of start(), and it has more than the code t
   const script = `
     const { readFileSync } = require("node:fs"), { Script } = require("node:vm");
     const source = readFileSync(process.argv[1], "latin1");
-    const cachedData = readFileSync(process.argv[2]).subarray(${source.indexOf("\n")});
+    const cachedData = readFileSync(process.argv[2]).subarray(${source.indexOf("\n") + 4});
     const { cachedDataRejected } = new Script(source, { cachedData, filename: "stored" });
     const lazyBytes = new Script(source, { filename: "lazy" }).createCachedData().length;
     console.log(cachedDataRejected, cachedData.length > 2 * lazyBytes);`;
