@@ -35,7 +35,6 @@ class EmbeddedServer implements NodeCalls {
       ports,
       password: config.requirepass,
       apisUseTls: apisUseTls(config),
-      isClusterMode: config.clusterMode === "yes",
       dataDir: resolve(config.dataDir),
     };
   }

@@ -111,8 +111,7 @@ class RunningCluster implements Omit<Cluster, keyof Controls> {
 
   readonly reset = async (): Promise<void> => {
     const leader = (await this.leader()) as EmbeddedNode;
-    // In cluster mode, a node flushes only the shards that it leads.
-    for (const node of leader.isClusterMode ? this.running : [leader]) await node.process.call("reset");
+    await leader.process.call("reset");
   };
 
   readonly kill = (node: ClusterNode | number): Promise<void> =>

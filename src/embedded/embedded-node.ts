@@ -54,10 +54,6 @@ export class EmbeddedNode implements ClusterNode {
     return this.#started!.dataDir;
   }
 
-  get isClusterMode(): boolean {
-    return this.#started!.isClusterMode;
-  }
-
   get connection(): Addresses["connection"] {
     const { host, ports, password } = this.#started!;
     const isTls = !("redis" in ports) && "redisTls" in ports;

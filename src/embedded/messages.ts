@@ -16,7 +16,6 @@ export interface StartedNode {
   readonly ports: Readonly<Record<string, number>>;
   readonly password: string;
   readonly apisUseTls: boolean;
-  readonly isClusterMode: boolean;
   readonly dataDir: string;
 }
 

@@ -39,7 +39,7 @@ export function checkIsObject(given: unknown): void {
 function textOf(key: string, value: unknown): string {
   if (typeof value === "string" || typeof value === "number") return String(value);
   // Otherwise `dataDir: false` would name a folder, and `requirepass: false` would set a password.
-  if (typeof value === "boolean" && !/^(dataDir|requirepass|clusterSecret|unixSocket)$/.test(key))
+  if (typeof value === "boolean" && !/^(dataDir|requirepass|unixSocket)$|Secret$/.test(key))
     return value ? "yes" : "no";
   throw failure("BAD_OPTION", `Invalid value for ${key}: expected a string or a number.`);
 }

@@ -11,7 +11,7 @@ export interface NodeControls {
   isReady(): Promise<boolean>;
   /** Whether the node leads the key's shard, or shard 1. */
   leads(key: string | undefined): Promise<boolean>;
-  /** Deletes the data of all protocols. In cluster mode, it deletes Redis keys only in the shards that the node leads. */
+  /** Deletes the data of all protocols, in all shards. */
   reset(): Promise<void>;
 }
 

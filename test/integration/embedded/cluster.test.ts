@@ -75,6 +75,15 @@ test("in cluster mode, each key has its leader, and reset reaches all shards", a
   await cluster.reset();
   for (const key of keys) expect(await onLeader("EXISTS", key)).toBe("0");
 
+  // Each node is lost in turn, so some shard has no leader when the reset begins.
+  for (const node of cluster.nodes) {
+    for (const key of keys) expect(await onLeader("SET", key, "1")).toBe("OK");
+    await cluster.kill(node);
+    await cluster.reset();
+    for (const key of keys) expect(await onLeader("EXISTS", key)).toBe("0");
+    await cluster.restart(node);
+  }
+
   process.kill(cluster.nodes[1]!.pid, "SIGKILL");
   expect((await cluster.crashed).message).toBe("Node 2 has crashed (SIGKILL).");
   await expect(cluster.stop()).rejects.toMatchObject({ code: "CRASHED" });

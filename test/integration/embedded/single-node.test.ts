@@ -1,5 +1,5 @@
 // `start()`: its ports, options, reset and errors.
-import { existsSync, readFileSync, readdirSync, readlinkSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, readdirSync, readlinkSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Basalt, StartOptions } from "../../../src/embedded/entry";
 import { start } from "../../../src/embedded/index";
@@ -111,6 +111,7 @@ test.each([
   [{ datadir: "x" }, "Unknown option datadir: did you mean dataDir?"],
   [{ redisPort: 70_000 }, "Invalid value `70000` for redisPort"],
   [{ dataDir: null }, "Invalid value for dataDir"],
+  [{ previousClusterSecret: false }, "Invalid value for previousClusterSecret"],
   ["data", "The options must be an object"],
 ])("%j is refused", async (options, message) => {
   await expect(start(options as StartOptions)).rejects.toMatchObject({
@@ -128,6 +129,28 @@ test("a crash is an error of later calls, and stop still cleans up", async () =>
   await redis.closed;
   await expect(db.stop()).rejects.toMatchObject(error);
   expect(existsSync(dirname(db.dataDir))).toBe(false);
+});
+
+test("calls may overlap and be repeated, and a reset that a stop interrupts does not hang", async () => {
+  const [db, redis] = await open();
+  await redis.send("SET", "greeting", "hello");
+  await Promise.all([db.reset(), db.reset(), db.reset()]);
+  expect(await redis.send("DBSIZE")).toBe(0);
+  const outcomes = await Promise.allSettled([db.stop(), db.reset(), db.stop()]);
+  expect([outcomes[0].status, outcomes[2].status]).toEqual(["fulfilled", "fulfilled"]);
+  expect(existsSync(db.dataDir)).toBe(false);
+});
+
+test("other users of the machine see neither data nor password, and the limits of memory and disk hold", async () => {
+  const [db, redis] = await open({ requirepass: "sesame", minFreeDisk: "1000000GiB" });
+  expect(statSync(dirname(db.dataDir)).mode & 0o077).toBe(0);
+  for (const file of ["cmdline", "environ"])
+    expect(readFileSync(`/proc/${db.pid}/${file}`, "latin1")).not.toContain("sesame");
+  await redis.send("AUTH", "sesame");
+  expect(String(await redis.send("CONFIG", "GET", "memory"))).toBe(`memory,${256 * 2 ** 20}`);
+  expect(await redis.send("SET", "greeting", "hello")).toMatchObject({
+    message: expect.stringMatching(/disk/),
+  });
 });
 
 test("fake timers hold nothing up", async () => {
