@@ -187,6 +187,7 @@ export class Database {
         this.sharedSettings.take(fetched.settings);
       }
       this.userFetch = undefined;
+      for (const protocol of this.protocols) protocol.usersFetched?.();
     });
     this.userFetch.start();
   }

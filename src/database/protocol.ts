@@ -39,6 +39,8 @@ export interface Protocol {
   readonly userListener?: UsersListener;
   /** This user's clients have logged in before the node knew that their credentials were revoked. */
   requireLogins?(user: User, hadPassword: boolean): void;
+  /** A node that has started now knows the current users. Requests that have waited for them are judged next. */
+  usersFetched?(): void;
   /** A setting has changed of which the protocol may keep a copy. */
   limitsChanged?(): void;
 

@@ -28,6 +28,8 @@ export class ClientList {
   private readonly connections = new Map<number, Connection>();
   readonly strangers: Strangers;
   private readonly refused: RefusedClients;
+  /** The names in the certificates of clients that have connected before the node knew the current users, by the clients' ids. */
+  private readonly earlyNames = new Map<number, readonly ByteString[]>();
   private idsTotal = 0;
 
   /** Of the server, only its clock and scheduler need to exist yet. */
@@ -64,9 +66,25 @@ export class ClientList {
     this.add(client);
     this.connected.set(client.id, client);
     this.connections.set(client.id, connection);
-    if (socket.certifiedUsers !== undefined) this.logInAs(client, socket.certifiedUsers);
+    const names = socket.certifiedUsers;
+    if (names !== undefined) this.logInAs(client, names);
+    if (names !== undefined && this.server.database.userFetch !== undefined)
+      this.earlyNames.set(client.id, names);
     this.strangers.connected(client);
     return connection;
+  }
+
+  /** A client shows its certificate only once. Its user may have been made while this node was down. */
+  repeatEarlyLogins(): void {
+    const { users } = this.server.access;
+    for (const [id, names] of this.earlyNames) {
+      const client = this.connected.get(id)!;
+      const isAnonymous = client.user === users.defaultUser && (!client.authenticated || users.areOptional);
+      if (!isAnonymous || client.isClosing) continue;
+      this.logInAs(client, names);
+      this.strangers.heard(client);
+    }
+    this.earlyNames.clear();
   }
 
   /** Takes the first name of an enabled user. Without one, the client stays as it is, and may use AUTH. */
@@ -124,7 +142,8 @@ export class ClientList {
   }
 
   remove({ id }: Client): void {
-    for (const list of [this.all, this.own, this.connected, this.connections]) list.delete(id);
+    for (const list of [this.all, this.own, this.connected, this.connections, this.earlyNames])
+      list.delete(id);
   }
 
   /** Call this every second. */

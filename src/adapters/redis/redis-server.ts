@@ -378,6 +378,10 @@ export class RedisServer implements PathServer, Protocol {
     this.userListener.endLogins(user, hadPassword);
   }
 
+  usersFetched(): void {
+    this.clientList.repeatEarlyLogins();
+  }
+
   /** Accepts a new connection. The simulation calls this with its own sockets. */
   accept(socket: ClientSocket): SocketHandler {
     return this.clientList.accept(socket);

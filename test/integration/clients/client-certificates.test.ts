@@ -1,26 +1,19 @@
 // A client's certificate logs it in as a user, and a node warns before its certificates expire.
-import { execFile, execFileSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { Redis } from "ioredis";
 import { BasaltProcess, ENTRY, temporaryDirectory } from "../support/basalt-process";
+import { makeAuthority } from "../support/authority";
 
 const directory = temporaryDirectory("client-certificates");
 const file = (name: string): string => join(directory.path, name);
-const KEY = "-newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes";
 const started: BasaltProcess[] = [];
 const clients: Redis[] = [];
 
-function issue(name: string, subject: string, alternativeNames = "DNS:localhost"): void {
-  const script = `openssl req ${KEY} -utf8 -subj '${subject}' -addext 'subjectAltName=${alternativeNames}' -keyout ${name}.key |
-    openssl x509 -req -CA ca.pem -CAkey ca.key -copy_extensions copy -days 10 -out ${name}.pem`;
-  execFileSync("sh", ["-c", script], { cwd: directory.path, stdio: "pipe" });
-}
-
 beforeAll(() => {
-  const script = `openssl req -x509 ${KEY} -days 100 -subj /CN=authority -keyout ca.key -out ca.pem`;
-  execFileSync("sh", ["-c", script], { cwd: directory.path, stdio: "pipe" });
+  const issue = makeAuthority(directory.path);
   for (const name of ["node", "zoë", "disabled", "nobody"]) issue(name, `/CN=${name}`);
   issue("uris", "/O=shop", "DNS:zoe,URI:spiffe://shop/nobody,URI:spiffe://shop/app");
 });
@@ -79,6 +72,8 @@ test("the common name chooses the user, whose rights apply", async () => {
   for (const name of ["disabled", "nobody", "uris", undefined]) expect(await whoIs(name)).toContain("NOAUTH");
   expect(JSON.stringify(await admin.acl("LOG", 2))).toMatch(/tls-cert.*"nobody".*tls-cert.*"disabled"/);
   expect(await clientWith("nobody").auth("secret")).toBe("OK");
+  await admin.acl("DELUSER", "zoë");
+  await expect(client.get("app:long")).rejects.toThrow("NOAUTH");
   expect(await admin.config("GET", "tls-auth-clients-user")).toContain("CN");
 });
 
