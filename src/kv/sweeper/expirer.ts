@@ -4,7 +4,7 @@
 // database, or a million fields in one hash, do not hold up the others. Commands run between the turns.
 //
 // While there are clients, turns are short and the pacer puts rests between them. That lasts only while the keys with an expiry become
-// fewer. So writers cannot add them faster than they are deleted.
+// fewer. So writers cannot add them faster than they are deleted. Storage does not count fields with an expiry, so for these the data must shrink.
 import type { ByteString } from "../../base/index";
 import { EXPIRY_KINDS, Space, databaseOfKey, userKeyOfHeader } from "../../storage/index";
 import type { ExpiringPage, ExpiringRequest, Tally } from "../../storage/index";
@@ -26,8 +26,8 @@ const HEADER_BYTES_A_TURN = 4 * 1024 * 1024;
 const FIELDS_A_TURN = 1000;
 /** A turn that gives way to clients has this share of the keys, bytes and fields. */
 const PACED_SHARE = 1 / 8;
-/** It gives way only while the keys with an expiry become fewer by this many for each millisecond. */
-const LEAST_PROGRESS_PER_MS = 1;
+/** It gives way only while the backlog shrinks by one of these for each millisecond. */
+const LEAST_PROGRESS_PER_MS = { keys: 1, bytes: 16 };
 /** Rewriting a header takes as long as deleting this many fields. */
 const FIELDS_OF_A_HEADER = 10;
 
@@ -45,8 +45,8 @@ export class Expirer {
   private readonly dueHashes = new Set<ByteString>();
   private fieldsInTurn = 0;
   private roundMs = -Infinity;
-  /** When the current work began, and the keys with an expiry at that time. */
-  private backlog = { sinceMs: 0, keys: 0 };
+  /** When the current work began, and the keys with an expiry and `bytesWithFields` at that time. */
+  private backlog = { sinceMs: 0, keys: 0, bytes: 0 };
   private isPaced = false;
   private known: { readonly index: number; readonly tallies: readonly Tally[] } | undefined;
   private cancel: (() => void) | undefined;
@@ -133,7 +133,7 @@ export class Expirer {
     const untilMs = evaluator.hlc.nowMs();
     this.roundMs = evaluator.clock.monotonicMs();
     const { tallies } = this;
-    this.judgeProgress(tallies.reduce((sum, { expiring }) => sum + expiring, 0));
+    this.judgeProgress(tallies);
     for (const { id: database, firstMs, rows, bytes } of tallies) {
       const maxRows = Math.min(KEYS_A_TURN, Math.ceil((HEADER_BYTES_A_TURN * rows) / bytes));
       for (const kind of EXPIRY_KINDS) {
@@ -144,11 +144,27 @@ export class Expirer {
     }
   }
 
-  private judgeProgress(keys: number): void {
-    if (!this.isWorking) this.backlog = { sinceMs: this.roundMs, keys };
+  /** The size of the databases that have fields with an expiry. */
+  private bytesWithFields(tallies: readonly Tally[]): number {
+    const headers = tallies.filter(({ firstMs }) => firstMs.fields !== 0);
+    if (headers.length === 0) return 0;
+    const { storage, group } = this.scope;
+    const elements = storage
+      .readTallies(group, Space.element)
+      .filter(({ id }) => headers.some((header) => header.id === id));
+    return [...headers, ...elements].reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
+  private judgeProgress(tallies: readonly Tally[]): void {
+    const keys = tallies.reduce((sum, { expiring }) => sum + expiring, 0);
+    const bytes = this.bytesWithFields(tallies);
+    if (!this.isWorking) this.backlog = { sinceMs: this.roundMs, keys, bytes };
     // Deletions show in the tallies only when they are applied.
     const elapsedMs = this.roundMs - this.backlog.sinceMs - IDLE_MS;
-    const isGaining = elapsedMs < 0 || this.backlog.keys - keys >= LEAST_PROGRESS_PER_MS * elapsedMs;
+    const isGaining =
+      elapsedMs < 0 ||
+      this.backlog.keys - keys >= LEAST_PROGRESS_PER_MS.keys * elapsedMs ||
+      (bytes > 0 && this.backlog.bytes - bytes >= LEAST_PROGRESS_PER_MS.bytes * elapsedMs);
     this.isPaced = isGaining && this.scope.pacer?.yields === true;
   }
 

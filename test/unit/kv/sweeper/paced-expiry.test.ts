@@ -38,3 +38,40 @@ test("the rests end if writers add keys with an expiry as fast as these are dele
   expect(Math.max(...expired)).toBeGreaterThan(125);
   expect(node.sweeper.statistics.expiredTotal).toBe(KEYS);
 });
+
+describe("fields of a hash", () => {
+  const FIELDS = 4000;
+  const timed = (key: string, ms: number, count: number): string => {
+    const pairs = Array.from({ length: count }, (_, at) => `f${at} value`);
+    return `HSETEX ${key} PX ${ms} FIELDS ${count} ${pairs.join(" ")}`;
+  };
+
+  /** Lets 4 s pass. Returns the numbers of fields that the turns were allowed to delete. */
+  function expireFields(during: (node: SweptNode, step: number) => void) {
+    const node = new SweptNode({ pacer: new FixedPacer(50) });
+    node.ask("HSET large stays 1", timed("large", 10, FIELDS));
+    node.clock.wall += 20;
+    const expire = jest.spyOn(node.evaluator.session, "expireFields");
+    for (let step = 0; step < 400; step++) {
+      node.clock.monotonic += 10;
+      node.scheduler.pass(10);
+      node.loadAll();
+      node.settle();
+      during(node, step);
+    }
+    return { node, limits: new Set(expire.mock.calls.map(([, maxFields]) => maxFields)) };
+  }
+
+  test("expire in short turns until the last one", () => {
+    const { node, limits } = expireFields(() => undefined);
+    expect(limits).toEqual(new Set([125]));
+    expect(node.spaces.elements).toBe(1);
+  });
+
+  test("expire without rests if writers add fields as fast", () => {
+    const { limits } = expireFields(
+      (node, step) => step < 200 && node.ask(timed(`new${step}`, 100_000, 200)),
+    );
+    expect(limits).toEqual(new Set([125, 1000]));
+  });
+});
