@@ -367,7 +367,7 @@ export class Cluster {
 
   /** Prepares a stop: another node takes over, and clients get replies to everything that they have sent. */
   async leave({ protocols }: Database): Promise<void> {
-    const { replicas, calls, scheduler, logger } = this.options;
+    const { replicas, calls, scheduler, logger, clock, reports } = this.options;
     if (this.first.isAlone || this.first.failed) return;
     this.standing.noteAcceptance();
     this.balancing.stop();
@@ -379,6 +379,8 @@ export class Cluster {
       changes: calls.changes,
       scheduler,
       logger,
+      clock,
+      reports,
     });
   }
 

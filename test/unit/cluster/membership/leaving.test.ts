@@ -4,17 +4,19 @@ import { createLogger } from "../../../../src/observability/index";
 import { nextLeader } from "../../../../src/cluster/membership/leader-choice";
 import { leave as leaveCluster } from "../../../../src/cluster/membership/leaving";
 import type { LeavingNode } from "../../../../src/cluster/membership/leaving";
+import { ClusterReports } from "../../../../src/cluster/reports/cluster-reports";
 import { ELECTION_MS, HostCluster, TICK_MS } from "../../raft/host/host-cluster";
 
 const logger = createLogger("silent");
 
 async function leave(cluster: HostCluster, id: number, parts: Partial<LeavingNode> = {}): Promise<void> {
-  const { group, host, scheduler } = cluster.node(id);
+  const { group, host, scheduler, clock } = cluster.node(id);
+  const reports = new ClusterReports(clock);
   const changes = new LeaderChanges(scheduler);
   host.onLeaderChange = changes.changed;
   let isDone = false;
   const node = { groups: () => [group], servedRequests: () => 0, drain: () => Promise.resolve() };
-  void leaveCluster({ ...node, changes, scheduler, logger, ...parts }).then(() => {
+  void leaveCluster({ ...node, changes, scheduler, logger, clock, reports, ...parts }).then(() => {
     isDone = true;
   });
   for (let ticks = 0; ticks < 200 && !isDone; ticks++) {
@@ -38,6 +40,39 @@ test.each([2, 3])("the leader hands over although node %i has just restarted", a
   cluster.restart(restarted);
   await leave(cluster, 1);
   expect([2, 3]).toContain(leader.group.leader);
+});
+
+const REPORT = {
+  zone: "",
+  isShort: false,
+  isStopping: false,
+  diskBytes: 0,
+  freeBytes: 0,
+  busyPercent: 0,
+  spareCores: 0,
+  multiKeyPercent: 0,
+  groups: [],
+};
+
+test.each([[[2]], [[3]], [[2, 3]]])("no attempt fails after a restart of the nodes %j", async (restarted) => {
+  const cluster = new HostCluster();
+  const leader = cluster.lead(1);
+  const reports = new ClusterReports(leader.clock);
+  for (const node of restarted) cluster.restart(node);
+  for (const node of [2, 3])
+    reports.add({ ...REPORT, node, uptimeSeconds: restarted.includes(node) ? 0 : 60 });
+  const transfer = jest.spyOn(leader.group, "transferLeadership");
+  await leave(cluster, 1, { reports });
+  expect(transfer.mock.calls).toEqual([[leader.group.leader]]);
+});
+
+test.each([2, 3])("node %i is passed over if it stops, too", async (stopping) => {
+  const cluster = new HostCluster();
+  const leader = cluster.lead(1);
+  const reports = new ClusterReports(leader.clock);
+  reports.add({ ...REPORT, node: stopping, uptimeSeconds: 60, isStopping: true });
+  await leave(cluster, 1, { reports });
+  expect(leader.group.leader).toBe(5 - stopping);
 });
 
 test("a leadership that comes while the clients leave is handed over, too", async () => {
