@@ -79,6 +79,8 @@ export class FirstMeeting {
         logger.info({ missing: founding.missing }, "waiting for the other first members of the cluster");
       }
       await eventually(scheduler, MEET_AGAIN_MS, () => this.isOver);
+      // The storage may be closed by now.
+      if (this.isOver) break;
     }
     const { cluster } = founding;
     if (cluster !== undefined) {
