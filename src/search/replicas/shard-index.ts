@@ -43,6 +43,8 @@ const FAILURE_LOG_MS = 60_000;
 const KEY_PAGE = { maxBytes: 256 * 1024, valuePrefixBytes: VALUE_HEADER_MAX_BYTES, isBulk: true };
 /** A page of a build that gives way to clients. */
 const PACED_PAGE = { documents: 32, mostRows: 512 };
+/** The CPU time in which a thread starts and loads its modules. */
+const THREAD_START_MS = 100;
 /** The build of a smaller shard never rests, so that FT.INFO finds it complete at once. */
 const SMALL_SHARD_KEYS = 1000;
 
@@ -215,7 +217,7 @@ export class ShardIndex implements FeedOwner {
   }
 
   private get facts(): object {
-    return { index: this.identity.name, shard: this.evaluator.group };
+    return { shard: this.evaluator.group, index: this.identity.name };
   }
 
   private newBacklog(): Backlog {
@@ -263,6 +265,7 @@ export class ShardIndex implements FeedOwner {
       evaluator: { group },
     } = this;
     this.phase = "opening";
+    yield* this.restBeforeThread();
     if (this.life++ > 0) this.backlog = this.newBacklog();
     const { progress: stored, problem } = yield* this.feed.open();
     if (problem !== undefined) {
@@ -283,6 +286,14 @@ export class ShardIndex implements FeedOwner {
       progress?.incarnation === storage.incarnation && this.backlog.replay(storage, group, progress);
     this.progress = continues ? progress : undefined;
     this.failure = undefined;
+  }
+
+  /** So a node's threads start one after another, and not while it still works on FT.CREATE. */
+  private *restBeforeThread(): Steps {
+    const { pacer, scheduler } = this.surroundings;
+    if (!this.place.thread.isUnstarted || pacer?.yields !== true || this.waiters.size > 0 || !this.isLarge)
+      return;
+    yield (resume) => void scheduler.after(pacer.restMs(THREAD_START_MS), resume);
   }
 
   /** Returns false if the next round has to wait until more is applied. */

@@ -47,6 +47,9 @@ export abstract class SearchThread {
 
   constructor(private readonly shortQueries: ShortQueries) {}
 
+  /** Its next job starts the thread. */
+  abstract get isUnstarted(): boolean;
+
   get hasWaitingReaders(): boolean {
     return this.readers.length > 1;
   }
@@ -103,6 +106,10 @@ class EngineWorker {
   private idleTimer: NodeJS.Timeout | undefined;
 
   constructor(private readonly settings: ThreadSettings) {}
+
+  get isUnstarted(): boolean {
+    return this.worker === undefined;
+  }
 
   post(name: JobName, input: object, sentMs: number, done: Reported): void {
     if (this.isStopped) return void setImmediate(done, { code: "SEARCH_CLOSED", message: "The node stops" });
@@ -161,6 +168,10 @@ class WorkerThread extends SearchThread {
     super(shortQueries);
   }
 
+  get isUnstarted(): boolean {
+    return this.own.isUnstarted;
+  }
+
   protected get isIdle(): boolean {
     return this.own.waiting.length === 0;
   }
@@ -187,6 +198,7 @@ class WorkerThread extends SearchThread {
 
 /** Runs the jobs on the caller's thread, so that a simulation can be repeated. */
 class InlineThread extends SearchThread {
+  readonly isUnstarted = false;
   private readonly engine: Engine;
 
   constructor(

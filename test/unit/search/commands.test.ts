@@ -646,6 +646,25 @@ test("a build rests for clients between short pages, follows changes meanwhile, 
   expect(pacer.rests).toBe(2);
 });
 
+test("while there are clients, the build of a large index rests before it starts a thread", () => {
+  const { node, client, run } = newShop();
+  const { indexes } = node.server.search.loaded;
+  Object.assign(indexes["surroundings"], { pacer: new FixedPacer(100_000) });
+  const thread = Object.assign(indexes.leastBusy("stores"), { isUnstarted: true });
+  client.pipeline(...Array.from({ length: 1100 }, (_, at) => ["HSET", `p:${at}`, "n", at]));
+  const call = jest.spyOn(thread, "call");
+  const opensAfter = (ms: number): number => {
+    indexes.tick();
+    node.kv.scheduler.pass(ms);
+    for (let turn = 0; turn < 50; turn++) node.turn();
+    return call.mock.calls.filter(([name]) => name === "open").length;
+  };
+  run("FT.CREATE paced PREFIX 1 p: SCHEMA n NUMERIC");
+  // The index of the shop has not been opened either.
+  expect([opensAfter(5000), opensAfter(5000), opensAfter(100_000)]).toEqual([0, 0, 2]);
+  expect(run("FT.SEARCH paced * LIMIT 0 0")).toEqual([1100]);
+});
+
 test("from dialect 3 on, LOAD shows all values of a path, and steps use the first", () => {
   const { run } = newShop();
   run(`JSON.SET j $ '{"sizes":[4,9],"names":["a","b"]}'`);
