@@ -1,5 +1,6 @@
 // The program's entry point, started by scripts/basalt. It connects the command line to the real process. The server
 // is loaded only for `serve`, so that help and version appear at once.
+import { existsSync, readdirSync } from "node:fs";
 import { constants, getPriority, setPriority } from "node:os";
 import { packageVersion, withoutLogins } from "../config/index";
 import { createLogger, flushLogger } from "../observability/index";
@@ -7,10 +8,19 @@ import { runCommandLine } from "./command-line";
 import { hideSecrets, keepFilesPrivate, protectData } from "./privacy";
 import { ExitCode, REAL_PROCESS, run, serve } from "./serve";
 
+const THREADS = "/proc/self/task";
+
 function untilSignalled(): AbortSignal {
   const signalled = new AbortController();
   for (const name of ["SIGTERM", "SIGINT"]) process.once(name, () => signalled.abort());
   return signalled.signal;
+}
+
+/** On Linux, each thread has its own priority, and those of V8's compiler have already started. */
+function lowerPriority(): void {
+  const priority = Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL);
+  for (const thread of existsSync(THREADS) ? readdirSync(THREADS) : ["0"])
+    setPriority(Number(thread), priority);
 }
 
 async function main(): Promise<number> {
@@ -18,8 +28,7 @@ async function main(): Promise<number> {
   const givenMask = keepFilesPrivate();
   const version = packageVersion();
   // A backup often runs beside a node, whose clients come first.
-  if (process.argv[2] === "backup")
-    setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL));
+  if (process.argv[2] === "backup") lowerPriority();
   return runCommandLine(process.argv.slice(2), {
     version,
     environment: process.env,

@@ -5,7 +5,6 @@
 // Each lock waits for the transactions that have prepared in its group, so none lies half before the views. If a lock is lost with its
 // leader, the transaction begins again, and the caller hears "locked" once more.
 import { assert } from "../../base/index";
-import type { Evaluator } from "../../kv/index";
 import type { Coordinator, Transaction } from "./coordinator";
 import type { TransactionCommand } from "./transaction-command";
 
@@ -42,8 +41,12 @@ export class AllKeysLock implements TransactionCommand {
     this.transaction?.cancel();
   }
 
-  run({ session }: Evaluator, replied: () => void): void {
-    if (!session.claimAllKeys()) return;
+  run(): void {
+    assert(false, "a lock evaluates nothing");
+  }
+
+  /** A process's first scratch evaluator makes V8 compile the code of GET and SET again (perf-reports/latency.md). A backup avoids that. */
+  holdAllKeys(replied: () => void): void {
     this.replied = replied;
     this.happened("locked");
   }

@@ -224,6 +224,10 @@ export class TransactionAttempt {
     if (this.hasEnded) return;
     const { command, rows, scope } = this;
     if (command === undefined) return;
+    if (command.holdAllKeys !== undefined) {
+      if (rows.claimAllKeys()) command.holdAllKeys(() => this.replied());
+      return;
+    }
     if (command.short !== undefined && this.evaluation === undefined) {
       const headers = command.keys.map((key) => rows.header(key));
       if (this.evaluateShort(command.short, headers)) return;

@@ -25,6 +25,8 @@ export interface TransactionCommand {
    * again after `drop`.
    */
   run(evaluator: Evaluator, replied: () => void): void;
+  /** If present, this is called instead of `run`, when all keys are locked. The command then needs no evaluator. */
+  holdAllKeys?(replied: () => void): void;
   /** The last run has not happened. */
   drop(): void;
   /** The last run has found nothing, and the command should run again when one of its keys has changed. */
