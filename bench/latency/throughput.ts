@@ -41,7 +41,7 @@ export const APPLICATIONS: Loads = {
   "sessions (connect-redis)": ({ port, seconds }) => runSessions(port, seconds),
   "rate-limiter-flexible": ({ port, seconds }) => runLimiter(port, seconds),
   // A run ends with its jobs, whatever the time.
-  "BullMQ jobs": ({ port, seconds, lastRate }) =>
+  "BullMQ jobs, code cold": ({ port, seconds, lastRate }) =>
     runBullMq(port, Math.ceil(seconds * Math.max(LEAST_JOBS_PER_SECOND, lastRate))),
 };
 
