@@ -225,7 +225,8 @@ export class Leadership implements GroupListener {
     scope.batches.rounds.roundBroken(broken);
     scope.available = false;
     scope.leads = false;
-    scope.backpressure.changeInFlight(-scope.backpressure.inFlightBytes);
+    // Without the 0, this could be -0, for which V8 would drop compiled code (perf-reports/latency.md).
+    scope.backpressure.changeInFlight(0 - scope.backpressure.inFlightBytes);
     scope.batches.lost();
     scope.ownership.load(null);
     scope.feeds.following();

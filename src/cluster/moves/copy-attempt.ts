@@ -46,7 +46,7 @@ export class CopyAttempt {
   private bulkChunks = Number.POSITIVE_INFINITY;
   private isClosed = false;
   /** The amount that the copy has read since its last pause. */
-  private step = { bytes: 0, beganMs: 0 };
+  private step = { beganMs: 0, bytes: 0 };
 
   /** Create it in the evaluation that logs the attempt, so that it sees every later change. */
   constructor(
@@ -204,7 +204,7 @@ export class CopyAttempt {
     if (throttle.yields(bytesPerSecond)) await this.sender.flush();
     const slowdown = tenure.evaluator.congested ? 2 : 1;
     await this.idle(throttle.waitMs(this.step.bytes * slowdown, this.step.beganMs, bytesPerSecond));
-    this.step = { bytes: 0, beganMs: tenure.evaluator.clock.monotonicMs() };
+    this.step = { beganMs: tenure.evaluator.clock.monotonicMs(), bytes: 0 };
   }
 
   /** Resolves when the target answers, and is at most a chunk behind. Writers may keep it further behind: then only a freeze helps. */

@@ -8,8 +8,8 @@ import type { Evaluator, NotReady, PinnedView, GroupSession, Steps } from "../..
 /** The work has lost its purpose, and ends without a result. */
 export class Interrupted extends Error {}
 
-/** With this number of earlier attempts, an evaluation reads rows from the disk at once. */
-const MAY_BLOCK = Number.POSITIVE_INFINITY;
+/** With this number of earlier attempts, an evaluation reads rows from the disk at once. Infinity would make V8 rebuild all evaluators (perf-reports/latency.md). */
+const MAY_BLOCK = 1000;
 
 export class Tenure {
   private readonly term: number;

@@ -63,7 +63,7 @@ export class PinnedView {
     private readonly storage: RowStorage,
     private readonly group: number,
     nowMsAt: (appliedIndex: number) => number,
-    private readonly decoded: DecodedOwnership = { value: null, row: undefined },
+    private readonly decoded: DecodedOwnership = { row: undefined, value: null },
     readonly memory?: ViewMemory,
   ) {
     this.snapshot = storage.pinSnapshot();

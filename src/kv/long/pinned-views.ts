@@ -47,7 +47,8 @@ export class PinnedViews {
 
   /** Reads on a node that does not lead wait here until the node has applied everything that the leader had. */
   private readonly appliedWaits = new Set<{ readonly index: number; readonly run: () => void }>();
-  private readonly ownership: DecodedOwnership = { value: null, row: undefined };
+  /** With `value` first, V8 would confuse its layout with that of the results of generators (perf-reports/latency.md). */
+  private readonly ownership: DecodedOwnership = { row: undefined, value: null };
 
   constructor(private readonly scope: ViewScope) {}
 

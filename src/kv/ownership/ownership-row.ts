@@ -73,7 +73,11 @@ function withKeySets(value: unknown): unknown {
   if (typeof value !== "object" || value === null) return value;
   if (isKeyBorders(value)) return KeySet.from(value);
   const fields = value as Record<string, unknown>;
-  for (const name of Object.keys(fields)) fields[name] = withKeySets(fields[name]);
+  for (const [name, old] of Object.entries(fields)) {
+    const field = withKeySets(old);
+    // Storing the same value would make V8 drop the code that reads similar objects (perf-reports/latency.md).
+    if (field !== old) fields[name] = field;
+  }
   return value;
 }
 

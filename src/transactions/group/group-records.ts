@@ -177,7 +177,7 @@ export class GroupRecords {
     writes.onCommit(sequence, () => {
       this.prepared.delete(nameOf(attempt));
       evaluator.locks.end(lock, sequence);
-      evaluator.backpressure.changeInFlight(-record.effects.length);
+      evaluator.backpressure.changeInFlight(0 - record.effects.length);
     });
     if (evaluator.keyWaits.hasReady) evaluator.keyWaits.serve();
     return sequence;

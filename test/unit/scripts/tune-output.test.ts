@@ -39,3 +39,24 @@ test("an export is not set to undefined before it gets its value", () => {
 test("a field is set to undefined first only if the constructor may leave it out", () => {
   expect(new Sample(0).namesBeforeConstructor).toEqual(["sometimes"]);
 });
+
+test.each([
+  ["Counter", "count", true],
+  ["NamedCounter", "name", true],
+  ["BoundedCounter", "most", true],
+  ["Counter", "step", false],
+  ["BoundedCounter", "least", false],
+])("compiled code that reads a %s survives the first change of `%s`: %s", (name, field, survives) => {
+  const script = `
+    const { ${name} } = require(process.argv[1]);
+    const [one, other] = [new ${name}(5, 1), new ${name}(5, 1)];
+    const read = (object) => object.${field};
+    %PrepareFunctionForOptimization(read);
+    read(one);
+    %OptimizeFunctionOnNextCall(read);
+    read(one);
+    other.${field} += 1;
+    console.log(%ActiveTierIsTurbofan(read));`;
+  const words = ["--allow-natives-syntax", "-e", script, join(__dirname, "tuned-sample.js")];
+  expect(spawnSync(process.execPath, words, { encoding: "utf8" }).stdout).toBe(`${survives}\n`);
+});

@@ -14,3 +14,21 @@ export class Sample {
     }
   }
 }
+
+export class Counter {
+  count = 0;
+  readonly step = 1;
+}
+
+export class NamedCounter extends Counter {
+  name = "";
+}
+
+export class BoundedCounter extends Counter {
+  constructor(
+    public most: number,
+    readonly least: number,
+  ) {
+    super();
+  }
+}
