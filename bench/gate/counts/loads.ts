@@ -24,6 +24,8 @@ const times = <T>(count: number, make: (at: number) => T): T[] =>
 const set = (number: number): Words => ["SET", `key:${number % KEYS}`, VALUE];
 const get = (number: number): Words => ["GET", `key:${number % KEYS}`];
 const script = (number: number): Words => ["EVAL", QUEUE_SCRIPT, "1", "tasks", "worker", String(number % 50)];
+/** A node times the first 1,024 calls of each command by scripts, and then only a sample. The counts must begin after these. */
+const FIRST_SCRIPTS = times(1024, script);
 const word = (number: number): string => `word${number % 37}`;
 /** Too many for a packed value, and too few for a long read. */
 const ELEMENTS = 300;
@@ -125,7 +127,7 @@ export const COUNTED_LOADS: Readonly<Record<string, CountedLoad>> = {
     data: times(2000, (at) => ["ZADD", "ranks", String(at), `member:${at}`]),
     request: (at) => ["ZADD", "ranks", String((at * 7919) % 2003), `member:${(at * 31) % 2000}`],
   },
-  script: { on: "one node", pipeline: 4, request: script },
+  script: { on: "one node", pipeline: 4, data: FIRST_SCRIPTS, request: script },
   ...VALUE_LOADS,
   "disk-pipeline": {
     on: "one node",
@@ -153,7 +155,7 @@ export const COUNTED_LOADS: Readonly<Record<string, CountedLoad>> = {
     pipeline: 4,
     request: (at) => ["MSET", ...times(10, (each) => set(at * 10 + each).slice(1)).flat()],
   },
-  "shards-script": { on: "leader", pipeline: 4, request: script },
+  "shards-script": { on: "leader", pipeline: 4, data: FIRST_SCRIPTS, request: script },
   "forwarded-set": { on: "follower", pipeline: 16, request: set },
   "forwarded-get": { on: "follower", pipeline: 16, data: times(KEYS, set), request: get },
 };
