@@ -46,7 +46,7 @@ export function checkPerf(): void {
 export async function recorded<T>(
   { pids, callGraph, file, root }: Recording,
   work: () => Promise<T>,
-): Promise<{ stacks: FoldedStacks; result: T }> {
+): Promise<{ stacks: FoldedStacks; stacksOf: (pid: number) => FoldedStacks; result: T }> {
   const options = ["-q", "-e", "cpu-clock", "-F", String(HERTZ), "--call-graph", callGraph, "-o", file];
   // perf's own command ends the recording when its input ends. Its first output says that the recording has begun.
   const perf = spawn("perf", ["record", ...options, "-p", pids.join(","), "--", "cat"]);
@@ -62,7 +62,7 @@ export async function recorded<T>(
   const text = await outputOf(spawn("perf", ["script", "-i", file, "-F", "comm,pid,tid,ip,sym,dso"]));
   const stacks = foldPerfScript(text, root);
   if (stacks.size === 0) throw new BasaltError("PROFILE_FAILED", "perf recorded no samples.");
-  return { stacks, result };
+  return { stacks, stacksOf: (pid) => foldPerfScript(text, root, pid), result };
 }
 
 export function removeNames(pid: number): void {

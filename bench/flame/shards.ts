@@ -72,9 +72,13 @@ async function profile(
   stem: string,
 ): Promise<Map<Part, number>> {
   const recording = { pids: cluster.pids, callGraph: "fp", file: `${stem}.data`, root: ROOT } as const;
-  const { stacks, result } = await recorded(recording, () => cluster.run(load, seconds));
+  const { stacks, stacksOf, result } = await recorded(recording, () => cluster.run(load, seconds));
   writeFileSync(`${stem}.folded`, foldedText(stacks));
   writeFileSync(`${stem}.svg`, flameGraph(`Basalt, shards: ${layout}`, stacks));
   say(`${stem}.svg: ${Math.round(result.speed)} requests/s under the profiler`);
+  const nodes = cluster.pids.map(
+    (pid, at) => [`node ${at + 1}`, costsOf(stacksOf(pid), result.operations)] as const,
+  );
+  say(`\n${costTable(new Map(nodes))}\n`);
   return costsOf(stacks, result.operations);
 }

@@ -9,9 +9,9 @@ const FRAME = /^\s+[0-9a-f]+ (.*?)(?: \((.*)\))?$/;
 
 /**
  * Folds the output of `perf script -F comm,pid,tid,ip,sym,dso`. The outermost frame is the name of the thread. `root`
- * is removed from paths.
+ * is removed from paths. With `pid`, only the samples of that process count.
  */
-export function foldPerfScript(text: string, root: string): FoldedStacks {
+export function foldPerfScript(text: string, root: string, pid?: number): FoldedStacks {
   const folded = new Map<string, number>();
   let thread: string | undefined;
   let frames: string[] = [];
@@ -30,7 +30,7 @@ export function foldPerfScript(text: string, root: string): FoldedStacks {
       continue;
     }
     end();
-    thread = HEAD.exec(line)?.[1]?.replaceAll(";", ":");
+    if (pid === undefined || line.includes(` ${pid}/`)) thread = HEAD.exec(line)?.[1]?.replaceAll(";", ":");
   }
   end();
   return folded;
