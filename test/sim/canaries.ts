@@ -1,10 +1,12 @@
 // Canaries: bugs that are put into every process on purpose. The simulator's permanent checks must find each of them
 // within a bounded number of ordinary seeds. A canary that is not found is a hole in the simulator.
+import { assert } from "../../src/base/index";
 import type { Evaluator } from "../../src/kv/index";
 import { PAYLOAD_HEADER_BYTES, PayloadFlag } from "../../src/storage/index";
 import type { StorageListener } from "../../src/storage/index";
 import type { StoredEntry } from "../../src/storage/types";
 import type { Sabotage } from "./sim-node";
+import { MemoryStorage } from "./storage/memory-storage";
 
 export interface Canary {
   readonly name: string;
@@ -23,6 +25,19 @@ export function keepLostRows(evaluator: Evaluator): void {
     cache.clear = (): void => undefined;
     clear(open);
     cache.clear = clearRows;
+  };
+}
+
+/** A log batch that is written in place is not synced, if `applies`. */
+function skipSyncsInPlace(storage: MemoryStorage, applies: () => boolean): void {
+  const disk = storage["disk"];
+  const submit = storage.submitLogInPlace.bind(storage);
+  storage.submitLogInPlace = (batch): boolean => {
+    const sync = disk.syncLog.bind(disk);
+    if (applies()) disk.syncLog = (): void => undefined;
+    const isSynced = submit(batch);
+    disk.syncLog = sync;
+    return isSynced;
   };
 }
 
@@ -58,17 +73,23 @@ export const CANARIES: readonly Canary[] = [
   {
     name: "a batch that was written in place counts as synced although nothing synced it",
     withinSeeds: 200,
+    sabotage: { storage: (storage) => skipSyncsInPlace(storage, () => true) },
+  },
+  {
+    name: "a batch that only a light load lets sync in place counts as synced although nothing synced it",
+    withinSeeds: 200,
     sabotage: {
-      storage: (storage) => {
-        const disk = storage["disk"];
-        const submit = storage.submitLogInPlace.bind(storage);
-        storage.submitLogInPlace = (batch): boolean => {
-          const sync = disk.syncLog.bind(disk);
-          disk.syncLog = (): void => undefined;
-          const isSynced = submit(batch);
-          disk.syncLog = sync;
-          return isSynced;
+      evaluator: ({ awaiting, storage }) => {
+        let isByLightLoad = false;
+        const seal = awaiting.seal.bind(awaiting);
+        awaiting.seal = (batch): boolean => {
+          const mostWait = awaiting["mostWait"];
+          const isAwaited = seal(batch);
+          isByLightLoad = isAwaited && !mostWait;
+          return isAwaited;
         };
+        assert(storage instanceof MemoryStorage, "the node uses the simulated storage");
+        skipSyncsInPlace(storage, () => isByLightLoad);
       },
     },
   },

@@ -29,10 +29,14 @@ export class Awaiting {
     this.load.reads++;
   }
 
+  private get mostWait(): boolean {
+    return this.goingOn * WAITING_PER_GOING_ON <= this.waiting;
+  }
+
   /** Called when a batch is sealed: returns whether it is awaited. A batch for which no client waits never is. */
   seal({ operationCount, waiters, sealedAtMs }: Batch): boolean {
     const isLight = this.load.isLight(sealedAtMs);
-    const mostWait = this.goingOn * WAITING_PER_GOING_ON <= this.waiting;
+    const { mostWait } = this;
     // Hundreds of commands on a held value make few operations.
     const isSmall = Math.max(operationCount, this.waiting) <= MAX_OPERATIONS;
     this.waiting = 0;

@@ -1,6 +1,7 @@
 // Checks changes of users and settings. Each node reads those from its own memory, so the history has only the changes:
 //
 // - When a change is acknowledged, it holds on every node that the others could reach and hear all the time since it was sent.
+// - It also holds on a node that starts later, before that node serves data.
 // - At rest, every node has the values of the reference model.
 import { assert } from "../../../src/base/index";
 import { lineOfUser } from "../../../src/access/user-file";
@@ -15,10 +16,20 @@ import { PARAMETERS, USERS } from "./shard-workload";
 
 type Change = readonly string[];
 
-interface Pending {
+/** A node that waits for three seconds may go on with the users that it knows. Its clock may be fast. */
+const SURE_FETCH_MS = 2500;
+
+interface Request {
   readonly operation: Operation;
   readonly changes: readonly Change[];
+}
+
+interface Pending extends Request {
   witnesses: readonly ClusterProcess[];
+}
+
+function isAcknowledged({ operation: { reply } }: Request): boolean {
+  return reply === "OK" || reply?.startsWith("{") === true;
 }
 
 export class AccessChecks {
@@ -26,6 +37,9 @@ export class AccessChecks {
   /** How often an acknowledged change was looked up on a node. */
   witnessed = 0;
   private pending: Pending[] = [];
+  private readonly requests: Request[] = [];
+  /** For each process, the changes that were acknowledged before its start. Empty once they are checked. */
+  private readonly earlier = new WeakMap<ClusterProcess, readonly Request[]>();
   private seenOperations = 0;
   /** The operation that has set each value of a parameter. Values are unique. */
   private readonly setters = new Map<string, Operation>();
@@ -39,11 +53,13 @@ export class AccessChecks {
   /** Call this after every event. */
   poll(): void {
     while (this.seenOperations < this.operations.length) this.sent(this.operations[this.seenOperations++]!);
+    for (const process of this.world.processes) this.checkStart(process);
     if (this.pending.length === 0) return;
     this.pending = this.pending.filter((each) => {
       const { operation, witnesses } = each;
       each.witnesses = witnesses.filter((process) => this.answers(process));
-      if (operation.reply === "OK" || operation.reply?.startsWith("{") === true) this.acknowledged(each);
+      if (isAcknowledged(each))
+        for (const process of each.witnesses) this.checkHolds(each, process, "is acknowledged");
       return each.witnesses.length > 0 && operation.returned === Infinity;
     });
   }
@@ -53,7 +69,9 @@ export class AccessChecks {
     const commands = operation.transaction?.queued ?? [operation.words];
     const changes = commands.filter(([name]) => name === "ACL" || name === "CONFIG");
     for (const [, , , value] of changes) this.setters.set(value!, operation);
-    if (changes.length > 0) this.pending.push({ operation, changes, witnesses: this.world.processes });
+    if (changes.length === 0) return;
+    this.requests.push({ operation, changes });
+    this.pending.push({ operation, changes, witnesses: this.world.processes });
   }
 
   private answers(process: ClusterProcess): boolean {
@@ -67,19 +85,30 @@ export class AccessChecks {
     });
   }
 
-  private acknowledged({ operation, changes, witnesses }: Pending): void {
-    for (const { node, server } of witnesses) {
-      for (const change of changes) {
-        const [command, , name = "", value = ""] = change;
-        const user = server.access.users.get(name);
-        const holds =
-          command === "ACL"
-            ? user !== undefined && lineOfUser(user).split(" ").includes(value)
-            : (this.setters.get(server.database.parameters.find(name)!.get())?.returned ?? -1) >=
-              operation.invoked;
-        assert(holds, `${change.join(" ")} is acknowledged, but does not hold on node ${node.nodeId}`);
-        this.witnessed++;
-      }
+  private checkStart(process: ClusterProcess): void {
+    if (!this.earlier.has(process)) this.earlier.set(process, this.requests.filter(isAcknowledged));
+    const earlier = this.earlier.get(process)!;
+    if (earlier.length === 0 || !process.trustsUsers) return;
+    this.earlier.set(process, []);
+    if (this.world.agenda.nowMs - process.startedMs > SURE_FETCH_MS) return;
+    for (const request of earlier) this.checkHolds(request, process, "was acknowledged before the start");
+  }
+
+  private checkHolds(
+    { operation, changes }: Request,
+    { node, server }: ClusterProcess,
+    reason: string,
+  ): void {
+    for (const change of changes) {
+      const [command, , name = "", value = ""] = change;
+      const user = server.access.users.get(name);
+      const holds =
+        command === "ACL"
+          ? user !== undefined && lineOfUser(user).split(" ").includes(value)
+          : (this.setters.get(server.database.parameters.find(name)!.get())?.returned ?? -1) >=
+            operation.invoked;
+      assert(holds, `${change.join(" ")} ${reason}, but does not hold on node ${node.nodeId}`);
+      this.witnessed++;
     }
   }
 

@@ -10,6 +10,7 @@ import { DATABASES } from "../workload/workload";
 import { collectionScript, someCollections } from "./collection-scripts";
 import type { Collections } from "./collection-scripts";
 import { STRINGS } from "./shard-keys";
+import { USERS } from "./shard-workload";
 import type { ShardWorld } from "./shard-world";
 
 const MAX_PAUSE_MS = 1400;
@@ -42,6 +43,14 @@ export class Crowds {
 
   calm(): void {
     this.isCalm = true;
+  }
+
+  /** A node has gone down. Another one gets a change of a user, which the first must learn at its start. */
+  changeUserWithout(absent: ClusterNode): void {
+    const { world, random } = this;
+    const node = random.pick(world.nodes.filter((each) => each !== absent));
+    const change = ["ACL", "SETUSER", random.pick(USERS), `~${world.clients.newValue()}`];
+    world.clients.visit(node, this.database, [change]);
   }
 
   private send(): void {

@@ -297,6 +297,18 @@ export const SHARD_CANARIES: readonly ShardCanary[] = [
     },
   },
   {
+    name: "a starting node serves data without asking for the current users",
+    sabotage: ({ server }) => {
+      server.database.fetchUsers = (): void => undefined;
+    },
+  },
+  {
+    name: "a starting node ignores the users that it has fetched",
+    sabotage: ({ server }) => {
+      server.access.fetched = (): void => undefined;
+    },
+  },
+  {
     name: "an export pins its views without locks",
     sabotage: ({ server: { groupReads } }) => {
       groupReads["pinTogether"] = (client) => groupReads["pin"](client, "all");

@@ -244,7 +244,10 @@ export class ShardWorld extends SimulatedCluster {
       isSharded: true,
       outvotesOneClock: true,
       resetsTime: this.bank["kind"] !== "keeping",
-      restartLater: (each, delayMs) => this.startLater(each, delayMs),
+      restartLater: (each, delayMs) => {
+        this.crowds?.changeUserWithout(each);
+        this.startLater(each, delayMs);
+      },
     });
     this.operator = new ShardOperator(this, random.fork(), () => this.workload.rushScripts());
     this.replicaOperator =

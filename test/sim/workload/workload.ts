@@ -210,6 +210,8 @@ export interface Workload {
   readonly command: (random: SeededRandom, value: () => string) => string[];
   /** A command for the queue of a transaction. Default: `command`. */
   readonly queued?: Workload["command"];
+  /** A read, and a write that changes its reply. A read that ran again after that write would be noticed. */
+  readonly readThenWrite?: (random: SeededRandom, value: () => string) => [read: string[], write: string[]];
   /** A key to watch, and a counter to increment under WATCH. */
   readonly key: (random: SeededRandom) => string;
   readonly counter: (random: SeededRandom) => CounterKey;
@@ -225,6 +227,13 @@ export interface CounterKey {
 
 export const ORDINARY_WORKLOAD: Workload = {
   command: randomCommand,
+  readThenWrite(random, value) {
+    const name = random.pick(STRINGS);
+    return [
+      ["GET", name],
+      ["SET", name, value()],
+    ];
+  },
   key: randomKey,
   counter: randomCounter,
 };

@@ -17,6 +17,7 @@ import type { ClusterNode } from "../nodes/cluster-node";
 const MAX_OUTSTANDING = 12;
 const TRANSACTIONS = 0.2;
 const PIPELINES = 0.1;
+const READS_THEN_WRITES = 0.12;
 /** A client in a hurry waits for only this share of its usual time. */
 const HURRY = 0.12;
 /** How long a client waits after it could not connect, or was refused. */
@@ -29,12 +30,21 @@ interface Client {
   next: number | undefined;
   /** When the client last heard from its server, or began to wait. */
   heardMs: number;
+  /** It is in the middle of a slow pipeline, and sends nothing else. */
+  isTrickling: boolean;
   /** Commands that were certainly not run, to be sent again elsewhere. */
   readonly again: (readonly string[])[];
 }
 
 function newClient(): Client {
-  return { link: undefined, transactions: undefined, next: undefined, heardMs: 0, again: [] };
+  return {
+    link: undefined,
+    transactions: undefined,
+    next: undefined,
+    heardMs: 0,
+    isTrickling: false,
+    again: [],
+  };
 }
 
 function takesClients({ process, isCutFromClients }: ClusterNode): boolean {
@@ -138,7 +148,7 @@ export class ClusterClients {
   private send(client: Client, link: ClusterLink): void {
     const { random, workload = ORDINARY_WORKLOAD, oneByOne = false, pipelined } = this.surroundings;
     const { transactions } = client;
-    if (transactions === undefined || link.isClosed || link.ended) return;
+    if (transactions === undefined || link.isClosed || link.ended || client.isTrickling) return;
     // A client that watches keys takes its time, so that much can happen meanwhile.
     if (transactions.isWatching && random.chance(0.5)) return;
     if (transactions.isWaiting) {
@@ -162,6 +172,11 @@ export class ClusterClients {
     }
     if (pipelined !== undefined && this.surroundings.movesKeys !== true && random.chance(PIPELINES))
       return this.sendInOrder(link, transactions, pipelined);
+    const { readThenWrite } = workload;
+    if (!oneByOne && readThenWrite !== undefined && random.chance(READS_THEN_WRITES)) {
+      const pairs = Array.from({ length: random.between(2, 4) }, () => readThenWrite(random, this.newValue));
+      return this.trickle(client, link, pairs.flat());
+    }
     for (let count = oneByOne ? 1 : random.pick([1, 1, 1, 1, 2, 4]); count > 0; count--) {
       this.sendOn(link, { words: workload.command(random, this.newValue) });
     }
@@ -242,6 +257,16 @@ export class ClusterClients {
     const operation = this.surroundings.history.operation(link.process, link.database, request);
     link.send(operation);
     return operation;
+  }
+
+  /** Each command follows so soon that a node forwards it in a request of its own, before the last one is answered. */
+  private trickle(client: Client, link: ClusterLink, [first, ...rest]: readonly string[][]): void {
+    const { agenda, latencyMs } = this.surroundings;
+    const isOpen = client.link === link && !link.isClosed && !link.ended && !this.isCalm;
+    client.isTrickling = isOpen && first !== undefined;
+    if (!client.isTrickling) return;
+    this.sendOn(link, { words: first! });
+    agenda.after(1.5 * latencyMs, () => this.trickle(client, link, rest));
   }
 
   /** In the history, the commands of each key are a process of their own. */

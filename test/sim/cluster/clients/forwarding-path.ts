@@ -15,6 +15,8 @@ const BREAK_MS = 1500;
 /** The chance that the sender gives up while a request with a ticket is under way, and that this request then arrives late. */
 const GIVING_UP = 0.02;
 const LATE = 0.4;
+/** The first chance for a request that follows an unanswered one. Such requests are rare. */
+const GIVING_UP_IN_PIPELINE = 0.06;
 /** The chance that an inquiry cannot leave, as if its lane were full. */
 const REFUSING = 0.2;
 const POLL_MS = 100;
@@ -62,7 +64,8 @@ export class ForwardingPath implements ForwardingTransport {
       });
     };
     watch();
-    const givesUp = request.ticket !== undefined && random.chance(GIVING_UP);
+    const givesUp =
+      request.ticket !== undefined && random.chance(request.isFirst ? GIVING_UP : GIVING_UP_IN_PIPELINE);
     if (givesUp) sender.life.post(random.fraction() * 20, () => end({ kind: "unknown" }));
     const lateMs = givesUp && random.chance(LATE) ? random.pick([30, 300, 3000]) * random.fraction() : 0;
     const back = (outcome: ForwardAnswer): void => {

@@ -124,6 +124,7 @@ export class ClusterProcess implements Replica {
   readonly links: ClusterLink[] = [];
   readonly longExecs: number;
   readonly startedMs: number;
+  private hasStarted = false;
   /** The failure was noticed, and the process will end soon. */
   isExiting = false;
   /** The last step at which the process lost leadership. */
@@ -225,6 +226,7 @@ export class ClusterProcess implements Replica {
   private async run(): Promise<void> {
     const { assembled } = this;
     await assembled.start();
+    this.hasStarted = true;
     await assembled.listen({ plain: REDIS_PORT, tls: undefined });
     const error = await assembled.failed;
     if (error === this.failure) return;
@@ -289,6 +291,11 @@ export class ClusterProcess implements Replica {
   /** Set when the storage has failed. */
   get failure(): Error | undefined {
     return this.assembled.storageFailure;
+  }
+
+  /** Whether the node judges requests for data by the users that it has. */
+  get trustsUsers(): boolean {
+    return this.hasStarted && !this.server.database.lacksUsers;
   }
 
   get standIns(): StandIns {
