@@ -27,6 +27,7 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
   archive: { title: "Continuous backup and standbys", load: () => import("./archive/main.js") },
   feed: { title: "A feed of changes", load: () => import("./feed/main.js") },
   documents: { title: "JSON and sketches", load: () => import("./documents/main.js") },
+  series: { title: "Time series", load: () => import("./series/main.js") },
   search: { title: "Search", load: () => import("./search/main.js") },
   cache: { title: "Hit rates of a cache", load: () => import("./cache/main.js") },
   beside: { title: "Latency beside long commands", load: () => import("./beside/main.js") },

@@ -140,6 +140,14 @@ export const FIXTURES = {
       () => "TDIGEST.CREATE KEY",
     ),
   },
+  series: {
+    load: (key, size) =>
+      bulk(
+        "TS.MADD",
+        (at) => [key, String(at), String(scrambled(at) % 1000)],
+        () => "TS.CREATE KEY DUPLICATE_POLICY LAST LABELS key KEY",
+      )(key, size, 0),
+  },
   suggestions: {
     load: (key, size) => numbers(size).map((at) => ["FT.SUGADD", key, memberOf(at), "1"]),
     length: "FT.SUGLEN",

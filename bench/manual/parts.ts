@@ -131,6 +131,13 @@ export const PARTS = {
     "documents --turns 3 --seconds 0.8",
     "--turns 1 --seconds 0.05",
   ),
+  series: part(
+    "features",
+    "Time series",
+    120,
+    "series --turns 3 --seconds 1",
+    "--turns 1 --seconds 0.05 --samples 1000",
+  ),
   search: part(
     "features",
     "Search",

@@ -38,7 +38,7 @@ const MAX_TREE_DEPTH = 256;
 /** About a millisecond of work. */
 const TREE_STEP_BYTES = 8 * 1024;
 
-/** Begins the names of Basalt's filters and sketches. Those of Redis have other hash functions, so neither can use the other's. */
+/** Begins the names of Basalt's filters, sketches and time series. Those of Redis have other hash functions or chunks, so neither can use the other's. */
 export const SKETCH_MODULE_PREFIX = "Basalt-";
 
 export function readModuleType(input: RdbInput): ModuleType {

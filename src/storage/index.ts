@@ -178,3 +178,4 @@ export {
   spaceRange,
   spacesWhere,
 } from "./row-kinds";
+export { LABELS_SUB_KEY, labelKeys, labelRange, labelledBy } from "./label-rows";

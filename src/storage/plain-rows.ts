@@ -36,18 +36,22 @@ export function slotOfRow(key: ByteString): number | undefined {
   return at === undefined ? undefined : (key.charCodeAt(at) << 8) | key.charCodeAt(at + 1);
 }
 
-/** In the rows of a Redis key, the physical database stands before the slot. */
 const DATABASE_BYTES = 4;
 
+/** In the rows of a Redis key, the physical database follows the space. A tombstone has its kind in between. */
+function databaseOffset(key: ByteString): number {
+  return key.charCodeAt(0) === Space.tombstone ? 2 : 1;
+}
+
 export function databaseOfRow(key: ByteString): number {
-  return getU32String(key, slotOffset(key)! - DATABASE_BYTES);
+  return getU32String(key, databaseOffset(key));
 }
 
 /** The key that the row has in another physical database. */
 export function withDatabase(key: ByteString, database: number): ByteString {
   if (databaseOfRow(key) === database) return key;
-  const end = slotOffset(key)!;
-  return key.slice(0, end - DATABASE_BYTES) + u32String(database) + key.slice(end);
+  const at = databaseOffset(key);
+  return key.slice(0, at) + u32String(database) + key.slice(at + DATABASE_BYTES);
 }
 
 /** The ordered key to which a row belongs. undefined for all other rows. */

@@ -30,6 +30,7 @@ const KINDS = {
   orderedVersion: { space: 0x21, orderedKey: "escaped" },
   orderedValue: { space: 0x25, orderedKey: "escaped" },
   feedState: { space: 0x26, slotAt: 1 },
+  label: { space: 0x34, idOf: "database", slotAt: "end" },
   groupRow: { space: 0x24 },
   transaction: { space: 0x30 },
   receipt: { space: 0x31 },

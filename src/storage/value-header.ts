@@ -38,6 +38,7 @@ export const ValueType = {
   countMin: 10,
   topK: 11,
   tDigest: 12,
+  timeSeries: 13,
 } as const;
 /**
  * inline: the string's bytes follow the header. chunked: they are in elements of 64 KiB each. patched: these may have patches

@@ -1,4 +1,4 @@
-// The cases for JSON, sketches, and the commands of search that name a key. `npm run bench -- search` measures queries.
+// The cases for JSON, sketches, time series, and the commands of search that name a key. `npm run bench -- search` measures queries.
 import { alike } from "./recipes";
 import type { Recipes } from "./recipes";
 
@@ -75,6 +75,24 @@ export const MODULES: Recipes = {
     "tdigest.create": { request: "TDIGEST.CREATE {new}; DEL {new}", maxSize: 10 },
     "tdigest.reset": "TDIGEST.MERGE {key}:result 1 {key}; TDIGEST.RESET {key}:result",
     "tdigest.add": "TDIGEST.ADD {key} {bit}",
+  },
+  series: {
+    ...alike("ts.get ts.info", "NAME {key}"),
+    ...alike("ts.range ts.revrange", "NAME {key} - +"),
+    "ts.range buckets": "TS.RANGE {key} - + AGGREGATION avg 100",
+    ...alike("ts.mrange ts.mrevrange", "NAME - + AGGREGATION max 100 FILTER key={key}"),
+    "ts.mget": "TS.MGET FILTER key={key}",
+    "ts.queryindex": "TS.QUERYINDEX key={key}",
+    "ts.add": "TS.ADD {key} {index} {rising}",
+    "ts.madd": "TS.MADD {key} {index} 1 {other} {index} 2",
+    ...alike("ts.incrby ts.decrby", "NAME {key} 1 TIMESTAMP {size}"),
+    "ts.del": "TS.DEL {key} 1 1; TS.ADD {key} 1 1",
+    "ts.alter": "TS.ALTER {key} CHUNK_SIZE 4096",
+    "ts.create": { request: "TS.CREATE {new} LABELS room hall; DEL {new}", maxSize: 10 },
+    ...alike(
+      "ts.createrule ts.deleterule",
+      "MULTI; TS.CREATERULE {key} {other} AGGREGATION avg 10; TS.DELETERULE {key} {other}; EXEC",
+    ),
   },
   suggestions: {
     "ft.suglen": "FT.SUGLEN {key}",

@@ -1,5 +1,5 @@
-// Workloads for JSON documents and a Bloom filter. They need a server with these types.
-import { DOCUMENT, LARGE_DOCUMENT, NEW_ELEMENT } from "./request-template";
+// Workloads for JSON documents, a Bloom filter and time series. They need a server with these types.
+import { DOCUMENT, LARGE_DOCUMENT, NEW_ELEMENT, SCORE, SERIES } from "./request-template";
 import { only } from "./workload";
 import type { Preload, WorkloadForm } from "./workload";
 
@@ -36,6 +36,22 @@ export const documentPreloads = {
     requests: only("any", "BF.INSERT", "filter", "CAPACITY", FILTER_CAPACITY, "ITEMS", "first"),
     keysPerRequest: 1,
     single: true,
+  },
+  // Two samples of a series may arrive in the same millisecond.
+  series: {
+    requests: only(
+      "digit",
+      "TS.ADD",
+      SERIES,
+      "1",
+      "0",
+      "DUPLICATE_POLICY",
+      "LAST",
+      "LABELS",
+      "kind",
+      "bench",
+    ),
+    keysPerRequest: 1,
   },
 } as const satisfies Record<string, Preload>;
 
@@ -74,6 +90,13 @@ export const documentWorkloads = {
     requests: only("digit", "BF.ADD", "filter", NEW_ELEMENT),
     preload: "filter",
     keyless: true,
+    valueless: true,
+  },
+  // The time in the reply has as many digits as a counter.
+  "ts-add": {
+    title: "TS.ADD",
+    requests: only("counter", "TS.ADD", SERIES, "*", SCORE),
+    preload: "series",
     valueless: true,
   },
 } as const satisfies Record<string, WorkloadForm<keyof typeof documentPreloads>>;

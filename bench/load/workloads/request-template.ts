@@ -32,6 +32,8 @@ export const VISITOR = Symbol("visitor");
 export const DOCUMENT = Symbol("document");
 /** The key of a JSON document with rows of its own, chosen by the key source. */
 export const LARGE_DOCUMENT = Symbol("large document");
+/** The key of a time series, chosen by the key source. */
+export const SERIES = Symbol("time series");
 /** A score of sixteen digits, chosen by the key source. */
 export const SCORE = Symbol("score");
 /** The name of an element that no earlier request has used, in this load or in another. */
@@ -54,6 +56,7 @@ const PREFIXES = {
   [VISITOR]: "vis:",
   [DOCUMENT]: "doc:",
   [LARGE_DOCUMENT]: "big:",
+  [SERIES]: "tsr:",
   [SCORE]: "1000",
   [NEW_ELEMENT]: "new:",
 } as const;

@@ -91,10 +91,12 @@ export const Level = {
   fetchedUsers: 8,
   /** Strings with patches, and strings in chunks that are not longer than one. */
   stringPatches: 8,
+  /** Time series, the index of their labels, and users whose rules name their commands. */
+  timeSeries: 9,
 } as const;
 
 /** The highest level that this release can run. */
-export const HIGHEST_LEVEL = 8;
+export const HIGHEST_LEVEL = 9;
 
 export interface ClusterLevel {
   /** The level that the cluster has reached, as far as this node knows. It never falls. */

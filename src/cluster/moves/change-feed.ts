@@ -73,7 +73,7 @@ export class ChangeFeed {
       // Tombstones are only hints for the sweeper.
       if (kindOfSpace(space).stays) continue;
       // Most operations are on Redis keys that stay. They need no string.
-      const isRedisRow = hasDatabase(space);
+      const isRedisRow = hasDatabase(space) && !isScattered(space);
       const isRange = tag === OperationTag.deleteRange;
       if (isRedisRow && !isRange && !this.keys.hasSlot(payload.readUInt16BE(keyStart + 5))) continue;
       const key = payload.toString("latin1", keyStart, keyEnd);

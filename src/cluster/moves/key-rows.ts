@@ -4,8 +4,9 @@
 //   clients' transactions         space ‖ slot ‖ …              one range for each range of slots
 //   ordered keys                  space ‖ key …                 one range for each range of keys
 //   global indexes, streams       space ‖ … ‖ slot              scattered: the whole space is read and filtered
+//   labels of time series         space ‖ db u32 ‖ … ‖ slot     scattered, within each database
 //
-// Outside a group, headers and elements name their logical database. Each group has its own physical ids.
+// Outside a group, Redis's rows name their logical database. Each group has its own physical ids.
 import { prefixEnd } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import type { ScanLimits } from "../../kv/index";
@@ -49,7 +50,8 @@ export function nextRange(keys: KeySet, from: ByteString): RowRange | undefined 
   const { orderedKey, slotAt, stays } = kindOfSpace(space);
   if (orderedKey !== undefined) return nextOrderedRange(keys, from);
   if (keys.slots.length === 0 || slotAt === undefined || stays) return undefined;
-  if (slotAt === "end") return spaceRange(space);
+  if (slotAt === "end")
+    return hasDatabase(space) ? databaseRange(space, getU32String(from, 1)) : spaceRange(space);
   const nextId = prefixEnd(from.slice(0, slotAt).padEnd(slotAt, "\0"))!;
   const isLastId = nextId.charCodeAt(0) !== space;
   return nextSlotRange(keys, from, slotAt) ?? (isLastId ? undefined : nextSlotRange(keys, nextId, slotAt));

@@ -65,6 +65,7 @@ export const effectsNotProposed = -2;
 const SPACES_OF_KEYS: readonly number[] = [
   Space.header,
   Space.element,
+  Space.label,
   Space.tombstone,
   Space.receipt,
   Space.outbox,

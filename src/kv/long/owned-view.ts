@@ -66,9 +66,10 @@ export class OwnedView implements ReadView {
   }
 
   scan(lower: ByteString, upper: ByteString, limits: ScanLimits, done: (page: ScanPage) => void): void {
-    if (lower.charCodeAt(0) !== Space.header || this.shown === KeySet.ALL)
+    const space = lower.charCodeAt(0);
+    if ((space !== Space.header && space !== Space.label) || this.shown === KeySet.ALL)
       return this.view.scan(lower, upper, limits, done);
-    assert(limits.reverse !== true, "headers are scanned forwards");
+    assert(limits.reverse !== true, "headers and labels are scanned forwards");
     const { shown } = this;
     const found: ScanPage = { keys: [], values: [], done: true };
     const scanFrom = (from: ByteString): void =>
@@ -81,6 +82,7 @@ export class OwnedView implements ReadView {
         const last = page.keys.at(-1);
         if (page.done || last === undefined) return done(found);
         if (last === found.keys.at(-1)) return done({ ...found, done: false });
+        if (space === Space.label) return scanFrom(`${last}\0`);
         const next = slotPrefix(
           getU32String(last, 1),
           shown.slotRangeFrom(slotOfRow(last)!)?.[0] ?? SLOT_COUNT,

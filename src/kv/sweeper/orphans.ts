@@ -1,10 +1,12 @@
-// Deletes the elements of an incarnation that no header names.
+// Deletes the elements of an incarnation that no header names, and its rows in the index of labels.
 import { prefixEnd } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import {
+  LABELS_SUB_KEY,
   collectionTombstoneKey,
   elementPrefixLength,
   hasElementRows,
+  labelKeys,
   owningVersion,
   parseElementKey,
   versionBytes,
@@ -27,6 +29,9 @@ export function deleteOrphans(evaluator: Evaluator, prefix: ByteString): boolean
   if (header !== null && hasElementRows(header)) {
     if (versionBytes(header.versionMs, header.versionCounter) === owningVersion(parts.version)) return false;
   }
+  const labels = session.get(prefix + LABELS_SUB_KEY);
+  if (labels === notReady) return notReady;
+  if (labels !== null) for (const key of labelKeys(prefix, labels)) session.delete(key);
   session.deleteGarbage(prefix, upper);
   session.delete(collectionTombstoneKey(prefix));
   evaluator.orphanSequence = evaluator.overlay.open.sequence;

@@ -143,7 +143,7 @@ export const DOCUMENTS = [100, 10_000].map((length) =>
 const jsonValue = oneOf("1", "2.5", '"x"', "null", "true", "[1,[2]]", '{"a":[],"n":null}', ...DOCUMENTS);
 const fraction = oneOf("0.01", "0.25", "0.5");
 
-/** By group and name, for documents, filters, sketches and search. */
+/** By group and name, for documents, filters, sketches, time series and search. */
 const OF_MODULES: Readonly<Record<string, Maker>> = {
   "json path": oneOf(
     "$",
@@ -189,6 +189,23 @@ const OF_MODULES: Readonly<Record<string, Maker>> = {
   "tdigest low": () => "0.1",
   "tdigest high": fraction,
   "tdigest rank": between(0, 20),
+  "timeseries aggregator": oneOf("avg", "twa", "countnan"),
+  "timeseries aggregators": oneOf("avg", "min,max", "twa,last,std.s"),
+  "timeseries align": between(0, 100),
+  "timeseries aligntimestamp": between(0, 100),
+  "timeseries bt": oneOf("-", "~", "+"),
+  "timeseries bucketduration": oneOf("10", "3600000"),
+  "timeseries filterexpr": oneOf("label:0=one", "label:0=(one,two)"),
+  "timeseries fromtimestamp": oneOf("-", "0", "500"),
+  "timeseries ignoremaxtimediff": between(0, 10),
+  "timeseries ignoremaxvaldiff": fraction,
+  "timeseries label": oneOf("label:0", "label:1"),
+  "timeseries reducer": oneOf("sum", "max", "var.p"),
+  "timeseries retentionperiod": oneOf("0", "1000"),
+  "timeseries size": oneOf("48", "4096"),
+  "timeseries timestamp": between(2, 1000),
+  "timeseries totimestamp": oneOf("+", "700"),
+  "timeseries value": between(-100, 100),
   // The index has the hashes of the other commands.
   "search index": () => "index:0",
   "search alias": () => "alias:0",

@@ -105,12 +105,18 @@ const CREATORS: Readonly<Record<string, (key: string) => string[]>> = {
   cms: (key) => ["CMS.INITBYDIM", key, "200", "2"],
   topk: (key) => ["TOPK.RESERVE", key, "5"],
   tdigest: (key) => ["TDIGEST.CREATE", key],
+  timeseries: (key) => ["TS.ADD", key, "1", "1", "DUPLICATE_POLICY", "LAST", "LABELS", "label:0", "one"],
 };
 
-/** The commands of documents and sketches need keys that exist, and those that create one need a free key. */
+/** The commands of documents, sketches and time series need keys that exist, and those that create one need a free key. */
 export function preparationOf({ command, keys }: GeneratedCommand): string[][] {
   const create = CREATORS[command.name] ?? CREATORS[command.group];
   if (create === undefined) return [];
-  const needsFreeKey = /reserve|initby|create/.test(command.name);
-  return keys.slice(0, 4).flatMap((key) => [["DEL", key], ...(needsFreeKey ? [] : [create(key)])]);
+  const needsFreeKey = /reserve|initby|create$/.test(command.name);
+  const rule =
+    command.name === "ts.deleterule" ? [["TS.CREATERULE", ...keys, "AGGREGATION", "avg", "10"]] : [];
+  return [
+    ...keys.slice(0, 4).flatMap((key) => [["DEL", key], ...(needsFreeKey ? [] : [create(key)])]),
+    ...rule,
+  ];
 }

@@ -104,6 +104,13 @@ export function scenariosOf(count: number): Readonly<Record<string, readonly Lon
       [["TDIGEST.ADD", "digest"], many((at) => [at])],
       [["TDIGEST.RANK", "digest"], many((at) => [at])],
     ],
+    "time series": [
+      [["TS.CREATE", "series", "LABELS", "kind", "long"]],
+      [["TS.MADD"], many((at) => ["series", at, at])],
+      [["TS.RANGE", "series", "-", "+", "AGGREGATION", "twa", 2, "EMPTY"]],
+      [["TS.MRANGE", "-", "+", "FILTER", "kind=long", "GROUPBY", "kind", "REDUCE", "max"]],
+      [["TS.DEL", "series", "-", "+"]],
+    ],
     streams: [
       [["EVAL", fillStream, 1, "stream", count]],
       [["XGROUP", "CREATE", "stream", "group", 0]],

@@ -15,6 +15,8 @@ import {
 } from "../../../src/storage/index";
 import type { ValueHeader } from "../../../src/storage/index";
 import { hashedSubKey } from "../../../src/storage/keys";
+import { LABELS_SUB_KEY, labelKeys } from "../../../src/storage/label-rows";
+import { storedSeries } from "./stored-series";
 import { documentValue } from "../reference/documents";
 import { endOf } from "../reference/state";
 import type { Value } from "../reference/state";
@@ -59,6 +61,13 @@ export function decodeValue(
     return hashWithTimes(header, own, rowsBehind(companion), unsweptMs);
   }
   if (type === ValueType.json) return documentValue(storedDocument(joined(own), header), expiryMs);
+  if (type === ValueType.timeSeries) {
+    for (const key of labelKeys(prefix, own.get(LABELS_SUB_KEY)!)) {
+      assert(rows.has(key), `the index has the labels of ${userKey}`);
+      used(key);
+    }
+    return storedSeries(own, header);
+  }
   const sketch = storedSketch(own, header);
   if (sketch !== undefined) return sketch;
   const isPacked = encoding === ValueEncoding.packed;

@@ -1,4 +1,5 @@
 // What a dump file must hold, as a text. Keys and fields with a time to live are left out, because a dump does not tell at which time it has judged them.
+import { TIME_SERIES } from "./series";
 import { SKETCH_TYPES } from "./sketch-model";
 import { keysOnly, libraryVersion } from "./scripts";
 import type { State, Value } from "./state";
@@ -27,7 +28,7 @@ function elementsOf(value: Value): readonly string[] {
   if (value.type === "string") return [value.value];
   if (value.type === "list") return value.items;
   if (value.type === "stream") return ["stream"];
-  if (Object.values<string>(SKETCH_TYPES).includes(value.type)) return ["sketch"];
+  if ([...Object.values<string>(SKETCH_TYPES), TIME_SERIES].includes(value.type)) return ["sketch"];
   const lasting = [...value.fields].filter(([name]) => value.times?.has(name) !== true);
   return lasting.map(([name, text]) => `${name}:${text}`).sort();
 }

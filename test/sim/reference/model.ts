@@ -6,6 +6,7 @@
 import type { Operation } from "../checks/history";
 import { runOnCollection } from "./collections";
 import { runOnDocuments } from "./documents";
+import { beforeRename, runOnSeries } from "./series";
 import { dumpOf } from "./dump";
 import { runOnHash } from "./hashes";
 import { popFirst, runOnList } from "./lists";
@@ -192,6 +193,7 @@ function run(draft: Draft, words: readonly string[], seen?: string): string {
     default:
       return (
         runOnDocuments(draft, words) ??
+        runOnSeries(draft, words) ??
         runOnUnkeyed(draft, words, seen) ??
         runOnHash(draft, words) ??
         runOnList(draft, words) ??
@@ -226,6 +228,7 @@ function rename(draft: Draft, [name, from, to]: readonly string[]): string {
   const replaces = name === "RENAME";
   if (source === undefined) return "-ERR";
   if (from === to || (target !== undefined && !replaces)) return replaces ? OK : integer(0);
+  beforeRename(draft, from!, source, to!);
   draft.remove(from!);
   draft.set(to!, source);
   return replaces ? OK : integer(1);

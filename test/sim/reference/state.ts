@@ -15,10 +15,10 @@ export interface StringValue {
 
 /**
  * A collection of named elements: the fields of a hash with their values, the members of a sorted set with their scores, or
- * those of a set with empty strings. documents.ts has the others.
+ * those of a set with empty strings. documents.ts and series.ts have the others.
  */
 export interface NamedElements {
-  readonly type: "hash" | "set" | "zset" | "ReJSON-RL" | (typeof SKETCH_TYPES)[SketchFamily];
+  readonly type: "hash" | "set" | "zset" | "ReJSON-RL" | "TSDB-TYPE" | (typeof SKETCH_TYPES)[SketchFamily];
   readonly fields: ReadonlyMap<string, string>;
   /** When fields of a hash expire. The others are absent here. */
   readonly times?: ReadonlyMap<string, number>;

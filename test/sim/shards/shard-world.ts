@@ -68,7 +68,7 @@ export interface ShardOptions {
   readonly isShort?: boolean;
   /** Further clients use a DynamoDB table. */
   readonly hasTables?: boolean;
-  /** Most commands concern JSON documents, filters and sketches. */
+  /** Most commands concern JSON documents, filters, sketches and time series. */
   readonly hasDocuments?: boolean;
   /** The only Redis clients write and search hashes. */
   readonly searches?: boolean;
@@ -225,6 +225,7 @@ export class ShardWorld extends SimulatedCluster {
               CMS: SORTED_SETS,
               TOPK: STREAMS,
               TDIGEST: COUNTERS,
+              TS: ["t0", "t1", "t2", HASHES[1]!],
             })
           : this.workload,
       oneByOne: true,

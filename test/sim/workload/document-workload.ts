@@ -1,5 +1,6 @@
-// The commands of simulated clients on JSON documents, filters and sketches.
+// The commands of simulated clients on JSON documents, filters, sketches and time series.
 import type { SeededRandom } from "../../../src/base/index";
+import { BUCKET_MS } from "../reference/series";
 import { SKETCH_FAMILIES } from "../reference/sketch-model";
 import type { SketchFamily } from "../reference/sketch-model";
 import type { Workload } from "./workload";
@@ -72,12 +73,23 @@ export function sketchCommand(random: SeededRandom, family: SketchFamily, key: s
   return [`${family}.${name}`, key, ...rest];
 }
 
+/** A command that `runOnSeries` knows. Chunks have three samples. */
+function seriesCommand(random: SeededRandom, keys: readonly string[]): string[] {
+  const [key, other] = [random.pick(keys), random.pick(keys)];
+  const creation = "CHUNK_SIZE 48 UNCOMPRESSED DUPLICATE_POLICY SUM LABELS kind simulated";
+  const addition = `TS.ADD ${key} ${random.below(4 * BUCKET_MS)} ${random.between(1, 9)} ${creation}`;
+  const onKeys = [`RENAME ${key} ${other}`, `COPY ${key} ${other} REPLACE`, `DEL ${key}`];
+  const others = [`TS.CREATERULE ${key} ${other} AGGREGATION sum ${BUCKET_MS}`, `TS.RANGE ${key} - +`];
+  return (random.chance(0.55) ? addition : random.pick(random.chance(0.2) ? onKeys : others)).split(" ");
+}
+
 /** Most commands concern these types. They take the keys of other types, so that each meets the others. */
 export function withDocuments(
   workload: Workload,
-  keys: Readonly<Record<"JSON" | SketchFamily, readonly string[]>>,
+  keys: Readonly<Record<"JSON" | "TS" | SketchFamily, readonly string[]>>,
 ): Workload {
   const own: Workload["command"] = (random, value) => {
+    if (random.chance(0.35)) return seriesCommand(random, keys.TS);
     const family = random.pick(SKETCH_FAMILIES);
     const [document, sketch] = [random.pick(keys.JSON), random.pick(keys[family])];
     // A short run must create its documents early, or it changes none.

@@ -93,6 +93,14 @@ function allowsKey(selector: Selector, key: ByteString, access: readonly string[
   );
 }
 
+/** Whether the user may read this key by this command. */
+export function mayReadKey({ allowsAll, rules }: User, command: string, key: ByteString): boolean {
+  const allows = (selector: Selector): boolean =>
+    selector.commands.allows(command, undefined) &&
+    (selector.allowsAllKeys || allowsKey(selector, key, ["access"]));
+  return allowsAll || rules.selectors.some(allows);
+}
+
 /** Whether the user may read every key by this command. SORT asks this, because it finds keys by patterns. */
 export function mayReadAllKeys({ allowsAll, rules }: User, command: string): boolean {
   return (

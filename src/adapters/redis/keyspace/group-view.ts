@@ -1,8 +1,11 @@
 // One group's data at one moment. Commands over all keys receive a view of each group, and join what they find.
 import type { Reader } from "../../../kv/index";
+import type { KeySet } from "../../../routing/index";
 
 export interface GroupView {
   readonly reader: Reader;
+  /** After a move, the view may still have rows of other keys. */
+  readonly owned?: KeySet | undefined;
   /** The term of the leader that has named the moment. */
   readonly term: number;
   /**

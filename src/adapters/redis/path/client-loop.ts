@@ -1,6 +1,7 @@
 // Parses the commands of one client, and runs them in order. It knows no socket: an origin feeds it bytes, and takes its replies.
 // This object is also the context that every command function receives.
 import { SeededRandom, assert } from "../../../base/index";
+import type { ByteString } from "../../../base/index";
 import { Retries } from "../../../dispatch/index";
 import { laterOf } from "../../../kv/index";
 import type {
@@ -16,6 +17,7 @@ import type {
 import { CommandParser, ParseStatus } from "../../../resp/index";
 import type { Arguments, ReplyWriter } from "../../../resp/index";
 import type { User } from "../../../access/index";
+import { mayReadKey } from "../access/permission";
 import { CommandRuns } from "../accounting/command-runs";
 import { lineOf } from "../clients/client-listing";
 import { refusalInScript } from "../scripting/script-refusal";
@@ -30,6 +32,7 @@ import { runInner } from "./execution/inner-steps";
 import type { Loss } from "./replies/lost-replies";
 import { ReplyStream } from "./replies/reply-stream";
 import { Router } from "./routing/router";
+import { reaches } from "./routing/sites";
 import { TransactionState } from "./transaction-state";
 
 export interface ClientParts {
@@ -359,6 +362,18 @@ export class ClientLoop extends ClientState implements Client {
       this.draws = new SeededRandom(this.seed);
     }
     return this.draws;
+  }
+
+  get isInTransaction(): boolean {
+    return this.placement !== this.server.placement;
+  }
+
+  reaches(key: ByteString): boolean {
+    return reaches(this, key);
+  }
+
+  mayRead(command: string, key: ByteString): boolean {
+    return mayReadKey(this.user, command, key);
   }
 
   get protocol(): 2 | 3 {

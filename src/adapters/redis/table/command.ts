@@ -41,6 +41,8 @@ export interface Evaluation<Context> {
   readonly short?: (context: Context) => void | NotReady | UseSteps;
   /** The command uses many keys, and usually the same ones as its last call. So their headers stay decoded (kv/batches/held-changes.ts). */
   readonly holdsHeaders?: boolean;
+  /** The command may call `reaches`, so it never runs beside other commands of its client. */
+  readonly usesUnnamedKeys?: boolean;
   /** Whether a write command changes nothing with these arguments. Then it can be a long read, whose reply is sent in parts. */
   readonly onlyReads?: (args: Arguments) => boolean;
   /**
@@ -269,6 +271,7 @@ const BLANK_FUNCTION = blank<EvaluatedFunction<never>>([
   "run",
   "short",
   "holdsHeaders",
+  "usesUnnamedKeys",
   "onlyReads",
   "preparesWrite",
   "sharesGroup",
@@ -297,6 +300,7 @@ export class Command<Context = never> {
   readonly hasOneKey: boolean;
   /** Its keys have no fixed positions. Some of these commands also use keys that they do not name. */
   readonly hasMovableKeys: boolean;
+  readonly mayUseUnnamedKeys: boolean;
   /** Reads the keys of all groups. */
   readonly readsAllKeys: boolean;
   /** Usually reads the headers of its keys. */
@@ -363,6 +367,8 @@ export class Command<Context = never> {
     this.isRead = flags.includes("readonly");
     this.touchesKeys = this.isRead || isWrite;
     this.hasMovableKeys = flags.includes("movablekeys");
+    this.mayUseUnnamedKeys =
+      this.hasMovableKeys || (spec.function.kind === "evaluated" && spec.function.usesUnnamedKeys === true);
     this.hasOneKey = this.touchesKeys && spec.function.kind === "evaluated" && namesOneKey(spec);
     this.readsAllKeys = spec.function.kind === "evaluated" && spec.function.runOverGroups !== undefined;
     this.readsKeys = this.touchesKeys && spec.function.kind === "evaluated" && !BLIND_WRITES.has(name);

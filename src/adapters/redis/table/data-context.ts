@@ -68,6 +68,15 @@ export interface DataClient {
   readonly evaluator: Pick<Evaluator, "leadershipTerm" | "views">;
   /** `isRunning`: the command is part of EXEC or of a script. */
   readonly transaction: { readonly isRunning: boolean };
+  /** The command runs in a transaction over several groups, whose evaluator has no snapshots and no other clients. */
+  readonly isInTransaction: boolean;
+  /**
+   * Call this before using a key that the command does not name. It may replace `session` and `reader`. After false, the command must reply with an error:
+   * it is taken back, and runs again as a transaction. The command's row needs `usesUnnamedKeys`.
+   */
+  reaches(key: ByteString): boolean;
+  /** Whether the user may read a key that this command has found by itself. */
+  mayRead(command: string, key: ByteString): boolean;
   /** Sends a whole reply to GET without copying it. Returns false if the reply has to go through the writer. */
   sendsDirectly(parts: readonly Buffer[]): boolean;
 }

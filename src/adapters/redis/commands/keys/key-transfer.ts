@@ -17,6 +17,7 @@ import type { DataContext, DataFunction } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { countLookup } from "../lookup";
 import { int32Of, isDatabase } from "../integer-arguments";
+import { definitionOf } from "../types/value-types";
 import { copyElements } from "./value-copy";
 import type { KeyPlace } from "./value-copy";
 
@@ -168,6 +169,12 @@ function transferOf(plan: Plan): DataFunction {
     const { from, source, to } = transfer;
     const header = yield* copyElements(context, from, source, to);
     yield* loaded(() => context.session.beforePut(to.database, to.key));
+    const isRename = !transfer.keepsSource && from.key !== to.key;
+    const renaming = isRename
+      ? definitionOf(source).beforeRename?.(context, { ...from, header: source }, to.key)
+      : undefined;
+    const error = renaming && (yield* renaming);
+    if (error !== undefined) return context.reply.error(error);
     publish(context, transfer, header);
   };
 }

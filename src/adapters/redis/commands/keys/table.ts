@@ -22,8 +22,14 @@ export const KEY_COMMANDS: readonly DataCommand[] = inGroup("generic", [
   evaluated("pttl", 2, Flags.fastRead, key(Access.read), withoutUse(ttl(TIME_UNITS.PX)), Tips.varying),
   evaluated("expiretime", 2, Flags.fastRead, key(Access.read), withoutUse(ttl(TIME_UNITS.EXAT))),
   evaluated("pexpiretime", 2, Flags.fastRead, key(Access.read), withoutUse(ttl(TIME_UNITS.PXAT))),
-  evaluated("rename", 3, Flags.write, twoKeys(Access.take, Access.overwrite), staging(rename)),
-  evaluated("renamenx", 3, Flags.fastWrite, twoKeys(Access.take, Access.create), staging(renamenx)),
+  evaluated("rename", 3, Flags.write, twoKeys(Access.take, Access.overwrite), {
+    ...staging(rename),
+    usesUnnamedKeys: true,
+  }),
+  evaluated("renamenx", 3, Flags.fastWrite, twoKeys(Access.take, Access.create), {
+    ...staging(renamenx),
+    usesUnnamedKeys: true,
+  }),
   evaluated("copy", -3, Flags.add, twoKeys(Access.read, Access.overwrite), {
     ...staging(copy),
     targetDatabase: copiedTo,

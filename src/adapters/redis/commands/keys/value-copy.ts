@@ -23,6 +23,7 @@ import { STEP_BYTES } from "../pace";
 import { readPinned } from "../pinned-read";
 import { elementsOf } from "../strings/string-values";
 import { ROW_PAGE, copyRows } from "../pages";
+import { definitionOf } from "../types/value-types";
 
 const CHUNK_NUMBER_BYTES = 4;
 
@@ -102,4 +103,5 @@ function* copyAllRows(
 ): Steps {
   yield* copyRows(writer, reader, prefix, target);
   if (hasFieldTimes(header)) yield* copyRows(writer, reader, companionOf(prefix), companionOf(target));
+  yield* definitionOf(header).indexCopy?.(writer, reader, prefix, target) ?? [];
 }

@@ -1,6 +1,6 @@
 // Describes one type to the commands that work on all types. Each type has one such object in its own folder.
 import type { ValueHeader } from "../../../../storage/index";
-import type { LiveHash, NotReady, Reader, Session, Steps } from "../../../../kv/index";
+import type { LiveHash, NotReady, Reader, RowWriter, Session, Steps } from "../../../../kv/index";
 import type { LiveSettings } from "../../../../database/index";
 import type { RdbInput, RdbOutput } from "../../../../rdb/index";
 import type { ByteString } from "../../../../base/index";
@@ -49,6 +49,10 @@ export interface TypeDefinition {
   eachElement?(reader: Reader, value: StoredValue, range: ElementIndexes, visit: PageVisitor): Steps;
   /** Moves a packed collection to rows if it often gets a new time to live. A hash has none, because EXPIRE between HKEYS and HVALS must not reorder it. */
   readonly convertToRows?: RowConverter;
+  /** Puts the rows of a copy that lie outside its incarnation. Its elements begin with `target` instead of `prefix`. */
+  indexCopy?(writer: Pick<RowWriter, "put">, reader: Reader, prefix: ByteString, target: ByteString): Steps;
+  /** Changes the other keys that know the value by its name. If it returns an error, it has written nothing. */
+  beforeRename?(context: DataContext, value: StoredValue, name: ByteString): Steps<string | undefined>;
   /** For feeds: the text of a value that lies wholly in the `rest` of its header. Without this member, entries have no value. */
   feedText?(rest: ByteString): ByteString;
 }

@@ -17,6 +17,7 @@ import { LIST_TYPE } from "../lists/list-type";
 import { SET_TYPE } from "../sets/set-type";
 import { SORTED_SET_TYPE } from "../sorted-sets/sorted-set-type";
 import { STREAM_TYPE } from "../streams/stream-type";
+import { TIME_SERIES_TYPE } from "../time-series/time-series-type";
 import type { ModuleTypeDefinition, TypeDefinition } from "./type-definition";
 
 /** These types have bytes of their own in RDB files, which src/rdb/ knows. The console has its own editors for them. */
@@ -45,6 +46,7 @@ const TYPES: TypeTable = {
   [ValueType.countMin]: ofModule(COUNT_MIN_TYPE),
   [ValueType.topK]: ofModule(TOP_K_TYPE),
   [ValueType.tDigest]: ofModule(T_DIGEST_TYPE),
+  [ValueType.timeSeries]: ofModule(TIME_SERIES_TYPE),
 };
 const BY_NUMBER: Readonly<Partial<Record<number, TypeDefinition>>> = TYPES;
 

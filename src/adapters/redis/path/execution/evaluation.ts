@@ -167,15 +167,10 @@ export class Evaluation {
     return ordersPipelines && !clusterMode;
   }
 
-  /** The client runs a command on the evaluator of a transaction, which has no snapshots and no other clients. */
-  private get isInTransaction(): boolean {
-    return this.client.placement !== this.client.server.placement;
-  }
-
   /** Whether other threads should read the command's keys, and those of the commands behind it (keys-ahead.ts). */
   private mayDefer(command: Command, evaluator: Evaluator): boolean {
     const { parser, server, spansGroups } = this.client;
-    if (this.loadedAhead-- > 0 || spansGroups || this.isInTransaction) return false;
+    if (this.loadedAhead-- > 0 || spansGroups || this.client.isInTransaction) return false;
     if (!command.readsKeys || !(command.isShort || command.isRead)) return false;
     if (parser.pendingBytes >= DEFERRED_PIPELINE_BYTES) return true;
     const { misses } = evaluator.overlay.cache;
@@ -183,7 +178,7 @@ export class Evaluation {
   }
 
   private goLong(command: Command, evaluator: Evaluator, sites: readonly Site[] | undefined): void {
-    const { client, execution, isInTransaction } = this;
+    const { client, execution } = this;
     const hasOtherGroups = evaluator.activeSession !== evaluator.session;
     const definition = command.spec.function;
     assert(definition.kind === "evaluated", "only an evaluated command is evaluated");
@@ -192,7 +187,7 @@ export class Evaluation {
     else if (hasOtherGroups) this.routes.transact(command);
     else if (client.caller.receipts?.isForOtherGroup(evaluator) === true)
       this.life.failed(command, ERR_NOT_PROPOSED);
-    else if (isInTransaction) execution.writeLong(command, evaluator, false);
+    else if (client.isInTransaction) execution.writeLong(command, evaluator, false);
     else if (command.isRead || definition.onlyReads?.(client.args) === true)
       execution.readLong(command, evaluator, false);
     else execution.writeLong(command, evaluator, isPrepared(definition, client.args));
@@ -200,7 +195,7 @@ export class Evaluation {
 
   private load(command: Command, evaluator: Evaluator, attempt: number): void {
     const obstacle = evaluator.activeSession.awaitedLock === undefined ? "loading" : "locked";
-    this.loadedAhead = missKeysAhead(this.client, this.isInTransaction);
+    this.loadedAhead = missKeysAhead(this.client);
     this.wait(obstacle, command, evaluator, attempt);
   }
 

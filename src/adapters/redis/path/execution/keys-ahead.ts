@@ -29,7 +29,7 @@ export function readsOneMember(command: Command): boolean {
 }
 
 /** Notes the keys of the following commands as missing, unless their rows are in memory. Returns the number of these commands. */
-export function missKeysAhead(client: Client, isTransaction: boolean): number {
+export function missKeysAhead(client: Client): number {
   const { parser, database, server, site } = client;
   const { session, overlay } = client.evaluator;
   if (parser.pendingBytes === 0) return 0;
@@ -49,7 +49,7 @@ export function missKeysAhead(client: Client, isTransaction: boolean): number {
       const start = args.start(at);
       const end = args.end(at);
       // The rows of a transaction come from the leaders of their groups.
-      if (isTransaction) session.isHeaderReady(physical, args.string(at));
+      if (client.isInTransaction) session.isHeaderReady(physical, args.string(at));
       else if (!deferHeader(overlay, session.rows.deferred, physical, args.buffer, start, end)) {
         if (args.count === 3 && args.length(2) <= MAX_NAME_BYTES && readsOneMember(command))
           deferMember(overlay, session.rows.deferred, physical, args.buffer, start, end, args.string(2));

@@ -24,9 +24,12 @@ const MAX_COMMANDS = 1000;
 /** Whether the client's current command may run beside those of the first run, or of a pipeline that has fanned out already. */
 export function mayFanOut(client: Client, command: Command, first: Run | undefined): boolean {
   const { server, site } = client;
-  // Scripts and SORT may use keys that they do not name. So they must not overtake any command.
-  const isIndependent = ({ hasMovableKeys, isRead }: Pick<Command, "hasMovableKeys" | "isRead">): boolean =>
-    !hasMovableKeys && (isRead || !server.settings.ordersPipelines);
+  // Scripts, SORT and the rules of time series may use keys that they do not name. So they must not overtake any command.
+  const isIndependent = ({
+    mayUseUnnamedKeys,
+    isRead,
+  }: Pick<Command, "mayUseUnnamedKeys" | "isRead">): boolean =>
+    !mayUseUnnamedKeys && (isRead || !server.settings.ordersPipelines);
   // MONITOR and clients that cache keys learn of each command where it runs.
   if (!server.monitors.isEmpty || client.tracking !== undefined) return false;
   if (client.spansGroups || site.leader === 0 || !hasOneSlot(command, client.args)) return false;

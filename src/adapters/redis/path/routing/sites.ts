@@ -2,7 +2,8 @@
 //
 // If the keys lie in several groups, the command runs in all of them at once (led-groups.ts), or in a transaction (spanning/). It always needs a
 // transaction if EXEC or a script reads all keys, as KEYS does. Alone, such a command needs no transaction (keyspace/group-reads.ts).
-import { slotOf } from "../../../../base/index";
+import { slotOf, slotOfString } from "../../../../base/index";
+import type { ByteString } from "../../../../base/index";
 import type { Placement, Site } from "../../../../kv/index";
 import type { TransactionKey } from "../../../../transactions/index";
 import type { Arguments } from "../../../../resp/index";
@@ -136,6 +137,19 @@ export function foreignKeys(client: Client, command: Command, args: Arguments): 
   }
   askForOtherGroups(client);
   return ERR_FOREIGN_KEY;
+}
+
+/** `DataClient.reaches` explains this. Only a transaction refuses writes to a read-only group. */
+export function reaches(client: Client, key: ByteString): boolean {
+  const { placement, server, transaction } = client;
+  if (server.placement.only !== undefined || placement !== server.placement) return true;
+  const site = placement.siteOf(slotOfString(key));
+  if (site === client.site) return true;
+  placement.arrivals?.addSpanning();
+  if (!client.needsOtherGroups && placement.readOnly?.has(site.group) !== true && include(client, [site]))
+    return true;
+  client.needsOtherGroups = server.coordinator !== undefined && !transaction.needsOwnNode;
+  return false;
 }
 
 /** The keys that the present command of a client names, or the commands that EXEC will run. */

@@ -1,4 +1,4 @@
-// What JSON documents, filters and sketches have in common with other keys, and their formats.
+// What JSON documents, filters, sketches and time series have in common with other keys, and their formats.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Level } from "../../../../../../src/base/index";
@@ -60,9 +60,17 @@ const TYPES = [
     change: "TDIGEST.ADD k 4",
     read: "TDIGEST.QUANTILE k 0.5",
   },
+  {
+    name: "TSDB-TYPE",
+    category: "timeseries",
+    create: "TS.CREATE k LABELS room hall",
+    change: "TS.INCRBY k 2 TIMESTAMP 5",
+    read: "TS.RANGE k - + AGGREGATION twa,max 10",
+    level: Level.timeSeries,
+  },
 ];
 
-describe.each(TYPES)("$name", ({ name, category, create, change, read }) => {
+describe.each(TYPES)("$name", ({ name, category, create, change, read, level = Level.documents }) => {
   test("is copied, renamed, moved and restored, and expires", () => {
     const node = new RedisNode();
     node.isInMemory = () => false;
@@ -127,12 +135,12 @@ describe.each(TYPES)("$name", ({ name, category, create, change, read }) => {
   test("is not stored while older nodes may be in the cluster", () => {
     const source = new RedisNode().connect();
     ask(source, create);
-    const client = new RedisNode({ level: fixedLevel(Level.documents - 1) }).connect();
+    const client = new RedisNode({ level: fixedLevel(level - 1) }).connect();
     const replies = [
       ...ask(client, create),
       client.call("RESTORE", "k", 0, source.call("DUMP", "k") as string),
     ];
-    for (const reply of replies) expect(reply).toMatch(/level 5/);
+    for (const reply of replies) expect(reply).toContain(`level ${level}`);
     expect(client.call("DBSIZE")).toBe(0);
   });
 
