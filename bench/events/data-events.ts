@@ -28,6 +28,8 @@ export const compression: ClusterEvent = {
       await asking(scene.stage.entrance.port, (node) => node.ask("INCR", "flushes"));
       await flush(scene.stage);
     }
+    // The event ends with a reading of the metrics. That should not be the first one, whose code is cold.
+    await scene.stage.metric("basalt_storage_segment_inlined_bytes_total");
   },
   async run({ stage, begin }) {
     const usedMs = (): number => readThreads(stage.cluster.pids, "basalt-reclaim").totalMs;
