@@ -195,10 +195,16 @@ export class Database {
   /** Other nodes are about to connect. */
   offerServices(receiver: Receiver): void {
     receiver.offer(USERS_SERVICE, (_, answer) => {
-      if (this.isStopped || !this.options.evaluator.available) return answer(undefined);
-      this.refresh();
-      const { version, rows } = this.access.committedUsers;
-      answer({ version, users: [...rows], settings: this.sharedSettings.all });
+      const { evaluator } = this.options;
+      const confirmed = (isLeader: boolean): void => {
+        if (!isLeader || this.isStopped || !evaluator.available) return answer(undefined);
+        this.refresh();
+        const { version, rows } = this.access.committedUsers;
+        answer({ version, users: [...rows], settings: this.sharedSettings.all });
+      };
+      // A leader that has been replaced would not know the latest users.
+      if (evaluator.available && !evaluator.isCurrent) evaluator.confirm(confirmed);
+      else confirmed(true);
     });
     for (const protocol of this.protocols) protocol.offerServices?.(receiver);
   }

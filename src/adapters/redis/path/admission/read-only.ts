@@ -8,14 +8,14 @@ import type { Client } from "../client";
 
 /** The error for a command that would write; undefined if it may run. A script is not judged here, but each command that it calls. */
 export function readOnlyRefusal(client: Client, command: Command, args: Arguments): string | undefined {
-  if (!writesReadOnly(client, command, args)) return undefined;
-  return client.server.placement.readOnly?.isAll === true ? ERR_READ_ONLY_REPLICA : ERR_READ_ONLY_SHARD;
+  const { readOnly } = client.server.placement;
+  if (readOnly?.isAny !== true || !writesReadOnly(client, command, args)) return undefined;
+  return readOnly.isAll ? ERR_READ_ONLY_REPLICA : ERR_READ_ONLY_SHARD;
 }
 
 function writesReadOnly(client: Client, command: Command, args: Arguments): boolean {
   const { placement } = client.server;
-  const { readOnly } = placement;
-  if (readOnly?.isAny !== true) return false;
+  const readOnly = placement.readOnly!;
   if (command.spec.name === "exec")
     return client.transaction.queued.some((each) => writesReadOnly(client, each.command, each.args));
   if (readOnly.isAll) return changesData(command);

@@ -69,8 +69,8 @@ export function leaderRefusalOf(client: Client, command: Command, args: Argument
   if (client.transaction.isOpen && spec.subcommands !== undefined && args.count > 1) {
     return unknownSubcommand(spec.name, args.string(1));
   }
-  const { diskSpace, placement } = client.server;
-  const readOnly = placement.readOnly?.isAny === true ? readOnlyRefusal(client, command, args) : undefined;
+  const { diskSpace } = client.server;
+  const readOnly = readOnlyRefusal(client, command, args);
   if (readOnly !== undefined) return readOnly;
   if (!diskSpace.isRefusedSomewhere || !lacksSpace(client, command, args)) return undefined;
   return diskSpace.isShort ? ERR_DISK_IS_SHORT : ERR_DISKS_ARE_SHORT;

@@ -130,7 +130,7 @@ export function foreignKeys(client: Client, command: Command, args: Arguments): 
   if (only === site) return undefined;
   const sites = only === undefined ? sitesOf(client, command, args) : [only];
   if (sites !== undefined) {
-    if (only === undefined && sites.every((each) => each === site)) return undefined;
+    if (only === undefined && (sites[0] ?? site) === site && sites.length < 2) return undefined;
     placement.arrivals?.addSpanning();
     if (!client.needsOtherGroups && mayCrossGroups(server.settings) && include(client, sites))
       return undefined;
