@@ -25,7 +25,7 @@ async function withServer<T>(
 test("a directory of the first release opens whole, and keeps its level", async () => {
   const expected = await withServer(undefined, async (client) => {
     await writeSample(client);
-    expect(await client.send("INFO", "server")).toContain("basalt_level:8");
+    expect(await client.send("INFO", "server")).toContain("basalt_level:9");
     return readSample(client);
   });
   await withServer(join(REPOSITORY, "test", "vectors", "released-directory.tar.gz"), async (client) => {

@@ -13,7 +13,9 @@ const ADDED = inModule({ group: "toy", category: "toys", level: HIGHEST_LEVEL },
 const catalog = new CommandCatalog(new CommandTable(ALL_COMMANDS.concat(ADDED)).all);
 
 test("the categories of modules follow the order of the command table", () => {
-  expect(catalog.moduleCategories.join(" ")).toBe("json bloom cuckoo cms topk tdigest search toys");
+  expect(catalog.moduleCategories.join(" ")).toBe(
+    "json bloom cuckoo cms topk tdigest timeseries search toys",
+  );
   expect(catalog.inCategory("toys")?.map(({ name }) => name)).toEqual(["toy.get"]);
 });
 

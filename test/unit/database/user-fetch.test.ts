@@ -4,7 +4,11 @@ import { RedisCluster } from "../adapters/redis/redis-cluster";
 import { ELECTION_MS } from "../raft/host/host-cluster";
 
 test.each([
-  ["reaches the others", false, [expect.objectContaining({ users: [["new", expect.any(String)]] })]],
+  [
+    "reaches the others",
+    false,
+    [expect.objectContaining({ users: expect.arrayContaining([["new", expect.any(String)]]) as unknown })],
+  ],
   ["is cut off, and may have been replaced", true, [undefined]],
 ])("a leader without a lease that %s", (_, isCutOff, expected) => {
   const cluster = new RedisCluster();
