@@ -75,3 +75,9 @@ export function nodeName(id: string): string {
 export function joined(...parts: readonly (string | undefined)[]): string {
   return parts.filter(Boolean).join(" · ");
 }
+
+/** A date and a time, for a number that may be none. */
+export function moment(ms: number): string {
+  const date = new Date(ms);
+  return Number.isNaN(date.getTime()) ? whole(ms) : dateAndTime(date.toISOString());
+}

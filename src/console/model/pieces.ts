@@ -29,6 +29,9 @@ export type Pieces = (run: KeyCommand, wish: Wish) => Promise<Piece<ElementRow>>
 
 const WIDEST = 5000;
 
+/** The slow log leaves out a scan with this first option. The next MATCH replaces it. */
+export const OWN_SCAN = ["MATCH", "basalt-console"] as const;
+
 /** A text without the signs of a pattern may stand anywhere in a name. */
 export function patternOf(text: string): string | Binary {
   return unescaped(/[*?[\\]/.test(text.replace(ESCAPED_BYTE, "")) ? text : `*${text}*`);
@@ -62,6 +65,11 @@ export function rowsOf(elements: readonly unknown[], width: number, first = 0): 
   }));
 }
 
+/** A reply that has names and values in turn. */
+export function fieldsOf(reply: unknown): ReadonlyMap<unknown, unknown> {
+  return new Map(rowsOf(reply as unknown[], 2).map(({ cells }) => [cells[0], cells[1]]));
+}
+
 /** A search first runs `lookUp` for the exact name, which a scan may reach last. With a width of 1, it answers 1 or 0. */
 export function byScan(command: string, width: number, lookUp: string): Pieces {
   return async (run, { cursor, count, text }) => {
@@ -72,7 +80,7 @@ export function byScan(command: string, width: number, lookUp: string): Pieces {
       return { rows: exists ? rowsOf([name, value].slice(0, width), width) : [], next: "0" };
     }
     const words = [cursor ?? "0", patternOf(text), count];
-    const [next, found] = await run(`${command} $1 $2 MATCH $3 COUNT $4`, ...words);
+    const [next, found] = await run(`${command} $1 $2 ${OWN_SCAN.join(" ")} MATCH $3 COUNT $4`, ...words);
     const rows = rowsOf(found as unknown[], width).filter(
       ({ cells }) => text === "" || !isNamed(cells[0], text),
     );

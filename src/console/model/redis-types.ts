@@ -30,6 +30,7 @@ export type RedisTypes = Readonly<Record<string, RedisType>>;
 export const MOST_BYTES = 65_536;
 
 export const JSON_TYPE = "ReJSON-RL";
+export const SERIES_TYPE = "TSDB-TYPE";
 /** The types that the console can edit. The server describes the others. */
 export const REDIS_TYPES: RedisTypes = {
   string: {

@@ -9,6 +9,7 @@ import { ClientsCard } from "./activity/clients";
 import { HotKeysCard, LargestKeysCard } from "./activity/notable-keys";
 import { SlowCommandsCard } from "./activity/slow-commands";
 import { CommandLine } from "./data/command-line";
+import { Feeds } from "./data/feeds";
 import { OrderedKeys } from "./data/ordered-keys";
 import { RedisKeys } from "./data/redis-keys";
 import { Tables } from "./data/tables";
@@ -16,6 +17,7 @@ import { Tables } from "./data/tables";
 /** All of it runs with the user's own ACL rules. */
 export const DataPage = tabbedPage("Data", "Browse the whole cluster, whichever shard a key is in.", [
   { name: "redis", title: "Redis keys", Section: RedisKeys },
+  { name: "feeds", title: "Feeds", Section: Feeds },
   { name: "tables", title: "DynamoDB tables", Section: Tables },
   { name: "ordered", title: "Ordered keys", Section: OrderedKeys },
   { name: "command", title: "Command", Section: CommandLine },

@@ -1,8 +1,8 @@
-// A live chart over time. Its legend shows the latest values, or those under the pointer.
+// A chart over time. Its legend shows the latest values, or those under the pointer.
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import UPlot from "uplot";
-import { clockTime } from "../model/index";
+import { clockTime, moment } from "../model/index";
 import type { Tone } from "../model/index";
 
 export interface Series {
@@ -21,8 +21,8 @@ interface ChartProps {
   /** The first is the headline. */
   readonly series: readonly Series[];
   readonly format: (value: number) => string;
-  /** The axis reaches at least this far, so that an idle cluster has a calm chart. */
-  readonly leastTop: number;
+  /** The axis reaches at least this far, so that an idle cluster has a calm chart. Without it, the chart shows stored data: both axes fit them. */
+  readonly leastTop?: number;
   readonly isBytes?: boolean;
   readonly note?: string | undefined;
 }
@@ -31,6 +31,7 @@ const HEIGHT = 132;
 /** The first label of the time is centred on its tick, which may lie at the edge. */
 const LEFT_PADDING = 22;
 const LEAST_SECONDS = 30;
+const DAY_SECONDS = 86_400;
 const FONT = "11px Geist, system-ui, sans-serif";
 const POWERS_OF_TWO = Array.from({ length: 56 }, (_, power) => 2 ** power);
 
@@ -60,7 +61,13 @@ export function Chart(props: ChartProps): JSX.Element {
     <figure class="card chart" ref={figure} aria-label={title}>
       <figcaption>
         <h2>{title}</h2>
-        <span class="soft">{time === undefined ? props.note : clockTime(time * 1000, true)}</span>
+        <span class="soft">
+          {time === undefined
+            ? props.note
+            : props.leastTop === undefined
+              ? moment(time * 1000)
+              : clockTime(time * 1000, true)}
+        </span>
       </figcaption>
       <p class="readings">
         {series.map(({ name, tone, values, isRare }) => {
@@ -82,6 +89,16 @@ export function Chart(props: ChartProps): JSX.Element {
 function spanOf(first: number | null, last: number | null): [number, number] {
   const end = last ?? Date.now() / 1000;
   return [Math.min(first ?? end, end - LEAST_SECONDS), end];
+}
+
+/** A tick at midnight names its day. */
+function tickText(ms: number, stepSeconds: number): string {
+  const time = clockTime(ms, stepSeconds < 60);
+  if (stepSeconds < DAY_SECONDS && time !== "00:00") return time;
+  return new Date(ms).toLocaleDateString("en-GB", {
+    month: "short",
+    [stepSeconds < 28 * DAY_SECONDS ? "day" : "year"]: "numeric",
+  });
 }
 
 function widthOfLabels({ ctx }: UPlot, labels: readonly string[] | null): number {
@@ -123,17 +140,19 @@ function optionsOf(
     padding: [8, 0, 0, LEFT_PADDING],
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false }, points: { show: false }, sync: { key: "charts" } },
-    scales: {
-      x: { range: (_, first, last) => spanOf(first, last) },
-      y: { range: (_, __, most) => [0, Math.max(leastTop, (most ?? 0) * 1.15)] },
-    },
+    ...(leastTop !== undefined && {
+      scales: {
+        x: { range: (_, first, last) => spanOf(first, last) },
+        y: { range: (_, __, most) => [0, Math.max(leastTop, (most ?? 0) * 1.15)] },
+      },
+    }),
     axes: [
       {
         ...axis,
         size: 24,
         space: 68,
         grid: { show: false },
-        values: (_, ticks, __, ___, step) => ticks.map((tick) => clockTime(tick * 1000, step < 60)),
+        values: (_, ticks, __, ___, step) => ticks.map((tick) => tickText(tick * 1000, step)),
       },
       {
         ...axis,

@@ -1,4 +1,5 @@
 // The page Data in Chromium, with 200,000 keys and large values.
+import { gzipSync } from "node:zlib";
 import type { Browser } from "playwright-core";
 import { Client } from "../../../src/client/index";
 import { ProcessCluster } from "../../cluster/process-cluster";
@@ -21,6 +22,11 @@ async function open(key: string): Promise<void> {
 async function submit(label: string, text: string): Promise<void> {
   await tab.page.getByLabel(label).fill(text);
   await tab.page.keyboard.press("Enter");
+}
+
+async function slowLogOf(node: number): Promise<unknown> {
+  const redis = await cluster.connect(node);
+  return redis.send("SLOWLOG", "GET", "128").finally(() => redis.close());
 }
 
 const closed = () => tab.page.getByRole("dialog").waitFor({ state: "detached" });
@@ -56,7 +62,8 @@ test("the exact name comes first, with its type, and a rare text fills its page"
     .nth(49)
     .waitFor();
   await keys.last().getByText("String").waitFor();
-  expect(await keys.first().textContent()).toBe("user:1999String");
+  await keys.first().getByText("String").waitFor();
+  expect(await keys.first().textContent()).toMatch(/^user:1999String\d+ B$/);
   await tab.inspect("found-keys");
   await submit("Text or pattern of keys", "r:199999");
   await tab.button("user:199999").waitFor();
@@ -114,6 +121,78 @@ test.each([
   await tab.button("Add the key").click();
   await tab.sees("Expires", tab.card(`new ${type}`));
   expect([await rowsOf(`${command} "new ${type}"`), await rowsOf("GET user:7")]).toEqual([reply, ["x"]]);
+});
+
+test("keys form a tree, which a type filters, and the scans stay out of the slow log", async () => {
+  await rowsOf("CONFIG SET slowlog-log-slower-than 0");
+  await repeat(1, 3, "'xadd', 'orders:eu:' .. i, '*', 'item', 'tea', 'count', i");
+  await repeat(1, 1, "'xadd', 'orders:all', '*', 'item', 'tea'");
+  await rowsOf("EXPIRE orders:all 7200");
+  await submit("Text or pattern of keys", "");
+  await tab
+    .card("Keys")
+    .getByRole("button", { name: /^user: / })
+    .click();
+  await tab
+    .card("Keys")
+    .getByRole("button", { name: /^Show more of/ })
+    .click();
+  await tab.page.getByLabel("Kind of keys").selectOption({ label: "Stream" });
+  await tab.card("Keys").getByRole("button", { name: "orders: 4 keys" }).click();
+  await tab.card("Keys").getByRole("button", { name: "eu: 3 keys" }).click();
+  await tab.sees("expires in", tab.card("Keys"));
+  await tab.button("orders:eu:2").click();
+  await tab.card("orders:eu:2").locator("dt", { hasText: "count" }).waitFor();
+  await tab.inspect("key-tree");
+  const logged = JSON.stringify(await Promise.all([1, 2, 3].map(slowLogOf)));
+  expect([logged.includes("PTTL"), logged.includes("SCAN")]).toEqual([true, false]);
+  await rowsOf("CONFIG SET slowlog-log-slower-than 10000");
+  await tab.page.getByLabel("Kind of keys").selectOption({ label: "Any type" });
+});
+
+test("compressed JSON and places are readable", async () => {
+  const packed = gzipSync('{"id":12345678901234567890,"tags":["tea"]}');
+  await client.query("SET", ["packed", { base64: packed.toString("base64") }]);
+  await open("packed");
+  await tab.sees("gzip, JSON");
+  expect(await tab.page.locator("pre.value").textContent()).toContain('{\n  "id": 12345678901234567890,\n');
+  await tab.inspect("packed");
+  await tab.button("Show it as stored").click();
+  await tab.sees("\\x1f\\x8b");
+  await rowsOf("GEOADD cities 13.405 52.52 Berlin -70.65 -33.45 Santiago");
+  await open("cities");
+  await cell("33.45000° S, 70.65000° W");
+  await tab.inspect("places");
+});
+
+test("a time series has a chart, whose range can be chosen", async () => {
+  await rowsOf("TS.CREATE heat LABELS room hall");
+  await repeat(
+    0,
+    4319,
+    "'ts.add', 'heat', string.format('%d', 1760000000000 + i * 600000), math.floor(80 * math.sin(i / 23) + i / 40) / 10",
+  );
+  await open("heat");
+  await tab.sees("room=hall");
+  await tab.inspect("time-series");
+  await tab.page.getByLabel("Range").selectOption({ label: "A day" });
+  await tab.button("Earlier").click();
+  await cell(String(1_760_000_000_000 + (4319 - 144) * 600_000));
+  await tab.inspect("time-series-day");
+});
+
+test("a feed shows how far its consumers are behind", async () => {
+  await tab.follow("Feeds");
+  await tab.sees("No feeds yet");
+  await rowsOf("FEED CREATE mail MATCH mail:*");
+  await rowsOf("XGROUP CREATE basalt:feed:mail mailer 0");
+  await repeat(1, 7, "'set', 'mail:' .. i, i");
+  await cell("7");
+  await tab.inspect("feeds");
+  await rowsOf("XREADGROUP GROUP mailer worker STREAMS basalt:feed:mail >");
+  await cell("nothing");
+  await rowsOf("FEED DELETE mail");
+  await tab.follow("Redis keys");
 });
 
 test("collections are paged through and searched, and get a new element", async () => {

@@ -176,7 +176,7 @@ export class CommandAccounting {
   }
 
   private noteSlow(client: NamedClient, command: Command, args: Arguments, elapsedUs: number): void {
-    if (command.spec.flags.includes("skip_slowlog")) return;
+    if (command.spec.flags.includes("skip_slowlog") || isConsoleScan(command, args)) return;
     this.slowLog.add({
       atSeconds: Math.floor(this.clock.wallMs() / 1000),
       durationUs: Math.round(elapsedUs),
@@ -185,4 +185,10 @@ export class CommandAccounting {
       clientName: shortened(client.name),
     });
   }
+}
+
+/** The console marks its scans by a first MATCH, which the next one replaces. Unlike a mark on its client, that reaches any leader. */
+function isConsoleScan({ name }: Command, args: Arguments): boolean {
+  const at = name === "scan" ? 3 : 4;
+  return name.endsWith("scan") && args.count > at && args.is(at, "basalt-console");
 }

@@ -6,8 +6,6 @@ interface ChoicesProps<Item> {
   readonly items: readonly Item[];
   readonly chosen: Item | undefined;
   readonly choose: (item: Item) => void;
-  /** The kind of each item. */
-  readonly tags?: readonly (string | undefined)[] | undefined;
 }
 
 const DATABASES = 16;
@@ -23,37 +21,41 @@ export function DatabaseChoice({ change }: { change: (select: HTMLSelectElement)
 }
 
 /** The list is one stop for the Tab key, and the arrow keys move inside it. */
-export function Choices<Item>({ items, chosen, choose, tags }: ChoicesProps<Item>): JSX.Element {
+export function Choices<Item>({ items, chosen, choose }: ChoicesProps<Item>): JSX.Element {
   const current = items.indexOf(chosen as Item);
   return (
     <div class="choices" onKeyDown={moveFocus}>
       {items.map((item, at) => (
         <button
           class="mono"
-          aria-description={tags?.[at]}
           aria-current={at === current}
           tabindex={at === Math.max(0, current) ? 0 : -1}
           onClick={() => choose(item)}
         >
-          <span>{shown(item, 200) || <span class="soft">(empty name)</span>}</span>
-          {/* A text could look the same as its escaped bytes. */}
-          {isBinary(item) && (
-            <span class="tag" aria-hidden="true">
-              binary name
-            </span>
-          )}
-          {tags?.[at] !== undefined && (
-            <span class="tag" aria-hidden="true">
-              {tags[at]}
-            </span>
-          )}
+          <Name item={item} />
         </button>
       ))}
     </div>
   );
 }
 
-function moveFocus(event: KeyboardEvent): void {
+/** `tag` is the kind of the item. */
+export function Name({ item, tag }: { item: unknown; tag?: string | undefined }): JSX.Element {
+  // A text could look the same as its escaped bytes.
+  const tags = [isBinary(item) ? "binary name" : undefined, tag].filter((each) => each !== undefined);
+  return (
+    <>
+      <span>{shown(item, 200) || <span class="soft">(empty name)</span>}</span>
+      {tags.map((each) => (
+        <span class="tag" aria-hidden="true">
+          {each}
+        </span>
+      ))}
+    </>
+  );
+}
+
+export function moveFocus(event: KeyboardEvent): void {
   if (event.key !== "ArrowDown" && event.key !== "ArrowUp") return;
   event.preventDefault();
   const { nextElementSibling, previousElementSibling } = event.target as HTMLElement;

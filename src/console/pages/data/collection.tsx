@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { useLoaded } from "../../app/loading";
 import { useSession } from "../../app/session";
-import { fullPage, isEditable, rowsOf, shown } from "../../model/index";
+import { fieldsOf, fullPage, isEditable, placeOfScore, rowsOf, shown } from "../../model/index";
 import type { ChosenKey, ElementRow, RedisType } from "../../model/index";
 import { AskButton, Paged, Table, Trouble, useSearch, values } from "../../parts/index";
 import type { TableColumn } from "../../parts/index";
@@ -25,8 +25,42 @@ const GROUP_TITLES = {
   lag: "Not delivered",
 };
 
-export function columnsOf({ columns = [] }: RedisType): TableColumn<ElementRow>[] {
-  return columns.map((title, at) => values<ElementRow>(title, ({ cells }) => cells[at], 1000));
+const MOST_CHARACTERS = 1000;
+const MOST_FIELDS = 30;
+const FIELDS: TableColumn<ElementRow> = {
+  title: "Fields",
+  kind: "text",
+  cell({ cells }) {
+    const fields = rowsOf(cells[1] as unknown[], 2);
+    return (
+      <dl class="fields">
+        {fields.slice(0, MOST_FIELDS).flatMap(({ cells: [name, value] }) => [
+          <dt class="soft mono">{shown(name, 100)}</dt>,
+          <dd>
+            <code>{shown(value, MOST_CHARACTERS)}</code>
+          </dd>,
+        ])}
+        {fields.length > MOST_FIELDS && <dt class="soft">and {fields.length - MOST_FIELDS} more</dt>}
+      </dl>
+    );
+  },
+};
+/** No command tells places from other sorted sets. */
+const PLACES: TableColumn<ElementRow> = {
+  title: "As a place",
+  kind: "text",
+  cell: ({ cells }) => placeOfScore(cells[1]),
+};
+
+export function columnsOf(
+  { columns = [] }: RedisType,
+  rows: readonly ElementRow[],
+): TableColumn<ElementRow>[] {
+  const plain = columns.map((title, at) =>
+    title === FIELDS.title ? FIELDS : values<ElementRow>(title, ({ cells }) => cells[at], MOST_CHARACTERS),
+  );
+  const arePlaces = columns[1] === "Score" && rows.every(({ cells }) => placeOfScore(cells[1]) !== undefined);
+  return arePlaces ? [...plain, PLACES] : plain;
 }
 
 export function Collection({ chosen, type, changes }: CollectionProps): JSX.Element {
@@ -68,7 +102,7 @@ export function Collection({ chosen, type, changes }: CollectionProps): JSX.Elem
           <Table
             rows={rows}
             pageSize={rows.length}
-            columns={columnsOf(type)}
+            columns={columnsOf(type, rows)}
             {...(may.changeData && { actions })}
           />
         )}
@@ -82,12 +116,12 @@ export function StreamGroups({ chosen }: { chosen: ChosenKey }): JSX.Element {
   const { value: groups = [], error } = useLoaded(
     async ({ signal }) => {
       const rows = await commandsOn(client, chosen, signal)("XINFO GROUPS $1");
-      return rows.map((row) => new Map(rowsOf(row as unknown[], 2).map(({ cells }) => [cells[0], cells[1]])));
+      return rows.map(fieldsOf);
     },
     { version: changes },
   );
   const columns = Object.entries(GROUP_TITLES).map(([name, title]) =>
-    values<Map<unknown, unknown>>(title, (group) => group.get(name) ?? "unknown", 200),
+    values<ReadonlyMap<unknown, unknown>>(title, (group) => group.get(name) ?? "unknown", 200),
   );
   return (
     <>

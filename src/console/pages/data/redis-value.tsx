@@ -1,5 +1,6 @@
 // One Redis key: its expiry, and its value in the form of its type.
 import type { JSX } from "preact";
+import { useState } from "preact/hooks";
 import type { Client } from "../../../client/index";
 import { useLoaded } from "../../app/loading";
 import { useSession } from "../../app/session";
@@ -8,11 +9,13 @@ import {
   JSON_TYPE,
   MOST_BYTES,
   REDIS_TYPES,
+  SERIES_TYPE,
   addressOfKey,
   bytes,
   duration,
   isBinary,
   isEditable,
+  readable,
   redisType,
   rowsOf,
   shown,
@@ -24,6 +27,7 @@ import { AskButton, Card, Empty, Facts, Table } from "../../parts/index";
 import { Collection, StreamGroups, columnsOf } from "./collection";
 import { JsonDocument } from "./json-document";
 import { KeyChanges } from "./key-changes";
+import { TimeSeries } from "./time-series";
 
 type Value = NonNullable<Awaited<ReturnType<typeof readValue>>>;
 
@@ -38,7 +42,11 @@ async function readValue(client: Client, { key, database }: ChosenKey, signal: A
     type.size === undefined ? undefined : run<number>(type.size),
   ]);
   const { rows = [] } = type.read === undefined ? {} : await run(type.read);
-  return { name, type, shard, ttlMs: ttl.rows[0]!, size: sizes?.rows[0], elements: rows.flat() };
+  const size = sizes?.rows[0];
+  const isCut = name === "string" && size! > MOST_BYTES;
+  const text = type.columns ? undefined : isCut ? withoutCutCharacter(rows[0]) : rows[0];
+  const decoded = name === "string" ? await readable(text, MOST_BYTES) : undefined;
+  return { name, type, shard, ttlMs: ttl.rows[0]!, size, isCut, text, decoded, elements: rows.flat() };
 }
 
 export function RedisValue({ chosen }: { chosen: ChosenKey }): JSX.Element {
@@ -62,11 +70,11 @@ export function RedisValue({ chosen }: { chosen: ChosenKey }): JSX.Element {
 
 function Content({ chosen, value }: { chosen: ChosenKey; value: Value }): JSX.Element {
   const { client, may } = useSession();
-  const { name, type, shard, ttlMs, size, elements } = value;
+  const { name, type, shard, ttlMs, size, isCut, text, decoded, elements } = value;
+  const [showsStored, setShowsStored] = useState(false);
+  const forms = decoded?.forms ?? [];
   const { columns, pieces } = type;
   const changes = new KeyChanges(client, chosen, name);
-  const isCut = name === "string" && size! > MOST_BYTES;
-  const text = columns ? undefined : isCut ? withoutCutCharacter(elements[0]) : elements[0];
   return (
     <>
       <div class="card-body key-facts">
@@ -75,8 +83,8 @@ function Content({ chosen, value }: { chosen: ChosenKey; value: Value }): JSX.El
             [pieces ? "Elements" : "Size"]: size === undefined ? undefined : (pieces ? whole : bytes)(size),
             Expires: ttlMs < 0 ? "Never" : `In ${duration(ttlMs)}`,
             Shard: shard,
-            Encoding: isBinary(text) ? "Binary" : undefined,
-            Shown: isCut ? `Only ${bytes(MOST_BYTES)}` : undefined,
+            Encoding: forms.join(", ") || (isBinary(text) ? "Binary" : undefined),
+            Shown: isCut || decoded?.isCut === true ? `Only ${bytes(MOST_BYTES)}` : undefined,
           }}
         />
         {may.changeData && (
@@ -91,14 +99,22 @@ function Content({ chosen, value }: { chosen: ChosenKey; value: Value }): JSX.El
         )}
         {text !== undefined && (
           <pre class="value" tabindex={0}>
-            {shown(text, 4 * MOST_BYTES)}
+            {shown(showsStored ? text : (decoded?.value ?? text), 4 * MOST_BYTES)}
           </pre>
+        )}
+        {forms.length > 0 && (
+          <button type="button" class="button small" onClick={() => setShowsStored(!showsStored)}>
+            {showsStored ? "Show it decoded" : "Show it as stored"}
+          </button>
         )}
       </div>
       {name === "stream" && <StreamGroups chosen={chosen} />}
+      {name === SERIES_TYPE && <TimeSeries chosen={chosen} />}
       {name === JSON_TYPE && <JsonDocument chosen={chosen} changes={changes} />}
       {pieces && <Collection key={name} chosen={chosen} type={type} changes={changes} />}
-      {columns && !pieces && <Table rows={rowsOf(elements, columns.length)} columns={columnsOf(type)} />}
+      {columns && !pieces && name !== SERIES_TYPE && (
+        <Table rows={rowsOf(elements, columns.length)} columns={columnsOf(type, [])} />
+      )}
     </>
   );
 }
