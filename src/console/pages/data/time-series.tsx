@@ -62,7 +62,7 @@ export function TimeSeries({ chosen }: { chosen: ChosenKey }): JSX.Element {
   const { client, changes } = useSession();
   const [[spanMs, stepsBack], setRange] = useState([Infinity, 0]);
   const { value, error } = useLoaded(
-    ({ signal }) => readRange(commandsOn(client, chosen, signal), spanMs!, stepsBack!),
+    ({ signal }) => readRange(commandsOn(client, chosen, signal), spanMs, stepsBack),
     {
       version: `${changes} ${spanMs} ${stepsBack}`,
     },
@@ -76,7 +76,7 @@ export function TimeSeries({ chosen }: { chosen: ChosenKey }): JSX.Element {
       type="button"
       class="button small"
       aria-disabled={!isPossible}
-      onClick={() => isPossible && setRange([spanMs!, stepsBack! + by])}
+      onClick={() => isPossible && setRange([spanMs, stepsBack + by])}
     >
       {title}
     </button>
@@ -105,7 +105,7 @@ export function TimeSeries({ chosen }: { chosen: ChosenKey }): JSX.Element {
             ))}
           </select>
           {step("Earlier", 1, hasEarlier)}
-          {step("Later", -1, stepsBack! > 0)}
+          {step("Later", -1, stepsBack > 0)}
         </div>
       </div>
       {times.length > 0 && (
@@ -115,7 +115,7 @@ export function TimeSeries({ chosen }: { chosen: ChosenKey }): JSX.Element {
             note={`${duration(bucketMs)} for each point`}
             times={times}
             series={series}
-            format={DIGITS.format}
+            format={(sample) => DIGITS.format(sample)}
           />
         </div>
       )}
