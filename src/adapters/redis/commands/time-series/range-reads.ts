@@ -108,7 +108,8 @@ function samplesOf(
       times[kept] = times[at]!;
       values[kept++] = values[at]!;
     }
-    times.length = values.length = kept;
+    times.length = kept;
+    values.length = kept;
   }
   return isReversed ? { times: times.reverse(), values: values.reverse() } : samples;
 }

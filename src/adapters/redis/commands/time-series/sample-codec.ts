@@ -142,8 +142,10 @@ function readIntegers(input: ByteReader, count: number, scale: number): number[]
     const least = head >= NEGATIVE ? -input.varint() : input.varint();
     if (width > MAX_WIDTH) {
       input.failed ||= width !== VARINTS;
-      for (let index = from; index < to; index++)
-        numbers[index] = (integer += least + input.varint()) / scale;
+      for (let index = from; index < to; index++) {
+        integer += least + input.varint();
+        numbers[index] = integer / scale;
+      }
       continue;
     }
     let at = input.skip(((to - from) * width + 7) >> 3);
@@ -168,7 +170,10 @@ function putChangedBytes(values: readonly number[], start: number): number {
     while (from < to && double[from] === before[from]) from++;
     while (to > from && double[to - 1] === before[to - 1]) to--;
     output[at++] = (from << 4) | (to - from);
-    for (; from < to; from++) output[at++] = before[from] = double[from]!;
+    for (; from < to; from++) {
+      output[at++] = double[from]!;
+      before[from] = double[from]!;
+    }
   }
   return at;
 }

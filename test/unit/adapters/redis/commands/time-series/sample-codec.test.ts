@@ -5,6 +5,12 @@ import {
   readSamples,
 } from "../../../../../../src/adapters/redis/commands/time-series/sample-codec";
 
+function sums(count: number, start: number, step: () => number): number[] {
+  const totals = [];
+  for (let total = start + step(); totals.length < count; total += step()) totals.push(total);
+  return totals;
+}
+
 const ODD = [
   NaN,
   -0,
@@ -28,8 +34,7 @@ test("random columns come back exactly, in each form", () => {
     const count = random.pick([0, 1, 2, 33, 34, 100]);
     const [gap, spread, scale] = [2 ** random.below(46), 2 ** random.below(52), 10 ** random.below(12)];
     const below = (bound: number): number => Math.floor((random.below(2 ** 30) / 2 ** 30) * bound);
-    let time = random.pick([-1, 1.8e12]);
-    const times = Array.from({ length: count }, () => (time += 1 + below(gap)));
+    const times = sums(count, random.pick([-1, 1.8e12]), () => 1 + below(gap));
     if (count > 0 && random.chance(0.1)) times[count - 1] = Number.MAX_SAFE_INTEGER;
     const values = times.map(() =>
       random.chance(0.005) ? random.pick(ODD) : (below(spread) - below(spread)) / scale,
@@ -45,7 +50,6 @@ test("random columns come back exactly, in each form", () => {
 test("a counter that is read every ten seconds takes about a byte for a sample", () => {
   const random = new SeededRandom(1);
   const times = Array.from({ length: 1024 }, (_, at) => 1.8e12 + at * 10_000);
-  let total = 1e9;
-  const values = times.map(() => (total += random.below(100)));
+  const values = sums(times.length, 1e9, () => random.below(100));
   expect(encodeSamples({ times, values }, true).length / times.length).toBeLessThan(1.1);
 });
