@@ -28,6 +28,7 @@ interface ChartProps {
 }
 
 const HEIGHT = 132;
+const STORED_DATA_HEIGHT = 260;
 /** The first label of the time is centred on its tick, which may lie at the edge. */
 const LEFT_PADDING = 22;
 const LEAST_SECONDS = 30;
@@ -44,7 +45,8 @@ export function Chart(props: ChartProps): JSX.Element {
     const holder = figure.current!.querySelector<HTMLElement>(".plot")!;
     const chart = new UPlot(optionsOf(props, figure.current!, setPointed), [[]], holder);
     plot.current = chart;
-    const sizes = new ResizeObserver(() => chart.setSize({ width: holder.clientWidth, height: HEIGHT }));
+    const height = props.leastTop === undefined ? STORED_DATA_HEIGHT : HEIGHT;
+    const sizes = new ResizeObserver(() => chart.setSize({ width: holder.clientWidth, height }));
     const redraw = (): void => chart.redraw();
     sizes.observe(holder);
     addEventListener("themechange", redraw);

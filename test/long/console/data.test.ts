@@ -144,6 +144,8 @@ test("keys form a tree, which a type filters, and the scans stay out of the slow
   await tab.button("orders:eu:2").click();
   await tab.card("orders:eu:2").locator("dt", { hasText: "count" }).waitFor();
   await tab.inspect("key-tree");
+  const leftOf = async (name: string): Promise<number> => (await tab.button(name).boundingBox())!.x;
+  expect(await leftOf("orders:eu:2")).toBeGreaterThan(await leftOf("orders:all"));
   const logged = JSON.stringify(await Promise.all([1, 2, 3].map(slowLogOf)));
   expect([logged.includes("PTTL"), logged.includes("SCAN")]).toEqual([true, false]);
   await rowsOf("CONFIG SET slowlog-log-slower-than 10000");

@@ -52,7 +52,7 @@ export function KeyList({ keys, database, chosen, views, isTree = false }: KeyLi
       {rows.map((row, at) => {
         const button = {
           class: `mono ${row.kind}`,
-          style: { marginLeft: Math.min(row.depth, MOST_INDENTS) * INDENT_PIXELS },
+          style: { marginLeft: `${Math.min(row.depth, MOST_INDENTS) * INDENT_PIXELS}px` },
           "aria-current": at === current,
           tabindex: at === Math.max(0, current) ? 0 : -1,
           onClick: () => choose(row),
