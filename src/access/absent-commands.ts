@@ -25,12 +25,15 @@ const CURRENT = String.raw`hp?expire(?:at|time)?|hp?ttl|hpersist|hgetdel|hgetex|
 /** The same for `Level.deletingCommands` and `Level.feeds`. */
 const DELETING = String.raw`xackdel|xdelex|cf\.compact|ft\.drop|feed(?:\|[a-z]+)?`;
 
+/** The same for `Level.conditionalCommands`. */
+const CONDITIONAL = String.raw`delex|digest|increx|xnack|xcfgset|hotkeys(?:\|[a-z]+)?`;
+
 /** The commands of modules have a dot in their names. Nodes below `Level.documents` know none of them. */
 const OF_MODULES = String.raw`[a-z]+\.[\w|]+`;
 
 /** Commands of Basalt that Redis 7.0 does not have. */
 export const LATER_COMMANDS = new RegExp(
-  String.raw`^(?:client\|(?:setinfo|no-touch)|cluster\|myshardid|waitaof|sentinel.*|${CURRENT}|${OF_MODULES}|${DELETING})$`,
+  String.raw`^(?:client\|(?:setinfo|no-touch)|cluster\|myshardid|waitaof|sentinel.*|${CURRENT}|${OF_MODULES}|${DELETING}|${CONDITIONAL})$`,
 );
 
 /** The level from which all nodes know a command or category of a module, by its name in a rule: "topk.add" or "@topk". */
@@ -41,6 +44,7 @@ export function rulesOfLevel(rules: string, level: number, moduleLevels: ModuleL
   const unknown = [...moduleLevels]
     .filter(([, needed]) => level < needed)
     .map(([name]) => name.replace(/\W/g, "\\$&"));
+  if (level < Level.conditionalCommands) unknown.push(CONDITIONAL);
   if (level < Level.deletingCommands) unknown.push(DELETING);
   if (level < Level.documents) unknown.push(OF_MODULES);
   if (level < Level.currentCommands) unknown.push(CURRENT);

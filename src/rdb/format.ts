@@ -3,6 +3,8 @@
 
 /** The version that Basalt writes, so that Redis 7.0 can load it. */
 export const WRITTEN_VERSION = 10;
+/** Redis 8.8 writes it, and Basalt for a stream of the type `stream5`. */
+export const EXTENDED_STREAM_VERSION = 14;
 /** Redis 8.10 writes it. */
 export const COMPACT_HASH_VERSION = 15;
 /** Valkey counts its versions from here. It leaves those from 12 to 79 to Redis. */

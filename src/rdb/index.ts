@@ -4,6 +4,7 @@ export { RdbUnknownRecord, RdbUnknownValue } from "./errors";
 export {
   COMPACT_HASH_VERSION,
   RdbType,
+  EXTENDED_STREAM_VERSION,
   WRITTEN_VERSION,
   hasFieldExpiries,
   isCompactHash,
@@ -15,13 +16,21 @@ export { RdbInput } from "./rdb-input";
 export { RdbOutput } from "./rdb-output";
 export { elementPages } from "./element-pages";
 export type { ElementPage } from "./element-pages";
-export { NO_CONSUMER, StreamReader } from "./stream-reader";
+export {
+  HIGHEST_DELIVERIES,
+  NO_CONSUMER,
+  StreamReader,
+  shownDeliveries,
+  storedDeliveries,
+} from "./stream-reader";
+export type { ProducerFacts, ProducerId } from "./stream-reader";
 export {
   STREAM_PART_ENTRIES,
   partsOfStreamId,
   writeConsumerHead,
   writeDelivery,
   writeGroupHead,
+  writeProducerId,
   writeStreamPart,
   writeStreamState,
 } from "./stream-writer";
@@ -44,5 +53,5 @@ export type { Payload } from "./payload";
 export { HEAD_BYTES, RdbFileReader, dumpVersion } from "./file-reader";
 export type { KeyRecord, RdbRecord } from "./file-reader";
 export { fileEnd, fileHead, keyHead, readLibraries, sectionHead, writeLibrary } from "./file-parts";
-export { forRedis6, forValkey, hashOf, withoutFieldExpiries } from "./other-forms";
+export { forRedis6, forValkey, hashOf, withoutProducers, withoutFieldExpiries } from "./other-forms";
 export { FIELD_EXPIRY_VERSION, fieldExpiriesOf, withFieldExpiries, writeExpiringHash } from "./hash-writer";

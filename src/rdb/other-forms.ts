@@ -7,6 +7,8 @@ import { PAYLOAD_END_BYTES, payloadOf } from "./payload";
 import type { Payload } from "./payload";
 import { RdbInput } from "./rdb-input";
 import { RdbOutput } from "./rdb-output";
+import { StreamReader } from "./stream-reader";
+import { writeConsumerHead, writeDelivery, writeGroupHead } from "./stream-writer";
 import { skipDeliveries, skipLengths, skipStrings } from "./value-end";
 
 const REDIS_6_VERSION = 9;
@@ -38,6 +40,33 @@ function partsOfOlderStream(value: Buffer): Buffer[] {
     skipDeliveries(input, RdbType.stream2);
   }
   return [...parts, value.subarray(start)];
+}
+
+/** For a stream of the type `stream5`. It forgets the ids of its producers, and its released entries get a consumer with the empty name. */
+export function withoutProducers({ type, payload }: Payload): Payload {
+  const input = new RdbInput(payload, 1, payload.length - PAYLOAD_END_BYTES);
+  skipStrings(input, 2 * input.length());
+  skipLengths(input, 8);
+  const entries = payload.subarray(1, input.at);
+  const groups = [...new StreamReader(input, type).groups(Infinity)].filter((group) => group !== undefined);
+  const output = new RdbOutput(false);
+  output.length(groups.length);
+  for (const { name, lastId, entriesRead, consumers, pending } of groups) {
+    writeGroupHead(output, name, lastId, entriesRead);
+    output.length(pending.length);
+    const owned = consumers.map((): string[] => []);
+    for (const delivery of pending) {
+      writeDelivery(output, delivery);
+      owned[delivery.consumer]!.push(delivery.id);
+    }
+    output.length(consumers.length);
+    for (const [at, ids] of owned.entries()) {
+      writeConsumerHead(output, consumers[at]!);
+      output.length(ids.length);
+      for (const id of ids) output.raw(id);
+    }
+  }
+  return payloadOf([Buffer.of(RdbType.stream2), entries, output.take()], WRITTEN_VERSION);
 }
 
 /** For a hash with `hasFieldExpiries`. Valkey 9 has a form of its own, which element-pages.ts shows. */

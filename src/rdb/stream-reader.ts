@@ -14,7 +14,6 @@ import { damaged, tooLarge, tooLong } from "./errors";
 import { MAX_TEXT_BYTES, RdbType } from "./format";
 import { Listpack } from "./packed-forms";
 import type { ByteRange, RdbInput } from "./rdb-input";
-import { skipProducers } from "./value-end";
 
 const U64_BYTES = 8;
 const ID_BYTES = 2 * U64_BYTES;
@@ -31,8 +30,38 @@ const ITEM_BYTES = 300;
 /** Times are stored in 48 bits elsewhere. */
 const MAX_MS = 2 ** 48 - 1;
 
-/** In Basalt every pending entry has a consumer. This one gets those that XNACK has released, as XPENDING of Redis shows them. */
+/** Where every pending entry needs a consumer, this one gets those that XNACK has released, as XPENDING shows them. */
 export const NO_CONSUMER = "";
+
+/** Deliveries are counted in doubles. The counts from 2^52 up to this one stand for the highest integers of 64 bits. */
+export const HIGHEST_DELIVERIES = Number.MAX_SAFE_INTEGER;
+const EXACT_DELIVERIES = 2 ** 52;
+const DELIVERIES_GAP = 2n ** 63n - 1n - BigInt(HIGHEST_DELIVERIES);
+
+export function storedDeliveries(count: bigint): number {
+  if (count < EXACT_DELIVERIES) return Number(count);
+  return Math.min(HIGHEST_DELIVERIES, Math.max(EXACT_DELIVERIES, Number(count - DELIVERIES_GAP)));
+}
+
+export function shownDeliveries(count: number): number | bigint {
+  return count <= EXACT_DELIVERIES ? count : BigInt(Math.min(count, HIGHEST_DELIVERIES)) + DELIVERIES_GAP;
+}
+
+/** The limits and counters of XADD IDMP. */
+export interface ProducerFacts {
+  readonly durationSeconds: number;
+  /** For each producer. */
+  readonly maxIds: number;
+  readonly added: bigint;
+  readonly duplicates: bigint;
+}
+
+/** The id that a producer has given to the entry `id`. */
+export interface ProducerId {
+  readonly producer: ByteString;
+  readonly givenId: ByteString;
+  readonly id: ByteString;
+}
 
 export interface StreamEntry {
   /** 16 bytes: two big-endian u64. */
@@ -71,9 +100,13 @@ export interface StreamGroup {
   readonly consumers: readonly StreamConsumer[];
   /** In the order of their ids. */
   readonly pending: readonly StreamDelivery[];
+  /** The ids that XNACK has released, in that order. In `pending` they belong to `NO_CONSUMER`. */
+  readonly released: readonly ByteString[];
+  /** The number of consumers without the one that was added for them. */
+  readonly ownConsumers: number;
 }
 
-/** Call `entries`, `state` and `groups` in this order, and each to its end. */
+/** Call `entries`, `state`, `groups` and `producers` in this order, and each to its end. The last may be left out. */
 export class StreamReader {
   private readonly hasFacts: boolean;
   private readonly hasActivity: boolean;
@@ -136,13 +169,38 @@ export class StreamReader {
       this.reserve(count * ITEM_BYTES);
       const pending = yield* this.deliveries(count);
       const consumers = yield* this.consumers(pending);
-      if (this.hasReleased) yield* this.released(pending, consumers);
+      const ownConsumers = consumers.length;
+      const released = this.hasReleased ? yield* this.released(pending, consumers) : [];
       const deliveries = [...pending.values()];
       if (deliveries.some(({ consumer }) => consumer < 0)) throw damaged("a pending entry has no consumer");
       const entriesRead = read === UNKNOWN ? undefined : read;
-      yield { name, lastId, entriesRead, consumers, pending: deliveries };
+      yield { name, lastId, entriesRead, consumers, pending: deliveries, released, ownConsumers };
     }
-    if (this.hasProducers) skipProducers(input);
+  }
+
+  /** Yields after each step. Returns undefined for a stream before Redis 8.6. The ids share the memory of the groups. */
+  *producers(
+    maxNameBytes: number,
+  ): Generator<undefined, { facts: ProducerFacts; ids: ProducerId[] } | undefined, void> {
+    if (!this.hasProducers) return undefined;
+    const { input } = this;
+    const [durationSeconds, maxIds] = [input.length(), input.length()];
+    const ids = new Map<ByteString, ProducerId>();
+    for (let producers = input.length(); producers > 0; producers--) {
+      const producer = input.string();
+      if (this.endsStep(producer.length)) yield undefined;
+      for (let left = input.length(); left > 0; left--) {
+        const givenId = input.string();
+        if (Math.max(producer.length, givenId.length) > maxNameBytes)
+          throw tooLong("The id of a producer", maxNameBytes);
+        const key = `${producer.length}:${producer}${givenId}`;
+        this.reserve(ITEM_BYTES + 3 * key.length);
+        ids.set(key, { producer, givenId, id: this.id() });
+        if (this.endsStep(key.length)) yield undefined;
+      }
+    }
+    const facts = { durationSeconds, maxIds, added: input.length64(), duplicates: input.length64() };
+    return { facts, ids: [...ids.values()] };
   }
 
   private *deliveries(count: number): Generator<undefined, Map<ByteString, Mutable<StreamDelivery>>, void> {
@@ -154,7 +212,7 @@ export class StreamReader {
       if (id <= last) throw damaged("the pending entries of a group are not in order");
       last = id;
       const atMs = this.time();
-      const deliveries = Math.min(Number(input.length64()), Number.MAX_SAFE_INTEGER);
+      const deliveries = storedDeliveries(input.length64());
       pending.set(id, { id, consumer: -1, atMs, count: deliveries });
       if (this.endsStep(ID_BYTES)) yield undefined;
     }
@@ -184,12 +242,12 @@ export class StreamReader {
   private *released(
     pending: ReadonlyMap<ByteString, Mutable<StreamDelivery>>,
     consumers: StreamConsumer[],
-  ): Generator<undefined, void, void> {
+  ): Generator<undefined, ByteString[], void> {
     const count = this.input.length();
-    if (count === 0) return;
+    if (count === 0) return [];
     let consumer = consumers.findIndex(({ name }) => name === NO_CONSUMER);
     if (consumer < 0) consumer = consumers.push({ name: NO_CONSUMER, seenMs: 0, activeMs: 0 }) - 1;
-    yield* this.assign(pending, count, consumer);
+    return yield* this.assign(pending, count, consumer);
   }
 
   /** Reads `count` ids, and gives their entries to the consumer. */
@@ -197,14 +255,17 @@ export class StreamReader {
     pending: ReadonlyMap<ByteString, Mutable<StreamDelivery>>,
     count: number,
     consumer: number,
-  ): Generator<undefined, void, void> {
+  ): Generator<undefined, ByteString[], void> {
+    const ids: ByteString[] = [];
     for (let left = count; left > 0; left--) {
       const delivery = pending.get(this.rawId());
       if (delivery === undefined) throw damaged("a consumer has an entry that its group does not have");
       if (delivery.consumer >= 0) throw damaged("a pending entry has two consumers");
       delivery.consumer = consumer;
+      ids.push(delivery.id);
       if (this.endsStep(ID_BYTES)) yield undefined;
     }
+    return ids;
   }
 
   private reserve(bytes: number): void {

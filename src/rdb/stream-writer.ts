@@ -2,7 +2,8 @@
 import type { ByteString } from "../base/index";
 import { ListpackWriter } from "./listpack-writer";
 import type { RdbOutput } from "./rdb-output";
-import type { StreamConsumer, StreamDelivery, StreamEntry, StreamState } from "./stream-reader";
+import { shownDeliveries } from "./stream-reader";
+import type { ProducerId, StreamConsumer, StreamDelivery, StreamEntry, StreamState } from "./stream-reader";
 
 /** The number of entries in a listpack. Even with the longest possible ones, it is shorter than the longest string. */
 export const STREAM_PART_ENTRIES = 30;
@@ -68,7 +69,7 @@ export function writeDelivery(
 ): void {
   output.raw(id);
   output.int64(atMs);
-  output.length(count);
+  output.length(shownDeliveries(count));
 }
 
 /** A consumer. The ids of its entries follow, behind their number. */
@@ -78,6 +79,11 @@ export function writeConsumerHead(
 ): void {
   output.string(name);
   output.int64(seenMs);
+}
+
+export function writeProducerId(output: RdbOutput, { givenId, id }: ProducerId): void {
+  output.string(givenId);
+  writeId(output, id);
 }
 
 function writeId(output: RdbOutput, id: ByteString): void {

@@ -99,7 +99,7 @@ export function skipDeliveries(input: RdbInput, type: number): void {
 }
 
 /** What XADD IDMP remembers: two limits ‖ producers ‖ (name ‖ count ‖ (producer's id ‖ entry's id) …) … ‖ two counters. */
-export function skipProducers(input: RdbInput): void {
+function skipProducers(input: RdbInput): void {
   skipLengths(input, 2);
   for (let producers = input.length(); producers > 0; producers--) {
     input.skipString();

@@ -2,7 +2,15 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError } from "../base/index";
 import type { ByteString } from "../base/index";
-import { LzfDecoder, RdbInput, StreamReader, elementPages, kindOf, partsOfStreamId } from "../rdb/index";
+import {
+  LzfDecoder,
+  RdbInput,
+  StreamReader,
+  elementPages,
+  kindOf,
+  partsOfStreamId,
+  shownDeliveries,
+} from "../rdb/index";
 import type { ByteRange, ElementPage, KeyRecord, ValueKind } from "../rdb/index";
 import { ReplyError } from "../resp/index";
 import type { RedisAddress } from "./redis-address";
@@ -140,7 +148,7 @@ function* streamCommands(name: ByteString, reader: StreamReader): Generator<Word
     for (const consumer of group.consumers)
       yield ["XGROUP", "CREATECONSUMER", name, group.name, consumer.name];
     for (const { id, consumer, atMs, count } of group.pending) {
-      const delivery = ["TIME", atMs, "RETRYCOUNT", count, "FORCE", "JUSTID"];
+      const delivery = ["TIME", atMs, "RETRYCOUNT", String(shownDeliveries(count)), "FORCE", "JUSTID"];
       yield ["XCLAIM", name, group.name, group.consumers[consumer]!.name, 0, shown(id), ...delivery];
     }
   }

@@ -10,6 +10,7 @@ import { REDIS_7_0 } from "./dialect";
 import type { Dialect } from "./dialect";
 import { randomCommand } from "./random/random-commands";
 import { CURRENT_GENERATORS } from "./random/random-current";
+import { NEWEST_GENERATORS } from "./random/random-newest";
 import { isError, itemsOf, render } from "./typed-client";
 
 /** The command by which the times of each command's fields are compared. */
@@ -57,7 +58,7 @@ function isSameToday(words: readonly ByteString[], theirs: TypedReply, mine: Typ
 
 export const REDIS_8: Dialect = {
   ...REDIS_7_0,
-  command,
+  command: (make) => (make.random.chance(0.15) ? make.random.pick(NEWEST_GENERATORS)(make) : command(make)),
   malformed: [["GET"], ["HEXPIRE", "h:0", "1"], ["HTTL", "h:0", "FIELDS", "2", "f0"], ["NOSUCH"]],
   isSame: (words, theirs, mine) =>
     isSameToday(words, theirs, mine) ||

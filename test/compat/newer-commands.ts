@@ -19,6 +19,12 @@ const EXTENDED_COMMANDS: readonly string[] = [
   "client|kill",
   "xadd",
   "xtrim",
+  "xreadgroup",
+  "bitop",
+  "zunion",
+  "zunionstore",
+  "zinter",
+  "zinterstore",
 ];
 
 export function isNewer(name: string): boolean {

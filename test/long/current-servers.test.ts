@@ -2,6 +2,7 @@
 // BASALT_COMPAT_COMMANDS their number.
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { SeededRandom } from "../../src/base/index";
 import type { TypedReply } from "../../src/resp/index";
 import { TestedServer } from "../cluster/tested-server";
 import { CompatRun } from "../compat/compat-run";
@@ -11,7 +12,9 @@ import { errorIn } from "../compat/error-texts/error-client";
 import { POPULATION, wordsOf } from "../compat/error-texts/error-text";
 import { ADDED_COMMANDS } from "../compat/newer-commands";
 import { CURRENT_TAGS } from "../compat/random/random-current";
+import { NEWEST_TAGS } from "../compat/random/random-newest";
 import { ReferenceServer, freePort } from "../compat/reference-server";
+import { withoutTimes } from "../compat/stream-replies";
 import { TypedClient, fieldsOf, itemsOf, render } from "../compat/typed-client";
 import { REPOSITORY, temporaryDirectory } from "../integration/support/basalt-process";
 import { checker, run } from "./installation/programs";
@@ -59,7 +62,8 @@ test.each([
       mustTry: [],
     });
     await compared.run();
-    expect(CURRENT_TAGS.filter((tag) => compared.coverage.of(tag).succeeded === 0)).toEqual([]);
+    const tags = dialect === REDIS_8 ? [...CURRENT_TAGS, ...NEWEST_TAGS] : CURRENT_TAGS;
+    expect(tags.filter((tag) => compared.coverage.of(tag).succeeded === 0)).toEqual([]);
   },
   20 * MINUTES,
 );
@@ -87,10 +91,13 @@ test(
       "psync",
       "restore-asking",
     ]);
-    for (const name of ADDED_COMMANDS.filter((each) => /^(h|msetex|cluster\|slot)/.test(each))) {
+    for (const name of ADDED_COMMANDS.filter((each) =>
+      /^(h(?!otkeys$)|msetex|delex|digest|increx|xnack|xcfgset|cluster\|slot)/.test(each),
+    )) {
       const described = async (ask: typeof mine): Promise<string[]> => {
         const documents = fieldsOf([...fieldsOf(await ask(`COMMAND DOCS ${name}`)).values()][0]!);
-        const words = render(documents.get("arguments")!).match(/"token" \S+/g) ?? [];
+        const words =
+          render(documents.get("arguments") ?? documents.get("since")!).match(/"token" \S+/g) ?? [];
         return [render(await ask(`COMMAND INFO ${name}`)), render(documents.get("since")!), ...words];
       };
       expect(await described(mine)).toEqual(await described(redis));
@@ -110,6 +117,7 @@ test(
     const [found, expected]: [unknown[], unknown[]] = [[], []];
     for (const each of CURRENT_ERRORS) {
       if (OWN_ERRORS.includes(each) || typeof each.request !== "string") continue;
+      for (const line of each.before ?? []) await alone(line);
       found.push([
         each.request,
         errorIn(await (SLOT_ERRORS.includes(each) ? inCluster : alone)(each.request)),
@@ -190,6 +198,131 @@ test(
     }
     const counted = itemsOf(await mine("CLUSTER SLOT-STATS ORDERBY KEY-COUNT LIMIT 4"));
     expect(counted.map((slot) => fieldsOf(itemsOf(slot)[1]!).get("key-count")?.value)).toEqual([1, 1, 1, 0]);
+  },
+  10 * MINUTES,
+);
+
+/** The commands and options of Redis 8.8 that Basalt lacks, by the reason. An option follows its command after a space. */
+const LEFT_OUT: Readonly<Record<string, RegExp>> = {
+  "Basalt has no arrays and no vector sets": /^(ar|v)[a-z]+$/,
+  "Basalt changes its cluster and moves slots by itself":
+    /^(migrate|restore-asking|psync|trimslots|cluster\|((add|del)slots(range)?|bumpepoch|failover|flushslots|forget|meet|migration|replicate|reset|set-config-epoch|setslot|syncslots))$/,
+  "modules depend on Redis's internals": /^module\|(load|loadex|unload)$/,
+  "only Redis's own log uses it": /^xidmprecord$/,
+};
+
+test(
+  "every command and option of Redis 8.8 exists, or is left out for a reason",
+  async () => {
+    const [mine, redis] = [await connect(await basalt()), await connect(await reference("redis-8"))];
+    const namesOf = async (ask: typeof mine): Promise<string[]> =>
+      itemsOf(await ask("COMMAND LIST")).map(({ value }) => String(value).toLowerCase());
+    const tokensOf = async (ask: typeof mine, name: string): Promise<string[]> => {
+      const described = fieldsOf([...fieldsOf(await ask(`COMMAND DOCS ${name}`)).values()][0]!).get(
+        "arguments",
+      );
+      return [...(described ? render(described) : "").matchAll(/"token" \$"([^"]+)"/g)].map(([, word]) =>
+        word!.toUpperCase(),
+      );
+    };
+    const own = await namesOf(mine);
+    const missing: string[] = [];
+    for (const name of await namesOf(redis)) {
+      if (!own.includes(name)) missing.push(name);
+      else {
+        const known = await tokensOf(mine, name);
+        for (const token of await tokensOf(redis, name))
+          if (!known.includes(token)) missing.push(`${name} ${token}`);
+      }
+    }
+    expect(await tokensOf(redis, "set")).toContain("IFDEQ");
+    expect(missing.filter((each) => !Object.values(LEFT_OUT).some((names) => names.test(each)))).toEqual([]);
+    expect(Object.values(LEFT_OUT).filter((names) => !missing.some((each) => names.test(each)))).toEqual([]);
+    for (const name of missing.filter((each) => /^(ar|v)/.test(each)))
+      expect(errorIn(await mine(name))).toContain("is not supported");
+  },
+  10 * MINUTES,
+);
+
+async function both(): Promise<TypedClient[]> {
+  const clients = [
+    await TypedClient.connect((await basalt()).port),
+    await TypedClient.connect((await reference("redis-8")).port),
+  ];
+  stops.push(...clients.map((client) => () => client.close()));
+  return clients;
+}
+
+test(
+  "strings of every length have the digests and the bit operations of Redis",
+  async () => {
+    const random = new SeededRandom(1);
+    const bytes = Buffer.from(Array.from({ length: 3_200_000 }, () => random.below(256))).toString("latin1");
+    const lengths = [...Array(2200).keys(), 65_536, 65_537, 1 << 20, (1 << 20) + 1, 3_000_001];
+    const commands = [
+      ...lengths.flatMap((length) => [
+        ["SET", "k", bytes.slice(length % 99, (length % 99) + length)],
+        ["DIGEST", "k"],
+      ]),
+      ["SET", "a", bytes.slice(7, 1_500_000)],
+      ["SETRANGE", "gap", "2500000", "end"],
+      ["DIGEST", "gap"],
+      ...["DIFF", "DIFF1", "ANDOR", "ONE"].flatMap((word) => [
+        ["BITOP", word, "r", "a", "k", "none", "gap", "a"],
+        ["DIGEST", "r"],
+        ["BITOP", word, "r", "k", "a"],
+        ["DIGEST", "r"],
+      ]),
+    ];
+    const [mine, theirs] = await Promise.all((await both()).map((client) => client.pipeline(commands)));
+    expect(mine!.map(render)).toEqual(theirs!.map(render));
+  },
+  10 * MINUTES,
+);
+
+test(
+  "released entries and the ids of producers behave as in Redis, also in payloads that the servers exchange",
+  async () => {
+    const clients = await both();
+    const random = new SeededRandom(Number(process.env["BASALT_TEST_SEED"] ?? 8));
+    const id = (): number => random.between(1, 150);
+    const consumer = (): string => random.pick(["a", "b"]);
+    const forms = [
+      () =>
+        `XNACK x g ${random.pick(["SILENT", "FAIL", "FATAL"])} IDS 3 ${id()} ${id()} ${id()} ${random.pick(["", "FORCE", "RETRYCOUNT 7"])}`,
+      // Only released entries are idle for so long.
+      () => `XREADGROUP GROUP g ${consumer()} COUNT 2 CLAIM 99999999 STREAMS x >`,
+      () => `XCLAIM x g ${consumer()} 99999999 ${id()} ${id()}`,
+      () => `XAUTOCLAIM x g ${consumer()} 99999999 ${id()} COUNT 1 JUSTID`,
+      () =>
+        random.pick([
+          `XACK x g ${id()}`,
+          "XPENDING x g",
+          `XPENDING x g ${id()} + 20`,
+          `XPENDING x g - + 9 ${consumer()}`,
+        ]),
+      () => `XADD y IDMP p${random.below(9)} ${random.below(40)} * f v`,
+      () => (random.chance(0.01) ? `XCFGSET y IDMP-MAXSIZE ${random.pick([3, 30])}` : "XLEN y"),
+    ];
+    const compare = async (line: string): Promise<void> => {
+      const [mine, theirs] = await Promise.all(clients.map((client) => client.call(...wordsOf(line.trim()))));
+      expect([line, withoutTimes(mine!)]).toEqual([line, withoutTimes(theirs!)]);
+    };
+    for (let at = 1; at <= 140; at++) await compare(`XADD x ${at} f v`);
+    for (const line of ["XGROUP CREATE x g 0", "XNACK x g FAIL IDS 1 9 FORCE", "XADD y IDMP p i * f v"])
+      await compare(line);
+    for (let round = 0; round < 6; round++) {
+      for (let step = 0; step < 500; step++) await compare(random.pick(forms)());
+      for (const key of ["x", "y"]) {
+        const payloads = await Promise.all(clients.map((client) => client.call("DUMP", key)));
+        for (const [at, client] of clients.entries())
+          expect(
+            render(await client.call("RESTORE", key, "0", String(payloads[1 - at]!.value), "REPLACE")),
+          ).toContain("OK");
+      }
+      await compare("XINFO STREAM y");
+      await compare("XPENDING x g - + 200");
+    }
   },
   10 * MINUTES,
 );

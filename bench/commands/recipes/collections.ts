@@ -147,6 +147,10 @@ const STREAMS: Recipes = {
     xreadgroup: serial(`${ADD_TASK}; XREADGROUP GROUP workers one NOACK STREAMS {key} >`),
     xack: serial(`${ADD_TASK}; ${READ_TASK}; XACK {key} workers {rising}-1`),
     xackdel: serial(`${ADD_TASK}; ${READ_TASK}; XACKDEL {key} workers IDS 1 {rising}-1`),
+    xnack: serial(
+      `${ADD_TASK}; ${READ_TASK}; XNACK {key} workers FAIL IDS 1 {rising}-1; XACK {key} workers {rising}-1`,
+    ),
+    xcfgset: "XCFGSET {key} IDMP-MAXSIZE 50",
     xdel: serial(`${ADD_TASK}; XDEL {key} {rising}-1`),
     xdelex: serial(`${ADD_TASK}; XDELEX {key} DELREF IDS 1 {rising}-1`),
     xsetid: serial("XSETID {key} {rising}-1"),

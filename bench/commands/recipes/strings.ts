@@ -14,6 +14,8 @@ export const STRINGS: Recipes = {
     psetex: "PSETEX {key} 90000000 {value}",
     getex: "GETEX {key} EX {rising}",
     getdel: "SET {new} {value}; GETDEL {new}",
+    delex: "SET {new} {value}; DELEX {new} IFEQ {value}",
+    digest: "DIGEST {key}",
     mget: "MGET {key} {other} {key} {other}",
     mset: "MSET {key} {value} {other} {value}",
     msetnx: "MSETNX {new} {value} {new}:b {value}; DEL {new} {new}:b",
@@ -46,6 +48,7 @@ export const STRINGS: Recipes = {
   counter: {
     ...alike("incr decr", "NAME {key}"),
     ...alike("incrby decrby", "NAME {key} 7"),
+    increx: "INCREX {key} BYINT 7 EX 90000 ENX",
     incrbyfloat: "INCRBYFLOAT {key}:float 0.25",
     watch: "WATCH {key}; UNWATCH",
   },

@@ -45,7 +45,17 @@ export const ERR_DENIED =
 /** The error for an unknown command repeats this many bytes of its arguments. */
 const ECHO_MAX_BYTES = 128;
 
+/** The commands of the types of Redis 8 that Basalt lacks. */
+const ABSENT_TYPES = Object.entries({
+  arrays:
+    /^ar(count|del|delrange|get|getrange|grep|info|insert|lastitems|len|mget|mset|next|op|ring|scan|seek|set)$/i,
+  "vector sets": /^v(add|card|dim|emb|getattr|info|ismember|links|randmember|range|rem|setattr|sim)$/i,
+});
+
 export function unknownCommand(args: Arguments): string {
+  const absent = ABSENT_TYPES.find(([, names]) => names.test(beginningOf(args, 0)));
+  if (absent !== undefined)
+    return `ERR ${args.string(0).toUpperCase()} is not supported: Basalt has no ${absent[0]}`;
   let words = "";
   for (let i = 1; i < args.count && words.length < ECHO_MAX_BYTES; i++) {
     words += `'${shown(beginningOf(args, i), ECHO_MAX_BYTES - words.length)}' `;

@@ -310,6 +310,10 @@ export function unknownClaimOption(option: ByteString): string {
   return `ERR Unrecognized XCLAIM option '${shown(option, Infinity)}'`;
 }
 
+export function unknownReleaseOption(option: ByteString): string {
+  return `ERR Unrecognized XNACK option '${shown(option, Infinity)}'`;
+}
+
 export function overlapsExistingPrefix(prefix: ByteString, known: ByteString): string {
   return `ERR Prefix '${shown(prefix, Infinity)}' overlaps with an existing prefix '${shown(known, Infinity)}'. Prefixes for a single client must not overlap.`;
 }

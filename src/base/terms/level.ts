@@ -93,6 +93,10 @@ export const Level = {
   stringPatches: 8,
   /** Time series, the index of their labels, and users whose rules name their commands. */
   timeSeries: 9,
+  /** Users whose rules name DELEX, DIGEST, INCREX, XNACK, XCFGSET or HOTKEYS. */
+  conditionalCommands: 9,
+  /** Streams that remember the ids of their producers, or have entries that XNACK has released. */
+  extendedStreams: 9,
 } as const;
 
 /** The highest level that this release can run. */

@@ -68,7 +68,7 @@ for at = 5, #ARGV do
   if (pending or ARGV[4] == 'FORCE') and #redis.call('XRANGE', key, id, id) > 0 then
     local count = pending and pending[4] or 0
     if rule == 'SILENT' then count = math.max(0, count - 1) end
-    count = tonumber(rule) and rule or string.format('%.0f', count)
+    count = tonumber(rule) and rule or count > 2^62 and '9223372036854775807' or string.format('%.0f', count)
     redis.call('XCLAIM', key, group, ARGV[2], 0, id, 'TIME', 0, 'RETRYCOUNT', count, 'FORCE', 'JUSTID')
   end
 end`;
@@ -111,7 +111,7 @@ export function streamCommands(
 function countRule(options: Command): string {
   const at = options.indexOf("RETRYCOUNT");
   if (at < 0 && !options.includes("FATAL")) return options.includes("SILENT") ? "SILENT" : "FAIL";
-  return String(Math.min(at < 0 ? Infinity : Number(options[at + 1]), Number.MAX_SAFE_INTEGER));
+  return at < 0 ? "9223372036854775807" : (options[at + 1] ?? "");
 }
 
 function idsIn(words: Command, from: number): { readonly options: Command; readonly ids: Command } {

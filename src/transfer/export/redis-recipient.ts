@@ -3,6 +3,7 @@
 import { MODULE_TYPES, moduleTypeNamed } from "../../adapters/redis/index";
 import { BasaltError } from "../../base/index";
 import {
+  EXTENDED_STREAM_VERSION,
   FIELD_EXPIRY_VERSION,
   RdbOutput,
   RdbType,
@@ -13,6 +14,7 @@ import {
   moduleNameAt,
   payloadOf,
   withoutFieldExpiries,
+  withoutProducers,
   writeExpiringHash,
 } from "../../rdb/index";
 import type { KeyRecord, Payload } from "../../rdb/index";
@@ -34,6 +36,8 @@ export interface Abilities {
   readonly isOlder: boolean;
   /** The form in which it reads a hash whose fields expire. */
   readonly fieldExpiries: "redis" | "valkey" | "none";
+  /** It reads streams with the ids of producers, and with released entries. */
+  readonly hasExtendedStreams?: boolean;
   /** The types of modules that it reads, by their names in serialized values. */
   readonly moduleTypes: readonly string[];
   readonly maxArgumentBytes: number;
@@ -57,7 +61,14 @@ export async function abilitiesOf(connection: RedisConnection): Promise<Abilitie
   }
   const fieldExpiries = (await reads(hash)) ? "redis" : (await reads(forValkey(hash))) ? "valkey" : "none";
   const moduleTypes = await moduleTypesOf(connection);
-  return { isOlder, fieldExpiries, moduleTypes, maxArgumentBytes: await maxArgumentBytesOf(connection) };
+  const hasExtendedStreams = await reads(sampleStream());
+  return {
+    isOlder,
+    hasExtendedStreams,
+    fieldExpiries,
+    moduleTypes,
+    maxArgumentBytes: await maxArgumentBytesOf(connection),
+  };
 }
 
 /** An old Redis exits at the value of an unknown module, so no value is tried. */
@@ -76,6 +87,14 @@ function sampleHash(): Payload {
   output.byte(RdbType.hashWithExpiries);
   writeExpiringHash(output, 1, SAMPLE_FIELD_MS)("field", "value", SAMPLE_FIELD_MS);
   return payloadOf([output.take()], FIELD_EXPIRY_VERSION);
+}
+
+/** No entries, ids or groups; limits of 1; no producers. */
+function sampleStream(): Payload {
+  return payloadOf(
+    [Buffer.of(RdbType.stream5), Buffer.alloc(10), Buffer.of(1, 1, 0, 0, 0)],
+    EXTENDED_STREAM_VERSION,
+  );
 }
 
 /** If the server hides its settings, Redis's defaults count. */
@@ -104,7 +123,11 @@ export function recipientWith(abilities: Abilities): Recipient {
   };
 }
 
-function formFor({ fieldExpiries, moduleTypes }: Abilities, value: Payload): Payload | string {
+function formFor(
+  { fieldExpiries, hasExtendedStreams, moduleTypes }: Abilities,
+  value: Payload,
+): Payload | string {
+  if (value.type === RdbType.stream5 && hasExtendedStreams !== true) return withoutProducers(value);
   if (value.type === RdbType.module) {
     const name = moduleNameAt(value.payload);
     if (moduleTypes.includes(name)) return value;

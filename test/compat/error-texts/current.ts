@@ -133,6 +133,74 @@ const OTHERS: readonly ErrorText[] = [
   ),
 ];
 
+const NEWEST: readonly ErrorText[] = [
+  ...each("ERR Key should be of string type if conditions are specified", "DELEX h IFEQ v"),
+  ...each("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE", "DELEX s FOO v"),
+  ...each("ERR must be exactly 16 hexadecimal characters", "DELEX s IFDEQ 1", "SET s v IFDNE 1"),
+  ...each("ERR wrong number of arguments for 'delex' command", "DELEX s IFEQ"),
+  ...each(
+    "ERR syntax error",
+    "SET s v IFEQ a IFNE b",
+    "INCREX n BYINT 1 BYFLOAT 1",
+    "INCREX n PERSIST ENX",
+    "INCREX n EX",
+    "XCFGSET x IDMP-MAXSIZE",
+    "HOTKEYS START METRICS 1 CPU FOO",
+  ),
+  ...each("ERR Increment is not an integer or out of range", "INCREX n BYINT 1.5"),
+  ...each("ERR LBOUND is not a valid float", "INCREX n BYFLOAT 1 LBOUND x"),
+  ...each(
+    "ERR value is not an integer or out of range",
+    "INCREX f",
+    "XCFGSET x IDMP-MAXSIZE x",
+    "XNACK x g FAIL IDS 1 1 RETRYCOUNT x",
+  ),
+  ...each("ERR BYFLOAT increment cannot be Infinity", "INCREX n BYFLOAT inf"),
+  ...each("ERR LBOUND can't be greater than UBOUND", "INCREX n LBOUND 2 UBOUND 1"),
+  ...each("ERR ENX flag requires an expiration", "INCREX n ENX"),
+  ...each("ERR applied increment would overflow", "INCREX max UBOUND -9 SATURATE"),
+  ...each("ERR BITOP DIFF1 must be called with at least two source keys.", "BITOP DIFF1 d s"),
+  ...each("ERR mode must be SILENT, FAIL, or FATAL", "XNACK x g FOO IDS 1 1"),
+  ...each("ERR numids must be a positive integer", "XNACK x g FAIL IDS 0 1"),
+  ...each("ERR number of IDs doesn't match numids", "XNACK x g FAIL IDS 2 1"),
+  ...each("ERR Invalid RETRYCOUNT value, must be >= 0", "XNACK x g FAIL IDS 1 1 RETRYCOUNT -1"),
+  ...each("ERR Unrecognized XNACK option '2'", "XNACK x g FAIL IDS 1 1 2"),
+  ...each("ERR syntax error, expected IDS keyword", "XNACK x g FAIL FORCE FORCE FORCE"),
+  ...each("ERR min-idle-time is not an integer or out of range", "XREADGROUP GROUP g c CLAIM x STREAMS x >"),
+  ...each("ERR min-idle-time must be a positive integer", "XREADGROUP GROUP g c CLAIM -1 STREAMS x >"),
+  ...each(
+    "ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs",
+    "XADD x IDMP p i 9-* f v",
+  ),
+  ...each("ERR syntax error, IDMP/IDMPAUTO specified multiple times", "XADD x IDMP p i IDMPAUTO p * f v"),
+  ...each("ERR syntax error, IDMP requires a non-empty idempotent ID", 'XADD x IDMP p "" * f v'),
+  ...each("ERR syntax error, IDMPAUTO requires a non-empty producer ID", 'XADD x IDMPAUTO "" * f v'),
+  ...each("ERR At least one parameter must be specified", "XCFGSET x"),
+  ...each("ERR IDMP-MAXSIZE specified multiple times", "XCFGSET x IDMP-MAXSIZE 1 IDMP-MAXSIZE 1"),
+  ...each("ERR IDMP-DURATION must be between 1 and 86400 seconds", "XCFGSET x IDMP-DURATION 0"),
+  ...each("ERR METRICS parameter is required", "HOTKEYS START"),
+  ...each("ERR METRICS count must be > 0 and <= 2", "HOTKEYS START METRICS 0"),
+  ...each("ERR METRICS count does not match number of metric types provided", "HOTKEYS START METRICS 2 CPU"),
+  ...each("ERR METRICS no valid metrics passed. Supported: CPU|NET", "HOTKEYS START METRICS 1 FOO"),
+  ...each("ERR METRICS NET defined more than once!", "HOTKEYS START METRICS 2 NET NET"),
+  ...each("ERR COUNT must be between 1 and 64", "HOTKEYS START METRICS 1 CPU COUNT 65"),
+  ...each("ERR DURATION must be between 1 and 1000000", "HOTKEYS START METRICS 1 CPU DURATION 0"),
+  ...each("ERR SAMPLE ratio must be positive", "HOTKEYS START METRICS 1 CPU SAMPLE 0"),
+  ...each("ERR SLOTS parameter cannot be used in non-cluster mode", "HOTKEYS START METRICS 1 CPU SLOTS 1 1"),
+  { before: ["SET number inf"], request: "INCREX number BYFLOAT 1", text: "ERR value cannot be Infinity" },
+  {
+    before: ["SET number 1e4932"],
+    request: "INCREX number BYFLOAT 1 UBOUND -1e4932 SATURATE",
+    text: "ERR applied increment would be Infinity",
+  },
+  {
+    before: ["HOTKEYS START METRICS 1 NET"],
+    request: "HOTKEYS START METRICS 1 NET",
+    text: "ERR hotkey tracking session already in progress",
+  },
+  { request: "HOTKEYS RESET", text: "ERR hotkey tracking session in progress, stop tracking first" },
+];
+
 /** Redis gives these only in cluster mode. */
 export const SLOT_ERRORS: readonly ErrorText[] = [
   ...each(
@@ -159,6 +227,12 @@ export const SLOT_ERRORS: readonly ErrorText[] = [
 
 /** Redis has these commands. */
 export const OWN_ERRORS: readonly ErrorText[] = [
+  ...each("ERR ARSET is not supported: Basalt has no arrays", "ARSET a 0 v"),
+  ...each("ERR VCARD is not supported: Basalt has no vector sets", "vcard a"),
+  {
+    request: ["XADD", "x", "IDMPAUTO", "p".repeat(65_537), "*", "f", "v"],
+    text: "ERR a producer ID or an idempotent ID may have at most 64 KiB",
+  },
   ...each("ERR MODULE LOAD is not supported: Basalt cannot load the modules of Redis", "MODULE LOAD x.so"),
   ...each(
     "ERR CLUSTER SYNCSLOTS is not supported: Basalt moves slots between its shards by itself",
@@ -166,4 +240,10 @@ export const OWN_ERRORS: readonly ErrorText[] = [
   ),
 ];
 
-export const CURRENT_ERRORS: readonly ErrorText[] = [...FIELDS, ...OTHERS, ...SLOT_ERRORS, ...OWN_ERRORS];
+export const CURRENT_ERRORS: readonly ErrorText[] = [
+  ...FIELDS,
+  ...OTHERS,
+  ...NEWEST,
+  ...SLOT_ERRORS,
+  ...OWN_ERRORS,
+];

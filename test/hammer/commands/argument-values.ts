@@ -64,6 +64,10 @@ const OF_STREAMS: Readonly<Record<string, Maker>> = {
   max_deleted_entry_id: () => "0-1",
   "min-idle-time": between(0, 20),
   threshold: between(1, 100),
+  "idmp-duration": between(1, 100),
+  "idmp-maxsize": between(1, 100),
+  iid: between(0, 200),
+  pid: oneOf("producer:0", "producer:1"),
   "xadd:id": newEntryId,
   "xautoclaim:start": () => "0",
   "xpending:start": () => "-",
@@ -272,7 +276,14 @@ const BY_NAME: Readonly<Record<string, Maker>> = {
   encoding: oneOf("u1", "u8", "i5", "i16", "u63", "i64"),
   event: () => "command",
   field: sometimesLong(oneOf("field:0", "field:1", "field:2", "field:3")),
+  "hotkeys|start:count": ({ words }) => (words.at(-1) === "SLOTS" ? "1" : "2"),
+  "hotkeys|start:k": between(1, 64),
+  "hotkeys|start:ratio": between(1, 10),
   increment: between(-100, 100),
+  "ifdeq-digest": () => "78af5f94892f3950",
+  "ifdne-digest": () => "78af5f94892f3950",
+  lowerbound: between(-100, 0),
+  upperbound: between(0, 100),
   index: database,
   index1: database,
   index2: database,
@@ -282,7 +293,6 @@ const BY_NAME: Readonly<Record<string, Maker>> = {
   numlocal: between(0, 1),
   numreplicas: between(0, 1),
   offset,
-  operation: oneOf("AND", "OR", "XOR", "NOT"),
   parameter: ({ facts, random }) => random.pick([...facts.settings.keys()]),
   "pfdebug:subcommand": oneOf("GETREG", "DECODE", "ENCODING", "TODENSE"),
   protover: between(2, 3),
@@ -300,7 +310,6 @@ const BY_NAME: Readonly<Record<string, Maker>> = {
   // In milliseconds. 0 would mean for ever.
   timeout: between(1, 50),
   username: () => "default",
-  "yes/no": oneOf("yes", "no"),
 };
 
 /** By the documented type. */

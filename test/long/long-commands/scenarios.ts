@@ -115,6 +115,7 @@ export function scenariosOf(count: number): Readonly<Record<string, readonly Lon
       [["EVAL", fillStream, 1, "stream", count]],
       [["XGROUP", "CREATE", "stream", "group", 0]],
       [[...readGroup, "stream", ">"]],
+      [["XNACK", "stream", "group", "FAIL", "IDS", count], idsAnd()],
       [["XACK", "stream", "group"], idsAnd()],
       [["XDEL", "stream"], idsAnd()],
       [["XADD", "wide", "*"], pairs],

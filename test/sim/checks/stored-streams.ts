@@ -13,13 +13,16 @@ const FACTS_BYTES = 1 + 2 * ID_BYTES + U64_BYTES + 4;
 const ENTRIES = "\x01";
 const GROUP = "\x02";
 const OF_GROUP = "\x03";
+const PRODUCERS = "\x04";
+const RELEASED = "\xff\xff\xff\xfe";
 const PENDING = "\x01";
 const CONSUMER = "\x02";
 const CONSUMER_NAME = "\x03";
 
 /** `rest` is that of the header. `isPacked`: all entries lie there. */
 export function storedStream(rows: Rows, rest: ByteString, isPacked: boolean): Omit<StreamValue, "expiryMs"> {
-  assert(rest.startsWith("\x01"), "the facts of a stream have format 1");
+  const isExtended = rest.startsWith("\x02");
+  assert(isExtended || rest.startsWith("\x01"), "the facts of a stream have format 1 or 2");
   const body = rest.slice(FACTS_BYTES);
   const elements = isPacked ? unpackStrings(body) : longList(rowsBelow(rows, ENTRIES), body);
   const entries = new Map(
@@ -38,7 +41,11 @@ export function storedStream(rows: Rows, rest: ByteString, isPacked: boolean): O
     groups.set(name, storedGroup(own, row));
     others -= 1 + own.size;
   }
-  assert(others === 0, "every row of a stream belongs to its entries or to one of its groups");
+  const producers = rowsBelow(isExtended ? rows : new Map(), PRODUCERS);
+  assert(
+    others === producers.size,
+    "every row of a stream belongs to its entries, its producers or one of its groups",
+  );
   return {
     type: "stream",
     entries,
@@ -46,7 +53,26 @@ export function storedStream(rows: Rows, rest: ByteString, isPacked: boolean): O
     highestDeletedId: idText(rest.slice(1 + ID_BYTES)),
     entriesAdded: getInteger(rest, 1 + 2 * ID_BYTES, U64_BYTES),
     groups,
+    ...(producers.size > 0 && { givenIds: storedGivenIds(producers) }),
   };
+}
+
+function storedGivenIds(rows: Rows): Map<string, string> {
+  const elements = treeElements(rowsBelow(rows, "\x01"), rows.get("\x00")!.slice(24));
+  const givenIds = new Map<string, string>();
+  const expected = elements
+    .filter((each) => each.startsWith("\x01"))
+    .flatMap((element) => {
+      const [names, id] = [element.slice(1, -ID_BYTES), element.slice(-ID_BYTES)];
+      givenIds.set(unpackStrings(names).join(" "), idText(id));
+      const end = 1 + names.charCodeAt(0);
+      return [element, `\x02${names.slice(0, end)}${id}${names.slice(end)}`, `\x03${id}${names}`];
+    });
+  assert(
+    expected.sort().join() === elements.join(),
+    "each given id is listed by itself, by its producer and by its time",
+  );
+  return givenIds;
 }
 
 /** The rows whose sub-keys begin with `prefix`, by the rest of their sub-keys. */
@@ -72,15 +98,16 @@ function storedGroup(rows: Rows, row: ByteString): ConsumerGroup {
   for (const element of elements.filter((each) => each.startsWith("\x01"))) {
     const id = element.slice(1, 1 + ID_BYTES);
     const number = element.slice(1 + ID_BYTES, 5 + ID_BYTES);
-    const consumer = consumers.get(number);
+    const consumer = number === RELEASED ? "" : consumers.get(number);
     assert(consumer !== undefined, "a pending entry belongs to a consumer that exists");
-    const atMs = getInteger(element, 5 + ID_BYTES, TIME_BYTES);
+    const place = number === RELEASED ? element.slice(5 + ID_BYTES, -1) : "";
+    const atMs = place === "" ? getInteger(element, 5 + ID_BYTES, TIME_BYTES) : 0;
     assert(
       element.length === 5 + ID_BYTES + TIME_BYTES + 1,
       "no entry is delivered 128 times in a simulation",
     );
     pending.set(idText(id), { consumer, atMs, count: element.charCodeAt(element.length - 1) });
-    byConsumer.push(`\x02${number}${id}`);
+    byConsumer.push(`\x02${number}${place}${id}`);
   }
   assert(
     byConsumer.sort().join() === elements.slice(pending.size).join(),

@@ -21,6 +21,9 @@ const LEFT_OUT: ReadonlySet<string> = new Set([
   "PTTL",
   "XDELEX",
   "XACKDEL",
+  "XNACK",
+  "DELEX",
+  "INCREX",
 ]);
 
 /** Nothing ever arrives for a command that waits, because the same client would have to send it. */

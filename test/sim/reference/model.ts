@@ -119,6 +119,22 @@ function run(draft: Draft, words: readonly string[], seen?: string): string {
       );
     case "INCR":
       return increment(draft, key);
+    case "INCREX": {
+      // INCREX key UBOUND bound
+      const old = draft.get(key);
+      if (old?.type === "string" && /^\d+$/.test(old.value) && Number(old.value) >= Number(words[3]))
+        return array([old.value, "0"]);
+      const reply = increment(draft, key);
+      return reply.startsWith(":") ? array([reply.slice(1), "1"]) : reply;
+    }
+    case "DELEX": {
+      // DELEX key IFEQ | IFNE value
+      const old = draft.get(key);
+      if (old !== undefined && old.type !== "string") return "-ERR";
+      return old !== undefined && (old.value === words[3]) === (words[2] === "IFEQ")
+        ? run(draft, ["DEL", key])
+        : integer(0);
+    }
     case "EVAL": {
       if (words[1] === RUN_STEPS) return runSteps(words, (step) => run(draft, step));
       const reply = increment(draft, words[3]!);

@@ -2,6 +2,7 @@
 
 /** An entry that was delivered but not acknowledged. */
 export interface Delivery {
+  /** Empty after XNACK. */
   readonly consumer: string;
   readonly atMs: number;
   readonly count: number;
@@ -24,6 +25,8 @@ export interface StreamValue {
   /** How many entries the stream has ever had. */
   readonly entriesAdded: number;
   readonly groups: ReadonlyMap<string, ConsumerGroup>;
+  /** The ids of the entries that were added with IDMP, by "producer given-id". */
+  readonly givenIds?: ReadonlyMap<string, string>;
   readonly expiryMs: number;
 }
 
@@ -66,7 +69,8 @@ export function streamText(stream: StreamValue): string {
   const { expiryMs, lastId, highestDeletedId, entriesAdded, entries, groups } = stream;
   const written = [...entries].map(([id, fields]) => `${id}:${fields.join(",")}`);
   const facts = `stream${expiryMs} to ${lastId}, deleted to ${highestDeletedId}, added ${entriesAdded}`;
-  return [facts, ...written, ...[...groups].map(groupText).sort()].join(" ");
+  const given = [...(stream.givenIds ?? [])].map(([name, id]) => `${name}=${id}`).sort();
+  return [facts, ...written, ...given, ...[...groups].map(groupText).sort()].join(" ");
 }
 
 function groupText([name, { lastId, pending }]: readonly [string, ConsumerGroup]): string {

@@ -82,6 +82,18 @@ function add(draft: Draft, [, key, ...rest]: readonly string[]): string {
   return id;
 }
 
+/** XADD key IDMP producer given-id * field value … The workload has so few given ids that an addition forgets all expired ones. */
+function addOnce(draft: Draft, [, key, , producer, givenId, ...rest]: readonly string[]): string {
+  const old = streamAt(draft, key!);
+  if (old === WRONG_TYPE) return WRONG_TYPE;
+  const live = new Map([...(old?.givenIds ?? [])].filter(([, id]) => parseInt(id) + 100_000 > draft.nowMs));
+  const name = `${producer} ${givenId}`;
+  if (live.has(name)) return live.get(name)!;
+  const id = add(draft, ["XADD", key!, ...rest]);
+  draft.set(key!, { ...(streamAt(draft, key!) as StreamValue), givenIds: live.set(name, id) });
+  return id;
+}
+
 /** XRANGE key first + */
 function range(draft: Draft, [, key, first]: readonly string[]): string {
   const stream = streamAt(draft, key!);
@@ -237,6 +249,18 @@ const acknowledge = onGroup(integer(0), (draft, [, key, name, ...ids], group) =>
   return integer(count);
 });
 
+/** XNACK key group SILENT | FAIL IDS count id … */
+const release = onGroup(NO_GROUP, (draft, [, key, name, mode, , , ...ids], group) => {
+  const pending = new Map(group.pending);
+  const released = ids.filter((id) => pending.has(id));
+  for (const id of released) {
+    const count = Math.max(0, pending.get(id)!.count - (mode === "SILENT" ? 1 : 0));
+    pending.set(id, { consumer: "", atMs: 0, count });
+  }
+  if (released.length > 0) changeGroup(draft, key!, name!, { ...group, pending });
+  return integer(released.length);
+});
+
 /** XDELEX key rule IDS count id …, or XACKDEL with the name of a group */
 function removeByRule(
   draft: Draft,
@@ -267,6 +291,7 @@ const summarize = onGroup(NO_GROUP, (_draft, _words, { pending }) => {
   const ids = [...pending.keys()].sort(compareIds);
   const counts = new Map<string, number>();
   for (const { consumer } of pending.values()) counts.set(consumer, (counts.get(consumer) ?? 0) + 1);
+  counts.delete("");
   const consumers = [...counts].sort(([one], [other]) => (one < other ? -1 : 1));
   const shares = consumers.map(([consumer, count]) => array([consumer, String(count)]));
   return array([String(pending.size), ids[0]!, ids.at(-1)!, array(shares)]);
@@ -309,7 +334,8 @@ function changeGroups(draft: Draft, [, change, key, name, id, makesStream]: read
 }
 
 const COMMANDS: Readonly<Record<string, Run>> = {
-  XADD: add,
+  XADD: (draft, words) => (words[2] === "IDMP" ? addOnce : add)(draft, words),
+  XNACK: release,
   XLEN: onEntries((_draft, _key, { entries }) => integer(entries.size)),
   XRANGE: range,
   XDEL: remove,

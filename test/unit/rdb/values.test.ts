@@ -66,6 +66,7 @@ function streamLines(input: RdbInput, type: number): readonly string[] {
     }
     for (const { name: consumer, seenMs } of consumers) lines.push(`consumer ${consumer} ${seenMs}`);
   }
+  Array.from(reader.producers(Infinity));
   return lines;
 }
 

@@ -13,6 +13,7 @@ import type { Arguments, ReplyWriter } from "../../../resp/index";
 import type { Command } from "../table/command";
 import type { CommandRuns } from "./command-runs";
 import { ErrorCounts } from "./error-counts";
+import type { HotKeys } from "./hot-keys";
 import { LatencyMonitor } from "./latency-monitor";
 import type { LatencyEvent } from "./latency-monitor";
 import { SlowLog, loggedWords } from "./slow-log";
@@ -65,6 +66,10 @@ export class CommandAccounting {
   readonly latency = new LatencyMonitor();
   /** Set for a moment while somebody looks for hot keys. It hears of each command that has run on this node. */
   watcher: { ran(command: Command, args: Arguments, database: number): void } | undefined = undefined;
+  /** The last session of HOTKEYS. */
+  hotKeys: HotKeys | undefined = undefined;
+  /** Whether that session may still be active. Every command is then timed alone. */
+  tracksKeys = false;
 
   constructor(
     private readonly settings: LiveSettings,
@@ -83,7 +88,10 @@ export class CommandAccounting {
     if (client.isCountedElsewhere === true) {
       const startedMs = client.commandStartedMs;
       client.commandStartedMs = this.clock.monotonicMs();
-      return this.noteIfSlow(client, command, client.args, (client.commandStartedMs - startedMs) * 1000);
+      const ownUs = (client.commandStartedMs - startedMs) * 1000;
+      if (this.tracksKeys)
+        this.noteKeys(command, client.args, ownUs, client.reply.length - Math.max(0, replyAt));
+      return this.noteIfSlow(client, command, client.args, ownUs);
     }
     if (goesOn && command.isShort && !this.timesEach) {
       this.noteReply(client.reply, command, replyAt);
@@ -95,6 +103,16 @@ export class CommandAccounting {
     client.commandStartedMs = nowMs;
     if (timedTogether.total > 0) this.timed(timedTogether, elapsedUs);
     this.note(client, command, client.args, replyAt, elapsedUs);
+    if (this.tracksKeys)
+      this.noteKeys(command, client.args, elapsedUs, client.reply.length - Math.max(0, replyAt));
+  }
+
+  /** Call this only while `tracksKeys` is set. */
+  noteKeys(command: Command, args: Arguments, elapsedUs: number, replyBytes: number, isInner = false): void {
+    const { hotKeys } = this;
+    if (hotKeys?.isActive !== true) this.tracksKeys = false;
+    else if (!command.isUnlisted && args.count > 0)
+      hotKeys.ran(command, args, elapsedUs, replyBytes, isInner);
   }
 
   /** Times the commands collected so far, so that the next command is timed alone. */
@@ -142,7 +160,11 @@ export class CommandAccounting {
 
   private get timesEach(): boolean {
     const { slowlogSlowerThanUs, latencyThresholdMs } = this.settings;
-    return latencyThresholdMs > 0 || (slowlogSlowerThanUs >= 0 && slowlogSlowerThanUs < TOGETHER_FROM_US);
+    return (
+      this.tracksKeys ||
+      latencyThresholdMs > 0 ||
+      (slowlogSlowerThanUs >= 0 && slowlogSlowerThanUs < TOGETHER_FROM_US)
+    );
   }
 
   private timed(runs: CommandRuns, elapsedUs: number): void {

@@ -34,6 +34,7 @@ export class BlockedCommand implements KeyWaiter {
   private hasFoundNothing = false;
   private readonly endMs: number;
   private cancelTimer: (() => void) | undefined;
+  private cancelPoll: (() => void) | undefined;
   private resume: (() => void) | undefined;
   /** The evaluator of the group to which the keys belong. */
   private waitsAt: Evaluator | undefined;
@@ -116,6 +117,17 @@ export class BlockedCommand implements KeyWaiter {
     });
   }
 
+  /** Lets the command run again at this interval, whenever it is waiting then. */
+  pollEvery(intervalMs: number): void {
+    this.cancelPoll = this.client.server.scheduler.after(intervalMs, () => {
+      this.pollEvery(intervalMs);
+      if (!this.isWaiting) return;
+      this.stopAsking?.();
+      this.stopAsking = undefined;
+      this.wake();
+    });
+  }
+
   keyIsReady(userKey: ByteString): void {
     const { client } = this;
     // If the command is already running for another key, either one may have data. So it has to look at all of them.
@@ -130,6 +142,7 @@ export class BlockedCommand implements KeyWaiter {
   end(): void {
     this.resume = undefined;
     this.cancelTimer?.();
+    this.cancelPoll?.();
     const { client, stopAsking } = this;
     client.unblock = undefined;
     client.readyKey = undefined;

@@ -28,7 +28,7 @@ export const BITS_AND_PLACES_DOCUMENTATION: readonly DocumentationRow[] = [
     "2.6.0",
     "O(N)",
     "Combines strings bit by bit and stores the result.",
-    "<operation> <destkey#0> <key#1>*",
+    "operation(AND | OR | XOR | NOT | DIFF@8.2.0 | DIFF1@8.2.0 | ANDOR@8.2.0 | ONE@8.2.0) <destkey#0> <key#1>*",
   ],
   [
     "bitpos",

@@ -32,7 +32,7 @@ export const CONNECTION_DOCUMENTATION: readonly DocumentationRow[] = [
     "2.4.0",
     "O(N), N: clients",
     "Closes the connections that match the given filters.",
-    "filter(<ip:port>!2.8.12 | new-format(ID=<client-id:integer>?@2.8.12 | TYPE=normal_master_slave_pubsub(NORMAL | MASTER@3.2.0 | SLAVE | REPLICA@5.0.0 | PUBSUB)?@2.8.12 | USER=<username>? | ADDR=<ip:port>? | LADDR=<ip:port>?@6.2.0 | SKIPME=<yes/no>? | MAXAGE=<maxage:integer>?@7.4.0)*)",
+    "filter(<ip:port>!2.8.12 | new-format(ID=<client-id:integer>?@2.8.12 | TYPE=normal_master_slave_pubsub(NORMAL | MASTER@3.2.0 | SLAVE | REPLICA@5.0.0 | PUBSUB)?@2.8.12 | USER=<username>? | ADDR=<ip:port>? | LADDR=<ip:port>?@6.2.0 | SKIPME=skipme(YES | NO)? | MAXAGE=<maxage:integer>?@7.4.0)*)",
   ],
   [
     "client|list",

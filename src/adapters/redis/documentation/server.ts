@@ -193,6 +193,18 @@ export const SERVER_DOCUMENTATION: readonly DocumentationRow[] = [
     "args(host-port{<host> <port:integer>} | no-one{NO ONE})",
     "5.0.0",
   ],
+  ["hotkeys", "8.6.0", "Depends on the subcommand.", "Finds the busiest keys.", ""],
+  ["hotkeys|get", "8.6.0", "O(1)", "Returns the busiest keys of the current or last session.", ""],
+  ["hotkeys|help", "8.6.1", "O(1)", "Lists the subcommands.", ""],
+  ["hotkeys|reset", "8.6.0", "O(1)", "Forgets the results of the last session.", ""],
+  [
+    "hotkeys|start",
+    "8.6.0",
+    "O(1)",
+    "Begins to measure the time and the bytes of the commands for each key.",
+    "METRICS=metrics{<count:integer> CPU? NET?} COUNT=<k:integer>? DURATION=<seconds:integer>? SAMPLE=<ratio:integer>? SLOTS=slots{<count:integer> <slot:integer>*}?",
+  ],
+  ["hotkeys|stop", "8.6.0", "O(1)", "Ends the session and keeps its results.", ""],
   ["slowlog", "2.2.12", "Depends on the subcommand.", "Manages the log of slow commands.", ""],
   [
     "slowlog|get",

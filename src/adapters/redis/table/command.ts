@@ -157,6 +157,8 @@ export interface CommandSpec<Context = never> {
   /** How the command uses its keys, in the terms of COMMAND INFO's key specifications. Absent if it has no keys. */
   readonly keyAccess?: readonly string[];
   readonly keyNotes?: string;
+  /** For a blocking command that may find data without any write: how often it runs again while it waits. */
+  readonly pollMs?: (args: Arguments) => number | undefined;
   /**
    * Replaces `keyAccess` if the command uses its keys in different ways. `keys` then covers as many of them as it can.
    */

@@ -92,7 +92,7 @@ export interface Row<Context> extends Omit<
 }
 
 /** The rare parts of a row. */
-export type Extras = Partial<Keys & Pick<CommandSpec, "tips" | "keyNotes" | "categories">>;
+export type Extras = Partial<Keys & Pick<CommandSpec, "tips" | "pollMs" | "keyNotes" | "categories">>;
 
 /** A command that reads or writes data. */
 export function evaluated<Context>(

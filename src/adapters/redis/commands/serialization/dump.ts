@@ -1,5 +1,5 @@
 // DUMP returns a value in the form in which Redis serializes it. Redis 7.0 and later can restore it, and Redis 7.4
-// and later a hash whose fields expire.
+// and later a hash whose fields expire. A stream with producers or released entries needs Redis 8.8.
 //
 // The reply begins with the length of the whole. So a value of more than 16 MiB is serialized twice: first to measure it, and
 // then to send it. The first pass sees the same value as the second, because a long read uses a snapshot.
@@ -7,9 +7,11 @@ import { loaded } from "../../../../kv/index";
 import type { LiveHash, Steps } from "../../../../kv/index";
 import {
   Crc64,
+  EXTENDED_STREAM_VERSION,
   FIELD_EXPIRY_VERSION,
   PAYLOAD_END_BYTES,
   RdbOutput,
+  RdbType,
   WRITTEN_VERSION,
   payloadEnd,
 } from "../../../../rdb/index";
@@ -48,7 +50,13 @@ export function* dump(context: DataContext): Steps {
   };
   if (length > FOUND_MAX_BYTES) yield* eachPart(value, rdbCompression, send);
   else for (const part of parts) send(part);
-  const end = payloadEnd(sum, hasFieldTimes(value.stored) ? FIELD_EXPIRY_VERSION : WRITTEN_VERSION);
+  const isExtendedStream = definitionOf(value.header).rdbType(value.stored) === RdbType.stream5;
+  const version = isExtendedStream
+    ? EXTENDED_STREAM_VERSION
+    : hasFieldTimes(value.stored)
+      ? FIELD_EXPIRY_VERSION
+      : WRITTEN_VERSION;
+  const end = payloadEnd(sum, version);
   reply.bytesFrom(end, 0, end.length);
   reply.raw("\r\n");
 }

@@ -2,6 +2,8 @@
 import type { ByteString } from "../../../../base/index";
 import { answerOf } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
+import { HotKeys } from "../../accounting/hot-keys";
+import type { HotKeyOptions } from "../../accounting/hot-keys";
 import { isMeant } from "../../clients/client-filter";
 import type { ClientFilter } from "../../clients/client-filter";
 import { typeOf } from "../../clients/client-listing";
@@ -49,6 +51,24 @@ const PARTS = {
   slowCommands: (server, count: number) => server.accounting.slowLog.newest(count),
   slowLogLength: (server) => server.accounting.slowLog.length,
   clearSlowLog: (server) => server.accounting.slowLog.clear(),
+  /** These three return whether a session was active. */
+  startHotKeys({ accounting, clock, random }, options: HotKeyOptions): boolean {
+    if (accounting.hotKeys?.isActive === true) return true;
+    accounting.hotKeys = new HotKeys(options, clock, random);
+    accounting.tracksKeys = true;
+    return false;
+  },
+  stopHotKeys({ accounting: { hotKeys } }): boolean {
+    const wasActive = hotKeys?.isActive === true;
+    hotKeys?.stop();
+    return wasActive;
+  },
+  resetHotKeys({ accounting }): boolean {
+    if (accounting.hotKeys?.isActive === true) return true;
+    accounting.hotKeys = undefined;
+    return false;
+  },
+  hotKeys: ({ accounting }) => accounting.hotKeys?.report() ?? null,
   denials: (server, count: number) => server.access.log.newest(count),
   clearDenials: (server) => server.access.log.clear(),
   resetStatistics: (server) => server.resetStatistics(),
@@ -61,6 +81,9 @@ const CHANGES: readonly (keyof Parts)[] = [
   "killClients",
   "unblock",
   "clearSlowLog",
+  "startHotKeys",
+  "stopHotKeys",
+  "resetHotKeys",
   "clearDenials",
   "resetStatistics",
 ];

@@ -7,6 +7,7 @@ import { MEMORY } from "./memory";
 import { info, lolwut, time } from "./server-commands";
 import { CONFIG } from "./config";
 import { bgrewriteaof, bgsave, lastsave, save, shutdown } from "./persistence";
+import { HOTKEYS } from "./hotkeys";
 import { MODULE } from "./modules";
 import { SLOWLOG } from "./slowlog";
 import { LATENCY } from "./latency";
@@ -29,6 +30,7 @@ export const SERVER_COMMANDS: readonly CommandSpec[] = inGroup<CommandContext>("
   MODULE,
   SLOWLOG,
   LATENCY,
+  HOTKEYS,
   local("debug", -2, Flags.administration, debug, { findKeys: debugKeys }),
   ACL,
 ]);

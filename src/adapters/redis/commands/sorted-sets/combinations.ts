@@ -24,16 +24,25 @@ import { scoreBytes, storedScore } from "./scores";
 import { storeSortedSet } from "./sorted-set-builder";
 
 type Operation = "union" | "inter" | "diff";
-type Aggregate = (total: number, score: number) => number;
+
+interface Aggregate {
+  /** The score that an input contributes for a member. */
+  readonly weighted: (weight: number, score: number) => number;
+  readonly combined: (total: number, score: number) => number;
+}
 
 /** How a command replies with its result. */
 type Outcome = "reply" | "store" | "count";
 
+const product = (weight: number, score: number): number => weight * score;
+/** Like Redis, the sum of both infinities is 0. */
+const sum = (total: number, score: number): number => numberOr0(total + score);
+
 const AGGREGATES: Readonly<Record<string, Aggregate>> = {
-  // Like Redis, the sum of both infinities is 0.
-  SUM: (total, score) => numberOr0(total + score),
-  MIN: (total, score) => (score < total ? score : total),
-  MAX: (total, score) => (score > total ? score : total),
+  SUM: { weighted: product, combined: sum },
+  MIN: { weighted: product, combined: (total, score) => (score < total ? score : total) },
+  MAX: { weighted: product, combined: (total, score) => (score > total ? score : total) },
+  COUNT: { weighted: (weight) => weight, combined: sum },
 };
 
 function numberOr0(score: number): number {
@@ -102,9 +111,9 @@ function* unionOf(
     if (pace.isSpentByItem(0, 1 + source.length)) yield "pause";
     yield* source.eachPage(({ names, scores }) => {
       names.forEach((member, at) => {
-        const weighted = numberOr0(weight * scores[at]!);
+        const weighted = numberOr0(aggregate.weighted(weight, scores[at]!));
         const known = found.get(member);
-        if (known !== undefined) known.score = aggregate(known.score, weighted);
+        if (known !== undefined) known.score = aggregate.combined(known.score, weighted);
         else found.set(member, { member, score: weighted });
         if (known === undefined && !size.add(member)) isTooLarge = true;
       });
@@ -140,7 +149,7 @@ function* acceptedIn(
   visit: (member: ByteString, score: number) => boolean | void,
 ): Steps<boolean> {
   const totals = page.scores.map((score) =>
-    aggregate === undefined ? score : numberOr0(firstWeight * score),
+    aggregate === undefined ? score : numberOr0(aggregate.weighted(firstWeight, score)),
   );
   let left: readonly number[] | undefined;
   for (const { source, weight } of others) {
@@ -150,7 +159,10 @@ function* acceptedIn(
     left = aggregate === undefined ? unmatched(page, left, matches) : matches.ranks;
     if (aggregate === undefined) continue;
     left.forEach((rank, at) => {
-      totals[rank] = aggregate(totals[rank]!, weight * scoreIn(matches.contents[at]!));
+      totals[rank] = aggregate.combined(
+        totals[rank]!,
+        aggregate.weighted(weight, scoreIn(matches.contents[at]!)),
+      );
     });
   }
   return (left ?? ranksOf(page)).every((rank) => visit(page.names[rank]!, totals[rank]!) !== false);

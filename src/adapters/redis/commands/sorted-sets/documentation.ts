@@ -64,7 +64,7 @@ export const SORTED_SET_DOCUMENTATION: readonly DocumentationRow[] = [
     "6.2.0",
     "O(N*K)+O(M*log(M)), N: members of the smallest set, K: sets, M: members of the result",
     "Returns the members that all sorted sets have in common.",
-    "<numkeys:integer> <key#0>* WEIGHTS=<weight:integer>?* AGGREGATE=aggregate(SUM | MIN | MAX)? WITHSCORES?",
+    "<numkeys:integer> <key#0>* WEIGHTS=<weight:integer>?* AGGREGATE=aggregate(SUM | MIN | MAX | COUNT@8.8.0)? WITHSCORES?",
   ],
   [
     "zintercard",
@@ -78,7 +78,7 @@ export const SORTED_SET_DOCUMENTATION: readonly DocumentationRow[] = [
     "2.0.0",
     "O(N*K)+O(M*log(M)), N: members of the smallest set, K: sets, M: members of the result",
     "Stores the members that all sorted sets have in common.",
-    "<destination#0> <numkeys:integer> <key#1>* WEIGHTS=<weight:integer>?* AGGREGATE=aggregate(SUM | MIN | MAX)?",
+    "<destination#0> <numkeys:integer> <key#1>* WEIGHTS=<weight:integer>?* AGGREGATE=aggregate(SUM | MIN | MAX | COUNT@8.8.0)?",
   ],
   [
     "zlexcount",
@@ -157,7 +157,7 @@ export const SORTED_SET_DOCUMENTATION: readonly DocumentationRow[] = [
     "2.0.0",
     "O(log(N)), N: members",
     "Returns the rank of a member, in order of rising scores.",
-    "<key#0> <member>",
+    "<key#0> <member> WITHSCORE?",
   ],
   ["zrem", "1.2.0", "O(M*log(N)), N: members, M: members removed", "Removes members.", "<key#0> <member>*"],
   [
@@ -210,7 +210,7 @@ export const SORTED_SET_DOCUMENTATION: readonly DocumentationRow[] = [
     "2.0.0",
     "O(log(N)), N: members",
     "Returns the rank of a member, in order of falling scores.",
-    "<key#0> <member>",
+    "<key#0> <member> WITHSCORE?",
   ],
   [
     "zscan",
@@ -225,13 +225,13 @@ export const SORTED_SET_DOCUMENTATION: readonly DocumentationRow[] = [
     "6.2.0",
     "O(N)+O(M*log(M)), N: members of all sets, M: members of the result",
     "Returns the members of all given sorted sets.",
-    "<numkeys:integer> <key#0>* WEIGHTS=<weight:integer>?* AGGREGATE=aggregate(SUM | MIN | MAX)? WITHSCORES?",
+    "<numkeys:integer> <key#0>* WEIGHTS=<weight:integer>?* AGGREGATE=aggregate(SUM | MIN | MAX | COUNT@8.8.0)? WITHSCORES?",
   ],
   [
     "zunionstore",
     "2.0.0",
     "O(N)+O(M*log(M)), N: members of all sets, M: members of the result",
     "Stores the members of all given sorted sets.",
-    "<destination#0> <numkeys:integer> <key#1>* WEIGHTS=<weight:integer>?* AGGREGATE=aggregate(SUM | MIN | MAX)?",
+    "<destination#0> <numkeys:integer> <key#1>* WEIGHTS=<weight:integer>?* AGGREGATE=aggregate(SUM | MIN | MAX | COUNT@8.8.0)?",
   ],
 ];

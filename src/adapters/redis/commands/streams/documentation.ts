@@ -15,7 +15,7 @@ export const STREAM_DOCUMENTATION: readonly DocumentationRow[] = [
     "5.0.0",
     "O(1); O(N) where N entries are trimmed",
     "Adds an entry to a stream.",
-    '<key#0> NOMKSTREAM?@6.2.0 references(KEEPREF | DELREF | ACKED)?@8.2.0 trim{strategy(MAXLEN | MINID@6.2.0) operator(equal/= | approximately/~)? <threshold> LIMIT=<count:integer>?@6.2.0}? id_or_auto(auto_id/"*" | <id>) field_value{<field> <value>}*',
+    '<key#0> NOMKSTREAM?@6.2.0 references(KEEPREF | DELREF | ACKED)?@8.2.0 idmp(IDMPAUTO=<pid> | IDMP=idmp{<pid> <iid>})?@8.6.0 trim{strategy(MAXLEN | MINID@6.2.0) operator(equal/= | approximately/~)? <threshold> LIMIT=<count:integer>?@6.2.0}? id_or_auto(auto_id/"*" | <id>) field_value{<field> <value>}*',
   ],
   [
     "xautoclaim",
@@ -23,6 +23,20 @@ export const STREAM_DOCUMENTATION: readonly DocumentationRow[] = [
     "O(1)",
     "Takes over entries that other consumers have held for too long.",
     "<key#0> <group> <consumer> <min-idle-time> <start> COUNT=<count:integer>? JUSTID?",
+  ],
+  [
+    "xcfgset",
+    "8.6.0",
+    "O(N), N: ids that are forgotten",
+    "Sets how many ids of its producers a stream remembers, and for how long.",
+    "<key#0> IDMP-DURATION=<idmp-duration:integer>? IDMP-MAXSIZE=<idmp-maxsize:integer>?",
+  ],
+  [
+    "xnack",
+    "8.8.0",
+    "O(log(N)) for each entry, N: entries held",
+    "Releases pending entries, so that other consumers can claim them at once.",
+    "<key#0> <group> mode(SILENT | FAIL | FATAL) IDS=ids{<numids:integer> <id>*} RETRYCOUNT=<count:integer>? FORCE?",
   ],
   [
     "xclaim",
@@ -116,9 +130,9 @@ export const STREAM_DOCUMENTATION: readonly DocumentationRow[] = [
   [
     "xreadgroup",
     "5.0.0",
-    "O(M), M: entries shown",
+    "O(M), M: entries shown; with CLAIM, M: pending entries",
     "Delivers entries to a consumer of a group. Can wait for new ones.",
-    "GROUP=group_consumer{<group> <consumer>} COUNT=<count:integer>? BLOCK=<milliseconds:integer>? NOACK? STREAMS=streams{<key#0>* <id>*}",
+    "GROUP=group_consumer{<group> <consumer>} COUNT=<count:integer>? BLOCK=<milliseconds:integer>? CLAIM=<min-idle-time:integer>?@8.4.0 NOACK? STREAMS=streams{<key#0>* <id>*}",
   ],
   [
     "xrevrange",

@@ -1,6 +1,6 @@
 // The arguments that XREAD and XREADGROUP share:
 //
-//   [GROUP group consumer] [COUNT count] [BLOCK milliseconds] [NOACK] STREAMS key [key …] id [id …]
+//   [GROUP group consumer] [COUNT count] [BLOCK milliseconds] [CLAIM min-idle-time] [NOACK] STREAMS key [key …] id [id …]
 import type { ByteString } from "../../../../base/index";
 import type { Arguments } from "../../../../resp/index";
 import {
@@ -24,6 +24,8 @@ export interface ReadOptions {
   readonly count: number;
   /** Undefined without BLOCK. 0 means for ever. */
   readonly timeoutMs: number | undefined;
+  /** Undefined without CLAIM. */
+  readonly minIdleMs: number | undefined;
   readonly isAcknowledged: boolean;
   /** Only for XREADGROUP. */
   readonly group: ByteString;
@@ -37,6 +39,7 @@ export interface ReadOptions {
 export function readOptionsOf(args: Arguments, isGroupRead: boolean): ReadOptions | string {
   let count = Infinity;
   let timeoutMs: number | undefined;
+  let minIdleMs: number | undefined;
   let isAcknowledged = false;
   let groupAt = 0;
   for (let at = 1; at < args.count; at++) {
@@ -55,7 +58,16 @@ export function readOptionsOf(args: Arguments, isGroupRead: boolean): ReadOption
       if (isGroupRead && groupAt === 0) return ERR_GROUP_MISSING;
       const group = groupAt === 0 ? "" : args.string(groupAt);
       const consumer = groupAt === 0 ? "" : args.string(groupAt + 1);
-      return { count, timeoutMs, isAcknowledged, group, consumer, keysAt: at + 1, streams: left / 2 };
+      return {
+        count,
+        timeoutMs,
+        minIdleMs,
+        isAcknowledged,
+        group,
+        consumer,
+        keysAt: at + 1,
+        streams: left / 2,
+      };
     } else if (args.isWord(at, "GROUP") && left > 1) {
       if (!isGroupRead) return onlyInReadGroup("GROUP");
       groupAt = at + 1;
@@ -63,11 +75,25 @@ export function readOptionsOf(args: Arguments, isGroupRead: boolean): ReadOption
     } else if (args.isWord(at, "NOACK")) {
       if (!isGroupRead) return onlyInReadGroup("NOACK");
       isAcknowledged = true;
+    } else if (args.isWord(at, "CLAIM") && left > 0) {
+      if (!isGroupRead) return onlyInReadGroup("CLAIM");
+      minIdleMs = integerWithin(args, ++at);
+      if (minIdleMs === undefined) return "ERR min-idle-time is not an integer or out of range";
+      if (minIdleMs < 0) return "ERR min-idle-time must be a positive integer";
     } else {
       return ERR_SYNTAX;
     }
   }
   return ERR_SYNTAX;
+}
+
+/** Entries become idle without any write. So a waiting XREADGROUP with CLAIM polls, at a tenth of its idle time within these bounds. */
+const CLAIM_POLL_MS = { least: 20, most: 1000 } as const;
+
+export function claimPollMs(args: Arguments): number | undefined {
+  const options = readOptionsOf(args, true);
+  if (typeof options === "string" || options.minIdleMs === undefined) return undefined;
+  return Math.min(CLAIM_POLL_MS.most, Math.max(CLAIM_POLL_MS.least, options.minIdleMs / 10));
 }
 
 /** Finds the keys of XREAD and XREADGROUP for clients, who may ask before they send the command. */
@@ -78,7 +104,7 @@ function readKeys(args: Arguments, nameAt: number): readonly number[] {
       return words % 2 === 1 ? [] : Array.from({ length: words / 2 }, (_, i) => at + 1 + i);
     }
     if (args.isWord(at, "GROUP")) at += 2;
-    else if (args.isWord(at, "BLOCK") || args.isWord(at, "COUNT")) at++;
+    else if (args.isWord(at, "BLOCK") || args.isWord(at, "COUNT") || args.isWord(at, "CLAIM")) at++;
     else if (!args.isWord(at, "NOACK")) return [];
   }
   return [];

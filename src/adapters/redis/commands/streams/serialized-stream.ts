@@ -1,4 +1,5 @@
 // Serializes and restores a stream with its consumer groups. Unlike other types, streams have only one encoding, which is packed.
+import { Level } from "../../../../base/index";
 import { loaded } from "../../../../kv/index";
 import type { LiveHash, Steps } from "../../../../kv/index";
 import {
@@ -8,6 +9,7 @@ import {
   writeConsumerHead,
   writeDelivery,
   writeGroupHead,
+  writeProducerId,
   writeStreamPart,
   writeStreamState,
 } from "../../../../rdb/index";
@@ -18,6 +20,15 @@ import { Pace } from "../pace";
 import type { RestoreTarget, RestoredValue } from "../types/type-definition";
 import { groupsOf } from "./groups/group-view";
 import type { GroupView } from "./groups/group-view";
+import { RELEASED, deliveredMs } from "./groups/pending-entries";
+import {
+  DEFAULT_PRODUCER_FACTS,
+  HIGHEST_LIMITS,
+  MAX_NAME_BYTES,
+  buildProducers,
+  producersOf,
+} from "./producers";
+import type { Producers } from "./producers";
 import { ID_BYTES, LOWEST_ID, idAfter } from "./stream-ids";
 import { StreamView, idOfEntry } from "./stream-view";
 import { StreamBuilder } from "./stream-builder";
@@ -59,21 +70,41 @@ export function* writeStream(value: LiveHash, output: RdbOutput, flush: () => vo
   }
   const groups = yield* groupsOf(reader, value);
   writeStreamState(output, { ...facts, length }, firstId, groups.length);
-  for (const group of groups) yield* writeGroup(group, output, flush);
+  const isExtended = facts.isExtended === true;
+  for (const group of groups) yield* writeGroup(group, isExtended, output, flush);
+  if (isExtended) yield* writeProducers(yield* producersOf(reader, value), output, flush);
 }
 
-function* writeGroup(group: GroupView, output: RdbOutput, flush: () => void): Steps {
+function* writeProducers(producers: Producers, output: RdbOutput, flush: () => void): Steps {
+  const { durationSeconds, maxIds, added, duplicates } = producers.facts;
+  let count = 0;
+  yield* producers.eachProducer(() => void count++);
+  for (const number of [durationSeconds, maxIds, count]) output.length(number);
+  yield* producers.eachProducer((ids) => {
+    output.string(ids.producer);
+    output.length(ids.to - ids.from);
+    return producers.eachId(ids, (id) => {
+      writeProducerId(output, id);
+      flush();
+    });
+  });
+  output.length(added);
+  output.length(duplicates);
+}
+
+function* writeGroup(group: GroupView, isExtended: boolean, output: RdbOutput, flush: () => void): Steps {
   const { name, lastId, entriesRead, pending } = group;
   writeGroupHead(output, name, lastId, entriesRead);
   output.length(pending.length);
   yield* pending.eachPage(0, (deliveries) => {
-    for (const delivery of deliveries) writeDelivery(output, delivery);
+    for (const delivery of deliveries) writeDelivery(output, { ...delivery, atMs: deliveredMs(delivery) });
     flush();
   });
   const consumers = yield* group.allConsumers();
   output.length(consumers.length);
   for (const consumer of consumers) {
     writeConsumerHead(output, consumer);
+    if (isExtended) output.int64(consumer.activeMs || -1);
     const { number } = consumer;
     const count = yield* loaded(() => pending.countOf(number));
     output.length(count);
@@ -86,13 +117,29 @@ function* writeGroup(group: GroupView, output: RdbOutput, flush: () => void): St
       if (left > 0) yield "pause";
     }
   }
+  if (!isExtended) return;
+  const released = yield* loaded(() => pending.countOf(RELEASED));
+  output.length(released);
+  for (let from = 0; from < released; from += IDS_A_PAGE) {
+    if (from > 0) yield "pause";
+    for (const id of yield* loaded(() => pending.releasedIds(from, Math.min(released, from + IDS_A_PAGE))))
+      output.raw(id);
+    flush();
+  }
 }
 
 export function* restoredStream(
-  { session, prefix, maxResultBytes }: RestoreTarget,
+  target: RestoreTarget,
   input: RdbInput,
   type: number,
 ): Steps<RestoredValue | string> {
+  const { session, prefix, maxResultBytes } = target;
+  let isExtended = false;
+  // Below the level, released entries get a consumer with the empty name, and the ids of producers are left out.
+  const mayExtend = (): boolean => {
+    isExtended ||= target.levelRefusal(Level.extendedStreams, "A stream") === undefined;
+    return isExtended;
+  };
   const reader = new StreamReader(input, type);
   const builder = new StreamBuilder(session, prefix);
   let [firstId, newestId] = [LOWEST_ID, LOWEST_ID];
@@ -121,7 +168,29 @@ export function* restoredStream(
     }
     // Before Redis 7, nobody counted these entries.
     const entriesRead = type === RdbType.stream ? entriesUpTo(extent, group.lastId) : group.entriesRead;
-    yield* builder.addGroup({ ...group, entriesRead });
+    const released = group.released.length > 0 && mayExtend() ? group.released : [];
+    const consumers = released.length > 0 ? group.consumers.slice(0, group.ownConsumers) : group.consumers;
+    yield* builder.addGroup({ ...group, entriesRead, consumers, released });
   }
-  return { type: ValueType.stream, length, ...builder.finish(facts) };
+  if (!(yield* restoreProducers(target, reader, mayExtend))) return ERR_BAD_DATA;
+  return { type: ValueType.stream, length, ...builder.finish({ ...facts, isExtended }) };
+}
+
+/** Returns false if they exceed the limits. A stream that has never had producers gets no rows for them. */
+function* restoreProducers(
+  { session, prefix }: RestoreTarget,
+  reader: StreamReader,
+  mayExtend: () => boolean,
+): Steps<boolean> {
+  const reading = reader.producers(MAX_NAME_BYTES);
+  let next = reading.next();
+  for (; next.done !== true; next = reading.next()) yield "stage";
+  if (next.value === undefined) return true;
+  const { facts, ids } = next.value;
+  const limits = ["durationSeconds", "maxIds"] as const;
+  if (limits.some((name) => facts[name] < 1 || facts[name] > HIGHEST_LIMITS[name])) return false;
+  const isNeeded =
+    ids.length > 0 || facts.added > 0n || limits.some((name) => facts[name] !== DEFAULT_PRODUCER_FACTS[name]);
+  if (isNeeded && mayExtend()) yield* buildProducers(session, prefix, facts, ids);
+  return true;
 }

@@ -9,7 +9,7 @@ import { ListBuilder } from "../lists/list-builder";
 import { ELEMENTS_A_TURN } from "../pace";
 import { GroupKeys, encodeConsumer, encodeGroup } from "./groups/group-rows";
 import type { Consumer, GroupState } from "./groups/group-rows";
-import { encodeDelivery, ofConsumer } from "./groups/pending-entries";
+import { RELEASED, encodeDelivery, ofConsumer } from "./groups/pending-entries";
 import type { Delivery } from "./groups/pending-entries";
 import { encodeFacts } from "./stream-facts";
 import type { StreamFacts } from "./stream-facts";
@@ -22,6 +22,8 @@ export interface RestoredGroup extends Pick<GroupState, "lastId" | "entriesRead"
   readonly consumers: readonly (Omit<Consumer, "number"> & { readonly name: ByteString })[];
   /** In the order of their ids. `consumer` is an index in `consumers`. */
   readonly pending: readonly Delivery[];
+  /** The ids of the entries among them that have no consumer, in the order of their release. */
+  readonly released?: readonly StreamId[];
 }
 
 export class StreamBuilder {
@@ -52,11 +54,15 @@ export class StreamBuilder {
   }
 
   /** Writes the rows of a group. No two groups have the same name, and no two consumers of a group. */
-  *addGroup({ name, lastId, entriesRead, consumers, pending }: RestoredGroup): Steps {
+  *addGroup({ name, lastId, entriesRead, consumers, pending: owned, released = [] }: RestoredGroup): Steps {
+    const places = new Map(released.map((id, place) => [id, place]));
+    const pending = owned.map((each) =>
+      places.has(each.id) ? { ...each, consumer: RELEASED, atMs: places.get(each.id)! } : each,
+    );
     const { session, keys } = this;
     const number = this.groups++;
     const tree = new TreeBuilder(session, keys.pendingTree(number), true);
-    const byConsumer = pending.map(({ consumer, id }) => ofConsumer(consumer, id)).sort();
+    const byConsumer = pending.map(({ consumer, id, atMs }) => ofConsumer(consumer, id, atMs)).sort();
     for (const elements of [pending.map(encodeDelivery), byConsumer]) {
       for (const element of elements) {
         tree.add(element);
@@ -74,7 +80,7 @@ export class StreamBuilder {
 
   /** Returns the parts of the header that say where the entries are. */
   finish(facts: Omit<StreamFacts, "nextGroup">): Pick<ValueHeader, "encoding" | "rest"> {
-    const { encoding, rest } = this.entries.finish(this.groups > 0);
+    const { encoding, rest } = this.entries.finish(this.groups > 0 || facts.isExtended === true);
     return { encoding, rest: encodeFacts({ ...facts, nextGroup: this.groups }) + rest };
   }
 }

@@ -6,6 +6,7 @@ import { ID_BYTES, LOWEST_ID, bigU64String, getBigU64String } from "./stream-ids
 import type { StreamId } from "./stream-ids";
 
 const FORMAT = "\x01";
+const EXTENDED_FORMAT = "\x02";
 const HIGHEST_DELETED_AT = 1 + ID_BYTES;
 const ADDED_AT = HIGHEST_DELETED_AT + ID_BYTES;
 const NEXT_GROUP_AT = ADDED_AT + 8;
@@ -20,6 +21,8 @@ export interface StreamFacts {
   readonly entriesAdded: bigint;
   /** The number of the next consumer group. */
   readonly nextGroup: number;
+  /** The stream may have producers or released entries. It has rows of its own, and needs `Level.extendedStreams`. */
+  readonly isExtended?: boolean;
 }
 
 export const NEW_STREAM: StreamFacts = {
@@ -30,18 +33,27 @@ export const NEW_STREAM: StreamFacts = {
 };
 
 export function encodeFacts(facts: StreamFacts): ByteString {
-  const { lastId, highestDeletedId, entriesAdded, nextGroup } = facts;
-  return FORMAT + lastId + highestDeletedId + bigU64String(entriesAdded) + u32String(nextGroup);
+  const { lastId, highestDeletedId, entriesAdded, nextGroup, isExtended } = facts;
+  return (
+    (isExtended === true ? EXTENDED_FORMAT : FORMAT) +
+    lastId +
+    highestDeletedId +
+    bigU64String(entriesAdded) +
+    u32String(nextGroup)
+  );
 }
 
 /** Throws BasaltError CORRUPT_ROW. */
 export function decodeFacts(rest: ByteString): StreamFacts {
-  if (rest.length < FACTS_BYTES || !rest.startsWith(FORMAT)) throw corruptRow("the header of a stream");
+  const isExtended = isExtendedStream(rest);
+  if (rest.length < FACTS_BYTES || !(isExtended || rest.startsWith(FORMAT)))
+    throw corruptRow("the header of a stream");
   return {
     lastId: rest.slice(1, HIGHEST_DELETED_AT),
     highestDeletedId: rest.slice(HIGHEST_DELETED_AT, ADDED_AT),
     entriesAdded: getBigU64String(rest, ADDED_AT),
     nextGroup: getU32String(rest, NEXT_GROUP_AT),
+    isExtended,
   };
 }
 
@@ -56,7 +68,7 @@ export function factsWithEntries(facts: ByteString, count: number, lastId: Strea
   const added =
     u32String(getU32String(facts, ADDED_AT) + Math.floor(low / 2 ** 32)) + u32String(low % 2 ** 32);
   return (
-    FORMAT +
+    facts[0]! +
     lastId +
     facts.slice(HIGHEST_DELETED_AT, ADDED_AT) +
     added +
@@ -70,4 +82,8 @@ export function lastIdOf(facts: ByteString): StreamId {
 
 export function nextGroupOf(facts: ByteString): number {
   return getU32String(facts, NEXT_GROUP_AT);
+}
+
+export function isExtendedStream(facts: ByteString): boolean {
+  return facts.startsWith(EXTENDED_FORMAT);
 }

@@ -6,12 +6,13 @@ import { isValidSequence } from "../lists/list-ends";
 import { treeRows } from "../types/row-kinds";
 import { timeString } from "./groups/group-rows";
 import { groupsOf } from "./groups/group-view";
+import { deliveredMs } from "./groups/pending-entries";
 import { ID_BYTES, bigU64String, idText } from "./stream-ids";
 import { ENTRY_TREE, StreamView } from "./stream-view";
 import { STREAM_COMMANDS } from "./table";
 import { STREAM_DOCUMENTATION } from "./documentation";
 import { restoredStream, writeStream } from "./serialized-stream";
-import { bodyOf, decodeFacts } from "./stream-facts";
+import { bodyOf, decodeFacts, isExtendedStream } from "./stream-facts";
 
 const DELIVERIES_A_PAGE = 1000;
 
@@ -19,7 +20,7 @@ export const STREAM_TYPE: TypeDefinition = {
   name: "stream",
   commands: STREAM_COMMANDS,
   documentation: STREAM_DOCUMENTATION,
-  rdbType: () => RdbType.stream2,
+  rdbType: ({ rest }) => (isExtendedStream(rest) ? RdbType.stream5 : RdbType.stream2),
   canRestore: (rdbType) => kindOf(rdbType) === "stream",
   serialize: writeStream,
   restore: restoredStream,
@@ -50,9 +51,10 @@ export const STREAM_TYPE: TypeDefinition = {
       );
       for (let rank = 0; rank < pending.length; rank += DELIVERIES_A_PAGE) {
         const to = Math.min(pending.length, rank + DELIVERIES_A_PAGE);
-        for (const { id, atMs, count, consumer } of yield* loaded(() => pending.slice(rank, to))) {
+        for (const delivery of yield* loaded(() => pending.slice(rank, to))) {
+          const { id, count, consumer } = delivery;
           const name = yield* loaded(() => group.nameOf(consumer));
-          digest.addInOrder(idText(id), `${atMs} ${count} ${name}`);
+          digest.addInOrder(idText(id), `${deliveredMs(delivery)} ${count} ${name}`);
         }
         yield "pause";
       }

@@ -80,12 +80,12 @@ export function replyId(reply: ReplyWriter, id: StreamId): void {
   else reply.bulk(idText(id));
 }
 
-/** Replies with the id and an array of the fields and values. */
-export function replyEntry(reply: ReplyWriter, entry: ByteString): void {
+/** Replies with the id and an array of the fields and values. The caller writes any further `items`. */
+export function replyEntry(reply: ReplyWriter, entry: ByteString, items = 2): void {
   const fields = new PackedCursor(entry, ID_BYTES);
   let count = 0;
   while (fields.next()) count++;
-  reply.array(2);
+  reply.array(items);
   replyId(reply, entry);
   reply.array(count);
   reply.packedBulks(entry, ID_BYTES, entry.length, count);

@@ -6,13 +6,15 @@ import { lengthCommand } from "../lookup";
 import { xadd } from "./additions";
 import { range } from "./ranges";
 import { xdel, xsetid, xtrim } from "./removals";
-import { streamKeys } from "./read-options";
+import { claimPollMs, streamKeys } from "./read-options";
 import { xread } from "./reads";
 import { XGROUP } from "./groups/group-commands";
 import { xreadgroup, xreadgroupShort } from "./groups/deliveries";
 import { xack, xackShort, xpending } from "./groups/pending-commands";
 import { xautoclaim, xclaim } from "./groups/claims";
 import { deleting } from "./groups/deletions";
+import { xnack } from "./groups/releases";
+import { xcfgset } from "./idempotence";
 import { XINFO } from "./groups/information";
 
 export const STREAM_COMMANDS: readonly DataCommand[] = inGroup("stream", [
@@ -30,10 +32,19 @@ export const STREAM_COMMANDS: readonly DataCommand[] = inGroup("stream", [
   evaluated("xsetid", -3, Flags.fastAdd, key(Access.update), xsetid),
   evaluated("xread", -4, ["readonly", "blocking"], streamKeys(1), xread),
   XGROUP,
-  evaluated("xreadgroup", -7, ["write", "blocking"], streamKeys(4), {
-    run: xreadgroup,
-    short: xreadgroupShort,
-  }),
+  evaluated(
+    "xreadgroup",
+    -7,
+    ["write", "blocking"],
+    streamKeys(4),
+    {
+      run: xreadgroup,
+      short: xreadgroupShort,
+    },
+    { pollMs: claimPollMs },
+  ),
+  evaluated("xnack", -7, Flags.fastWrite, key(Access.update), xnack),
+  evaluated("xcfgset", -2, Flags.fastWrite, key(Access.update), xcfgset),
   evaluated("xack", -4, Flags.fastWrite, key(Access.update), { run: xack, short: xackShort }),
   evaluated("xpending", -3, Flags.read, key(Access.read), xpending, Tips.varying),
   evaluated("xclaim", -6, Flags.fastWrite, key(Access.update), xclaim, Tips.varying),

@@ -17,6 +17,14 @@ export const STRING_DOCUMENTATION: readonly DocumentationRow[] = [
     "Subtracts from the integer at a key. A missing key counts as 0.",
     "<key#0> <decrement:integer>",
   ],
+  [
+    "delex",
+    "8.4.0",
+    "O(1); O(N) with a condition, N: length of the string",
+    "Deletes a key, if its string or its digest meets a condition.",
+    "<key#0> condition(IFEQ=<ifeq-value> | IFNE=<ifne-value> | IFDEQ=<ifdeq-digest> | IFDNE=<ifdne-digest>)?",
+  ],
+  ["digest", "8.4.0", "O(N), N: length of the string", "Returns the XXH3 hash of a string.", "<key#0>"],
   ["get", "1.0.0", "O(1)", "Returns the string at a key.", "<key#0>"],
   ["getdel", "6.2.0", "O(1)", "Returns the string at a key and deletes the key.", "<key#0>"],
   [
@@ -48,6 +56,13 @@ export const STRING_DOCUMENTATION: readonly DocumentationRow[] = [
     "O(1)",
     "Adds to the number at a key. A missing key counts as 0.",
     "<key#0> <increment:double>",
+  ],
+  [
+    "increx",
+    "8.8.0",
+    "O(1)",
+    "Adds to the number at a key within bounds, and can change its expiry.",
+    "<key#0> increment(BYFLOAT=<float:double> | BYINT=<integer:integer>)? SATURATE? LBOUND=<lowerbound>? UBOUND=<upperbound>? expiration(EX=<seconds:integer> | PX=<milliseconds:integer> | EXAT=<unix-time-seconds:unix-time> | PXAT=<unix-time-milliseconds:unix-time> | PERSIST)? ENX?",
   ],
   [
     "lcs",
@@ -84,7 +99,7 @@ export const STRING_DOCUMENTATION: readonly DocumentationRow[] = [
     "1.0.0",
     "O(1)",
     "Sets the string at a key and replaces any other value.",
-    "<key#0> <value> condition(NX | XX | IFEQ=<ifeq-value>@8.4.0)?@2.6.12 GET?@6.2.0 expiration(EX=<seconds:integer>@2.6.12 | PX=<milliseconds:integer>@2.6.12 | EXAT=<unix-time-seconds:unix-time>@6.2.0 | PXAT=<unix-time-milliseconds:unix-time>@6.2.0 | KEEPTTL@6.0.0)?",
+    "<key#0> <value> condition(NX | XX | IFEQ=<ifeq-value>@8.4.0 | IFNE=<ifne-value>@8.4.0 | IFDEQ=<ifdeq-digest>@8.4.0 | IFDNE=<ifdne-digest>@8.4.0)?@2.6.12 GET?@6.2.0 expiration(EX=<seconds:integer>@2.6.12 | PX=<milliseconds:integer>@2.6.12 | EXAT=<unix-time-seconds:unix-time>@6.2.0 | PXAT=<unix-time-milliseconds:unix-time>@6.2.0 | KEEPTTL@6.0.0)?",
   ],
   [
     "setex",

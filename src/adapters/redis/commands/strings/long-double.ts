@@ -34,6 +34,11 @@ const HEXADECIMAL = /^([+-]?)0x(?:([0-9a-f]+)(?:\.([0-9a-f]*))?|\.([0-9a-f]+))(?
 const INFINITE = /^([+-]?)inf(?:inity)?$/i;
 
 export const LONG_DOUBLE_ZERO: LongDouble = { negative: false, mantissa: 0n, exponent: 0, infinite: false };
+export const LONG_DOUBLE_MAX: LongDouble = {
+  ...LONG_DOUBLE_ZERO,
+  mantissa: 2n ** 64n - 1n,
+  exponent: HIGHEST_EXPONENT,
+};
 
 /**
  * Parses a number. Returns undefined for a text that Redis refuses, including NaN and numbers that are too large or too
@@ -69,6 +74,17 @@ export function sumOfLongDoubles(a: LongDouble, b: LongDouble): LongDouble | und
   // A zero sum is negative only if both numbers are negative zeros.
   if (sum === 0n) return zero(a.negative && b.negative);
   return rounded(sum < 0n, sum < 0n ? -sum : sum, 1n, exponent) ?? zero(sum < 0n);
+}
+
+export function negated(value: LongDouble): LongDouble {
+  return { ...value, negative: !value.negative };
+}
+
+export function isBelow(a: LongDouble, b: LongDouble): boolean {
+  const rank = ({ infinite, negative }: LongDouble): number => (infinite ? (negative ? -1 : 1) : 0);
+  if (a.infinite || b.infinite) return rank(a) < rank(b);
+  const exponent = Math.min(a.exponent, b.exponent);
+  return scaled(a, exponent) < scaled(b, exponent);
 }
 
 /** Formats a finite value as "%.17Lf", without trailing zeros. Negative zero gives "0". */

@@ -3,11 +3,14 @@ import type { Arguments } from "../../../../resp/index";
 import type { DataContext } from "../../table/data-context";
 import { TIME_UNITS, expiryTime } from "../keys/expiry-time";
 import type { TimeUnit } from "../keys/expiry-time";
+import { comparisonAt } from "./comparisons";
+import type { Comparison } from "./comparisons";
 
 export interface StringOptions {
   onlyIfAbsent: boolean;
   onlyIfPresent: boolean;
-  /** The position of the value that the key must have (IFEQ); 0 if there is none. */
+  comparison: Comparison | undefined;
+  /** The position of its value or digest; 0 if there is none. */
   expectedAt: number;
   wantsOld: boolean;
   keepsExpiry: boolean;
@@ -32,6 +35,7 @@ export function stringOptionsOf(
   const options: StringOptions = {
     onlyIfAbsent: false,
     onlyIfPresent: false,
+    comparison: undefined,
     expectedAt: 0,
     wantsOld: false,
     keepsExpiry: false,
@@ -46,8 +50,16 @@ export function stringOptionsOf(
       options.onlyIfAbsent = true;
     } else if (isSet && args.isWord(i, "XX") && !options.onlyIfAbsent && !compares) {
       options.onlyIfPresent = true;
-    } else if (command === "set" && args.isWord(i, "IFEQ") && i + 1 < args.count) {
-      if (options.onlyIfAbsent || options.onlyIfPresent) return undefined;
+    } else if (
+      command === "set" &&
+      i + 1 < args.count &&
+      args.length(i) > 3 &&
+      comparisonAt(args, i) !== undefined
+    ) {
+      const comparison = comparisonAt(args, i);
+      if (options.onlyIfAbsent || options.onlyIfPresent || (compares && options.comparison !== comparison))
+        return undefined;
+      options.comparison = comparison;
       options.expectedAt = ++i;
     } else if (command === "set" && args.isWord(i, "GET")) {
       options.wantsOld = true;

@@ -79,15 +79,17 @@ export function putString(
   }
 }
 
-/** Puts a string that fits into its header. The time to live stays. `header` is null for a new string. */
+/** Puts a string that fits into its header. Without `expiryMs`, the time to live stays. `header` is null for a new string. */
 export function putText(
   session: Session,
   database: number,
   key: ByteString,
   header: ValueHeader | null,
   text: ByteString,
+  expiryMs?: number,
 ): void {
-  const next = nextHeader(session, header, ValueType.string, ValueEncoding.inline, text.length, text);
+  let next = nextHeader(session, header, ValueType.string, ValueEncoding.inline, text.length, text);
+  if (expiryMs !== undefined) next = changedHeader(next, { expiryMs });
   if (header === null || header.encoding === ValueEncoding.inline)
     return session.putHeader(database, key, next);
   // If the same incarnation left its header again, it might find old rows.

@@ -13,8 +13,9 @@ import { expiryTime } from "../keys/expiry-time";
 import { areHeadersReady, countLookup, isWrongType, lookUpOr, placeToChange } from "../lookup";
 import { ELEMENTS_A_TURN, Pace, STEP_BYTES } from "../pace";
 import type { StoredValue } from "../types/stored-value";
+import { meets } from "./comparisons";
 import { putArgument } from "./long-strings";
-import { LONG_STRING_BYTES, eachPart, partsOf, replyWithString } from "./string-chunks";
+import { LONG_STRING_BYTES, partsOf, replyWithString } from "./string-chunks";
 import { expiryOf, stringOptionsOf } from "./string-options";
 import type { StringOptions } from "./string-options";
 
@@ -125,6 +126,7 @@ const PLAIN_SET = {
   onlyIfAbsent: false,
   onlyIfPresent: false,
   wantsOld: false,
+  comparison: undefined,
   expectedAt: 0,
   timeAt: 0,
 } as const;
@@ -180,30 +182,22 @@ function setIf(context: DataContext, conditions: Conditions, expiryMs: number): 
 /** The old value is compared or returned first, which may take several turns. */
 function* readAndSet(context: DataContext, conditions: Conditions, expiryMs: number): Steps {
   const { reply, session } = context;
-  const { expectedAt, wantsOld } = conditions;
+  const { comparison, expectedAt, wantsOld } = conditions;
   const place = yield* loaded(() => placeToChange(context, ValueType.string));
   if (place === undefined) return;
   const { header } = place;
-  const differs =
-    expectedAt > 0 && (header === null || !(yield* isEqual(context, { ...place, header }, expectedAt)));
+  const isMet =
+    comparison === undefined ||
+    (header === null
+      ? !comparison.wantsEqual
+      : yield* meets(context, { ...place, header }, comparison, expectedAt));
+  if (typeof isMet === "string") return reply.error(isMet);
   if (wantsOld) {
     if (header === null) reply.null();
     else yield* replyWithOld(session, reply, { ...place, header });
     countLookup(context, header !== null);
-  } else if (differs) reply.null();
-  if (!differs) yield* (yield* loaded(() => setIf(context, conditions, expiryMs))) ?? [];
-}
-
-/** Whether a string has the bytes of argument `at`. */
-function* isEqual({ args, session }: DataContext, string: StoredValue, at: number): Steps<boolean> {
-  let isSame = string.header.length === args.length(at);
-  if (!isSame) return false;
-  yield* eachPart(session, string, 0, args.length(at), (part, start) => {
-    const from = args.start(at) + start;
-    isSame = part.compare(args.buffer, from, from + part.length) === 0;
-    return isSame;
-  });
-  return isSame;
+  } else if (!isMet) reply.null();
+  if (isMet) yield* (yield* loaded(() => setIf(context, conditions, expiryMs))) ?? [];
 }
 
 /**

@@ -8,6 +8,8 @@ import { COUNTED_PAIRS, mset, msetex, msetnx } from "./string-pairs";
 import { stringOptionsOf } from "./string-options";
 import { getdel, getex } from "./string-endings";
 import { append, getrange, setrange } from "./string-ranges";
+import { increx } from "./bounded-counters";
+import { delex, digest } from "./comparisons";
 import { lcs } from "./lcs";
 import { INCRBY, decrby, incrbyfloat, stepping } from "./counters";
 
@@ -49,6 +51,9 @@ export const STRING_COMMANDS: readonly DataCommand[] = inGroup("string", [
     tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
   }),
   evaluated("getdel", 2, Flags.fastWrite, key(Access.take), getdel),
+  evaluated("delex", -2, Flags.fastWrite, key(["RW", "delete", "variable_flags"]), staging(delex)),
+  evaluated("digest", 2, Flags.fastRead, key(Access.read), digest),
+  evaluated("increx", -2, Flags.fastAdd, key(Access.modify), increx),
   evaluated("getex", -2, Flags.fastWrite, key(Access.modify), getex, {
     keyNotes: "RW and UPDATE because it changes the TTL",
   }),

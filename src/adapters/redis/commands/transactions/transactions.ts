@@ -221,7 +221,9 @@ function tellOf(
   place: CommandStart,
 ): void {
   const elapsedUs = (server.clock.monotonicMs() - place.startedMs) * 1000;
+  const replyBytes = connection.reply.length - connection.replies.replyAt - place.replyBytes;
   connection.session.announce(() => {
+    if (server.accounting.tracksKeys) server.accounting.noteKeys(command, args, elapsedUs, replyBytes, true);
     server.accounting.watcher?.ran(command, args, connection.database);
     server.accounting.note(
       connection,

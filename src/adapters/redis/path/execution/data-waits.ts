@@ -74,6 +74,8 @@ export class DataWaits {
       client.endWait = () => this.end();
       this.blocked = new BlockedCommand(client, timeoutMs);
       client.args = client.parser.takeCommand();
+      const pollMs = command.spec.pollMs?.(client.args);
+      if (pollMs !== undefined) this.blocked.pollEvery(pollMs);
       if (!client.server.monitors.isEmpty) client.tellMonitors(command);
     }
     if (lastWords.length > 0) client.args = client.args.endingWith(lastWords);

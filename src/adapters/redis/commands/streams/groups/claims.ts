@@ -2,6 +2,7 @@
 import type { ByteString } from "../../../../../base/index";
 import { loaded, notReady } from "../../../../../kv/index";
 import type { NotReady, Steps } from "../../../../../kv/index";
+import { storedDeliveries } from "../../../../../rdb/index";
 import type { Arguments } from "../../../../../resp/index";
 import {
   ERR_COUNT_POSITIVE,
@@ -22,6 +23,7 @@ import type { StreamId } from "../stream-ids";
 import { StreamView, entryOf } from "../stream-view";
 import { openGroup, saveSeen, seeConsumer, storedStream } from "./group-editor";
 import type { GroupEditor } from "./group-editor";
+import { RELEASED, oneMore } from "./pending-entries";
 import type { Delivery } from "./pending-entries";
 import { ShownEntries } from "./shown-entries";
 
@@ -63,7 +65,7 @@ function* claimOptionsOf(args: Arguments, nowMs: number): Steps<ClaimOptions | s
     } else if (hasValue && (word === "IDLE" || word === "TIME" || word === "RETRYCOUNT")) {
       const value = integerWithin(args, ++at);
       if (value === undefined) return invalidClaim(`${word} option`, "XCLAIM");
-      if (word === "RETRYCOUNT") count = value < 0 ? undefined : value;
+      if (word === "RETRYCOUNT") count = value < 0 ? undefined : storedDeliveries(args.bigInteger(at)!);
       else atMs = word === "IDLE" ? nowMs - value : value;
     } else {
       return unknownClaimOption(args.string(at));
@@ -75,13 +77,17 @@ function* claimOptionsOf(args: Arguments, nowMs: number): Steps<ClaimOptions | s
 }
 
 /** The stream and the group in arguments 1 and 2. Returns undefined after replying with an error. */
-function namedGroup(context: DataContext): GroupEditor | undefined | NotReady {
+export function namedGroup(context: DataContext): GroupEditor | undefined | NotReady {
   const { args, reply, session } = context;
   const value = storedStream(context, 1);
   if (value === notReady || value === undefined) return value;
   const name = args.string(2);
   const group = value === null ? null : openGroup(session, value, name);
   return group ?? void reply.error(noKeyOrGroup(args.string(1), name));
+}
+
+function isIdle({ consumer, atMs }: Delivery, nowMs: number, idleMs: number): boolean {
+  return idleMs <= 0 || consumer === RELEASED || nowMs - atMs >= idleMs;
 }
 
 /** Gives an entry to the consumer in argument 3. */
@@ -95,7 +101,7 @@ function* claim(
   const name = context.args.string(3);
   const { number } = yield* loaded(() => seeConsumer(context, group, name));
   const before = old === undefined ? 1 : old.count;
-  const delivery = { id, consumer: number, atMs, count: count ?? before + (isIdOnly ? 0 : 1) };
+  const delivery = { id, consumer: number, atMs, count: count ?? (isIdOnly ? before : oneMore(before)) };
   yield* loaded(() => group.pending.put(delivery));
   group.serve();
 }
@@ -122,7 +128,7 @@ export function* xclaim(context: DataContext): Steps {
     const old = yield* loaded(() => pending.of(id));
     if (entry === undefined) {
       if (yield* loaded(() => pending.remove(id))) hasChanged = true;
-    } else if (old === undefined ? options.isForced : idleMs <= 0 || session.nowMs - old.atMs >= idleMs) {
+    } else if (old === undefined ? options.isForced : isIdle(old, session.nowMs, idleMs)) {
       yield* claim(context, group, id, old, options);
       claimed.push(shown.keep(entry));
       hasChanged = true;
@@ -181,7 +187,7 @@ export function* xautoclaim(context: DataContext): Steps {
     if (claimed.length + deleted.length === count) break;
     if (pace.isSpent()) yield "pause";
     const [old] = yield* loaded(() => pending.slice(at, at + 1));
-    const { id, atMs } = old!;
+    const { id } = old!;
     const entry = yield* loaded(() => entryOf(stream, id));
     if (entry === undefined) {
       yield* loaded(() => pending.remove(id));
@@ -189,7 +195,7 @@ export function* xautoclaim(context: DataContext): Steps {
       continue;
     }
     at++;
-    if (idleMs > 0 && session.nowMs - atMs < idleMs) continue;
+    if (!isIdle(old!, session.nowMs, idleMs)) continue;
     yield* claim(context, group, id, old, terms);
     claimed.push(shown.keep(entry));
   }

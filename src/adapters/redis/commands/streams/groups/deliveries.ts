@@ -27,6 +27,9 @@ import type { StreamId } from "../stream-ids";
 import { StreamView, entryOf, idOfEntry, replyEntry } from "../stream-view";
 import { openGroup, saveSeen, seeConsumer, storedStream } from "./group-editor";
 import type { GroupEditor } from "./group-editor";
+import { idleEntries } from "./idle-entries";
+import { oneMore } from "./pending-entries";
+import type { Delivery } from "./pending-entries";
 import { entriesReadAt } from "./progress";
 import type { StreamExtent } from "./progress";
 import { ShownEntries } from "./shown-entries";
@@ -88,7 +91,7 @@ function* sourcesOf(context: DataContext, options: ReadOptions): Steps<Source[] 
   return sources;
 }
 
-/** XREADGROUP GROUP group consumer [COUNT count] [BLOCK milliseconds] [NOACK] STREAMS key [key …] id [id …] */
+/** XREADGROUP GROUP group consumer [COUNT count] [BLOCK milliseconds] [CLAIM min-idle-time] [NOACK] STREAMS key [key …] id [id …] */
 export function* xreadgroup(context: DataContext): Steps {
   const { args, reply } = context;
   const options = readOptionsOf(args, true);
@@ -99,7 +102,8 @@ export function* xreadgroup(context: DataContext): Steps {
   if (isLong) yield "long";
   const pace = new LookupPace(context.reader);
   const shown = new ShownEntries(context);
-  const found: { readonly source: Source; readonly entries: ByteString[] }[] = [];
+  const found: { readonly source: Source; readonly entries: ByteString[]; readonly claimed?: Delivery[] }[] =
+    [];
   for (const source of sources) {
     const { stream, group, after } = source;
     if (pace.isSpent()) yield "pause";
@@ -107,9 +111,24 @@ export function* xreadgroup(context: DataContext): Steps {
       found.push({ source, entries: yield* pendingOf(context, source, options, shown, pace) });
       continue;
     }
+    const { minIdleMs, count } = options;
+    const claimed =
+      minIdleMs === undefined
+        ? undefined
+        : yield* idleEntries(
+            stream,
+            group.pending,
+            minIdleMs === 0 ? Infinity : context.session.nowMs - minIdleMs,
+            count,
+            pace,
+          );
+    let entries = claimed === undefined ? [] : yield* deliverAgain(context, source, options, shown, claimed);
     const from = yield* loaded(() => rankBehind(stream, group.lastId));
-    if (from < stream.length)
-      found.push({ source, entries: yield* deliver(context, source, options, shown, from) });
+    if (from < stream.length && entries.length < count)
+      entries = entries.concat(
+        yield* deliver(context, source, { ...options, count: count - entries.length }, shown, from),
+      );
+    if (entries.length > 0) found.push({ source, entries, ...(claimed && { claimed }) });
   }
   for (const { group, isRepeated } of sources) {
     if (!isRepeated) yield* loaded(() => saveSeen(context, group, options.consumer, group.hasSeen));
@@ -117,10 +136,10 @@ export function* xreadgroup(context: DataContext): Steps {
   }
   if (found.length === 0) return awaitEntries(context, options);
   replyStreams(context, found.length);
-  for (const { source, entries } of found) {
+  for (const { source, entries, claimed } of found) {
     const { keyAt, stream } = source;
     replyKey(context, keyAt);
-    yield* shown.reply(stream, entries);
+    yield* shown.reply(stream, entries, claimed);
     if (isPauseDue(keyAt)) yield "pause";
   }
 }
@@ -131,6 +150,7 @@ export function xreadgroupShort(context: DataContext): void | NotReady | UseStep
   const options = readOptionsOf(args, true);
   if (typeof options === "string" || options.streams > 1 || !args.isWord(options.keysAt + 1, ">"))
     return useSteps;
+  if (options.minIdleMs !== undefined) return useSteps;
   const database = session.database(connection.database);
   const key = args.string(options.keysAt);
   const header = session.header(database, key);
@@ -204,6 +224,28 @@ function* deliver(
   return delivered;
 }
 
+/** Gives pending entries to the consumer. */
+function* deliverAgain(
+  context: DataContext,
+  { stream, group }: Source,
+  options: ReadOptions,
+  shown: ShownEntries,
+  claimed: readonly Delivery[],
+): Steps<ByteString[]> {
+  const entries: ByteString[] = [];
+  const pace = new LookupPace(context.reader);
+  for (const { id, count } of claimed) {
+    const { number } = yield* loaded(() => seeConsumer(context, group, options.consumer));
+    entries.push(shown.keep((yield* loaded(() => entryOf(stream, id)))!));
+    yield* loaded(() =>
+      group.pending.put({ id, consumer: number, atMs: context.session.nowMs, count: oneMore(count) }),
+    );
+    group.serve();
+    if (pace.isSpent()) yield "pause";
+  }
+  return entries;
+}
+
 /** The entries that the consumer has not acknowledged, from an id on. They count as delivered once more. */
 function* pendingOf(
   context: DataContext,
@@ -221,7 +263,7 @@ function* pendingOf(
     const entry = yield* loaded(() => entryOf(stream, id));
     entries.push(shown.keep(entry ?? id));
     if (entry !== undefined) {
-      const count = (yield* loaded(() => pending.of(id)))!.count + 1;
+      const count = oneMore((yield* loaded(() => pending.of(id)))!.count);
       yield* loaded(() => pending.put({ id, consumer: consumer.number, atMs: nowMs, count }));
     }
     if (pace.isSpent()) yield "pause";

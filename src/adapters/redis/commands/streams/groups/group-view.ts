@@ -11,7 +11,7 @@ import { nextGroupOf } from "../stream-facts";
 import type { StreamId } from "../stream-ids";
 import { GroupKeys, decodeConsumer, decodeGroup, groupOf } from "./group-rows";
 import type { Consumer, GroupState } from "./group-rows";
-import { PendingEntries } from "./pending-entries";
+import { PendingEntries, RELEASED } from "./pending-entries";
 
 export interface NamedConsumer extends Consumer {
   readonly name: ByteString;
@@ -63,8 +63,9 @@ export class GroupView {
     return typeof row === "string" ? decodeConsumer(row) : row;
   }
 
-  /** The name of a consumer that has entries. */
+  /** The name of a consumer that has entries. It is empty for RELEASED. */
   nameOf(consumer: number): ByteString | NotReady {
+    if (consumer === RELEASED) return "";
     this.names ??= new Map();
     const known = this.names.get(consumer);
     if (known !== undefined) return known;

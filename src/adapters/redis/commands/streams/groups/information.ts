@@ -1,6 +1,7 @@
 // XINFO describes a stream, its consumer groups and their consumers.
 import { loaded } from "../../../../../kv/index";
-import type { NotReady, Steps } from "../../../../../kv/index";
+import type { NotReady, Reader, Steps } from "../../../../../kv/index";
+import { shownDeliveries } from "../../../../../rdb/index";
 import { ValueType } from "../../../../../storage/index";
 import { ERR_NOT_INTEGER, ERR_NO_SUCH_KEY, noGroup, wrongSubcommandWords } from "../../../errors";
 import type { DataContext } from "../../../table/data-context";
@@ -12,12 +13,14 @@ import { lookUp } from "../../lookup";
 import type { StoredValue } from "../../types/stored-value";
 import { writeFields, writeReply } from "../../nested-replies";
 import type { NestedReply } from "../../nested-replies";
+import { producersOf } from "../producers";
 import { replyEntries } from "../ranges";
 import { idText } from "../stream-ids";
 import { StreamView, replyEntry } from "../stream-view";
 import { extentOf } from "./deliveries";
 import { groupsOf, viewOfGroup } from "./group-view";
 import type { GroupView, NamedConsumer } from "./group-view";
+import { RELEASED, deliveredMs } from "./pending-entries";
 import { lagOf } from "./progress";
 import type { StreamExtent } from "./progress";
 
@@ -51,7 +54,8 @@ function* describeStream(context: DataContext): Steps {
   const groups = yield* groupsOf(reader, stored);
   const { facts, length } = stream;
   const blocks = Math.ceil(length / (context.server.settings.streamBlockEntries || length || 1));
-  reply.map(isFull ? 9 : 10);
+  const producers = facts.isExtended === true ? yield* describedProducers(reader, stored) : {};
+  reply.map((isFull ? 9 : 10) + Object.keys(producers).length);
   writeFields(reply, {
     length,
     "radix-tree-keys": blocks,
@@ -60,13 +64,15 @@ function* describeStream(context: DataContext): Steps {
     "max-deleted-entry-id": idText(facts.highestDeletedId),
     "entries-added": facts.entriesAdded,
     "recorded-first-entry-id": idText(extent.firstId),
+    ...producers,
   });
   if (isFull) {
     reply.bulk("entries");
     yield* replyEntries(context, stream, 0, Math.min(length, count));
     reply.bulk("groups");
     reply.array(groups.length);
-    for (const group of groups) yield* describeFully(context, group, extent, count);
+    for (const group of groups)
+      yield* describeFully(context, group, extent, count, facts.isExtended === true);
     return;
   }
   writeFields(reply, { groups: groups.length });
@@ -78,6 +84,24 @@ function* describeStream(context: DataContext): Steps {
     if (length === 0) reply.null();
     else replyEntry(reply, yield* loaded(() => stream.at(rank)));
   }
+}
+
+function* describedProducers(reader: Reader, stream: StoredValue): Steps<Record<string, NestedReply>> {
+  const producers = yield* producersOf(reader, stream);
+  const { durationSeconds, maxIds, added, duplicates } = producers.facts;
+  let [names, ids] = [0, 0];
+  yield* producers.eachProducer(({ from, to }) => {
+    names++;
+    ids += to - from;
+  });
+  return {
+    "idmp-duration": durationSeconds,
+    "idmp-maxsize": maxIds,
+    "pids-tracked": names,
+    "iids-tracked": ids,
+    "iids-added": added,
+    "iids-duplicates": duplicates,
+  };
 }
 
 /** XINFO GROUPS key */
@@ -133,18 +157,25 @@ function* describeConsumers(context: DataContext): Steps {
 }
 
 /** A group with its consumers and their first `count` pending entries. */
-function* describeFully(context: DataContext, group: GroupView, extent: StreamExtent, count: number): Steps {
+function* describeFully(
+  context: DataContext,
+  group: GroupView,
+  extent: StreamExtent,
+  count: number,
+  isExtended: boolean,
+): Steps {
   const { reply } = context;
   const { pending } = group;
   const consumers = yield* group.allConsumers();
   const deliveries = yield* loaded(() => pending.slice(0, Math.min(count, pending.length)));
-  reply.map(7);
+  reply.map(isExtended ? 8 : 7);
   writeFields(reply, { name: group.name, ...progress(group, extent), "pel-count": pending.length });
+  if (isExtended) writeFields(reply, { "nacked-count": yield* loaded(() => pending.countOf(RELEASED)) });
   reply.bulk("pending");
   reply.array(deliveries.length);
   for (const delivery of deliveries) {
     const name = yield* loaded(() => group.nameOf(delivery.consumer));
-    writeReply(reply, [idText(delivery.id), name, delivery.atMs, delivery.count]);
+    writeReply(reply, [idText(delivery.id), name, deliveredMs(delivery), shownDeliveries(delivery.count)]);
   }
   reply.bulk("consumers");
   reply.array(consumers.length);
@@ -159,7 +190,7 @@ function* describeFully(context: DataContext, group: GroupView, extent: StreamEx
     reply.array(ids.length);
     for (const id of ids) {
       const delivery = (yield* loaded(() => pending.of(id)))!;
-      writeReply(reply, [idText(id), delivery.atMs, delivery.count]);
+      writeReply(reply, [idText(id), delivery.atMs, shownDeliveries(delivery.count)]);
     }
   }
 }

@@ -2,6 +2,7 @@
 import type { ByteString } from "../../../../../base/index";
 import { loaded, notReady } from "../../../../../kv/index";
 import type { NotReady, Steps } from "../../../../../kv/index";
+import { shownDeliveries } from "../../../../../rdb/index";
 import { ValueType } from "../../../../../storage/index";
 import { ERR_NOT_INTEGER, ERR_STREAM_ID, ERR_SYNTAX, noKeyOrGroup } from "../../../errors";
 import { useSteps } from "../../../table/command";
@@ -20,6 +21,7 @@ import { replyId } from "../stream-view";
 import { openGroup, storedStream } from "./group-editor";
 import { viewOfGroup } from "./group-view";
 import type { GroupView } from "./group-view";
+import { RELEASED } from "./pending-entries";
 import type { Delivery } from "./pending-entries";
 
 /** The usual case: one id. */
@@ -93,8 +95,8 @@ export function* xpending(context: DataContext): Steps {
     reply.array(4);
     replyId(reply, id);
     reply.bulk(name);
-    reply.integer(Math.max(0, nowMs - atMs));
-    reply.integer(deliveries);
+    reply.integer(number === RELEASED ? -1 : Math.max(0, nowMs - atMs));
+    reply.integer(shownDeliveries(deliveries));
     if (isPauseDue(at)) yield "pause";
   }
 }
@@ -115,7 +117,8 @@ function* ofAll(group: GroupView, { first, last, latestMs, count }: Limits): Ste
   yield* group.pending.eachPage(from, (deliveries) => {
     for (const delivery of deliveries) {
       if (delivery.id > last) return false;
-      if (delivery.atMs <= latestMs && found.push(delivery) === count) return false;
+      if ((delivery.consumer === RELEASED || delivery.atMs <= latestMs) && found.push(delivery) === count)
+        return false;
     }
     return true;
   });

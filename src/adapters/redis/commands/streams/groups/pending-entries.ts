@@ -5,9 +5,14 @@
 //   02 ‖ consumer u32 ‖ id
 //
 // The first half of the tree is in the order of the ids. A consumer's number of entries is the distance of two ranks.
+//
+// An entry that XNACK has released has the consumer RELEASED. Instead of a time it has its place in the queue of such entries:
+//
+//   02 ‖ RELEASED ‖ place u48 ‖ id
 import type { ByteString } from "../../../../../base/index";
 import { notReady } from "../../../../../kv/index";
 import type { NotReady, Steps } from "../../../../../kv/index";
+import { HIGHEST_DELIVERIES } from "../../../../../rdb/index";
 import { getU32String, u32String } from "../../../../../storage/index";
 import type { CountedTree, TreePosition, TreeRows } from "../../collections/counted-tree/counted-tree";
 import { TreeEditor } from "../../collections/counted-tree/tree-editor";
@@ -19,13 +24,25 @@ import { getTime, timeString } from "./group-rows";
 const BY_ID = "\x01";
 const BY_CONSUMER = "\x02";
 
+export const RELEASED = 0xffff_fffe;
+
 /** One pending entry. */
 export interface Delivery {
   readonly id: StreamId;
   /** The number of the consumer that has it. */
   readonly consumer: number;
+  /** For a released entry, its place. `deliveredMs` has the time of both kinds. */
   readonly atMs: number;
   readonly count: number;
+}
+
+export function deliveredMs({ consumer, atMs }: Delivery): number {
+  return consumer === RELEASED ? 0 : atMs;
+}
+
+/** The count after one more delivery. */
+export function oneMore(count: number): number {
+  return Math.min(count + 1, HIGHEST_DELIVERIES);
 }
 
 export function encodeDelivery({ id, consumer, atMs, count }: Delivery): ByteString {
@@ -46,8 +63,8 @@ function decodeDelivery(element: ByteString): Delivery {
 }
 
 /** The second element of a pending entry. */
-export function ofConsumer(consumer: number, id: StreamId): ByteString {
-  return BY_CONSUMER + u32String(consumer) + id;
+export function ofConsumer(consumer: number, id: StreamId, atMs = 0): ByteString {
+  return BY_CONSUMER + u32String(consumer) + (consumer === RELEASED ? timeString(atMs) : "") + id;
 }
 
 export class PendingEntries<Tree extends CountedTree = CountedTree> {
@@ -88,6 +105,22 @@ export class PendingEntries<Tree extends CountedTree = CountedTree> {
     return first === notReady || next === notReady ? notReady : next.rank - first.rank;
   }
 
+  /** The ids of the released entries with the ranks [from, to) in their queue, which ends the tree. */
+  releasedIds(from: number, to: number): StreamId[] | NotReady {
+    const first = this.tree.find(ofConsumer(RELEASED, LOWEST_ID));
+    if (first === notReady) return notReady;
+    const elements = this.tree.slice(first.rank + from, first.rank + to);
+    return elements === notReady ? notReady : elements.map((element) => element.slice(-ID_BYTES));
+  }
+
+  /** The place for the next released entry. */
+  nextPlace(): number | NotReady {
+    if (this.length === 0) return 0;
+    const last = this.tree.at(this.tree.length - 1);
+    if (last === notReady) return notReady;
+    return getU32String(last.element!, 1) === RELEASED ? getTime(last.element!, 5) + 1 : 0;
+  }
+
   /** Up to `count` ids of entries that a consumer has, from `from` on. */
   idsOf(consumer: number, from = LOWEST_ID, count = Infinity): StreamId[] | NotReady {
     const total = this.countOf(consumer, from);
@@ -123,9 +156,9 @@ export class PendingEditor extends PendingEntries<TreeEditor> {
     const earlier = consumerAt(place, key);
     if (earlier === undefined) this.tree.insert(place, encodeDelivery(delivery));
     else this.tree.replace(place, encodeDelivery(delivery));
-    if (earlier === consumer) return;
-    if (earlier !== undefined) this.stale = ofConsumer(earlier, id);
-    this.fresh = ofConsumer(consumer, id);
+    if (earlier === consumer && consumer !== RELEASED) return;
+    if (earlier !== undefined) this.stale = secondOf(place, earlier, id);
+    this.fresh = ofConsumer(consumer, id, delivery.atMs);
     return this.finishChange();
   }
 
@@ -138,7 +171,7 @@ export class PendingEditor extends PendingEntries<TreeEditor> {
       const consumer = consumerAt(place, key);
       if (consumer === undefined) return false;
       this.tree.remove(place);
-      this.stale = ofConsumer(consumer, id);
+      this.stale = secondOf(place, consumer, id);
     }
     return this.finishChange() === notReady ? notReady : true;
   }
@@ -164,4 +197,9 @@ export class PendingEditor extends PendingEntries<TreeEditor> {
 function consumerAt({ element }: TreePosition, key: ByteString): number | undefined {
   if (element === undefined || comparePart(element, 0, key.length, key) !== 0) return undefined;
   return getU32String(element, key.length);
+}
+
+/** The second element of the entry whose first one is at a place. */
+function secondOf({ element }: TreePosition, consumer: number, id: StreamId): ByteString {
+  return ofConsumer(consumer, id, consumer === RELEASED ? decodeDelivery(element!).atMs : 0);
 }

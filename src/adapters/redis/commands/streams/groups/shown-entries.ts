@@ -4,11 +4,14 @@ import { byteString, bytesOf } from "../../../../../base/index";
 import type { ByteString } from "../../../../../base/index";
 import { loaded } from "../../../../../kv/index";
 import type { Steps } from "../../../../../kv/index";
+import { shownDeliveries } from "../../../../../rdb/index";
 import type { DataContext } from "../../../table/data-context";
 import { LookupPace } from "../../pace";
 import { ID_BYTES, idText } from "../stream-ids";
 import { entryOf, idOfEntry, replyEntry } from "../stream-view";
 import type { StreamView } from "../stream-view";
+import { deliveredMs } from "./pending-entries";
+import type { Delivery } from "./pending-entries";
 
 const KEPT_BYTES = 16 * 1024 * 1024;
 /** A kept entry also keeps the row that it was cut from. */
@@ -39,18 +42,25 @@ export class ShownEntries {
     return this.keptBytes <= KEPT_BYTES ? entry : byteString(bytesOf(idOfEntry(entry)), 0, ID_BYTES);
   }
 
-  *reply(stream: StreamView, entries: readonly ShownEntry[]): Steps {
-    const { reply } = this.context;
+  /** `claimed` has the earlier deliveries of the first entries. With it, each entry also shows its idle time and their number. */
+  *reply(stream: StreamView, entries: readonly ShownEntry[], claimed?: readonly Delivery[]): Steps {
+    const { reply, reader } = this.context;
+    let at = 0;
     reply.array(entries.length);
     for (const kept of entries) {
       const entry =
         this.isIdOnly || kept.length > ID_BYTES ? kept : yield* loaded(() => entryOf(stream, kept));
       if (this.isIdOnly) reply.bulk(idText(kept));
-      else if (entry !== undefined) replyEntry(reply, entry);
+      else if (entry !== undefined) replyEntry(reply, entry, claimed === undefined ? 2 : 4);
       else {
         reply.array(2);
         reply.bulk(idText(kept));
         reply.nullArray();
+      }
+      if (claimed !== undefined) {
+        const earlier = claimed[at++];
+        reply.integer(earlier === undefined ? 0 : Math.max(0, reader.nowMs - deliveredMs(earlier)));
+        reply.integer(shownDeliveries(earlier?.count ?? 0));
       }
       if (this.pace.isSpent(kept.length)) yield "pause";
     }

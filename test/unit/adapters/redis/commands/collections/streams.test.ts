@@ -129,7 +129,7 @@ test("ids and the facts of a stream have the documented format", () => {
       "016300",
   );
   const facts = { lastId: id, highestDeletedId: LOWEST_ID, entriesAdded: 2n ** 63n - 1n, nextGroup: 7 };
-  expect(decodeFacts(encodeFacts(facts))).toEqual(facts);
+  expect(decodeFacts(encodeFacts(facts))).toEqual({ ...facts, isExtended: false });
   expect(() => decodeFacts("\x02")).toThrow("header of a stream");
 });
 

@@ -1,0 +1,91 @@
+// Random forms of the commands and options that only Redis 8 has.
+import { plain } from "../command-maker";
+import type { CommandMaker, RandomCommand } from "../command-maker";
+
+type Generate = (make: CommandMaker) => RandomCommand;
+type Words = readonly (string | number)[];
+
+const COMPARISONS = ["IFEQ", "IFNE", "IFDEQ", "IFDNE"];
+const OPERATORS = ["DIFF", "DIFF1", "ANDOR", "ONE"];
+/** Of the strings "0" and "1". */
+const DIGESTS = ["1982e3a7bb241055", "65CD25028F98F158"];
+
+function maybe({ random }: CommandMaker, ...choices: Words[]): Words {
+  return random.chance(0.4) ? random.pick(choices) : [];
+}
+
+function comparing(name: "SET" | "DELEX"): Generate {
+  return (make) => {
+    const { random } = make;
+    const [key, word] = [make.key("integer"), random.pick(COMPARISONS)];
+    const condition = [word, word.length === 5 ? random.pick(DIGESTS) : random.below(2)];
+    const words =
+      name === "SET" ? [random.below(2), ...condition, ...maybe(make, ["GET"], ["KEEPTTL"])] : condition;
+    return plain(make.words(name, key, ...words), [key], word);
+  };
+}
+
+function increx(make: CommandMaker): RandomCommand {
+  const { random } = make;
+  const key = make.key("integer");
+  const isFloat = random.chance(0.3);
+  const number = (): string =>
+    random.chance(0.1)
+      ? random.pick(["9223372036854775807", "-9223372036854775808"])
+      : String(random.between(-20, 20) / (isFloat ? 10 : 1));
+  const time = [
+    ["EX", make.relativeSeconds()],
+    ["EX", make.relativeSeconds(), "ENX"],
+    ["PERSIST"],
+    ["EXAT", make.pastSeconds()],
+  ];
+  const options = [
+    ...(isFloat ? ["BYFLOAT", number()] : maybe(make, ["BYINT", number()])),
+    ...maybe(make, ["LBOUND", number()]),
+    ...maybe(make, ["UBOUND", number()]),
+    ...maybe(make, ["SATURATE"]),
+    ...maybe(make, ...time),
+  ];
+  return plain(make.words("INCREX", key, ...options), [key]);
+}
+
+function bitop(make: CommandMaker): RandomCommand {
+  const operator = make.random.pick(OPERATORS);
+  const keys = Array.from({ length: make.random.between(2, 5) }, () => make.key("string"));
+  return plain(make.words("BITOP", operator, ...keys), keys, operator);
+}
+
+function counting(make: CommandMaker): RandomCommand {
+  const keys = Array.from({ length: make.random.between(1, 3) }, () => make.key("sortedSet"));
+  const weights = maybe(make, ["WEIGHTS", ...keys.map(() => make.random.between(-3, 3) || 1)]);
+  const name = make.random.pick(["ZUNION", "ZINTER"]);
+  return plain(
+    make.words(name, keys.length, ...keys, ...weights, "AGGREGATE", "COUNT", "WITHSCORES"),
+    keys,
+    "COUNT",
+  );
+}
+
+function digest(make: CommandMaker): RandomCommand {
+  const key = make.key("string");
+  return plain(make.words("DIGEST", key), [key]);
+}
+
+export const NEWEST_GENERATORS: readonly Generate[] = [
+  comparing("SET"),
+  comparing("DELEX"),
+  increx,
+  increx,
+  bitop,
+  counting,
+  digest,
+];
+
+export const NEWEST_TAGS: readonly string[] = [
+  ...COMPARISONS.flatMap((word) => [`SET ${word}`, `DELEX ${word}`]),
+  ...OPERATORS.map((word) => `BITOP ${word}`),
+  "INCREX",
+  "DIGEST",
+  "ZUNION COUNT",
+  "ZINTER COUNT",
+];
