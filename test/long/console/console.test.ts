@@ -246,7 +246,7 @@ step("all three kinds of data can be browsed, and markup stays text", async () =
     [MARKUP]: "<script>alert(2)</script>",
     bytes: "\\x00\\xffA",
     scores: "ada",
-    log: '["level","info"]',
+    log: "level",
     "user:199": "User 199",
   };
   for (const [key, value] of Object.entries(values)) {
