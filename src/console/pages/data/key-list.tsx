@@ -1,6 +1,5 @@
 // A list of Redis keys, flat or as a tree. Each visible key loads its type, its size and its time to live.
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
 import { BasaltError } from "../../../client/index";
 import type { Binary, Client } from "../../../client/index";
 import { useLoaded } from "../../app/loading";
@@ -27,15 +26,18 @@ interface KeyListProps {
   readonly database: number;
   readonly chosen: ChosenKey | undefined;
   readonly views: RedisTypes | undefined;
-  readonly isTree?: boolean;
+  readonly isTree: boolean;
+  /** For each open folder, how many rows it shows. The page keeps this, because a search replaces its list when it ends. */
+  readonly listed: ReadonlyMap<string, number>;
+  readonly setListed: (listed: ReadonlyMap<string, number>) => void;
 }
 
 const INDENT_PIXELS = 14;
 const MOST_INDENTS = 8;
 
 /** The list is one stop for the Tab key, and the arrow keys move inside it. */
-export function KeyList({ keys, database, chosen, views, isTree = false }: KeyListProps): JSX.Element {
-  const [listed, setListed] = useState<ReadonlyMap<string, number>>(new Map());
+export function KeyList(props: KeyListProps): JSX.Element {
+  const { keys, database, chosen, views, isTree, listed, setListed } = props;
   const rows = isTree ? treeRows(keys, listed) : keys.map((key): TreeRow => ({ kind: "key", key, depth: 0 }));
   const addressOf = (row: TreeRow): string =>
     row.kind === "key" ? addressOfKey({ key: row.key, database }) : `${row.kind} ${row.prefix}`;

@@ -1,5 +1,6 @@
 // Finds Redis keys: by their exact name at once, and by a part of it with SCAN.
 import type { JSX } from "preact";
+import { useState } from "preact/hooks";
 import type { Binary } from "../../../client/index";
 import type { PageProps } from "../../app/cluster";
 import { useLoaded } from "../../app/loading";
@@ -40,6 +41,7 @@ export function RedisKeys({ rest }: PageProps): JSX.Element {
     search.text("type"),
   ];
   const views = useLoaded(loadTypeViews);
+  const [listed, setListed] = useState<ReadonlyMap<string, number>>(new Map());
   const exact = useLoaded(
     async ({ signal }) => {
       const found =
@@ -91,7 +93,15 @@ export function RedisKeys({ rest }: PageProps): JSX.Element {
       exact.value !== true && <Empty title="No key matches" />
     );
   const show = (keys: readonly Key[]): JSX.Element => (
-    <KeyList keys={keys} database={database} chosen={chosen} views={views.value} isTree={text === ""} />
+    <KeyList
+      keys={keys}
+      database={database}
+      chosen={chosen}
+      views={views.value}
+      isTree={text === ""}
+      listed={listed}
+      setListed={setListed}
+    />
   );
   return (
     <div class="browser">
