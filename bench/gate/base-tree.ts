@@ -18,7 +18,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { BasaltError } from "../../src/base/index";
+import { BasaltError, errorText } from "../../src/base/index";
 
 const LOCK_FILE = "package-lock.json";
 /** The copy of the lock file that scripts/setup keeps after installing the packages. */
@@ -106,7 +106,10 @@ export class BaseTree {
     child.stderr.setEncoding("utf8").on("data", (text: string) => {
       complaint += text;
     });
-    await once(child, "close");
+    // This rejects if the program is not installed.
+    await once(child, "close").catch((error: unknown) => {
+      complaint = errorText(error);
+    });
     this.command = undefined;
     if (child.exitCode === 0) return output;
     throw new BasaltError(
