@@ -4,6 +4,7 @@
 // folder, and a later run goes on there.
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { reportLine } from "../../../scripts/test-reporter/report-line";
 import { REPOSITORY, temporaryDirectory } from "../../integration/support/basalt-process";
 import { makeDebianWithNode, runInDebian } from "./fresh-debian";
 import { run } from "./programs";
@@ -63,7 +64,9 @@ test("npm start builds and serves, and redis-cli is where the README says", () =
 });
 
 test("npm test passes", () => {
-  const said = asUser(`npm test -- ${process.env["BASALT_LONG_TESTS"] ?? ""} </dev/null`, true);
-  console.log(said.split("\n").at(-2));
+  const tests = process.env["BASALT_LONG_TESTS"];
+  const command = tests === undefined ? "npm test" : `npm test -- ${tests}`;
+  const said = asUser(`${command} </dev/null`, true);
+  reportLine(`${command}: ${said.split("\n").at(-2)}`);
   expect(said).toMatch(/^[1-9]\d* passed, 0 failed/m);
 });
