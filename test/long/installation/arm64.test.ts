@@ -3,6 +3,7 @@
 // qemu-user emulates the instructions, but not the weaker memory order of a real ARM64 processor.
 import { chmodSync, cpSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { reportLine } from "../../../scripts/test-reporter/report-line";
 import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../../integration/support/basalt-process";
 import { RedisClient } from "../../integration/support/redis-client";
 import { StartedCommand, checker, run } from "./programs";
@@ -138,6 +139,6 @@ test("the tests pass on ARM64", () => {
     BASALT_TEST_TIER: "",
     NAPI_RS_NATIVE_LIBRARY_PATH: checker("jest-resolver-arm64"),
   });
-  console.log(said);
+  reportLine(`${TESTS}: ${said.split("\n").at(-2)}`);
   expect(said).toMatch(/^[1-9]\d* passed, 0 failed/m);
 });
