@@ -18,13 +18,22 @@ export interface NodeControls {
 const TIMEOUT_MS = 15_000;
 const PAGE = 1000;
 
+/** The node knows all first shards, and can tell clients the port of each member. */
+function isFounded({ cluster, options: { config }, shards }: FullNode): boolean {
+  const members = config.redisPort === "off" ? [] : (cluster?.view.members ?? []);
+  return (
+    shards.placement.all.length >= (config.shards ?? 1) &&
+    members.every(({ isConnected, redisPort }) => redisPort !== 0 || !isConnected)
+  );
+}
+
 export function controlsOf(node: FullNode): NodeControls {
   const { shards, options } = node;
   let requests: CommandRequests | undefined;
   return {
     isReady() {
-      const wanted = options.disk.start.kind === "founding" ? (options.config.shards ?? 1) : 1;
-      return Promise.resolve(node.whyNotReady() === undefined && shards.placement.all.length >= wanted);
+      const isFounding = options.disk.start.kind === "founding";
+      return Promise.resolve(node.whyNotReady() === undefined && (!isFounding || isFounded(node)));
     },
     leads(key) {
       const bytes = Buffer.from(key ?? "");

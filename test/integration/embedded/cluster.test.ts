@@ -24,6 +24,12 @@ async function ask({ connection }: ClusterNode, ...words: string[]): Promise<str
     .finally(() => client.close());
 }
 
+test("each node of a new cluster names all ports at once", async () => {
+  const { nodes } = await open({ shards: 3 });
+  for (const described of await Promise.all(nodes.map((node) => ask(node, "CLUSTER", "NODES"))))
+    for (const { connection } of nodes) expect(described).toContain(`:${connection.port}@`);
+});
+
 test("a client follows the leader through a kill and a pause", async () => {
   const cluster = await open({ requirepass: "secret" });
   const connect = (): Redis => new Redis(cluster.connection).on("error", () => undefined);

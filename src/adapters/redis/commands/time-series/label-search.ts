@@ -59,14 +59,20 @@ export function filterOf(text: ByteString): LabelFilter {
   const isList = rest.startsWith("(");
   if (at < 0 || name === "" || text.length > MAX_FILTER_BYTES || (isList && !rest.endsWith(")")))
     throw seriesError("failed parsing labels");
-  const values = isList
-    ? rest
-        .slice(1, -1)
-        .split(",", MAX_LISTED_VALUES + 1)
-        .map(unquoted)
-    : [rest];
-  if (values.length > MAX_LISTED_VALUES) throw seriesError(`a filter may list ${MAX_LISTED_VALUES} values`);
-  return { name, values: new Set(values), isNegated };
+  return { name, values: new Set(isList ? listedValues(rest.slice(1, -1)) : [rest]), isNegated };
+}
+
+/** A comma within quotes belongs to its value. */
+function listedValues(list: ByteString): ByteString[] {
+  const values: ByteString[] = [];
+  for (let from = 0, to = 0; from <= list.length; from = to + 1) {
+    const isQuoted = list[from] === '"' || list[from] === "'";
+    to = list.indexOf(",", Math.max(from, isQuoted ? list.indexOf(list[from]!, from + 1) : 0));
+    if (to < 0) to = list.length;
+    if (values.push(unquoted(list.slice(from, to))) > MAX_LISTED_VALUES)
+      throw seriesError(`a filter may list ${MAX_LISTED_VALUES} values`);
+  }
+  return values;
 }
 
 function unquoted(text: ByteString): ByteString {

@@ -230,7 +230,8 @@ class BucketRead {
       toMs: Math.min(bucket.startMs + aggregation.durationMs, this.query.toMs),
     };
     const values = aggregation.aggregators.map((aggregator) => bucket.valueOf(aggregator, surroundings));
-    this.visit(Math.max(0, bucket.startMs + aggregation.offsetMs), values);
+    // The first bucket may begin before all timestamps, and the last one may end after them.
+    this.visit(Math.min(MAX_TIME_MS, Math.max(0, bucket.startMs + aggregation.offsetMs)), values);
     return this.pace.isSpent(ROW_COST * (1 + values.length));
   }
 

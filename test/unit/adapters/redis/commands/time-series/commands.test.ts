@@ -1,6 +1,7 @@
 // The options and errors of time series, their retention, and what other commands do to their rules.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { SeededRandom } from "../../../../../../src/base/index";
 import { PAYLOAD_END_BYTES } from "../../../../../../src/rdb/index";
 import type { Reply } from "../../../../../../src/resp/index";
 import { Space } from "../../../../../../src/storage/index";
@@ -42,6 +43,29 @@ test.each([
   expect(ask(client, "TS.ADD k 5 3; TS.RANGE k 5 5")).toEqual(expected(5));
   expect(ask(client, "TS.ADD k 300 5; TS.ADD k 300 3; TS.RANGE k 300 +").slice(1)).toEqual(expected(300));
   expect(ask(client, "TS.ADD k 5 9 ON_DUPLICATE LAST; TS.RANGE k 5 5")).toEqual([5, [[5, "9"]]]);
+});
+
+test("extreme times, durations and alignments give replies with valid times", () => {
+  const MAX = Number.MAX_SAFE_INTEGER;
+  const edges = [0, 1, 1.7e12, 2 ** 52 + 1, MAX - 1, MAX];
+  const random = new SeededRandom(1);
+  const edge = (from = 0): number => random.pick(edges.slice(from));
+  const client = new RedisNode().connect();
+  for (let round = 0; round < 300; round++) {
+    const buckets = (): string => `AGGREGATION ${random.pick(["avg", "twa", "last"])} ${edge(1)}`;
+    const read = (): string =>
+      `${edge()} ${random.pick(["+", edge()])} LATEST COUNT 9 ALIGN ${edge()} ${buckets()} ` +
+      `BUCKETTIMESTAMP ${random.pick(["-", "~", "+"])}${random.pick(["", " EMPTY"])}`;
+    const commands = [
+      `DEL k d; TS.CREATE k RETENTION ${random.pick([0, edge()])} LABELS a b; TS.CREATE d LABELS a b`,
+      `TS.CREATERULE k d ${buckets()} ${edge()}; TS.MADD k ${edge()} 1 k ${edge()} 2 k ${edge()} 3`,
+      `TS.RANGE k ${read()}; TS.REVRANGE d ${read()}; TS.MRANGE ${read()} FILTER a=b GROUPBY a REDUCE max`,
+      `TS.GET d LATEST; TS.DEL k ${edge()} ${edge()}; TS.INFO k DEBUG; TS.INFO d`,
+    ].join("; ");
+    const replies: unknown[] = ask(client, commands);
+    const numbers = replies.flat(5).filter((part) => typeof part === "number" || typeof part === "bigint");
+    expect([commands, numbers.filter((number) => number < 0 || number > MAX)]).toEqual([commands, []]);
+  }
 });
 
 test("options may follow the labels, as some clients send them", () => {

@@ -12,6 +12,7 @@ const SERIES = [
   "TS.ADD b 1 2 LABELS kind heat room attic floor 2",
   "TS.ADD c 2 4 LABELS kind heat room hall floor 1",
   "TS.ADD d 1 8 LABELS kind light",
+  "TS.ADD z 1 8 LABELS place x,y",
 ].join("; ");
 
 function withoutReplicas(): unknown {
@@ -41,6 +42,7 @@ describe.each([
       "kind=heat floor!=1": "ab",
       'room=("hall",attic) floor!=(1,2)': "a",
       "kind=heat room=cellar": "",
+      'place=(x,"x,y",y)': "z",
     };
     for (const [filters, keys] of Object.entries(cases)) {
       const replies = ask(client, `TS.QUERYINDEX ${filters}; MULTI; TS.QUERYINDEX ${filters}; EXEC`);
@@ -112,7 +114,7 @@ test("the sweeper deletes the rows of the index with their incarnation", () => {
     evaluator.finish();
   }
   client.call("SET", "later", 1);
-  expect(node.page(String.fromCharCode(Space.label)).keys).toHaveLength(4);
+  expect(node.page(String.fromCharCode(Space.label)).keys).toHaveLength(5);
   expect(client.call("TS.QUERYINDEX", "kind=(heat,light)")).toEqual(["d", "e"]);
 });
 
