@@ -95,6 +95,34 @@ export function streamGenerators(
         ];
       },
     ],
+    [
+      2,
+      (random, value) => [
+        "XADD",
+        keyOf(random, [streams[1]!]),
+        "IDMP",
+        consumer(random),
+        String(random.below(2)),
+        "*",
+        "f",
+        value(),
+      ],
+    ],
+    [
+      2,
+      (random) => {
+        const chosen = ids(random);
+        return [
+          "XNACK",
+          stream(random),
+          group(random),
+          random.pick(["SILENT", "FAIL"]),
+          "IDS",
+          String(chosen.length),
+          ...chosen,
+        ];
+      },
+    ],
     [1, (random) => ["XPENDING", stream(random), group(random)]],
     [2, (random) => ["XCLAIM", stream(random), group(random), consumer(random), "0", ...ids(random)]],
   ];
