@@ -198,6 +198,7 @@ test("every error text of the sources is asserted", () => {
     "commands/collections/stream-groups",
     "commands/keys/serialization",
     "commands/server/scripts",
+    "commands/time-series/commands",
     "commands/collections/long-names",
     "commands/server/checkpoints-in-a-cluster",
     "forwarding/exactly-once",

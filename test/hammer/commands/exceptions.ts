@@ -39,6 +39,7 @@ export const MAY_NEVER_SUCCEED: Readonly<Record<string, string>> = {
   "script|debug YES": NO_DEBUGGER,
   "script|debug SYNC": NO_DEBUGGER,
   "object|freq": NO_LFU,
+  "hotkeys|start SLOTS": "it needs cluster mode",
   failover: NO_OTHER,
   "failover TO": NO_OTHER,
   "failover FORCE": NO_OTHER,

@@ -11,7 +11,7 @@ import { RedisNode } from "../../redis-node";
 import type { CommandClient } from "../../redis-node";
 import { ask, changedRows, pausesOf, storedRows } from "../documents/stored-rows";
 
-const error = (text: RegExp): unknown => expect.stringMatching(text);
+const error = (text: RegExp | string): unknown => expect.stringMatching(text);
 
 function fill(client: CommandClient, key: string, from: number, to: number): void {
   client.pipeline([
@@ -87,7 +87,7 @@ test.each([
   ["TS.CREATE new CHUNK_SIZE 50", /multiple of 8/],
   ["TS.CREATE new RETENTION -1", /invalid RETENTION/],
   ["TS.CREATE new LABELS a", /LABELS/],
-  ["TS.CREATE new IGNORE 1", /IGNORE/],
+  ["TS.CREATE new IGNORE 1", "IGNORE needs two numbers that are not negative"],
   ["TS.ALTER k ENCODING COMPRESSED", /unknown option 'ENCODING'/],
   ["TS.ADD new 1 inf", /invalid value/],
   ["TS.ADD new 1700000000000000000 1", /invalid timestamp, must be .* to 9007199254740991/],
@@ -108,6 +108,12 @@ test.each([
   ["TS.MRANGE - + FILTER a!=b", /at least one matcher/],
   ["TS.MRANGE - + FILTER a=(b", /failed parsing/],
   ["TS.MRANGE - + FILTER a=b GROUPBY a REDUCE twa", /reducer/],
+  ["TS.MRANGE - + FILTER a=b GROUPBY a", "GROUPBY needs a label, REDUCE and a reducer"],
+  [
+    "TS.MRANGE - + AGGREGATION min,max 1 FILTER a=b GROUPBY a REDUCE max",
+    "GROUPBY is not allowed with multiple aggregators",
+  ],
+  [`TS.RANGE k - + AGGREGATION ${"min,".repeat(16)}max 1`, "AGGREGATION takes up to 16 aggregators"],
   ["TS.MGET WITHLABELS SELECTED_LABELS a FILTER a=b", /together/],
   ["TS.CREATERULE k k AGGREGATION avg 1", /should be different/],
   ["TS.DELETERULE k wide", /rule does not exist/],
