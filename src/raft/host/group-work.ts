@@ -337,11 +337,13 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
     this.log.compacted(index, term);
   }
 
-  /** The disk has failed, or the group leaves this node. Nothing more is written or answered. */
+  /** The disk has failed. All groups hear this before the first one closes, because its listener may call the others. */
   failing(): void {
+    this.isClosed = true;
     this.listener?.failing?.();
   }
 
+  /** The disk has failed, or the group leaves this node. Nothing more is written or answered. */
   close(): void {
     this.isClosed = true;
     this.rest.close();

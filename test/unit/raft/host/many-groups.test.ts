@@ -21,6 +21,22 @@ function visits(node: HostNode): Map<number, number> {
   return counts;
 }
 
+test("after a failure of the disk, the end of one group makes no other use it", () => {
+  const node = new HostNode(new MemoryDisk(), { groups: [1, 2] }).start();
+  const [first, second] = node.groups;
+  const { listener } = first!["leadership"];
+  const seen: boolean[] = [];
+  // As a round does whose parts lie in both groups.
+  listener!.following = (): void => {
+    seen.push(second!.failed);
+    second!.renewTerm();
+  };
+  node.disk.failing.add("logSync");
+  node.propose();
+  node.settle();
+  expect(seen).toEqual([true]);
+});
+
 test("only groups with work are visited", () => {
   const node = new HostNode(new MemoryDisk(), { groups: MANY }).start();
   const counts = visits(node);
