@@ -14,7 +14,7 @@ import type { SimNode, SimProcess } from "../sim-node";
 import type { Trace } from "../trace";
 import { TransactionClient } from "./transaction-workload";
 import type { Request } from "./transaction-workload";
-import { DATABASES, TOO_LARGE, randomCommand } from "./workload";
+import { DATABASES, TOO_LARGE, mostlySortedSets, randomCommand } from "./workload";
 
 const CLIENTS = 4;
 const MAX_OUTSTANDING = 12;
@@ -49,12 +49,15 @@ export class Clients {
   /** The last steps at which the node did not lead, and at which it lost leadership or its process. */
   lastUnavailableStep = 0;
   lastLossStep = -1;
+  private readonly command: typeof randomCommand;
 
   constructor(
     private readonly random: SeededRandom,
     private readonly trace: Trace,
     private readonly node: () => SimNode,
-  ) {}
+  ) {
+    this.command = random.chance(0.15) ? mostlySortedSets : randomCommand;
+  }
 
   connect(client: SimClient, process: SimProcess, database = this.random.pick(DATABASES)): SimLink {
     const link = process.connect(++this.lastProcess, database, this.random.chance(0.4));
@@ -76,7 +79,7 @@ export class Clients {
     if (transactions.isWaiting) return transactions.goOn();
     if (this.random.chance(TRANSACTIONS)) return transactions.sendSome();
     for (let count = this.random.pick([1, 1, 1, 2, 4, 8]); count > 0; count--) {
-      this.send(link, { words: randomCommand(this.random, this.newValue) });
+      this.send(link, { words: this.command(this.random, this.newValue) });
     }
   }
 

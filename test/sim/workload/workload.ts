@@ -134,8 +134,6 @@ const GENERATORS: Generators = [
   ...streamGenerators(key),
 ];
 
-const TOTAL_WEIGHT = GENERATORS.reduce((sum, [weight]) => sum + weight, 0);
-
 /** In milliseconds: either a few, or up to more than a restart usually takes. */
 function timeToLive(random: SeededRandom): string {
   return String(random.chance(0.5) ? random.between(1, 60) : random.between(1, 1500));
@@ -198,13 +196,22 @@ function randomCounter(random: SeededRandom): CounterKey {
   return { key: random.pick(HASHES), field: field(random) };
 }
 
-export function randomCommand(random: SeededRandom, value: () => string): string[] {
-  let at = random.below(TOTAL_WEIGHT);
-  for (const [weight, generate] of GENERATORS) {
+function commandOf(generators: Generators, random: SeededRandom, value: () => string): string[] {
+  let at = random.below(generators.reduce((sum, [weight]) => sum + weight, 0));
+  for (const [weight, generate] of generators) {
     if (at < weight) return generate(random, value);
     at -= weight;
   }
-  throw new Error("the weights add up to TOTAL_WEIGHT");
+  throw new Error("a number below the sum of the weights belongs to a generator");
+}
+
+export function randomCommand(random: SeededRandom, value: () => string): string[] {
+  return commandOf(GENERATORS, random, value);
+}
+
+/** In the usual mix, a read hardly ever meets a node of a tree whose change is not committed. */
+export function mostlySortedSets(random: SeededRandom, value: () => string): string[] {
+  return commandOf(random.chance(0.7) ? SORTED_SET_GENERATORS : GENERATORS, random, value);
 }
 
 /** The commands that the clients of a run send. */
