@@ -481,7 +481,8 @@ export class ShardWorld extends SimulatedCluster {
   private get isFounded(): boolean {
     const sites = this.processes[0]?.placement.all ?? [];
     if (this.replicaOperator?.isPlaced === false) return false;
-    return sites.length === FIRST_GROUPS.length && sites.every(({ leader }) => leader !== 0);
+    // The balancer may add a shard before the first ones are placed.
+    return sites.length >= FIRST_GROUPS.length && sites.every(({ leader }) => leader !== 0);
   }
 
   private get figures(): ShardResult["figures"] {
