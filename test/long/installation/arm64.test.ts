@@ -44,7 +44,7 @@ async function readAll(client: RedisClient): Promise<string[]> {
     "ZRANGE scores 0 -1 WITHSCORES",
     "GEODIST places a b",
     "EVAL return(cjson.encode({bit.bxor(5,-1),1/3})) 0",
-    "FT.SEARCH books king=>[KNN\t1\t@place\t$near] NOCONTENT PARAMS 2 near 12345678 DIALECT 2",
+    "FT.SEARCH books king=>[KNN\t1\t@place\t$near] NOCONTENT TIMEOUT 0 PARAMS 2 near 12345678 DIALECT 2",
   ];
   const replies = [];
   for (const line of commands)
