@@ -32,8 +32,8 @@ let directory: string;
 let engine: Engine;
 
 beforeEach(() => {
-  // Several threads build each graph, also on a machine with one core.
-  jest.spyOn(os, "availableParallelism").mockReturnValue(4);
+  // Several threads would build another graph in each run, and a search in a graph is approximate.
+  jest.spyOn(os, "availableParallelism").mockReturnValue(1);
   directory = mkdtempSync(join(tmpdir(), "basalt-search-"));
 });
 
