@@ -3,7 +3,7 @@ import { isBinary, withoutCutCharacter } from "./values";
 
 export interface Readable {
   readonly value: unknown;
-  /** What was done to it, such as "gzip" and "JSON". */
+  /** The encodings that were recognised, such as "gzip" and "JSON". */
   readonly forms: readonly string[];
   /** The unpacked value goes on. */
   readonly isCut: boolean;

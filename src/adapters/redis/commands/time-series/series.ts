@@ -18,7 +18,7 @@ import { MAX_ENCODED_SAMPLES, doubleText, readDouble, varintText } from "./sampl
 import type { Sample } from "./sample-codec";
 import { Tail } from "./tail";
 
-/** What happens to a second sample with the same time. Their order is part of the format. */
+/** The policies for a second sample with the same time. Their order is part of the format. */
 export const POLICIES = ["block", "first", "last", "min", "max", "sum"] as const;
 export type Policy = (typeof POLICIES)[number];
 

@@ -1,4 +1,4 @@
-// What JSON documents, filters, sketches and time series have in common with other keys, and their formats.
+// The generic commands on JSON documents, filters, sketches and time series, and their formats.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Level } from "../../../../../../src/base/index";
