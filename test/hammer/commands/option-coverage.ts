@@ -21,7 +21,8 @@ export async function coverOptions(
   commands: readonly DocumentedCommand[],
   random: SeededRandom,
 ): Promise<void> {
-  const queue = random.shuffle(commands.filter(({ name }) => NEVER_SENT[name] === undefined));
+  const sent = commands.filter(({ name }) => NEVER_SENT[name] === undefined);
+  const queue = random.shuffle([...sent]);
   await Promise.all(
     clients.map(async (client) => {
       for (let command = queue.pop(); command !== undefined; command = queue.pop()) {
@@ -29,6 +30,8 @@ export async function coverOptions(
       }
     }),
   );
+  // The others may have undone every preparation.
+  for (const command of sent) await coverCommand(clients[0]!, command, preparationOf(command, commands));
 }
 
 function preparationOf(

@@ -18,6 +18,8 @@ const INDEX = ["FT.CREATE", "index:0", "SCHEMA", "field:0", "TAG", "field:1", "T
 const VECTORS =
   "FT.CREATE vectors PREFIX 1 v: SCHEMA v VECTOR FLAT 6 TYPE INT8 DIM 4 DISTANCE_METRIC L2".split(" ");
 const FEED = ["FEED", "CREATE", "feed-0", "MATCH", "hash:*", "VALUES", "1000"];
+const COUNTING = ["HOTKEYS", "START", "METRICS", "1", "CPU"];
+const NO_COUNTING = ["HOTKEYS", "STOP"];
 const ON_INDEX = [
   "aggregate",
   "aliasupdate",
@@ -27,7 +29,9 @@ const ON_INDEX = [
   "get",
   "mget",
   "explain",
+  "explaincli",
   "info",
+  "profile",
   "search",
   "spellcheck",
   "syndump",
@@ -65,6 +69,10 @@ const SURROUNDINGS: Readonly<Record<string, Surroundings>> = {
   "ft.hybrid": { before: [FIRST_DATABASE, VECTORS] },
   // An index that another command has left may have no such tag.
   "ft.tagvals": { before: [FIRST_DATABASE, NO_INDEX, INDEX] },
+  "hotkeys|get": { before: [COUNTING] },
+  "hotkeys|reset": { before: [NO_COUNTING] },
+  "hotkeys|start": { before: [NO_COUNTING] },
+  "hotkeys|stop": { before: [COUNTING] },
   "latency|graph": {
     // A graph needs a sample: something that lasted longer than a threshold.
     before: [
@@ -97,7 +105,24 @@ export function standsAlone({ command }: GeneratedCommand): boolean {
   return SURROUNDINGS[command.name] === undefined;
 }
 
-const CREATORS: Readonly<Record<string, (key: string) => string[]>> = {
+type Creator = (key: string) => string[];
+
+const MEMBERS = ["member:0", "member:1", "member:2"];
+const withMembers: Creator = (key) => ["ZADD", key, ...MEMBERS.flatMap((member) => ["1", member])];
+const withGroup: Creator = (key) => ["XGROUP", "CREATE", key, "group:0", "0", "MKSTREAM"];
+const withElements: Creator = (key) => ["RPUSH", key, ...Array<string>(100).fill("element")];
+
+/** By a command's name or group. */
+const CREATORS: Readonly<Record<string, Creator>> = {
+  geodist: withMembers,
+  zrank: withMembers,
+  zrevrank: withMembers,
+  zscore: withMembers,
+  lindex: withElements,
+  lset: withElements,
+  xnack: withGroup,
+  xpending: withGroup,
+  xreadgroup: withGroup,
   "ft.get": (key) => ["HSET", key, "field:0", "one"],
   json: (key) => ["JSON.SET", key, "$", DOCUMENTS[0]!],
   bf: (key) => ["BF.ADD", key, "item"],
@@ -108,7 +133,7 @@ const CREATORS: Readonly<Record<string, (key: string) => string[]>> = {
   timeseries: (key) => ["TS.ADD", key, "1", "1", "DUPLICATE_POLICY", "LAST", "LABELS", "label:0", "one"],
 };
 
-/** The commands of documents, sketches and time series need keys that exist, and those that create one need a free key. */
+/** Many commands need a key, a member or a group that chance rarely provides. Those that create a key need a free one. */
 export function preparationOf({ command, keys }: GeneratedCommand): string[][] {
   const create = CREATORS[command.name] ?? CREATORS[command.group];
   if (create === undefined) return [];
