@@ -3,7 +3,7 @@
 //
 // Example: `SET foo bar` in term 2, 67 bytes:
 //
-//   01 00 0000000000000002 0000000000000001 019b76daa8000005 00000001 00000000
+//   01 00 0000000000000002 0000000000000000 019b76daa8000005 00000001 00000000
 //   │  │  term             route epoch      HLC              1        fragment 0
 //   │  flags                                                 operation
 //   format

@@ -381,7 +381,7 @@ export class ClusterNetwork {
       const place = forgotten.group === group.id ? "The log" : `In shard ${forgotten.group}, the log`;
       return (
         `${place} of node ${from} ends at entry ${forgotten.lastIndex}, but the node has acknowledged entry ${forgotten.acknowledgedIndex}. Its data directory is an old copy, so it may not take part. ` +
-        `Remove it (basalt raft remove ${from}), and let it join again with an empty directory.`
+        `Remove it (basalt raft remove ${from}), and let it join again with an empty directory. If it connects after all, this greeting was only late.`
       );
     }
     const caller = { node: from, incarnation, start: hello.start };
