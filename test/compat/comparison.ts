@@ -99,7 +99,7 @@ export const RULES: readonly Rule[] = [
     applies: named("HRANDFIELD", "SRANDMEMBER", "ZRANDMEMBER"),
     same: sameShape,
   },
-  { difference: "negative-zero", applies: (name) => name.startsWith("Z"), same: zerosAgree },
+  { difference: "negative-zero", applies: (name) => /^B?Z/.test(name), same: zerosAgree },
   { difference: "dump-encoding", applies: named("DUMP"), same: bothOrNone },
   { difference: "memory-usage", applies: subcommand("MEMORY", "USAGE"), same: bothOrNone },
   { difference: "object-history", applies: subcommand("OBJECT", "ENCODING"), same: encodingsAgree },

@@ -17,6 +17,9 @@ export function roundOf(maker: Maker | "basalt", random: SeededRandom, tag: stri
   const ms = (): number => (random.chance(0.5) ? 1 + n(SHORT_MS) : 3_600_000 + n(1000));
   const id = (): string => `1-${1 + n(40)}`;
   const mode = (): string => random.pick(["KEEPREF", "DELREF", "ACKED"]);
+  // If one of two fields has just expired, Valkey 9.1 logs a new time for both. Its own replay then revives that field.
+  const fields = (): string =>
+    maker === "valkey-9" ? `1 ${random.pick(["f", "g"])}${n(6)}` : `2 f${n(6)} g${n(3)}`;
   const shared = [
     "INCR @counter",
     `APPEND @text ${n(10)}`,
@@ -35,7 +38,7 @@ export function roundOf(maker: Maker | "basalt", random: SeededRandom, tag: stri
     `GEOADD @places ${n(90)}.5 ${n(60)}.5 p${n(50)}`,
     `HINCRBY @small f${n(6)} 1`,
     `HINCRBYFLOAT @small g${n(3)} 0.5`,
-    `HPEXPIRE @small ${ms()} ${random.pick(["NX", "XX", "GT", "LT"])} FIELDS 2 f${n(6)} g${n(3)}`,
+    `HPEXPIRE @small ${ms()} ${random.pick(["NX", "XX", "GT", "LT"])} FIELDS ${fields()}`,
     `HPERSIST @small FIELDS 1 f${n(12)}`,
     `HSETEX @large PX ${ms()} FIELDS 10 ${Array.from({ length: 10 }, () => `f${n(1500)} ${"v".repeat(1 + n(100))}`).join(" ")}`,
     `HGETEX @large PX ${ms()} FIELDS 1 f${n(1500)}`,
