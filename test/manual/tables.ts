@@ -54,8 +54,9 @@ export function differencesTable(): string {
   const differences = JSON.parse(text) as Record<"where" | "basalt" | "reason", string>[];
   // `onlyForTests` excuses a reply of another version of Redis, or one that no two servers share.
   // `describedIn` names the page that already has the difference and its reason.
+  // `isCornerCase` marks one that applications hardly notice. The page links to this file for those.
   const rows = differences
-    .filter((each) => !("onlyForTests" in each || "describedIn" in each))
+    .filter((each) => !("onlyForTests" in each || "describedIn" in each || "isCornerCase" in each))
     .map(({ where, basalt, reason }) => [where, basalt, reason]);
   return table(["where", "Basalt", "reason"], rows);
 }
