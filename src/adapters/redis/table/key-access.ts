@@ -30,6 +30,8 @@ function accessOf({ name, keyAccess = NOTHING }: CommandSpec, args: Arguments, n
     return false;
   };
   if (name === "set") return given("GET", 3) ? ["RW", "access", "update"] : ["OW", "update"];
+  if (name === "delex") return [args.count > nameAt + 2 ? "RW" : "RM", "delete"];
+  if (name !== "bitfield") return keyAccess;
   const writes = given("SET", 2) || given("INCRBY", 2);
   return writes ? ["RW", "access", "update"] : ["RO", "access"];
 }

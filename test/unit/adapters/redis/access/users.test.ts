@@ -236,3 +236,14 @@ test("the format of stored users is the documented one", () => {
   expect(rules.describe()).toBe("on sanitize-payload resetchannels -@all +get");
   expect(() => decodeUser("\x02\x00on", catalog, "")).toThrow("cannot be decoded");
 });
+
+test.each(["DELEX key", "DELEX key IFEQ value"])("%s needs the right to write its key", (line) => {
+  const client = new RedisNode().connect();
+  client.call("SET", "key", "value");
+  client.call("ACL", "SETUSER", "reader", "on", "nopass", "+@all", "%R~key");
+  client.call("ACL", "SETUSER", "writer", "on", "nopass", "+@all", "%W~key");
+  client.call("AUTH", "reader", "");
+  expect(client.call(...line.split(" "))).toMatch(/^NOPERM/);
+  client.call("AUTH", "writer", "");
+  expect(client.call(...line.split(" "))).toBe(1);
+});
