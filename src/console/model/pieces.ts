@@ -34,6 +34,8 @@ export const OWN_SCAN = ["MATCH", "basalt-console"] as const;
 
 /** A text without the signs of a pattern may stand anywhere in a name. */
 export function patternOf(text: string): string | Binary {
+  // As in Redis, "**" would miss the empty name.
+  if (text === "") return "*";
   return unescaped(/[*?[\\]/.test(text.replace(ESCAPED_BYTE, "")) ? text : `*${text}*`);
 }
 

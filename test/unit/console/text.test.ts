@@ -125,5 +125,7 @@ test("a search takes bytes in the form in which they are shown", () => {
   expect(unescaped(shown(name))).toEqual(name);
   expect(patternOf("é\\x00")).toEqual(binary(0x2a, 0xc3, 0xa9, 0, 0x2a));
   expect(patternOf("\\x00?")).toEqual(binary(0, 0x3f));
+  // Unlike "**", this matches the empty name, too.
+  expect(patternOf("")).toBe("*");
   expect(["a", "a*", "\\x41"].map(patternOf)).toEqual(["*a*", "a*", "\\x41"]);
 });
