@@ -53,5 +53,12 @@ export type { Payload } from "./payload";
 export { HEAD_BYTES, RdbFileReader, dumpVersion } from "./file-reader";
 export type { KeyRecord, RdbRecord } from "./file-reader";
 export { fileEnd, fileHead, keyHead, readLibraries, sectionHead, writeLibrary } from "./file-parts";
-export { forRedis6, forValkey, hashOf, withoutProducers, withoutFieldExpiries } from "./other-forms";
+export {
+  forRedis6,
+  forValkey,
+  hasProducerIds,
+  hashOf,
+  withoutProducers,
+  withoutFieldExpiries,
+} from "./other-forms";
 export { FIELD_EXPIRY_VERSION, fieldExpiriesOf, withFieldExpiries, writeExpiringHash } from "./hash-writer";

@@ -9,7 +9,7 @@ import { RdbInput } from "./rdb-input";
 import { RdbOutput } from "./rdb-output";
 import { StreamReader } from "./stream-reader";
 import { writeConsumerHead, writeDelivery, writeGroupHead } from "./stream-writer";
-import { skipDeliveries, skipLengths, skipStrings } from "./value-end";
+import { skipDeliveries, skipLengths, skipStreamEntriesAndGroups, skipStrings } from "./value-end";
 
 const REDIS_6_VERSION = 9;
 
@@ -40,6 +40,16 @@ function partsOfOlderStream(value: Buffer): Buffer[] {
     skipDeliveries(input, RdbType.stream2);
   }
   return [...parts, value.subarray(start)];
+}
+
+/** Whether the value is a stream that remembers ids of XADD IDMP. */
+export function hasProducerIds({ type, payload }: Payload): boolean {
+  if (type !== RdbType.stream4 && type !== RdbType.stream5) return false;
+  const input = new RdbInput(payload, 1, payload.length - PAYLOAD_END_BYTES);
+  skipStreamEntriesAndGroups(input, type);
+  // The two limits precede the producers.
+  skipLengths(input, 2);
+  return input.length() > 0;
 }
 
 /** For a stream of the type `stream5`. It forgets the ids of its producers, and its released entries get a consumer with the empty name. */

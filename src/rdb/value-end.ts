@@ -73,6 +73,11 @@ export function skipStrings(input: RdbInput, count: number): void {
 }
 
 function skipStream(input: RdbInput, type: number): void {
+  skipStreamEntriesAndGroups(input, type);
+  if (type >= RdbType.stream4) skipProducers(input);
+}
+
+export function skipStreamEntriesAndGroups(input: RdbInput, type: number): void {
   skipStrings(input, 2 * input.length());
   // The length and the last id; then the first id, the highest deleted id, and the number of entries ever added.
   skipLengths(input, type === RdbType.stream ? 3 : 8);
@@ -81,7 +86,6 @@ function skipStream(input: RdbInput, type: number): void {
     skipLengths(input, type === RdbType.stream ? 2 : 3);
     skipDeliveries(input, type);
   }
-  if (type >= RdbType.stream4) skipProducers(input);
 }
 
 /** The pending entries and the consumers of a group. */

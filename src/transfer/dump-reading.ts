@@ -97,7 +97,11 @@ export class DumpLoad {
     private readonly progress: ProgressLine,
     private readonly change = (key: KeyRecord) => key,
   ) {
-    this.loader = new KeyLoader({ ...target, refused: (refusal) => this.refuse(refusal) });
+    this.loader = new KeyLoader({
+      ...target,
+      refused: (refusal) => this.refuse(refusal),
+      warn: (sentence) => progress.say(`Warning: ${sentence}`),
+    });
   }
 
   /** Throws if Basalt cannot be reached. Call `close` in any case. */

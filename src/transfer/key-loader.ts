@@ -2,10 +2,11 @@
 // Basalt, a lost connection or a change of leaders only delays the work.
 import { BasaltError } from "../base/index";
 import type { ByteString } from "../base/index";
-import { RdbType, isCompactHash, kindOf, moduleNameAt } from "../rdb/index";
+import { RdbType, hasProducerIds, isCompactHash, kindOf, moduleNameAt } from "../rdb/index";
 import type { KeyRecord } from "../rdb/index";
 import { ReplyError } from "../resp/index";
 import type { Reply } from "../resp/index";
+import { shownName } from "../terminal/index";
 import { isReadableModule } from "./module-types";
 import { noDatabase } from "./database-map";
 import type { DatabaseMap } from "./database-map";
@@ -77,6 +78,8 @@ interface LoaderOptions extends TargetOptions {
   readonly recipient?: Recipient;
   /** A key was not stored. */
   readonly refused: (refusal: Refusal) => void;
+  /** A key is stored without a part that no comparison would miss. */
+  readonly warn: (sentence: string) => void;
 }
 
 export class KeyLoader {
@@ -87,6 +90,7 @@ export class KeyLoader {
   /** For each database: undefined, or why the recipient does not have it. */
   private readonly databases = new Map<number, string | undefined>([[0, undefined]]);
   private failure: Error | undefined;
+  private hasWarned = false;
   readonly recipient: Recipient;
   /** The keys that the recipient has stored. */
   stored = 0;
@@ -116,9 +120,21 @@ export class KeyLoader {
     if (typeof key === "string") return this.options.refused({ database: given.database, name, error: key });
     const { payload } = key;
     const { maxPayloadBytes = this.recipient.maxArgumentBytes } = this.options;
-    if (payload.length > maxPayloadBytes) return this.loadLarge({ ...key, database });
+    const isLarge = payload.length > maxPayloadBytes;
+    if (isLarge || key.type !== given.type) this.warnOfProducers(given, isLarge);
+    if (isLarge) return this.loadLarge({ ...key, database });
     const words = ["RESTORE", name, expiryMs, payload, "REPLACE", ...(expiryMs === 0 ? [] : ["ABSTTL"])];
     await this.add({ isKey: true, database, name, words, bytes: payload.length + name.length });
+  }
+
+  /** Only RESTORE of Redis 8.8's form carries the ids of producers. */
+  private warnOfProducers(key: KeyRecord, isLarge: boolean): void {
+    if (this.hasWarned || !hasProducerIds(key)) return;
+    this.hasWarned = true;
+    const reason = isLarge ? "it is too large for RESTORE" : "the target is older than Redis 8.8";
+    this.options.warn(
+      `the stream ${shownName(key.name)} in database ${key.database} loses the ids of its producers, because ${reason}. So XADD with IDMP may add an entry again. Further such streams are not named.`,
+    );
   }
 
   /** Deletes a key. `source` is the number of its database in the source. */

@@ -1,5 +1,6 @@
 // `basalt export redis://…` from a real Basalt to the machine's redis-server.
 import { spawnSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -74,6 +75,29 @@ afterAll(async () => {
 });
 
 withRedis("a single copy", () => {
+  test("warns once if streams lose the ids of their producers", async () => {
+    // A stream that is stored page by page loses them in any version of Redis.
+    const target = await startTarget("--client-query-buffer-limit", "1mb");
+    const fill = (key: string, ...options: string[]): string[][] =>
+      Array.from({ length: 30 }, () => [
+        "XADD",
+        key,
+        ...options,
+        "*",
+        "a",
+        randomBytes(30_000).toString("base64"),
+      ]);
+    const warnings = async (): Promise<unknown> => {
+      const outcome = await exported(target.url, "--replace-all", "yes");
+      expect(outcome).toEqual(SUCCESS);
+      return outcome[1].match(/Warning: .*producers/g);
+    };
+    await send(port, ...fill("plain"), "XGROUP CREATE plain g 0", "XCFGSET plain IDMP-MAXSIZE 100");
+    expect(await warnings()).toBeNull();
+    await send(port, ...fill("one", "IDMPAUTO", "p"), ...fill("two", "IDMPAUTO", "p"));
+    expect(await warnings()).toEqual([expect.stringMatching(/"(one|two)" in database 0/)]);
+  }, 60_000);
+
   test("has the same digest as a Redis that has run the commands, also where values are stored page by page", async () => {
     const large = [
       ["SETRANGE", "long text", "999000", "end"],

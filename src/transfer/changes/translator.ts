@@ -19,7 +19,7 @@ const FLUSHING = new Set(["FLUSHALL", "FLUSHDB", "SFLUSH"]);
 const MOVING = new Set(["RESTORE-ASKING", "TRIMSLOTS", "CLUSTER"]);
 
 const WITHOUT_PRODUCERS =
-  "Warning: the source uses XADD with IDMP, which Basalt does not have. The entries are copied, but not the producers' ids for them.";
+  "Warning: the source uses XADD with IDMP, or XCFGSET. New entries are copied, but not their producers' ids, nor changes of the limits for these ids.";
 const OTHER_JSON_EFFECTS =
   "Warning: the source changes JSON documents with JSON.CLEAR or with filters, whose effects differ between servers. Compare the keys with --check before you switch.";
 export const SLOTS_HAVE_MOVED = "Slots have moved between the masters.";

@@ -82,7 +82,7 @@ export class ExportReport {
   }
 
   /** Each warning is given once. */
-  private warn(sentence: string): void {
+  warn(sentence: string): void {
     if (!this.warnings.has(sentence)) this.progress.say(`Warning: ${sentence}`);
     this.warnings.add(sentence);
   }

@@ -41,6 +41,7 @@ export class ExportTarget {
     /** As it was read or written last. */
     private marker: Reply,
     recipient: Recipient,
+    warn: (sentence: string) => void,
   ) {
     // Redis runs one command at a time, and one connection keeps the order.
     const { address } = connection;
@@ -50,11 +51,15 @@ export class ExportTarget {
       connections: 1,
       recipient,
       refused: (key) => this.refuse(key),
+      warn,
     });
     connection.keepWatch((error) => this.loader.fail(error));
   }
 
-  static async open({ address, databases }: RedisTargetOptions): Promise<ExportTarget> {
+  static async open(
+    { address, databases }: RedisTargetOptions,
+    warn: (sentence: string) => void,
+  ): Promise<ExportTarget> {
     const connection = await RedisConnection.open(address, { timeoutMs: ANSWER_TIMEOUT_MS });
     try {
       await checkKindOfTarget(connection);
@@ -64,6 +69,7 @@ export class ExportTarget {
         databases,
         await connection.demand("GET", MARKER),
         recipient,
+        warn,
       );
       await target.loader.connect();
       return target;

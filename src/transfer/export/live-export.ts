@@ -141,7 +141,7 @@ class LiveExport {
   private async transfer(source: ExportSource): Promise<boolean> {
     const { omissions, report } = this;
     const follows = this.options.mode === "follow";
-    const target = await ExportTarget.open(this.options.target);
+    const target = await ExportTarget.open(this.options.target, (sentence) => report.warn(sentence));
     try {
       if (this.feedName === undefined) await this.warnAtStart(source, target);
       const place = (await this.resume(source, target)) ?? (await this.begin(source, target));

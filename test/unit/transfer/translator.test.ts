@@ -91,7 +91,7 @@ test("the ids of producers are left out with one warning, and a duplicate adds n
   expect(translated("xadd x idmp p q 5-0 a b", translator)).toBe("XADD x 5-0 a b");
   expect(translated("xadd x idmpauto p * a b", translator)).toBe("");
   expect(translated("xcfgset x idmp-duration 10", translator)).toBe("");
-  expect(warnings).toEqual([expect.stringContaining("IDMP")]);
+  expect(warnings).toEqual([expect.stringMatching(/IDMP.*XCFGSET/)]);
 });
 
 test.each(["FLUSHALL", "FLUSHDB", "RESTORE-ASKING k 0 v", "TRIMSLOTS RANGES 1 0 5"])(
