@@ -203,6 +203,7 @@ export class Tracking implements KeyChangeListener {
     if (broadcasts || !(command.isRead || runsScripts(command))) return;
     if ((optsIn && !client.hasCachingChoice) || (optsOut && client.hasCachingChoice)) return;
     for (const at of keyPositions(command.spec, args)) this.remember(client, args.string(at));
+    if (readsOpenBucket(command, args)) client.tell([args.string(1)]);
     this.limit();
   }
 
@@ -334,6 +335,13 @@ export class Tracking implements KeyChangeListener {
 
 function isOwn({ connection }: TrackedClient, author: ByteString | undefined): boolean {
   return author !== undefined && connection.author === author;
+}
+
+/** With LATEST, the reply depends on the source of a rule, which the command does not name. So the client must not keep it. */
+function readsOpenBucket({ name }: Command<never>, args: Arguments): boolean {
+  if (name !== "ts.get" && name !== "ts.range" && name !== "ts.revrange") return false;
+  for (let at = 2; at < args.count; at++) if (args.isWord(at, "LATEST")) return true;
+  return false;
 }
 
 /** Scripts may read all keys that they are given. */

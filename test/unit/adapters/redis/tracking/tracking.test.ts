@@ -123,3 +123,15 @@ describe("in a cluster", () => {
     expect(outdated(client)).toEqual([null, null]);
   });
 });
+
+test("a reply with LATEST is outdated at once, because it depends on another series", () => {
+  const client = tracking(new RedisNode());
+  client.pipeline(["TS.CREATE", "sums"], ["TS.ADD", "source", 1, 1]);
+  client.call("TS.CREATERULE", "source", "sums", "AGGREGATION", "sum", 10);
+  client.send(["TS.GET", "sums"], ["TS.GET", "source"]);
+  expect(outdated(client)).toEqual([]);
+  client.send(["TS.GET", "sums", "LATEST"]);
+  expect(client.taken().map((reply) => reply instanceof PushReply)).toEqual([false, true]);
+  client.send(["MULTI"], ["TS.RANGE", "sums", "-", "+", "latest"], ["EXEC"]);
+  expect(client.taken().at(-1)).toMatchObject({ items: ["invalidate", ["sums"]] });
+});
