@@ -201,3 +201,14 @@ test("HOTKEYS finds a busy key among many others, also a late one, and stops by 
   });
   expect(ask(client, "HOTKEYS STOP; HOTKEYS RESET; HOTKEYS GET")).toEqual([null, "OK", null]);
 });
+
+test("the parameters stream-idmp-* show the limits of a new stream, and accept no others", () => {
+  const client = new RedisNode().connect();
+  client.call("XADD", "x", "IDMP", "p", "i", "*", "f", "v");
+  const [facts, parameters] = ask(client, "XINFO STREAM x; CONFIG GET stream-idmp-*").map(fieldsOf);
+  expect(parameters).toEqual({
+    "stream-idmp-duration": String(facts!["idmp-duration"]),
+    "stream-idmp-maxsize": String(facts!["idmp-maxsize"]),
+  });
+  expect(client.call("CONFIG", "SET", "stream-idmp-maxsize", 5)).toContain("XCFGSET");
+});

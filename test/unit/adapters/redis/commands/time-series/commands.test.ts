@@ -262,3 +262,22 @@ test.each(JSON.parse(readFileSync(join(vectorsFolder(), "time-series.json"), "ut
     expect((client.call("DUMP", "k") as string).slice(0, -PAYLOAD_END_BYTES)).toBe(textOf(serialized));
   },
 );
+
+test("the parameters ts-* show the settings of a new series, and accept no others", () => {
+  const client = new RedisNode().connect();
+  client.call("TS.CREATE", "k");
+  for (const [parameter, fact] of [
+    ["ts-retention-policy", "retentionTime"],
+    ["ts-chunk-size-bytes", "chunkSize"],
+    ["ts-encoding", "chunkType"],
+    ["ts-duplicate-policy", "duplicatePolicy"],
+    ["ts-ignore-max-time-diff", "ignoreMaxTimeDiff"],
+    ["ts-ignore-max-val-diff", "ignoreMaxValDiff"],
+  ] as const) {
+    const value = String(factOf(client, "k", fact));
+    expect(client.call("CONFIG", "GET", parameter)).toEqual([parameter, value]);
+  }
+  expect(ask(client, "CONFIG SET ts-compaction-policy max:1m:1h; CONFIG SET ts-encoding COMPRESSED")).toEqual(
+    [error("TS.CREATERULE"), "OK"],
+  );
+});
