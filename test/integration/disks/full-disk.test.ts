@@ -55,3 +55,34 @@ test("a disk that fills up does not end the server, and deletions make room for 
     directory.remove();
   }
 }, 60_000);
+
+test("on a full disk, time series take no samples, but can be read and trimmed, with their rules", async () => {
+  const directory = temporaryDirectory("full-series");
+  const server = await BasaltProcess.start({ directory: directory.path, flags: ["--shards", "3"] });
+  try {
+    const client = await RedisClient.connect(server.redisPort);
+    const ask = (lines: string): Promise<string[]> =>
+      Promise.all(lines.split("; ").map((line) => client.sendWords(line.split(" ")).then(messageOf)));
+    const limitDisk = async (bytes: number): Promise<void> => {
+      await client.send("CONFIG", "SET", "min-free-disk", bytes);
+      while ((await ask("SET probe 1"))[0]!.startsWith("OOM") !== bytes > 0) await sleep(50);
+    };
+    await ask("TS.CREATE a LABELS kind raw; TS.CREATE b; TS.CREATERULE a b AGGREGATION sum 10");
+    await ask("TS.MADD a 1 1 a 2 2 a 11 4");
+
+    await limitDisk(2 ** 50);
+    for (const reply of await ask("TS.ADD a 21 8; TS.MADD a 3 8 b 50 8; TS.INCRBY a 8; TS.CREATE c"))
+      expect(reply).toMatch(/^OOM/);
+    const contents = "TS.RANGE a - +; TS.RANGE b - + LATEST; TS.QUERYINDEX kind=raw; EXISTS c";
+    expect(await ask(contents)).toEqual(["1,1,2,2,11,4", "0,3,10,4", "a", "0"]);
+    expect(await ask("TS.DEL a 0 1; TS.RANGE b - +")).toEqual(["1", "0,2"]);
+
+    await limitDisk(0);
+    expect(await ask("TS.ADD a 21 8; TS.RANGE b - +")).toEqual(["21", "0,2,10,4"]);
+    await client.close();
+    expect((await server.stop()).code).toBe(0);
+  } finally {
+    await server.kill();
+    directory.remove();
+  }
+}, 60_000);
