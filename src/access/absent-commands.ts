@@ -39,8 +39,8 @@ export const LATER_COMMANDS = new RegExp(
 /** The level from which all nodes know a command or category of a module, by its name in a rule: "topk.add" or "@topk". */
 export type ModuleLevels = ReadonlyMap<string, number>;
 
-/** The rules without those that name a command which the nodes of a level do not know. Its categories then decide about it. */
-export function rulesOfLevel(rules: string, level: number, moduleLevels: ModuleLevels): string {
+/** The result drops the rules that name a command which the nodes of a level do not know. Its categories then decide about it. */
+export function rulesOfLevel(level: number, moduleLevels: ModuleLevels): (rules: string) => string {
   const unknown = [...moduleLevels]
     .filter(([, needed]) => level < needed)
     .map(([name]) => name.replace(/\W/g, "\\$&"));
@@ -48,11 +48,12 @@ export function rulesOfLevel(rules: string, level: number, moduleLevels: ModuleL
   if (level < Level.deletingCommands) unknown.push(DELETING);
   if (level < Level.documents) unknown.push(OF_MODULES);
   if (level < Level.currentCommands) unknown.push(CURRENT);
-  if (unknown.length === 0) return rules;
-  return rules.replace(
-    new RegExp(String.raw`(?:^| |(?<=\())[+-](?:${unknown.join("|")})(?:\|[^ )]*)?(?=[ )]|$)`, "gi"),
-    "",
+  if (unknown.length === 0) return (rules) => rules;
+  const named = new RegExp(
+    String.raw`(?:^| |(?<=\())[+-](?:${unknown.join("|")})(?:\|[^ )]*)?(?=[ )]|$)`,
+    "gi",
   );
+  return (rules) => rules.replace(named, "");
 }
 
 export interface AbsentCommand {

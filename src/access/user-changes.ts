@@ -27,9 +27,8 @@ export function ruleAboveLevel(
   { moduleLevels }: Pick<Users, "moduleLevels">,
 ): RefusedRule | undefined {
   for (let needed = HIGHEST_LEVEL; needed >= Level.currentCommands; needed--) {
-    const rule = rules.find(
-      (each) => rulesOfLevel(each, needed - 1, moduleLevels) !== rulesOfLevel(each, needed, moduleLevels),
-    );
+    const [below, at] = [rulesOfLevel(needed - 1, moduleLevels), rulesOfLevel(needed, moduleLevels)];
+    const rule = rules.find((each) => below(each) !== at(each));
     if (rule !== undefined && !level.use(needed))
       return { rule, reason: `This command needs cluster level ${needed} to be named in a rule` };
   }

@@ -167,7 +167,8 @@ export function* storeUsers(
   for (const row of keyRows) session.delete(row);
   const rows = new Map(previous === "" ? [...unstored(), ...changed] : changed);
   // The description of rules may name commands that nobody has asked for.
-  for (const [name, row] of rows) rows.set(name, row && rulesOfLevel(row, level.current, moduleLevels));
+  const known = rulesOfLevel(level.current, moduleLevels);
+  for (const [name, row] of rows) rows.set(name, row && known(row));
   for (const [name, row] of rows) {
     if (row === undefined) session.delete(USER_PREFIX + name);
     else session.put(USER_PREFIX + name, row);

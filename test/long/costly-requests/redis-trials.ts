@@ -7,7 +7,8 @@ const as = (count: number): string => "a".repeat(count);
 const NEAR_MISS = `*${as(2000)}b${as(2000)}*`;
 const WILD_MISS = `*${"a?".repeat(127)}b*`;
 const NONE = /^\*0\r/;
-const EMPTY_PAGE = /^\*2\r\n\$1\r\n0\r\n\*0\r/;
+/** A page ends early if it takes long. */
+const EMPTY_PAGE = /^\*2\r\n\$\d+\r\n\d+\r\n\*0\r/;
 
 const command = (line: string, reply: RegExp): Trial => redis(line, () => line.split(" "), reply);
 const script = (name: string, code: string, reply = /^\$-1/): Trial =>

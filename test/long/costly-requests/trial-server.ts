@@ -56,6 +56,10 @@ export class TrialServer {
       agent: false,
     });
     const [response] = (await once(sent.end(body), "response")) as [IncomingMessage];
+    // A refusal may come before the body is sent, and ends the connection.
+    sent.on("error", (error: NodeJS.ErrnoException) => {
+      if (error.code !== "EPIPE" && error.code !== "ECONNRESET") throw error;
+    });
     let head = "";
     for await (const chunk of response as AsyncIterable<Buffer>)
       head += chunk.toString("latin1", 0, SHOWN_BYTES - head.length);

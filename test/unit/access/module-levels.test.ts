@@ -26,9 +26,20 @@ test.each(["+toy.get", "-@TOYS", "(~a +@toys)"])("the rule %s needs the level of
 
 test("a stored user names no module that older nodes lack", () => {
   const rules = "+get +@json +@toys -toy.get";
-  expect([4, 5, HIGHEST_LEVEL].map((level) => rulesOfLevel(rules, level, catalog.moduleLevels))).toEqual([
+  expect([4, 5, HIGHEST_LEVEL].map((level) => rulesOfLevel(level, catalog.moduleLevels)(rules))).toEqual([
     "+get",
     "+get +@json",
     rules,
   ]);
+});
+
+test("the modules are listed no more often for a thousand rules than for one", () => {
+  const listings = (count: number): number => {
+    const moduleLevels = new Map(catalog.moduleLevels);
+    const listed = jest.spyOn(moduleLevels, Symbol.iterator);
+    ruleAboveLevel(Array<string>(count).fill("~key:*"), fixedLevel(HIGHEST_LEVEL), { moduleLevels });
+    return listed.mock.calls.length;
+  };
+  expect(listings(1)).toBeGreaterThan(0);
+  expect(listings(1000)).toBe(listings(1));
 });

@@ -90,6 +90,6 @@ test("below its level, a cluster stores no rule that older nodes cannot read", (
     expect.stringContaining("needs cluster level 4"),
     "",
   ]);
-  expect(rulesOfLevel("+get -xdelex +cf.add -cf.compact", 5, new Map())).toBe("+get +cf.add");
-  expect(rulesOfLevel("~-httl +hget -httl (~a +msetex) +hexpire|k", 3, new Map())).toBe("~-httl +hget (~a)");
+  expect(rulesOfLevel(5, new Map())("+get -xdelex +cf.add -cf.compact")).toBe("+get +cf.add");
+  expect(rulesOfLevel(3, new Map())("~-httl +hget -httl (~a +msetex) +hexpire|k")).toBe("~-httl +hget (~a)");
 });

@@ -175,7 +175,7 @@ test("older servers, and clusters below the level, get streams without producers
     "XADD x IDMP p i * f v; XNACK x g FAIL IDS 1 1; XCFGSET x IDMP-MAXSIZE 1; ACL SETUSER u +delex",
   );
   expect(refused).toEqual(Array(4).fill(expect.stringContaining("needs cluster level 9")));
-  expect(rulesOfLevel("+get -increx +hotkeys|get", 8, new Map())).toBe("+get");
+  expect(rulesOfLevel(8, new Map())("+get -increx +hotkeys|get")).toBe("+get");
 });
 
 test("HOTKEYS finds a busy key among many others, also a late one, and stops by itself", () => {
