@@ -247,3 +247,19 @@ test.each(["DELEX key", "DELEX key IFEQ value"])("%s needs the right to write it
   client.call("AUTH", "writer", "");
   expect(client.call(...line.split(" "))).toBe(1);
 });
+
+test("no command that writes keys is open to a user who may only read them", () => {
+  const client = new RedisNode().connect();
+  client.call("ACL", "SETUSER", "reader", "on", "nopass", "+@all", "%R~*");
+  const writing = new CommandTable(ALL_COMMANDS).all.filter(({ spec }) => spec.flags.includes("write"));
+  const open = writing.flatMap(({ name, spec }) => {
+    // "1" serves as a key, and as a number of keys.
+    const words = name.split("|");
+    while (words.length < Math.abs(spec.arity)) words.push("1");
+    const hasKeys = Array.isArray(client.call("COMMAND", "GETKEYS", ...words));
+    return hasKeys && client.call("ACL", "DRYRUN", "reader", ...words) === "OK" ? [name] : [];
+  });
+  expect(writing.length).toBeGreaterThan(100);
+  // As in Redis: these lack the options that write, and PFDEBUG changes no count.
+  expect(open.toSorted()).toEqual(["bitfield", "georadius", "georadiusbymember", "pfdebug", "sort"]);
+});
