@@ -1,4 +1,5 @@
 // On three real nodes with three shards, no long command causes an election. A node that hangs or dies is still replaced.
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { reportLine } from "../../../scripts/test-reporter/report-line";
 import { AdminClient } from "../../../src/admin-client/index";
@@ -12,8 +13,7 @@ import type { LongCommand } from "./scenarios";
 const SHARDS = [1, 2, 3];
 /** The watchdogs have started by then. */
 const START_MS = 1500;
-/** One call into Lua's library that never returns. */
-const HANG = "return string.find(string.rep('a', 300), string.rep('.-', 12) .. 'b')";
+const CAN_HANG = { NODE_OPTIONS: `--require ${join(__dirname, "hang.js")}` };
 
 function only(count: number, scenario: string, ...names: string[]): LongCommand[] {
   return scenariosOf(count)[scenario]!.filter(([first]) => names.includes(String(first[0])));
@@ -69,14 +69,13 @@ test.each(Object.entries(COMMANDS))("%s: no term changes", (_name, commands) =>
 
 test.each([
   ["hangs", false],
-  ["is killed during a long command", true],
+  ["is killed while it hangs", true],
 ])("a leader that %s is replaced", (name, isKilled) =>
-  withCluster({ shards: 1 }, async (cluster) => {
+  withCluster({ shards: 1, environment: CAN_HANG }, async (cluster) => {
     const leader = await cluster.leader();
     const others = cluster.running.filter((node) => node !== leader);
     await sleep(START_MS);
-    const client = await cluster.connect(leader);
-    const lost = client.send("EVAL", HANG, 1, "key").catch(() => "lost");
+    process.kill(cluster.processIdOf(leader)!, "SIGUSR2");
     let sinceMs = performance.now();
     // Without the watchdog, there would be another leader by then.
     await sleep(2500);
@@ -91,6 +90,5 @@ test.each([
     process.stdout.write(`${line}\n`);
     reportLine(line);
     if (!isKilled) await cluster.kill(leader);
-    expect(await lost).toBe("lost");
   }),
 );
