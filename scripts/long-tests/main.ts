@@ -18,6 +18,8 @@ const REPORT = join(REPOSITORY, "perf-reports", "long-tests.md");
 const JEST = join(REPOSITORY, "node_modules", "jest", "bin", "jest.js");
 const COUNTS = /(\d+) passed, (\d+) failed(?:, (\d+) skipped)?\n$/;
 const TAIL_BYTES = 200;
+/** Variables that change the length of a proof. The report names them, so that a short run is not taken for a full one. */
+const SIZES = /^BASALT_\w+_(SEEDS|SECONDS|MINUTES|RUNS|COMMANDS|ELEMENTS|KEYS)=/;
 
 function readReport(): string {
   return existsSync(REPORT) ? readFileSync(REPORT, "utf8") : "";
@@ -62,7 +64,11 @@ function describeRun(): string {
     ? `, commit ${git("rev-parse", "--short=8", "HEAD")}${changed()}`
     : "";
   const machine = `${cpus().length} × ${cpus()[0]?.model ?? "unknown processor"}`;
-  return `${new Date().toISOString().slice(0, 10)}${commit}, Node ${process.versions.node}, ${machine}.`;
+  const sizes = Object.entries(process.env)
+    .map(([name, value]) => `${name}=${value}`)
+    .filter((setting) => SIZES.test(setting))
+    .map((setting) => `, \`${setting}\``);
+  return `${new Date().toISOString().slice(0, 10)}${commit}, Node ${process.versions.node}, ${machine}${sizes.join("")}.`;
 }
 
 async function main(words: readonly string[]): Promise<number> {
