@@ -35,6 +35,8 @@ export const GEO_TAGS: readonly string[] = [
 
 /** Searches store distances only here, because their last digits may differ from those of Redis. */
 const DISTANCES = "distances";
+/** Only GEOADD writes this key. In the others, ZADD puts many members into one place, and COUNT would choose among them: see `equal-distances`. */
+const APART = "places apart";
 const CENTERS = [
   [13.4, 52.5],
   [-179.9, -17.8],
@@ -68,7 +70,7 @@ function member(make: CommandMaker): ByteString {
 
 function geoadd(make: CommandMaker): RandomCommand {
   const { random } = make;
-  const key = make.key("places");
+  const key = random.chance(0.3) ? APART : make.key("places");
   const options: ByteString[] = [];
   if (random.chance(0.3)) options.push(random.pick(["NX", "XX"]));
   if (random.chance(0.3)) options.push("CH");
@@ -116,11 +118,15 @@ function commonOptions(make: CommandMaker, stores: boolean): ByteString[][] {
   return options;
 }
 
+function searchedKey(make: CommandMaker, options: readonly ByteString[][]): ByteString {
+  return options.some(([word]) => word === "COUNT") ? APART : make.key("places");
+}
+
 function geosearch(make: CommandMaker): RandomCommand {
   const { random } = make;
   const stores = random.chance(0.3);
-  const key = make.key("places");
   const options = commonOptions(make, stores);
+  const key = searchedKey(make, options);
   options.push(random.chance(0.3) ? ["FROMMEMBER", member(make)] : ["FROMLONLAT", ...position(make)]);
   const unit = random.pick(UNITS);
   options.push(
@@ -136,11 +142,11 @@ function geosearch(make: CommandMaker): RandomCommand {
 
 function georadius(make: CommandMaker): RandomCommand {
   const { random } = make;
-  const key = make.key("places");
   const isAroundMember = random.chance(0.3);
   const isReadOnly = random.chance(0.4);
   const target = isReadOnly ? undefined : random.pick([undefined, undefined, "STORE", "STOREDIST"]);
   const options = commonOptions(make, target !== undefined);
+  const key = searchedKey(make, options);
   if (target !== undefined) options.push([target, target === "STORE" ? make.key("places") : DISTANCES]);
   random.shuffle(options);
   const center = isAroundMember ? [member(make)] : position(make);
