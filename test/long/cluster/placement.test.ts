@@ -8,14 +8,19 @@ import { withCluster } from "../../cluster/process-cluster";
 import type { ProcessCluster } from "../../cluster/process-cluster";
 
 const PATIENCE_MS = 90_000;
-/** A node looks for space to reclaim every ten seconds. */
-const RECLAIM_MS = 45_000;
+/** As the manual promises. */
+const RECLAIM_MS = 120_000;
 const TIMEOUT_MS = 400_000;
 const NODES = [1, 2, 3, 4, 5, 6];
-const VALUE_BYTES = 16 * 1024;
+/** Longer values would stay in the log. */
+const VALUE_BYTES = 512;
+const KEYS_AT_ONCE = 1000;
 /** Random values cannot be compressed. */
 const DATA = new Map(
-  Array.from({ length: 6000 }, (_, at) => [`key:${at}`, randomBytes(VALUE_BYTES * 0.75).toString("base64")]),
+  Array.from({ length: 60_000 }, (_, at) => [
+    `key:${at}`,
+    randomBytes(VALUE_BYTES * 0.75).toString("base64"),
+  ]),
 );
 const DATA_BYTES = DATA.size * VALUE_BYTES;
 
@@ -33,7 +38,7 @@ async function settled(cluster: ProcessCluster, copies: number): Promise<Placeme
 
 async function expectEverythingThrough(cluster: ProcessCluster, node: number): Promise<void> {
   const client = await cluster.connect(node);
-  const keys = [...DATA.keys()].filter((_, at) => at % 10 === node);
+  const keys = [...DATA.keys()].filter((_, at) => at % 100 === node);
   expect(await Promise.all(keys.map((key) => client.send("GET", key)))).toEqual(
     keys.map((key) => DATA.get(key)),
   );
@@ -52,9 +57,9 @@ async function rowsByNode(cluster: ProcessCluster): Promise<ReadonlyMap<number, 
   return rows;
 }
 
-/** The size of the files with rows and long values. The write-ahead log is reused, so it does not count. */
+/** The size of the files with rows. The log keeps its latest entries, so it does not count. */
 function storedBytes(cluster: ProcessCluster, node: number): number {
-  const directory = cluster.directoryOf(node);
+  const directory = join(cluster.directoryOf(node), "data");
   const files = readdirSync(directory, { recursive: true, encoding: "utf8" }).filter((name) =>
     /\.(sst|blob)$/.test(name),
   );
@@ -71,7 +76,9 @@ test(
       await cluster.administer("balancer", "off");
       const [shard] = await settled(cluster, 3);
       const writer = await cluster.connect(1);
-      await Promise.all([...DATA].map(([key, value]) => writer.send("SET", key, value)));
+      const pairs = [...DATA];
+      for (let at = 0; at < pairs.length; at += KEYS_AT_ONCE)
+        expect(await writer.send("MSET", ...pairs.slice(at, at + KEYS_AT_ONCE).flat())).toBe("OK");
       await writer.close();
       for (const node of NODES) await expectEverythingThrough(cluster, node);
       // Shard 1 is on every node, with a thirteenth of the keys.
