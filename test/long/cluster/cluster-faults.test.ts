@@ -18,6 +18,8 @@ const VALUE = "v".repeat(64_000);
 /** Data reach the disk early, so the log can be compacted. */
 const LITTLE_LOG = ["--write-buffer-bytes", "8MiB"];
 const SNAPSHOT_MS = 60_000;
+/** A leader waits for a silent voter for 30 seconds, and the next leader does so again. */
+const NEW_VOTER_MS = 90_000;
 const CARELESS = join(__dirname, "..", "..", "cluster", "careless-server.js");
 
 async function survives(faults: Faults, flags: readonly string[] = []): Promise<ContendedLoad> {
@@ -136,7 +138,7 @@ test("a node that is lost for good is replaced under load", async () => {
     await cluster.kill(lost);
     await clientsGoOn(load);
     await cluster.join(4);
-    await cluster.votes(4);
+    await cluster.votes(4, NEW_VOTER_MS);
     await cluster.raft("remove", String(lost));
     // The new node is needed from now on.
     await cluster.kill(cluster.running.find((node) => node !== 4)!);
