@@ -126,6 +126,9 @@ async function deleteLarge(
     await sleep(500);
     const bytes = bytesIn(directory) - emptyBytes;
     return bytes < USUAL_BYTES || bytes < fullBytes / 5 ? bytes : undefined;
+  }).catch((cause: unknown) => {
+    const sizes = ["data", "log"].map((folder) => `${folder}/ has ${bytesIn(join(directory, folder))} bytes`);
+    throw new Error(`Of ${fullBytes} bytes, too many are left: ${sizes.join(", ")}.`, { cause });
   });
   report(
     `${type}: deleted within ${deletedMs.toFixed(1)} ms; ${Math.round(fullBytes / MEGABYTE)} MB of files became ` +
