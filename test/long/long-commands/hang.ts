@@ -1,2 +1,4 @@
-// Loaded into a server with `node --require`: SIGUSR2 stops its JavaScript thread for good, while its other threads go on.
-process.on("SIGUSR2", () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0));
+// Loaded into a server with `node --require`: SIGUSR2 keeps its JavaScript thread busy for good. A thread that slept would count as blocked.
+process.on("SIGUSR2", () => {
+  for (;;) performance.now();
+});
