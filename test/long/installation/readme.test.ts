@@ -11,10 +11,10 @@ ready() { for port; do until curl -fso /dev/null http://127.0.0.1:$port/ready; d
 `;
 
 test("the commands of the README work in their order", async () => {
-  // A server has a terminal of its own. CI runs `npm test`.
+  // A server has a terminal of its own. CI runs `npm test`, and bench/bench-smoke the benchmark.
   const script = scriptOf(readFileSync(join(REPOSITORY, "README.md"), "utf8"))
     .replace(/^npm start .*$/m, "npm start & ready 9090")
-    .replace(/^npm test .*$/m, "")
+    .replace(/^npm (test|run bench)\b.*$/gm, "")
     .replace(/^scripts\/basalt cluster.*$/m, "wait $!; $& & ready 9090 9100 9110");
   const directory = temporaryDirectory("readme");
   try {
