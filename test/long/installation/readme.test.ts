@@ -11,7 +11,7 @@ ready() { for port; do until curl -fso /dev/null http://127.0.0.1:$port/ready; d
 `;
 
 test("the commands of the README work in their order", async () => {
-  // A server has a terminal of its own. CI runs `npm test`, and bench/bench-smoke the benchmark.
+  // A server has a terminal of its own. CI runs `npm test`, and test/long/bench/bench-smoke.test.ts the benchmark.
   const script = scriptOf(readFileSync(join(REPOSITORY, "README.md"), "utf8"))
     .replace(/^npm start .*$/m, "npm start & ready 9090")
     .replace(/^npm (test|run bench)\b.*$/gm, "")
