@@ -66,23 +66,18 @@ export class Tenure {
    */
   async evaluate<T>(change: (session: GroupSession) => T | NotReady): Promise<T> {
     const { evaluator } = this;
-    for (;;) {
-      this.check();
-      if (evaluator.busy) {
-        await this.wait((resume) => evaluator.whenIdle(resume));
-        continue;
-      }
-      const session = evaluator.beginLatest(MAY_BLOCK);
-      session.view.passesReadLocks = true;
-      const result = change(session);
-      if (result === notReady) {
-        await this.wait((resume) => evaluator.loadThen(resume));
-        continue;
-      }
-      session.observeAll();
-      await this.committed(evaluator.finish());
-      return result;
-    }
+    this.check();
+    // This goes on within the callback: after an `await`, the next long write in the queue would hold the group.
+    const again = (whenReady: (resume: () => void) => void): Promise<T> =>
+      new Promise((resolve) => whenReady(() => resolve(this.evaluate(change))));
+    if (evaluator.busy) return again((resume) => evaluator.whenIdle(resume));
+    const session = evaluator.beginLatest(MAY_BLOCK);
+    session.view.passesReadLocks = true;
+    const result = change(session);
+    if (result === notReady) return again((resume) => evaluator.loadThen(resume));
+    session.observeAll();
+    await this.committed(evaluator.finish());
+    return result;
   }
 
   /** The same for many rows of keys. It waits while the group is congested, or while all keys are locked. */

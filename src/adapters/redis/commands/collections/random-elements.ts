@@ -48,6 +48,8 @@ const RANGES = { ...RANGE, maxRows: 2 * RANGES_TOGETHER * RANGE_ELEMENTS } as co
 const ELEMENTS_A_SCAN = 40;
 /** The same for a draw from runs in memory. */
 const ELEMENTS_A_DRAW = 10;
+/** In a larger collection, a run is seldom met again while it is in memory, and making it costs more than the scan of a range. */
+const MAX_IN_RUNS = 500_000;
 /** Passing over elements in runs is faster still. That pays only in a collection so small that a scan of it would not hurt. */
 const PASSED_A_DRAW = 250;
 const MAX_PASSED = 2000;
@@ -107,7 +109,7 @@ export class ElementLottery {
       if (++this.triesTotal % TRIES_A_STEP === 0) yield "pause";
       const range = random.below(this.ranges);
       const place = random.below(RANGE_MAX_ELEMENTS);
-      const row = this.rowInRuns(range, place);
+      const row = length > MAX_IN_RUNS ? undefined : this.rowInRuns(range, place);
       if (row === null) continue;
       if (row !== undefined) return row;
       // By now, the scans have cost as much as reading all names.
