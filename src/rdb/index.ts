@@ -42,6 +42,7 @@ export {
   moduleNameAt,
   moduleParts,
   nextModuleString,
+  ownModuleMark,
   readModuleType,
   writeModuleValue,
 } from "./module-values";

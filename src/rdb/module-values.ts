@@ -55,15 +55,24 @@ export function moduleNameAt(payload: Buffer): string {
 /** `writeParts` writes what lies between the id and the end. */
 export function* writeModuleValue<Step>(
   output: RdbOutput,
-  { name, version }: ModuleType,
+  type: ModuleType,
   writeParts: () => Generator<Step, void, void>,
 ): Generator<Step, void, void> {
-  output.length(
-    ([...name].reduce((id, letter) => (id << 6n) | BigInt(LETTERS.indexOf(letter)), 0n) << 10n) |
-      BigInt(version),
-  );
+  output.length(idOf(type));
   yield* writeParts();
   output.length(Part.end);
+}
+
+function idOf({ name, version }: ModuleType): bigint {
+  const letters = [...name].reduce((id, letter) => (id << 6n) | BigInt(LETTERS.indexOf(letter)), 0n);
+  return (letters << 10n) | BigInt(version);
+}
+
+/** The bytes with which the id of each type with `SKETCH_MODULE_PREFIX` begins: the byte of a long number, and 40 of the prefix's 42 bits. */
+export function ownModuleMark(): Buffer {
+  const output = new RdbOutput(false);
+  output.length(idOf({ name: `${SKETCH_MODULE_PREFIX}AA`, version: 0 }));
+  return output.take().subarray(0, 6);
 }
 
 /** The bytes follow. */

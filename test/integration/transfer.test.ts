@@ -138,3 +138,28 @@ test("a dump file of Redis is imported into a running server, and an exported on
     directory.remove();
   }
 }, 60_000);
+
+test("an export warns of a value that makes Redis refuse the file", async () => {
+  const directory = temporaryDirectory("transfer");
+  const server = await BasaltProcess.start({ directory: join(directory.path, "data") });
+  const client = await TypedClient.connect(server.redisPort);
+  const exported = async (): Promise<string> => {
+    const file = join(directory.path, "exported.rdb");
+    const { code, printed } = await basalt("export", file, "--server", `127.0.0.1:${server.redisPort}`);
+    expect(code).toBe(0);
+    return printed;
+  };
+  try {
+    await call(client, "JSON.SET", "key", "$", '"Basalt-TS"');
+    expect(await exported()).not.toContain("Warning");
+    for (const command of ["TS.ADD key 1 2", "BF.ADD key item"]) {
+      await call(client, "DEL", "key");
+      await call(client, ...command.split(" "));
+      expect(await exported()).toContain("Redis then refuses the whole file");
+    }
+  } finally {
+    await client.close();
+    await server.kill();
+    directory.remove();
+  }
+});

@@ -6,6 +6,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { BasaltError, bytesOf, errorText } from "../../base/index";
 import { badOption, publishFile } from "../../config/index";
+import { ownModuleMark } from "../../rdb/index";
 import { duration, size } from "../../terminal/index";
 import type { ProgressLine } from "../../terminal/index";
 import { RedisConnection } from "../redis-connection";
@@ -20,6 +21,10 @@ const HEAD = /^\$EOF:([0-9a-f]{40})\r\n/;
 const NOT_OF_ONE_MOMENT =
   "Warning: this cluster exports each shard at a moment of its own, so the file may have one half of a transaction. " +
   "Stop all writers, or upgrade all nodes and run `basalt upgrade finish`.";
+
+const OWN_FORMS =
+  "Warning: the file seems to have a time series, a filter or a sketch. Basalt can import it, but Redis then refuses the whole file. " +
+  "An export to a running server copies all other keys.";
 
 export async function exportFile(path: string, address: RedisAddress, progress: ProgressLine): Promise<void> {
   const replaces = await isExistingFile(path);
@@ -80,6 +85,7 @@ async function receive(connection: RedisConnection, path: string, progress: Prog
   progress.postpone();
   let [head, written] = ["", 0];
   let dump: MarkedFile | undefined;
+  const lookForOwnForms = finderOf(ownModuleMark(), () => progress.say(OWN_FORMS));
   await new Promise<void>((resolve, reject) => {
     file.once("error", reject);
     connection.onLost = () => (dump?.isComplete === true ? resolve() : reject(failureOf(connection, head)));
@@ -92,6 +98,7 @@ async function receive(connection: RedisConnection, path: string, progress: Prog
       }
       const part = dump.take(bytes);
       written += part.length;
+      lookForOwnForms(part);
       progress.show(undefined, () => `${size(written)} received`);
       if (part.length === 0 || file.write(part)) return;
       connection.pause();
@@ -101,6 +108,17 @@ async function receive(connection: RedisConnection, path: string, progress: Prog
   });
   await once(file.end(), "close");
   return written;
+}
+
+/** The result takes the parts of a file in their order, and calls `found` once if the file has these bytes. */
+function finderOf(mark: Buffer, found: () => void): (part: Buffer) => void {
+  let tail: Buffer | undefined = Buffer.alloc(0);
+  return (part) => {
+    if (tail === undefined) return;
+    const bytes = Buffer.concat([tail, part]);
+    tail = bytes.includes(mark) ? undefined : bytes.subarray(-mark.length);
+    if (tail === undefined) found();
+  };
 }
 
 function failureOf({ address }: RedisConnection, head: string): BasaltError {

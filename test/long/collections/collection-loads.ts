@@ -9,6 +9,8 @@ export type Exchange = readonly [words: readonly string[], reply: string | RegEx
 export interface ElementCommand {
   readonly name: string;
   readonly exchanges: (key: string, at: number, turn: number) => readonly Exchange[];
+  /** The limit of a command that cannot be kept to a thousand elements, and so misses the caches. */
+  readonly highestRatio?: number;
 }
 
 export interface CollectionLoad {
@@ -84,11 +86,12 @@ const SETS: CollectionLoad = {
       (key, at) => ["SISMEMBER", key, `m${at}`],
       () => ":1",
     ),
-    one(
-      "SRANDMEMBER",
-      (key) => ["SRANDMEMBER", key],
-      () => /^\$"m\d+"$/,
-    ),
+    {
+      name: "SRANDMEMBER",
+      exchanges: (key) => [[["SRANDMEMBER", key], /^\$"m\d+"$/]],
+      // An even draw takes 2.5 scans of RocksDB.
+      highestRatio: 30,
+    },
     {
       name: "SADD, SREM",
       exchanges: (key, _at, turn) => [
