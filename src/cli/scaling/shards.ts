@@ -10,6 +10,9 @@ import { tableText } from "../../terminal/index";
 import { JOB_SWITCHES, refuseJobOptions, runJob } from "./job-client";
 import { nodesText } from "./replicas";
 
+/** The leader answers when each other shard has moved its empty slots, or when the moves have stalled. */
+const ADD_TIMEOUT_MS = 3_600_000;
+
 interface SlotRange {
   readonly route: number;
   readonly group: number;
@@ -41,7 +44,7 @@ each slot belongs to one shard. Any node will do.`,
       meaning: "add a shard; it takes over its share of the slots with --move, or else the empty ones",
       async run(cluster) {
         if (cluster.call.switches.has("--move")) return runJob(cluster, { kind: "add" });
-        const added = await cluster.askLeader("addShard", {});
+        const added = await cluster.askLeader("addShard", {}, ADD_TIMEOUT_MS);
         return cluster.show(
           added,
           `Shard ${added.groupId} was added. ${shareText(added.slots, added.fairSlots)}\n`,

@@ -41,7 +41,7 @@ export interface ShardAdministrationOptions extends Needs<
 
 /** A majority of the nodes must answer, so more time would not help. */
 const READ_TIMEOUT_MS = 5000;
-/** Each group looks for empty slots, which takes milliseconds. */
+/** Each group looks for empty slots, and moves them. On a busy machine, that takes seconds for each. */
 const SETTLE_TIMEOUT_MS = 20_000;
 /** Groups ask one another about silent transactions once a second. */
 const FINISH_TIMEOUT_MS = 5000;
@@ -74,13 +74,15 @@ export class ShardAdministration {
     return this.options.shards === 1 || this.options.catalog.routes.catalog.groups.length > 1;
   }
 
-  /** Adds a group that takes over empty slots only. */
-  async add(wishes: NewGroups = {}): Promise<Answer<ShardMessage>> {
+  /** Adds a group that takes over empty slots only. If the caller `isPatient`, the wait lasts while moves go on ending. */
+  async add(wishes: NewGroups = {}, isPatient = false): Promise<Answer<ShardMessage>> {
     const { scheduler, level } = this.options;
     if (!this.isDistributed && !(await eventually(scheduler, READ_TIMEOUT_MS, () => this.isDistributed))) {
       return refused("ABORTED", "The first shards have not got their slots yet. Are enough nodes up?");
     }
-    const outcome = await (level.promised < Level.moves ? this.addByOffers() : this.addByJob(wishes));
+    const outcome = await (level.promised < Level.moves
+      ? this.addByOffers()
+      : this.addByJob(wishes, isPatient));
     if ("refusal" in outcome) return outcome;
     const added = this.list().shards.find(({ groupId }) => groupId === outcome.value);
     return added === undefined
@@ -88,12 +90,17 @@ export class ShardAdministration {
       : { value: added };
   }
 
-  private async addByJob(wishes: NewGroups): Promise<Answer<number>> {
+  private async addByJob(wishes: NewGroups, isPatient: boolean): Promise<Answer<number>> {
     const { jobs, scheduler } = this.options;
     const submitted = await jobs.submit({ kind: "add", onlyEmpty: true, ...wishes }, "operator");
     if ("refusal" in submitted) return submitted;
     const job = (): Job => jobs.list().find(({ id }) => id === submitted.value.id) ?? submitted.value;
-    await eventually(scheduler, SETTLE_TIMEOUT_MS, () => this.first.failed || isFinished(job()));
+    const hasEnded = (): boolean => this.first.failed || isFinished(job());
+    let moves = 0;
+    while (!(await eventually(scheduler, SETTLE_TIMEOUT_MS, hasEnded)) && isPatient) {
+      if (job().moved.length === moves) break;
+      moves = job().moved.length;
+    }
     if (this.first.failed) {
       return refused(
         "UNKNOWN",

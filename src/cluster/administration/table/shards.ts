@@ -27,7 +27,7 @@ export const SHARDS = service("basalt-admin.proto", "basalt.admin.v1.Shards", {
   addShard: operation({
     output: SHARE,
     audit: (_, { groupId }) => ["shard.create", groupId],
-    run: ({ shards }) => shards.add(),
+    run: ({ shards }) => shards.add({}, true),
   }),
   /** The group must own no slots. */
   removeShard: operation({
