@@ -28,7 +28,7 @@ afterAll(async () => {
 
 /** Runs a worker while `use` runs. */
 async function withWorker(process: (job: Job) => Promise<unknown>, use: () => Promise<void>): Promise<void> {
-  const worker = new Worker("jobs", process, { connection, stalledInterval: 200, lockDuration: 1000 });
+  const worker = new Worker("jobs", process, { connection, stalledInterval: 200 });
   const errors: Error[] = [];
   worker.on("error", (error) => errors.push(error));
   try {
@@ -67,11 +67,12 @@ test("failed jobs are tried again, and delayed ones wait", async () => {
     const moody = await queue.add("moody", {}, { attempts: 3, backoff: { type: "exponential", delay: 10 } });
     const hopeless = await queue.add("hopeless", {}, { attempts: 2, backoff: 10 });
     const delayed = await queue.add("delayed", {}, { delay: 200 });
-    expect(await delayed.getState()).toBe("delayed");
+    const distant = await queue.add("distant", {}, { delay: 3_600_000 });
     await expect(done(hopeless)).rejects.toThrow("not now");
     await done(moody);
     expect((await queue.getJobLogs(moody.id!)).logs).toEqual(["attempt 0", "attempt 1", "attempt 2"]);
     expect(Number(await done(delayed)) - delayed.timestamp).toBeGreaterThanOrEqual(200);
+    expect(await distant.getState()).toBe("delayed");
   });
   expect(await queue.getJobCounts("completed", "failed")).toEqual({ completed: 2, failed: 1 });
 });

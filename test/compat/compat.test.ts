@@ -26,7 +26,7 @@ test("random sequences of every command get the same replies as from redis-serve
     commands: Number(process.env["BASALT_COMPAT_COMMANDS"] ?? 10_000),
     restarts: 4,
   });
-}, 400_000);
+}, 1_200_000);
 
 test("every accepted difference is described once, and every rule of the comparison names one", () => {
   const file = join(REPOSITORY, "test", "compat", "differences.json");

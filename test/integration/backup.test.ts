@@ -37,7 +37,7 @@ beforeAll(async () => {
   address = `127.0.0.1:${port}`;
   server = await BasaltProcess.start({
     directory: join(directory.path, "data"),
-    flags: ["--grpc-port", String(port)],
+    flags: ["--shards", "1", "--grpc-port", String(port)],
   });
   redis = await RedisClient.connect(server.redisPort);
 });

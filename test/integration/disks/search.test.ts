@@ -38,7 +38,8 @@ describe("one node", () => {
   async function start(...flags: readonly string[]): Promise<void> {
     server = await BasaltProcess.start({
       directory: directory.path,
-      flags: ["--memory", "256MiB", ...flags],
+      // Each shard would have a folder of its own.
+      flags: ["--shards", "1", "--memory", "256MiB", ...flags],
     });
     client = await RedisClient.connect(server.redisPort);
   }
