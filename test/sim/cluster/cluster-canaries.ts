@@ -12,7 +12,7 @@ import { withRunEvaluations } from "./clients/shared-operations";
 import { EXACTLY_ONCE_CANARIES } from "./exactly-once-canaries";
 import { GROUP } from "./nodes/cluster-process";
 import type { ClusterSabotage } from "./nodes/cluster-process";
-import { ClusterWorld } from "./cluster-world";
+import type { ClusterWorld } from "./cluster-world";
 
 export interface ClusterCanary {
   readonly name: string;
@@ -21,15 +21,6 @@ export interface ClusterCanary {
   readonly concerns?: (world: ClusterWorld) => boolean;
   /** It takes minutes to find, so only the long test looks for it. */
   readonly isRare?: boolean;
-}
-
-/** The seeds from `first` on that can find the canary, at most `count`. */
-export function* seedsFor({ concerns }: ClusterCanary, first: number, count: number): Generator<number> {
-  for (let seed = first; count > 0; seed++) {
-    if (concerns?.(new ClusterWorld({ seed })) === false) continue;
-    count--;
-    yield seed;
-  }
 }
 
 const SLOW_CHECK_MS = 4000;
