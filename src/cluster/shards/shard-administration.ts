@@ -41,8 +41,10 @@ export interface ShardAdministrationOptions extends Needs<
 
 /** A majority of the nodes must answer, so more time would not help. */
 const READ_TIMEOUT_MS = 5000;
-/** Each group looks for empty slots, and moves them. On a busy machine, that takes seconds for each. */
+/** Each group looks for empty slots, which takes milliseconds. */
 const SETTLE_TIMEOUT_MS = 20_000;
+/** A move gives way to clients. On a saturated machine, one of empty slots has taken 20 s. */
+const MOVE_TIMEOUT_MS = 90_000;
 /** Groups ask one another about silent transactions once a second. */
 const FINISH_TIMEOUT_MS = 5000;
 const ASK_AGAIN_MS = 100;
@@ -96,10 +98,10 @@ export class ShardAdministration {
     if ("refusal" in submitted) return submitted;
     const job = (): Job => jobs.list().find(({ id }) => id === submitted.value.id) ?? submitted.value;
     const hasEnded = (): boolean => this.first.failed || isFinished(job());
-    let moves = 0;
-    while (!(await eventually(scheduler, SETTLE_TIMEOUT_MS, hasEnded)) && isPatient) {
-      if (job().moved.length === moves) break;
-      moves = job().moved.length;
+    await eventually(scheduler, SETTLE_TIMEOUT_MS, hasEnded);
+    for (let goesOn = isPatient; goesOn && !hasEnded() && job().state === "running";) {
+      const moves = job().moved.length;
+      goesOn = await eventually(scheduler, MOVE_TIMEOUT_MS, () => hasEnded() || job().moved.length > moves);
     }
     if (this.first.failed) {
       return refused(

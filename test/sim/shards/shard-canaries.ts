@@ -83,8 +83,8 @@ export const SHARD_CANARIES: readonly ShardCanary[] = [
   },
   {
     name: "the home forgets a transaction before all groups have finished it",
-    sabotage: inGroups(({ records, recovery }) => {
-      recovery["tellOthers"] = (transaction): void => void records.forget(transaction);
+    sabotage: inGroups(({ recovery }) => {
+      recovery["tellOthers"] = (transaction): void => recovery["forget"](transaction);
     }),
   },
   {

@@ -6,7 +6,7 @@ import { FIRST_CATALOG } from "../../../../src/routing/index";
 import { ManualTime } from "../manual-time";
 
 test.each([
-  ["gets the shard after a minute of moves", 6, { value: { groupId: 2 } }],
+  ["gets the shard after minutes of moves", 6, { value: { groupId: 2 } }],
   ["is told when the moves have stalled", 2, { refusal: { status: "UNKNOWN" } }],
 ])("a patient caller %s", async (_, moves, expected) => {
   const time = new ManualTime();
@@ -20,8 +20,8 @@ test.each([
     scheduler: time,
   };
   const answer = new ShardAdministration(options as unknown as ShardAdministrationOptions).add({}, true);
-  for (let seconds = 1; seconds <= 70; seconds++) {
-    if (seconds % 10 === 0 && job.moved.length < moves) job.moved.push({});
+  for (let seconds = 1; seconds <= 200; seconds++) {
+    if (seconds % 30 === 0 && job.moved.length < moves) job.moved.push({});
     if (job.moved.length === 6) job.state = "done";
     await new Promise(setImmediate);
     time.pass(1000);
