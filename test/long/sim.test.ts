@@ -1,5 +1,5 @@
-// Runs thousands of seeds of the one-node simulator, and counts how often each canary is found. BASALT_SIM_SEED sets
-// the first seed, BASALT_SIM_SEEDS the number of seeds.
+// Runs thousands of seeds of the one-node simulator, and looks for every canary with seeds that are not pinned.
+// BASALT_SIM_SEED sets the first seed, BASALT_SIM_SEEDS the number of seeds.
 import { CANARIES } from "../sim/canaries";
 import { runSeeds } from "../sim/seeds";
 import { SimulationFailure } from "../sim/simulation-failure";
@@ -19,16 +19,16 @@ test("thousands of ordinary seeds pass", async () => {
 test.each(CANARIES.map((canary) => [canary.name, canary] as const))(
   "ordinary seeds find this bug: %s",
   async (name, { sabotage }) => {
-    let found = 0;
-    for (let seed = FIRST_SEED; seed < FIRST_SEED + CANARY_SEEDS; seed++) {
+    let finder: number | undefined;
+    for (let seed = FIRST_SEED; finder === undefined && seed < FIRST_SEED + CANARY_SEEDS; seed++) {
       try {
         await runSimulation({ seed, sabotage });
       } catch (error) {
         if (!(error instanceof SimulationFailure)) throw error;
-        found++;
+        finder = seed;
       }
     }
-    console.log(`${name}: found by ${found} of ${CANARY_SEEDS} seeds from ${FIRST_SEED}`);
-    expect(found).toBeGreaterThan(0);
+    console.log(`${name}: found by seed ${finder}`);
+    expect(finder).toBeDefined();
   },
 );
