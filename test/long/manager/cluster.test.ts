@@ -102,9 +102,11 @@ test("users, roles and tokens count on every node as soon as a change is answere
 });
 
 test("shards have about their keys, and the charts count each request once", async () => {
-  await pause(3000);
-  const keys = (await admins[1]!.shards()).reduce((sum, shard) => sum + shard.keys, 0);
-  expect(Math.abs(keys / KEYS.length - 1)).toBeLessThan(0.15);
+  // A count from before the move is kept a hundred times as long as it has taken.
+  await until<Shard[]>("the shards do not count their keys", admins[1]!, "/shards", (shards) => {
+    const keys = shards.reduce((sum, shard) => sum + shard.keys, 0);
+    return Math.abs(keys / KEYS.length - 1) < 0.15;
+  });
   const redis = await redisAt(nodes[3]!);
   for (const key of KEYS.slice(0, 1000)) await redis.send("GET", key);
   await pause(4500);

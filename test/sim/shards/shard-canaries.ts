@@ -216,7 +216,10 @@ export const SHARD_CANARIES: readonly ShardCanary[] = [
     isRare: true,
     sabotage: inGroups(({ records }) => {
       const prepare = records.prepare.bind(records);
-      records.prepare = (record, ...rest) => prepare({ ...record, read: [] }, ...rest);
+      records.prepare = (record, changes, locked) => {
+        const keys = locked.keys.filter(({ isWritten }) => isWritten);
+        return prepare({ ...record, read: [] }, changes, { ...locked, keys });
+      };
     }),
   },
   {
