@@ -16,8 +16,7 @@ import type { GroupView } from "./group-view";
 
 /** How often all keys are locked in vain before the command fails. */
 const LOCKED_TRIES = 3;
-/** The copy of the catalog follows the rows of group 1 within a moment, and slots change hands within one. */
-/** Both may wait for an election. */
+/** The copy of the catalog follows the rows of group 1 within a moment, and slots change hands within one. Both may wait for an election. */
 const TIMEOUT_MS = 10_000;
 /** The same for a read that must answer without leaders. */
 const APPLIED_TIMEOUT_MS = 500;
@@ -122,7 +121,7 @@ export class GroupReads {
   private *pin(client: ReadingClient, scope: ReadScope): Steps<readonly PinnedGroup[] | undefined> {
     const { clock, leaderWaits, placement } = this.options;
     const isApplied = scope === "applied" || scope === "ledApplied" || typeof scope !== "string";
-    const untilMs = clock.monotonicMs() + (isApplied ? APPLIED_TIMEOUT_MS : TIMEOUT_MS);
+    const beganMs = clock.monotonicMs();
     let freshness: Freshness = isApplied ? "none" : client.acceptsStaleReads ? "led" : "all";
     for (;;) {
       const { slotRoutes } = placement;
@@ -146,7 +145,9 @@ export class GroupReads {
         if (pinned.some(({ owned }) => owned !== undefined)) freshness = "all";
         release(pinned);
       }
-      if (clock.monotonicMs() >= untilMs) return undefined;
+      // A slot has no owner during its cutover, and other commands on its keys wait for that, too.
+      const isPatient = !isApplied || (typeof scope !== "string" && freshness === "all");
+      if (clock.monotonicMs() - beganMs >= (isPatient ? TIMEOUT_MS : APPLIED_TIMEOUT_MS)) return undefined;
       yield (resume) => void leaderWaits.changes.beforeRetry(undefined, resume);
     }
   }
