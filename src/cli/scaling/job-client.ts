@@ -40,12 +40,7 @@ export async function runJob(cluster: ClusterClient, request: Partial<SubmitJobR
   const leader = await cluster.group().leader();
   const members = await cluster.group(FIRST_GROUP, leader).configuration();
   const limits = { bytesPerSecond: options.rate ?? 0, unlimited: options.rate === 0 };
-  let job = await cluster.admin.call(
-    leader,
-    "submitJob",
-    { ...request, ...limits, dryRun },
-    SUBMIT_TIMEOUT_MS,
-  );
+  let job = await cluster.askLeader("submitJob", { ...request, ...limits, dryRun }, SUBMIT_TIMEOUT_MS);
   const isFollowed = !dryRun && !switches.has("--detach");
   cluster.say(
     dryRun ? planText(job) : `Job ${job.id} has begun.${isFollowed ? " Ctrl-C leaves it running." : ""}\n`,
