@@ -1,5 +1,8 @@
 import { GroupReads } from "../../../../../src/adapters/redis/keyspace/group-reads";
-import type { GroupReadsOptions, ReadingClient } from "../../../../../src/adapters/redis/keyspace/group-reads";
+import type {
+  GroupReadsOptions,
+  ReadingClient,
+} from "../../../../../src/adapters/redis/keyspace/group-reads";
 
 test.each([
   [2000, true],
