@@ -4,6 +4,7 @@ import { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import type { Http2Stream } from "node:http2";
 import { Router } from "../../src/adapters/redis/path/routing/router";
+import { AddonWires } from "../../src/peers/transport/addon-wires";
 
 const DELAY_MS = 1;
 
@@ -35,6 +36,16 @@ function slowWrites(isSlow: (localPort: number) => boolean): void {
   }
 }
 
+/** Peers hand their connections to the addon once they have greeted each other. */
+function slowPeers(): void {
+  const takeOver = Reflect.get(AddonWires.prototype, "takeOver");
+  AddonWires.prototype.takeOver = function (socket) {
+    const wire = takeOver.call(this, socket);
+    if (wire !== undefined) slow(wire, "write", () => true);
+    return wire;
+  };
+}
+
 const FLAGS = new Map([
   ["dynamodb", "--dynamodb-port"],
   ["grpc", "--kv-port"],
@@ -45,6 +56,5 @@ const flag = FLAGS.get(path);
 
 if (flag !== undefined) slowWrites((port) => port === portAfter(flag));
 else if (path === "redis") slow(Router.prototype, "run", () => true);
-// The members of the gate's cluster use Node's sockets only among themselves.
-else if (path === "cluster") slowWrites(() => process.argv.includes("--cluster"));
+else if (path === "cluster") slowPeers();
 else throw new Error(`SLOW_PATH names no path: ${path}`);
