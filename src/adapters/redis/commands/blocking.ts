@@ -1,9 +1,12 @@
 // Shared by blocking commands of all types. Such a command is an evaluated command with the flag "blocking". It calls
 // `awaitData` instead of replying when it has found nothing, and runs again when one of the keys has data.
+import { notReady } from "../../../kv/index";
+import type { NotReady } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
 import type { KeyWait } from "../blocking/key-wait";
 import { ERR_TIMEOUT_NEGATIVE, ERR_TIMEOUT_NOT_FLOAT, ERR_TIMEOUT_TOO_LONG } from "../errors";
 import type { DataContext } from "../table/data-context";
+import { placeOfKey } from "./lookup";
 
 /** Redis adds the present time to a timeout, and the sum must fit into 63 bits. */
 export const LONGEST_TIMEOUT_MS = 2 ** 63 - 2 ** 41;
@@ -23,6 +26,13 @@ export function timeoutOf(args: Arguments, index: number): number | string {
  */
 export function isPassedOver({ args, connection }: DataContext, at: number): boolean {
   return connection.readyKey !== undefined && connection.readyKey !== args.string(at);
+}
+
+/** Whether the key in argument `at` has got another type during a wait. As in Redis, that does not end the wait: the key counts as empty. */
+export function hasChangedType(context: DataContext, at: number, type: number): boolean | NotReady {
+  if (!context.connection.hasWaited) return false;
+  const place = placeOfKey(context, at);
+  return place === notReady ? notReady : place.header !== null && place.header.type !== type;
 }
 
 /**

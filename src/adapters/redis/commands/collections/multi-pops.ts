@@ -5,7 +5,7 @@ import type { NotReady, Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
 import type { DataContext, DataFunction } from "../../table/data-context";
 import { ERR_COUNT_ZERO, ERR_KEY_COUNT, ERR_SYNTAX } from "../../errors";
-import { awaitData, isPassedOver, timeoutOf } from "../blocking";
+import { awaitData, hasChangedType, isPassedOver, timeoutOf } from "../blocking";
 import { isPauseDue, wordsOf } from "../many-arguments";
 import { ELEMENTS_A_TURN } from "../pace";
 
@@ -96,6 +96,7 @@ function* firstValue<Value extends Editor>(
   for (let at = from; at < to; at++) {
     if (isPassedOver(context, at)) continue;
     if (isPauseDue(at)) yield "pause";
+    if (yield* loaded(() => hasChangedType(context, at, kind.type))) continue;
     const value = yield* loaded(() => kind.open(context, at));
     if (value === undefined || value.exists) return value;
   }

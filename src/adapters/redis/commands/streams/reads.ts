@@ -4,7 +4,7 @@ import type { Steps } from "../../../../kv/index";
 import { ValueType } from "../../../../storage/index";
 import { ERR_GREATER_WITHOUT_GROUP, ERR_STREAM_ID } from "../../errors";
 import type { DataContext } from "../../table/data-context";
-import { awaitData, isPassedOver } from "../blocking";
+import { awaitData, hasChangedType, isPassedOver } from "../blocking";
 import { loadHeaders, pauseForHeaders } from "../lookup";
 import { eachInSteps, isPauseDue, wordsOf } from "../many-arguments";
 import { LookupPace, Pace } from "../pace";
@@ -35,14 +35,8 @@ function* sourcesOf(context: DataContext, { keysAt, streams }: ReadOptions): Ste
   for (let keyAt = keysAt; keyAt < keysAt + streams; keyAt++) {
     if (isPassedOver(context, keyAt)) continue;
     if (isPauseDue(keyAt)) yield* pauseForHeaders(context, database, keyAt, keysAt + streams);
-    const stream = yield* loaded(() => {
-      const mark = reply.length;
-      const found = readStream(context, keyAt);
-      if (found !== undefined || !connection.hasWaited) return found;
-      // As in Redis, a value of another type does not end the wait.
-      reply.rollback(mark);
-      return null;
-    });
+    const isOtherType = yield* loaded(() => hasChangedType(context, keyAt, ValueType.stream));
+    const stream = isOtherType ? null : yield* loaded(() => readStream(context, keyAt));
     if (stream === undefined) return undefined;
     const text = args.string(keyAt + streams);
     const wantsLast = text === "+";

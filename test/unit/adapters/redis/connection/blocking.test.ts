@@ -295,6 +295,30 @@ describe("on a node that does not lead", () => {
     expect(elements.sort()).toEqual(["1", "2", "3"]);
   });
 
+  test.each([
+    ["BLPOP k 0", "RPUSH k x", ["k", "x"]],
+    ["BLMPOP 0 2 other k LEFT", "RPUSH k x", ["k", ["x"]]],
+    ["BLMOVE k l LEFT LEFT 0", "RPUSH k x", "x"],
+    ["BZPOPMIN k other 0", "ZADD k 1 x", ["k", "x", "1"]],
+    ["XREAD BLOCK 0 STREAMS k 0", "XADD k 1-1 f x", [["k", [["1-1", ["f", "x"]]]]]],
+  ])("%s goes on waiting at the next leader, although its key has got another type", (wait, push, reply) => {
+    for (const id of [1, 2, 3]) {
+      const cluster = new RedisCluster();
+      cluster.lead(1);
+      const client = cluster.connect(id);
+      client.send(...wait.split(" "));
+      cluster.pass(300);
+      cluster.connect(1).call("SET", "k", "text");
+      cluster.lead(2);
+      cluster.pass(300);
+      expect(client.taken()).toEqual([]);
+      cluster.connect(2).call("DEL", "k");
+      cluster.connect(2).call(...push.split(" "));
+      cluster.pass(300);
+      expect(client.taken()).toEqual([reply]);
+    }
+  });
+
   test("if the leader dies, a client of a live node gets an element that is pushed later", () => {
     const cluster = new RedisCluster();
     cluster.lead(1);
