@@ -23,7 +23,7 @@ const FAR_BYTES = 512 * MIB;
 const LEAST_SHARE = 1 / 4;
 /** The caches change in steps of this part of the budget, so that small swings evict nothing. */
 const STEP_SHARE = 1 / 64;
-/** Collections that the governor starts take at most this part of the time: while they free memory, and while they do not. */
+/** Collections that the governor starts take at most this part of the time: while they free much or enough memory, and while they do not. */
 const [USEFUL_SHARE, FUTILE_SHARE] = [1 / 6, 1 / 50];
 /** An excess begins and ends only when it has lasted this long, so a size that swings around the limit does not fill the log. */
 const [EXCESS_BEGINS_MS, EXCESS_ENDS_MS] = [5000, 30_000];
@@ -83,7 +83,7 @@ export class MemoryGovernor extends Periodic {
     const freeBytes = ownBytes > aimBytes - HEADROOM_BYTES ? process.freeBytes() : 0;
     this.divide(aimBytes - (ownBytes - freeBytes));
     if (ownBytes <= aimBytes) return;
-    if (ownBytes - freeBytes > aimBytes + HEADROOM_BYTES / 2) this.collect(ownBytes - freeBytes);
+    this.collect(ownBytes - freeBytes, aimBytes + HEADROOM_BYTES / 2);
     if (process.freeBytes() > HEADROOM_BYTES / 4) this.release();
   }
 
@@ -129,13 +129,14 @@ export class MemoryGovernor extends Periodic {
     });
   }
 
-  private collect(usedBytes: number): void {
+  private collect(usedBytes: number, limitBytes: number): void {
     const { clock, process } = this.options;
     const startedMs = clock.monotonicMs();
-    if (startedMs < this.nextCollectionMs) return;
+    if (usedBytes <= limitBytes || startedMs < this.nextCollectionMs) return;
     process.collectGarbage();
-    const freedBytes = usedBytes - (process.ownBytes() - process.freeBytes());
-    const share = freedBytes > HEADROOM_BYTES / 2 ? USEFUL_SHARE : FUTILE_SHARE;
+    const leftBytes = process.ownBytes() - process.freeBytes();
+    const isUseful = leftBytes <= limitBytes || usedBytes - leftBytes > HEADROOM_BYTES / 2;
+    const share = isUseful ? USEFUL_SHARE : FUTILE_SHARE;
     this.nextCollectionMs = startedMs + (clock.monotonicMs() - startedMs) / share;
   }
 }

@@ -111,6 +111,18 @@ describe("the memory governor", () => {
     expect(peak).toBeLessThanOrEqual(128 + 64);
   });
 
+  test("a collection that frees little, but enough, does not delay the next one", () => {
+    const { model, own, pass } = governed({ memory: 128 });
+    model.others = 146;
+    let peak = 0;
+    for (let reading = 0; reading < 200; reading++) {
+      model.garbage += 3;
+      peak = Math.max(peak, own());
+      pass(50);
+    }
+    expect(peak).toBeLessThanOrEqual(128 + 64);
+  });
+
   test("a process that stays over its budget says so once, and again only after it has fitted for a while", () => {
     const { model, pass, logged } = governed();
     const grow = (others: number, ms: number) => {
