@@ -242,6 +242,7 @@ export class EvaluationNotes {
     this.lastOrders.set(connection.id, order);
     const operation = this.process.operationOf(connection as ClientLoop);
     operation.nowMs = session.nowMs;
+    operation.readyKey = connection.readyKey;
     operation.order = { ...order, wrote: session.hasWritten };
     this.takeBack = (): void => {
       if (before === undefined) this.lastOrders.delete(connection.id);

@@ -30,6 +30,8 @@ export interface Operation {
   nowMs: number | undefined;
   /** Set if each key was judged by the clock of its own group. */
   nowMsOf?: (key: string) => number;
+  /** The key that ended the wait of a blocking command. If the reply is lost, nothing else tells which key it took from. */
+  readyKey?: string | undefined;
   /** Where the server evaluated the command. The search treats it as a hint and does not trust it. */
   order: Order | undefined;
   /** All evaluations in one group that have changed data for it. At most one may survive. */

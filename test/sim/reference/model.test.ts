@@ -127,6 +127,14 @@ test("a BLPOP that has waited may take its element from any of its keys, but onl
   expect(pop("nil")).toBe("[l1 a]");
 });
 
+test("a BLPOP whose reply is lost takes its element from the key that ended its wait", () => {
+  let { state } = applyCommand(EMPTY_STATE, ["RPUSH", "l0", "a"], 0, 0);
+  ({ state } = applyCommand(state, ["RPUSH", "l1", "b"], 0, 0));
+  const lost = { words: ["BLPOP", "l0", "l1", "1"], database: 0, nowMs: 0, reply: undefined };
+  expect(applyOperation(state, lost).reply).toBe("[l0 a]");
+  expect(applyOperation(state, { ...lost, readyKey: "l1" }).reply).toBe("[l1 b]");
+});
+
 test.each([
   ["no change if the watched key was absent", 1, "{}"],
   ["a change if the watched key was alive", 0, "nil"],

@@ -47,16 +47,17 @@ export function applyCommand(
  *   key did change, the EXEC must give up.
  * - A BLPOP may have waited, or not. If it has, it takes its element from the key that was changed first. By the time it is served,
  *   BLMOVE may have put an element into another of its keys. The same is true for XREAD and XREADGROUP with BLOCK.
+ *   Without a reply, the key that ended the wait decides.
  * - EVALSHA may find a script that is not stored.
  */
 export function applyOperation(
   state: State,
   operation: Pick<
     Operation,
-    "words" | "database" | "nowMs" | "nowMsOf" | "reply" | "transaction" | "watchSet"
+    "words" | "database" | "nowMs" | "nowMsOf" | "readyKey" | "reply" | "transaction" | "watchSet"
   >,
 ): Outcome {
-  const { words, database, reply, transaction, watchSet } = operation;
+  const { words, database, readyKey, reply, transaction, watchSet } = operation;
   const draft = new Draft(state, database, operation.nowMs ?? 0, operation.nowMsOf);
   if (words[0] === "WATCH" && watchSet !== undefined) {
     draft.watch(watchSet, words.slice(1));
@@ -64,11 +65,12 @@ export function applyOperation(
   }
   if (words[0] === "BLPOP" && reply !== WRONG_TYPE) {
     const keys = words.slice(1, -1);
-    const served = keys.filter((key) => reply?.startsWith(`[${key} `) === true);
+    const served = keys.filter((key) => reply?.startsWith(`[${key} `) ?? key === readyKey);
     return { reply: popFirst(draft, [...served, ...keys], true), state: draft.state };
   }
   if (words[0] === "SYNC") return { reply: dumpOf(state), state };
-  if (mayWaitForEntries(words)) return { reply: readAfterWait(draft, words, reply), state: draft.state };
+  if (mayWaitForEntries(words))
+    return { reply: readAfterWait(draft, words, reply, readyKey), state: draft.state };
   if (transaction === undefined) return { reply: run(draft, words, reply), state: draft.state };
   const changed = watchSet !== undefined && draft.unwatch(watchSet);
   if (transaction.isAborted) return { reply: "-EXECABORT", state: draft.state };

@@ -19,7 +19,12 @@ export function runOnStream(draft: Draft, words: readonly string[]): string | un
  * Runs an XREAD or XREADGROUP that may have waited. The recorded reply tells: after a wait, the command returns only the entries
  * of the stream that was changed first. A wait for a consumer group also ends when the stream is gone.
  */
-export function readAfterWait(draft: Draft, words: readonly string[], reply: string | undefined): string {
+export function readAfterWait(
+  draft: Draft,
+  words: readonly string[],
+  reply: string | undefined,
+  readyKey: string | undefined,
+): string {
   const { sources, start } = readingOf(words);
   if (reply === "-UNBLOCKED" && sources.some(({ key }) => draft.get(key)?.type !== "stream")) return reply;
   if (reply === NIL && words[0] === "XREAD") {
@@ -31,7 +36,7 @@ export function readAfterWait(draft: Draft, words: readonly string[], reply: str
       ...streams.map(({ after }) => after),
     ]);
   }
-  const served = sources.filter(({ key }) => reply?.includes(`[${key} [`) === true);
+  const served = sources.filter(({ key }) => reply?.includes(`[${key} [`) ?? key === readyKey);
   const [only] = served;
   const run =
     only === undefined || served.length > 1 ? words : [...words.slice(0, start), only.key, only.after];

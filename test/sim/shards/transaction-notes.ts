@@ -330,8 +330,9 @@ export class TransactionNotes {
     };
   }
 
-  private evaluated({ session }: CommandContext, operation: Operation): void {
+  private evaluated({ connection, session }: CommandContext, operation: Operation): void {
     operation.nowMs = session.nowMs;
+    operation.readyKey = connection.readyKey;
     operation.order = { ...this.newOrder(0), wrote: session.hasWritten };
   }
 
