@@ -23,6 +23,7 @@ export function tablesProtocol(readItems?: ReadArchivedItems): ProtocolMaker<Tab
         eras: shards.times,
         catalog: () => shards.catalog.routes.catalog,
         hasRoutes: () => shards.placement.hasRoutes,
+        isTimeConfirmed: () => shards.host.time.isConfirmed,
         ledGroups: shards.ledGroups,
         rowsPerSecond: options.config.sweepRate,
         archive: readItems && archiveOf(node, readItems),

@@ -1,7 +1,9 @@
 // Wall clocks that are wrong by a year: on one machine, on most of them, and the way back.
-import { ERA_MS, timeInEra } from "../../../src/base/index";
+import { ERA_MS, SeededRandom, timeInEra } from "../../../src/base/index";
 import { problemsOf } from "../../../src/cluster/index";
+import { tableRequest } from "../../unit/adapters/dynamodb/table-cluster";
 import { ScriptedCluster } from "./scripted-cluster";
+import { TableClients } from "./table-clients";
 
 const YEAR_MS = 365 * 86_400_000;
 
@@ -60,6 +62,44 @@ test("a node that starts with a wrong clock takes the time of the majority befor
   const [one, two] = [1, 2].map((node) => cluster.process(node).host.time.wallMs());
   expect(Math.abs(one! - two!)).toBeLessThan(500);
   expect(await cluster.send(1, `EXISTS ${sessions.join(" ")}`)).toBe(":3");
+});
+
+test.each([YEAR_MS, -YEAR_MS])("a node that starts %d ms off skips no record of a stream", async (ms) => {
+  const { cluster, world, leap } = await withSessions();
+  const random = new SeededRandom(1);
+  jest.spyOn(random, "pick").mockImplementation((nodes) => nodes[2]!);
+  const clients = new TableClients(world, random);
+  const call = (action: string, request: object) => cluster.until(clients.persist(action, request));
+  /** The node hears no other clock during the first second. */
+  const restart = async () => {
+    world.nodes[2]!.crash("kill");
+    world.startLater(world.nodes[2]!, 0);
+    await world.runUntil("node 3 runs", () => world.nodes[2]!.process !== undefined);
+    const confirming = jest.spyOn(cluster.process(3).host.time, "confirm").mockReturnValue();
+    world.agenda.after(1000, () => void confirming.mockRestore());
+  };
+  leap(ms, 3);
+
+  await restart();
+  const StreamSpecification = { StreamEnabled: true, StreamViewType: "KEYS_ONLY" };
+  const created = await call("CreateTable", { ...tableRequest("things", "pk:S"), StreamSpecification });
+  const { CreationDateTime, LatestStreamArn: StreamArn } = created["TableDescription"] as Record<
+    string,
+    number
+  >;
+  expect(Math.abs(CreationDateTime! * 1000 - cluster.process(1).host.time.wallMs())).toBeLessThan(5000);
+  await call("PutItem", { TableName: "things", Item: { pk: { S: "one" } } });
+  const { StreamDescription } = await call("DescribeStream", { StreamArn });
+
+  const records = [];
+  for (const { ShardId } of (StreamDescription as { Shards: { ShardId: string }[] }).Shards) {
+    await restart();
+    const start = { StreamArn, ShardId, ShardIteratorType: "TRIM_HORIZON" };
+    const { ShardIterator } = await call("GetShardIterator", start);
+    await restart();
+    records.push(...((await call("GetRecords", { ShardIterator }))["Records"] as object[]));
+  }
+  expect(records).toMatchObject([{ eventName: "INSERT" }]);
 });
 
 test("the balancer hands no shard to a node whose clock is wrong", async () => {

@@ -24,6 +24,7 @@ export interface TableStoreOptions
   readonly catalog: () => Catalog;
   /** False while the node's copy of the catalog is older than the cluster's first shards, as after a loss of power. */
   readonly hasRoutes: () => boolean;
+  readonly isTimeConfirmed: TaskScope["isTimeConfirmed"];
   readonly eras?: Eras;
 }
 
@@ -37,7 +38,7 @@ export class TableStore implements Protocol {
 
   /** Registers the operations with the runner. */
   constructor(options: TableStoreOptions) {
-    const { runner, catalog, level, clock, scheduler, archive, eras = ONE_ERA } = options;
+    const { runner, catalog, level, clock, isTimeConfirmed, scheduler, archive, eras = ONE_ERA } = options;
     const operations = tableOperations(routesVersionBy(catalog, options.hasRoutes), eras, level);
     for (const operation of Object.values(operations)) runner.register(operation);
     let known: SlotOwners | undefined;
@@ -53,7 +54,7 @@ export class TableStore implements Protocol {
       };
       return known;
     };
-    this.scope = { runner, operations, owners, level, clock, scheduler, eras, archive };
+    this.scope = { runner, operations, owners, level, clock, isTimeConfirmed, scheduler, eras, archive };
     this.jobs = new Jobs(JOBS, this.scope, options);
   }
 

@@ -44,6 +44,8 @@ export interface TaskScope {
   readonly owners: () => SlotOwners;
   readonly level: ClusterLevel;
   readonly clock: Clock;
+  /** False from the start until a majority has vouched for the node's time. Until then, `clock` may be wrong by years. */
+  readonly isTimeConfirmed: () => boolean;
   readonly eras: Eras;
   readonly scheduler: Scheduler;
   readonly archive?: TableArchive | undefined;
@@ -162,6 +164,12 @@ export class Task {
     yield (resume) => {
       this.waits = [{ cancel: this.scope.scheduler.after(ms, resume) }];
     };
+  }
+
+  /** Call this before the clock is used for a position in a stream, or for a time that a table keeps. */
+  *confirmTime(): Flow<void> {
+    while (!this.scope.isTimeConfirmed())
+      yield* this.pauseBeforeRetry("No majority has confirmed the time of this node.");
   }
 
   /** Waits before another try of a request that has not run. Throws a DynamoError at the deadline. */

@@ -60,6 +60,7 @@ export class TableCluster extends OperationCluster {
       this.catalogs.set(id, { ...FIRST_CATALOG, routes });
       const store = new TableStore({
         hasRoutes: () => true,
+        isTimeConfirmed: () => true,
         clock,
         scheduler,
         storage,

@@ -195,6 +195,7 @@ export function* getShardIterator(call: Call, body: Json): Flow<Json> {
   const found = yield* streamAt(call, request.StreamArn);
   const shard = SHARDS.find((each) => shardIdOf(found.stream, each) === request.ShardId);
   if (shard === undefined) throw notFound("Shard does not exist");
+  yield* call.confirmTime();
   const from = yield* startOf(call, shardOf(found, shard), request);
   const issuedMs = call.scope.clock.wallMs();
   return {
@@ -212,6 +213,7 @@ export function* getRecords(call: Call, body: Json): Flow<Json> {
   const { ShardIterator: given, Limit: limit = MAX_RECORDS } = checked(RECORDS, body);
   const iterator = decodeIterator(given);
   const found = yield* streamOf(call, iterator.table, ({ id }) => id === iterator.streamId);
+  yield* call.confirmTime();
   const nowMs = call.scope.clock.wallMs();
   if (nowMs - iterator.issuedMs > ITERATOR_LIFE_MS)
     throw new DynamoError("ExpiredIteratorException", "Iterator expired. It is valid for 15 minutes.");

@@ -39,6 +39,7 @@ export function* createTable(call: Call, body: Json): Flow<Json> {
   if ((body["TableName"] ?? null) === null)
     throw invalid("The parameter 'TableName' is required but was not present in the request");
   const name = tableNameOf(body);
+  yield* call.confirmTime();
   const table = definitionOf(name, checked(CREATE, body), call.scope.clock.wallMs());
   const { after } = yield* call.changeTable(name, (existing) => {
     if (existing !== null) throw new DynamoError("ResourceInUseException", `Table already exists: ${name}`);

@@ -60,6 +60,7 @@ function* updateContinuousBackups(call: Call, body: Json): Flow<Json> {
   ).PointInTimeRecoverySpecification;
   call.authorize("manage", name);
   const windows = yield* windowsOf(call);
+  yield* call.confirmTime();
   const { after } = yield* call.changeTable(name, (table) => {
     if (table === null) throw tableNotFound(name);
     if (!isEnabled) return table.recovery === undefined ? table : { ...table, recovery: undefined };
@@ -81,6 +82,7 @@ function* restoreTableToPointInTime(call: Call, body: Json, note: Note): Flow<Js
   Object.assign(note, { resourceId: name, detail: `from ${sourceName}` });
   call.authorize("manage", name);
   const source = yield* tableNamed(call, sourceName);
+  yield* call.confirmTime();
   const table = definitionOf(source, request, call.scope.clock.wallMs());
   const restore = { source: sourceName, momentMs: yield* momentOf(call, source, givenMs), isDone: false };
   const { after } = yield* call.changeTable(name, (existing) => {

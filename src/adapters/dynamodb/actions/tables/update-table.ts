@@ -45,6 +45,7 @@ export function* updateTable(call: Call, body: Json): Flow<Json> {
     throw invalid(
       "At least one of ProvisionedThroughput, BillingMode, UpdateStreamEnabled, GlobalSecondaryIndexUpdates or SSESpecification or ReplicaUpdates is required",
     );
+  yield* call.confirmTime();
   const table = yield* call.updateTable(name, (before) =>
     updated(before, request, call.scope.clock.wallMs()),
   );
