@@ -9,7 +9,6 @@ import { RaftGroupClient } from "./raft-group";
 export const LIST_TIMEOUT_MS = 5000;
 /** The cluster waits up to ten minutes for the store of its archive. */
 export const STORE_TIMEOUT_MS = 660_000;
-const MAX_HANDOVERS = 3;
 const EVERYWHERE = {
   address: "",
   isEverywhere: true,
@@ -38,27 +37,13 @@ export class ClusterCalls {
     return this.admin.call(this.address, name, request, timeoutMs);
   }
 
-  /** Asks the leader of group 1, which stores the catalog. If that refuses, and another node leads by then, that one is asked. */
-  async askLeader<Name extends keyof AdminMethods>(
+  /** Asks the leader of group 1, which stores the catalog. */
+  askLeader<Name extends keyof AdminMethods>(
     name: Name,
     request: RequestOf<Name>,
     timeoutMs = this.timeoutMs,
   ): ResponseOf<Name> {
-    let leader = await this.group().leader();
-    for (let handovers = 0; ; handovers++) {
-      try {
-        return await this.admin.call(leader, name, request, timeoutMs);
-      } catch (error) {
-        const isRefusal = error instanceof BasaltError && error.code === "FAILED_PRECONDITION";
-        if (!isRefusal || handovers === MAX_HANDOVERS) throw error;
-        const asked = leader;
-        // If no leader is found, the refusal says more than that error.
-        leader = await this.group()
-          .leader()
-          .catch(() => asked);
-        if (leader === asked) throw error;
-      }
-    }
+    return this.group().atLeader((leader) => this.admin.call(leader, name, request, timeoutMs));
   }
 
   /** The members of group 1 are those of the cluster. */

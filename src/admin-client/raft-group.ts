@@ -1,6 +1,7 @@
 // A Raft group of a running cluster, as its nodes describe it. Any node is enough to find the others.
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError, RaftState } from "../base/index";
+import { NO_LEADER_NOW } from "../cluster/index";
 import type { MemberMessage, StatusResponse } from "../cluster/index";
 import type { AdminClient, RequestOf, ResponseOf } from "./admin-client";
 
@@ -13,6 +14,9 @@ const DIGEST_TIMEOUT_MS = 3_600_000;
 /** An election takes about a second. */
 const LEADER_ATTEMPTS = 10;
 const ATTEMPT_EVERY_MS = 500;
+/** For a request that meets a handover. */
+const MAX_RETRIES = 20;
+const RETRY_MS = 100;
 
 type Change = "addVoter" | "addLearner" | "promoteLearner" | "removeServer" | "transferLeadership";
 
@@ -104,8 +108,29 @@ export class RaftGroupClient {
   }
 
   /** Sends a change to the leader. */
-  async change<Name extends Change>(name: Name, request: RequestOf<Name>): ResponseOf<Name> {
-    const leader = await this.leader();
-    return this.client.call(leader, name, { ...request, groupId: this.id }, CHANGE_TIMEOUT_MS);
+  change<Name extends Change>(name: Name, request: RequestOf<Name>): ResponseOf<Name> {
+    return this.atLeader((leader) =>
+      this.client.call(leader, name, { ...request, groupId: this.id }, CHANGE_TIMEOUT_MS),
+    );
+  }
+
+  /** Repeats a request that was refused during a handover. The balancer moves leaders at any time. */
+  async atLeader<T>(ask: (address: string) => Promise<T>): Promise<T> {
+    let leader = await this.leader();
+    for (let retries = 0; ; retries++) {
+      try {
+        return await ask(leader);
+      } catch (error) {
+        const isRefusal = error instanceof BasaltError && error.code === "FAILED_PRECONDITION";
+        if (!isRefusal || retries === MAX_RETRIES) throw error;
+        // A node is the leader a moment before it can act, and a moment after.
+        const isPassing = error.message === NO_LEADER_NOW;
+        if (isPassing) await sleep(RETRY_MS);
+        const asked = leader;
+        // If no leader is found, the refusal says more than that error.
+        leader = await this.leader().catch(() => Promise.reject(error));
+        if (leader === asked && !isPassing) throw error;
+      }
+    }
   }
 }

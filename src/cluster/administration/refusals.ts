@@ -25,15 +25,12 @@ export const BELOW_LEVEL = refused(
   "The upgrade of this cluster is not finished. When all nodes run this release, run: basalt upgrade finish",
 );
 
+/** gRPC carries no code of a refusal, so the command line knows this one by its text. */
+export const NO_LEADER_NOW = "The shard has no leader at the moment. Try again in a few seconds.";
+
 /** This node cannot change the group, because it does not lead it. Names the node that does. */
 export function notLeading({ leader, id }: GroupReport, addressOf: (node: number) => string): Refused {
-  if (leader === 0 || leader === id) {
-    return refused(
-      "FAILED_PRECONDITION",
-      "The shard has no leader at the moment. Try again in a few seconds.",
-      "NO_LEADER",
-    );
-  }
+  if (leader === 0 || leader === id) return refused("FAILED_PRECONDITION", NO_LEADER_NOW, "NO_LEADER");
   const address = addressOf(leader);
   const where = address === "" ? "" : ` at ${address}`;
   return refused(

@@ -1,24 +1,37 @@
-import { ClusterCalls } from "../../../src/admin-client/index";
+import { ClusterCalls, RaftGroupClient } from "../../../src/admin-client/index";
 import type { EntranceClient } from "../../../src/admin-client/index";
 import { BasaltError } from "../../../src/base/index";
+import { NO_LEADER_NOW } from "../../../src/cluster/index";
 
-/** Node "a" fails with this code. `leaders` are the answers to the questions for the leader. */
-function addShard(code: string, leaders: string[]): Promise<unknown> {
-  const call = (address: string) =>
-    address === "a" ? Promise.reject(new BasaltError(code, "from a")) : Promise.resolve(address);
-  const cluster = new ClusterCalls({ address: "a", call } as unknown as EntranceClient, 1000);
-  Object.assign(cluster, { group: () => ({ leader: () => Promise.resolve(leaders.shift()) }) });
-  return cluster.askLeader("addShard", {});
-}
+const REFUSAL = new BasaltError("FAILED_PRECONDITION", "from a");
+const NOT_READY = new BasaltError("FAILED_PRECONDITION", NO_LEADER_NOW);
 
-test("a request that meets a handover goes to the new leader", async () => {
-  expect(await addShard("FAILED_PRECONDITION", ["a", "b"])).toBe("b");
-});
+describe.each<[string, (cluster: ClusterCalls) => Promise<unknown>]>([
+  ["shards add", (cluster) => cluster.askLeader("addShard", {})],
+  ["raft promote", (cluster) => cluster.group().change("promoteLearner", { id: "4" })],
+])("%s", (_name, request) => {
+  /** The first calls fail with `errors`, and later ones answer with their address. The last of the `leaders` stays. */
+  function run(errors: BasaltError[], leaders: string[]): Promise<unknown> {
+    const call = async (address: string) => (errors.length > 0 ? Promise.reject(errors.shift()!) : address);
+    jest
+      .spyOn(RaftGroupClient.prototype, "leader")
+      .mockImplementation(async () => (leaders.length > 1 ? leaders.shift()! : leaders[0]!));
+    return request(new ClusterCalls({ address: "a", call } as unknown as EntranceClient, 1000));
+  }
 
-test("the refusal of a leader that stays is final", async () => {
-  await expect(addShard("FAILED_PRECONDITION", ["a", "a", "b"])).rejects.toThrow("from a");
-});
+  test("a request that meets a handover goes to the new leader", async () => {
+    expect(await run([REFUSAL], ["a", "b"])).toBe("b");
+  });
 
-test("a request that may have taken effect is not sent again", async () => {
-  await expect(addShard("UNKNOWN", ["a", "b"])).rejects.toThrow("from a");
+  test("a leader that cannot act yet is asked again", async () => {
+    expect(await run([NOT_READY, NOT_READY], ["a"])).toBe("a");
+  });
+
+  test("the refusal of a leader that stays is final", async () => {
+    await expect(run([REFUSAL], ["a", "a", "b"])).rejects.toBe(REFUSAL);
+  });
+
+  test("a request that may have taken effect is not sent again", async () => {
+    await expect(run([new BasaltError("UNKNOWN", "from a")], ["a", "b"])).rejects.toThrow("from a");
+  });
 });
