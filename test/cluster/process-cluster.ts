@@ -215,9 +215,9 @@ export class ProcessCluster {
   }
 
   /** Waits until the node has applied everything that was committed when this was called. */
-  async caughtUp(node: number): Promise<void> {
+  async caughtUp(node: number, limitMs = CATCH_UP_MS): Promise<void> {
     const marker = String(++this.lastMarker);
-    await eventually(CATCH_UP_MS, `node ${node} has not caught up`, () =>
+    await eventually(limitMs, `node ${node} has not caught up`, () =>
       this.ask(node, async (client) => {
         const written = await Promise.all(MARKERS.map((key) => client.send("SET", key, marker)));
         if (written.some((reply) => reply !== "OK")) return undefined;

@@ -70,7 +70,7 @@ test("an empty node joins a group of a million keys while clients write", async 
     const { broken } = await runWithFaults(cluster, async () => {
       const seconds = await join(cluster, 4);
       report(`an empty node joined a group of ${KEYS} keys under load within ${seconds.toFixed(1)} s`);
-      await cluster.caughtUp(4);
+      await cluster.caughtUp(4, JOIN_MS);
     });
     expect(broken).toEqual([]);
     expect(await cluster.raft("check")).toMatch(/All replicas are the same/);
