@@ -9,8 +9,6 @@ export type Exchange = readonly [words: readonly string[], reply: string | RegEx
 export interface ElementCommand {
   readonly name: string;
   readonly exchanges: (key: string, at: number, turn: number) => readonly Exchange[];
-  /** The limit of a command that cannot be kept to a thousand elements, and so misses the caches. */
-  readonly highestRatio?: number;
 }
 
 export interface CollectionLoad {
@@ -89,8 +87,6 @@ const SETS: CollectionLoad = {
     {
       name: "SRANDMEMBER",
       exchanges: (key) => [[["SRANDMEMBER", key], /^\$"m\d+"$/]],
-      // An even draw takes 2.5 scans of RocksDB.
-      highestRatio: 30,
     },
     {
       name: "SADD, SREM",

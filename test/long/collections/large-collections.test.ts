@@ -102,7 +102,7 @@ test.each(COLLECTION_LOADS.map((load) => [load.type, load] as const))(
         const cells = large.map((us) => `${us.toFixed(1)} (${(us / small).toFixed(2)} ×)`);
         const row = `| ${command.name} | ${small.toFixed(1)} | ${cells.join(" | ")} |`;
         report(row);
-        if (large[0]! > small * (command.highestRatio ?? HIGHEST_RATIO)) tooSlow.push(row);
+        if (large[0]! > small * HIGHEST_RATIO) tooSlow.push(row);
       }
       await deleteLarge(client, directory, type, emptyBytes);
       expect(tooSlow).toEqual([]);

@@ -39,7 +39,7 @@ const IN_ORDER = { maxRows: 1000, maxBytes: 256 * 1024, valuePrefixBytes: 0 } as
 /** After this many tries, reading in order is likely to be faster. */
 const MAX_TRIES = 500;
 const TRIES_A_STEP = 50;
-/** How many elements `several` names, about. */
+/** How many elements `several` usually names, about. */
 const SEVERAL = 512;
 /** `several` reads this number of neighbouring ranges at once, because each scan has a cost of its own. */
 const RANGES_TOGETHER = 4;
@@ -49,7 +49,7 @@ const ELEMENTS_A_SCAN = 40;
 /** The same for a draw from runs in memory. */
 const ELEMENTS_A_DRAW = 10;
 /** In a larger collection, a run is seldom met again while it is in memory, and making it costs more than the scan of a range. */
-const MAX_IN_RUNS = 500_000;
+export const MAX_IN_RUNS = 500_000;
 /** Passing over elements in runs is faster still. That pays only in a collection so small that a scan of it would not hurt. */
 const PASSED_A_DRAW = 250;
 const MAX_PASSED = 2000;
@@ -150,25 +150,25 @@ export class ElementLottery {
   }
 
   /**
-   * Names some hundred elements in random order, or all if there are not more. In a large collection these are the elements
-   * of random ranges. Returns undefined if the elements lie so close together that few ranges have any, or if a name is long.
+   * Names elements in random order: all of a small collection, or else those of random ranges, until there are `wanted`.
+   * Returns undefined if the elements lie so close together that few ranges have any, or if a name is long.
    *
    * A range may hold far more than its share here: if whole ranges are taken again and again, the others stay as full as they
    * were, and each range of a smaller collection covers several of them.
    */
-  *several(): Steps<ByteString[] | undefined> {
+  *several(wanted = SEVERAL): Steps<ByteString[] | undefined> {
     const { length } = this.prefix;
     const isSmall = this.value.header.length <= SEVERAL;
-    const rows = yield* isSmall ? this.rowsIn(0, HASHES, SEVERAL, IN_ORDER) : this.rowsOfSomeRanges();
+    const rows = yield* isSmall ? this.rowsIn(0, HASHES, SEVERAL, IN_ORDER) : this.rowsOfSomeRanges(wanted);
     if (rows.length === 0 || rows.some((row) => hasLongName(row, length))) return undefined;
     return this.random.shuffle(rows.map((row) => nameInRow(row, length, "")));
   }
 
-  private *rowsOfSomeRanges(): Steps<ByteString[]> {
+  private *rowsOfSomeRanges(wanted: number): Steps<ByteString[]> {
     const { random } = this;
     const rows: ByteString[] = [];
     const chosen = new Set<number>();
-    for (let tries = 0; rows.length < SEVERAL && tries < MAX_TRIES; tries++) {
+    for (let tries = 0; rows.length < wanted && tries < MAX_TRIES; tries++) {
       const range = random.below(Math.ceil(this.ranges / RANGES_TOGETHER));
       if (chosen.has(range)) continue;
       chosen.add(range);

@@ -1,4 +1,4 @@
-// Prepared random choices, so that SPOP does not search a large set for each member.
+// Prepared random choices, so that SPOP and SRANDMEMBER do not search a large set for each member.
 //
 // A pool holds some hundred members of a set in random order, and SPOP takes them from its end. Think of all members of the
 // set in a random order, of which the pool is the first part:
@@ -12,7 +12,7 @@
 // A pool is only a choice. If it is lost, or if the command that took a member is taken back, no data is wrong.
 import type { ByteString, SeededRandom } from "../../../../base/index";
 import { loaded, notReady } from "../../../../kv/index";
-import type { NotReady, Session, Steps } from "../../../../kv/index";
+import type { NotReady, Reader, Session, Steps } from "../../../../kv/index";
 import { isLongName } from "../../../../storage/index";
 import { elementsOf } from "../strings/string-values";
 import type { StoredValue } from "../types/stored-value";
@@ -58,9 +58,23 @@ export class RandomPools {
     return yield* loaded(() => this.takePrepared(session, set, count, term));
   }
 
+  /**
+   * Like `take` of one name, for a read. A new pool comes from a single scan, which costs less than one even draw, so that
+   * nothing is lost if the pool is dropped early.
+   */
+  *draw(reader: Reader, set: StoredValue, term: number, random: SeededRandom): Steps<ByteString | undefined> {
+    const id = elementsOf(set.database, set.key, set.header);
+    if (this.poolWith(id, 1, term) === undefined) {
+      const names = yield* new ElementLottery(reader, set, random).several(1);
+      if (names === undefined) return undefined;
+      this.keep(id, term, names);
+    }
+    return (yield* loaded(() => this.takePrepared(reader, set, 1, term)))?.[0];
+  }
+
   /** Like `take`, but makes no new pool. */
   takePrepared(
-    session: Session,
+    reader: Reader,
     set: StoredValue,
     count: number,
     term: number,
@@ -73,7 +87,7 @@ export class RandomPools {
     let left = names.length;
     while (taken.length < count && left > 0) {
       const name = names[--left]!;
-      const content = contentOf(session, set, name);
+      const content = contentOf(reader, set, name);
       if (content === notReady) return notReady;
       if (content !== null) taken.push(name);
     }

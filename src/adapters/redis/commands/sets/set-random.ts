@@ -1,5 +1,5 @@
 // SRANDMEMBER returns random members, and SPOP removes them, too. collections/random-elements.ts explains the choice, and
-// collections/random-pools.ts how SPOP prepares it.
+// collections/random-pools.ts how it is prepared.
 import type { ByteString } from "../../../../base/index";
 import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
@@ -10,7 +10,7 @@ import type { UseSteps } from "../../table/command";
 import type { DataContext } from "../../table/data-context";
 import { removePresent } from "../collections/named-elements";
 import { randomCountOf } from "../collections/random-count";
-import { ElementLottery, eachOfRandomElements } from "../collections/random-elements";
+import { ElementLottery, MAX_IN_RUNS, eachOfRandomElements } from "../collections/random-elements";
 import { NotificationClass, notify } from "../key-events";
 import { isWrongType, lookUpOr } from "../lookup";
 import { ELEMENTS_A_TURN, Pace } from "../pace";
@@ -26,7 +26,7 @@ export function* srandmember(context: DataContext): Steps {
   if (args.count > 3) return reply.error(ERR_SYNTAX);
   if (args.count === 2) {
     const set = yield* loaded(() => lookUpOr(context, ValueType.set, (to) => to.null()));
-    if (set !== undefined) reply.bulk(yield* new ElementLottery(reader, set, connection.random).draw());
+    if (set !== undefined) reply.bulk(yield* drawnMember(context, set));
     return;
   }
   const count = randomCountOf(args);
@@ -48,6 +48,15 @@ export function* srandmember(context: DataContext): Steps {
     reply.bulk(member);
     if (pace.isSpentByItem(member.length)) yield "pause";
   }
+}
+
+function* drawnMember({ connection, reader, server }: DataContext, set: StoredValue): Steps<ByteString> {
+  const { evaluator, random } = connection;
+  if (set.header.length > MAX_IN_RUNS) {
+    const member = yield* server.randomPools.draw(reader, set, evaluator.leadershipTerm, random);
+    if (member !== undefined) return member;
+  }
+  return yield* new ElementLottery(reader, set, random).draw();
 }
 
 /** The set that SPOP takes from. If there is none, replies by `absent`. */

@@ -113,3 +113,35 @@ test("SPOP reads as much for the last members of a large set as for the first", 
   expect(client.call("SCARD", "s")).toBe(500);
   expect(Math.max(...readsOfPops)).toBeLessThan(3 * 1100);
 });
+
+describe("SRANDMEMBER of a set that is too large for runs", () => {
+  const SIZE = 510_000;
+  const node = new RedisNode();
+  const client = node.connect();
+  const draw = (count: number): string[] =>
+    client.pipeline(...Array.from({ length: count }, () => ["SRANDMEMBER", "s"])) as string[];
+  beforeAll(() => {
+    const members = fieldsOf(SIZE);
+    for (let at = 0; at < SIZE; at += 1000) client.call("SADD", "s", ...members.slice(at, at + 1000));
+  });
+
+  test("scans once for many draws, draws evenly, and removes nothing", () => {
+    const scans = jest.spyOn(ElementLottery.prototype as unknown as { rowsIn(): unknown }, "rowsIn");
+    const drawn = draw(5000);
+    const scansTotal = scans.mock.calls.length;
+    scans.mockRestore();
+    expect(scansTotal).toBeLessThan(200);
+    expect(new Set(drawn).size).toBeGreaterThan(4500);
+    expectEven(countsOf(drawn.map((member) => `${Math.floor(Number(member.slice(1)) / (SIZE / 50))}`)), 50);
+    expect(client.call("SCARD", "s")).toBe(SIZE);
+  });
+
+  test("never names a member that was removed after its scan", () => {
+    const [first] = draw(1);
+    const isNear = (member: string): boolean =>
+      Math.abs(keyHashOfString(member) - keyHashOfString(first!)) < (200 * 2 ** 32) / SIZE;
+    const removed = fieldsOf(SIZE).filter(isNear);
+    expect(client.call("SREM", "s", ...removed)).toBe(removed.length);
+    expect(client.call("SMISMEMBER", "s", ...draw(100))).toEqual(Array(100).fill(1));
+  });
+});
