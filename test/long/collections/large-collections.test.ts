@@ -29,7 +29,7 @@ const DELETION_MS = 1000;
 const SPACE_MS = 300_000;
 const MEGABYTE = 1_000_000;
 /** The log and the files of an empty server may grow to this size. */
-const USUAL_BYTES = 100 * MEGABYTE;
+const USUAL_BYTES = 50 * MEGABYTE;
 
 function report(line: string): void {
   process.stdout.write(`${line}\n`);
@@ -66,9 +66,11 @@ async function build(
   expect(render(await client.call(load.lengthCommand, key))).toBe(`:${elements}`);
 }
 
+/** Leaves out the file `reserve`, which holds no data, grows with the memtables, and does not shrink. */
 function bytesIn(directory: string): number {
   let bytes = 0;
   for (const name of readdirSync(directory, { recursive: true, encoding: "utf8" })) {
+    if (name === "reserve") continue;
     // The server deletes files at any time.
     bytes += statSync(join(directory, name), { throwIfNoEntry: false })?.size ?? 0;
   }
