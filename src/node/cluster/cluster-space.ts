@@ -49,6 +49,8 @@ export class ClusterSpace implements DiskSpace, DiskRoom {
   /** The groups whose entries this node does not take. */
   private starved: ReadonlySet<number> = new Set();
   private readonly reports = new Map<number, DiskReport>();
+  /** This node's last report. */
+  private told: Buffer | undefined;
   /** When this leader first tried to hand over because of its disk, and when it last did. */
   private firstYieldMs: number | undefined;
   private lastYieldMs = Number.NEGATIVE_INFINITY;
@@ -73,12 +75,9 @@ export class ClusterSpace implements DiskSpace, DiskRoom {
 
   /** This node's disk was measured. */
   measured(): void {
-    const { self, tell } = this.options;
     this.judgeCluster();
     this.judgeSelf();
-    const { isShort, refusesData, exempt } = this;
-    const addsData = !refusesData && this.options.groups().some(({ status }) => status.leading);
-    tell(DISK_REPORT.toMessage({ node: self, isShort, addsData, refusesData, exempt }));
+    this.tell("always");
   }
 
   /** Returns false if the message is no report about a disk. */
@@ -87,6 +86,8 @@ export class ClusterSpace implements DiskSpace, DiskRoom {
     if (report === undefined) return false;
     this.reports.set(report.node, report);
     this.judgeCluster();
+    // A short disk goes on filling until its node hears from the leader, which may be new and measure only once a second.
+    if (report.isShort) this.tell("if changed");
     return true;
   }
 
@@ -99,6 +100,16 @@ export class ClusterSpace implements DiskSpace, DiskRoom {
       (leader === this.options.self ? this.exempt : this.reports.get(leader)?.exempt)?.includes(group) ===
       true
     );
+  }
+
+  private tell(when: "always" | "if changed"): void {
+    const { self, groups, tell } = this.options;
+    const { isShort, refusesData, exempt } = this;
+    const addsData = !refusesData && groups().some(({ status }) => status.leading);
+    const message = DISK_REPORT.toMessage({ node: self, isShort, addsData, refusesData, exempt });
+    if (when === "if changed" && this.told?.equals(message) === true) return;
+    this.told = message;
+    tell(message);
   }
 
   /** This node's groups that need space. */

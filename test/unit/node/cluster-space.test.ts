@@ -102,6 +102,16 @@ test("a leader whose disk is short hands over, and refuses nothing meanwhile", (
   expect([1, 2, 3].map((node) => scene.refuses(node))).toEqual([false, false, false]);
 });
 
+test("after such a handover, it stops taking data without waiting for the new leader's next measurement", () => {
+  const scene = new Scene();
+  scene.measure(900, 9000, 9000);
+  scene.cluster.pass(ELECTION_MS);
+  const short = scene.spaces.get(1)!;
+  // A disk that is nearly full is measured ten times as often as the others.
+  for (let round = 0; round < 2; round++) short.measured();
+  expect(short.takesEntries(1)).toBe(false);
+});
+
 test("a leader whose disk is short refuses data if it cannot hand over", () => {
   const scene = new Scene();
   scene.cluster.isolate(1);
