@@ -23,7 +23,7 @@ function isPossible(): boolean {
   const directory = temporaryDirectory("mount");
   const can = canMount(directory.path);
   directory.remove();
-  if (!can) process.stdout.write("a follower's full disk is not tested: mounts are not allowed here\n");
+  if (!can) process.stdout.write("a node's full disk is not tested: mounts are not allowed here\n");
   return can;
 }
 
@@ -43,39 +43,41 @@ async function setMinimum(cluster: ProcessCluster, node: number, bytes: number):
   await client.close();
 }
 
-(isPossible() ? test : test.skip)(
-  "a follower's disk that fills up ends neither the follower nor the cluster",
-  async () => {
-    await withCluster({ places: placesWithSmallDisk(SMALL), flags: FLAGS }, async (cluster) => {
-      const client = await cluster.connect(1);
-      const small = await cluster.connect(SMALL);
-      let last = 0;
-      for (; !cluster.logOf(SMALL).includes("takes no more data"); last++) {
-        if (last > MAX_VALUES) throw new Error("the small disk should be full by now");
-        await write(client, `k${last}`);
-      }
-      // The others take another 100 MiB.
-      for (let more = 0; more < MORE_VALUES; more++) await write(client, `more${more}`);
-      expect(await freeMiB(small)).toBeGreaterThan(150);
-      // The node still serves clients, with the leader's help.
-      expect(await small.send("STRLEN", `more${MORE_VALUES - 1}`)).toBe(MiB / 2);
+(isPossible() ? test : test.skip).each([
+  ["follower", 1],
+  ["leader", SMALL],
+])("a %s's disk that fills up ends neither that node nor the cluster", async (_role, leader) => {
+  await withCluster({ places: placesWithSmallDisk(SMALL), flags: FLAGS }, async (cluster) => {
+    if ((await cluster.leader()) !== leader) await cluster.raft("transfer", String(leader));
+    await cluster.leader([leader]);
+    const client = await cluster.connect(1);
+    const small = await cluster.connect(SMALL);
+    let last = 0;
+    for (; !cluster.logOf(SMALL).includes("takes no more data"); last++) {
+      if (last > MAX_VALUES) throw new Error("the small disk should be full by now");
+      await write(client, `k${last}`);
+    }
+    // The others take another 100 MiB.
+    for (let more = 0; more < MORE_VALUES; more++) await write(client, `more${more}`);
+    expect(await freeMiB(small)).toBeGreaterThan(150);
+    // The node still serves clients, with the leader's help.
+    expect(await small.send("STRLEN", `more${MORE_VALUES - 1}`)).toBe(MiB / 2);
 
-      // Another disk is short, so there is no majority with space. With several shards, this node may lead that of k0.
-      const second = [1, 2].find((node) => cluster.logOf(node).includes("this node leads")) === 1 ? 2 : 1;
-      await setMinimum(cluster, second, 2 ** 50);
-      const refused = await eventually(WAIT_MS, "data is still accepted", async () => {
-        const reply = await client.send("SET", "k0", "v");
-        return reply instanceof ReplyError ? reply.message : undefined;
-      });
-      expect(refused).toMatch(/^OOM command not allowed when (too few nodes|the leader)/);
-      expect(await client.send("STRLEN", "k0")).toBeGreaterThan(0);
-      expect(await client.send("DEL", "k0")).toBe(1);
-      expect(await client.send("FLUSHALL")).toBe("OK");
-      await setMinimum(cluster, second, 0);
-      await eventually(WAIT_MS, "data is still refused", async () =>
-        (await client.send("SET", "k0", "v")) === "OK" ? true : undefined,
-      );
-      await Promise.all([client.close(), small.close()]);
+    // Another disk is short, so there is no majority with space. With several shards, this node may lead that of k0.
+    const second = (await cluster.leader([1, 2])) === 1 ? 2 : 1;
+    await setMinimum(cluster, second, 2 ** 50);
+    const refused = await eventually(WAIT_MS, "data is still accepted", async () => {
+      const reply = await client.send("SET", "k0", "v");
+      return reply instanceof ReplyError ? reply.message : undefined;
     });
-  },
-);
+    expect(refused).toMatch(/^OOM command not allowed when (too few nodes|the leader)/);
+    expect(await client.send("STRLEN", "k0")).toBeGreaterThan(0);
+    expect(await client.send("DEL", "k0")).toBe(1);
+    expect(await client.send("FLUSHALL")).toBe("OK");
+    await setMinimum(cluster, second, 0);
+    await eventually(WAIT_MS, "data is still refused", async () =>
+      (await client.send("SET", "k0", "v")) === "OK" ? true : undefined,
+    );
+    await Promise.all([client.close(), small.close()]);
+  });
+});
