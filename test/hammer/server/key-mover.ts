@@ -16,6 +16,11 @@ const PASSING = [
   "UNAVAILABLE",
 ];
 
+/** If the outcome is unknown, the next list of jobs shows it. */
+function isPassing({ code, message }: BasaltError): boolean {
+  return PASSING.includes(code) || (code === "UNKNOWN" && message.startsWith("The leader has changed."));
+}
+
 export class KeyMover {
   private readonly admin = new AdminClient({ secret: "", tls: undefined });
   readonly doneJobs = new Set<number>();
@@ -44,7 +49,7 @@ export class KeyMover {
         CALL_MS,
       );
     } catch (error) {
-      if (!(error instanceof BasaltError && PASSING.includes(error.code))) throw error;
+      if (!(error instanceof BasaltError && isPassing(error))) throw error;
     }
   }
 
