@@ -8,7 +8,7 @@
 //
 // With several groups, each one goes to the best voter for it. Leadership is spread evenly over the nodes, so this node gets some groups
 // back after a few seconds (cluster/shards/leadership-balance.ts).
-import type { Clock } from "../../../base/index";
+import type { Clock, Scheduler } from "../../../base/index";
 import type { LedGroup } from "../../../database/index";
 import { LONGEST_PAUSE_MS } from "../../../dispatch/index";
 import type { LeaderWaits } from "../../../dispatch/index";
@@ -46,6 +46,7 @@ export class Failover {
       readonly topology: Topology;
       readonly placement: Pick<Placement, "all" | "nodesOf">;
       readonly clock: Clock;
+      readonly scheduler: Scheduler;
       readonly leaderWaits: Pick<LeaderWaits, "changes">;
     },
   ) {}
@@ -62,8 +63,11 @@ export class Failover {
 
   /** This node must lead, and no failover may be under way. */
   begin({ to, timeoutMs = Infinity, isForced }: FailoverRequest): void {
-    this.run = { to, isForced, endMs: this.options.clock.monotonicMs() + timeoutMs };
-    this.advance(this.run);
+    const { clock, scheduler } = this.options;
+    const run = { to, isForced, endMs: clock.monotonicMs() + timeoutMs };
+    this.run = run;
+    // The command may be part of EXEC. A handover seals the open batch, so it must not begin within an evaluation.
+    scheduler.after(0, () => this.advance(run));
   }
 
   /** Returns false if there was nothing to abort. If the other voter campaigns already, it may still win. */

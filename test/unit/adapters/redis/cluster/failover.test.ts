@@ -101,3 +101,13 @@ test("nodes of Redis Cluster refuse FAILOVER", () => {
   ofCluster.lead(1);
   expect(ofCluster.connect(1).call("FAILOVER")).toBe("ERR FAILOVER not allowed in cluster mode.");
 });
+
+test.each([2, 20_000])("FAILOVER amid %i writes of a transaction begins after all of them", (writes) => {
+  const half = Array.from({ length: writes / 2 }, () => ["INCR", "n"]);
+  client.sendAll(["MULTI"], ...half, ["FAILOVER"], ...half, ["EXEC"]);
+  cluster.pass(HANDOVER_MS);
+  const replies = client.taken().at(-1) as unknown[];
+  expect(replies.slice(writes / 2 - 1, writes / 2 + 2)).toEqual([writes / 2, "OK", writes / 2 + 1]);
+  expect([2, 3]).toContain(leader());
+  expect(cluster.connect(3).call("GET", "n")).toBe(String(writes));
+});
