@@ -29,3 +29,22 @@ test.each([1, 3])("with %i shards, handovers cause no error, and no command runs
     expect(await load.stop()).toEqual([]);
   });
 });
+
+test("a transaction of many turns that begins with FAILOVER runs once, and then the leader changes", async () => {
+  const writes = 50_000;
+  await withCluster({ shards: 1 }, async (cluster) => {
+    const first = await cluster.leader();
+    const client = await cluster.connect(first);
+    const commands = [
+      ["MULTI"],
+      ["FAILOVER"],
+      ...Array.from({ length: writes }, () => ["INCR", "n"]),
+      ["EXEC"],
+    ];
+    const replies = (await Promise.all(commands.map((words) => client.send(...words)))).at(-1);
+    expect(Array.isArray(replies) ? [replies[0], replies.at(-1)] : replies).toEqual(["OK", writes]);
+    await cluster.leader(cluster.running.filter((node) => node !== first));
+    expect(await client.send("GET", "n")).toBe(String(writes));
+    await client.close();
+  });
+});

@@ -61,13 +61,20 @@ export class Failover {
     return this.options.placement.all.some(({ evaluator }) => evaluator?.available === true);
   }
 
-  /** This node must lead, and no failover may be under way. */
-  begin({ to, timeoutMs = Infinity, isForced }: FailoverRequest): void {
-    const { clock, scheduler } = this.options;
+  /**
+   * This node must lead, and no failover may be under way. A handover seals the open batch and drops a long write. So it never
+   * begins within the command, and waits for an EXEC that has called it.
+   */
+  begin({ to, timeoutMs = Infinity, isForced }: FailoverRequest, isInExec: boolean): void {
+    const { clock, placement, scheduler } = this.options;
     const run = { to, isForced, endMs: clock.monotonicMs() + timeoutMs };
     this.run = run;
-    // The command may be part of EXEC. A handover seals the open batch, so it must not begin within an evaluation.
-    scheduler.after(0, () => this.advance(run));
+    const start = (): void => {
+      const held = isInExec ? placement.all.find(({ evaluator }) => evaluator?.busy === true) : undefined;
+      if (held?.evaluator === undefined) this.advance(run);
+      else held.evaluator.whenIdle(() => scheduler.after(0, start));
+    };
+    scheduler.after(0, start);
   }
 
   /** Returns false if there was nothing to abort. If the other voter campaigns already, it may still win. */

@@ -2,7 +2,7 @@
 import type { ContextWith } from "../../table/context";
 
 export type ClusterContext = ContextWith<
-  "acceptsStaleReads" | "libraryName" | "name" | "peer",
+  "acceptsStaleReads" | "libraryName" | "name" | "peer" | "transaction",
   "clock" | "evaluator" | "failover" | "leaderChanged" | "masterNames" | "placement" | "slotMap" | "topology"
 >;
 export type ClusterServer = ClusterContext["server"];

@@ -46,7 +46,7 @@ export function failover({ args, connection, reply, server }: ClusterContext): v
     // A learner is still getting its data.
     if (!target.isConnected || target.role === "learner") return reply.error(ERR_FAILOVER_TARGET_OFFLINE);
   }
-  server.failover.begin({ to: target?.id, timeoutMs, isForced });
+  server.failover.begin({ to: target?.id, timeoutMs, isForced }, connection.transaction.isRunning);
   reply.ok();
 }
 
