@@ -30,21 +30,23 @@ test.each([1, 3])("with %i shards, handovers cause no error, and no command runs
   });
 });
 
-test("a transaction of many turns that begins with FAILOVER runs once, and then the leader changes", async () => {
-  const writes = 50_000;
-  await withCluster({ shards: 1 }, async (cluster) => {
+// Over several leaders, a transaction is evaluated more than once.
+test.each([
+  [1, 50_000],
+  [3, 6000],
+])("with %i shards, FAILOVER before %i writes of a transaction begins after them", async (shards, writes) => {
+  const keys = ["a", "b", "c"];
+  await withCluster({ shards }, async (cluster) => {
+    await cluster.balanced();
     const first = await cluster.leader();
     const client = await cluster.connect(first);
-    const commands = [
-      ["MULTI"],
-      ["FAILOVER"],
-      ...Array.from({ length: writes }, () => ["INCR", "n"]),
-      ["EXEC"],
-    ];
+    const increments = Array.from({ length: writes }, (_, at) => ["INCR", keys[at % keys.length]!]);
+    const commands = [["MULTI"], ["FAILOVER"], ...increments, ["EXEC"]];
     const replies = (await Promise.all(commands.map((words) => client.send(...words)))).at(-1);
-    expect(Array.isArray(replies) ? [replies[0], replies.at(-1)] : replies).toEqual(["OK", writes]);
+    expect(Array.isArray(replies) ? [replies[0], replies.length] : replies).toEqual(["OK", writes + 1]);
     await cluster.leader(cluster.running.filter((node) => node !== first));
-    expect(await client.send("GET", "n")).toBe(String(writes));
+    const counts = (await client.send("MGET", ...keys)) as string[];
+    expect(counts.reduce((sum, count) => sum + Number(count), 0)).toBe(writes);
     await client.close();
   });
 });

@@ -61,20 +61,13 @@ export class Failover {
     return this.options.placement.all.some(({ evaluator }) => evaluator?.available === true);
   }
 
-  /**
-   * This node must lead, and no failover may be under way. A handover seals the open batch and drops a long write. So it never
-   * begins within the command, and waits for an EXEC that has called it.
-   */
-  begin({ to, timeoutMs = Infinity, isForced }: FailoverRequest, isInExec: boolean): void {
-    const { clock, placement, scheduler } = this.options;
+  /** Does nothing if a failover is under way. A handover seals the open batch, so it never begins within the caller's evaluation. */
+  begin({ to, timeoutMs = Infinity, isForced }: FailoverRequest): void {
+    if (this.run !== undefined) return;
+    const { clock, scheduler } = this.options;
     const run = { to, isForced, endMs: clock.monotonicMs() + timeoutMs };
     this.run = run;
-    const start = (): void => {
-      const held = isInExec ? placement.all.find(({ evaluator }) => evaluator?.busy === true) : undefined;
-      if (held?.evaluator === undefined) this.advance(run);
-      else held.evaluator.whenIdle(() => scheduler.after(0, start));
-    };
-    scheduler.after(0, start);
+    scheduler.after(0, () => this.advance(run));
   }
 
   /** Returns false if there was nothing to abort. If the other voter campaigns already, it may still win. */

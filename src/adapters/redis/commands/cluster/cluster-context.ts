@@ -2,7 +2,15 @@
 import type { ContextWith } from "../../table/context";
 
 export type ClusterContext = ContextWith<
-  "acceptsStaleReads" | "libraryName" | "name" | "peer" | "transaction",
-  "clock" | "evaluator" | "failover" | "leaderChanged" | "masterNames" | "placement" | "slotMap" | "topology"
+  "acceptsStaleReads" | "announce" | "libraryName" | "name" | "peer" | "transaction",
+  | "clock"
+  | "evaluator"
+  | "failover"
+  | "leaderChanged"
+  | "masterNames"
+  | "placement"
+  | "scheduler"
+  | "slotMap"
+  | "topology"
 >;
 export type ClusterServer = ClusterContext["server"];

@@ -1,4 +1,5 @@
 // FAILOVER: a leader hands its role to another node, for all groups that it leads. `cluster/failover.ts` does the work after the reply.
+import { whenCommitted } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
 import {
   ERR_FAILOVER_FORCE,
@@ -46,8 +47,13 @@ export function failover({ args, connection, reply, server }: ClusterContext): v
     // A learner is still getting its data.
     if (!target.isConnected || target.role === "learner") return reply.error(ERR_FAILOVER_TARGET_OFFLINE);
   }
-  server.failover.begin({ to: target?.id, timeoutMs, isForced }, connection.transaction.isRunning);
+  const begin = (): void => server.failover.begin({ to: target?.id, timeoutMs, isForced });
   reply.ok();
+  if (!connection.transaction.isRunning) return begin();
+  // A transaction may be evaluated several times, and a handover would drop it.
+  connection.announce((awaited) =>
+    awaited === undefined ? begin() : whenCommitted(awaited, server.scheduler, begin),
+  );
 }
 
 /** Returns an error if the options are wrong. */

@@ -59,8 +59,8 @@ export class RandomPools {
   }
 
   /**
-   * Like `take` of one name, for a read. A new pool comes from a single scan, which costs less than one even draw, so that
-   * nothing is lost if the pool is dropped early.
+   * Like `take` of one name, for a read. A new pool comes from a single scan, which costs less than one even draw. So it pays
+   * even if it serves only once.
    */
   *draw(reader: Reader, set: StoredValue, term: number, random: SeededRandom): Steps<ByteString | undefined> {
     const id = elementsOf(set.database, set.key, set.header);
