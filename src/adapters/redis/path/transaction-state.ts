@@ -14,6 +14,8 @@ export interface QueuedCommand<Context> {
 
 /** Commands that run immediately, also between MULTI and EXEC. */
 const NEVER_QUEUED: ReadonlySet<string> = new Set(["multi", "exec", "discard", "watch", "quit", "reset"]);
+/** They change how their client reads. Unlike a command that `changesClient`, they may run twice. */
+const CHANGING_READS: ReadonlySet<string> = new Set(["client|tracking", "readonly", "readwrite"]);
 /** The largest request that Redis accepts. */
 const MAX_QUEUED_BYTES = 1024 * 1024 * 1024;
 /** Memory that is counted for each queued command, besides its bytes. */
@@ -157,7 +159,9 @@ export class TransactionState<Context> {
 
   /** A queued command changes more of the client than its database. Only the client's own node can do that. */
   get needsOwnNode(): boolean {
-    return this.queued.some(({ command: { name, changesClient } }) => changesClient && name !== "select");
+    return this.queued.some(({ command: { name, changesClient } }) =>
+      changesClient ? name !== "select" : CHANGING_READS.has(name),
+    );
   }
 
   /** The client has used WATCH, and the keys still count. */

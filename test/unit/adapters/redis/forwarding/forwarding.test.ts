@@ -136,6 +136,23 @@ describe("transactions", () => {
     );
   });
 
+  test.each(["CLIENT TRACKING OFF", "READONLY", "READWRITE"])(
+    "a follower refuses a transaction with %s, which would change only its stand-in",
+    (command) => {
+      const cluster = new RedisCluster();
+      cluster.lead(1);
+      const replies = [1, 2].map((node) => {
+        const client = cluster.connect(node);
+        client.call("MULTI");
+        client.call(...command.split(" "));
+        client.call("INCR", "a");
+        return client.call("EXEC");
+      });
+      expect(replies).toEqual([["OK", 1], expect.stringMatching(/cannot be forwarded/)]);
+      expect(cluster.connect(1).call("GET", "a")).toBe("1");
+    },
+  );
+
   test("a forwarded transaction may contain DEBUG if the client may use it", () => {
     const cluster = new RedisCluster();
     cluster.lead(1);
