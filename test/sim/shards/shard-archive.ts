@@ -93,10 +93,12 @@ export class ShardArchive {
       };
       records.end = (transaction, isCommitted, unfinished): number => {
         const times = isCommitted ? this.prepares.get(nameOf(transaction.record.attempt)) : undefined;
-        // A commit carries only the latest of these times.
         const ms = Math.max(0, ...(times?.values() ?? []));
-        assert(hlc.read().ms >= ms || hlc.wouldLeap(ms), "a commit has a later time than all its prepares");
-        if (times !== undefined) this.noteApart([hlc.read().ms, ...[...times.keys()].flatMap(this.clockOf)]);
+        const clocks = [hlc.read().ms, ...[...(times?.keys() ?? [])].flatMap(this.clockOf)];
+        // A commit carries only one clock, which may have jumped since the prepares. The group does not follow it then.
+        if (areApart(clocks)) this.torn.push({ fromMs: Math.min(...clocks) - 1, toMs: Math.max(...clocks) });
+        else
+          assert(hlc.read().ms >= ms || hlc.wouldLeap(ms), "a commit has a later time than all its prepares");
         return end(transaction, isCommitted, unfinished);
       };
     });
@@ -107,12 +109,6 @@ export class ShardArchive {
       .flatMap(({ replicas }) => replicas)
       .filter((replica) => replica.group.id === group && replica.evaluator.available)
       .map(({ evaluator }) => evaluator.hlc.read().ms);
-
-  private noteApart(clocks: readonly number[]): void {
-    const times = clocks.map(timeInEra);
-    if (Math.max(...times) - Math.min(...times) > APART_MS)
-      this.torn.push({ fromMs: Math.min(...clocks) - 1, toMs: Math.max(...clocks) });
-  }
 
   /** docs/archive.md allows half a transaction that has committed while the times of its shards were over ten seconds apart. */
   mayBeTorn(ms: number): boolean {
@@ -238,4 +234,9 @@ export class ShardArchive {
   private pause(ms: number): Promise<void> {
     return new Promise((resolve) => void this.world.agenda.after(ms, resolve));
   }
+}
+
+function areApart(clocks: readonly number[]): boolean {
+  const times = clocks.map(timeInEra);
+  return Math.max(...times) - Math.min(...times) > APART_MS;
 }
