@@ -19,17 +19,11 @@ export class Watcher {
   /** Called when a key changes, within the evaluator's call. */
   onTouch: (() => void) | undefined;
   readonly keys: WatchedKey[] = [];
-  /** Where the keys are registered: one for each group. */
-  private readonly places = new Set<Watches>();
+  /** Where the keys are registered, or are about to be: one for each group. */
+  readonly places = new Set<Watches>();
 
   /** `seesAll`: a transaction also heeds the changes that WATCH ignores, such as those of consumer groups. */
   constructor(readonly seesAll = false) {}
-
-  /** Adds a key and where it is registered. */
-  add(key: WatchedKey, watches: Watches): void {
-    this.keys.push(key);
-    this.places.add(watches);
-  }
 
   touch(): void {
     this.touched = true;
@@ -57,7 +51,7 @@ export interface WatchedKey {
 export class Watches {
   private readonly watchers = new KeyIndex<Watcher>();
   private readonly all = new Set<Watcher>();
-  private readonly asked: { readonly watcher: Watcher; readonly key: Omit<WatchedKey, "moved"> }[] = [];
+  private asked: { readonly watcher: Watcher; readonly key: Omit<WatchedKey, "moved"> }[] = [];
 
   get isEmpty(): boolean {
     return this.all.size === 0;
@@ -77,6 +71,7 @@ export class Watches {
    * that is not a change. If the client watches the key already, its first `seen` stays.
    */
   watch(watcher: Watcher, key: Omit<WatchedKey, "moved">): void {
+    watcher.places.add(this);
     this.asked.push({ watcher, key });
   }
 
@@ -94,13 +89,14 @@ export class Watches {
     for (const { watcher, key } of this.asked.splice(0)) {
       const { logical, userKey, seen, physical } = key;
       if (!isWell || !this.watchers.add(physical, userKey, watcher)) continue;
-      watcher.add({ logical, userKey, seen, physical, moved: false }, this);
+      watcher.keys.push({ logical, userKey, seen, physical, moved: false });
       this.all.add(watcher);
     }
   }
 
-  /** Called by the watcher when it ends. */
+  /** Called by the watcher when it ends. That may happen within a long write, or after one was dropped. */
   unwatch(watcher: Watcher): void {
+    if (this.asked.length > 0) this.asked = this.asked.filter((each) => each.watcher !== watcher);
     for (const { physical, userKey } of watcher.keys) this.watchers.delete(physical, userKey, watcher);
     this.all.delete(watcher);
   }

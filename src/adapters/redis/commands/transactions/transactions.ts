@@ -55,8 +55,8 @@ function watch(context: TransactionContext): void | NotReady | Steps {
   const { watches } = connection.evaluator;
   const isLong = args.count - 1 > MAX_ARGUMENTS_AT_ONCE;
   const watchSome = (from: number, to: number): void | NotReady => {
-    // A client may leave during a long WATCH. Nobody would end its watch.
-    if (isLong && connection.isClosed) return;
+    // A client may leave while WATCH waits for rows. Nobody would end its watch.
+    if (connection.isClosed) return;
     const keys: Omit<WatchedKey, "moved">[] = [];
     for (let i = from; i < to; i++) {
       const userKey = args.string(i);
