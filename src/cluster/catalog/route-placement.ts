@@ -105,7 +105,8 @@ export class RoutePlacement implements Placement {
   }
 
   get slotRoutes(): readonly Route[] {
-    return this.routes.catalog.routes;
+    // The first catalog gives all slots to group 1, although others may have keys by now.
+    return this.hasRoutes ? this.routes.catalog.routes : [];
   }
 
   nodesOf(group: number): WantedNodes | undefined {

@@ -1,6 +1,7 @@
 // The group of each slot, before and after the first leader has distributed them.
 import { RoutePlacement } from "../../../../src/cluster/index";
 import { FIRST_CATALOG, FIRST_ORDERED_ROUTE, RouteEngine, distribute } from "../../../../src/routing/index";
+import { completeAnswers } from "../../../../src/search/cluster/node-search";
 import { ManualTime } from "../manual-time";
 
 test("no group owns a slot until the slots are distributed", () => {
@@ -40,4 +41,19 @@ test("an ordered key belongs to the group of its route, once the catalog is know
     ],
   });
   expect(["a", "m", "z"].map((key) => placement.groupOfOrderedKey(key))).toEqual([1, 2, 2]);
+});
+
+test("before a node knows the distribution, its search takes no shard without the index for an empty one", () => {
+  const sites = [1, 2].map((group) => ({ group, leader: 2, term: 1, evaluator: undefined }));
+  const { slotRoutes } = new RoutePlacement(
+    new RouteEngine(),
+    sites,
+    { get: () => null },
+    { isCurrent: true },
+    new ManualTime(),
+  );
+  const indexed = { head: { index: "docs" }, strings: [] };
+  // Shard 2 has answered just before FT.CREATE.
+  expect(completeAnswers([indexed, { head: {}, strings: [] }], sites, slotRoutes)).toBeUndefined();
+  expect(completeAnswers([indexed, indexed], sites, slotRoutes)).toHaveLength(2);
 });
