@@ -34,6 +34,11 @@ export function evaluatorLimits(limits: NodeLimits): EvaluatorLimits {
   return { maxBatchBytes, maxEntryBytes, maxEffectsBytes, stageBytes, lingerMs: 5 };
 }
 
+/** The sweeper's turns are far below the real limit of effects, but two expired fields may exceed a simulated one. */
+export function liftEffectsLimit({ limits }: { readonly limits: EvaluatorLimits }): void {
+  Object.assign(limits, { maxEffectsBytes: 1 << 30 });
+}
+
 /** The limits that are options of a server. */
 export function configuredLimits(limits: NodeLimits): Partial<ServerConfig> {
   const { outputLimitBytes, sweptRowsPerSecond: sweepRate } = limits;

@@ -14,7 +14,7 @@ import { allRows, rowsDifference, stateDifference, stateOfRows } from "./checks/
 import { historyLines } from "./checks/history";
 import type { Operation } from "./checks/history";
 import { checkLinearizability } from "./checks/linearizability";
-import { randomLimits } from "./node-limits";
+import { liftEffectsLimit, randomLimits } from "./node-limits";
 import { GROUP, SimNode } from "./sim-node";
 import type { Sabotage, SimProcess } from "./sim-node";
 import { WorldTime } from "./sim-time";
@@ -315,6 +315,7 @@ export class World {
   private async sweepEverything(): Promise<void> {
     // All times to live have passed by now, so that nothing expires after the sweeper's last look.
     this.time.nowMs += LONGER_THAN_ANY_TIME_TO_LIVE_MS;
+    liftEffectsLimit(this.process.evaluator);
     await this.runUntil(
       "the sweeper finds nothing more to delete",
       () => this.isIdle() && this.process.sweeper.isResting,
@@ -337,7 +338,7 @@ export class World {
     if (!verdict.ok) {
       const { step, text } = firstContradiction(this.clients.operations);
       this.trace.step = step;
-      throw new Error(`the history is not linearizable: ${text}`);
+      throw new Error(`the history is not linearizable: ${text}. The search says: ${verdict.reason}`);
     }
     const nowMs = process.evaluator.hlc.nowMs();
     const rows = allRows(process.storage, GROUP);

@@ -44,7 +44,8 @@ export interface Placed {
   readonly state: State;
 }
 
-const DEFAULT_MAX_CONFIGURATIONS = 20_000;
+/** One history in thousands needs over 20,000, because a long read with a late time is hinted before a write with an early one. */
+const DEFAULT_MAX_CONFIGURATIONS = 50_000;
 
 interface Process {
   readonly operations: Operation[];

@@ -5,6 +5,7 @@ import { assert } from "../../../src/base/index";
 import { allRows, stateDifference, stateOfRows } from "../checks/final-checks";
 import { firstContradiction } from "../checks/contradiction";
 import { checkLinearizability } from "../checks/linearizability";
+import { liftEffectsLimit } from "../node-limits";
 import { ALL_KEYS, DATABASES } from "../workload/workload";
 import { GROUP } from "./nodes/cluster-process";
 import type { ClusterProcess } from "./nodes/cluster-process";
@@ -100,6 +101,7 @@ export class ClusterEnding {
   private async sweepEverything(): Promise<void> {
     // All times to live have passed by now, so that nothing expires after the sweeper's last look.
     await this.world.runFor(LONGER_THAN_ANY_TIME_TO_LIVE_MS);
+    for (const { evaluator } of this.world.processes) liftEffectsLimit(evaluator);
     await this.world.runUntil(
       "the sweeper finds nothing more to delete",
       () => this.isIdle && this.leader?.sweeper.isResting === true,

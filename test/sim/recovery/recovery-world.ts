@@ -261,10 +261,20 @@ export class RecoveryWorld {
     );
   }
 
+  /** A handover may be under way. */
+  private async leaderOf(group: number): Promise<Member> {
+    let leader: Member | undefined;
+    await this.cluster.until(`shard ${group} has a leader`, () => {
+      leader = this.cluster.leaderOf(group);
+      return leader !== undefined;
+    });
+    return leader!;
+  }
+
   /** Keys can move again, every shard has the library, and all copies agree. */
   private async checkWork(): Promise<void> {
     const { cluster, random } = this;
-    const leader = cluster.leaderOf(1)!;
+    const leader = await this.leaderOf(1);
     const { jobs } = leader.node!.cluster!;
     await leader.inProcess(() => jobs.submit({ kind: "add" }, "operator"));
     await cluster.until("the jobs have ended", () => jobs.list().every(isFinished));
@@ -280,7 +290,7 @@ export class RecoveryWorld {
     }
     await cluster.untilHealthy();
     for (const groupId of presentGroups(leader.node!.shards.catalog.routes.catalog)) {
-      const { raft } = cluster.leaderOf(groupId)!.node!.shards.groups.of(groupId)!;
+      const { raft } = (await this.leaderOf(groupId)).node!.shards.groups.of(groupId)!;
       const request = { groupId, index: raft.status.lastIndex + 20 };
       const addresses = raft.configuration.voters.map((node) => cluster.member(node).address);
       for (const address of addresses) await cluster.ask(address, "markReplica", request);
