@@ -145,7 +145,12 @@ export class NodeShards {
       start.kind === "member" && start.record.founders.get(config.nodeId) !== storage.incarnation;
     const awaitsCatalog = hasJoined && options.disk.level.current >= Level.placement;
     const isRestoring = start.kind === "member" && start.isRestoring === true;
-    groups.start([...(awaitsCatalog ? [FIRST_GROUP] : founded), ...keyless], founders, isRestoring);
+    groups.start(
+      [...(awaitsCatalog ? [FIRST_GROUP] : founded), ...keyless],
+      founders,
+      isRestoring,
+      hasJoined,
+    );
     this.first = groups.all[0]!;
     const { evaluator } = this.first;
     this.keylessGroup = tuning.keylessGroup;

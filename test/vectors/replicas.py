@@ -10,6 +10,7 @@ HELD = [(2, 0, True), (70000, 258, False)]
 
 print(json.dumps({
     "number": {"hex": pack(">BI", 1, 258).hex(), "value": 258},
+    "newcomers": {"hex": (b"\x01" + pack(">?II", True, 2, 70000)).hex(), "isComplete": True, "groups": [2, 70000]},
     "held": {
         "hex": (b"\x01" + b"".join(pack(">II?", *entry) for entry in HELD)).hex(),
         "entries": [[group, {"generation": generation, "isRetired": retired}] for group, generation, retired in HELD],

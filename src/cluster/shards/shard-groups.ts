@@ -17,6 +17,7 @@ import type { ShardGroup } from "../../routing/index";
 import { packStrings, unpackStrings } from "../../storage/index";
 import { HeldReplicas } from "../replicas/held-replicas";
 import type { HeldReplica } from "../replicas/held-replicas";
+import { NewReplicas } from "../replicas/new-replicas";
 import type { Surroundings } from "../surroundings";
 import type { RoundQuestions } from "./round-questions";
 import type { TransactionGroups } from "./transaction-groups";
@@ -75,6 +76,7 @@ export class ShardGroups {
   private readonly replicas: OpenGroup[] = [];
   private readonly removed: Set<number>;
   private readonly held: HeldReplicas;
+  private readonly newcomers: NewReplicas;
   /** Groups whose data are being deleted. */
   private readonly deleting = new Set<number>();
   private readonly idle: SharedPause;
@@ -88,6 +90,7 @@ export class ShardGroups {
     this.removed = options.transactions.removed;
     for (const id of unpackStrings(removed ?? "")) this.removed.add(Number(id));
     this.held = new HeldReplicas(options.storage);
+    this.newcomers = new NewReplicas(options.storage);
   }
 
   /** This node's replicas. Group 1 comes first. This is always the same array. */
@@ -119,8 +122,14 @@ export class ShardGroups {
    * Opens the groups with which the node starts: the stored ones, and those of `first` that it has never had. Group 1 must be the first one.
    * `isRestoring` is explained at `NodeHost.openGroup`.
    */
-  start(first: readonly number[], founders: readonly number[], isRestoring: boolean): void {
+  start(
+    first: readonly number[],
+    founders: readonly number[],
+    isRestoring: boolean,
+    hasJoined: boolean,
+  ): void {
     const { held, options } = this;
+    if (hasJoined && options.storage.groups().length === 0) this.newcomers.begin(first);
     for (const id of new Set([
       ...first.filter((group) => !held.all.has(group)),
       ...options.storage.groups(),
@@ -156,6 +165,10 @@ export class ShardGroups {
   private openWanted(groups: readonly ShardGroup[]): void {
     const { held } = this;
     const self = this.options.storage.nodeId;
+    // A replica set never uses an id again.
+    this.newcomers.complete(
+      groups.filter(({ id, replicas }) => replicas === undefined && !this.open.has(id)).map(({ id }) => id),
+    );
     const wanted = groups.flatMap((group) => {
       if (this.open.has(group.id) || this.deleting.has(group.id)) return [];
       const own = group.replicas === undefined ? self : replicaOn(group.replicas, self);
@@ -212,7 +225,15 @@ export class ShardGroups {
     const { host, storage, clock, scheduler, memory, statistics, sweeperStatistics, isHeld } = this.options;
     const { generation } = this.held.of(id);
     const voters = isRestoring ? [replicaIdOf(storage.nodeId, generation)] : founders;
-    const raft = host.openGroup(id, voters, isRestoring, generation);
+    const arrived = (): void => this.newcomers.remove(id);
+    if (isRestoring || generation > 0) arrived();
+    const raft = host.openGroup(
+      id,
+      voters,
+      isRestoring,
+      generation,
+      this.newcomers.has(id) ? arrived : undefined,
+    );
     const { open, options } = this;
     const { standby } = options;
     const ownClock = standby?.clockOf(clock) ?? clock;

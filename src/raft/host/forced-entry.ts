@@ -30,6 +30,7 @@ export function forceEntry(work: GroupWork, { lastIndex, lastTerm, term, change 
   append.commit = lastIndex + 1;
   node.step(append);
   node.forgetLeader();
+  work.candidacy.admit();
   work.wake();
   return true;
 }

@@ -18,6 +18,7 @@ import { coreSettings } from "./core-settings";
 import { ElectionCounter } from "./leadership/election-counter";
 import type { GroupListener, GroupSurroundings, WorkingGroup } from "./group-interfaces";
 import { Leadership } from "./leadership/leadership";
+import type { Newcomer } from "./leadership/newcomer";
 import type { LogBatches } from "./log/log-batches";
 import { LogStore } from "./log/log-store";
 import { LogWork } from "./log/log-work";
@@ -52,6 +53,7 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
     readonly replicaId: NodeId,
     readonly surroundings: GroupSurroundings,
     initialConfiguration: StoredConfiguration | undefined,
+    newcomer: Newcomer | undefined,
   ) {
     const { storage } = surroundings;
     this.log = new LogStore(storage, id, initialConfiguration, {
@@ -75,7 +77,7 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
       storage: this.log,
       applied: this.applyWork.appliedIndex,
     });
-    this.candidacy = new Candidacy(surroundings, this.node, this.applyWork);
+    this.candidacy = new Candidacy(surroundings, this.node, this.applyWork, newcomer);
     this.leadership = new Leadership({
       surroundings,
       node: this.node,
@@ -130,7 +132,7 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
 
   /** True if this node is the only voter. */
   get isAlone(): boolean {
-    return isAlone(this.configuration, this.replicaId);
+    return this.candidacy.newcomer === undefined && isAlone(this.configuration, this.replicaId);
   }
 
   /** The state of the members, as the core knows it. Empty if this node does not lead. */
@@ -173,7 +175,7 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
   step(message: Message): void {
     // It may be meant for an earlier replica on this node.
     if (message.to !== this.replicaId) return;
-    if (this.isClosed || !isExpected(message) || this.candidacy.promise.forbids(message)) return;
+    if (this.isClosed || !isExpected(message) || !this.candidacy.screen(message)) return;
     const { type, from, term, stamp } = message;
     if (type === MessageType.appResp && term === this.node.term && this.node.isLeader)
       this.spare.answered(message, this.node.committed);

@@ -28,6 +28,7 @@ import type { SnapshotEvent, SnapshotStatistics } from "./snapshots/snapshot-eve
 import { DEFAULT_SNAPSHOT_LIMITS, SendBudget } from "./snapshots/snapshot-limits";
 import type { SnapshotLimits } from "./snapshots/snapshot-limits";
 import type { SnapshotMessage } from "./snapshots/snapshot-message";
+import { Newcomer } from "./leadership/newcomer";
 import { NodeTime } from "./time/node-time";
 import { PeerClocks } from "./time/peer-clocks";
 import { Timekeeper } from "./time/timekeeper";
@@ -180,8 +181,16 @@ export class NodeHost implements StorageListener {
    * `isRestoring`: they take the place of the stored members. The others must never see this group.
    *
    * `generation` is that of this node's replica. It must be the same for as long as the group is stored.
+   *
+   * `arrived` makes the replica a `Newcomer`.
    */
-  openGroup(id: number, initialVoters: readonly number[], isRestoring = false, generation = 0): RaftGroup {
+  openGroup(
+    id: number,
+    initialVoters: readonly number[],
+    isRestoring = false,
+    generation = 0,
+    arrived?: () => void,
+  ): RaftGroup {
     const { storage } = this;
     assert(!this.groups.has(id) && !this.leaving.has(id), "a group is opened only once");
     let initial: StoredConfiguration | undefined;
@@ -196,7 +205,13 @@ export class NodeHost implements StorageListener {
       // The first log batch holds the configuration, so it is durable no later than the group's first vote or entry.
       this.log.batch.configuration(id, encodeConfiguration(initial));
     }
-    const work = new GroupWork(id, replicaIdOf(this.options.nodeId, generation), this.surroundings, initial);
+    const work = new GroupWork(
+      id,
+      replicaIdOf(this.options.nodeId, generation),
+      this.surroundings,
+      initial,
+      arrived && new Newcomer(arrived),
+    );
     this.groups.set(id, work);
     this.isAlone = undefined;
     this.incoming.opened(id);

@@ -1,13 +1,15 @@
-// Whether this node may campaign in a group, and vote. Three things can forbid it:
+// Whether this node may campaign in a group, and vote. Four things can forbid it:
 //
 // - the promise to the present leader, on which that leader's lease rests (`promise.ts`);
 // - a wall clock that is wrong, or that no majority has confirmed since the start. The leader decides when keys expire (`../time/`);
-// - a disk that is much slower than the others (`slow-disks.ts`).
+// - a disk that is much slower than the others (`slow-disks.ts`);
+// - a log that does not reach this node's admission yet (`newcomer.ts`).
 import { nodeOfReplica } from "../../../base/index";
-import type { ConfState, RawNode } from "../../core/index";
-import { NO_NODE, StateType } from "../../core/index";
+import type { ConfState, Message, RawNode } from "../../core/index";
+import { MessageType, NO_NODE, StateType } from "../../core/index";
 import type { ApplyWork } from "../log/apply-work";
 import type { GroupSurroundings } from "../group-interfaces";
+import type { Newcomer } from "./newcomer";
 import { VotePromise } from "./promise";
 
 /** If no other node was elected for this many election timeouts, perhaps none can be. For example, only the slow one has the whole log. */
@@ -32,6 +34,7 @@ export class Candidacy {
     private readonly surroundings: GroupSurroundings,
     private readonly node: RawNode,
     private readonly applyWork: ApplyWork,
+    public newcomer: Newcomer | undefined,
   ) {
     this.promise = new VotePromise(surroundings.timing.electionTicks);
   }
@@ -56,9 +59,32 @@ export class Candidacy {
     this.promise.tick();
     const { time, clocks } = this.surroundings;
     const isOff = !time.isConfirmed || clocks.isOff(this.configuration);
+    if (this.newcomer?.isAdmittedAt(this.applyWork.appliedIndex) === true) this.admit();
     this.judgeDisk();
     this.update(isOff);
     return isOff;
+  }
+
+  /** Sees each message before the core does. Returns false if it must be dropped. */
+  screen(message: Message): boolean {
+    if (this.promise.forbids(message)) return false;
+    const { newcomer, node } = this;
+    if (newcomer === undefined) return true;
+    const { type, term, index, commit } = message;
+    if (type === MessageType.app && term >= node.term) newcomer.heardCommit(commit);
+    if (type !== MessageType.vote && type !== MessageType.preVote) return true;
+    if (index > 0) return newcomer.mayVoteFor(index, node.lastIndex);
+    // No newcomer campaigns, so this is the group's first election. It was founded just after this node had joined.
+    if (node.lastIndex === 0 && node.leader === NO_NODE) this.admit();
+    return true;
+  }
+
+  /** The replica's configuration is its own, and not that of an earlier member with its id. */
+  admit(): void {
+    if (this.newcomer === undefined) return;
+    this.newcomer.arrived();
+    this.newcomer = undefined;
+    this.surroundings.reconfigured();
   }
 
   private judgeDisk(): void {
@@ -92,7 +118,7 @@ export class Candidacy {
   }
 
   private get isHeldBack(): boolean {
-    return this.promise.isRestarting || this.clockIsOff || this.standsBack;
+    return this.promise.isRestarting || this.clockIsOff || this.standsBack || this.newcomer !== undefined;
   }
 
   /** Only ticks would notice that this node may campaign again, or should not lead any more. */

@@ -3,15 +3,17 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { HELD_REPLICAS } from "../../../../src/cluster/replicas/held-replicas";
 import type { HeldReplica } from "../../../../src/cluster/replicas/held-replicas";
+import { NEW_REPLICAS } from "../../../../src/cluster/replicas/new-replicas";
 import { FACTOR_ROW } from "../../../../src/cluster/replicas/replica-rows";
 import { CONFIRMATION } from "../../../../src/cluster/replicas/replication";
 import { QUESTION } from "../../../../src/cluster/shards/removal-checks";
 import { textOf, vectorsFolder } from "../../vectors";
 
-const { number, held, confirmation, question } = JSON.parse(
+const { number, newcomers, held, confirmation, question } = JSON.parse(
   readFileSync(join(vectorsFolder(), "replicas.json"), "utf8"),
 ) as {
   number: { hex: string; value: number };
+  newcomers: { hex: string; isComplete: boolean; groups: number[] };
   held: { hex: string; entries: [number, HeldReplica][] };
   confirmation: { hex: string; group: number; epoch: number };
   question: { hex: string; asked: number; emptied: number };
@@ -33,6 +35,13 @@ test("the replicas of a node", () => {
   expect([...HELD_REPLICAS.decode(textOf(held.hex))]).toEqual(held.entries);
   for (const record of damagedFormsOf(held.hex))
     expect(() => HELD_REPLICAS.decode(record)).toThrow("cannot be decoded");
+});
+
+test("the new replicas of a node", () => {
+  const { hex, ...entries } = newcomers;
+  expect([NEW_REPLICAS.encode(entries), NEW_REPLICAS.decode(textOf(hex))]).toEqual([textOf(hex), entries]);
+  for (const record of damagedFormsOf(hex))
+    expect(() => NEW_REPLICAS.decode(record)).toThrow("cannot be decoded");
 });
 
 test("the messages", () => {
