@@ -36,6 +36,11 @@ export class RecoveryWorld {
   /** Values rise. Each key has one writer at a time. */
   private lastValue = 1;
   private readonly acknowledged = new Map(KEYS.map((key) => [key, 1]));
+  /** All keys of a key's last acknowledged write, and its value before that. */
+  private readonly lastWrites = new Map<
+    string,
+    { readonly keys: readonly string[]; readonly before: number }
+  >();
   private readonly busy = new Set<string>();
   private isCalm = false;
 
@@ -127,8 +132,11 @@ export class RecoveryWorld {
       );
       // After an unknown outcome, the write may still come. So its keys get no later one.
       if (reply === undefined || reply instanceof ReplyError) return;
-      for (const key of keys) this.acknowledged.set(key, value);
-      for (const key of keys) busy.delete(key);
+      for (const key of keys) {
+        this.lastWrites.set(key, { keys, before: this.acknowledged.get(key)! });
+        this.acknowledged.set(key, value);
+        busy.delete(key);
+      }
       this.count("acknowledged");
       await cluster.sleep(random.between(1, 30));
     }
@@ -220,11 +228,15 @@ export class RecoveryWorld {
     const values = await cluster.send(survivors[0]!, `MGET ${KEYS.join(" ")}`);
     assert(Array.isArray(values), `all keys can be read: ${JSON.stringify(values)}`);
     const areAllWhole = shards.every(({ fate }) => fate === "whole");
+    const fateOf = (key: string) =>
+      shards.find(({ place }) => place.shard === routes.groupOf(slotOfString(key)))?.fate ?? "empty";
     KEYS.forEach((key, at) => {
       const value = Number(values[at] ?? 0);
-      const { fate = "empty" } =
-        shards.find(({ place }) => place.shard === routes.groupOf(slotOfString(key))) ?? {};
-      const least = { whole: this.acknowledged.get(key)!, rewound: 1, empty: 0 }[fate];
+      const fate = fateOf(key);
+      const { keys = [], before = 1 } = this.lastWrites.get(key) ?? {};
+      // A transaction that was only prepared is aborted if another of its shards has forgotten it.
+      const whole = keys.every((each) => fateOf(each) === "whole") ? this.acknowledged.get(key)! : before;
+      const least = { whole, rewound: 1, empty: 0 }[fate];
       if (value === 0) this.count("lost keys");
       if (value < this.acknowledged.get(key)!) this.count("keys with lost writes");
       assert(
