@@ -24,7 +24,7 @@ export interface ShardState {
   /** The leader, or else the copy that is kept. */
   readonly kept: Copy | undefined;
   /**
-   * - `whole`: it has a majority, and loses nothing.
+   * - `whole`: it has a majority, and keeps its whole log.
    * - `rewound`: it goes back to the end of its kept copy.
    * - `empty`: no survivor has any of its data.
    */

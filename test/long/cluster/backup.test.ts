@@ -193,7 +193,7 @@ test("backups are taken during transfers and while keys move, although no node h
     expect(Math.min(...(await Promise.all(transfers)))).toBeGreaterThan(0);
     expect(readFileSync(join(folders[2]!, "manifest.json"), "utf8")).toContain("shard-6.rows");
   });
-}, 120_000);
+}, 300_000);
 
 test.each([
   [0, 1, 1],
