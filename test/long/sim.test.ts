@@ -7,7 +7,8 @@ import { runSimulation } from "../sim/world";
 
 const FIRST_SEED = Number(process.env["BASALT_SIM_SEED"] ?? 1_000_000);
 const SEEDS = Number(process.env["BASALT_SIM_SEEDS"] ?? 20_000);
-const CANARY_SEEDS = 200;
+/** The rarest canary needs about a hundred. */
+const CANARY_SEEDS = 1000;
 
 test("thousands of ordinary seeds pass", async () => {
   const { summary } = await runSeeds(FIRST_SEED, SEEDS, (done) => {
