@@ -182,7 +182,7 @@ export class NodeHost implements StorageListener {
    *
    * `generation` is that of this node's replica. It must be the same for as long as the group is stored.
    *
-   * `arrived` makes the replica a `Newcomer`.
+   * With `arrived`, the replica is a `Newcomer`, and calls it when it has caught up.
    */
   openGroup(
     id: number,

@@ -14,7 +14,7 @@ export interface QueuedCommand<Context> {
 
 /** Commands that run immediately, also between MULTI and EXEC. */
 const NEVER_QUEUED: ReadonlySet<string> = new Set(["multi", "exec", "discard", "watch", "quit", "reset"]);
-/** They change how their client reads. Unlike a command that `changesClient`, they may run twice. */
+/** Commands that change how their client reads. They need its own node, but running them twice does no harm. */
 const CHANGING_READS: ReadonlySet<string> = new Set(["client|tracking", "readonly", "readwrite"]);
 /** The largest request that Redis accepts. */
 const MAX_QUEUED_BYTES = 1024 * 1024 * 1024;

@@ -4,7 +4,7 @@
 //   the group   [1, 2, 3] ── 2 and 3 are lost ──▶ [1] ── two empty nodes join as 2 and 3 ──▶ [1], learners 2 and 3
 //   new 2, 3    [1, 2, 3]: they are a majority, and could elect a leader with an empty log
 //
-// So it does not campaign until it has applied what a leader had committed when it first sent entries. That includes its own admission.
+// So it does not campaign until it has applied the commit index of a leader's first append. The entries up to there include its own admission.
 // A member that has missed the removal would count the newcomer's vote, so that is withheld, too.
 import type { LogIndex } from "../../core/index";
 
