@@ -31,10 +31,7 @@ export class ContendedLoad {
   private moment = 0;
   private lastValue = 0;
 
-  constructor(
-    private readonly cluster: ProcessCluster,
-    random: SeededRandom,
-  ) {
+  constructor(cluster: ProcessCluster, random: SeededRandom) {
     for (let client = 0; client < CLIENTS; client++) this.ownKeys.push(new OwnKeys(client));
     this.clients = new RoamingClients(cluster, CLIENTS, random, (visit) => this.act(visit));
   }
@@ -70,11 +67,10 @@ export class ContendedLoad {
   }
 
   /**
-   * Reads all contended keys through this node. Clients have left a node that does not answer, so somebody must ask it when
-   * it returns.
+   * Reads all contended keys through this connection, and closes it. Clients have left a node that does not answer, so
+   * somebody must ask it when it returns.
    */
-  async readAll(node: number): Promise<void> {
-    const connection = await this.cluster.connect(node);
+  async readAll(connection: RedisClient): Promise<void> {
     const process = this.clients.newNumber();
     await Promise.all(CONTENDED_KEYS.map((key) => this.record(connection, process, { words: ["GET", key] })));
     await connection.close();

@@ -70,12 +70,14 @@ test("all nodes are killed and restarted, three times", async () => {
 
 async function stopLeaderForAWhile(cluster: ProcessCluster, load: ContendedLoad): Promise<void> {
   const leader = await cluster.leader();
+  // The node must find the reads before it hears of the new leader. It would read from a new connection one turn too late.
+  const reader = await cluster.connect(leader);
+  await reader.send("PING");
   cluster.pause(leader);
   const paused = pause(PAUSED_MS);
   await clientsGoOn(load);
   await paused;
-  const reads = load.readAll(leader);
-  // The node finds these commands when it continues, before it hears of the new leader.
+  const reads = load.readAll(reader);
   await pause(100);
   cluster.resume(leader);
   await reads;
@@ -88,7 +90,7 @@ test("the leader is stopped for five seconds (SIGSTOP) and then continues as if 
 test("without the check of the lease, the same test does find a stale read", async () => {
   let broken: readonly string[] = [];
   await withCluster({ entry: CARELESS, shards: 1 }, async (cluster) => {
-    // A round finds something only if a client was reading from the old leader when it continued.
+    // A round finds nothing if the old leader hears of the new one before it reads.
     for (let round = 0; round < 10 && broken.length === 0; round++) {
       await cluster.empty();
       broken = (await runWithFaults(cluster, (load) => stopLeaderForAWhile(cluster, load))).broken;

@@ -74,7 +74,7 @@ testIfPossible("the leader hears nobody but is heard by all: another node takes 
     for (const other of others) networks.cut(other, leader);
     await cluster.leader(others);
     await clientsGoOn(load);
-    await load.readAll(leader);
+    await load.readAll(await cluster.connect(leader));
     await pause(CUT_MS);
   });
 });
