@@ -82,8 +82,7 @@ export class StandbyGroups implements StandbyProgress {
     }
     const changed = parts.filter(([, { batches }]) => batches.length > 0);
     const writes: Writes = new Map();
-    for (const [group, { batches, last }] of changed) {
-      this.replicaOf(group).evaluator.hlc.observe(last.moment.ms, last.moment.counter);
+    for (const [group, { batches }] of changed) {
       for (const rows of batches) {
         this.unfinished.note(group, rows);
         this.statistics.bytesTotal += rows.bytes;
@@ -107,6 +106,9 @@ export class StandbyGroups implements StandbyProgress {
     }
     this.statistics.stepsTotal++;
     await this.paused(async () => {
+      // Before the pause, reads would judge the old rows by the new time, and miss a key whose life the step extends.
+      for (const [group, { last }] of changed)
+        this.replicaOf(group).evaluator.hlc.observe(last.moment.ms, last.moment.counter);
       await this.log(writes);
       await this.complete(times);
       if (changed.some(([, { batches }]) => batches.some((rows) => rows.changesCatalog)))

@@ -102,6 +102,24 @@ scripted("a search that asks for keys first gets their contents from the same st
   expect(await regions.until(async () => (await lone.send("EXISTS", "b")) === 1)).toBeLessThan(200);
 });
 
+scripted("a key stays while the step that extends its life waits for a read", async (regions) => {
+  const { primary } = regions;
+  const { lone, link, running } = await regions.addStandby();
+  await primary.send("SET", "session", "1", "EX", "10");
+  await regions.until(async () => (await lone.send("EXISTS", "session")) === 1);
+  link.mood = "hang";
+  for (let count = 0; count < 3; count++) {
+    await regions.pause(4000);
+    await primary.send("EXPIRE", "session", "10");
+  }
+  await regions.pause(3000);
+  const { state } = running!.standby!["groups"]["options"];
+  state.enter().next();
+  link.mood = "well";
+  await regions.until(() => state["isClosed"]);
+  expect(await lone.send("GET", "session")).toBe("1");
+});
+
 test("a search does without a new shard that lacks the index, unless it has slots", () => {
   const answers = [
     { head: { index: "id" }, strings: [] },
