@@ -6,7 +6,7 @@ export function rarely(_name: string): boolean {
   return false;
 }
 
-/** Notes a rare state. The hunt lists those that it has not reached. */
+/** Notes a rare state or a delicate step. The hunt aims faults at such moments, and lists those that it has not reached. */
 export function reached(_name: string): void {
   // Only a simulator counts them.
 }

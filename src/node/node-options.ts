@@ -75,6 +75,4 @@ export interface NodeTuning {
   readonly transactionLifeMs?: number | undefined;
   /** Hears of each group before it does anything. Group 1 comes first. */
   readonly opened?: (group: OpenGroup) => void;
-  /** A further group that is not in the catalog. It owns no keys, but follows the members. Only beside a single shard. */
-  readonly keylessGroup?: number | undefined;
 }

@@ -60,7 +60,6 @@ export class NodeShards {
   private readonly sites: GroupSites;
   /** undefined if this node may open replicas from its start. */
   private readonly joinPoint: JoinPoint | undefined;
-  private readonly keylessGroup: number | undefined;
   private isStopped = false;
 
   constructor(
@@ -139,21 +138,14 @@ export class NodeShards {
     // The first groups of a cluster are open before the first election. Those that were added later are in the directory.
     this.foundedCount = start.kind === "founding" ? (config.shards ?? 1) : start.record.shards;
     const founded = Array.from({ length: this.foundedCount }, (_, at) => FIRST_GROUP + at);
-    const keyless = tuning.keylessGroup === undefined ? [] : [tuning.keylessGroup];
     const founders = [...(start.kind === "founding" ? start.addresses : start.record.founders).keys()];
     const hasJoined =
       start.kind === "member" && start.record.founders.get(config.nodeId) !== storage.incarnation;
     const awaitsCatalog = hasJoined && options.disk.level.current >= Level.placement;
     const isRestoring = start.kind === "member" && start.isRestoring === true;
-    groups.start(
-      [...(awaitsCatalog ? [FIRST_GROUP] : founded), ...keyless],
-      founders,
-      isRestoring,
-      hasJoined,
-    );
+    groups.start(awaitsCatalog ? [FIRST_GROUP] : founded, founders, isRestoring, hasJoined);
     this.first = groups.all[0]!;
     const { evaluator } = this.first;
-    this.keylessGroup = tuning.keylessGroup;
     this.sites = new GroupSites(this.first, config.nodeId, this.reports);
     const sites = this.sites.all;
 
@@ -216,11 +208,11 @@ export class NodeShards {
 
   /** The copy of the catalog may lack groups: the first ones before they have their slots, and stored ones after a start. */
   private updateSites(): void {
-    const { groups, catalog, transactions, foundedCount, keylessGroup } = this;
+    const { groups, catalog, transactions, foundedCount } = this;
     const isPlaced = new Map<number, boolean>();
     for (let id = FIRST_GROUP; id <= foundedCount; id++) isPlaced.set(id, false);
     for (const { group } of groups.all) isPlaced.set(group, false);
-    for (const id of [FIRST_GROUP, keylessGroup ?? FIRST_GROUP, ...transactions.removed]) isPlaced.delete(id);
+    for (const id of [FIRST_GROUP, ...transactions.removed]) isPlaced.delete(id);
     for (const { id, isRemoved, replicas } of catalog.routes.catalog.groups) {
       // After a crash, the catalog may still route slots to a group that this node knows as removed.
       if (id !== FIRST_GROUP && !isRemoved) isPlaced.set(id, replicas !== undefined);

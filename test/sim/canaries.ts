@@ -125,7 +125,6 @@ export const CANARIES: readonly ProcessCanary<Sabotage>[] = [
   },
   {
     name: "a command hides an expired key without deleting it",
-    // About one seed in 200 finds it.
     sabotage: {
       sweeper: (sweeper, { session }) => {
         let sweeping = false;
@@ -168,7 +167,6 @@ export const CANARIES: readonly ProcessCanary<Sabotage>[] = [
   },
   {
     name: "each fragment of a batch is applied at once instead of together with the last one",
-    // About one seed in 50 finds it.
     sabotage: {
       storage: (storage) => {
         const log = storage["log"];
@@ -287,8 +285,11 @@ export const CANARIES: readonly ProcessCanary<Sabotage>[] = [
     },
   },
   {
+    name: "a long read goes on after its storage has failed",
+    sabotage: { storage: (storage) => void Object.defineProperty(storage, "hasFailed", { value: false }) },
+  },
+  {
     name: "watches survive a loss of leadership",
-    // Another leader must change the watched key within a few steps. Only one seed in 100 to 200 does that.
     sabotage: {
       evaluator: ({ watches }) => {
         watches.touchAll = (): void => undefined;

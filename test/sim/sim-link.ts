@@ -113,13 +113,11 @@ export class SimLink implements ClientSocket {
   }
 
   /** Delivers a chunk of the client's bytes to the server, and returns it. */
-  deliverChunk(random: SeededRandom): Buffer {
+  deliverChunk(random: SeededRandom): void {
     const waiting = Buffer.concat(this.toServer.splice(0));
     const bytes = random.chance(0.6) ? waiting.length : random.between(1, waiting.length);
     if (bytes < waiting.length) this.toServer.push(waiting.subarray(bytes));
-    const chunk = Buffer.from(waiting.subarray(0, bytes));
-    this.handler.chunk(chunk);
-    return chunk;
+    this.handler.chunk(Buffer.from(waiting.subarray(0, bytes)));
   }
 
   get hasOutput(): boolean {
@@ -127,7 +125,7 @@ export class SimLink implements ClientSocket {
   }
 
   /** The client takes some of the server's output. Every complete reply goes to `answer`. */
-  take(random: SeededRandom, answer: (operation: Operation, reply: string) => void): Buffer {
+  take(random: SeededRandom, answer: (operation: Operation, reply: string) => void): void {
     const waiting = this.bufferedBytes + this.wire.length;
     const bytes = this.takeBytes(random.chance(0.7) ? waiting : random.between(1, waiting));
     this.parser.push(Buffer.from(bytes));
@@ -140,7 +138,6 @@ export class SimLink implements ClientSocket {
       this.needsDrain = false;
       this.handler.drained();
     }
-    return bytes;
   }
 
   private takeBytes(maxBytes: number): Buffer {

@@ -25,7 +25,9 @@ export class Strikes {
     if (!swarm.allows(part)) return;
     this.random = swarm.random(part);
     for (const [name, weight] of kinds) if (weight > 0) counts[name] ??= 0;
-    const weighted = kinds.map((kind) => [kind[1] * swarm.shareOf("few-faults", kind[0]), kind] as const);
+    const weighted = kinds.map(
+      (kind) => [kind[1] * (series === "lasting" ? 1 : swarm.shareOf("few-faults", kind[0])), kind] as const,
+    );
     const [name, , strike] = pickWeighted(this.random, weighted) ?? [];
     if (name === undefined) return;
     // The fault itself may end the run.

@@ -30,8 +30,16 @@ export interface Choice {
 export const COMMON_FEATURES = {
   "few-faults": { chance: 0.6 },
   "few-commands": { chance: 0.5 },
-  "few-keys": { chance: 0.4 },
+  "few-keys": { chance: 0.3 },
+  /** Nearly all commands concern the keys of one type. */
+  "one-type": { chance: 0.4, excludes: ["few-keys"] },
+  "one-database": { chance: 0.6 },
+  /** Many keys and fields expire. */
+  "short-lives": { chance: 0.2 },
   "rare-ways": { chance: 0.5 },
+  /** Connections between nodes break all the time, while they carry requests. */
+  "flaky-lanes": { chance: 0.3 },
+  ambushes: { chance: 0.6 },
 } satisfies Features;
 
 /** How much of its usual weight a kind keeps, in a run that has few kinds. */
@@ -41,6 +49,8 @@ export class Swarm<Name extends string = string> {
   readonly seed: number;
   /** The features that are on, and the faults that have struck, each with a text for people. */
   readonly parts = new Map<string, string>();
+  /** Hears of each mark that the product reaches. */
+  onMark: ((name: string) => void) | undefined;
   private readonly without: ReadonlySet<string>;
   private readonly shares = new Map<string, number>();
 

@@ -12,15 +12,15 @@ import { CommittedLog } from "./checks/committed-log";
 import { firstContradiction } from "./checks/contradiction";
 import { Faults } from "./faults";
 import { allRows, rowsDifference, stateDifference, stateOfRows } from "./checks/final-checks";
-import { historyLines } from "./checks/history";
 import type { Operation } from "./checks/history";
 import { checkLinearizability } from "./checks/linearizability";
 import { liftEffectsLimit, randomLimits } from "./node-limits";
 import { GROUP, SimNode } from "./sim-node";
 import type { Sabotage, SimProcess } from "./sim-node";
 import { WorldTime } from "./sim-time";
-import { SimulationFailure } from "./simulation-failure";
-import type { Figures, Swarm } from "./swarm";
+import { failureOf } from "./simulation-failure";
+import { pickWeighted } from "./swarm";
+import type { Figures, Swarm, Weighted } from "./swarm";
 import { Trace } from "./trace";
 import { ALL_KEYS, DATABASES } from "./workload/workload";
 
@@ -28,11 +28,9 @@ import { ALL_KEYS, DATABASES } from "./workload/workload";
 const MAIN_STEPS = 1500;
 /** Everything must come to rest within this many steps after the last fault. */
 const CALM_STEPS = 60_000;
-const HISTORY_STEPS = 400;
-const HISTORY_LINES = 80;
 const LONGER_THAN_ANY_TIME_TO_LIVE_MS = 20_000;
 
-type Action = readonly [weight: number, name: string, run: () => void];
+type Action = Weighted<() => unknown>;
 
 /** How fast each part of the node proceeds in this run, as a weight. */
 interface Pace {
@@ -101,12 +99,13 @@ export class NodeWorld {
       await this.sweepEverything();
       await this.judge();
     } catch (error) {
-      throw this.failure(error);
+      throw failureOf(this.seed, { trace: this.trace, history: this.clients }, error);
     }
     const { operations } = this.clients;
     const count = (test: (operation: Operation) => boolean): number => operations.filter(test).length;
     const ran = operations.filter(({ transaction, reply }) => transaction !== undefined && isRun(reply));
     return {
+      steps: this.trace.step,
       acknowledged: count(({ reply }) => reply !== undefined),
       unknown: count(({ process, reply, excluded }) => process > 0 && reply === undefined && !excluded),
       transactions: ran.length,
@@ -127,61 +126,51 @@ export class NodeWorld {
     const { process } = node;
     if (process === undefined || !process.evaluator.available) this.clients.lastUnavailableStep = trace.step;
     const runs = process !== undefined && process.failure === undefined;
-    if (!this.calm && runs && this.random.chance(this.faultChance)) return this.faults.strike(process);
-    const actions = this.actions();
-    let at = this.random.below(actions.reduce((sum, [weight]) => sum + weight, 0));
-    for (const [weight, name, run] of actions) {
-      if (at < weight) {
-        trace.mixText(name);
-        run();
-        return;
-      }
-      at -= weight;
-    }
+    // A long write is open to faults for only a few steps.
+    const chance = this.faultChance * (process?.evaluator.busy === true ? 4 : 1);
+    if (!this.calm && runs && this.random.chance(chance)) return this.faults.strike(process);
+    pickWeighted(this.random, this.actions())!();
   }
 
   private actions(): Action[] {
     const { pace, clients } = this;
-    const actions: Action[] = [
-      [
-        pace.time,
-        "time",
-        () => {
-          this.time.nowMs += this.random.between(1, 30);
-        },
-      ],
-    ];
+    const actions: Action[] = [[pace.time, () => this.passTime()]];
     const { process } = this.node;
-    if (process === undefined) actions.push([6, "start", () => this.start()]);
-    else if (process.failure !== undefined) actions.push([10, "exit", () => this.exit()]);
+    if (process === undefined) actions.push([6, () => this.start()]);
     else this.processActions(process, actions);
+    // A real process waits for slow clients. Meanwhile none of its work may call the storage.
+    if (process?.failure !== undefined) actions.push([2, () => this.exit()]);
     for (const client of clients.all) this.clientActions(client, actions);
-    for (const { link } of clients.dead) actions.push([3, "dead link", () => clients.readDead(link)]);
+    for (const { link } of clients.dead) actions.push([3, () => clients.readDead(link)]);
     if (process !== undefined) {
       for (const link of process.links) {
         if (link.isClosed) continue;
-        if (link.hasOutput) actions.push([6, "take", () => clients.take(process, link)]);
-        else if (link.ended) actions.push([6, "see the end", () => clients.seeEnd(process, link)]);
+        if (link.hasOutput) actions.push([6, () => clients.take(process, link)]);
+        else if (link.ended) actions.push([6, () => clients.seeEnd(process, link)]);
       }
     }
     return actions;
   }
 
+  private passTime(): void {
+    this.time.nowMs += this.random.between(1, 30);
+  }
+
   private processActions({ storage, scheduler, links }: SimProcess, actions: Action[]): void {
     const { pace, random } = this;
-    if (scheduler.hasTurn) actions.push([pace.turn, "turn", () => scheduler.endTurn()]);
-    if (scheduler.hasDueTimer) actions.push([8, "timer", () => scheduler.runTimer()]);
-    if (storage.pendingDelivery) actions.push([pace.deliver, "deliver", () => storage.deliver()]);
-    if (storage.pendingLog) actions.push([pace.logWrite, "write log", () => storage.stepLog()]);
-    if (storage.pendingSync) actions.push([pace.logSync, "sync log", () => storage.syncLog()]);
-    if (storage.pendingApply) actions.push([pace.apply, "apply", () => storage.stepApply()]);
-    if (storage.pendingLoad) actions.push([pace.load, "load", () => storage.stepLoad()]);
-    if (storage.pendingFlush || random.chance(0.05)) actions.push([2, "flush", () => storage.stepFlush()]);
+    if (scheduler.hasTurn) actions.push([pace.turn, () => scheduler.endTurn()]);
+    if (scheduler.hasDueTimer) actions.push([8, () => scheduler.runTimer()]);
+    if (storage.pendingDelivery) actions.push([pace.deliver, () => storage.deliver()]);
+    if (storage.pendingLog) actions.push([pace.logWrite, () => storage.stepLog()]);
+    if (storage.pendingSync) actions.push([pace.logSync, () => storage.syncLog()]);
+    if (storage.pendingApply) actions.push([pace.apply, () => storage.stepApply()]);
+    if (storage.pendingLoad) actions.push([pace.load, () => storage.stepLoad()]);
+    if (storage.pendingFlush || random.chance(0.05)) actions.push([2, () => storage.stepFlush()]);
     for (const link of links) {
       if (link.isClosed || !link.hasInput) continue;
       // Bytes that were on their way when the server paused the connection may still arrive.
       const weight = !link.paused ? 6 : random.chance(0.05) ? 1 : 0;
-      if (weight > 0) actions.push([weight, "chunk", () => this.trace.mixBytes(link.deliverChunk(random))]);
+      if (weight > 0) actions.push([weight, () => link.deliverChunk(random)]);
     }
   }
 
@@ -195,9 +184,9 @@ export class NodeWorld {
     if (this.calm || (refused && this.random.chance(patience))) return;
     if (link === undefined) {
       if (process === undefined || process.failure !== undefined) return;
-      actions.push([4, "connect", () => this.clients.connect(client, process)]);
+      actions.push([4, () => this.clients.connect(client, process)]);
     } else if (this.clients.mayInvoke(client)) {
-      actions.push([3, "send", () => this.clients.sendBurst(client)]);
+      actions.push([3, () => this.clients.sendBurst(client)]);
     }
   }
 
@@ -325,20 +314,6 @@ export class NodeWorld {
     const differs = rowsDifference(allRows(storage, GROUP), allRows(this.committed.replay(index), GROUP));
     if (differs !== undefined)
       throw new Error(`${when}, replaying the log gives other rows than the node has: ${differs}`);
-  }
-
-  private failure(error: unknown): SimulationFailure {
-    const reason = error instanceof Error ? error.message : String(error);
-    const { step, events } = this.trace;
-    const { operations } = this.clients;
-    const lines = historyLines(operations, events);
-    const around = lines.filter(
-      (line) => line.step >= step - HISTORY_STEPS && line.step <= step + HISTORY_STEPS / 4,
-    );
-    // Clients do nothing during many of the last steps. If too few lines are near the failure, show the last ones.
-    const shown = around.length >= HISTORY_LINES ? around : lines.slice(-HISTORY_LINES);
-    const history = shown.map((line) => `${String(line.step).padStart(7)} ${line.text}`).join("\n");
-    return new SimulationFailure(this.seed, step, reason, history, error);
   }
 }
 

@@ -1,6 +1,6 @@
 // The ownership row of a group on its leader, as last evaluated. Keys stop and start being served at the evaluation of a change, before its
 // commit. Otherwise a source that applies slowly could answer a read after the target has acknowledged a write.
-import { slotOfString } from "../../base/index";
+import { reached, slotOfString } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import type { KeySet } from "../../routing/index";
 import { Space } from "../../storage/index";
@@ -40,6 +40,7 @@ export class Ownership {
     session.put(OWNERSHIP_ROW, encodeOwnership(row));
     this.row = row;
     if (before === row.owned) return;
+    reached("a group gains or releases keys");
     this.users.recentChanges.touchAll();
     if (before !== undefined) this.sendAway(before.without(row.owned));
     this.onChange?.();

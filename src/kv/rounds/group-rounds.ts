@@ -1,4 +1,5 @@
 // One group's side of its rounds: it joins its open batch with those of others, proposes its parts, and releases the batch of a committed round.
+import { reached } from "../../base/index";
 import type { Clock, RingQueue, Scheduler } from "../../base/index";
 import type { Batch } from "../batches/batch";
 import { Doubt } from "../batches/doubt";
@@ -98,6 +99,7 @@ export class GroupRounds implements RoundMember {
   proposePart(partners: readonly PartName[]): void {
     const batch = this.batches.proposals.waiting.peek()!;
     this.parts.statistics.partsTotal++;
+    reached("a group logs its part of a round");
     this.batches.proposals.proposePart(batch, this.nameOf(batch), partners);
   }
 

@@ -1,7 +1,7 @@
 // One Raft group of this node, for its users: the evaluator, and administration. `group-work.ts` does the group's work.
 //
 // It names members by their nodes, unless a comment says otherwise (`member-nodes.ts`).
-import { nodeOfReplica, rarely } from "../../base/index";
+import { nodeOfReplica, rarely, reached } from "../../base/index";
 import { ConfChangeType, NO_NODE } from "../core/index";
 import type { ConfChange, ConfState, LogIndex, NodeId, ProgressStatus, RawNode } from "../core/index";
 import type { ElectionCounter } from "./leadership/election-counter";
@@ -135,6 +135,7 @@ export class RaftGroup implements GroupHandle {
   propose(payload: Buffer, term: number, isAwaited = false): number {
     if (this.failed || this.leadership.term !== term || !this.leadership.takesProposals) return 0;
     if (this.node.propose(payload) !== "ok") return 0;
+    reached("a leader proposes an entry");
     this.work.surroundings.proposed(isAwaited);
     this.work.wake();
     return this.node.lastIndex;

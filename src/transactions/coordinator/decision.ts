@@ -149,6 +149,7 @@ export class Decision {
   }
 
   private committed(): void {
+    reached("a coordinator knows of a commit");
     this.phase = "decided";
     this.listener.committed(this.index);
     this.waitedMs = 0;

@@ -206,6 +206,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     reads.end(attempt);
     const sequence = records.prepare(record, changes, locked);
     if (sequence >= 0) this.touch(changes);
+    reached("a group prepares");
     const beganMs = this.clock.monotonicMs();
     const prepared = (): TransactionAnswer => {
       this.recovery.committedIn(this.clock.monotonicMs() - beganMs);

@@ -111,6 +111,7 @@ export class Recovery {
     if (home !== options.group) return records.end(transaction, true, [home]);
     const others = participants.filter((group) => group !== options.group);
     const sequence = records.end(transaction, true, others);
+    reached("the home logs a commit");
     const committed = records.committed.get(nameOf(attempt));
     if (committed !== undefined) writes.whenCommitted(sequence, () => this.tellOthers(committed));
     return sequence;

@@ -15,6 +15,7 @@ import { serverConfigWith } from "../../support/server-config";
 import { Agenda } from "../cluster/agenda";
 import { NodeClock } from "../cluster/nodes/node-clock";
 import { ProcessBasis } from "../cluster/nodes/process-basis";
+import { SHORT_LOG } from "../cluster/nodes/replication-limits";
 import { SIMULATED_PROCESS } from "../node-limits";
 import { MemoryDisk } from "../storage/memory-disk";
 
@@ -75,13 +76,7 @@ export class LoneMachine {
     const parts = { config, logger: SILENT, clock: this.clock, scheduler };
     const loadIntroduce = () => Promise.reject(new Error("a lone node joins no cluster"));
     const start = await clusterStart(config, { ...parts, storage, level, loadIntroduce });
-    const compaction = keepEntries && {
-      keepEntries,
-      minEntries: 1,
-      keepBytes: 0,
-      keepBytesForActive: 0,
-      enoughBytes: 1,
-    };
+    const compaction = keepEntries && { ...SHORT_LOG, keepEntries };
     const node = assembleNode(
       {
         ...parts,

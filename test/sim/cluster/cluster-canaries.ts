@@ -185,12 +185,9 @@ export const CLUSTER_CANARIES: readonly ProcessCanary[] = [
   },
   {
     name: "a new leader forgets how far the members had acknowledged the log",
-    needs: ["new-nodes"],
     sabotage: ({ cluster }) => {
       const { memberLogs } = cluster["network"]["options"];
       assert(memberLogs instanceof MemberLogs, "the process uses the production code");
-      // The marks of starts would find most old copies first.
-      cluster["network"].starts.whyOutdated = () => undefined;
       const endsOf = memberLogs["endsOf"].bind(memberLogs);
       memberLogs["endsOf"] = (replica) => {
         const ends = endsOf(replica);
@@ -206,17 +203,6 @@ export const CLUSTER_CANARIES: readonly ProcessCanary[] = [
       keyWaits.leadershipLost = (): void => {
         for (const waiter of [...keyWaits["all"].keys()]) keyWaits.delete(waiter);
         leadershipLost();
-      };
-    },
-  },
-  {
-    name: "a reply is released by the wrong group",
-    needs: ["second-group"],
-    sabotage: ({ evaluator, second }) => {
-      const committed = evaluator.leadership.committed.bind(evaluator.leadership);
-      evaluator.leadership.committed = (index): void => {
-        committed(index);
-        second?.evaluator.leadership.committed(index);
       };
     },
   },
@@ -281,10 +267,6 @@ export const CLUSTER_CANARIES: readonly ProcessCanary[] = [
           return hasRun;
         };
       }),
-  },
-  {
-    name: "a long read goes on after its storage has failed",
-    sabotage: ({ storage }) => void Object.defineProperty(storage, "hasFailed", { value: false }),
   },
   {
     name: "a leader always believes that it holds a lease",

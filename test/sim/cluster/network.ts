@@ -18,6 +18,8 @@ export interface Weather {
   readonly duplicate: number;
 }
 
+export const FAIR_WEATHER: Weather = { minMs: 0.1, spreadMs: 0.2, late: 0, lateMs: 0, loss: 0, duplicate: 0 };
+
 /** The usual quality of a run's network. */
 export function randomWeather(random: SeededRandom): Weather {
   return {
@@ -43,6 +45,11 @@ export class Network {
   private readonly cuts = new Set<number>();
   /** The directions that lose large packets, with the longest that passes. Only simulated TCP has packets. */
   private readonly packetLimits = new Map<number, number>();
+  private readonly lagsMs = new Map<number, number>();
+  /** The open ends of all simulated TCP connections. */
+  readonly wires = new Set<{ readonly own: { readonly nodeId: number }; reset(): void }>();
+  weather: Weather;
+  isFlaky = false;
   /** How long 1,000 bytes of simulated TCP take on a slow link. */
   msPerKilobyte = 0;
   /** When each node last sent an urgent batch. */
@@ -51,9 +58,11 @@ export class Network {
   constructor(
     private readonly agenda: Agenda,
     private readonly random: SeededRandom,
-    public weather: Weather,
-    private readonly note: (passage: Passage) => void,
-  ) {}
+    readonly usualWeather: Weather,
+    private readonly passages?: Passage[],
+  ) {
+    this.weather = usualWeather;
+  }
 
   cut(from: number, to: number): void {
     this.cuts.add(directionOf(from, to));
@@ -73,6 +82,10 @@ export class Network {
     this.packetLimits.set(directionOf(from, to), maxBytes);
   }
 
+  delay(from: number, to: number, ms: number): void {
+    this.lagsMs.set(directionOf(from, to), ms);
+  }
+
   maxPacketBytes(from: number, to: number): number {
     return this.packetLimits.get(directionOf(from, to)) ?? Infinity;
   }
@@ -87,11 +100,19 @@ export class Network {
   }
 
   /** How long bytes of a stream take. Lost bytes are sent again until they arrive. */
-  get streamDelayMs(): number {
+  streamDelayMs(from = 0, to = 0): number {
+    return this.delayMs(from, to) + (this.random.chance(this.weather.loss) ? RESEND_MS : 0);
+  }
+
+  private delayMs(from: number, to: number): number {
     const { random, weather } = this;
     const lateMs = random.chance(weather.late) ? random.fraction() * weather.lateMs : 0;
-    const againMs = random.chance(weather.loss) ? RESEND_MS : 0;
-    return weather.minMs + random.fraction() * weather.spreadMs + lateMs + againMs;
+    return (
+      weather.minMs +
+      random.fraction() * weather.spreadMs +
+      lateMs +
+      (this.lagsMs.get(directionOf(from, to)) ?? 0)
+    );
   }
 
   /**
@@ -100,7 +121,7 @@ export class Network {
    */
   carry(from: number, to: number, arrive: () => void, lost?: () => void, earliestMs = 0): number {
     const { agenda } = this;
-    const delayMs = Math.max(this.streamDelayMs, earliestMs - agenda.nowMs);
+    const delayMs = Math.max(this.streamDelayMs(from, to), earliestMs - agenda.nowMs);
     if (this.isCut(from, to)) {
       lost?.();
       return earliestMs;
@@ -119,12 +140,11 @@ export class Network {
     const copies = random.chance(weather.duplicate) ? [copyOf(batch), batch] : [batch];
     for (const copy of copies) {
       if (this.isCut(batch.from, batch.to) || random.chance(weather.loss)) {
-        this.note({ batch: copy, sentMs: this.agenda.nowMs, arrivesMs: undefined });
+        this.passages?.push({ batch: copy, sentMs: this.agenda.nowMs, arrivesMs: undefined });
         continue;
       }
-      const lateMs = random.chance(weather.late) ? random.fraction() * weather.lateMs : 0;
-      const delayMs = weather.minMs + random.fraction() * weather.spreadMs + lateMs;
-      this.note({ batch: copy, sentMs: this.agenda.nowMs, arrivesMs: this.agenda.nowMs + delayMs });
+      const delayMs = this.delayMs(batch.from, batch.to);
+      this.passages?.push({ batch: copy, sentMs: this.agenda.nowMs, arrivesMs: this.agenda.nowMs + delayMs });
       this.agenda.after(delayMs, () => {
         if (!this.isCut(copy.from, copy.to)) arrive(copy);
       });

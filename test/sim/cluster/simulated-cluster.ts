@@ -1,15 +1,18 @@
-// What all simulated clusters have in common: nodes on an agenda of events in true time, the course of a run, and processes
+// The basis of a simulated cluster: nodes on an agenda of events in true time, the course of a run, and processes
 // that end when their disk has failed.
 import { assert, timeInEra } from "../../../src/base/index";
 import type { SeededRandom } from "../../../src/base/index";
-import type { Swarm } from "../swarm";
+import type { Figures, Swarm } from "../swarm";
 import { Trace } from "../trace";
 import { Agenda } from "./agenda";
+import type { RunRecords } from "./checks/run-records";
 import type { ClusterClients } from "./clients/cluster-clients";
 import type { ClusterFaults } from "./faults/cluster-faults";
+import type { Target } from "./faults/fault";
 import type { ClusterNode } from "./nodes/cluster-node";
 import type { ClusterProcess } from "./nodes/cluster-process";
 import { EPOCH_MS } from "./nodes/node-clock";
+import type { Replica } from "./nodes/replica";
 
 /** Everything must come to rest within this time after the last fault. */
 const CALM_MS = 60_000;
@@ -19,12 +22,31 @@ const OUTAGE_MS = 20_000;
 export const FOUNDING_MS = [150, 300, 600, 1200, 2400];
 const HOUR_MS = 3_600_000;
 
+/** A cluster as its clients see it. The worlds of recoveries and of lost volumes offer this, too. */
+export interface Stage extends Pick<SimulatedCluster, "agenda" | "runFor" | "runUntil"> {
+  readonly nodes: readonly Target[];
+}
+
+/** A feature's clients, operators and checks. */
+export interface Part {
+  /** Called for each new process, before that does anything. */
+  watch?(process: ClusterProcess): void;
+  start?(mainMs: number): void;
+  /** Begins nothing more. */
+  calm?(): void;
+  readonly hasEnded?: boolean;
+  /** Checks the cluster at rest. */
+  audit?(): Promise<void>;
+  readonly figures?: Figures;
+}
+
 export abstract class SimulatedCluster {
   readonly trace = new Trace();
   readonly agenda = new Agenda();
   /** Node 1 comes first. */
   abstract readonly nodes: readonly ClusterNode[];
   abstract readonly clients: ClusterClients;
+  abstract readonly records: RunRecords;
   abstract readonly faults: ClusterFaults;
   protected readonly random: SeededRandom;
   /** This node stays down if it is down. */
@@ -34,8 +56,8 @@ export abstract class SimulatedCluster {
     this.random = swarm.random("processes");
   }
 
-  /** Each replica must hold the rows that its log gives. */
-  abstract compareAll(): void;
+  protected abstract get isFounded(): boolean;
+  protected abstract mayStart(node: ClusterNode): boolean;
 
   // ── Events ────────────────────────────────────────────────────────────────────────────────────────────────────────
 
@@ -77,11 +99,14 @@ export abstract class SimulatedCluster {
     await this.runFor(this.random.pick([0, 2000]));
     clients.calm();
     const others = nodes.filter((each) => each !== broken);
-    for (const node of this.random.chance(0.3) ? others : []) {
+    for (const node of this.random.chance(0.5) ? others : []) {
       this.note(`n${node.nodeId}: restarts`);
       if (node.isUp) node.crash("kill");
       this.startLater(node, 10);
     }
+    // Without the broken machine, no majority of clocks agrees then.
+    if (!others[0]!.isUp && !this.swarm.has("wrong-clock") && this.random.chance(0.5))
+      others[0]!.clock.offsetMs = -2000;
     const endMs = agenda.nowMs + OUTAGE_MS;
     for (const node of others) {
       for (let reply: string | undefined; reply !== "OK"; await this.runFor(100)) {
@@ -104,8 +129,10 @@ export abstract class SimulatedCluster {
     this.kept = undefined;
   }
 
-  protected get isFounded(): boolean {
-    return true;
+  /** Each replica must hold the rows that its log gives. */
+  compareAll(): void {
+    for (const { failure, replicas } of this.processes)
+      if (failure === undefined) for (const replica of replicas) replica.records.states.compare(replica);
   }
 
   protected compareEvery(ms: number): void {
@@ -128,7 +155,6 @@ export abstract class SimulatedCluster {
 
   note(text: string): void {
     this.trace.note(text);
-    this.trace.mixText(text);
   }
 
   // ── Nodes ─────────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -137,8 +163,17 @@ export abstract class SimulatedCluster {
     return this.nodes[nodeId - 1]!;
   }
 
-  protected processOf(nodeId: number): ClusterProcess | undefined {
-    return this.nodeOf(nodeId).process;
+  /** The replicas of a group on all running processes that know it. */
+  readonly replicasOf = (id: number): readonly Replica[] =>
+    this.processes.flatMap(({ replicas }) => replicas.filter(({ group }) => group.id === id));
+
+  /** The process that leads group 1, unless it is paused. */
+  get leader(): ClusterProcess | undefined {
+    return this.processes.find(({ evaluator, life }) => evaluator.available && !life.isStopped);
+  }
+
+  get jobsHaveEnded(): boolean {
+    return this.leader?.cluster.jobs.list().every(({ endedMs }) => endedMs !== undefined) === true;
   }
 
   /** The processes that are running. */
@@ -154,10 +189,6 @@ export abstract class SimulatedCluster {
       this.note(`n${node.nodeId}: starts`);
       node.start();
     });
-  }
-
-  protected mayStart(_node: ClusterNode): boolean {
-    return true;
   }
 
   /** Ends a process whose disk has failed, and starts its node again. */

@@ -1,10 +1,8 @@
 // Clients that change keys in every way while a feed reports them, and a consumer. Each written token is unique, so its entry can be found.
 import { assert } from "../../../src/base/index";
-import type { SeededRandom } from "../../../src/base/index";
 import { ReplyError } from "../../../src/resp/index";
 import type { Reply } from "../../../src/resp/index";
-import type { SimulatedCluster } from "../cluster/simulated-cluster";
-import { sendToAnyNode } from "../shards/local-client";
+import { RoamingClients } from "../shards/local-client";
 import { COUNTERS, LISTS, STRINGS } from "../shards/shard-keys";
 import { FeedReplay, entriesOf } from "./feed-replay";
 import type { Entry } from "./feed-replay";
@@ -26,28 +24,18 @@ interface Write {
   outcome: "done" | "notRun" | "unknown";
 }
 
-export class ShardFeeds {
+export class ShardFeeds extends RoamingClients {
   readonly figures = {
     "entries of feeds": 0,
     "flushes and swaps in feeds": 0,
     "expiries in feeds": 0,
     marks: 0,
   };
-  isAuditing = false;
+  /** Flushes and swaps would take the keys of other clients. */
+  sparesOtherKeys = false;
   private readonly writes = new Map<string, Write>();
   private readonly consumed: Entry[] = [];
   private time = 0;
-  private isCalm = false;
-  private waiting = 0;
-
-  constructor(
-    private readonly world: SimulatedCluster,
-    private readonly random: SeededRandom,
-  ) {}
-
-  get hasEnded(): boolean {
-    return this.waiting === 0;
-  }
 
   /** The feed is created under the same faults as everything else. Writers begin when that is acknowledged. */
   start(): void {
@@ -57,21 +45,11 @@ export class ShardFeeds {
     ];
     this.send(create, ([, group]) => {
       if (group === undefined || (group instanceof ReplyError && !group.message.startsWith("BUSYGROUP")))
-        return void this.world.agenda.after(MAX_PAUSE_MS, () => this.start());
+        return this.repeat(() => this.start(), MAX_PAUSE_MS);
       for (let each = 0; each < WRITERS; each++)
         this.repeat((next) => this.write(this.someWrites(), next), MAX_PAUSE_MS);
       this.repeat((next) => this.write(this.someBarrier(), next), 4 * MAX_PAUSE_MS);
       this.repeat((next) => this.consume(next), MAX_PAUSE_MS);
-    });
-  }
-
-  calm(): void {
-    this.isCalm = true;
-  }
-
-  private repeat(act: (next: () => void) => void, maxPauseMs: number): void {
-    this.world.agenda.after(this.random.fraction() * maxPauseMs, () => {
-      if (!this.isCalm) act(() => this.repeat(act, maxPauseMs));
     });
   }
 
@@ -105,9 +83,8 @@ export class ShardFeeds {
 
   private someBarrier(): readonly Words[] {
     const append = (): Words => ["APPEND", this.random.pick(TEXTS), this.token()];
+    if (this.sparesOtherKeys || this.random.chance(0.3)) return [["FEED", "MARK", "all", this.token()]];
     return this.random.pick<() => readonly Words[]>([
-      () => [["FEED", "MARK", "all", this.token()]],
-      () => [["FEED", "MARK", "all", this.token()]],
       () => [["FLUSHDB"]],
       () => [["FLUSHALL"]],
       () => [["SWAPDB", "0", "1"]],
@@ -131,9 +108,9 @@ export class ShardFeeds {
     this.send(
       [["XREADGROUP", "GROUP", "copy", "one", "BLOCK", "200", "NOACK", "STREAMS", STREAM, ">"]],
       ([reply]) => {
-        if (reply instanceof ReplyError)
+        if (reply instanceof ReplyError && !this.hasLostWrites)
           assert(
-            /^(TRYAGAIN|UNKNOWN|OOM|MISCONF)/.test(reply.message),
+            /^(TRYAGAIN|UNKNOWN|OOM|MISCONF|READONLY)/.test(reply.message),
             `a consumer goes on: ${reply.message}`,
           );
         else if (Array.isArray(reply)) this.consumed.push(...entriesOf((reply[0] as Reply[])[1]));
@@ -146,17 +123,11 @@ export class ShardFeeds {
   async audit(): Promise<void> {
     const [feeds] = await this.ask(["FEED", "LIST"]);
     if (this.writes.size === 0 && (feeds as Reply[]).length === 0) return;
-    this.isAuditing = true;
+    if (this.hasLostWrites) return this.auditAfterLoss();
     // Reading deletes the keys that have expired.
     await this.world.runFor(100);
     const stored = await this.readKeys();
-    await this.ask(["FEED", "MARK", "all", "end"]);
-    let entries: Entry[] = [];
-    for (let tries = 0; entries.at(-1)?.text !== "end"; tries++) {
-      assert(tries < 50, "a feed delivers everything at rest");
-      await this.world.runFor(100);
-      entries = entriesOf((await this.ask(["XRANGE", STREAM, "-", "+"]))[0]);
-    }
+    const entries = await this.entriesUpTo("end");
     const replay = new FeedReplay();
     for (const entry of entries) replay.apply(entry);
     const replayed = DATABASES.map((database) => [...replay.databases[Number(database)]!].sort());
@@ -174,7 +145,30 @@ export class ShardFeeds {
     );
     this.count(entries);
     await this.ask(["FEED", "DELETE", "all"], ["FLUSHALL"]);
-    this.isAuditing = false;
+  }
+
+  /** After a recovery, the feed must deliver each new write once. */
+  private async auditAfterLoss(): Promise<void> {
+    const { length } = await this.entriesUpTo("recovered");
+    await this.ask(...TEXTS.map((key) => ["SET", key, "new"]));
+    const news = (await this.entriesUpTo("end")).slice(length).filter(({ value }) => value === "new");
+    assert(
+      news
+        .map(({ key }) => key!)
+        .sort()
+        .join() === TEXTS.toSorted().join(),
+      "a feed goes on after a recovery",
+    );
+  }
+
+  private async entriesUpTo(mark: string): Promise<Entry[]> {
+    await this.ask(["FEED", "MARK", "all", mark]);
+    for (let tries = 0; ; tries++) {
+      assert(tries < 50, "a feed delivers everything at rest");
+      await this.world.runFor(100);
+      const entries = entriesOf((await this.ask(["XRANGE", STREAM, "-", "+"]))[0]);
+      if (entries.at(-1)?.text === mark) return entries;
+    }
   }
 
   private checkWrites(entries: readonly Entry[]): void {
@@ -225,28 +219,6 @@ export class ShardFeeds {
       databases.push(pairs.filter(([, text]) => text !== "null" && text !== "0").sort());
     }
     return databases;
-  }
-
-  private async ask(...commands: readonly Words[]): Promise<readonly Reply[]> {
-    let replies: readonly Reply[] = [];
-    this.send(commands, (given) => {
-      replies = given;
-    });
-    await this.world.runUntil(`${commands[0]![0]} is answered`, () => this.hasEnded);
-    const error = replies.find((reply) => reply instanceof ReplyError);
-    assert(
-      error === undefined && replies.length === commands.length,
-      `${commands.join()} succeeds at rest: ${error?.message}`,
-    );
-    return replies;
-  }
-
-  private send(commands: readonly Words[], done: (replies: readonly Reply[]) => void): void {
-    this.waiting++;
-    sendToAnyNode(this.world, this.random, commands, (replies) => {
-      this.waiting--;
-      done(replies);
-    });
   }
 }
 

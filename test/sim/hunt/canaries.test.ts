@@ -12,7 +12,7 @@ test.each(WORLDS)(
   "fixed seeds of $name find its quick canaries",
   (world) =>
     inWorkers(1, async (run) => {
-      const missed = [];
+      const missed: string[] = [];
       for (const sought of ALL_CANARIES.filter((each) => each.world === world)) {
         if (secondsPerFind(rates[sought.canary.name]) > QUICK_SECONDS) continue;
         let seed = 0;
@@ -21,6 +21,7 @@ test.each(WORLDS)(
           run,
           () => ++seed,
           ([found, seconds]) => found > 0 || seconds > LIMIT_SECONDS,
+          (line) => missed.push(line),
         );
         if (finds === 0) missed.push(sought.canary.name);
       }

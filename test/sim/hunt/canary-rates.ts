@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import * as path from "node:path";
 import type { Canary } from "../canary";
 import { Swarm } from "../swarm";
-import { freshSeed } from "./hunt";
+import { commandOf, freshSeed } from "./hunt";
 import { inWorkers } from "./workers";
 import type { RunJob } from "./workers";
 import { WORLDS } from "./worlds";
@@ -42,6 +42,7 @@ export async function search(
   run: RunJob,
   nextSeed: () => number,
   isEnough: (rate: Rate, cpuMs: number) => boolean,
+  report: (line: string) => void,
 ): Promise<Rate> {
   let [finds, drawn, runs, cpuMs] = [0, 0, 0, 0];
   const rate = (): Rate => [finds, Math.ceil((cpuMs * drawn) / runs / world.share / 1000)];
@@ -53,7 +54,10 @@ export async function search(
     const outcome = await run({ ...job, canary: canary.name });
     runs++;
     cpuMs += outcome.cpuMs;
-    if ("failure" in outcome && outcome.failure.hasCrashed !== true && "figures" in (await run(job))) finds++;
+    if ("figures" in outcome || outcome.failure.hasCrashed === true) continue;
+    const plain = await run(job);
+    if ("figures" in plain) finds++;
+    else report(`FAILED without a canary: ${plain.failure.reason}\n    ${commandOf(job)}`);
   }
   return rate();
 }
@@ -70,7 +74,7 @@ export async function measureCanaries(
   await inWorkers(options.workers, async (run) => {
     for (let each = waiting.shift(); each !== undefined; each = waiting.shift()) {
       const { name } = each.canary;
-      const rate = await search(each, run, freshSeed, isEnough);
+      const rate = await search(each, run, freshSeed, isEnough, options.report);
       note(name, rate);
       if (rate[0] === 0) missed.push(name);
       const time = rate[0] === 0 ? `missed in ${rate[1]}` : secondsPerFind(rate).toFixed(0);

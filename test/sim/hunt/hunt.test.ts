@@ -1,7 +1,7 @@
 // The hunt itself: its choices, replays, failures and shrinking. seeds.test.ts runs the worlds.
 import { readFileSync } from "node:fs";
-import { ClusterWorld } from "../cluster/cluster-world";
 import { SHARD_FEATURES } from "../shards/shard-features";
+import { ShardWorld } from "../shards/shard-world";
 import { Swarm } from "../swarm";
 import { hunt } from "./hunt";
 import { marksInSource } from "./marks";
@@ -86,7 +86,7 @@ test("a seed that ends its worker is a failure, and the next one runs", () =>
   }));
 
 test("a picture has a lane for each node, their messages, and the notes", async () => {
-  const world = new ClusterWorld(Swarm.only(1), { mainMs: 8000 });
+  const world = new ShardWorld(Swarm.only(1, "one-shard"));
   await world.run();
   const elections = world.trace.events.filter(({ text }) => /^n\d: leads/.test(text));
   const pictures = elections.map(({ step }) => world.pictureAt(step, "elected")).join("");

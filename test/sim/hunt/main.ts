@@ -1,6 +1,6 @@
 // The command line of `npm run hunt`, which draws fresh seeds, and of `npm run sim`, which runs chosen ones.
 import { availableParallelism } from "node:os";
-import { Command, InvalidArgumentError } from "commander";
+import { Command, InvalidArgumentError, Option } from "commander";
 import { errorText } from "../../../src/base/index";
 import { ALL_CANARIES, measureCanaries } from "./canary-rates";
 import type { Sought } from "./canary-rates";
@@ -22,10 +22,7 @@ const EXIT = { passed: 0, failed: 1, unfinished: 2 } as const;
 /** Short names for a world with a feature. */
 const SHORTHANDS: Readonly<Record<string, readonly [world: string, feature: string]>> = {
   ...Object.fromEntries(
-    ["tables", "moves", "replicas", "documents", "searches", "standby"].map((name) => [
-      name,
-      ["shards", name],
-    ]),
+    ["tables", "replicas", "documents", "searches", "standby"].map((name) => [name, ["shards", name]]),
   ),
   feeds: ["shards", "feed"],
   "lone-standby": ["archives", "standby"],
@@ -55,18 +52,25 @@ function canariesOf(worlds: readonly World[], text = ""): Sought[] {
 
 function optionsOf(name: string | undefined, flags: Flags): Omit<HuntOptions, "shrinks"> {
   const [worldName, ...features] = SHORTHANDS[name ?? ""] ?? [name];
-  const worlds = worldName === undefined ? WORLDS : [worldNamed(worldName)];
+  const named = worldName === undefined ? WORLDS : [worldNamed(worldName)];
   const forced = [...features, ...(flags.with ?? [])];
-  const known = worlds.flatMap((world) => Object.keys(world.features));
+  const known = named.flatMap((world) => Object.keys(world.features));
   const dropped = flags.without?.filter((each) => !/-\d+$/.test(each)) ?? [];
   const unknown = [...forced, ...dropped].find((each) => !known.includes(each));
   if (unknown !== undefined)
     throw new Error(`There is no feature '${unknown}'. The features are: ${[...new Set(known)].join(", ")}.`);
+  const sought =
+    flags.canary === undefined || flags.canaries === true ? undefined : canariesOf(named, flags.canary)[0];
+  const worlds = (sought ? [sought.world] : named).filter((world) =>
+    forced.every((each) => each in world.features),
+  );
+  if (worlds.length === 0)
+    throw new Error(`No world has all of these: ${[...forced, flags.canary ?? []].flat().join(", ")}.`);
   let endMs = performance.now() + flags.minutes * 60_000;
   process.once("SIGINT", () => {
     endMs = 0;
   });
-  const canary = flags.canary === undefined ? undefined : canariesOf(worlds, flags.canary)[0]!.canary.name;
+  const canary = sought?.canary.name;
   return { ...flags, worlds, with: forced, canary, isOver: () => performance.now() >= endMs, report };
 }
 
@@ -129,7 +133,12 @@ const WORLD = `one of ${[...WORLDS.map(({ name }) => name), ...Object.keys(SHORT
 command("hunt", huntFreshSeeds)
   .argument("[world]", `${WORLD} (default: all)`)
   .option("--no-shrink", "report failures as they are")
-  .option("--canaries", "measure how soon each canary is found, within --minutes of a hunt's CPU time");
+  .addOption(
+    new Option(
+      "--canaries",
+      "measure how soon each canary is found, within --minutes of a hunt's CPU time",
+    ).conflicts(["with", "without"]),
+  );
 command("sim", runSeeds)
   .argument("[world]", WORLD, "cluster")
   .option("--seed <number>", "the first seed", whole, 1)

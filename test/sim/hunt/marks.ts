@@ -31,6 +31,7 @@ export class RunMarks {
 
   private reached(name: string): void {
     this.figures[name] = 1;
+    this.swarm.onMark?.(name);
   }
 }
 

@@ -5,21 +5,26 @@ import { CANARIES } from "../canaries";
 import { needing, withCanary } from "../canary";
 import type { Canary } from "../canary";
 import { CLUSTER_CANARIES } from "../cluster/cluster-canaries";
-import { CLUSTER_FEATURES, ClusterWorld } from "../cluster/cluster-world";
+import type { ClusterSabotage } from "../cluster/nodes/cluster-process";
 import { FEED_CANARIES } from "../feeds/feed-canaries";
 import { RECOVERY_CANARIES } from "../recovery/recovery-canaries";
 import { RECOVERY_FEATURES, RecoveryWorld } from "../recovery/recovery-world";
 import { REPLICA_CANARIES } from "../replicas/replica-canaries";
-import { FEATURE_CANARIES } from "../shards/feature-canaries";
+import { BROKEN_MACHINE_CANARIES, DOCUMENT_CANARIES, FEATURE_CANARIES } from "../shards/feature-canaries";
 import { MOVE_CANARIES } from "../shards/move-canaries";
 import { SHARD_CANARIES } from "../shards/shard-canaries";
-import { SHARD_FEATURES } from "../shards/shard-features";
+import {
+  MOVE_FEATURES,
+  ONE_SHARD_FEATURES,
+  SHARD_FEATURES,
+  TRANSACTION_FEATURES,
+} from "../shards/shard-features";
 import { ShardWorld } from "../shards/shard-world";
 import { LONE_STANDBY_CANARIES, STANDBY_CANARIES } from "../standby/standby-canaries";
 import { COMMON_FEATURES } from "../swarm";
 import type { Features, Figures, Swarm } from "../swarm";
 import { VOLUME_CANARIES } from "../volumes/volume-canaries";
-import { VolumeWorld } from "../volumes/volume-world";
+import { VOLUME_FEATURES, VolumeWorld } from "../volumes/volume-world";
 import { NodeWorld } from "../world";
 
 export interface World {
@@ -47,29 +52,37 @@ function world<Sabotage>(
   return { name, share, features: { ...COMMON_FEATURES, ...features }, canaries, run };
 }
 
+const OF_NODE = [...CANARIES, ...DOCUMENT_CANARIES];
+const OF_CLUSTERS: readonly Canary[] = [...SHARD_CANARIES, ...FEATURE_CANARIES];
+const fitting = (canaries: readonly Canary[], features: Features): Canary[] =>
+  canaries.filter(({ needs = [] }) => needs.every((name) => name in features));
+const OF_TRANSACTIONS = fitting(OF_CLUSTERS, TRANSACTION_FEATURES);
+const OF_MOVES = fitting(MOVE_CANARIES, MOVE_FEATURES);
 const OF_SHARDS: readonly Canary[] = [
-  ...SHARD_CANARIES,
-  ...FEATURE_CANARIES,
-  ...needing("moves", MOVE_CANARIES),
+  ...[...OF_CLUSTERS, ...MOVE_CANARIES].filter((each) => ![...OF_TRANSACTIONS, ...OF_MOVES].includes(each)),
   ...needing("replicas", REPLICA_CANARIES),
   ...needing("feed", FEED_CANARIES),
   ...needing("standby", STANDBY_CANARIES),
 ];
 const OF_ARCHIVES = [...ARCHIVE_CANARIES, ...needing("standby", LONE_STANDBY_CANARIES)];
 
+const newCluster = (swarm: Swarm, sabotage?: ClusterSabotage) => new ShardWorld(swarm, { sabotage });
+
 export const WORLDS: readonly World[] = [
-  world("node", 0.14, {}, CANARIES, (swarm, sabotage) => new NodeWorld(swarm, sabotage)),
   world(
-    "cluster",
-    0.16,
-    CLUSTER_FEATURES,
-    CLUSTER_CANARIES,
-    (swarm, sabotage) => new ClusterWorld(swarm, { sabotage }),
+    "node",
+    0.11,
+    { documents: { chance: 0.25 } },
+    OF_NODE,
+    (swarm, sabotage) => new NodeWorld(swarm, sabotage),
   ),
-  world("shards", 0.5, SHARD_FEATURES, OF_SHARDS, (swarm, sabotage) => new ShardWorld(swarm, { sabotage })),
-  world("archives", 0.05, ARCHIVE_FEATURES, OF_ARCHIVES, (swarm) => new ArchiveWorld(swarm)),
+  world("cluster", 0.13, ONE_SHARD_FEATURES, [...CLUSTER_CANARIES, ...BROKEN_MACHINE_CANARIES], newCluster),
+  world("transactions", 0.22, TRANSACTION_FEATURES, OF_TRANSACTIONS, newCluster),
+  world("moves", 0.14, MOVE_FEATURES, OF_MOVES, newCluster),
+  world("shards", 0.24, SHARD_FEATURES, OF_SHARDS, newCluster),
+  world("archives", 0.03, ARCHIVE_FEATURES, OF_ARCHIVES, (swarm) => new ArchiveWorld(swarm)),
   world("recovery", 0.09, RECOVERY_FEATURES, RECOVERY_CANARIES, (swarm) => new RecoveryWorld(swarm)),
-  world("volumes", 0.06, {}, VOLUME_CANARIES, (swarm) => new VolumeWorld(swarm)),
+  world("volumes", 0.04, VOLUME_FEATURES, VOLUME_CANARIES, (swarm) => new VolumeWorld(swarm)),
 ];
 
 export function worldNamed(name: string): World {

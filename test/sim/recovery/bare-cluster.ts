@@ -21,8 +21,8 @@ import type { Reply } from "../../../src/resp/index";
 import { serverConfigWith } from "../../support/server-config";
 import { LoneMachine } from "../archives/lone-machine";
 import { Agenda } from "../cluster/agenda";
-import type { Target } from "../cluster/faults/cluster-faults";
-import { Network } from "../cluster/network";
+import type { Running } from "../cluster/faults/fault";
+import { FAIR_WEATHER, Network } from "../cluster/network";
 import type { Weather } from "../cluster/network";
 import type { ProcessLife } from "../cluster/nodes/process-life";
 import { SimWire } from "../cluster/nodes/sim-wire";
@@ -40,7 +40,6 @@ export interface BareOptions {
   readonly archiveFor?: (life: Scheduler) => OpenArchive;
 }
 
-const FAIR_WEATHER = { minMs: 0.1, spreadMs: 0.2, late: 0, lateMs: 0, loss: 0, duplicate: 0 };
 /** BASALT_TEST_LOG=1 shows the logs of the nodes. */
 const LOGGER = createLogger(process.env["BASALT_TEST_LOG"] === undefined ? "silent" : "info");
 const PORT = 7379;
@@ -63,9 +62,8 @@ export class Member extends LoneMachine {
   /** Why the last process has ended by itself. */
   exit: BasaltError | undefined;
   life: ProcessLife | undefined;
-  port:
-    | { readonly admission: Admission; readonly options: LinksOptions; readonly wires: Set<SimWire> }
-    | undefined;
+  process: Running | undefined;
+  port: { readonly admission: Admission; readonly options: LinksOptions } | undefined;
 
   constructor(
     override readonly nodeId: number,
@@ -77,10 +75,6 @@ export class Member extends LoneMachine {
 
   get address(): string {
     return `${this.host}:${PORT}`;
-  }
-
-  get process(): Target["process"] {
-    return this.node && { life: this.life!, assembled: this.node };
   }
 
   readonly crash = (kind: "kill" | "powerLoss"): void => this.end(kind);
@@ -113,7 +107,7 @@ export class Member extends LoneMachine {
 
   override end(kind: "kill" | "powerLoss"): void {
     super.end(kind);
-    [this.life, this.port] = [undefined, undefined];
+    [this.life, this.port, this.process] = [undefined, undefined, undefined];
   }
 
   private async serve(): Promise<never> {
@@ -144,30 +138,24 @@ export class Member extends LoneMachine {
     await node.start();
     await node.listen({ plain: 6379, tls: undefined });
     this.node = node;
+    this.process = { life, assembled: node, pool: this.pool };
     throw await node.failed;
   }
 
   private linksOf(options: LinksOptions, life: ProcessLife): NodeLinks {
     const { agenda, random, network } = this.cluster;
     const surroundings = { agenda, random, network: () => network };
-    const open = new Set<SimWire>();
-    life.whenDead(() => open.forEach((wire) => wire.destroy()));
     const wires: Wires = {
       after: (delayMs, task) => life.after(delayMs, task),
       afterTurn: (task) => life.after(0, task),
       atTurnEnd: (phase, task) => life.atTurnEnd(phase, task),
       connect: (address) => {
         const other = this.cluster.at(address);
-        const wire = new SimWire({ nodeId: this.nodeId, life }, other?.nodeId ?? 0, surroundings, open);
+        const wire = new SimWire({ nodeId: this.nodeId, life }, other?.nodeId ?? 0, surroundings);
         wire.dial(() => {
           if (other?.port === undefined) return undefined;
-          const { admission, wires: accepted } = other.port;
-          const end = new SimWire(
-            { nodeId: other.nodeId, life: other.life! },
-            this.nodeId,
-            surroundings,
-            accepted,
-          );
+          const { admission } = other.port;
+          const end = new SimWire({ nodeId: other.nodeId, life: other.life! }, this.nodeId, surroundings);
           end.peek((byte) => admission.acceptWire(end, byte, { address: this.host, admit: () => undefined }));
           return end;
         });
@@ -178,7 +166,7 @@ export class Member extends LoneMachine {
     };
     return new NodeLinks(options, wires, (_, { admission }) => ({
       listen: () => {
-        this.port = { admission, options, wires: open };
+        this.port = { admission, options };
         return Promise.resolve(PORT);
       },
       introduce: (...call) => this.introduce(...call),
@@ -218,7 +206,7 @@ export class BareCluster {
     const { seed = 1, nodes = 3, weather = FAIR_WEATHER } = options;
     this.agenda = options.agenda ?? new Agenda();
     this.random = new SeededRandom(seed);
-    this.network = new Network(this.agenda, this.random.fork(), weather, () => undefined);
+    this.network = new Network(this.agenda, this.random.fork(), weather);
     this.members = Array.from({ length: nodes }, (_, at) => new Member(at + 1, this));
   }
 
@@ -265,7 +253,7 @@ export class BareCluster {
     await this.untilHealthy();
   }
 
-  /** Or as healthy as the number of nodes allows. */
+  /** Or as healthy as the number of nodes allows. A recovery gives feeds a gap. */
   untilHealthy(): Promise<void> {
     const isAtRest = ({ node }: Member): boolean => {
       const { nodes = [], shards = [] } = node!.cluster!.balancing.picture() ?? {};
@@ -277,7 +265,9 @@ export class BareCluster {
         !shards.some((each) => each.isChanging)
       );
     };
-    const isWell = (member: Member): boolean => isAtRest(member) && this.problems(member).every(isShortage);
+    const isWell = (member: Member): boolean =>
+      isAtRest(member) &&
+      this.problems(member).every((each) => isShortage(each) || each.text.endsWith("a recent gap"));
     const isUp = ({ life, node }: Member): boolean => life === undefined || node !== undefined;
     return this.until(
       () => `the cluster is healthy: ${JSON.stringify(this.running.map((member) => this.problems(member)))}`,
@@ -315,12 +305,8 @@ export class BareCluster {
     const request = { id, previousIndex: 0 };
     const ask = async (): Promise<boolean> => {
       const leader = this.leaderOf(1);
-      const answer =
-        leader &&
-        (await Promise.race([
-          leader.inProcess((node) => node.cluster!.administered.administration.remove(1, request)),
-          new Promise<undefined>((resolve) => leader.life!.whenDead(() => resolve(undefined))),
-        ]));
+      const { administration } = leader?.node!.cluster!.administered ?? {};
+      const answer = await leader?.life!.call(() => administration!.remove(1, request));
       return answer !== undefined && ("value" in answer || answer.refusal.status === "NOT_FOUND");
     };
     return this.until(`node ${id} is removed`, ask);
@@ -339,10 +325,10 @@ export class BareCluster {
           node.cluster!.administered,
           structuredClone(request) as never,
         );
-        await this.sleep(this.network.streamDelayMs);
+        await this.sleep(this.network.streamDelayMs());
         if ("refusal" in answer) reject(new BasaltError(answer.refusal.status, answer.refusal.reason));
         else resolve(answer.value as never);
       };
-      life.post(this.network.streamDelayMs, () => this.agenda.begin(serve), "clients");
+      life.post(this.network.streamDelayMs(), () => this.agenda.begin(serve), "clients");
     });
 }

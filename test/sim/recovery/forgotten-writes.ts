@@ -7,6 +7,12 @@ export async function start(cluster: BareCluster, ...members: Member[]): Promise
   await cluster.until("the nodes have started", () => members.every(({ node }) => node !== undefined));
 }
 
+export async function ownCopyOf(member: Member): Promise<unknown> {
+  const client = member.connect();
+  await client.send("READONLY");
+  return client.send("GET", "balance").finally(client.close);
+}
+
 /**
  * Leaves all nodes off. `holder` has a balance of 100. `away` has missed the writes, and `restored` is back at a snapshot from before them, so
  * both have 0. The writes follow this number of elections.

@@ -4,23 +4,12 @@ import { MessageType, Message } from "../../../src/raft/core/index";
 import { Newcomer } from "../../../src/raft/host/leadership/newcomer";
 import { presentGroups } from "../../../src/routing/index";
 import { withCanary } from "../canary";
+import { mute } from "../cluster/faults/network-faults";
 import { BareCluster } from "./bare-cluster";
 import type { Member } from "./bare-cluster";
 import { recover } from "./recovery-world";
 
 const KEYS = Array.from({ length: 30 }, (_, at) => `key${at}`);
-
-/** From now on, the node's messages in this group are lost: all, or those to one member. */
-function mute({ node }: Member, group: number, to?: Member): () => void {
-  const { surroundings } = node!.shards.groups.of(group)!.raft["work"];
-  const send = surroundings.send.bind(surroundings);
-  surroundings.send = (id, message, mayWait) => {
-    if (id !== group || message.to !== (to?.nodeId ?? message.to)) send(id, message, mayWait);
-  };
-  return () => {
-    surroundings.send = send;
-  };
-}
 
 /** The first append of a leader, with only the entries up to `lastIndex`. */
 function firstAppend({ node, nodeId }: Member, group: number, to: Member, lastIndex: number): Message {
@@ -162,7 +151,7 @@ function leaderWithLagging(lag: Lag, restarts: boolean): Promise<number | undefi
       // Without this replica, the cluster never becomes healthy.
       founded.catch(() => undefined);
     } else await founded;
-    for (const member of [replaced, current]) mute(member, 2, lagging);
+    for (const member of [replaced, current]) mute(member, 2, [lagging.nodeId]);
     const unmute = mute(lagging, 2);
     await cluster.sleep(5000);
     await write(cluster, current);

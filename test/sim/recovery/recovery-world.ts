@@ -4,15 +4,18 @@ import { BasaltError, assert, slotOfString } from "../../../src/base/index";
 import { RecoveryRun, isFinished, lossOf, planRecovery } from "../../../src/cluster/index";
 import type { AskNode, RecoveryPlan } from "../../../src/cluster/index";
 import { ReplyError } from "../../../src/resp/index";
-import { KeySet, presentGroups } from "../../../src/routing/index";
+import { KeySet, isChanging, presentGroups, wantedNodesOf } from "../../../src/routing/index";
+import { mute } from "../cluster/faults/network-faults";
 import { storedState } from "../standby/stored-state";
 import type { Features, Swarm } from "../swarm";
 import { BareCluster } from "./bare-cluster";
 import type { Member } from "./bare-cluster";
-import { ScriptedWorld, randomOptions } from "./scripted-world";
+import { GUEST_FEATURES, ScriptedWorld, randomOptions } from "./scripted-world";
 
 export const RECOVERY_FEATURES = {
+  ...GUEST_FEATURES,
   moves: { chance: 0.4 },
+  "replica-moves": { chance: 0.4 },
   "faults-before-the-loss": { chance: 0.5 },
   "faults-in-the-recovery": { chance: 0.5 },
   "faults-at-the-joins": { chance: 0.5 },
@@ -56,7 +59,7 @@ export class RecoveryWorld extends ScriptedWorld<BareCluster> {
   constructor(swarm: Swarm) {
     const random = swarm.random("shape");
     const nodes = random.pick([2, 3, 3, 4, 5, 5, 6]);
-    const config = { shards: random.pick([1, 2, 3, 4]), replicas: random.pick([1, 2, 3, 3, 3, 5]) };
+    const config = { shards: random.pick([1, 2, 3, 4, 4]), replicas: random.pick([1, 2, 3, 3, 3, 5]) };
     super(swarm, new BareCluster({ ...randomOptions(swarm), nodes, config }));
     const members = random.shuffle([...this.cluster.members]);
     this.lost = members.splice(0, random.between(nodes >> 1, nodes - 1));
@@ -73,10 +76,12 @@ export class RecoveryWorld extends ScriptedWorld<BareCluster> {
     const client = survivors[0]!.connect();
     assert((await client.send("FUNCTION", "LOAD", LIBRARY)) !== undefined, "the library is loaded");
     await this.writeAll(1);
-    await cluster.sleep(1500);
+    await this.startGuests();
+    await cluster.sleep(1000);
     this.strikeIf("faults-before-the-loss");
     const writers = Promise.all(Array.from({ length: 4 }, () => this.write()));
     if (this.swarm.has("moves")) cluster.agenda.begin(() => this.reshard());
+    if (this.swarm.has("replica-moves")) cluster.agenda.begin(() => this.moveReplicas());
     await this.loseNodes();
     const plan = await this.operate();
     await writers;
@@ -88,7 +93,11 @@ export class RecoveryWorld extends ScriptedWorld<BareCluster> {
     this.keptDown.clear();
     for (const member of lost) member.join(this.random.pick(survivors));
     this.strikeIf("faults-at-the-joins");
-    await cluster.sleep(this.random.between(0, 3000));
+    const unmutes = this.happens("shards that new nodes do not hear", 0.5)
+      ? survivors.map((each) => mute(each, 2))
+      : [];
+    await cluster.sleep(this.random.between(500, 4000));
+    for (const unmute of unmutes) unmute();
     await this.calm();
     await cluster.until("the new nodes are members", () =>
       cluster.members.every(
@@ -97,6 +106,7 @@ export class RecoveryWorld extends ScriptedWorld<BareCluster> {
     );
     await cluster.untilHealthy();
     await this.checkWork();
+    await this.auditGuests();
   }
 
   private async writeAll(value: number): Promise<void> {
@@ -150,15 +160,32 @@ export class RecoveryWorld extends ScriptedWorld<BareCluster> {
     }
   }
 
+  private async moveReplicas(): Promise<void> {
+    const { cluster, random } = this;
+    for (; !this.isCalm; await cluster.sleep(random.between(50, 500))) {
+      const { node, life } = cluster.leaderOf(1) ?? {};
+      const group = node && random.pick(node.shards.catalog.routes.catalog.groups);
+      if (group?.replicas === undefined || isChanging(group.replicas)) continue;
+      const { voters } = wantedNodesOf(group.replicas);
+      const change = { add: random.pick(cluster.members).nodeId, drop: random.pick(voters) };
+      if (!voters.includes(change.add))
+        void life!.call(() => node!.cluster!.replicaControl.change(group.id, change));
+    }
+  }
+
   /** Survivors may be cut off first, and the loss may come while they catch up. */
   private async loseNodes(): Promise<void> {
     const { cluster, random, survivors, lost } = this;
-    await cluster.sleep(random.between(200, 2500));
+    await cluster.sleep(random.between(0, 1200));
+    // Then the survivors' copies of one shard are much older than those of the others.
+    const [group, ids] = [random.pick([0, 1, 1, 2]), survivors.map(({ nodeId }) => nodeId)];
+    for (const member of lost) if (member.process !== undefined) mute(member, group, ids);
+    await cluster.sleep(random.between(200, 1200));
     const lagging = survivors.filter(() => random.chance(0.4));
     for (const one of lagging)
       for (const other of cluster.members) cluster.network.cut(one.nodeId, other.nodeId);
     if (lagging.length > 0) await cluster.sleep(random.between(100, 3000));
-    cluster.network.healAll();
+    if (random.chance(0.6)) cluster.network.healAll();
     await cluster.sleep(random.pick([0, 210, random.between(0, 600)]));
     for (const member of lost) {
       this.note(`n${member.nodeId} is lost`);
@@ -167,6 +194,7 @@ export class RecoveryWorld extends ScriptedWorld<BareCluster> {
       await cluster.sleep(random.pick([0, 0, 20, 1000]));
     }
     this.isCalm = true;
+    for (const guest of this.guests) Object.assign(guest, { hasLostWrites: true }).calm();
     await this.calm();
     if (random.chance(0.2)) await this.restart(random.pick(survivors));
     await cluster.sleep(random.pick([300, 4000]));
@@ -186,7 +214,8 @@ export class RecoveryWorld extends ScriptedWorld<BareCluster> {
     const confirm = (plan: RecoveryPlan): void => {
       if (plan.survivors.length < survivors.length)
         throw new BasaltError("UNAVAILABLE", "A survivor did not answer.");
-      if (first === undefined && !this.swarm.has("moves")) this.noteAppliedValues();
+      if (first === undefined && !this.swarm.has("moves") && !this.swarm.has("feed"))
+        this.noteAppliedValues();
       first ??= plan;
     };
     const attempt = async (calls: number): Promise<boolean> => {
@@ -269,7 +298,8 @@ export class RecoveryWorld extends ScriptedWorld<BareCluster> {
       );
     });
     const count = values.filter((value) => value !== null).length;
-    assert((await cluster.send(survivors[0]!, "DBSIZE")) === count, "each key is in one shard");
+    const listed = await cluster.send(survivors[0]!, this.guests.length > 0 ? "KEYS key*" : "DBSIZE");
+    assert((Array.isArray(listed) ? listed.length : listed) === count, "each key is in one shard");
     await this.writeAll(++this.lastValue);
   }
 

@@ -3,18 +3,28 @@ import { errorText } from "../../../src/base/index";
 import type { SeededRandom } from "../../../src/base/index";
 import { ClusterFaults } from "../cluster/faults/cluster-faults";
 import { randomWeather } from "../cluster/network";
+import { SHORT_LOG } from "../cluster/nodes/replication-limits";
+import { ShardFeeds } from "../feeds/shard-feeds";
+import { ShardSearches } from "../shards/shard-searches";
+import { ShardTables } from "../shards/shard-tables";
 import { SimulationFailure } from "../simulation-failure";
-import type { Figures, Swarm } from "../swarm";
+import type { Features, Figures, Swarm } from "../swarm";
 import type { BareCluster, BareOptions, Member } from "./bare-cluster";
 
-const TINY_LOG = { keepEntries: 5, minEntries: 1, keepBytes: 0, keepBytesForActive: 0, enoughBytes: 1 };
 /** A supervisor starts a process again that has ended for one of these reasons. */
 export const PASSING_EXITS = ["STORAGE_FAILED", "NO_LEADER", "NODE_UNREACHABLE"];
 const NOTES = 90;
 
+/** Clients of the sharded cluster, with their checks. */
+export const GUEST_FEATURES = {
+  searches: { chance: 0.2 },
+  tables: { chance: 0.2 },
+  feed: { chance: 0.25, excludes: ["searches"] },
+} satisfies Features;
+
 export function randomOptions(swarm: Swarm): Pick<BareOptions, "seed" | "tuning" | "weather"> {
   const random = swarm.random("settings");
-  const host = random.chance(0.5) ? { compaction: TINY_LOG, maxLogBytes: 5000 } : {};
+  const host = random.chance(0.5) ? { compaction: SHORT_LOG, maxLogBytes: 5000 } : {};
   const tuning = { host, moves: { chunkBytes: 100, moveBytes: 1 << 28 } };
   return { seed: swarm.seed, tuning, weather: { ...randomWeather(random), late: 0, loss: 0 } };
 }
@@ -25,6 +35,7 @@ export abstract class ScriptedWorld<Cluster extends BareCluster> {
   /** The script has taken these down, so nothing else starts them. */
   protected readonly keptDown = new Set<Member>();
   protected readonly figures: Record<string, number> = {};
+  protected readonly guests: (ShardSearches | ShardTables | ShardFeeds)[] = [];
   private readonly notes: string[] = [];
 
   constructor(
@@ -42,7 +53,6 @@ export abstract class ScriptedWorld<Cluster extends BareCluster> {
       clients: { hurry: () => undefined, disconnectOne: () => this.random.pick(members).disconnectAll() },
       note: (text) => this.note(text),
       intervalMs: 900,
-      isSharded: true,
       outvotesOneClock: false,
       hasPackets: true,
       restartLater: (member: Member, delayMs) => agenda.after(delayMs, () => this.revive(member)),
@@ -50,6 +60,32 @@ export abstract class ScriptedWorld<Cluster extends BareCluster> {
   }
 
   protected abstract script(): Promise<void>;
+
+  protected async startGuests(): Promise<void> {
+    const { swarm, cluster, guests } = this;
+    const stage = {
+      agenda: cluster.agenda,
+      nodes: cluster.members,
+      runFor: cluster.sleep,
+      runUntil: cluster.until.bind(cluster),
+    };
+    if (swarm.has("searches")) guests.push(new ShardSearches(stage, swarm.random("searches")));
+    if (swarm.has("feed"))
+      guests.push(Object.assign(new ShardFeeds(stage, swarm.random("feed")), { sparesOtherKeys: true }));
+    if (swarm.has("tables")) {
+      const tables = new ShardTables(stage, swarm.random("tables"), true);
+      guests.push(tables);
+      await tables.prepare();
+    }
+    for (const guest of guests) guest.start();
+  }
+
+  protected async auditGuests(): Promise<void> {
+    for (const guest of this.guests) {
+      await this.cluster.until("all clients have ended", () => guest.hasEnded);
+      await guest.audit();
+    }
+  }
 
   async run(): Promise<Figures> {
     const { cluster } = this;
@@ -84,6 +120,7 @@ export abstract class ScriptedWorld<Cluster extends BareCluster> {
     const { cluster } = this;
     this.note("calm");
     this.faults.calm();
+    cluster.network.healAll();
     for (const member of cluster.members) {
       member.clock.offsetMs = 0;
       this.revive(member);

@@ -5,17 +5,11 @@ import type { Hello } from "../../../src/proto/index";
 import { textOf } from "../../unit/vectors";
 import { BareCluster } from "./bare-cluster";
 import type { BareOptions, Member } from "./bare-cluster";
-import { forgetWrites, start } from "./forgotten-writes";
+import { forgetWrites, ownCopyOf, start } from "./forgotten-writes";
 import { recover } from "./recovery-world";
 
 function opponentsOf({ node }: Member): readonly number[] {
   return node!.cluster!.opponents.toSorted((one, other) => one - other);
-}
-
-async function ownCopyOf(member: Member): Promise<unknown> {
-  const client = member.connect();
-  await client.send("READONLY");
-  return client.send("GET", "balance").finally(client.close);
 }
 
 async function expectDispute(cluster: BareCluster, holder: Member, balance: string): Promise<void> {

@@ -1,19 +1,16 @@
 // Moves replicas all the time, as the balancer does, but without its caution: also to nodes that are down, back to nodes that have just
-// lost one, and while another move of the group is under way. In some runs it changes the replication factor, and in others it replaces a node.
+// lost one, and while another move of the group is under way. In some runs it changes the replication factor.
 import { nodeOfReplica } from "../../../src/base/index";
 import type { SeededRandom } from "../../../src/base/index";
 import { isChanging, wantedNodesOf } from "../../../src/routing/index";
 import type { ReplicaSet } from "../../../src/routing/index";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import type { SimulatedCluster } from "../cluster/simulated-cluster";
-import { NodeReplacement } from "./node-replacement";
 
-export const PLACED_NODES = [1, 2, 3, 4, 5];
 export const FIRST_FACTOR = 3;
 const INTERVAL_MS = 300;
 
 export class ReplicaOperator {
-  readonly replacement: NodeReplacement | undefined;
   private isCalm = false;
   moves = 0;
   private superseded = 0;
@@ -22,36 +19,21 @@ export class ReplicaOperator {
     private readonly world: SimulatedCluster,
     private readonly random: SeededRandom,
     private readonly isShort: boolean,
-    /** A node has left the cluster, and comes back as a new one. */
-    removed: (nodeId: number) => void,
-  ) {
-    const { swarm } = world;
-    if (swarm.has("replaced-node"))
-      this.replacement = new NodeReplacement(world, swarm.random("replaced-node"), removed);
-  }
+  ) {}
 
   get figures(): Readonly<Record<string, number>> {
-    return {
-      "replica moves": this.moves,
-      "of them during another": this.superseded,
-      "replaced nodes": Number(this.replacement !== undefined),
-    };
+    return { "replica moves": this.moves, "of them during another": this.superseded };
   }
 
-  start(mainMs: number): void {
-    this.replacement?.start(mainMs);
-    this.actLater();
-  }
-
-  private actLater(): void {
+  start(): void {
     const { agenda } = this.world;
     agenda.after(
       (this.isShort ? INTERVAL_MS / 2 : INTERVAL_MS) * (0.2 + 1.6 * this.random.fraction()),
       () => {
         if (this.isCalm) return;
-        const { leader } = this;
+        const { leader } = this.world;
         leader?.life.post(0, () => agenda.begin(() => this.act(leader)), "clients");
-        this.actLater();
+        this.start();
       },
     );
   }
@@ -62,28 +44,26 @@ export class ReplicaOperator {
 
   /** The catalog lists the replicas of each group, so they can move. */
   get isPlaced(): boolean {
-    return this.leader?.shards.routes.catalog.groups.some(({ replicas }) => replicas !== undefined) === true;
+    return (
+      this.world.leader?.shards.routes.catalog.groups.some(({ replicas }) => replicas !== undefined) === true
+    );
   }
 
   /** No change is under way or due, and the nodes have exactly the replicas that the catalog lists, on their disks too. */
   get isSettled(): boolean {
-    const { leader, world } = this;
-    if (leader === undefined || this.replacement?.isDone === false) return false;
+    const { leader, processes } = this.world;
+    if (leader === undefined) return false;
     const { catalog } = leader.shards.routes;
     if (leader.cluster.replication.upkeep.plan(catalog).size > 0) return false;
     return catalog.groups.slice(1).every(({ id, isRemoved, replicas: set }) => {
       if (isRemoved) return true;
       if (set === undefined || isChanging(set)) return false;
-      return world.processes.every(({ node, replicas, storage }) => {
+      return processes.every(({ node, replicas, storage }) => {
         const wanted = set.voters.find((voter) => nodeOfReplica(voter) === node.nodeId);
         const own = replicas.find(({ group }) => group.id === id)?.group.replicaId;
         return own === wanted && storage.groups().includes(id) === (wanted !== undefined);
       });
     });
-  }
-
-  private get leader(): ClusterProcess | undefined {
-    return this.world.processes.find(({ evaluator, life }) => evaluator.available && !life.isStopped);
   }
 
   private async act(process: ClusterProcess): Promise<void> {
@@ -108,7 +88,7 @@ export class ReplicaOperator {
 
   private moveOf(set: ReplicaSet): { readonly add: number; readonly drop: number } {
     const { voters } = wantedNodesOf(set);
-    const others = PLACED_NODES.filter((node) => !voters.includes(node));
+    const others = this.world.nodes.map(({ nodeId }) => nodeId).filter((node) => !voters.includes(node));
     return { add: this.random.pick(others), drop: this.random.pick(voters) };
   }
 }

@@ -53,7 +53,6 @@ export class AccessChecks {
   /** Call this after every event. */
   poll(): void {
     while (this.seenOperations < this.operations.length) this.sent(this.operations[this.seenOperations++]!);
-    for (const process of this.world.processes) this.checkStart(process);
     if (this.pending.length === 0) return;
     this.pending = this.pending.filter((each) => {
       const { operation, witnesses } = each;
@@ -85,8 +84,12 @@ export class AccessChecks {
     });
   }
 
-  private checkStart(process: ClusterProcess): void {
-    if (!this.earlier.has(process)) this.earlier.set(process, this.requests.filter(isAcknowledged));
+  watch(process: ClusterProcess): void {
+    this.earlier.set(process, this.requests.filter(isAcknowledged));
+  }
+
+  /** Call this after everything that a process does. */
+  checkStart(process: ClusterProcess): void {
     const earlier = this.earlier.get(process)!;
     if (earlier.length === 0 || !process.trustsUsers) return;
     this.earlier.set(process, []);

@@ -6,7 +6,7 @@
 // In a third kind of crowd, one client pipelines writes to all groups. The others look for a later write without an earlier one.
 import type { SeededRandom } from "../../../src/base/index";
 import type { ClusterNode } from "../cluster/nodes/cluster-node";
-import { DATABASES } from "../workload/workload";
+import { someDatabase } from "../workload/workload";
 import { collectionScript, someCollections } from "./collection-scripts";
 import type { Collections } from "./collection-scripts";
 import { STRINGS } from "./shard-keys";
@@ -25,11 +25,11 @@ export class Crowds {
   private isCalm = false;
 
   constructor(
-    private readonly world: Pick<ShardWorld, "agenda" | "clients" | "nodes">,
+    private readonly world: Pick<ShardWorld, "agenda" | "clients" | "nodes" | "swarm">,
     private readonly random: SeededRandom,
   ) {
     this.nodeAt = random.below(world.nodes.length);
-    this.database = random.pick(DATABASES);
+    this.database = someDatabase(world.swarm, random);
     this.collections = someCollections(random);
   }
 

@@ -27,8 +27,7 @@ const FIRST_PROCESS = 1_000_000;
 const DUMP = /^\+OK\r\n\n*\$EOF:(\w{40})\r\n(.*)\1$/s;
 
 export class Exporter {
-  /** The number of complete dumps. */
-  dumps = 0;
+  readonly figures = { exports: 0 };
   private readonly clients: LocalClient[] = [];
   private isCalm = false;
 
@@ -50,7 +49,7 @@ export class Exporter {
     this.isCalm = true;
   }
 
-  get haveEnded(): boolean {
+  get hasEnded(): boolean {
     return this.clients.every(({ isOpen }) => !isOpen);
   }
 
@@ -64,7 +63,7 @@ export class Exporter {
       operation.returned = world.agenda.step;
       const file = DUMP.exec(output.toString("latin1"))?.[2];
       if (file === undefined) return;
-      this.dumps++;
+      this.figures.exports++;
       operation.excluded = false;
       operation.reply = textOf(Buffer.from(file, "latin1"));
     });

@@ -1,12 +1,14 @@
-// Canaries of search, tables and documents, and of machines that stay half broken.
+// Canaries of scripts, search, tables and documents, and of machines that stay half broken.
 import { StoredContainer } from "../../../src/adapters/redis/commands/json/stored-container";
 import { StaleBuckets } from "../../../src/adapters/redis/commands/time-series/rule-buckets";
 import * as rules from "../../../src/adapters/redis/commands/time-series/rules";
+import { SpanningCommand } from "../../../src/adapters/redis/path/spanning/spanning-command";
 import type { Rows } from "../../../src/dispatch/index";
 import * as probe from "../../../src/peers/connecting/probe";
 import { NodeTime } from "../../../src/raft/host/time/node-time";
 import { Backlog } from "../../../src/search/replicas/backlog";
 import { Space } from "../../../src/storage/index";
+import { Evaluation } from "../../../src/transactions/coordinator/evaluation";
 import { needing, replacing } from "../canary";
 import type { Canary } from "../canary";
 import type { ClusterSabotage } from "../cluster/nodes/cluster-process";
@@ -29,7 +31,20 @@ function losing(method: "put" | "delete", space: number): ClusterSabotage {
   };
 }
 
+const run = Reflect.get(Evaluation.prototype, "run");
+
 export const FEATURE_CANARIES: readonly Canary[] = [
+  replacing(
+    "a script draws other numbers in each run, and runs without a limit",
+    Evaluation.prototype,
+    "run",
+    function (this: Evaluation) {
+      const command = this["command"];
+      if (command instanceof SpanningCommand) command["replay"] = undefined;
+      this["runs"] = Math.min(this["runs"], 3);
+      run.call(this);
+    },
+  ),
   ...needing<Canary>("searches", [
     replacing("an index misses the entries of the log", Backlog.prototype, "keep", nothing),
     replacing(
@@ -49,31 +64,28 @@ export const FEATURE_CANARIES: readonly Canary[] = [
     { name: "a global index lacks new entries", sabotage: losing("put", Space.globalIndex) },
     { name: "stream records are lost", sabotage: losing("put", Space.streamRecord) },
   ]),
-  ...needing("broken-machine", [
-    ...needing("trunks", [
-      replacing(
-        "a link that loses large packets is used again",
-        probe,
-        "sendProbe",
-        (...given: (() => void)[]) => given[3]!(),
-      ),
-    ]),
-    replacing("a majority whose clocks disagree waits for ever", NodeTime.prototype, "estimate", nothing),
-  ]),
-  ...needing("documents", [
-    replacing(
-      "a deleted container of a document leaves its rows",
-      StoredContainer.prototype,
-      "drop",
-      noSteps,
-    ),
-    replacing("a rule of a time series never computes a bucket", StaleBuckets.prototype, "add", nothing),
-    replacing(
-      "a member of a stored container cannot be replaced",
-      StoredContainer.prototype,
-      "replace",
-      noSteps,
-    ),
-    replacing("a renamed time series does not tell its partners", rules, "renameLinks", noSteps),
-  ]),
 ];
+
+export const BROKEN_MACHINE_CANARIES = needing("broken-machine", [
+  ...needing("trunks", [
+    replacing(
+      "a link that loses large packets is used again",
+      probe,
+      "sendProbe",
+      (...given: (() => void)[]) => given[3]!(),
+    ),
+  ]),
+  replacing("a majority whose clocks disagree waits for ever", NodeTime.prototype, "estimate", nothing),
+]);
+
+export const DOCUMENT_CANARIES = needing("documents", [
+  replacing("a deleted container of a document leaves its rows", StoredContainer.prototype, "drop", noSteps),
+  replacing("a rule of a time series never computes a bucket", StaleBuckets.prototype, "add", nothing),
+  replacing(
+    "a member of a stored container cannot be replaced",
+    StoredContainer.prototype,
+    "replace",
+    noSteps,
+  ),
+  replacing("a renamed time series does not tell its partners", rules, "renameLinks", noSteps),
+]);

@@ -2,7 +2,7 @@
 import type { Order } from "../checks/history";
 import { Agenda } from "../cluster/agenda";
 import { ClusterHistory } from "../cluster/clients/cluster-history";
-import type { GroupRecords } from "../cluster/nodes/further-group";
+import type { GroupRecords } from "../cluster/checks/run-records";
 import { GlobalOrder } from "./global-order";
 
 const BATCH: Order = {
@@ -19,7 +19,7 @@ test("a read behind a write is placed before its reply, although the write is co
   const agenda = { step: 10 };
   // The batch is entry 1 of the log.
   const proposals = { of: () => ({ index: 1 }), survived: () => true };
-  const records = { proposals, checks: { raft: {} } } as unknown as GroupRecords;
+  const records = { proposals, raft: {} } as unknown as GroupRecords;
   const order = new GlobalOrder(new Map([[1, records]]), agenda);
   const read = { ...BATCH, count: order.next() };
   agenda.step = 30;

@@ -17,7 +17,9 @@
 import type { EvaluationNumbers } from "../checks/evaluation-notes";
 import { SEVERAL_GROUPS } from "../cluster/clients/cluster-history";
 import type { Order } from "../checks/history";
-import type { GroupRecords } from "../cluster/nodes/further-group";
+import type { GroupRecords } from "../cluster/checks/run-records";
+
+type Batch = Pick<Order, "epoch" | "group" | "sequence">;
 
 export class GlobalOrder {
   /** For each number: the step of the run in which it was drawn. */
@@ -47,16 +49,16 @@ export class GlobalOrder {
     while (commits.length <= index) commits.push(this.next());
   }
 
-  survived(order: Order): boolean {
+  survived(order: Batch): boolean {
     if (order.group === SEVERAL_GROUPS) return order.sequence > 0;
     return this.partsOf(order).every((part) => {
-      const { proposals, checks } = this.records.get(part.group)!;
-      return proposals.survived(part, checks.raft.committed);
+      const { proposals, raft } = this.records.get(part.group)!;
+      return proposals.survived(part, raft.committed);
     });
   }
 
   /** The batch of an evaluation, and all others of its round. */
-  private partsOf(order: Order): readonly Pick<Order, "epoch" | "group" | "sequence">[] {
+  private partsOf(order: Batch): readonly Batch[] {
     const partners = this.records.get(order.group)!.proposals.of(order)?.round?.partners ?? [];
     return [
       order,

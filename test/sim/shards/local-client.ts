@@ -1,10 +1,11 @@
 // A client on the machine of a node, for commands that are not in the history. No fault of the network reaches it, and it takes all output at once.
 import type { ClientSocket, SocketHandler } from "../../../src/adapters/redis/sockets/socket-layer";
+import { assert } from "../../../src/base/index";
 import type { SeededRandom } from "../../../src/base/index";
-import { ReplyParser, encodeCommand } from "../../../src/resp/index";
+import { ReplyError, ReplyParser, encodeCommand } from "../../../src/resp/index";
 import type { OutputBlock, Reply } from "../../../src/resp/index";
-import type { ClusterProcess } from "../cluster/nodes/cluster-process";
-import type { SimulatedCluster } from "../cluster/simulated-cluster";
+import type { Running } from "../cluster/faults/fault";
+import type { Stage } from "../cluster/simulated-cluster";
 
 const POLL_MS = 5;
 
@@ -19,10 +20,10 @@ export class LocalClient implements ClientSocket {
 
   /** `ended` is called if the server closes the connection. */
   constructor(
-    readonly process: ClusterProcess,
+    readonly process: Running,
     private readonly ended: (output: Buffer) => void = () => undefined,
   ) {
-    this.handler = process.server.accept(this);
+    this.handler = process.assembled.redis.accept(this);
   }
 
   get isOpen(): boolean {
@@ -73,22 +74,62 @@ export class LocalClient implements ClientSocket {
   }
 }
 
-/** Sends commands on a new connection. `done` gets fewer replies if the node is down, or ends the connection. */
-export function sendToAnyNode(
-  world: SimulatedCluster,
-  random: SeededRandom,
-  commands: readonly (readonly string[])[],
-  done: (replies: readonly Reply[]) => void,
-): void {
-  const { process } = random.pick(world.nodes);
-  if (process === undefined || process.life.isStopped || process.failure !== undefined) return done([]);
-  const client = new LocalClient(process);
-  client.send(...commands);
-  const poll = (): void => {
-    const { replies } = client;
-    if (replies.length < commands.length && client.isOpen) return void world.agenda.after(POLL_MS, poll);
-    client.close();
-    done(replies);
-  };
-  poll();
+type Commands = readonly (readonly string[])[];
+
+/** Clients that send each request on a new connection, to any node. */
+export class RoamingClients {
+  /** A recovery may have taken acknowledged writes back. */
+  hasLostWrites = false;
+  private isCalm = false;
+  private waiting = 0;
+
+  constructor(
+    protected readonly world: Stage,
+    protected readonly random: SeededRandom,
+  ) {}
+
+  get hasEnded(): boolean {
+    return this.waiting === 0;
+  }
+
+  calm(): void {
+    this.isCalm = true;
+  }
+
+  protected repeat(act: (next: () => void) => void, maxPauseMs: number): void {
+    this.world.agenda.after(this.random.fraction() * maxPauseMs, () => {
+      if (!this.isCalm) act(() => this.repeat(act, maxPauseMs));
+    });
+  }
+
+  /** `done` gets fewer replies if the node is down, or ends the connection. */
+  protected send(commands: Commands, done: (replies: readonly Reply[]) => void): void {
+    const { process } = this.random.pick(this.world.nodes);
+    if (process === undefined || process.life.isStopped || process.assembled.storageFailure !== undefined)
+      return done([]);
+    const client = new LocalClient(process);
+    client.send(...commands);
+    this.waiting++;
+    const poll = (): void => {
+      const { replies } = client;
+      if (replies.length < commands.length && client.isOpen) return this.world.agenda.after(POLL_MS, poll);
+      client.close();
+      this.waiting--;
+      done(replies);
+    };
+    poll();
+  }
+
+  /** At rest, all commands must succeed. */
+  protected async ask(...commands: Commands): Promise<readonly Reply[]> {
+    const replies: Reply[] = [];
+    this.send(commands, (given) => replies.push(...given));
+    await this.world.runUntil(`${commands[0]![0]} is answered`, () => this.hasEnded);
+    const error = replies.find((reply) => reply instanceof ReplyError);
+    assert(
+      !error && replies.length === commands.length,
+      `${commands.join()} succeeds at rest: ${error?.message}`,
+    );
+    return replies;
+  }
 }

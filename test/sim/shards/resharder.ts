@@ -6,6 +6,7 @@ import type { JobRequest } from "../../../src/cluster/jobs/job";
 import { presentGroups } from "../../../src/routing/catalog";
 import { KeySet } from "../../../src/routing/index";
 import { accountKey, journalKey } from "../../cluster/bank/ledger";
+import { AWAITED_KEYS } from "../cluster/clients/awaited-keys";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import { MOST_GROUPS, SHARD_KEYS } from "./shard-keys";
 import type { ShardWorld } from "./shard-world";
@@ -51,7 +52,7 @@ export class Resharder {
 
   start(): void {
     this.world.agenda.after(2 * EVERY_MS * this.random.fraction(), () => {
-      const leader = this.leader;
+      const leader = this.world.leader;
       leader?.life.post(0, () => this.world.agenda.begin(() => this.act(leader)), "clients");
       this.start();
     });
@@ -97,19 +98,15 @@ export class Resharder {
 
   /** Call this at rest. */
   get figures(): Readonly<Record<string, number>> {
-    const jobs = this.leader!.cluster.jobs.list();
+    const jobs = this.world.leader!.cluster.jobs.list();
     const count = (isSo: (job: Job) => boolean): number => jobs.filter(isSo).length;
     return {
-      moves: this.leader!.cluster.jobs["current"]!.table.head.nextMove - 1,
+      moves: this.world.leader!.cluster.jobs["current"]!.table.head.nextMove - 1,
       cutovers: this.released.size,
       "finished jobs": count(({ state }) => state === "done"),
       "cancelled jobs": count(({ state }) => state === "cancelled"),
       "merges and rollbacks": count(({ request }) => request.kind === "merge" || request.kind === "rollback"),
     };
-  }
-
-  private get leader(): ClusterProcess | undefined {
-    return this.world.processes.find(({ evaluator, life }) => evaluator.available && !life.isStopped);
   }
 
   private async act(process: ClusterProcess): Promise<void> {
@@ -144,7 +141,8 @@ export class Resharder {
     const shard = random.pick(groups);
     const earlier = cluster.jobs.list().slice(-2);
     // Any of these may add a group.
-    if (!this.hasBalancer && this.additions < MOST_GROUPS - 3 && random.chance(this.isShort ? 0.15 : 0.25)) {
+    const adds = groups.length === 1 || random.chance(this.isShort ? 0.15 : 0.25);
+    if (adds && !this.hasBalancer && this.additions < MOST_GROUPS - 3) {
       this.additions++;
       if (earlier.length > 0 && random.chance(0.4)) return { kind: "rollback", job: random.pick(earlier).id };
       return random.chance(0.6) ? { kind: "split", shard } : { kind: "add", onlyEmpty: random.chance(0.3) };
@@ -162,7 +160,7 @@ export class Resharder {
     const start = random.between(0, 12_000);
     const range = random.chance(0.5) ? KeySet.ofSlots(start, start + 4000) : KeySet.EMPTY;
     const slots = random
-      .shuffle([...SHARD_KEYS])
+      .shuffle([...SHARD_KEYS, ...AWAITED_KEYS.map(({ key }) => key)])
       .slice(0, random.between(1, SHARD_KEYS.length))
       .map(slotOfString);
     return slots.reduce((all, slot) => all.union(KeySet.ofSlots(slot, slot + 1)), ordered.union(range));

@@ -96,10 +96,16 @@ export class ShardArchive {
         const ms = Math.max(0, ...(times?.values() ?? []));
         const clocks = [hlc.read().ms, ...[...(times?.keys() ?? [])].flatMap(this.clockOf)];
         // A commit carries only one clock, which may have jumped since the prepares. The group does not follow it then.
-        if (areApart(clocks)) this.torn.push({ fromMs: Math.min(...clocks) - 1, toMs: Math.max(...clocks) });
+        const span = { fromMs: Math.min(...clocks) - 1, toMs: Math.max(...clocks) };
+        if (areApart(clocks)) this.torn.push(span);
         else
           assert(hlc.read().ms >= ms || hlc.wouldLeap(ms), "a commit has a later time than all its prepares");
-        return end(transaction, isCommitted, unfinished);
+        const sequence = end(transaction, isCommitted, unfinished);
+        // The entry gets its time only when it is sealed.
+        records["writes"].onCommit(sequence, () =>
+          Object.assign(span, { toMs: Math.max(span.toMs, hlc.ms) }),
+        );
+        return sequence;
       };
     });
   }
@@ -125,7 +131,7 @@ export class ShardArchive {
     this.hasEnded = false;
     world.agenda.begin(async () => {
       await this.ask((archive) => archive.start({ target: TARGET, endpoint: "", keyFile: "", ...limits }));
-      while (!this.isCalm || !world.operator.jobsHaveEnded) {
+      while (!this.isCalm || !world.jobsHaveEnded) {
         this.sample();
         await this.pause(SAMPLE_MS);
       }

@@ -90,6 +90,7 @@ export class ShardBank {
 
   /** Call this for each new process. */
   watch(process: ClusterProcess): void {
+    if (this.world.swarm.has("growth")) return;
     const { writer } = process.shards;
     const change = writer.change.bind(writer);
     writer.change = (version, make) =>

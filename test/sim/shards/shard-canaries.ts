@@ -43,6 +43,16 @@ export const SHARD_CANARIES: readonly ProcessCanary[] = [
   { name: "a new leader drops its pending round", sabotage: answerForPartners(false) },
   { name: "a new leader commits its pending round unasked", sabotage: answerForPartners(true) },
   {
+    name: "a reply is released by the wrong group",
+    sabotage: ({ evaluator, replicas }) => {
+      const committed = evaluator.leadership.committed.bind(evaluator.leadership);
+      evaluator.leadership.committed = (index): void => {
+        committed(index);
+        replicas[1]?.evaluator.leadership.committed(index);
+      };
+    },
+  },
+  {
     name: "a node's time follows its wall clock at once",
     sabotage: ({ host, node }) => {
       host.time.wallMs = () => node.clock.wallMs();

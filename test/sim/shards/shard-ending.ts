@@ -9,14 +9,17 @@ import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import type { ClusterNode } from "../cluster/nodes/cluster-node";
 import { allRows, rowsDifference, stateDifference, stateOfRows } from "../checks/final-checks";
 import { checkLinearizability } from "../checks/linearizability";
+import { firstContradiction } from "../checks/contradiction";
+import type { Operation } from "../checks/history";
 import type { Verdict } from "../checks/linearizability";
+import { liftEffectsLimit } from "../node-limits";
 import { NO_SCRIPT, keysOnly } from "../reference/scripts";
 import { EMPTY_STATE } from "../reference/state";
 import type { State, Value } from "../reference/state";
 import { DATABASES } from "../workload/workload";
 import { AccessChecks } from "./access-checks";
 import { LocalClient } from "./local-client";
-import { SHARD_KEYS } from "./shard-keys";
+import { SHARD_KEYS, STRINGS } from "./shard-keys";
 import { evalsha } from "./shard-workload";
 import type { ShardWorld } from "./shard-world";
 import { Subscribers } from "./subscribers";
@@ -66,12 +69,14 @@ const OTHER_ROWS = [
     MetaField.settings,
   ].map((field) => metaKey(field)),
 ];
+const RANDOM_KEY = "local key = math.random(1e9); redis.call('SET', key, 1); return redis.call('DEL', key)";
 /** The observed order is almost always valid. So a search that needs more attempts than this will find nothing. */
 const MAX_DETOURS = 1000;
 /** A merge may wait a minute for the receipts of its group, and a rollback may follow it. */
 const LONGER_THAN_ANY_JOB_MS = 240_000;
 const LONGER_THAN_ANY_MESSAGE_MS = 1_500;
 const LONGER_THAN_ANY_TIME_TO_LIVE_MS = 2_000;
+const LONGER_THAN_ANY_JUMP_MS = 4_000;
 /** In some runs, the clock of a node is wrong by up to this much. */
 export const MAX_CLOCK_ERROR_MS = 10_000;
 /** At the end, all clocks show a time that none has shown before. Then all keys with a time to live expire soon. */
@@ -84,50 +89,70 @@ export class ShardEnding {
     await this.comeToRest();
     this.compareSharedRows();
     this.compareOwners();
-    await this.world.bank.audit();
-    await this.world.tables?.audit();
-    await this.world.onlyClients?.audit();
+    this.world.isAuditing = true;
+    for (const part of this.world.parts) await part.audit?.();
+    if (this.world.isSharded && this.world.standby === undefined) await this.nameRandomKey();
+    this.world.isAuditing = false;
     await this.readEverything();
-    await this.runScripts();
+    if (this.world.isSharded) await this.runScripts();
     await this.sweepEverything();
     await this.askNodes(this.judge());
+    await this.checkLeaks();
+  }
+
+  /** All nodes lose power at once. The same rows must come back from their disks. */
+  async restartAll(): Promise<void> {
+    for (const node of this.world.nodes) {
+      node.crash("powerLoss");
+      this.world.startLater(node, 10);
+    }
+    await this.world.runUntil("all groups have leaders again and all nodes are equal", () => this.isIdle);
+    this.world.compareAll();
+  }
+
+  /** Once the clients have left, a node must hold nothing for them. */
+  private async checkLeaks(): Promise<void> {
+    const { world } = this;
+    for (const { links, standIns } of world.processes) {
+      for (const link of links) if (!link.isClosed) link.disconnect();
+      // Some clients disappeared together with their nodes, which therefore never released these stand-ins.
+      for (const { standIn } of standIns["all"]) standIn.close();
+    }
+    for (const { pool, storage, replicas } of world.processes) {
+      for (const { watches, keyWaits } of replicas.map(({ evaluator }) => evaluator)) {
+        await world.runUntil(
+          "nothing is watched",
+          () => watches.isEmpty && watches.watcherCount === 0,
+          LONGER_THAN_ANY_JOB_MS,
+        );
+        await world.runUntil("nobody waits for data", () => keyWaits.isEmpty);
+      }
+      await world.runUntil("every output block is back in its pool", () => pool.lentBytes === 0);
+      await world.runUntil(
+        "every view is released",
+        () => storage.statistics()["pinnedSnapshots"] === 0,
+        LONGER_THAN_ANY_JOB_MS,
+      );
+    }
   }
 
   private async comeToRest(): Promise<void> {
     const { world } = this;
     world.note("calm");
     world.faults.calm();
-    world.clients.calm();
-    world.operator.calm();
-    world.resharder?.calm();
-    world.replicaOperator?.calm();
-    world.balancer?.calm();
-    world.backups?.calm();
-    world.archive?.calm();
-    world.standby?.calm();
-    world.crowds?.calm();
-    world.subscribers.calm();
-    world.exporter.calm();
-    world.bank.calm();
-    world.tables?.calm();
-    world.onlyClients?.calm();
+    for (const part of world.parts) part.calm?.();
     for (const node of world.nodes) {
-      node.clock.offsetMs = AHEAD_OF_ALL_CLOCKS_MS;
+      node.clock.offsetMs = world.isSharded ? AHEAD_OF_ALL_CLOCKS_MS : 0;
       world.startLater(node, 10);
     }
     const isQuiet = (): boolean =>
-      world.operator.jobsHaveEnded &&
-      world.exporter.haveEnded &&
-      world.bank.hasEnded &&
-      world.tables?.hasEnded !== false &&
-      world.onlyClients?.hasEnded !== false &&
-      world.backups?.hasEnded !== false &&
-      world.archive?.hasEnded !== false &&
+      world.parts.every(({ hasEnded }) => hasEnded !== false) &&
       world.clients.allAnswered &&
       world.clients.areGone &&
       this.isIdle &&
-      world.transactions.haveEnded;
-    await world.runUntil("all jobs have ended", () => world.operator.jobsHaveEnded, LONGER_THAN_ANY_JOB_MS);
+      world.records.transactions.haveEnded &&
+      world.jobsHaveEnded;
+    await world.runUntil("all jobs have ended", () => world.jobsHaveEnded, LONGER_THAN_ANY_JOB_MS);
     await world.runUntil("every command is answered and all nodes are equal", isQuiet);
     await world.runFor(LONGER_THAN_ANY_MESSAGE_MS);
     await world.runUntil("everything is quiet", isQuiet);
@@ -147,22 +172,20 @@ export class ShardEnding {
       replicas.every(({ evaluator }) => evaluator.ownership.row?.garbage.isEmpty !== false);
     if (!processes.every(isSettled) || this.world.replicaOperator?.isSettled === false) return false;
     return first!.placement.all.every(({ group }) => {
-      const replicas = processes.flatMap((process) =>
-        process.replicas.filter((each) => each.group.id === group),
-      );
+      const replicas = this.world.replicasOf(group);
       const isEqual = replicas.every(({ core }) => core.lastIndex === replicas[0]!.core.lastIndex);
       return isEqual && replicas.some(({ evaluator }) => evaluator.available);
     });
   }
 
   private async readEverything(): Promise<void> {
-    const { nodes } = this.world;
+    const { nodes, keys, isSharded } = this.world;
     for (const database of DATABASES) {
-      const reads = SHARD_KEYS.flatMap((key) => [
+      const reads = keys.flatMap((key) => [
         ["GET", key],
         ["HGETALL", key],
       ]);
-      await this.ask(nodes[database]!, database, reads);
+      await this.ask(nodes[database]!, database, isSharded ? reads : [["KEYS", "*"], ...reads]);
     }
   }
 
@@ -191,7 +214,7 @@ export class ShardEnding {
     const replicas = this.world.processes[0]!.placement.all.map(
       ({ group }) => this.world.replicasOf(group)[0]!,
     );
-    assert(replicas.length >= this.world.operator.acknowledged, "a group that was added exists");
+    assert(replicas.length >= (this.world.operator?.acknowledged ?? 0), "a group that was added exists");
     const [first, ...others] = replicas.map(({ storage, group }) => {
       const rows = [...allRows(storage, group.id)];
       return new Map(rows.filter(([key]) => SHARED_ROWS.some((prefix) => key.startsWith(prefix))));
@@ -223,9 +246,20 @@ export class ShardEnding {
     }
   }
 
+  /** The coordinator runs such a script several times, and it must end all the same. */
+  private async nameRandomKey(): Promise<void> {
+    const client = new LocalClient(this.world.processes[0]!);
+    client.send(["EVAL", RANDOM_KEY, "3", ...STRINGS]);
+    await this.world.runUntil("a script with a random key ends", () => client.replies.length > 0);
+    assert(client.replies[0] === 1, `a script with a random key succeeds: ${JSON.stringify(client.replies)}`);
+  }
+
   private async sweepEverything(): Promise<void> {
     // All times to live have passed by now, so that nothing expires after the sweeper's last look.
-    await this.world.runFor(LONGER_THAN_ANY_TIME_TO_LIVE_MS);
+    await this.world.runFor(
+      LONGER_THAN_ANY_TIME_TO_LIVE_MS + (this.world.isSharded ? 0 : LONGER_THAN_ANY_JUMP_MS),
+    );
+    for (const { evaluator } of this.world.processes) liftEffectsLimit(evaluator);
     const rests = (process: ClusterProcess): boolean =>
       process.replicas.every(({ evaluator, sweeper }) => !evaluator.available || sweeper.isResting);
     await this.world.runUntil(
@@ -244,7 +278,7 @@ export class ShardEnding {
       client.send(...questions);
       await world.runUntil("a node answers", () => client.replies.length === questions.length);
       const [subscribers, ...access] = client.replies;
-      world.subscribers.check(process.node.nodeId, subscribers!);
+      world.subscribers?.check(process.node.nodeId, subscribers!);
       world.access.check(process.node.nodeId, access, model);
     }
   }
@@ -259,9 +293,10 @@ export class ShardEnding {
       if (other.ok) verdict = other;
     }
     if (!verdict.ok) {
-      const at = verdict.stuckAt[0];
-      if (at !== undefined) world.trace.step = Math.min(at.returned, world.trace.step);
-      throw new Error(`the history is not strictly serializable: ${verdict.reason}`);
+      const { step, text } = firstContradiction(this.placed("committed"));
+      world.trace.step = step;
+      // If the search gave up, there may be an order that the hints did not lead to.
+      throw new Error(`the history is not linearizable: ${text}. The search says: ${verdict.reason}`);
     }
     const { state, nowMs } = this.stored;
     const differs = stateDifference(state, keysOnly(verdict.state), nowMs);
@@ -275,14 +310,22 @@ export class ShardEnding {
    * latter is right if its key expired in between.
    */
   private search(unanswered: "committed" | "evaluated"): Verdict {
-    const { history, order } = this.world;
-    const operations = history.checked.map((each) => {
-      if (each.order === undefined) return each;
+    const operations = this.placed(unanswered);
+    return checkLinearizability(
+      operations,
+      EMPTY_STATE,
+      this.world.isSharded ? operations.length + MAX_DETOURS : undefined,
+    );
+  }
+
+  private placed(unanswered: "committed" | "evaluated"): Operation[] {
+    const { history, order } = this.world.records;
+    return history.checked.map((each) => {
+      if (each.order === undefined || !this.world.isSharded) return each;
       const place = order.placeOf(each.order, each.returned);
       const isEarly = unanswered === "evaluated" && each.reply === undefined;
       return { ...each, order: isEarly ? { ...place, sequence: place.count } : place };
     });
-    return checkLinearizability(operations, EMPTY_STATE, operations.length + MAX_DETOURS);
   }
 
   /** The values of all groups together. */

@@ -8,13 +8,6 @@ import { ADDED_GROUPS } from "./shard-keys";
 
 const RETRY_MS = 150;
 
-/** New groups get their slots as they do while the nodes of a cluster are being upgraded. */
-export function useOffers({ offers, peers }: ClusterProcess): void {
-  const level = { promised: Level.moves - 1 };
-  Object.assign(offers["options"], { level });
-  Object.assign(peers.administered.shards["options"], { level });
-}
-
 export class ShardOperator {
   /** The number of requests that may still add a group. */
   private left = 0;
@@ -28,9 +21,12 @@ export class ShardOperator {
     private readonly adding: () => void,
   ) {}
 
-  get jobsHaveEnded(): boolean {
-    const leader = this.world.processes.find(({ evaluator }) => evaluator.available);
-    return leader?.cluster.jobs.list().every(({ endedMs }) => endedMs !== undefined) === true;
+  /** New groups get their slots as they do while the nodes of a cluster are being upgraded. */
+  watch({ offers, peers }: ClusterProcess): void {
+    if (this.world.swarm.has("replicas") || this.world.swarm.has("new-nodes")) return;
+    const level = { promised: Level.moves - 1 };
+    Object.assign(offers["options"], { level });
+    Object.assign(peers.administered.shards["options"], { level });
   }
 
   start(mainMs: number): void {
@@ -46,9 +42,7 @@ export class ShardOperator {
     const { agenda } = this.world;
     agenda.after(delayMs, () => {
       if (this.left === 0) return;
-      const leader = this.world.processes.find(
-        ({ evaluator, life }) => evaluator.available && !life.isStopped,
-      );
+      const { leader } = this.world;
       if (leader === undefined) return this.addLater(RETRY_MS);
       this.left--;
       this.adding();

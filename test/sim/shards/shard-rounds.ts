@@ -1,6 +1,6 @@
 // Places the leaders of a run, and counts its rounds (src/kv/rounds/README.md). In half of the runs, each group returns to a node of its own.
 // In the others, all return to one node, and in some that node changes all the time. Faults move leaders in between.
-import type { SeededRandom } from "../../../src/base/index";
+import { assert } from "../../../src/base/index";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import type { ShardWorld } from "./shard-world";
 
@@ -17,8 +17,9 @@ export class ShardRounds {
 
   constructor(private readonly world: ShardWorld) {}
 
-  start(random: SeededRandom): void {
-    const { agenda, faults, nodes } = this.world;
+  start(): void {
+    const { agenda, faults, nodes, swarm } = this.world;
+    const random = swarm.random("leaders");
     const way = random.pick(["apart", "apart", "together", "moving"]);
     let target = random.pick(nodes);
     const gather = (): void => {
@@ -61,14 +62,20 @@ export class ShardRounds {
       };
       const recovery = evaluator.leadership["recovery"]!;
       const end = recovery["end"].bind(recovery);
-      recovery["end"] = (...part) => {
+      recovery["end"] = (part, ended) => {
         figures["rounds ended by a new leader"]++;
-        end(...part);
+        const isWhole = this.world.records.order.survived({
+          ...part,
+          group: group.id,
+          epoch: part.leaderEpoch.term,
+        });
+        assert(isWhole || part.operationCount === 0, "a round takes effect only with all its parts");
+        end(part, ended);
       };
       // A new leader tells other groups of its parts before it evaluates anything.
       const leading = evaluator.leadership.leading.bind(evaluator.leadership);
       evaluator.leadership.leading = (term) => {
-        this.world.order.committed(group.id, group.status.appliedIndex);
+        this.world.records.order.committed(group.id, group.status.appliedIndex);
         leading(term);
       };
     });

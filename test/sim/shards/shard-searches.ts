@@ -1,10 +1,8 @@
 // Clients that write hashes and search them on all nodes. Each hash has one writer, who counts it up. So a result tells which write it has seen.
 import { assert } from "../../../src/base/index";
-import type { SeededRandom } from "../../../src/base/index";
 import { ReplyError } from "../../../src/resp/index";
 import type { Reply } from "../../../src/resp/index";
-import type { SimulatedCluster } from "../cluster/simulated-cluster";
-import { sendToAnyNode } from "./local-client";
+import { RoamingClients } from "./local-client";
 
 const KEYS = Array.from({ length: 16 }, (_, at) => `doc:${at}`);
 const SEARCHERS = 3;
@@ -15,70 +13,37 @@ export const SEARCH = [
   "FT.SEARCH",
   "docs",
   "@n:[0 inf]",
-  "SORTBY",
-  "n",
-  "WITHSORTKEYS",
-  "LIMIT",
-  "0",
-  "100",
-  "TIMEOUT",
-  "2000",
+  ..."SORTBY n WITHSORTKEYS LIMIT 0 100 TIMEOUT 2000".split(" "),
 ];
 
-export class ShardSearches {
+export class ShardSearches extends RoamingClients {
   readonly figures = { searches: 0, "writes of documents": 0 };
   /** The last acknowledged number of each key. */
   private readonly acknowledged = new Map<string, number>();
   /** Writes without a clear answer may take effect at any time. */
   private readonly unclear = new Set<number>();
   private lastNumber = 0;
-  private isCalm = false;
-  private waiting = 0;
-
-  constructor(
-    private readonly world: SimulatedCluster,
-    private readonly random: SeededRandom,
-  ) {}
-
-  get hasEnded(): boolean {
-    return this.waiting === 0;
-  }
 
   start(): void {
     for (const key of KEYS) this.repeat((next) => this.write(key, next), 4 * MAX_PAUSE_MS);
     for (let each = 0; each < SEARCHERS; each++) this.repeat((next) => this.search(next), MAX_PAUSE_MS);
-    this.repeat((next) => this.send(CREATE, next), 10 * MAX_PAUSE_MS);
+    this.repeat((next) => this.send([CREATE], next), 10 * MAX_PAUSE_MS);
+    this.send([CREATE], () => undefined);
   }
 
-  calm(): void {
-    this.isCalm = true;
-  }
-
-  /** At rest, a search must succeed. Then the index is dropped with its documents, which the other checks do not know. */
+  /** At rest, a search must find the stored hashes. Then the index is dropped with its documents, which the other checks do not know. */
   async audit(): Promise<void> {
-    for (const words of [CREATE, SEARCH, ["FT.DROPINDEX", "docs", "DD"]]) {
-      let reply: Reply | undefined;
-      this.send(words, (given) => {
-        reply = given;
-      });
-      await this.world.runUntil(`${words[0]} is answered`, () => this.hasEnded);
-      assert(
-        words === CREATE || !(reply instanceof ReplyError),
-        `${words[0]} succeeds at rest: ${String(reply)}`,
-      );
-      if (words === SEARCH) this.check(reply as Reply[], this.acknowledged);
-    }
-  }
-
-  private repeat(act: (next: () => void) => void, maxPauseMs: number): void {
-    this.world.agenda.after(this.random.fraction() * maxPauseMs, () => {
-      if (!this.isCalm) act(() => this.repeat(act, maxPauseMs));
-    });
+    const [indexes, ...values] = await this.ask(["FT._LIST"], ...KEYS.map((key) => ["HGET", key, "n"]));
+    if ((indexes as Reply[]).length === 0) await this.ask(CREATE);
+    const found = this.check((await this.ask(SEARCH))[0] as Reply[], this.acknowledged);
+    for (const [at, key] of KEYS.entries())
+      assert((found.get(key) ?? 0) === Number(values[at]), `a search finds ${key} as it is stored`);
+    await this.ask(["FT.DROPINDEX", "docs", "DD"]);
   }
 
   private write(key: string, next: () => void): void {
     const number = ++this.lastNumber;
-    this.send(["HSET", key, "n", String(number)], (reply) => {
+    this.send([["HSET", key, "n", String(number)]], ([reply]) => {
       if (typeof reply !== "number") this.unclear.add(number);
       else {
         this.acknowledged.set(key, number);
@@ -90,7 +55,7 @@ export class ShardSearches {
 
   private search(next: () => void): void {
     const before = new Map(this.acknowledged);
-    this.send(SEARCH, (reply) => {
+    this.send([SEARCH], ([reply]) => {
       if (Array.isArray(reply)) this.check(reply, before);
       else if (reply instanceof ReplyError)
         assert(
@@ -101,7 +66,10 @@ export class ShardSearches {
     });
   }
 
-  private check([total, ...results]: readonly Reply[], before: ReadonlyMap<string, number>): void {
+  private check(
+    [total, ...results]: readonly Reply[],
+    before: ReadonlyMap<string, number>,
+  ): Map<string, number> {
     const found = new Map<string, number>();
     for (let at = 0; at < results.length; at += 3) {
       const [key, sortKey, [, number]] = results.slice(at) as [string, string, [string, string]];
@@ -110,7 +78,7 @@ export class ShardSearches {
       found.set(key, Number(number));
     }
     assert(total === found.size, "a search counts its results");
-    for (const [key, least] of before) {
+    for (const [key, least] of this.hasLostWrites ? [] : before) {
       const number = found.get(key) ?? 0;
       assert(
         number >= least || this.unclear.has(number),
@@ -118,14 +86,6 @@ export class ShardSearches {
       );
     }
     this.figures.searches++;
-  }
-
-  /** To any node. The reply is undefined if that is down. */
-  private send(words: readonly string[], done: (reply: Reply | undefined) => void): void {
-    this.waiting++;
-    sendToAnyNode(this.world, this.random, [words], ([reply]) => {
-      this.waiting--;
-      done(reply);
-    });
+    return found;
   }
 }

@@ -12,7 +12,7 @@ import {
   tableRequest,
 } from "../../unit/adapters/dynamodb/table-cluster";
 import { EPOCH_MS } from "../cluster/nodes/node-clock";
-import type { SimulatedCluster } from "../cluster/simulated-cluster";
+import type { Stage } from "../cluster/simulated-cluster";
 import { NOT_RUN, TableClients, UNKNOWN } from "./table-clients";
 
 export const TableName = "simulated";
@@ -43,6 +43,8 @@ export class ShardTables {
   private readonly iterators: string[] = [];
   private isCalm = false;
   hasEnded = true;
+  /** A recovery may have taken acknowledged writes back. */
+  hasLostWrites = false;
   readonly figures = {
     "transactions on items": 0,
     "snapshots of items": 0,
@@ -51,12 +53,12 @@ export class ShardTables {
   };
 
   constructor(
-    private readonly world: SimulatedCluster,
+    private readonly world: Stage,
     private readonly random: SeededRandom,
     /** Fewer clients, and the second index comes early. */
     private readonly isShort: boolean,
   ) {
-    this.clients = new TableClients(world, random.fork());
+    this.clients = new TableClients(world, random.fork(), () => this.hasLostWrites);
   }
 
   /** Without this, the table is created under faults, which can take most of a run. */
@@ -84,7 +86,7 @@ export class ShardTables {
 
   /** Call this when the cluster is at rest. */
   async audit(): Promise<void> {
-    this.begin(() => this.checkAll());
+    this.begin(() => (this.hasLostWrites ? this.checkAfterLoss() : this.checkAll()));
     await this.world.runUntil("the table is audited", () => this.hasEnded);
   }
 
@@ -179,7 +181,10 @@ export class ShardTables {
     counter.most++;
     if (error !== undefined) return assert(UNKNOWN.test(error), `an addition is not refused: ${error}`);
     const value = numberIn(Attributes);
-    assert(value > counter.least && value <= counter.most, "every addition to a counter counts once");
+    assert(
+      (value > counter.least || this.hasLostWrites) && value <= counter.most,
+      "every addition to a counter counts once",
+    );
     counter.least = value;
   }
 
@@ -187,7 +192,7 @@ export class ShardTables {
     const TransactItems = this.balances.map((_, at) => ({ Get: { TableName, Key: keyOf("account", at) } }));
     const { Responses } = await this.clients.persist("TransactGetItems", { TransactItems });
     const sum = (Responses as { Item?: Item }[]).reduce((total, { Item }) => total + numberIn(Item), 0);
-    assert(sum === 0, "the accounts of the table add up to zero");
+    assert(sum === 0 || this.hasLostWrites, "the accounts of the table add up to zero");
     this.figures["snapshots of items"]++;
   }
 
@@ -201,7 +206,7 @@ export class ShardTables {
     for (const { Keys, OldImage, NewImage } of records.map(({ dynamodb }) => dynamodb)) {
       const name = Keys["pk"]!.S!;
       assert(
-        isDeepStrictEqual(OldImage, this.replayed.get(name)),
+        this.hasLostWrites || isDeepStrictEqual(OldImage, this.replayed.get(name)),
         `each record of ${name} begins with the image of the last one`,
       );
       if (NewImage === undefined) this.replayed.delete(name);
@@ -220,6 +225,22 @@ export class ShardTables {
       if (items !== undefined) return byKey;
       await this.clients.pause(PAUSE_MS);
     }
+  }
+
+  /** The table takes writes, and its stream has them. A global index may have kept half of a write, until it is created again. */
+  private async checkAfterLoss(): Promise<void> {
+    const { clients } = this;
+    const things = Array.from({ length: THINGS }, (_, at) => ({ ...keyOf("thing", at), x: N(9) }));
+    for (const Item of things) await clients.persist("PutItem", { TableName, Item });
+    for (const update of [{ Delete: { IndexName: "byX" } }, { Create: indexRequest("byX", ["x:N"]) }]) {
+      const request = { TableName, AttributeDefinitions: attributeDefinitions("x:N") };
+      await clients.persist("UpdateTable", { ...request, GlobalSecondaryIndexUpdates: [update] });
+    }
+    for (const shard of this.iterators.keys()) while ((await this.consume(shard)) > 0);
+    const sources = { table: await this.scan(), index: await this.scan("byX"), stream: this.replayed };
+    for (const [name, items] of Object.entries(sources))
+      for (const [at, thing] of things.entries())
+        assert(isDeepStrictEqual(items.get(`thing${at}`), thing), `the ${name} has a write after a recovery`);
   }
 
   private async checkAll(): Promise<void> {

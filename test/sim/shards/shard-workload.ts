@@ -163,7 +163,7 @@ export class ShardWorkload implements Workload {
   };
   /** Only within a transaction do KEYS and DBSIZE see all groups at one moment. */
   readonly queued: Generator = (random, value) =>
-    random.chance(0.02) ? random.pick([["KEYS", "*"], ["DBSIZE"]]) : this.command(random, value);
+    random.chance(0.08) ? random.pick([["KEYS", "*"], ["DBSIZE"]]) : this.command(random, value);
   readonly key = (random: SeededRandom): string => random.pick(SHARD_KEYS);
   readonly counter = counter;
 

@@ -8,8 +8,8 @@ import { assert, bytesOf } from "../../../src/base/index";
 import type { SeededRandom } from "../../../src/base/index";
 import { replyOf } from "../../unit/adapters/dynamodb/table-cluster";
 import type { Reply } from "../../unit/adapters/dynamodb/table-cluster";
-import type { ClusterProcess } from "../cluster/nodes/cluster-process";
-import type { SimulatedCluster } from "../cluster/simulated-cluster";
+import type { Running } from "../cluster/faults/fault";
+import type { Stage } from "../cluster/simulated-cluster";
 
 const CALLER: Caller = { endpoint: "simulated", authorize: () => undefined };
 const WAY_MS = 0.3;
@@ -18,15 +18,18 @@ const TIMEOUT_MS = 2000;
 const RETRY_MS = 50;
 
 /** The request has certainly not run. */
-export const NOT_RUN = /^(ServiceUnavailable|ThrottlingException|LimitExceededException)|cluster level/;
+export const NOT_RUN =
+  /^(ServiceUnavailable|ThrottlingException|LimitExceededException)|cluster level|read-only shard/;
 export const UNKNOWN = /^(OutcomeUnknownException|InternalServerError|Timeout)/;
 
 export class TableClients {
-  private readonly apis = new WeakMap<ClusterProcess, DynamoDbApi>();
+  private readonly apis = new WeakMap<Running, DynamoDbApi>();
 
   constructor(
-    private readonly world: SimulatedCluster,
+    private readonly world: Stage,
     private readonly random: SeededRandom,
+    /** Until a recovery has ended, a shard may lack the table. */
+    private readonly mayLackTable = (): boolean => false,
   ) {}
 
   call(action: string, request: object): Promise<Reply> {
@@ -38,12 +41,13 @@ export class TableClients {
         return this.later(WAY_MS, () => resolve({ error: "ServiceUnavailable: no process" }));
       this.later(TIMEOUT_MS, () => resolve({ error: "Timeout" }));
       const arrive = (): void => {
-        if (process.failure !== undefined) return;
+        if (process.assembled.storageFailure !== undefined) return;
         this.apiOf(process).call(named, JSON.parse(JSON.stringify(request)) as Json, CALLER, (reply) => {
           const json = bytesOf(
             reply instanceof DynamoError ? encodeError(reply) : encodeReply(reply),
           ).toString();
-          this.later(WAY_MS, () => resolve(replyOf(json, 400)));
+          if (!this.mayLackTable() || !json.includes("ResourceNotFound"))
+            this.later(WAY_MS, () => resolve(replyOf(json, 400)));
         });
       };
       process.life.post(WAY_MS, arrive, "clients");
@@ -68,7 +72,7 @@ export class TableClients {
     return new Promise((resolve) => this.later(ms, resolve));
   }
 
-  private apiOf(process: ClusterProcess): DynamoDbApi {
+  private apiOf(process: Running): DynamoDbApi {
     const api =
       this.apis.get(process) ??
       new DynamoDbApi(process.assembled.tables.scope, (error) => {
@@ -79,9 +83,6 @@ export class TableClients {
   }
 
   private later(delayMs: number, resolve: () => void): void {
-    const { agenda } = this.world;
-    agenda.after(delayMs, () => {
-      resolve();
-    });
+    this.world.agenda.after(delayMs, resolve);
   }
 }

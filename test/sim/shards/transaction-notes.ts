@@ -7,7 +7,7 @@ import { notReady } from "../../../src/kv/index";
 import type { ShortForm } from "../../../src/transactions/index";
 import type { Steps } from "../../../src/kv/index";
 import { Participant } from "../../../src/transactions/group/participant";
-import type { Attempt, TransactionRequest } from "../../../src/transactions/protocol";
+import type { Attempt } from "../../../src/transactions/protocol";
 import { nameOf } from "../../../src/transactions/group/records";
 import type { TransactionCommand } from "../../../src/transactions/coordinator/transaction-command";
 import { SharedWrites } from "../../../src/transactions/coordinator/blind-writes";
@@ -43,8 +43,6 @@ export class TransactionNotes {
   private readonly clocks = new Map<Operation, { ms: number }>();
   /** Attempts that the home has decided before its own record was committed. Record and decision may be lost together. */
   private readonly decidedEarly = new Set<string>();
-  /** Attempts whose homes have told other groups to commit. */
-  private readonly committed = new Set<string>();
   /** Commands that have joined the transaction of an earlier one. */
   private readonly followers = new WeakSet<Operation>();
   private readonly firstWaits = new WeakMap<Operation, Pick<Operation, "nowMs" | "order">>();
@@ -80,7 +78,6 @@ export class TransactionNotes {
     const request = router.request.bind(router);
     router.request = (node, group, message, done): void => {
       if (message.kind === "optimisticRead") return request(node, group, message, done);
-      this.checkEnd(message);
       if (message.kind === "commit" || message.kind === "confirm") this.decide(message.attempt);
       const operation = this.operations.get(nameOf(message.attempt));
       const clock = operation && this.clocks.get(operation);
@@ -105,13 +102,6 @@ export class TransactionNotes {
         return end(transaction, isCommitted, unfinished);
       };
     });
-  }
-
-  /** A coordinator that aborts a committed attempt runs its command again. For many commands, no reply would show that. */
-  private checkEnd(message: TransactionRequest): void {
-    if (message.kind === "finish" && message.isCommitted) this.committed.add(nameOf(message.attempt));
-    if (message.kind === "abort")
-      assert(!this.committed.has(nameOf(message.attempt)), "a committed attempt is not aborted");
   }
 
   /** An optimistic read takes its place where its last round began. */

@@ -105,13 +105,8 @@ export class StoppedWrites {
   private async ask<T>(call: (plan: PlannedSwitch) => Promise<Answer<T>>): Promise<T> {
     const { agenda } = this.world;
     for (;;) {
-      const leader = this.world.processes.find(({ evaluator }) => evaluator.available);
-      const answer = await new Promise<Answer<T> | undefined>((resolve) => {
-        if (leader === undefined) return resolve(undefined);
-        leader.life.whenDead(() => resolve(undefined));
-        const serve = async () => resolve(await call(leader.peers.administered.plannedSwitch));
-        leader.life.post(0, () => agenda.begin(serve), "clients");
-      });
+      const { leader } = this.world;
+      const answer = await leader?.life.call(() => call(leader.peers.administered.plannedSwitch));
       if (answer !== undefined && "value" in answer) return answer.value;
       await new Promise<void>((resolve) => agenda.after(RETRY_MS, resolve));
     }

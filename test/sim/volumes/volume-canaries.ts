@@ -1,7 +1,8 @@
 // Bugs that the simulator of lost volumes must find. Each replaces one method for the length of a run.
+import { Disputes } from "../../../src/cluster/index";
 import { NOT_STARTED } from "../../../src/cluster/nodes/node-row";
 import { Release } from "../../../src/cluster/repair/release";
-import { replacing } from "../canary";
+import { needing, replacing } from "../canary";
 import type { MethodCanary } from "../canary";
 
 /** The node stays a voter of its groups, and any directory may join with its id. */
@@ -19,4 +20,12 @@ export const VOLUME_CANARIES: readonly MethodCanary[] = [
     "release",
     forgetDirectory,
   ),
+  ...needing("old-snapshot", [
+    replacing(
+      "a node does not notice that its leader has another history",
+      Disputes.prototype,
+      "note",
+      () => false,
+    ),
+  ]),
 ];

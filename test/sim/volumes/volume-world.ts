@@ -4,9 +4,15 @@
 import { assert } from "../../../src/base/index";
 import { ReplyError } from "../../../src/resp/index";
 import type { Member } from "../recovery/bare-cluster";
-import { ScriptedWorld, randomOptions } from "../recovery/scripted-world";
+import { forgetWrites, ownCopyOf, start } from "../recovery/forgotten-writes";
+import { GUEST_FEATURES, ScriptedWorld, randomOptions } from "../recovery/scripted-world";
 import type { Swarm } from "../swarm";
 import { PodCluster } from "./pod-cluster";
+
+export const VOLUME_FEATURES = {
+  ...GUEST_FEATURES,
+  "old-snapshot": { chance: 0.3, excludes: Object.keys(GUEST_FEATURES) },
+};
 
 const COUNTERS = Array.from({ length: 6 }, (_, at) => `counter${at}`);
 const LOSSES = 2;
@@ -16,15 +22,22 @@ export class VolumeWorld extends ScriptedWorld<PodCluster> {
 
   constructor(swarm: Swarm) {
     const random = swarm.random("shape");
-    const shape = { nodes: random.pick([3, 3, 4, 5]), config: { shards: random.pick([1, 3]) } };
+    const shape = {
+      nodes: swarm.has("old-snapshot") ? 3 : random.pick([3, 3, 4, 5]),
+      config: { shards: random.pick([1, 3]) },
+    };
     super(swarm, new PodCluster({ ...randomOptions(swarm), ...shape }, random.pick([3, Infinity])));
   }
 
   protected async script(): Promise<void> {
     const { cluster, random } = this;
     await cluster.found();
-    for (const key of COUNTERS) cluster.agenda.begin(() => this.countUp(key));
-    for (let loss = 0; loss < LOSSES; loss++) {
+    if (this.swarm.has("old-snapshot")) return this.restoreOldSnapshot();
+    await this.startGuests();
+    // The audit of a feed knows only its own keys.
+    const counters = this.swarm.has("feed") ? [] : COUNTERS;
+    for (const key of counters) cluster.agenda.begin(() => this.countUp(key));
+    for (let loss = 0; loss < (this.guests.length > 0 ? 1 : LOSSES); loss++) {
       this.faults.start();
       await cluster.sleep(random.between(100, 1000));
       const [lost, other, third] = random.shuffle([...cluster.members]);
@@ -33,7 +46,30 @@ export class VolumeWorld extends ScriptedWorld<PodCluster> {
       await cluster.untilWhole();
     }
     this.isCalm = true;
-    await cluster.until("each counter has gone on", () => this.figures["counters"] === COUNTERS.length);
+    for (const guest of this.guests) guest.calm();
+    await cluster.until(
+      "each counter has gone on",
+      () => (this.figures["counters"] ?? 0) === counters.length,
+    );
+    await this.auditGuests();
+  }
+
+  /** A majority forgets writes, which Raft cannot prevent. The node that has the only true copy must keep it, and say so. */
+  private async restoreOldSnapshot(): Promise<void> {
+    const { cluster, random } = this;
+    const { holder, away, restored } = await forgetWrites(cluster, random.below(2));
+    await start(cluster, away, restored);
+    for (let count = random.pick([1, 10, 60]); count > 0; count--) await cluster.send(away, "INCR balance");
+    await start(cluster, holder);
+    this.faults.start();
+    await cluster.sleep(random.between(0, 3000));
+    await this.calm();
+    await cluster.until(
+      "the holder knows of the conflict",
+      () => holder.node?.cluster!.opponents.length === 2,
+      20_000,
+    );
+    await cluster.until("the holder has its copy", async () => (await ownCopyOf(holder)) === "100", 5000);
   }
 
   private async lose(lost: Member, other: Member, third: Member): Promise<void> {

@@ -12,15 +12,15 @@ import type { SimLink } from "../sim-link";
 import type { Proposal } from "../checks/proposals";
 import type { SimNode, SimProcess } from "../sim-node";
 import type { Trace } from "../trace";
-import { TransactionClient } from "./transaction-workload";
+import { TRANSACTION_SHARES, TransactionClient } from "./transaction-workload";
 import type { Request } from "./transaction-workload";
 import type { Swarm } from "../swarm";
-import { DATABASES, TOO_LARGE, mostlySortedSets, narrowed, randomCommand } from "./workload";
+import { withDocuments } from "./document-workload";
+import { ORDINARY_WORKLOAD, TOO_LARGE, narrowedWorkload, someDatabase } from "./workload";
+import type { Workload } from "./workload";
 
 const CLIENTS = 4;
 const MAX_OUTSTANDING = 12;
-/** Share of the bursts that deal with transactions. */
-const TRANSACTIONS = 0.25;
 /** The sweeper's deletions belong to processes of their own: this number minus the period of leadership. */
 const SWEEPER_PROCESS = -1;
 /** Errors that may answer a command even after it was evaluated. */
@@ -51,22 +51,29 @@ export class Clients {
   lastUnavailableStep = 0;
   lastLossStep = -1;
   private readonly random: SeededRandom;
-  private readonly command: typeof randomCommand;
+  private readonly workload: Workload;
+  private readonly transactionShare: number;
 
   constructor(
-    swarm: Swarm,
+    private readonly swarm: Swarm,
     private readonly trace: Trace,
     private readonly node: () => SimNode,
   ) {
     this.random = swarm.random("clients");
-    this.command = this.random.chance(0.15) ? mostlySortedSets : narrowed(randomCommand, swarm);
+    this.workload = withDocuments(narrowedWorkload(ORDINARY_WORKLOAD, swarm), swarm);
+    this.transactionShare = this.random.pick(TRANSACTION_SHARES);
   }
 
-  connect(client: SimClient, process: SimProcess, database = this.random.pick(DATABASES)): SimLink {
+  connect(client: SimClient, process: SimProcess, database = someDatabase(this.swarm, this.random)): SimLink {
     const link = process.connect(++this.lastProcess, database, this.random.chance(0.4));
     client.link = link;
-    client.transactions = new TransactionClient(link.process, this.random, this.newValue, (request) =>
-      this.send(link, request),
+    const send = (request: Request): Operation => this.send(link, request);
+    client.transactions = new TransactionClient(
+      link.process,
+      this.random,
+      this.newValue,
+      send,
+      this.workload,
     );
     if (database !== 0) this.send(link, { words: ["SELECT", String(database)], expects: "OK" });
     return link;
@@ -80,9 +87,9 @@ export class Clients {
   sendBurst({ link, transactions }: SimClient): void {
     assert(link !== undefined && transactions !== undefined, "only a connected client sends");
     if (transactions.isWaiting) return transactions.goOn();
-    if (this.random.chance(TRANSACTIONS)) return transactions.sendSome();
+    if (this.random.chance(this.transactionShare)) return transactions.sendSome();
     for (let count = this.random.pick([1, 1, 1, 2, 4, 8]); count > 0; count--) {
-      this.send(link, { words: this.command(this.random, this.newValue) });
+      this.send(link, { words: this.workload.command(this.random, this.newValue) });
     }
   }
 
@@ -121,8 +128,7 @@ export class Clients {
   }
 
   take(process: SimProcess, link: SimLink): void {
-    const bytes = link.take(this.random, (operation, reply) => this.answer(process, operation, reply));
-    this.trace.mixBytes(bytes);
+    link.take(this.random, (operation, reply) => this.answer(process, operation, reply));
   }
 
   private answer(process: SimProcess, operation: Operation, reply: string): void {

@@ -1,8 +1,11 @@
 // The commands of simulated clients on JSON documents, filters, sketches and time series.
 import type { SeededRandom } from "../../../src/base/index";
+import { limitDocuments } from "../collection-limits";
 import { BUCKET_MS } from "../reference/series";
 import { SKETCH_FAMILIES } from "../reference/sketch-model";
 import type { SketchFamily } from "../reference/sketch-model";
+import { DOCUMENT_KEYS } from "../shards/shard-keys";
+import type { Swarm } from "../swarm";
 import type { Workload } from "./workload";
 
 const NAMES = ["a", "a", "b", "c"];
@@ -83,18 +86,19 @@ function seriesCommand(random: SeededRandom, keys: readonly string[]): string[] 
   return (random.chance(0.55) ? addition : random.pick(random.chance(0.2) ? onKeys : others)).split(" ");
 }
 
-/** Most commands concern these types. `seriesShare` of them are on time series. */
-export function withDocuments(
-  workload: Workload,
-  keys: Readonly<Record<"JSON" | "TS" | SketchFamily, readonly string[]>>,
-  seriesShare: number,
-): Workload {
+/** With the feature `documents`, most commands concern these types. */
+export function withDocuments(workload: Workload, swarm: Swarm): Workload {
+  if (!swarm.has("documents")) return workload;
+  const [keys, settings] = [DOCUMENT_KEYS, swarm.random("documents")];
+  limitDocuments(settings.chance(0.75));
+  // A rule of a series takes several commands before it has an effect, so some runs have little else.
+  const seriesShare = settings.pick([0, 0.35, 1]);
   const own: Workload["command"] = (random, value) => {
     if (random.chance(seriesShare)) return seriesCommand(random, keys.TS);
     const family = random.pick(SKETCH_FAMILIES);
     const [document, sketch] = [random.pick(keys.JSON), random.pick(keys[family])];
     // A short run must create its documents early, or it changes none.
-    if (random.chance(0.2)) return ["JSON.SET", document, "$", wholeDocument(random, value)];
+    if (random.chance(0.2)) return ["JSON.SET", document, "$", wholeDocument(random, value), "NX"];
     if (random.chance(0.5)) return jsonCommand(random, document, value);
     if (random.chance(0.7)) return sketchCommand(random, family, sketch);
     return random.pick<() => string[]>([

@@ -16,6 +16,8 @@ export interface Request {
   readonly watchSet?: string;
 }
 
+/** Each run has one of these as the share of its clients' steps that deal with transactions. */
+export const TRANSACTION_SHARES = [0.02, 0.2, 0.2, 0.7];
 const MAX_QUEUED = 5;
 /** Commands that are refused when they should be queued: too few words, or an unknown name. */
 const ERRONEOUS: readonly (readonly string[])[] = [["GET"], ["HSET", "h0", "f0"], ["NOSUCH", "s0"]];

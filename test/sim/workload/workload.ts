@@ -202,11 +202,6 @@ export function randomCommand(random: SeededRandom, value: () => string): string
   return pickWeighted(random, GENERATORS)!(random, value);
 }
 
-/** In the usual mix, a read hardly ever meets a node of a tree whose change is not committed. */
-export function mostlySortedSets(random: SeededRandom, value: () => string): string[] {
-  return pickWeighted(random, random.chance(0.7) ? SORTED_SET_GENERATORS : GENERATORS)!(random, value);
-}
-
 /** The commands that the clients of a run send. */
 export interface Workload {
   readonly command: (random: SeededRandom, value: () => string) => string[];
@@ -240,23 +235,73 @@ export const ORDINARY_WORKLOAD: Workload = {
   counter: randomCounter,
 };
 
-const MAX_DRAWS = 40;
+const MAX_DRAWS = 100;
+/** Without this, flushes would crowd out the commands on a run's few keys. */
+const KEYLESS_SHARE = 0.2;
 
-/** Draws again while the run has left out the command, or the first of the `keys` that it names. */
+/** The share of its usual commands that a key has in this run. The first letter of a key names its type. */
+function keyShares(swarm: Swarm): (key: string | undefined) => number {
+  const type = swarm.has("one-type") && swarm.random("type").pick([..."sssnhhlezx"]);
+  if (type === false && !swarm.has("few-keys")) return () => 1;
+  return (name) =>
+    name === undefined ? KEYLESS_SHARE : type ? Number(name[0] === type) : swarm.shareOf("few-keys", name);
+}
+
+/** Draws again while the run has left the result out. */
+function redrawn<T>(random: SeededRandom, draw: () => T, shareOf: (drawn: T) => number): T {
+  for (let draws = 1; ; draws++) {
+    const drawn = draw();
+    if (draws === MAX_DRAWS || random.chance(shareOf(drawn))) return drawn;
+  }
+}
+
+/** A command counts by its name, and by the first of the `keys` that it names. */
 export function narrowed(command: Generator, swarm: Swarm, keys = ALL_KEYS): Generator {
-  return (random, value) => {
-    for (let draws = 1; ; draws++) {
-      const words = command(random, value);
-      const first = words.find((word) => keys.includes(word));
-      const share = swarm.shareOf("few-commands", words[0]!) * (first ? swarm.shareOf("few-keys", first) : 1);
-      if (draws === MAX_DRAWS || random.chance(share)) return words;
-    }
+  const ofKey = keyShares(swarm);
+  const shareOf = (words: readonly string[]): number => {
+    const ofName = swarm.shareOf("few-commands", words[0]!);
+    const expires = words[0]!.includes("PEXPIRE") || words.includes("PX");
+    const share = !swarm.has("short-lives") ? ofName : expires ? 1 : ofName / 3;
+    return share * ofKey(words.find((word) => keys.includes(word)));
   };
+  return (random, value) => redrawn(random, () => command(random, value), shareOf);
 }
 
 export function narrowedWorkload(workload: Workload, swarm: Swarm, keys?: readonly string[]): Workload {
   const { command, queued = command } = workload;
-  return { ...workload, command: narrowed(command, swarm, keys), queued: narrowed(queued, swarm, keys) };
+  const ofKey = keyShares(swarm);
+  return {
+    ...workload,
+    command: narrowed(command, swarm, keys),
+    queued: narrowed(queued, swarm, keys),
+    key: (random) => redrawn(random, () => workload.key(random), ofKey),
+    counter: (random) =>
+      redrawn(
+        random,
+        () => workload.counter(random),
+        (counter) => ofKey(counter.key),
+      ),
+  };
+}
+
+export function someDatabase(swarm: Swarm, random: SeededRandom): number {
+  return swarm.has("one-database") ? 0 : random.pick(DATABASES);
+}
+
+const READS: Readonly<Record<string, string>> = {
+  h: "HGETALL",
+  l: "LRANGE 0 -1",
+  e: "SMEMBERS",
+  z: "ZCARD",
+  x: "XLEN",
+};
+
+/** A read of some keys that these words name. */
+export function readOfKeys(words: readonly string[], random: SeededRandom): string[] | undefined {
+  const keys = random.shuffle(words.filter((word) => /^[snhlezx]\d+$/.test(word)));
+  if (keys.length === 0) return undefined;
+  const [name, ...rest] = (READS[keys[0]![0]!] ?? random.pick(["GET", "MGET"])).split(" ");
+  return name === "MGET" ? [name, ...keys] : [name!, keys[0]!, ...rest];
 }
 
 /** The notation for the error that says that a command's effects are too large. */

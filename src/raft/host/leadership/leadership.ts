@@ -6,7 +6,7 @@
 //                      entries did not commit in time ───┴─ handing over
 //
 // The listener hears `leading` when the leadership is announced, and only then evaluates commands.
-import { assert } from "../../../base/index";
+import { assert, reached } from "../../../base/index";
 import { Message, MessageType, NO_NODE, StateType } from "../../core/index";
 import type { ConfState, LogIndex, NodeId, RawNode, Term } from "../../core/index";
 import type { ApplyWork } from "../log/apply-work";
@@ -91,6 +91,7 @@ export class Leadership {
   follow(state: StateType): void {
     const { node } = this.scope;
     if (state === StateType.leader) {
+      reached("a node is elected");
       this.term = node.term;
       this.firstIndex = node.lastIndex;
       this.lease.begin(this.replicaId, this.configuration);
@@ -125,6 +126,7 @@ export class Leadership {
 
   /** A membership change is in force. */
   reconfigured(state: ConfState): void {
+    reached("the members of a group change");
     this.lease.renew(state);
     // The core does not answer reads whose heartbeat round is no longer needed.
     if (this.isAnnounced && isAlone(state, this.replicaId)) this.confirmation.end(true);
@@ -184,6 +186,7 @@ export class Leadership {
     const { node, commits } = this.scope;
     if (handover?.stage !== "draining" || this.takesProposals || commits.index < node.lastIndex) return;
     handover.stage = "asked";
+    reached("a leader asks its successor to campaign");
     this.lease.surrender();
     node.transferLeader(handover.to);
   }

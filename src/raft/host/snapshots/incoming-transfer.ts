@@ -144,6 +144,7 @@ export class IncomingTransfer {
         this.isWriting = false;
         if (this.isOver) return;
         if (failure !== undefined) return this.scope.failed(this, failure.message);
+        reached("a chunk of a snapshot is written");
         this.scope.wrote(length);
         this.lengths[place.file]! += length;
         this.written = this.layout.firstMissing(this.lengths);

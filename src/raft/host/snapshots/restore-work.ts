@@ -2,6 +2,7 @@
 //
 // Until storage has done that, nothing may be written for the group. So the core's next messages to the log thread wait
 // here, in order.
+import { reached } from "../../../base/index";
 import type { HardStateRecord } from "../../../storage/index";
 import type { Message, Snapshot } from "../../core/index";
 import type { StoredConfiguration } from "../configuration-record";
@@ -45,6 +46,7 @@ export class RestoreWork {
 
   private begin(message: Message, snapshot: Snapshot, writer: LogBatches): void {
     this.held.push(message);
+    reached("a snapshot begins to replace a group");
     // Storage waits only for writes that were submitted.
     writer.submit();
     this.scope.restore(snapshot, this.scope.logWork.stateAt(message, snapshot.index), (configuration) => {

@@ -10,7 +10,7 @@ import { assert } from "../../../../src/base/index";
 import { MessageType } from "../../../../src/raft/core/index";
 import type { Message } from "../../../../src/raft/core/index";
 import type { PeerBatch } from "../../../../src/raft/host/index";
-import type { Replica } from "./replica";
+import type { Replica } from "../nodes/replica";
 
 /** The host's default election timeout, measured by the fastest clock. */
 const PROMISED_MS = 480;
@@ -26,10 +26,14 @@ export class ClaimChecks {
   /** By replica id. */
   private readonly claims = new Map<number, Claims>();
 
+  /** The group's term on each list of pulses, and in each pulse by its time and its receiver. */
+  private readonly listed = new Map<number, number | undefined>();
+  private readonly pulsed = new Map<number, number | undefined>();
+
   constructor(private readonly group: number) {}
 
   /** Must be called when a process is made, before it does anything. */
-  watch({ host, group: { replicaId } }: Replica): void {
+  watch({ process: { host }, group: { replicaId } }: Replica): void {
     const incoming = host["incoming"];
     const restore = incoming.restore.bind(incoming);
     incoming.restore = (group, snapshot, hardState, done): void => {
@@ -49,12 +53,23 @@ export class ClaimChecks {
     this.claims.delete(nodeId);
   }
 
-  check(process: Replica, { messages }: PeerBatch, nowMs: number): void {
-    for (const { group, message } of messages) {
-      if (group !== this.group || message.from !== process.group.replicaId) continue;
-      this.checkClaim(process, message);
-      this.checkPromise(process, message, nowMs - process.startedMs);
+  check(replica: Replica, batch: PeerBatch, nowMs: number): void {
+    this.checkPulse(replica, batch);
+    for (const { group, message } of batch.messages) {
+      if (group !== this.group || message.from !== replica.group.replicaId) continue;
+      this.checkClaim(replica, message);
+      this.checkPromise(replica, message, nowMs - replica.process.startedMs);
     }
+  }
+
+  /** The answer to a pulse extends a lease. So its sender must still be in the leader's term. */
+  private checkPulse({ core }: Replica, { from, to, sentMs, pulse, pulseAnswer }: PeerBatch): void {
+    if (pulse?.groups)
+      this.listed.set(pulse.list, pulse.groups.find(({ group }) => group === this.group)?.term);
+    if (pulse) this.pulsed.set(sentMs + to * 1e7, this.listed.get(pulse.list));
+    if (pulseAnswer?.hasList !== true || pulseAnswer.exceptions.includes(this.group)) return;
+    const term = this.pulsed.get(pulseAnswer.pulseMs + from * 1e7) ?? core.term;
+    assert(term === core.term, "a node confirms only the pulses of its own term");
   }
 
   private claimsOf(nodeId: number): Claims {
@@ -79,14 +94,14 @@ export class ClaimChecks {
     );
   }
 
-  private checkClaim(process: Replica, { type, term, to, reject, index }: Message): void {
-    const { nodeId, disk } = process.node;
+  private checkClaim(replica: Replica, { type, term, to, reject, index }: Message): void {
+    const { nodeId, disk } = replica.node;
     const log = disk.syncedLogs.get(this.group);
     const isVote = type === MessageType.voteResp && !reject;
     const isAcknowledgement =
-      type === MessageType.appResp && !reject && index > 0 && process.core.term === term;
+      type === MessageType.appResp && !reject && index > 0 && replica.core.term === term;
     if (!isVote && !isAcknowledgement) return;
-    const claims = this.claimsOf(process.group.replicaId);
+    const claims = this.claimsOf(replica.group.replicaId);
     const lastIndex = log?.lastIndex ?? 0;
     if (isVote) {
       const state = log?.hardState;

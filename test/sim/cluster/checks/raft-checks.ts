@@ -15,7 +15,7 @@ import type { StoredEntry } from "../../../../src/storage/types";
 import { AppliedRows } from "../../storage/applied-rows";
 import { CommittedLog } from "../../checks/committed-log";
 import { ClaimChecks } from "./claim-checks";
-import type { Replica } from "./replica";
+import type { Replica } from "../nodes/replica";
 
 interface KnownEntry {
   readonly previousTerm: number;
@@ -105,7 +105,7 @@ export class RaftChecks {
   ran(process: Replica, all: (group: number) => readonly Replica[]): void {
     const watched = this.watched.get(process)!;
     const { core } = process;
-    if (process.isRaftLeader) {
+    if (core.isLeader) {
       // A lease can only meet a later leader when that one is elected, or when the holder runs.
       if (watched.leaderTerm !== core.term || core.term < this.latestTerm) this.checkLeases(all(this.group));
       if (watched.leaderTerm !== core.term) {
@@ -141,7 +141,7 @@ export class RaftChecks {
 
   /** While a node holds a lease, no other node may lead in a later term. */
   private checkLeases(replicas: readonly Replica[]): void {
-    const leaders = replicas.filter(({ isRaftLeader }) => isRaftLeader);
+    const leaders = replicas.filter(({ core }) => core.isLeader);
     for (const holder of leaders) {
       for (const other of leaders) {
         assert(

@@ -5,19 +5,20 @@
 // A reference storage applies each entry as soon as it is known to be committed, and keeps the state after every one.
 // These images share the rows that they have in common.
 import { SeededRandom, assert } from "../../../../src/base/index";
+import { LOG_ENDS } from "../../../../src/cluster/nodes/log-ends";
 import { LogBatch, u32String } from "../../../../src/storage/index";
 import type { StoredEntry } from "../../../../src/storage/types";
 import { MemoryDisk } from "../../storage/memory-disk";
 import { MemoryStorage } from "../../storage/memory-storage";
 import type { RowImage } from "../../storage/ordered-map";
 import { rowsDifference } from "../../checks/final-checks";
-import type { Replica } from "./replica";
+import type { Replica } from "../nodes/replica";
 
 export class StateChecks {
   private readonly reference: MemoryStorage;
   /** By index. Within a batch in fragments, this is the state before the batch. */
   private readonly images: RowImage[];
-  private checked = 0;
+  private logEnds: ReturnType<typeof LOG_ENDS.read>;
   private readonly lastCompared = new WeakMap<Replica, RowImage>();
 
   constructor(private readonly group: number) {
@@ -36,11 +37,6 @@ export class StateChecks {
     this.images = [this.reference["rows"].image];
   }
 
-  /** The number of comparisons made so far. */
-  get comparisons(): number {
-    return this.checked;
-  }
-
   /** An entry is known to be committed for the first time. */
   record({ index, term, type, payload }: StoredEntry): void {
     assert(index === this.images.length, "the committed log has no gaps");
@@ -51,6 +47,13 @@ export class StateChecks {
     this.reference.submitApply(this.group, index);
     this.reference.runAll();
     this.images.push(this.reference["rows"].image);
+    const previous = this.logEnds;
+    this.logEnds = LOG_ENDS.read(this.reference, this.group);
+    // The leader compares with its applied row, which may be older than the previous one. So only a return to 0 is certainly wrong.
+    for (const { node, incarnation } of this.logEnds?.filter((end) => end.index === 0) ?? []) {
+      const before = previous?.find((end) => end.node === node && end.incarnation === incarnation);
+      assert((before?.index ?? 0) === 0, "a group remembers how far its members have acknowledged the log");
+    }
   }
 
   compare(process: Replica): void {
@@ -60,7 +63,6 @@ export class StateChecks {
     this.lastCompared.set(process, image);
     const expected = this.images[appliedIndex];
     assert(expected !== undefined, "only committed entries are applied");
-    this.checked++;
     if (this.areEqual(image, expected)) return;
     const difference = rowsDifference(this.rowsOf(image), this.rowsOf(expected));
     assert(

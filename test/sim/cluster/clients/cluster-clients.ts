@@ -5,9 +5,10 @@
 // up the connection, and the outcomes of its commands are unknown.
 import type { SeededRandom } from "../../../../src/base/index";
 import type { Operation } from "../../checks/history";
-import { TransactionClient } from "../../workload/transaction-workload";
+import type { Swarm } from "../../swarm";
+import { TRANSACTION_SHARES, TransactionClient } from "../../workload/transaction-workload";
 import type { Request } from "../../workload/transaction-workload";
-import { DATABASES, ORDINARY_WORKLOAD } from "../../workload/workload";
+import { readOfKeys, someDatabase } from "../../workload/workload";
 import type { Workload } from "../../workload/workload";
 import type { Agenda } from "../agenda";
 import type { ClusterHistory } from "./cluster-history";
@@ -15,7 +16,7 @@ import { ClusterLink } from "./cluster-link";
 import type { ClusterNode } from "../nodes/cluster-node";
 
 const MAX_OUTSTANDING = 12;
-const TRANSACTIONS = 0.2;
+const ECHOES = 0.3;
 const PIPELINES = 0.1;
 const READS_THEN_WRITES = 0.12;
 /** A client in a hurry waits for only this share of its usual time. */
@@ -62,6 +63,7 @@ export interface PipelinedCommands {
 
 export interface ClientsSurroundings {
   readonly agenda: Agenda;
+  readonly swarm: Swarm;
   readonly random: SeededRandom;
   readonly history: ClusterHistory;
   readonly nodes: readonly ClusterNode[];
@@ -70,14 +72,9 @@ export interface ClientsSurroundings {
   readonly latencyMs: number;
   /** How long a client waits for a reply. */
   readonly patienceMs: number;
-  readonly workload?: Workload;
-  /** Clients wait for the reply before they send the next command or transaction. */
-  readonly oneByOne?: boolean;
-  /** Sometimes they send a pipeline of such commands instead. */
-  readonly pipelined?: PipelinedCommands;
-  /** Any keys may meet in one group. So no read is sure to keep the order of its neighbours in a pipeline. */
-  readonly movesKeys?: boolean | undefined;
-  readonly mixBytes: (bytes: Buffer) => void;
+  readonly workload: Workload;
+  /** With several shards, clients wait for each reply, or send a pipeline of such commands. */
+  readonly pipelined: PipelinedCommands | undefined;
   readonly note: (text: string) => void;
 }
 
@@ -92,9 +89,11 @@ export class ClusterClients {
   private isCalm = false;
   /** Clients send more than usual until this time. */
   private hurriedUntilMs = 0;
+  private readonly transactionShare: number;
 
   constructor(private readonly surroundings: ClientsSurroundings) {
     this.all = Array.from({ length: surroundings.clients }, newClient);
+    this.transactionShare = surroundings.random.pick(TRANSACTION_SHARES);
   }
 
   start(): void {
@@ -146,7 +145,8 @@ export class ClusterClients {
   }
 
   private send(client: Client, link: ClusterLink): void {
-    const { random, workload = ORDINARY_WORKLOAD, oneByOne = false, pipelined } = this.surroundings;
+    const { random, workload, pipelined, swarm } = this.surroundings;
+    const oneByOne = pipelined !== undefined;
     const { transactions } = client;
     if (transactions === undefined || link.isClosed || link.ended || client.isTrickling) return;
     // A client that watches keys takes its time, so that much can happen meanwhile.
@@ -162,7 +162,7 @@ export class ClusterClients {
       this.sendOn(link, { words });
       return;
     }
-    if (random.chance(TRANSACTIONS)) return transactions.sendSome();
+    if (random.chance(this.transactionShare)) return transactions.sendSome();
     if (pipelined !== undefined && random.chance(PIPELINES)) {
       const length = random.between(2, 8);
       const commands = Array.from({ length }, () => pipelined.onOneKey(random, this.newValue));
@@ -170,7 +170,8 @@ export class ClusterClients {
       for (const each of commands) if (!pipelined.isRead(each)) this.sendOn(link, { words: each });
       return;
     }
-    if (pipelined !== undefined && this.surroundings.movesKeys !== true && random.chance(PIPELINES))
+    // With moves, any keys may meet in one group. So no read is sure to keep the order of its neighbours.
+    if (pipelined !== undefined && !swarm.has("moves") && random.chance(PIPELINES))
       return this.sendInOrder(link, transactions, pipelined);
     const { readThenWrite } = workload;
     if (!oneByOne && readThenWrite !== undefined && random.chance(READS_THEN_WRITES)) {
@@ -185,16 +186,16 @@ export class ClusterClients {
   readonly newValue = (): string => `v${++this.lastValue}`;
 
   private connect(client: Client): void {
-    const { random, nodes } = this.surroundings;
+    const { random, nodes, swarm } = this.surroundings;
     const wanted = client.next ?? random.pick(nodes).nodeId;
     client.next = undefined;
     const node = nodes.find(({ nodeId }) => nodeId === wanted);
-    if (node !== undefined && takesClients(node)) this.open(client, node, random.pick(DATABASES));
+    if (node !== undefined && takesClients(node)) this.open(client, node, someDatabase(swarm, random));
   }
 
   /** Connects to a running node. */
   private open(client: Client, node: ClusterNode, database: number): ClusterLink {
-    const { agenda, random, history, latencyMs, mixBytes, workload } = this.surroundings;
+    const { agenda, random, history, latencyMs, workload } = this.surroundings;
     const server = node.process!;
     const link: ClusterLink = new ClusterLink(
       ++this.lastProcess,
@@ -205,11 +206,11 @@ export class ClusterClients {
       random,
       latencyMs,
       {
-        delivered: mixBytes,
         answered: (operation, reply) => {
           if (client.link === link) client.heardMs = agenda.nowMs;
           history.answered(link, operation, reply);
           if (reply.startsWith("-TRYAGAIN")) this.refused(client, link, operation);
+          else if (operation.order?.wrote === true) this.echo(operation);
         },
         ended: () => this.leave(client, link),
       },
@@ -221,6 +222,14 @@ export class ClusterClients {
     client.transactions = new TransactionClient(link.process, random, this.newValue, send, workload);
     if (database !== 0) this.sendOn(link, { words: ["SELECT", String(database)], expects: "OK" });
     return link;
+  }
+
+  /** Right after the reply to a write, a stale read is most likely. */
+  private echo({ words, transaction, database }: Operation): void {
+    const { swarm, random, nodes } = this.surroundings;
+    if (this.isCalm || !swarm.has("echoes") || !random.chance(ECHOES)) return;
+    const read = readOfKeys(transaction?.queued.flat() ?? words, random);
+    if (read !== undefined) this.visit(random.pick(nodes), database, [read]);
   }
 
   /** The node does not lead. The client asks another node, usually the leader if this node knows it. */

@@ -11,8 +11,6 @@ import type { ClusterProcess } from "../nodes/cluster-process";
 const RETRY_MS = 30;
 
 export interface LinkEnds {
-  /** A chunk of bytes has reached the server or the client. */
-  delivered(bytes: Buffer): void;
   answered(operation: Operation, reply: string): void;
   /** The client sees that the server has closed the connection, or is gone. */
   ended(): void;
@@ -71,7 +69,7 @@ export class ClusterLink extends SimLink {
     if (this.isClosed || this.ended || !this.hasInput) return;
     // Bytes that were on their way when the server paused the connection may still arrive.
     if (this.paused && this.random.chance(0.9)) return this.moveInput(RETRY_MS / 3);
-    this.ends.delivered(this.deliverChunk(this.random));
+    this.deliverChunk(this.random);
     if (this.hasInput) this.moveInput(this.delayMs);
   }
 
@@ -129,7 +127,7 @@ export class ClusterLink extends SimLink {
     if (this.hasOutput) {
       // Some of the output that was on its way from a dead server is lost.
       if (!this.isClosed || this.random.chance(0.7)) {
-        this.takeReplies();
+        this.take(this.random, (operation, reply) => this.ends.answered(operation, reply));
         return this.moveOutput(this.delayMs);
       }
     } else if (!this.ended && !this.isClosed) {
@@ -138,9 +136,5 @@ export class ClusterLink extends SimLink {
     if (this.isEndSeen) return;
     this.isEndSeen = true;
     this.ends.ended();
-  }
-
-  private takeReplies(): void {
-    this.ends.delivered(this.take(this.random, (operation, reply) => this.ends.answered(operation, reply)));
   }
 }

@@ -2,34 +2,27 @@
 // nodes fail and leaders change. At the end, nobody may be left waiting beside a key that has data.
 import { assert } from "../../../../src/base/index";
 import type { SeededRandom } from "../../../../src/base/index";
-import type { Agenda } from "../agenda";
+import type { SimulatedCluster } from "../simulated-cluster";
 import { AWAITED_KEYS } from "./awaited-keys";
 import type { AwaitedKey } from "./awaited-keys";
-import type { ClusterClients } from "./cluster-clients";
 import type { ClusterLink } from "./cluster-link";
-import type { ClusterNode } from "../nodes/cluster-node";
 
 const LOOK_MS = 200;
 const PUSH_MS = 2500;
 const DATABASE = 0;
 
-export interface PatientSurroundings {
-  readonly agenda: Agenda;
-  readonly random: SeededRandom;
-  readonly nodes: readonly ClusterNode[];
-  readonly clients: () => ClusterClients;
-}
-
 export class PatientClients {
-  /** The number of waits that ended with data. */
-  served = 0;
+  readonly figures = { "waits that got data": 0 };
   private readonly links = new Map<AwaitedKey, ClusterLink>();
   /** The last reply with data for each client. */
   private readonly seen = new Map<AwaitedKey, string>();
   private readonly pushes: ClusterLink[] = [];
   private isCalm = false;
 
-  constructor(private readonly surroundings: PatientSurroundings) {}
+  constructor(
+    private readonly world: SimulatedCluster,
+    private readonly random: SeededRandom,
+  ) {}
 
   start(): void {
     for (const key of AWAITED_KEYS) {
@@ -44,12 +37,12 @@ export class PatientClients {
   }
 
   /** Whether all pushes are answered. The waits may go on. */
-  get isQuiet(): boolean {
+  get hasEnded(): boolean {
     return this.pushes.every((link) => link.outstanding === 0 || link.isAbandoned);
   }
 
   /** The keys for which somebody waits. */
-  get awaited(): AwaitedKey[] {
+  private get awaited(): AwaitedKey[] {
     return [...this.links].flatMap(([key, link]) => (isWaiting(link) ? [key] : []));
   }
 
@@ -60,7 +53,7 @@ export class PatientClients {
       const reply = link.operations.at(-1)?.reply;
       // Any other reply means that the key or its consumer group is gone.
       if (reply?.startsWith("[") === true) {
-        this.served++;
+        this.figures["waits that got data"]++;
         this.seen.set(key, reply);
       }
       link.abandon();
@@ -69,34 +62,41 @@ export class PatientClients {
       const asked = this.ask(key.wait(this.seen.get(key)));
       if (asked !== undefined) this.links.set(key, asked);
     }
-    this.surroundings.agenda.after(LOOK_MS, () => this.wait(key));
+    this.world.agenda.after(LOOK_MS, () => this.wait(key));
   }
 
   private pushLater(key: AwaitedKey): void {
-    const { agenda, random } = this.surroundings;
-    agenda.after(PUSH_MS * (0.2 + 1.6 * random.fraction()), () => {
+    this.world.agenda.after(PUSH_MS * (0.2 + 1.6 * this.random.fraction()), () => {
       if (this.isCalm) return;
       this.push(key);
       this.pushLater(key);
     });
   }
 
-  push(key: AwaitedKey): void {
-    const link = this.ask([key.push(this.surroundings.clients().newValue())]);
+  private push(key: AwaitedKey): void {
+    const link = this.ask([key.push(this.world.clients.newValue())]);
     if (link !== undefined) this.pushes.push(link);
   }
 
-  /** A command that shows whether the key has data for its client. */
-  lookAt(key: AwaitedKey): readonly string[] {
-    return key.look(this.seen.get(key));
+  /** Clients may still wait for keys that have no data. Each gets some now. */
+  async audit(): Promise<void> {
+    const { world } = this;
+    for (const key of this.awaited) {
+      const link = this.ask([key.look(this.seen.get(key))])!;
+      await world.runUntil("a look at an awaited key is answered", () => link.outstanding === 0);
+      const { reply } = link.operations[0]!;
+      assert(reply === key.nothing, `a client waits for ${key.key}, which has data: ${reply}`);
+      this.push(key);
+    }
+    await world.runUntil("waiting clients get their data", () => this.awaited.length === 0 && this.hasEnded);
   }
 
   /** Sends commands to some node. Returns undefined if that is not running. */
   private ask(commands: readonly (readonly string[])[]): ClusterLink | undefined {
-    const { random, nodes, clients } = this.surroundings;
-    const { process, isCutFromClients } = random.pick(nodes);
+    const { nodes, clients } = this.world;
+    const { process, isCutFromClients } = this.random.pick(nodes);
     if (process === undefined || process.failure !== undefined || isCutFromClients) return undefined;
-    return clients().ask(process.node, DATABASE, commands);
+    return clients.ask(process.node, DATABASE, commands);
   }
 }
 

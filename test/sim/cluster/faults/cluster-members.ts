@@ -4,9 +4,7 @@ import { assert } from "../../../../src/base/index";
 import type { SeededRandom } from "../../../../src/base/index";
 import { ConfChangeTransition, ConfChangeType } from "../../../../src/raft/core/index";
 import type { ConfChange, ConfState } from "../../../../src/raft/core/index";
-import type { Agenda } from "../agenda";
-import type { ClusterNode } from "../nodes/cluster-node";
-import type { ClusterProcess } from "../nodes/cluster-process";
+import type { SimulatedCluster } from "../simulated-cluster";
 
 /** The role that a node should have in the group. */
 type Part = "voter" | "learner" | "none";
@@ -16,23 +14,17 @@ const AGAIN_MS = 250;
 /** With fewer voters, most faults would stop the group. */
 const MIN_VOTERS = 2;
 
-export interface MembersSurroundings {
-  readonly agenda: Agenda;
-  readonly random: SeededRandom;
-  readonly nodes: readonly ClusterNode[];
-  readonly note: (text: string) => void;
-}
-
 export class ClusterMembers {
-  /** The number of changes that were proposed. */
-  count = 0;
+  readonly figures = { "changes of members": 0 };
   private isCalm = false;
 
-  constructor(private readonly surroundings: MembersSurroundings) {}
+  constructor(
+    private readonly world: SimulatedCluster,
+    private readonly random: SeededRandom,
+  ) {}
 
   start(): void {
-    const { agenda, random } = this.surroundings;
-    agenda.after(INTERVAL_MS * (0.4 + random.fraction() * 1.2), () => {
+    this.world.agenda.after(INTERVAL_MS * (0.4 + this.random.fraction() * 1.2), () => {
       if (this.isCalm) return;
       this.change(this.randomParts());
       this.start();
@@ -42,18 +34,14 @@ export class ClusterMembers {
   /** All nodes become voters again. */
   calm(): void {
     this.isCalm = true;
-    this.restore();
-  }
-
-  private restore(): void {
     // An earlier proposal may still take effect, so this keeps looking.
-    if (!this.isWhole) this.change(new Map(this.surroundings.nodes.map(({ nodeId }) => [nodeId, "voter"])));
-    this.surroundings.agenda.after(AGAIN_MS, () => this.restore());
+    if (!this.hasEnded) this.change(new Map(this.world.nodes.map(({ nodeId }) => [nodeId, "voter"])));
+    this.world.agenda.after(AGAIN_MS, () => this.calm());
   }
 
   /** Whether all nodes are running and know that all of them are voters. */
-  get isWhole(): boolean {
-    const { nodes } = this.surroundings;
+  get hasEnded(): boolean {
+    const { nodes } = this.world;
     return nodes.every(({ process }) => {
       if (process === undefined) return false;
       const { voters, votersOutgoing } = process.group.configuration;
@@ -62,9 +50,9 @@ export class ClusterMembers {
   }
 
   private randomParts(): Map<number, Part> {
-    const { random, nodes } = this.surroundings;
+    const { random, world } = this;
     const parts = new Map<number, Part>();
-    const order = random.shuffle(nodes.map(({ nodeId }) => nodeId));
+    const order = random.shuffle(world.nodes.map(({ nodeId }) => nodeId));
     const voters = random.between(MIN_VOTERS, order.length);
     order.forEach((nodeId, at) =>
       parts.set(nodeId, at < voters ? "voter" : random.pick(["learner", "none"])),
@@ -72,17 +60,10 @@ export class ClusterMembers {
     return parts;
   }
 
-  private get leader(): ClusterProcess | undefined {
-    for (const { process } of this.surroundings.nodes) {
-      if (process?.group.status.leading === true && !process.life.isStopped) return process;
-    }
-    return undefined;
-  }
-
   private change(parts: ReadonlyMap<number, Part>): void {
-    const { leader } = this;
+    const { leader } = this.world;
     if (leader === undefined) return;
-    const { random, note } = this.surroundings;
+    const { random, world } = this;
     const { configuration } = leader.group;
     // A joint configuration that was not left must be left first.
     const change =
@@ -91,8 +72,10 @@ export class ClusterMembers {
     leader.life.post(0, () => {
       const outcome = leader.group.proposeConfChange(change);
       const text = change.changes.map(({ type, nodeId }) => `${CHANGE_NAMES[type]} n${nodeId}`).join(", ");
-      note(`n${leader.node.nodeId}: ${text === "" ? "leave the joint configuration" : text}: ${outcome}`);
-      if (outcome === "proposed") this.count++;
+      world.note(
+        `n${leader.node.nodeId}: ${text === "" ? "leave the joint configuration" : text}: ${outcome}`,
+      );
+      if (outcome === "proposed") this.figures["changes of members"]++;
     });
   }
 

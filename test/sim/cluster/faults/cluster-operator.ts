@@ -10,77 +10,62 @@ import { assert } from "../../../../src/base/index";
 import type { BasaltError, SeededRandom } from "../../../../src/base/index";
 import { LOG_ENDS } from "../../../../src/cluster/nodes/log-ends";
 import type { LogEnd } from "../../../../src/cluster/nodes/log-ends";
-import type { ConfState } from "../../../../src/raft/core/index";
-import type { RaftGroup } from "../../../../src/raft/host/index";
+import { presentGroups } from "../../../../src/routing/index";
 import { MetaField, metaKey, u32String } from "../../../../src/storage/index";
 import { MemoryDisk } from "../../storage/memory-disk";
-import type { Agenda } from "../agenda";
 import type { ClusterNode } from "../nodes/cluster-node";
 import { GROUP } from "../nodes/cluster-process";
-import type { ClusterProcess } from "../nodes/cluster-process";
 import { addressOfNode } from "../nodes/node-links";
+import type { SimulatedCluster } from "../simulated-cluster";
 
 const INTERVAL_MS = 3000;
 const AGAIN_MS = 300;
-const REMOVE_AGAIN_MS = 1500;
 const LONG_ABSENCE_MS = [2000, 5000] as const;
 const MIN_VOTERS = 3;
 const COPY = "copy";
-const NOBODY: Pick<ConfState, "voters" | "votersOutgoing"> = { voters: [], votersOutgoing: [] };
 /** A node that cannot reach the cluster gives up for now. Every other refusal is final. */
 const PASSING = ["NODE_UNREACHABLE", "NO_LEADER"];
 
-export interface OperatorSurroundings {
-  readonly agenda: Agenda;
-  readonly random: SeededRandom;
-  readonly nodes: readonly ClusterNode[];
-  readonly note: (text: string) => void;
-  readonly startLater: (node: ClusterNode, delayMs: number) => void;
-  /** The last entry of each group that is known to be committed. */
-  readonly committedIndexes: () => ReadonlyMap<number, number>;
-  /** The node has left the cluster. It comes back as a new member. */
-  readonly removed: (node: ClusterNode) => void;
-}
-
 export class ClusterOperator {
-  readonly counts = { joined: 0, replaced: 0 };
+  readonly figures = { "new nodes": 0, "lost disks": 0 };
   private isCalm = false;
   /** The node whose disk was lost, until it has a vote again. */
   private lost: ClusterNode | undefined;
   /** Whether that node is being removed. It may not start meanwhile, because it could join again by itself. */
   private isRemoving = false;
-  /** Nodes that have never started. */
-  private readonly newcomers: ClusterNode[];
+  /** A node that has never started. */
+  newcomer: ClusterNode | undefined;
   /** The node that joins, until it has a vote. */
   private joining: ClusterNode | undefined;
   /** All nodes must have synced the log of each group up to here before the next disk may be lost. */
-  private safeIndexes: ReadonlyMap<number, number> = new Map();
+  private readonly safeIndexes = new Map<number, number>();
 
   constructor(
-    private readonly surroundings: OperatorSurroundings,
-    newcomers: readonly ClusterNode[],
-  ) {
-    this.newcomers = [...newcomers];
-  }
+    private readonly world: SimulatedCluster,
+    private readonly random: SeededRandom,
+  ) {}
 
-  start(): void {
-    const { agenda, random } = this.surroundings;
-    agenda.after(INTERVAL_MS * (0.3 + random.fraction() * 1.4), () => {
-      if (this.isCalm) return;
-      this.act();
-      this.start();
+  start(mainMs: number): void {
+    const { world, random } = this;
+    world.agenda.after(Math.min(INTERVAL_MS, mainMs / 3) * (0.3 + random.fraction() * 1.4), () => {
+      if (this.joining === undefined && this.lost === undefined) {
+        if (this.newcomer !== undefined && (this.isCalm || random.chance(0.4)))
+          this.addNewcomer(this.newcomer);
+        else if (!this.isCalm) this.loseDisk();
+      }
+      // Like a file system's snapshot: the copy has the incarnation of the original.
+      for (const { disk } of world.nodes) if (random.chance(0.4)) disk.addCheckpoint(COPY, 1, disk.data);
+      this.start(mainMs);
     });
   }
 
   /** No more disks are lost. All nodes join. */
   calm(): void {
     this.isCalm = true;
-    this.addNewcomers();
   }
 
-  /** Whether the node has never started. */
-  isAway(node: ClusterNode): boolean {
-    return this.newcomers.includes(node);
+  get hasEnded(): boolean {
+    return (this.newcomer ?? this.joining ?? this.lost) === undefined;
   }
 
   /** Another node has accepted a connection of this one. */
@@ -89,130 +74,108 @@ export class ClusterOperator {
   }
 
   mayStart(node: ClusterNode): boolean {
-    return !this.isRemoving || node !== this.lost;
+    return node !== this.newcomer && (!this.isRemoving || node !== this.lost);
   }
 
-  private addNewcomers(): void {
-    if (this.joining === undefined && this.lost === undefined) this.addNewcomer();
-    if (this.newcomers.length > 0) this.surroundings.agenda.after(AGAIN_MS, () => this.addNewcomers());
-  }
-
-  private act(): void {
-    const { random, nodes } = this.surroundings;
-    if (this.joining === undefined && this.lost === undefined) {
-      if (random.chance(0.4)) this.addNewcomer();
-      else this.loseDisk();
-    }
-    // Like a file system's snapshot: the copy has the incarnation of the original.
-    for (const { disk } of nodes) if (random.chance(0.4)) disk.addCheckpoint(COPY, 1, disk.data);
-  }
-
-  /** Whether the node's process may end because of this error. */
-  expects(node: ClusterNode, { code }: BasaltError): boolean {
-    return PASSING.includes(code) || node === this.lost;
-  }
-
-  /** A node could not become a member. The operator starts it again if that may help. */
-  expelled(node: ClusterNode, { code }: BasaltError): void {
-    if (PASSING.includes(code)) this.surroundings.startLater(node, AGAIN_MS);
+  /** A node could not become a member, so its process ends. The operator starts it again if that may help. */
+  expelled(node: ClusterNode, error: BasaltError): void {
+    const { world } = this;
+    if (!PASSING.includes(error.code) && node !== this.lost) throw error;
+    world.agenda.after(0, () => {
+      if (!node.isUp) return;
+      world.note(`n${node.nodeId}: exits: ${error.message}`);
+      node.crash("kill");
+      if (PASSING.includes(error.code)) world.startLater(node, AGAIN_MS);
+    });
   }
 
   // ── Newcomers ─────────────────────────────────────────────────────────────────────────────────────────────────────
 
-  private addNewcomer(): void {
-    const node = this.newcomers.shift();
-    if (node === undefined) return;
-    this.counts.joined++;
+  private addNewcomer(node: ClusterNode): void {
+    this.newcomer = undefined;
+    this.figures["new nodes"]++;
     this.join(node);
   }
 
+  private othersThan(node: ClusterNode): ClusterNode[] {
+    return this.world.nodes.filter((each) => each !== node && each !== this.newcomer);
+  }
+
   private join(node: ClusterNode): void {
-    const { random, nodes, note, startLater } = this.surroundings;
-    const others = nodes.filter((each) => each !== node && !this.newcomers.includes(each));
-    const contact = random.pick(others).nodeId;
-    note(`n${node.nodeId}: joins through n${contact}`);
-    node.configure({ join: addressOfNode(contact) });
+    const { random, world } = this;
+    const contact = random.pick(this.othersThan(node)).nodeId;
+    world.note(`n${node.nodeId}: joins through n${contact}`);
+    node.configure({ ...node.config, cluster: undefined, shards: undefined, join: addressOfNode(contact) });
     this.joining = node;
-    startLater(node, 0);
+    world.startLater(node, 0);
+    for (const ms of [50, 500]) world.faults.strikeWithin(ms);
     this.awaitVote(node);
   }
 
   private awaitVote(node: ClusterNode): void {
-    const { agenda, note, committedIndexes } = this.surroundings;
-    const groups = committedIndexes();
-    const votesIn = (group: number): boolean =>
-      this.leaderOf(group)?.configuration.voters.includes(node.nodeId) === true;
-    if ([...groups.keys()].every(votesIn)) {
-      note(`n${node.nodeId}: has a vote`);
-      this.safeIndexes = groups;
-      this.joining = undefined;
-      return;
-    }
-    agenda.after(AGAIN_MS, () => this.awaitVote(node));
+    const { world } = this;
+    if (node.process?.cluster.replicaControl.votingNodes.includes(node.nodeId) !== true || !this.isSafe)
+      return world.agenda.after(AGAIN_MS, () => this.awaitVote(node));
+    world.note(`n${node.nodeId}: has a vote`);
+    for (const [id, { raft }] of world.records.groups) this.safeIndexes.set(id, raft.committed.lastIndex);
+    this.joining = undefined;
   }
 
   // ── Replacements ──────────────────────────────────────────────────────────────────────────────────────────────────
 
-  private get leader(): ClusterProcess | undefined {
-    return this.surroundings.nodes.find(({ process }) => process?.group.status.leading === true)?.process;
-  }
-
-  private leaderOf(group: number): RaftGroup | undefined {
-    for (const { process } of this.surroundings.nodes) {
-      const raft = group === GROUP ? process?.group : process?.second?.group;
-      if (raft?.status.leading === true) return raft;
-    }
-    return undefined;
-  }
-
   private loseDisk(): void {
-    const { random, nodes, note, startLater, agenda, committedIndexes } = this.surroundings;
-    const voters = this.leaderOf(GROUP)?.configuration.voters ?? [];
-    if (voters.length === 0) return;
-    const node = random.pick(nodes.filter(({ nodeId }) => voters.includes(nodeId)));
-    if (![...committedIndexes().keys()].every((group) => this.isSafe(group)) || !node.isUp) return;
+    const { random, world } = this;
+    const node = random.pick(world.nodes);
+    if (!this.isSafe || !node.isUp) return;
     if (random.chance(0.3)) return this.damageFiles(node);
     const [loss, disk] = this.diskAfterLoss(node);
-    note(`n${node.nodeId}: loses its disk and comes back with ${loss}`);
+    world.note(`n${node.nodeId}: loses its disk and comes back with ${loss}`);
     node.crash("powerLoss");
     node.disk = disk;
     this.lost = node;
-    this.counts.replaced++;
+    this.figures["lost disks"]++;
     // In a long absence, often another node begins to lead and writes down how far the members are.
     const awayMs = random.chance(0.5) ? random.between(5, 400) : random.between(...LONG_ABSENCE_MS);
-    startLater(node, awayMs);
-    agenda.after(awayMs + random.between(100, 5000), () => this.remove(node));
+    world.startLater(node, awayMs);
+    world.agenda.after(random.pick([0, awayMs + 100, awayMs + 1000, awayMs + 4000]), () => this.remove(node));
   }
 
   private damageFiles(node: ClusterNode): void {
-    const { agenda, note } = this.surroundings;
+    const { agenda } = this.world;
     const member = node.process?.cluster.standing.record;
     if (member === undefined || member.addresses.length === 0) return;
-    note(`n${node.nodeId}: finds its log damaged`);
+    this.world.note(`n${node.nodeId}: finds its log damaged`);
     node.crash("kill");
     node.disk = new MemoryDisk();
     this.lost = node;
     this.isRemoving = true;
-    this.counts.replaced++;
+    this.figures["lost disks"]++;
     agenda.begin(async () => {
       await node.awaitRelease(member);
       agenda.after(0, () => this.replace(node));
     });
   }
 
-  /** Whether the group survives the loss of a disk. */
-  private isSafe(group: number): boolean {
-    const { voters, votersOutgoing } = this.leaderOf(group)?.configuration ?? NOBODY;
-    if (voters.length < MIN_VOTERS || votersOutgoing.length > 0) return false;
-    const safeIndex = this.safeIndexes.get(group) ?? 0;
-    return this.surroundings.nodes
-      .filter(({ nodeId }) => voters.includes(nodeId))
-      .every(({ disk }) => (disk.syncedLogs.get(group)?.lastIndex ?? 0) >= safeIndex);
+  /** Whether each group survives the loss of a disk. */
+  private get isSafe(): boolean {
+    const { leader, replicasOf, nodes } = this.world;
+    const survives = (id: number): boolean => {
+      const leading = replicasOf(id).find(({ group }) => group.status.leading)?.group;
+      const { voters = [], votersOutgoing = [] } = leading?.configuration ?? {};
+      const hasSynced = (voter: number): boolean =>
+        (nodes[voter - 1]!.disk.syncedLogs.get(id)?.lastIndex ?? 0) >= (this.safeIndexes.get(id) ?? 1);
+      return (
+        voters.length >= MIN_VOTERS &&
+        (votersOutgoing.length || MIN_VOTERS) >= MIN_VOTERS &&
+        voters.every(hasSynced)
+      );
+    };
+    return leader !== undefined && presentGroups(leader.shards.routes.catalog).every(survives);
   }
 
   private diskAfterLoss(node: ClusterNode): readonly [string, MemoryDisk] {
     const copy = node.disk.checkpoints.get(COPY);
-    const kind = this.surroundings.random.pick(["empty", "copy", "copy", "copy", "checkpoint"]);
+    const kind = this.random.pick(["empty", "copy", "copy", "copy", "checkpoint"]);
     if (copy === undefined || kind === "empty") return ["an empty directory", new MemoryDisk()];
     if (kind === "checkpoint") return ["a checkpoint", copy];
     if (!this.isKnownToBeOld(node, copy)) return ["an empty directory", new MemoryDisk()];
@@ -224,45 +187,41 @@ export class ClusterOperator {
    * A copy is refused because other members know that the node had acknowledged more. A copy of the last second, or one that
    * meets a member which lags that far behind, cannot be told from the original.
    */
-  private isKnownToBeOld({ nodeId }: ClusterNode, copy: MemoryDisk): boolean {
+  private isKnownToBeOld(owner: ClusterNode, copy: MemoryDisk): boolean {
     const copiedIndex = copy.syncedLogs.get(GROUP)?.lastIndex ?? 0;
-    const others = this.surroundings.nodes.filter((node) => node.nodeId !== nodeId && !this.isAway(node));
-    return others.every(({ disk }) => {
+    return this.othersThan(owner).every(({ disk }) => {
       const row = disk.data.get(u32String(GROUP) + metaKey(MetaField.logEnds));
       const ends = row === undefined ? [] : LOG_ENDS.decode(row);
-      const isOwn = ({ node, incarnation }: LogEnd): boolean => {
-        return node === nodeId && incarnation === copy.incarnation;
-      };
+      const isOwn = (end: LogEnd): boolean =>
+        end.node === owner.nodeId && end.incarnation === copy.incarnation;
       return ends.some((end) => isOwn(end) && end.index > copiedIndex);
     });
   }
 
   /** Removes the node as `basalt raft remove` does, as often as necessary. Then it joins with an empty directory. */
   private remove(node: ClusterNode): void {
-    if (this.lost !== node) return;
-    const { agenda } = this.surroundings;
-    const { leader } = this;
-    agenda.after(REMOVE_AGAIN_MS, () => this.remove(node));
-    if (leader === undefined) return;
+    const { agenda, leader } = this.world;
+    const again = (): void => agenda.after(AGAIN_MS, () => this.remove(node));
+    if (leader === undefined) return again();
     assert(leader.node !== node, "a node that was refused does not lead");
     this.isRemoving = true;
     if (node.isUp) node.crash("kill");
-    leader.life.post(0, () => {
-      agenda.begin(async () => {
-        const { administration } = leader.peers.administered;
-        const answer = await administration.remove(GROUP, { id: node.nodeId, previousIndex: 0 });
-        const isGone = "value" in answer || answer.refusal.status === "NOT_FOUND";
-        if (isGone) agenda.after(0, () => this.replace(node));
-      });
+    // A request that is still waiting would remove the new node, too. So there is one at a time.
+    agenda.begin(async () => {
+      const { administration } = leader.peers.administered;
+      const answer = await leader.life.call(() =>
+        administration.remove(GROUP, { id: node.nodeId, previousIndex: 0 }),
+      );
+      if (answer === undefined || ("refusal" in answer && answer.refusal.status !== "NOT_FOUND")) again();
+      else agenda.after(0, () => this.replace(node));
     });
   }
 
   private replace(node: ClusterNode): void {
-    if (this.lost !== node) return;
     this.lost = undefined;
     this.isRemoving = false;
-    this.surroundings.note(`n${node.nodeId}: was removed`);
-    this.surroundings.removed(node);
+    this.world.note(`n${node.nodeId}: was removed`);
+    for (const { raft } of this.world.records.groups.values()) raft.claims.forget(node.nodeId);
     node.disk = new MemoryDisk();
     this.join(node);
   }

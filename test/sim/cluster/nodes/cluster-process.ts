@@ -16,24 +16,20 @@ import type {
   SlotOffers,
   TransactionGroups,
 } from "../../../../src/cluster/index";
-import type { Evaluator, Sweeper } from "../../../../src/kv/index";
+import type { Evaluator } from "../../../../src/kv/index";
 import type { Cluster } from "../../../../src/node/cluster/cluster";
 import { assembleNode } from "../../../../src/node/index";
 import type { NodeTuning } from "../../../../src/node/index";
 import { createLogger } from "../../../../src/observability/index";
 import type { FullNode } from "../../../../src/protocols/index";
 import { allProtocols } from "../../../../src/protocols/index";
-import { StateType } from "../../../../src/raft/core/index";
 import type { NodeHost, RaftGroup, SnapshotEvent } from "../../../../src/raft/host/index";
 import { OutputBlockPool } from "../../../../src/resp/index";
-import type { StoredEntry } from "../../../../src/storage/types";
-import { EvaluationNotes } from "../../checks/evaluation-notes";
 import { unrecordedOperation } from "../../checks/history";
-import type { Operation, Order } from "../../checks/history";
+import type { Operation } from "../../checks/history";
 import { SIMULATED_PROCESS, evaluatorLimits } from "../../node-limits";
 import type { NodeLimits } from "../../node-limits";
-import { logicalDatabase, noteLeading, noteLosses, noteSweeps } from "../../checks/process-notes";
-import type { Proposals } from "../../checks/proposals";
+import { noteLosses } from "../../checks/process-notes";
 import type { MemoryStorage } from "../../storage/memory-storage";
 import { STAGED_HASH } from "../../workload/staged-hash";
 import type { Agenda } from "../agenda";
@@ -47,13 +43,9 @@ import { NodeLinks } from "./node-links";
 import type { LinksSurroundings } from "./node-links";
 import type { ProcessBasis } from "./process-basis";
 import type { ProcessLife } from "./process-life";
-import { noteCommits, noteProposals } from "../checks/replica";
-import type { Replica } from "../checks/replica";
+import type { RunRecords } from "../checks/run-records";
+import { Replica, observedBy } from "./replica";
 import type { ReplicationLimits } from "./replication-limits";
-import { SECOND_GROUP, SecondGroup } from "./second-group";
-import type { Counters } from "./second-group";
-import { observedBy } from "./shard-replica";
-import type { ShardReplica, Sharding } from "./shard-replica";
 import type { StorageThreads } from "./storage-threads";
 import { WiredLinks } from "./wired-links";
 import { WorkClock } from "./work-clock";
@@ -71,34 +63,26 @@ export interface ClusterSurroundings {
   readonly agenda: Agenda;
   readonly limits: NodeLimits;
   readonly replication: ReplicationLimits;
-  readonly proposals: Proposals;
+  readonly records: RunRecords;
   readonly sabotage: ClusterSabotage | undefined;
   readonly turnMs: number;
   readonly path: PathSurroundings;
   /** At most this many clients of other nodes have stand-ins on one node. */
   readonly maxStandIns: number;
   readonly links: LinksSurroundings;
-  /** Undefined if the nodes have only one group. */
-  readonly counters: Counters | undefined;
   readonly transactionLifeMs?: number | undefined;
   readonly moves?: NodeTuning["moves"];
   readonly archive?: { readonly limits: ArchiveLimits; openFor(life: ProcessLife): OpenArchive } | undefined;
   /** Without it, the balancer is off. */
   readonly balancer?: NodeTuning["balancer"];
-  /** Undefined if group 1 owns all keys. */
-  readonly sharding?: Sharding | undefined;
   /** A node cannot be a member of the cluster, and its process ends. */
   expelled(node: ClusterNode, error: BasaltError): void;
   /** Called after everything that the process does. */
   ran(process: ClusterProcess): void;
-  committed(process: ClusterProcess, entry: StoredEntry): void;
-  leading(process: ClusterProcess, term: number): void;
-  lost(process: ClusterProcess): void;
   snapshotEvent(process: ClusterProcess, event: SnapshotEvent): void;
-  swept(logical: number, userKey: string, nowMs: number, order: Order): void;
 }
 
-export class ClusterProcess implements Replica {
+export class ClusterProcess {
   readonly life: ProcessLife;
   readonly storage: MemoryStorage;
   readonly threads: StorageThreads;
@@ -112,17 +96,10 @@ export class ClusterProcess implements Replica {
   readonly cluster: Cluster;
   /** The connections to the other nodes. */
   readonly peers: NodeLinks;
-  /** The parts of group 1. They are set while the node is assembled. */
-  group!: RaftGroup;
-  evaluator!: Evaluator;
-  sweeper!: Sweeper;
-  notes!: EvaluationNotes;
-  second: SecondGroup | undefined;
-  /** Of all groups that own keys. The first one is this object itself. */
-  readonly replicas: (ClusterProcess | ShardReplica)[] = [this];
+  /** Group 1 comes first. */
+  readonly replicas: Replica[] = [];
   readonly pool = new OutputBlockPool();
   readonly links: ClusterLink[] = [];
-  readonly longExecs: number;
   readonly startedMs: number;
   private hasStarted = false;
   /** The failure was noticed, and the process will end soon. */
@@ -131,7 +108,7 @@ export class ClusterProcess implements Replica {
   lastLossStep = -1;
   private gaveUpStep = -1;
   /** Called for each group that is opened while the process runs. */
-  private readonly groupListeners: ((replica: ShardReplica) => void)[] = [];
+  private readonly groupListeners: ((replica: Replica) => void)[] = [];
 
   constructor(
     readonly node: ClusterNode,
@@ -144,7 +121,6 @@ export class ClusterProcess implements Replica {
     const { agenda, limits } = surroundings;
     const { life, storage, level, threads } = basis;
     this.startedMs = agenda.nowMs;
-    this.longExecs = limits.longExecs;
     this.life = life;
     this.storage = storage;
     this.threads = threads;
@@ -200,7 +176,7 @@ export class ClusterProcess implements Replica {
 
   private tuning(random: SeededRandom): NodeTuning {
     const { surroundings } = this;
-    const { limits, replication, counters, maxStandIns, transactionLifeMs } = surroundings;
+    const { limits, replication, maxStandIns, transactionLifeMs } = surroundings;
     return {
       balancer: surroundings.balancer ?? { isOnAtFirst: false },
       host: {
@@ -218,7 +194,6 @@ export class ClusterProcess implements Replica {
       moves: surroundings.moves,
       ...(surroundings.archive && { archive: surroundings.archive.limits }),
       opened: (group) => this.watch(group, random.fork()),
-      keylessGroup: counters && SECOND_GROUP,
     };
   }
 
@@ -235,53 +210,28 @@ export class ClusterProcess implements Replica {
   }
 
   private watch(opened: OpenGroup, random: SeededRandom): void {
-    const { counters, sharding } = this.surroundings;
-    if (opened.group === GROUP) {
-      this.watchFirst(opened, random);
-    } else if (counters !== undefined) {
-      this.second = new SecondGroup(this, opened, counters, random);
-    } else {
-      assert(sharding !== undefined, "only a sharded cluster has further groups with keys");
-      const replica = sharding.watch(this, opened, random);
-      this.replicas.push(replica);
-      const close = opened.evaluator.close.bind(opened.evaluator);
-      opened.evaluator.close = (): void => {
-        close();
-        this.replicas.splice(this.replicas.indexOf(replica), 1);
-      };
-      for (const listener of this.groupListeners) listener(replica);
-    }
-  }
-
-  private watchFirst({ raft, evaluator, sweeper }: OpenGroup, random: SeededRandom): void {
-    const { surroundings } = this;
-    this.group = raft;
-    this.evaluator = evaluator;
-    this.sweeper = sweeper;
-    this.notes = new EvaluationNotes(this, evaluator, random, surroundings.sharding?.numbersOf(GROUP));
-    noteCommits(raft, (entry) => surroundings.committed(this, entry));
-    noteProposals(evaluator, surroundings.proposals);
-    noteLeading(evaluator, (term) => surroundings.leading(this, term));
-    noteLosses(evaluator, () => {
-      this.lastLossStep = surroundings.agenda.step;
-      surroundings.lost(this);
-    });
-    noteSweeps(sweeper, evaluator, (database, userKey) => {
-      this.expiredAhead(database, userKey, evaluator.session.nowMs, this.notes.openOrder);
-    });
+    const { records, limits } = this.surroundings;
+    const replica = new Replica(this, opened, records, limits.longExecs, random);
+    this.replicas.push(replica);
+    const close = opened.evaluator.close.bind(opened.evaluator);
+    opened.evaluator.close = (): void => {
+      close();
+      if (opened.group !== GROUP) this.replicas.splice(this.replicas.indexOf(replica), 1);
+    };
+    for (const listener of this.groupListeners) listener(replica);
   }
 
   /** The same command, wrapped so that its evaluation is noted. */
   private observed(spec: CommandSpec): CommandSpec {
-    const { sharding } = this.surroundings;
-    if (sharding === undefined) return this.notes.observed(spec);
+    const { transactions } = this.surroundings.records;
     const subcommands = spec.subcommands?.map((each) => this.observed(each));
     if (subcommands !== undefined) return { ...spec, subcommands };
-    return observedBy(this.replicas, spec, sharding.observed(this, spec));
+    const spanning = transactions.observed(spec, (connection) => this.operationOf(connection));
+    return observedBy(this.replicas, spec, spanning);
   }
 
-  /** Calls `visit` for each group that owns keys, also for those that are added later. */
-  eachReplica(visit: (replica: ClusterProcess | ShardReplica) => void): void {
+  /** Calls `visit` for each group, also for those that are added later. */
+  eachReplica(visit: (replica: Replica) => void): void {
     for (const replica of this.replicas) visit(replica);
     this.groupListeners.push(visit);
   }
@@ -302,27 +252,17 @@ export class ClusterProcess implements Replica {
     return this.cluster["options"].receiver.commands as StandIns;
   }
 
-  /** The Raft core of the group, for checkers and canaries. */
+  /** This and the next two belong to group 1. */
+  get group(): RaftGroup {
+    return this.replicas[0]!.group;
+  }
+
+  get evaluator(): Evaluator {
+    return this.replicas[0]!.evaluator;
+  }
+
   get core(): RaftGroup["node"] {
-    return this.group["node"];
-  }
-
-  get isRaftLeader(): boolean {
-    return this.core.state === StateType.leader;
-  }
-
-  /** A period of leadership is numbered by its term. */
-  get epoch(): number {
-    return this.evaluator.leadershipTerm;
-  }
-
-  get appliedIndex(): number {
-    return this.storage.readApplied(GROUP).index;
-  }
-
-  /** The last batch of the current term that storage has applied. */
-  get appliedSequence(): number {
-    return this.surroundings.proposals.lastWithin(this.epoch, this.appliedIndex);
+    return this.replicas[0]!.core;
   }
 
   operationOf({ caller, id, peer: socket }: ClientLoop): Operation {
@@ -376,19 +316,11 @@ export class ClusterProcess implements Replica {
   }
 
   replying(operation: Operation): void {
-    this.surroundings.sharding?.replying(this, operation);
-  }
-
-  expiredAhead(database: number, userKey: string, nowMs: number, order: Order): void {
-    const logical = logicalDatabase(this.evaluator, database);
-    if (logical !== undefined) this.surroundings.swept(logical, userKey, nowMs, order);
+    this.surroundings.records.transactions.replying(this, operation);
   }
 
   /** Everything that began here has ended. */
   get isIdle(): boolean {
-    const { storage, evaluator, core, second, replicas } = this;
-    if (this.failure !== undefined || storage.pending || second?.isIdle === false) return false;
-    if (replicas.some((each) => each !== this && !each.isIdle)) return false;
-    return !evaluator.busy && evaluator.backpressure.inFlightBytes === 0 && core.applied === core.lastIndex;
+    return this.failure === undefined && !this.storage.pending && this.replicas.every(({ isIdle }) => isIdle);
   }
 }

@@ -15,8 +15,9 @@ const MAX_SKEW_MS = 150;
 export class NodeClock implements Clock {
   /** How far the wall clock is off, apart from its drift. */
   offsetMs: number;
-  /** A further error, of years. */
+  /** A further error, of years, and the true time at which the last one has ended. */
   leapMs = 0;
+  leapEndMs = -Infinity;
   private readonly wallRate: number;
   private readonly monotonicRate: number;
   private readonly monotonicStart: number;

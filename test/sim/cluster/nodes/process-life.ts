@@ -14,6 +14,8 @@ const SOURCES: readonly Source[] = ["own", "peers", "clients"];
 export class ProcessLife implements Scheduler {
   isDead = false;
   isStopped = false;
+  /** The last event in which the process has run. */
+  lastStep = 0;
   private readonly waiting: { readonly source: Source; readonly run: () => void }[] = [];
   private readonly tasks = new TurnEndTasks();
   private turnEnds = false;
@@ -36,9 +38,18 @@ export class ProcessLife implements Scheduler {
     this.agenda.after(delayMs, () => this.arrive(run, source));
   }
 
+  /** Runs the request of a client in the process. Resolves with undefined if that dies first. */
+  call<T>(work: () => Promise<T>): Promise<T | undefined> {
+    return new Promise((resolve) => {
+      this.whenDead(() => resolve(undefined));
+      this.post(0, () => this.agenda.begin(async () => resolve(await work())), "clients");
+    });
+  }
+
   private arrive(run: () => void, source: Source): void {
     if (this.isDead) return;
     if (this.isStopped) return void this.waiting.push({ source, run });
+    this.lastStep = this.agenda.step;
     run();
     if (!this.isDead) this.ran();
   }

@@ -11,6 +11,14 @@ export interface ReplicationLimits {
   readonly snapshotFileBytes: number;
 }
 
+export const SHORT_LOG = {
+  keepEntries: 5,
+  minEntries: 1,
+  keepBytes: 0,
+  keepBytesForActive: 0,
+  enoughBytes: 1,
+};
+
 export function randomReplicationLimits(random: SeededRandom, keepEntries: number): ReplicationLimits {
   const keepBytes = random.pick([0, 0, 500, 1 << 26]);
   return {

@@ -8,6 +8,7 @@ import type { Network } from "../network";
 import type { ProcessLife } from "./process-life";
 
 const RESEND_MS = 200;
+const FLAKY_RESETS = 0.005;
 const PACKET_BYTES = 1400;
 
 export interface WireEnd {
@@ -38,13 +39,21 @@ export class SimWire implements Wire {
   private peeking: ((firstByte: number) => void) | undefined;
 
   constructor(
-    private readonly own: WireEnd,
+    readonly own: WireEnd,
     private readonly otherNode: number,
     private readonly surroundings: WireSurroundings,
-    /** Of all connections of this process. They end when it dies. */
-    private readonly open: Set<SimWire>,
   ) {
-    open.add(this);
+    surroundings.network().wires.add(this);
+    // The kernel ends the connections of a dead process.
+    own.life.whenDead(() => this.destroy());
+  }
+
+  /** As by a firewall. The bytes that are under way are lost. */
+  reset(): void {
+    this.own.life.post(0, () => {
+      if (this.writable) this.unsent.length = 0;
+      this.fail("connection reset");
+    });
   }
 
   /** `accept` makes the other end, or returns undefined if nothing listens there. */
@@ -61,7 +70,7 @@ export class SimWire implements Wire {
       this.own.life.post(0, () => this.emit("connect"), "peers");
       this.move();
     };
-    this.surroundings.agenda.after(this.surroundings.network().streamDelayMs, arrive);
+    this.surroundings.agenda.after(this.surroundings.network().streamDelayMs(), arrive);
   }
 
   /** Shows the first byte that arrives, before any listener gets it. */
@@ -93,7 +102,7 @@ export class SimWire implements Wire {
   destroy(): void {
     if (this.isClosed) return;
     this.isClosed = true;
-    this.open.delete(this);
+    this.surroundings.network().wires.delete(this);
     this.endWriting();
     this.own.life.post(0, () => this.emit("close"));
   }
@@ -129,7 +138,8 @@ export class SimWire implements Wire {
     const network = surroundings.network();
     const bytes = Math.min(PACKET_BYTES, this.unsent[0]?.length ?? 0);
     surroundings.agenda.after(
-      delayMs ?? network.streamDelayMs + (network.msPerKilobyte * bytes) / 1000,
+      delayMs ??
+        network.streamDelayMs(this.own.nodeId, this.otherNode) + (network.msPerKilobyte * bytes) / 1000,
       () => {
         this.isMoving = false;
         if (other.isClosed) return;
@@ -162,7 +172,7 @@ export class SimWire implements Wire {
   }
 
   private read(): void {
-    const { random } = this.surroundings;
+    const { random, network } = this.surroundings;
     while (this.unread.length > 0 && !this.isPaused && !this.isClosed) {
       const segment = this.unread.shift();
       if (segment === undefined) {
@@ -174,6 +184,7 @@ export class SimWire implements Wire {
       const length = random.chance(0.1) ? random.between(1, segment.length) : segment.length;
       if (length < segment.length) this.unread.unshift(segment.subarray(length));
       this.emit("data", segment.subarray(0, length));
+      if (network().isFlaky && random.chance(FLAKY_RESETS)) this.reset();
     }
   }
 

@@ -1,5 +1,5 @@
 // The threads of a process's storage. Each step that the in-memory twin has to take happens after a delay. While the
-// disk is slow, syncs take longer. While it is stuck, some steps do not end.
+// disk is slow, some take longer. While it is stuck, some steps do not end.
 import type { Clock, SeededRandom } from "../../../../src/base/index";
 import type { DiskTimes } from "../../../../src/storage/index";
 import type { MemoryStorage } from "../../storage/memory-storage";
@@ -21,8 +21,9 @@ export interface DiskPace {
   syncMs: number;
   applyMs: number;
   loadMs: number;
-  /** A slow disk adds up to this much to each sync. */
+  /** A slow disk adds up to this much to each step of one thread. */
   slowMs: number;
+  slow?: Thread;
   stuck: readonly Thread[];
 }
 
@@ -48,7 +49,7 @@ export class StorageThreads implements DiskTimes {
     const { storage, pace } = this;
     if (storage.pendingDelivery) this.begin("deliver", 0.05, () => storage.deliver());
     if (storage.pendingLog) this.begin("write", pace.writeMs, () => storage.stepLog());
-    if (storage.pendingSync) this.begin("sync", this.syncMs(), () => storage.syncLog());
+    if (storage.pendingSync) this.begin("sync", pace.syncMs, () => storage.syncLog());
     if (storage.pendingApply) this.begin("apply", pace.applyMs, () => this.apply());
     if (storage.pendingLoad) this.begin("load", pace.loadMs, () => storage.stepLoad());
     if (storage.pendingFlush) this.begin("flush", FLUSH_MS, () => storage.stepFlush());
@@ -66,11 +67,7 @@ export class StorageThreads implements DiskTimes {
   }
 
   probe(done: (ms: number) => void): void {
-    this.begin("probe", this.syncMs() + this.pace.loadMs, done);
-  }
-
-  private syncMs(): number {
-    return this.pace.syncMs + this.random.fraction() * this.pace.slowMs;
+    this.begin("probe", this.pace.syncMs + this.pace.loadMs, done);
   }
 
   private apply(): void {
@@ -90,6 +87,11 @@ export class StorageThreads implements DiskTimes {
       this.busy.delete(thread);
       step(tookMs);
     };
-    this.life.post(delayMs * (0.3 + this.random.fraction() * 1.4), end);
+    const { slow, slowMs } = this.pace;
+    const isSlow = thread === slow || (thread === "probe" && slow !== "apply");
+    this.life.post(
+      delayMs * (0.3 + this.random.fraction() * 1.4) + (isSlow ? this.random.fraction() * slowMs : 0),
+      end,
+    );
   }
 }

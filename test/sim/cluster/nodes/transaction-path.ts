@@ -8,6 +8,7 @@ import type { Network } from "../network";
 import type { ProcessLife } from "./process-life";
 
 const RETRY_MS = 20;
+const FLAKY_LOSSES = 0.04;
 const LOOK_MS = 300;
 /** How long a stream survives a cut. */
 const BREAK_MS = [300, 1500, 4000] as const;
@@ -40,7 +41,8 @@ export class TransactionPath {
   /** Runs `arrive` in the other process. */
   send(arrive: () => void): void {
     this.messages.push(arrive);
-    if (!this.isMoving) this.moveLater(this.surroundings.network().streamDelayMs);
+    if (!this.isMoving)
+      this.moveLater(this.surroundings.network().streamDelayMs(this.from.nodeId, this.to.nodeId));
   }
 
   /** Sends a request. `serve` runs in the other process and answers once, over `back`. */
@@ -64,7 +66,12 @@ export class TransactionPath {
     unanswered.add(lose);
     back.unanswered.add(lose);
     from.life.post(LOOK_MS, watch);
-    this.send(() => serve((answer) => back.send(() => end(answer))));
+    const send = (): void => this.send(() => serve((answer) => back.send(() => end(answer))));
+    const { agenda, network, random } = this.surroundings;
+    if (!network().isFlaky || !random.chance(FLAKY_LOSSES)) return send();
+    // The sender has lost its connection. The request may still arrive on it, also after those on the next one.
+    lose();
+    if (random.chance(0.6)) agenda.after(random.pick([0, 30, 300]) * random.fraction(), send);
   }
 
   private moveLater(delayMs: number): void {

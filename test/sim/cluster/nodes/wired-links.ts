@@ -12,13 +12,12 @@ import { SimWire } from "./sim-wire";
 
 export class WiredLinks extends NodeLinks {
   readonly real: RealLinks;
-  private readonly wires = new Set<SimWire>();
   /** Set while the port is open. */
   private admission: Admission | undefined;
 
   constructor(...given: ConstructorParameters<typeof NodeLinks>) {
     super(...given);
-    const { options, life, path, surroundings } = this;
+    const { options, path, surroundings } = this;
     const forwarded: typeof options.forwarded = (request, done) =>
       options.forwarded(request, path.surroundings.forwarded.arrived(request, done));
     const greeted: typeof options.greeted = (hello) => {
@@ -40,8 +39,6 @@ export class WiredLinks extends NodeLinks {
       introduce: (...introduction) => this.introduce(...introduction),
       close: () => this.close(),
     }));
-    // The kernel ends the connections of a dead process.
-    life.whenDead(() => this.wires.forEach((wire) => wire.destroy()));
   }
 
   private newWires(): Wires {
@@ -70,7 +67,7 @@ export class WiredLinks extends NodeLinks {
   }
 
   private newWire(otherNode: number): SimWire {
-    return new SimWire({ nodeId: this.nodeId, life: this.life }, otherNode, this.surroundings, this.wires);
+    return new SimWire({ nodeId: this.nodeId, life: this.life }, otherNode, this.surroundings);
   }
 
   private acceptFrom(node: number): SimWire | undefined {

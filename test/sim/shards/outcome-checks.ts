@@ -1,0 +1,76 @@
+// All groups of a transaction, and its coordinator, must reach the same outcome. Replies alone would seldom show a difference.
+//
+// The home of a transaction remembers its commit for a minute. Some runs shorten that time, and the others check that it is of use.
+import { Level, assert } from "../../../src/base/index";
+import type { Attempt } from "../../../src/transactions/protocol";
+import { nameOf } from "../../../src/transactions/group/records";
+import type { ClusterProcess } from "../cluster/nodes/cluster-process";
+import type { ShardWorld } from "./shard-world";
+import { participantOf } from "./transaction-notes";
+
+/** Ten seconds, on a clock that may run fast. */
+const LEADERLESS_MS = 9000;
+
+export class OutcomeChecks {
+  /** The faults have stopped, and no client waits for a reply. No run waits for that minute then. */
+  private isOver = false;
+  private readonly outcomes = new Map<string, boolean>();
+
+  constructor(private readonly world: ShardWorld) {}
+
+  watch(process: ClusterProcess): void {
+    const { swarm, faults, clients } = this.world;
+    if (!swarm.has("forgetful-homes")) this.forbidEarlyUnknown(process);
+    const { router } = process.transactions;
+    const request = router.request.bind(router);
+    router.request = (node, group, message, done): void => {
+      if (message.kind === "abort" || message.kind === "commit")
+        this.agree(message.attempt, message.kind === "commit");
+      if (message.kind === "finish") this.agree(message.attempt, message.isCommitted);
+      request(node, group, message, done);
+    };
+    process.eachReplica(({ group }) => {
+      const { records, recovery } = participantOf(process, group.id);
+      const end = records.end.bind(records);
+      records.end = (transaction, isCommitted, unfinished): number => {
+        const sequence = end(transaction, isCommitted, unfinished);
+        if (sequence >= 0)
+          records["writes"].onCommit(sequence, () => this.agree(transaction.record.attempt, isCommitted));
+        return sequence;
+      };
+      const { rememberMs } = recovery;
+      const get = (): number => {
+        this.isOver ||= faults.isCalm && clients.allAnswered;
+        // An audit runs transactions, and a balancer may move a leader even at rest.
+        if (this.world.isAuditing) return rememberMs;
+        return swarm.has("forgetful-homes") || this.isOver ? 0 : rememberMs;
+      };
+      Object.defineProperty(recovery, "rememberMs", { get });
+    });
+  }
+
+  private agree(attempt: Attempt, isCommitted: boolean): void {
+    assert(
+      this.outcomes.get(nameOf(attempt)) !== !isCommitted,
+      "an attempt is not both committed and aborted",
+    );
+    this.outcomes.set(nameOf(attempt), isCommitted);
+  }
+
+  /** A coordinator learns the outcome of its transaction, unless a group has no leader for ten seconds. */
+  private forbidEarlyUnknown({ server }: ClusterProcess): void {
+    const { agenda } = this.world;
+    const coordinator = server.coordinator!;
+    const run = coordinator.run.bind(coordinator);
+    coordinator.run = (command, done, earlier) => {
+      const isRemembered = server.level.current >= Level.rememberedOutcomes;
+      const latestMs = agenda.nowMs + LEADERLESS_MS;
+      const ended: typeof done = (end) => {
+        const mayBeUnknown = !isRemembered || this.isOver || agenda.nowMs > latestMs;
+        assert(end !== "unknown" || mayBeUnknown, "a transaction has a known outcome");
+        done(end);
+      };
+      return run(command, ended, earlier);
+    };
+  }
+}
