@@ -40,14 +40,15 @@ export class GroupRow<T> extends StoredFormat<T> {
   }
 }
 
-/** The rows of group 1 whose keys begin with `prefix`. */
+/** The rows of a group whose keys begin with `prefix`. */
 export function* rowsBelow(
   storage: Pick<Storage, "scan">,
   prefix: ByteString,
+  group: number = FIRST_GROUP,
 ): Generator<[ByteString, ByteString]> {
   const upper = prefixEnd(prefix)!;
   for (let lower: ByteString | undefined = prefix; lower !== undefined;) {
-    const page = storage.scan(FIRST_GROUP, { lower, upper, ...PAGE }, "anywhere");
+    const page = storage.scan(group, { lower, upper, ...PAGE }, "anywhere");
     assert(page !== notInMemory, "a read that may block is answered");
     for (const [at, key] of page.keys.entries()) yield [key, page.values[at]!];
     lower = page.done ? undefined : `${page.keys.at(-1)!}\0`;

@@ -15,7 +15,7 @@ export { Confirmation, Confirmations } from "./bus/confirmations";
 export { KeyspaceEvent } from "./settings/keyspace-events";
 export type { Compaction, OutputBufferLimit } from "./settings/live-settings";
 export type { DeniedAccess } from "./users/access-log";
-export type { GroupState, Protocol } from "./protocol";
+export type { GroupState, Protocol, TableCopies } from "./protocol";
 export type { BusMessage, PauseKind, SubscriptionCount, SubscriptionKind } from "./bus/bus-message";
 export { Database } from "./database";
 export type { DatabaseOptions } from "./database";

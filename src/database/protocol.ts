@@ -54,6 +54,19 @@ export interface Protocol {
   calls?(): { readonly all: number; readonly multiKey: number };
 }
 
+/** The definitions of tables, as the rows that every group has a copy of. */
+export interface TableCopies {
+  /** Rises with every change. 0 without rows. */
+  revisionOf(rows: ReadonlyMap<ByteString, ByteString>): number;
+  /** May also throw. */
+  areValid(rows: ReadonlyMap<ByteString, ByteString>): boolean;
+  /** A later revision of these rows, which can replace every copy from `oldestRevision` on. */
+  renewed(
+    rows: ReadonlyMap<ByteString, ByteString>,
+    oldestRevision: number,
+  ): ReadonlyMap<ByteString, ByteString>;
+}
+
 /** The state of a protocol that belongs to a group and not to a key. */
 export interface GroupState {
   /** false while the rows of the group are not ready to leave. */
@@ -62,4 +75,5 @@ export interface GroupState {
   factsOf(session: GroupSession, group: number, keys: KeySet): ByteString | NotReady;
   /** Takes such facts, in the evaluation with which the group begins to own the keys. */
   adopt(session: GroupSession, group: number, facts: ByteString): void | NotReady;
+  readonly tableCopies?: TableCopies | undefined;
 }

@@ -352,6 +352,9 @@ function groupStateOf(above: Above): GroupState {
         .find((answer) => answer !== true) ?? true,
     factsOf: (...given) => withFacts()?.factsOf?.(...given) ?? "",
     adopt: (...given) => withFacts()?.adopt?.(...given),
+    get tableCopies() {
+      return states().find((each) => each.tableCopies !== undefined)?.tableCopies;
+    },
   };
 }
 

@@ -73,7 +73,14 @@ export class Node {
     this.failed = new Promise((resolve) => {
       this.fail = resolve;
     });
-    this.isAlone = options.disk.start.kind === "member" && shards.first.raft.isAlone;
+    const { start } = options.disk;
+    // Group 1 may wait for another group's answer about a round. If that needs other nodes or `basalt recover`, the port must open first.
+    const needsOthers =
+      cluster !== undefined &&
+      (shards.bans.isUnfinished ||
+        shards.groups.all.some(({ raft }) => raft.configuration.voters.length > 1));
+    this.isAlone =
+      start.kind === "member" && shards.first.raft.isAlone && (start.isRestoring === true || !needsOthers);
   }
 
   /** Resolves when clients may connect. If it rejects, call `stop`. */

@@ -3,6 +3,8 @@
 import type { Evaluator } from "../../kv/index";
 import { effectsNotProposed, effectsTooLarge, notReady } from "../../kv/index";
 import { assert, timeInEra } from "../../base/index";
+import type { ByteString } from "../../base/index";
+import { notInMemory } from "../../storage/index";
 import { FIRST_CATALOG } from "../../routing/index";
 import type { Catalog, CatalogChange, RouteEngine, Timestamp } from "../../routing/index";
 import { HEAD_KEY, changeKey, encodeChange, rowsOfCatalog, rowsOfChange, versionOf } from "./catalog-rows";
@@ -39,7 +41,15 @@ export class CatalogWriter {
     expectedVersion: number,
     make: MakeChange<Refusal>,
   ): Promise<CatalogOutcome | Refusal> {
-    return new Promise((resolve) => this.attempt(expectedVersion, make, resolve, 0));
+    return new Promise((resolve) => this.attempt(expectedVersion, make, resolve, 0, false));
+  }
+
+  /** Does not wait for a transaction that has locked all keys, because that may wait for this change. It must add no group that can get keys. */
+  changePastLocks<Refusal extends string>(
+    expectedVersion: number,
+    make: MakeChange<Refusal>,
+  ): Promise<CatalogOutcome | Refusal> {
+    return new Promise((resolve) => this.attempt(expectedVersion, make, resolve, 0, true));
   }
 
   /** A time after that of every change so far, and before that of every later one. undefined without leadership. */
@@ -52,14 +62,15 @@ export class CatalogWriter {
     make: MakeChange<Refusal>,
     done: (outcome: CatalogOutcome | Refusal) => void,
     attempt: number,
+    passesLocks: boolean,
   ): void {
     const { evaluator, engine } = this;
-    const again = (): void => this.attempt(expected, make, done, attempt + 1);
+    const again = (): void => this.attempt(expected, make, done, attempt + 1, passesLocks);
     if (!this.mayWrite) return done("notLeading");
     if (this.mustWait(again)) return;
     const session = evaluator.beginLatest(attempt);
     // This also waits for a transaction that has locked all keys. So a new group comes before it, or after its end.
-    const head = session.get(HEAD_KEY);
+    const head = passesLocks ? this.latestHead() : session.get(HEAD_KEY);
     if (head === notReady) return evaluator.loadThen(again);
     const refuse = (outcome: CatalogOutcome | Refusal): void => {
       evaluator.abandon();
@@ -89,6 +100,14 @@ export class CatalogWriter {
       this.evaluatedVersion = 0;
       done(outcome);
     });
+  }
+
+  private latestHead(): ByteString | null {
+    const { overlay, storage, group } = this.evaluator;
+    const row = overlay.element(HEAD_KEY, false);
+    const head = row === undefined ? storage.get(group, HEAD_KEY, "anywhere") : overlay.valueOf(row);
+    assert(head !== notInMemory, "a read that may block is answered");
+    return head;
   }
 
   private takeTime(done: (time: Timestamp | undefined) => void): void {

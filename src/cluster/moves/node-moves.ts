@@ -96,7 +96,7 @@ export class NodeMoves {
   private readonly throttle: Throttle;
   private isStopped = false;
 
-  constructor(private readonly options: NodeMovesOptions) {
+  constructor(readonly options: NodeMovesOptions) {
     this.throttle = new Throttle(options.clock, options.pacer);
   }
 

@@ -1,29 +1,31 @@
 // The changes by which leaders make the shards agree again, after a recovery has taken some of them back in time.
-import { reached } from "../../base/index";
 import {
   MAX_GENERATION,
   MAX_REPLICA_ID,
   generationOfReplica,
   keyHashOfString,
   nodeOfReplica,
+  reached,
 } from "../../base/index";
+import type { GroupState } from "../../database/index";
 import { FEED_LIST_ROW, FeedList, decodeOwnership, encodeOwnership, notReady } from "../../kv/index";
-import type { OwnershipRow } from "../../kv/index";
+import type { GroupSession, OwnershipRow } from "../../kv/index";
 import type { Answer } from "../../peers/index";
 import { FIRST_GROUP, KeySet, addGroup, moveRoutes, presentGroups, withReplicas } from "../../routing/index";
-import { USER_ROWS } from "../../storage/index";
 import type { ValueOf } from "../administration/message";
 import { refused } from "../administration/refusals";
 import { isRestoring } from "../backups/restore-row";
 import type { ClusterScope } from "../cluster-scope";
-import { rowsBelow } from "../group-rows";
 import type { Jobs } from "../jobs/jobs";
 import { Tenure } from "../moves/tenure";
 import { settleOwners } from "./key-owners";
-import type { MEND, NewOwners, OWNERS, PLACES, ShardReplicas } from "./recovery-messages";
+import type { MEND, NewOwners, OWNERS, PLACES, READ_TABLES, ShardReplicas } from "./recovery-messages";
+import { OTHER_SHARED_ROWS, TABLE_ROWS, packTables, sharedRowsOf, unpackTables } from "./shared-copies";
+import type { SharedRows } from "./shared-copies";
 
 export interface MendingScope extends ClusterScope {
   readonly jobs: Pick<Jobs, "list" | "abandon">;
+  readonly state: Pick<GroupState, "tableCopies">;
 }
 
 export const AGAIN = refused("ABORTED", "The shard has changed meanwhile. Survey it again.");
@@ -36,7 +38,7 @@ export class Mending {
   async places({ catalogVersion, places, highestPartner }: ValueOf<typeof PLACES>): Promise<Answer<object>> {
     const { self, catalog } = this.scope;
     if (!places.every(isValid)) return refused("INVALID_ARGUMENT", "The request has an invalid replica set.");
-    const outcome = await catalog.writer.change(catalogVersion, (current) => {
+    const outcome = await catalog.writer.changePastLocks(catalogVersion, (current) => {
       if (places.length > 0)
         return withReplicas(current, new Map(places.map(({ shard, ...set }) => [shard, set])));
       if (current.nextGroup > highestPartner) return "needless";
@@ -85,11 +87,24 @@ export class Mending {
     return { value: { changes, isSettled } };
   }
 
-  /** On the group's leader: stores its ownership row, and the libraries, scripts and tables of group 1 that it lacks. Its feeds get a gap. */
-  async shard({ attempt, shard, before, after }: ValueOf<typeof MEND>): Promise<Answer<object>> {
-    const { replicas, scheduler, storage } = this.scope;
+  /** On the leader of the group that has the newest definitions of tables. */
+  tables({ shard, oldestRevision }: ValueOf<typeof READ_TABLES>): Answer<{ tables: Uint8Array }> {
+    const { replicas, storage, state } = this.scope;
+    if (replicas.find(({ group }) => group === shard)?.evaluator.available !== true) return AGAIN;
+    reached("a recovery finds different definitions of tables");
+    const rows = sharedRowsOf(storage, shard, TABLE_ROWS);
+    return { value: { tables: packTables(state.tableCopies?.renewed(rows, oldestRevision) ?? rows) } };
+  }
+
+  /** On the group's leader: stores its ownership row, and the rows that all groups share. Its feeds get a gap. */
+  async shard(request: ValueOf<typeof MEND>): Promise<Answer<object>> {
+    const { shard, before, after } = request;
+    const { replicas, scheduler, state } = this.scope;
     const row = rowOf(after);
     if (row === "damaged") return BAD_ROW;
+    const tables = request.tables.length === 0 ? undefined : unpackTables(request.tables, state.tableCopies);
+    if (tables === "damaged")
+      return refused("INVALID_ARGUMENT", "The request has damaged definitions of tables.");
     const replica = replicas.find(({ group }) => group === shard);
     if (replica?.evaluator.available !== true) return AGAIN;
     const { evaluator, raft } = replica;
@@ -98,26 +113,44 @@ export class Mending {
     const outcome = await tenure.settle(
       tenure.evaluate((session) => {
         if ((ownership.row === undefined ? "" : encodeOwnership(ownership.row)) !== before) return "stale";
-        const rows = new Map<string, string>();
-        for (const prefix of shard === FIRST_GROUP ? [] : USER_ROWS.inEveryGroup) {
-          for (const shared of rowsBelow(storage, prefix)) {
-            const own = session.get(shared[0]);
-            if (own === notReady) return notReady;
-            if (own === null) rows.set(...shared);
-          }
-        }
-        const feeds = rows.get(FEED_LIST_ROW) ?? session.get(FEED_LIST_ROW);
-        if (feeds === notReady) return notReady;
-        const recovered = feeds && FeedList.decode(feeds).recovered(markOf(attempt)).encode();
-        if (recovered !== null && recovered !== feeds) rows.set(FEED_LIST_ROW, recovered);
-        for (const [key, value] of rows) session.put(key, value);
+        // This waits for a transaction that changes shared rows.
+        if (session.get(FEED_LIST_ROW) === notReady) return notReady;
+        if (!this.shareRows(session, request, tables)) return "stale";
         if (row !== undefined) ownership.write(session, row);
-        return row === undefined && rows.size === 0 ? "same" : "changed";
+        return session.hasWritten ? "changed" : "same";
       }),
     );
     // A new term drops the cached rows and the work of the move, and begins to delete the garbage.
     if (outcome === "changed") raft.renewTerm();
     return outcome === "changed" || outcome === "same" ? { value: {} } : AGAIN;
+  }
+
+  /** Returns false, and writes nothing, if a change of these rows is not applied yet. A group without any takes those of group 1. */
+  private shareRows(
+    session: GroupSession,
+    request: ValueOf<typeof MEND>,
+    newest: SharedRows | undefined,
+  ): boolean {
+    const { storage, state } = this.scope;
+    const revisionOf = (rows: SharedRows): number => state.tableCopies?.revisionOf(rows) ?? 0;
+    const tables = sharedRowsOf(storage, request.shard, TABLE_ROWS);
+    const others = sharedRowsOf(storage, request.shard, OTHER_SHARED_ROWS);
+    const offered = newest ?? (tables.size === 0 ? sharedRowsOf(storage, FIRST_GROUP, TABLE_ROWS) : tables);
+    const own = new Map([...tables, ...others]);
+    const wanted = new Map([
+      ...(revisionOf(offered) > revisionOf(tables) ? offered : tables),
+      ...(request.copiesFirst || others.size === 0
+        ? sharedRowsOf(storage, FIRST_GROUP, OTHER_SHARED_ROWS)
+        : others),
+    ]);
+    if ([...own.keys(), ...wanted.keys()].some((key) => session.get(key) !== (own.get(key) ?? null)))
+      return false;
+    const feeds = wanted.get(FEED_LIST_ROW);
+    if (feeds !== undefined)
+      wanted.set(FEED_LIST_ROW, FeedList.decode(feeds).recovered(markOf(request.attempt)).encode());
+    for (const key of own.keys()) if (!wanted.has(key)) session.delete(key);
+    for (const [key, value] of wanted) if (own.get(key) !== value) session.put(key, value);
+    return true;
   }
 }
 

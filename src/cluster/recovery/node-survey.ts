@@ -2,6 +2,7 @@
 import { existingWindow, latestOf, momentOf } from "../../archive/index";
 import type { OpenArchive } from "../../archive/index";
 import { BasaltError, timeInEra } from "../../base/index";
+import type { GroupState } from "../../database/index";
 import { encodeOwnership, readPendingPart } from "../../kv/index";
 import { StateType } from "../../raft/core/index";
 import type { RaftGroup } from "../../raft/host/index";
@@ -14,9 +15,11 @@ import { EPOCH_ROW } from "../replicas/replica-rows";
 import type { Replica } from "../shards/shard-groups";
 import type { Bans } from "./bans";
 import type { Archived, Copy, Survey } from "./recovery-messages";
+import { OTHER_SHARED_ROWS, TABLE_ROWS, digestOf, sharedRowsOf } from "./shared-copies";
 
 export interface SurveyScope extends ClusterScope {
   readonly bans: Bans;
+  readonly state: Pick<GroupState, "tableCopies">;
   readonly clusterId: () => string;
   /** The incarnations of the first members. */
   readonly founders: () => ReadonlyMap<number, number>;
@@ -62,12 +65,15 @@ function membersOf({ group, directory, config, founders, isConnected }: SurveySc
   });
 }
 
-function copyOf({ group, raft, evaluator }: Replica, { storage, reports }: SurveyScope): Copy {
+function copyOf({ group, raft, evaluator }: Replica, scope: SurveyScope): Copy {
+  const { storage, reports, bans } = scope;
   const { term, committed, state } = raft.report();
   const { voters, votersOutgoing } = raft.replicaConfiguration;
   const commitIndex = Math.max(Math.min(committed, raft.log.lastIndex()), raft.log.firstIndex() - 1);
   const { row } = evaluator.ownership;
   const rounds = readPendingPart(storage, group)?.partners.map((part) => part.group) ?? [];
+  const tables =
+    evaluator.available && bans.isUnfinished ? sharedRowsOf(storage, group, TABLE_ROWS) : undefined;
   return {
     shard: group,
     replica: raft.replicaId,
@@ -83,6 +89,9 @@ function copyOf({ group, raft, evaluator }: Replica, { storage, reports }: Surve
     epoch: EPOCH_ROW.read(storage, group) ?? 0,
     highestPartner: [...rounds, ...partnersOf(storage, group)].reduce((most, id) => Math.max(most, id), 0),
     ownership: row === undefined ? "" : encodeOwnership(row),
+    tablesRevision: (tables && scope.state.tableCopies?.revisionOf(tables)) ?? 0,
+    tablesDigest: tables === undefined ? "" : digestOf(tables),
+    sharedDigest: tables === undefined ? "" : digestOf(sharedRowsOf(storage, group, OTHER_SHARED_ROWS)),
   };
 }
 

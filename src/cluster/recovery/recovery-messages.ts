@@ -28,6 +28,9 @@ const COPY = new Message("Copy", {
   epoch: field(11, "uint32", "The newest replica set on which it has acted."),
   highestPartner: field(12, "uint32", "Among the shards of its open transactions and rounds."),
   ownership: field(13, "string", "Its ownership row, if it serves and has one."),
+  tablesRevision: field(14, "uint32"),
+  tablesDigest: field(15, "string", "Empty unless the copy serves, and a recovery has begun."),
+  sharedDigest: field(16, "string", "The same for its libraries, scripts, indexes and feeds."),
 });
 
 const PLACE = new Message("ShardPlace", {
@@ -96,7 +99,12 @@ export const MEND = {
   shard: field(2, "uint32"),
   before: field(3, "string", "The ownership row that the shard must have."),
   after: field(4, "string"),
+  copiesFirst: field(5, "bool", "The libraries, scripts, indexes and feeds of shard 1 replace its own."),
+  tables: field(6, "bytes", "These replace the definitions of its tables, if they are newer."),
 };
+
+export const READ_TABLES = { ...ATTEMPT, shard: field(2, "uint32"), oldestRevision: field(3, "uint32") };
+export const TABLES = new Message("TableDefinitions", { tables: field(1, "bytes") });
 
 export const FINISH = { ...ATTEMPT, dismisses: field(2, "bool", "For the leader of shard 1.") };
 

@@ -20,6 +20,7 @@ const ROUND_MS = 100;
 const YIELD_MS = 2000;
 /** For one step. */
 const TIMEOUT_MS = 120_000;
+const NO_SHARED_ROWS = { copiesFirst: false, tables: new Uint8Array() };
 const REPEAT = "The recovery is not finished. Run `basalt recover` again.";
 
 export class RecoveryRun {
@@ -80,13 +81,9 @@ export class RecoveryRun {
     const closed = shards.filter(({ kept }) => kept?.isServing !== true);
     await Promise.all(closed.map((shard) => this.force(shard)));
     if (closed.length > 0) return `a leader of shard ${closed[0]!.place.shard}`;
-    if (
-      !(await this.mendOwners(
-        leader,
-        shards.map(({ kept }) => kept!),
-      ))
-    )
-      return "the owners of moved keys";
+    const leaders = shards.map(({ kept }) => kept!);
+    if (!(await this.mendOwners(leader, leaders))) return "the owners of moved keys";
+    if (await this.mendSharedRows(leaders)) return "equal definitions in all shards";
     const { ask } = this.options;
     for (const { address } of [leader, ...surveys.filter((each) => each !== leader)])
       await ask(address, "finishRecovery", { attempt: this.attempt, dismisses: address === leader.address });
@@ -171,6 +168,42 @@ export class RecoveryRun {
     return true;
   }
 
+  /** Returns true if the copies have differed (`shared-copies.ts`). Each shard is asked in any case, because its feeds need a gap. */
+  private async mendSharedRows(leaders: readonly Copy[]): Promise<boolean> {
+    const { ask } = this.options;
+    const { attempt } = this;
+    // Nodes of earlier releases tell no digests.
+    const differ = (digest: "tablesDigest" | "sharedDigest"): boolean =>
+      leaders.every((each) => each[digest] !== "") &&
+      leaders.some((each) => each[digest] !== leaders[0]![digest]);
+    const copiesFirst = differ("sharedDigest");
+    const byAge = leaders
+      .filter((each) => each.tablesRevision > 0)
+      .sort((one, other) => one.tablesRevision - other.tablesRevision);
+    const newest = differ("tablesDigest") ? byAge.at(-1) : undefined;
+    const { tables } =
+      newest === undefined
+        ? NO_SHARED_ROWS
+        : await ask(this.addressOf(newest), "surveyTables", {
+            attempt,
+            shard: newest.shard,
+            oldestRevision: byAge[0]!.tablesRevision,
+          });
+    const mend = (leader: Copy): Promise<unknown> => {
+      const { shard, ownership: before } = leader;
+      return ask(this.addressOf(leader), "mendShard", {
+        attempt,
+        shard,
+        before,
+        after: "",
+        copiesFirst,
+        tables,
+      });
+    };
+    await Promise.all(leaders.map(mend));
+    return copiesFirst || newest !== undefined;
+  }
+
   /** Returns true if each key has one owner. */
   private async mendOwners(first: Surveyed, leaders: readonly Copy[]): Promise<boolean> {
     const { ask } = this.options;
@@ -179,10 +212,9 @@ export class RecoveryRun {
     const mend = async (leader: Copy): Promise<unknown> => {
       const { shard, ownership: before } = leader;
       const after = changes.find((each) => each.shard === shard)?.ownership ?? "";
-      // Each shard is asked once more at the end, for the rows that all shards share.
       return (
-        (after !== "" || isSettled) &&
-        ask(this.addressOf(leader), "mendShard", { attempt, shard, before, after })
+        after !== "" &&
+        ask(this.addressOf(leader), "mendShard", { attempt, shard, before, after, ...NO_SHARED_ROWS })
       );
     };
     await Promise.all(leaders.map(mend));

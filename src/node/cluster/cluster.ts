@@ -244,6 +244,7 @@ export class Cluster {
       survivor: new Survivor({
         ...archiveScope,
         jobs,
+        state: options.moves.options.state,
         founders: () => this.network.founders,
         disconnect: (node) => this.network.links.removeNode(node),
       }),

@@ -26,6 +26,7 @@ import { FAIR_WEATHER, Network } from "../cluster/network";
 import type { Weather } from "../cluster/network";
 import type { ProcessLife } from "../cluster/nodes/process-life";
 import { SimWire } from "../cluster/nodes/sim-wire";
+import type { Stage } from "../cluster/simulated-cluster";
 import { SIMULATED_PROCESS } from "../node-limits";
 import { MemoryDisk } from "../storage/memory-disk";
 
@@ -215,6 +216,10 @@ export class BareCluster {
     return new Map(this.members.map(({ nodeId, address }) => [nodeId, address]));
   }
 
+  get stage(): Stage {
+    return { agenda: this.agenda, nodes: this.members, runFor: this.sleep, runUntil: this.until.bind(this) };
+  }
+
   get running(): Member[] {
     return this.members.filter(({ node }) => node !== undefined);
   }
@@ -232,10 +237,10 @@ export class BareCluster {
   }
 
   /** Lets time pass until the operator's `script` has ended. */
-  async run<T>(script: () => Promise<T>): Promise<T> {
+  async run<T>(script: () => Promise<T>, limitMs = LONGEST_MS): Promise<T> {
     const { agenda } = this;
     const results: T[] = [];
-    const endMs = agenda.nowMs + LONGEST_MS;
+    const endMs = agenda.nowMs + limitMs;
     agenda.after(0, () => agenda.begin(async () => void results.push(await script())));
     await agenda.repeat(
       () => assert(agenda.advance() && agenda.nowMs < endMs, "the script ends"),

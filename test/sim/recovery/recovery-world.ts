@@ -219,7 +219,7 @@ export class RecoveryWorld extends ScriptedWorld<BareCluster> {
       first ??= plan;
     };
     const attempt = async (calls: number): Promise<boolean> => {
-      const wasCalm = this.faults.isCalm;
+      const wasCalm = this.faults.isCalm && survivors.every(({ node }) => node !== undefined);
       const ask: AskNode = (...call) =>
         calls-- > 0 ? cluster.ask(...call) : Promise.reject(new BasaltError("INTERRUPTED", "Ctrl-C."));
       try {

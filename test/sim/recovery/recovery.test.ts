@@ -5,8 +5,16 @@ import type { CallName } from "../../../src/cluster/moves/move-messages";
 import { readPendingPart } from "../../../src/kv/index";
 import { KeySet } from "../../../src/routing/index";
 import { Store } from "../../health/advice-case";
+import {
+  S,
+  attributeDefinitions,
+  indexRequest,
+  tableRequest,
+} from "../../unit/adapters/dynamodb/table-cluster";
+import { TableClients } from "../shards/table-clients";
 import { BareCluster } from "./bare-cluster";
 import type { Member } from "./bare-cluster";
+import { start } from "./forgotten-writes";
 import { recover } from "./recovery-world";
 
 const NAMES = Array.from({ length: 60 }, (_, at) => `key${at}`);
@@ -139,24 +147,88 @@ test("half of an MSET remains without locking its keys, and the plan shows the t
     ]).toEqual([6, 4]);
   }));
 
-test("shard 1 is recovered while it waits for another shard's answer about a round", () =>
-  withCluster(async (cluster, survivor, leader) => {
-    const [one, other] = [keyIn(survivor, 1), keyIn(survivor, 3)];
-    const { storage } = survivor.node!.options.disk;
-    const { raft } = survivor.node!.shards.first;
-    const { lastIndex } = raft.status;
-    void cluster.send(leader, `MSET ${one} newer ${other} newer`);
-    while (raft.status.lastIndex === lastIndex) await cluster.sleep(0.05);
-    for (const node of [2, 3]) cluster.member(node).end("powerLoss");
+test.each([false, true])(
+  "shard 1 is recovered while it waits for the end of a round, with a restart: %s",
+  (restarts) =>
+    withCluster(async (cluster, survivor, leader) => {
+      const [one, other] = [keyIn(survivor, 1), keyIn(survivor, 3)];
+      const { raft } = survivor.node!.shards.first;
+      const { lastIndex } = raft.status;
+      void cluster.send(leader, `MSET ${one} newer ${other} newer`);
+      while (raft.status.lastIndex === lastIndex) await cluster.sleep(0.05);
+      for (const node of [2, 3]) cluster.member(node).end("powerLoss");
+      await cluster.sleep(2000);
+      if (restarts) {
+        const onlyFirst: typeof cluster.ask = (...call) =>
+          raft.isAlone ? Promise.reject(new Error("Ctrl-C")) : cluster.ask(...call);
+        await expect(recover(cluster, survivor, onlyFirst)).rejects.toThrow("Ctrl-C");
+        await cluster.sleep(1000);
+        survivor.end("kill");
+        await start(cluster, survivor);
+      }
+      let wasPending = false;
+      await recover(cluster, survivor, (...call) => {
+        wasPending ||= readPendingPart(survivor.node!.options.disk.storage, 1) !== undefined;
+        return cluster.ask(...call);
+      });
+      expect(wasPending).toBe(true);
+      expect(await cluster.send(survivor, `DEL ${one} ${other}`)).toBe(2);
+    }),
+);
+
+test.each([1, 2])(
+  "all shards have the same library, and a whole index, if shard %d has missed their change",
+  (behind) =>
+    withCluster(async (cluster, survivor, leader) => {
+      const load = (version: number) =>
+        leader
+          .connect()
+          .send(
+            "FUNCTION",
+            "LOAD",
+            "REPLACE",
+            `#!lua name=l\nredis.register_function('f', function() return ${version} end)`,
+          );
+      const [tables, TableName] = [new TableClients(cluster.stage, cluster.random), "things"];
+      const indexed = async () =>
+        (await tables.persist("Scan", { TableName, IndexName: "byX" }, /backfilling/)).Items;
+      await load(1);
+      await tables.persist("CreateTable", tableRequest(TableName, "pk:S"));
+      for (const name of NAMES)
+        await tables.persist("PutItem", { TableName, Item: { pk: S(name), x: S("x") } });
+      await cluster.sleep(1000);
+      freeze(survivor, behind);
+      await load(2);
+      const GlobalSecondaryIndexUpdates = [{ Create: indexRequest("byX", ["x:S"]) }];
+      const AttributeDefinitions = attributeDefinitions("x:S");
+      await tables.persist(
+        "UpdateTable",
+        { TableName, AttributeDefinitions, GlobalSecondaryIndexUpdates },
+        /exists/,
+      );
+      await cluster.sleep(3000);
+      await loseOthers(cluster);
+      for (const group of [1, 2, 3])
+        expect(await cluster.send(survivor, `FCALL f 1 ${keyIn(survivor, group)}`)).toBe(behind);
+      await cluster.until("the index can be read", async () => (await indexed()) !== undefined);
+      expect(await indexed()).toHaveLength(NAMES.length);
+    }),
+);
+
+test("a shard without a copy begins again while shard 1 waits for it with all keys locked", () => {
+  const cluster = new BareCluster({ config: { shards: 4, replicas: 1 } });
+  return cluster.run(async () => {
+    await cluster.found();
+    const survivor = cluster.leaderOf(1)!;
+    const records = survivor.node!.shards.transactions["participants"].get(1)!["records"];
+    void cluster.send(survivor, "FLUSHALL");
+    while (records.isEmpty) await cluster.sleep(0.01);
+    for (const member of cluster.members) if (member !== survivor) member.end("powerLoss");
     await cluster.sleep(2000);
-    let wasPending = false;
-    await recover(cluster, survivor, (...call) => {
-      wasPending ||= readPendingPart(storage, 1) !== undefined;
-      return cluster.ask(...call);
-    });
-    expect(wasPending).toBe(true);
-    expect(await cluster.send(survivor, `DEL ${one} ${other}`)).toBe(2);
-  }));
+    expect((await recover(cluster, survivor)).shards.map(({ fate }) => fate)).toContain("empty");
+    expect(await cluster.send(survivor, `MSET ${NAMES.join(" ")}`)).toBe("OK");
+  });
+});
 
 test("a feed goes on after a gap if one shard has lost a mark", () =>
   withCluster(async (cluster, survivor, leader) => {
@@ -260,9 +332,16 @@ test("a node takes no change from a run that another one has overtaken, and none
     await expect(ask(address, "forceShard", force)).rejects.toThrow("Another run");
     await expect(ask(address, "forceShard", { ...force, attempt: "second" })).rejects.toThrow("has changed");
     const after = '\x01{"owned":{"slots":[9,1],"ordered":[]}}';
-    await expect(
-      ask(address, "mendShard", { attempt: "second", shard: 1, before: "", after }),
-    ).rejects.toThrow("damaged");
+    const mend = {
+      attempt: "second",
+      shard: 1,
+      before: "",
+      after: "",
+      copiesFirst: false,
+      tables: Buffer.alloc(0),
+    };
+    for (const bad of [{ after }, { tables: Buffer.from("x") }])
+      await expect(ask(address, "mendShard", { ...mend, ...bad })).rejects.toThrow("damaged");
     const places = [{ shard: 2, epoch: 1, settledEpoch: 0, voters: [], learners: [], leaving: [] }];
     await expect(
       ask(address, "mendPlaces", { attempt: "second", catalogVersion: 2, places, highestPartner: 0 }),

@@ -13,6 +13,7 @@ import type { BareCluster, BareOptions, Member } from "./bare-cluster";
 
 /** A supervisor starts a process again that has ended for one of these reasons. */
 export const PASSING_EXITS = ["STORAGE_FAILED", "NO_LEADER", "NODE_UNREACHABLE"];
+const LONGEST_MS = 300_000;
 const NOTES = 90;
 
 /** Clients of the sharded cluster, with their checks. */
@@ -63,12 +64,7 @@ export abstract class ScriptedWorld<Cluster extends BareCluster> {
 
   protected async startGuests(): Promise<void> {
     const { swarm, cluster, guests } = this;
-    const stage = {
-      agenda: cluster.agenda,
-      nodes: cluster.members,
-      runFor: cluster.sleep,
-      runUntil: cluster.until.bind(cluster),
-    };
+    const { stage } = cluster;
     if (swarm.has("searches")) guests.push(new ShardSearches(stage, swarm.random("searches")));
     if (swarm.has("feed"))
       guests.push(Object.assign(new ShardFeeds(stage, swarm.random("feed")), { sparesOtherKeys: true }));
@@ -91,7 +87,7 @@ export abstract class ScriptedWorld<Cluster extends BareCluster> {
     const { cluster } = this;
     try {
       this.supervise();
-      await cluster.run(() => this.script());
+      await cluster.run(() => this.script(), LONGEST_MS);
       return { ...this.figures, ...this.faults.counts };
     } catch (error) {
       const history = [this.notes[0], ...this.notes.slice(1).slice(-NOTES)].join("\n");

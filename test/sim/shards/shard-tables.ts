@@ -227,7 +227,7 @@ export class ShardTables {
     }
   }
 
-  /** The table takes writes, and its stream has them. A global index may have kept half of a write, until it is created again. */
+  /** The table takes writes, and its stream has them. So does an index that is created again. */
   private async checkAfterLoss(): Promise<void> {
     const { clients } = this;
     const things = Array.from({ length: THINGS }, (_, at) => ({ ...keyOf("thing", at), x: N(9) }));

@@ -14,6 +14,7 @@ import type { JobsOptions } from "./jobs/jobs";
 import { tableOperations } from "./operations/all-operations";
 import { mayRelease } from "./operations/backfill";
 import { routesVersionBy } from "./operations/definitions";
+import { TABLE_COPIES } from "./rows/table-copies";
 import { isValidTableRow } from "./rows/table-rows";
 import { isValidItemRow } from "./rows/valid-rows";
 import type { SlotOwners, TaskScope } from "./task";
@@ -31,7 +32,7 @@ export interface TableStoreOptions
 const JOBS = [backfillJob, garbageJob, tokenJob, dueItemsJob, expiryJob, trimJob, restoreJob];
 
 export class TableStore implements Protocol {
-  readonly groupState: Partial<GroupState> = { mayRelease };
+  readonly groupState: Partial<GroupState> = { mayRelease, tableCopies: TABLE_COPIES };
   /** For the tasks of requests. */
   readonly scope: TaskScope;
   private readonly jobs: Jobs;

@@ -9,7 +9,9 @@ import {
   NEW_OWNERS,
   OWNERS,
   PLACES,
+  READ_TABLES,
   SURVEY,
+  TABLES,
 } from "../../recovery/recovery-messages";
 import { NOTHING } from "../message";
 import { operation, service } from "../operation";
@@ -37,6 +39,11 @@ export const RECOVERY = service("recovery.proto", "basalt.recovery.v1.Recovery",
     input: OWNERS,
     output: NEW_OWNERS,
     run: ({ survivor }, request) => survivor.within(request, () => survivor.mending.owners(request)),
+  }),
+  surveyTables: operation({
+    input: READ_TABLES,
+    output: TABLES,
+    run: ({ survivor }, request) => survivor.within(request, () => survivor.mending.tables(request)),
   }),
   mendShard: operation({
     input: MEND,
