@@ -164,7 +164,7 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
 
   tick(): boolean {
     if (this.isClosed || this.needsNoTicks) return true;
-    const clockIsOff = this.candidacy.tick();
+    const clockIsOff = this.candidacy.tick(this.leadership.isAnnounced);
     if (this.rest.isFollowing) return !this.candidacy.needsTicks;
     this.candidacy.tickCore();
     if (!this.outgoing.isIdle) this.outgoing.tick(this.progress);

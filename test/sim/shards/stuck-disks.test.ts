@@ -58,6 +58,21 @@ test.each(Object.entries(STALLS))(
   },
 );
 
+test("a stuck node that is elected for its log makes way once another node has that log", async () => {
+  const { cluster, world, keys, pace } = await start();
+  pace.stuck = STALLS["the data's files"];
+  await cluster.send(2, `SET ${keys[1]} 1`);
+  await world.runFor(4000);
+  world.nodes[2]!.crash("kill");
+  await cluster.send(2, `SET ${keys[1]} 2`);
+  // Node 3 lacks that write, and node 2 must not lead with its wrong clock.
+  world.nodes[1]!.crash("kill");
+  world.nodes[1]!.clock.offsetMs = -3000;
+  for (const node of world.nodes) world.startLater(node, 0);
+  await world.runFor(9000);
+  expect(cluster.leaderOf(2)?.node.nodeId).toBe(3);
+});
+
 test("a write does not wait for its leader's sync", async () => {
   const { cluster, world, keys, leaders, pace } = await start();
   pace.stuck = ["sync"];
@@ -73,6 +88,8 @@ test("a slow disk is found on an idle node, which then gets no leadership", asyn
   const { cluster, world, leaders, problems, pace } = await start();
   pace.syncMs = 100;
   await world.runFor(5000);
+  // Its copies lag for a moment after their handover.
+  await world.runUntil("node 1 has caught up", () => problems().length < 2, 2000);
   expect(problems()).toEqual([SLOW]);
   expect(leaders()).not.toContain(1);
   const { group } = cluster.leaderOf(1)!;

@@ -16,6 +16,8 @@ import { VotePromise } from "./promise";
 const TIMEOUTS_BEFORE_SLOW_LEADER = 6;
 /** Its disk is then disregarded for this many. */
 const TIMEOUTS_OF_SLOW_LEADER = 20;
+/** If it leads but serves nobody, as with stuck files of data, that time passes faster. By then the others have its log. */
+const IDLE_LEADER_PACE = 5;
 
 export class Candidacy {
   readonly promise: VotePromise;
@@ -54,13 +56,13 @@ export class Candidacy {
     this.update(!isKnown);
   }
 
-  /** Called before the core's tick. Returns true if this node's wall clock is wrong. */
-  tick(): boolean {
+  /** Called before the core's tick. Returns true if this node's wall clock is wrong. `serves`: it evaluates commands. */
+  tick(serves: boolean): boolean {
     this.promise.tick();
     const { time, clocks } = this.surroundings;
     const isOff = !time.isKnown || clocks.isOff(this.configuration);
     if (this.newcomer?.isAdmittedAt(this.applyWork.appliedIndex) === true) this.admit();
-    this.judgeDisk();
+    this.judgeDisk(serves);
     this.update(isOff);
     return isOff;
   }
@@ -78,7 +80,7 @@ export class Candidacy {
     this.surroundings.reconfigured();
   }
 
-  private judgeDisk(): void {
+  private judgeDisk(serves: boolean): void {
     const { node } = this;
     const { slowDisks, timing } = this.surroundings;
     this.isSlow = slowDisks.isSlow(node.id);
@@ -86,7 +88,11 @@ export class Candidacy {
     this.leaderlessTicks = isLeaderless ? this.leaderlessTicks + 1 : 0;
     if (this.leaderlessTicks > TIMEOUTS_BEFORE_SLOW_LEADER * timing.electionTicks)
       this.disregardedTicks = TIMEOUTS_OF_SLOW_LEADER * timing.electionTicks;
-    else if (this.disregardedTicks > 0) this.disregardedTicks--;
+    else if (this.disregardedTicks > 0) {
+      // With slow syncs, a new leader needs long for its first entry.
+      const isIdle = node.isLeader && !serves && slowDisks.electionStretch === 1;
+      this.disregardedTicks = Math.max(0, this.disregardedTicks - (isIdle ? IDLE_LEADER_PACE : 1));
+    }
     this.standsBack = this.disregardedTicks === 0 && slowDisks.shouldNotLead(node.id, this.configuration);
   }
 
