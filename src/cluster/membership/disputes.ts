@@ -41,6 +41,8 @@ export const DISPUTE_ADVICE =
   'Delete no data directory. To choose a side, follow "Two histories" in docs/recovery.md.';
 
 export class Disputes extends Periodic {
+  /** The groups of the disputes since the last poll. */
+  private readonly newlyDisputed = new Set<number>();
   private readonly byNode = new Map<number, Dispute>();
   private readonly objectedMs = new Map<number, number>();
   private readonly awaitingReplay = new Set<number>();
@@ -115,8 +117,17 @@ export class Disputes extends Periodic {
   }
 
   protected poll(): void {
-    const { replicas, reconnect } = this.options;
+    const { self, directory, replicas, reconnect } = this.options;
     if (replicas[0]!.raft.failed) return;
+    // A follower of the opponent sends this node no entries. Only a new hello shows its history.
+    if (
+      replicas.some(
+        ({ group, raft }) =>
+          this.newlyDisputed.has(group) && (raft.leader === 0 || this.byNode.has(raft.leader)),
+      )
+    )
+      for (const node of directory.nodes.keys()) if (node !== self && !this.byNode.has(node)) reconnect(node);
+    this.newlyDisputed.clear();
     for (const { raft } of replicas) {
       const { rival } = raft.history;
       raft.history.rival = undefined;
@@ -155,6 +166,7 @@ export class Disputes extends Periodic {
     const { node, group } = dispute;
     const isNew = !this.byNode.has(node);
     if (isNew) this.options.logger.error({ node, group }, this.textOf(dispute));
+    if (isNew) this.newlyDisputed.add(group);
     this.byNode.set(node, dispute);
     return isNew;
   }

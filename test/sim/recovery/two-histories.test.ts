@@ -68,24 +68,29 @@ test.each<[string, Course]>([
   });
 });
 
-test("a holder that is connected to the next leader already keeps its copy", () => {
-  const cluster = new BareCluster();
-  return cluster.run(async () => {
-    await cluster.found();
-    const { holder, away, restored } = await forgetWrites(cluster);
-    cluster.network.cut(holder.nodeId, restored.nodeId);
-    await start(cluster, holder);
-    // Otherwise it would win the election.
-    holder.node!.shards.first.raft["work"].candidacy.tickCore = () => undefined;
-    await start(cluster, away);
-    await cluster.until("both are connected", () => holder.node!.cluster!.links.isConnected(away.nodeId));
-    holder.node!.cluster!["network"].disputes.whyOldCopy = () => undefined;
-    await start(cluster, restored);
-    expect(await cluster.send(away, "INCR balance")).toBe(1);
-    cluster.network.healAll();
-    await expectDispute(cluster, holder, "1");
-  });
-});
+test.each(["leader", "follower"])(
+  "a holder that is connected to the next %s already keeps its copy",
+  (role) => {
+    const cluster = new BareCluster();
+    return cluster.run(async () => {
+      await cluster.found();
+      const { holder, away, restored } = await forgetWrites(cluster);
+      cluster.network.cut(holder.nodeId, restored.nodeId);
+      await start(cluster, holder);
+      // Otherwise it would win the election.
+      holder.node!.shards.first.raft["work"].candidacy.tickCore = () => undefined;
+      await start(cluster, away);
+      await cluster.until("both are connected", () => holder.node!.cluster!.links.isConnected(away.nodeId));
+      holder.node!.cluster!["network"].disputes.whyOldCopy = () => undefined;
+      await start(cluster, restored);
+      (role === "leader" ? restored : away).node!.shards.first.raft["work"].candidacy.tickCore = () =>
+        undefined;
+      expect(await cluster.send(away, "INCR balance")).toBe(1);
+      cluster.network.healAll();
+      await expectDispute(cluster, holder, "1");
+    });
+  },
+);
 
 test("a holder that judges an old hello does not end a node of the second history", () => {
   const cluster = new BareCluster();
