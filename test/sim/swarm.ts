@@ -39,6 +39,7 @@ export const COMMON_FEATURES = {
   "rare-ways": { chance: 0.5 },
   /** Connections between nodes break all the time, while they carry requests. */
   "flaky-lanes": { chance: 0.3 },
+  hiccups: { chance: 0.4 },
   ambushes: { chance: 0.6 },
 } satisfies Features;
 

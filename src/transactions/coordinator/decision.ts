@@ -153,11 +153,13 @@ export class Decision {
     this.phase = "decided";
     this.listener.committed(this.index);
     this.waitedMs = 0;
-    this.tellHome();
-    const { attempt, scope, time, clock } = this;
-    if (this.locksAll || !scope.endsEarly() || rarely("only the home hears of a commit")) return;
+    const { attempt, scope, time, clock, participants } = this;
+    const endsEarly = participants.length > 1 && !this.locksAll && scope.endsEarly();
+    const skipsHome = endsEarly && rarely("only the other groups hear of a commit");
+    if (!skipsHome) this.tellHome();
+    if (!endsEarly || (!skipsHome && rarely("only the home hears of a commit"))) return;
     // Their locks end a commit sooner. If this is lost, the home tells them.
-    for (const group of this.participants.slice(1))
+    for (const group of participants.slice(1))
       scope.send(group, { kind: "commit", attempt, time, clock }, () => undefined);
   }
 

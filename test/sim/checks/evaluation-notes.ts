@@ -145,12 +145,11 @@ export class EvaluationNotes {
     const noted: EvaluatedFunction = {
       ...definition,
       run: (context) => {
-        // A long read was noted when its view was pinned.
-        if (context.reader !== context.session) return run(context);
         const outcome = run(context);
         if (outcome === notReady) return notReady;
         if (outcome !== undefined) return this.steps(spec, context, outcome);
         this.ended(spec, context);
+        return undefined;
       },
     };
     if (short === undefined) return { ...spec, function: noted };
@@ -163,13 +162,13 @@ export class EvaluationNotes {
   }
 
   private *steps(spec: CommandSpec, context: CommandContext, steps: Steps): Steps {
-    const isLong = context.session === this.evaluator.longWrites.session;
+    const isLong = context.reader === this.evaluator.longWrites.session;
     const isWhole = !isNested(spec, context);
     if (isLong && isWhole) {
       // Its client may leave before it ends.
       this.process.operationOf(context.connection as ClientLoop).isUnderWay = true;
       this.expired.length = 0;
-    } else if (spec.name === "exec" && this.goesLong(context)) {
+    } else if (spec.name === "exec" && context.reader === context.session && this.goesLong(context)) {
       yield "long";
     }
     for (const step of steps) {
@@ -180,6 +179,8 @@ export class EvaluationNotes {
   }
 
   private ended(spec: CommandSpec, context: CommandContext): void {
+    // A long read was noted when its view was pinned. A write may begin on such a view, but it ends in a session.
+    if (context.reader !== context.session) return;
     // A command that reaches for another group is taken back, and a transaction runs it again.
     if (isNested(spec, context) || context.connection.needsOtherGroups || this.goesOnWaiting(context)) return;
     const isLong = context.session === this.evaluator.longWrites.session;

@@ -105,7 +105,7 @@ export abstract class SimulatedCluster {
       this.startLater(node, 10);
     }
     // Without the broken machine, no majority of clocks agrees then.
-    if (!others[0]!.isUp && !this.swarm.has("wrong-clock") && this.random.chance(0.5))
+    if (!others[0]!.isUp && (broken.process?.life.isStopped ?? true) && !this.swarm.has("wrong-clock"))
       others[0]!.clock.offsetMs = -2000;
     const endMs = agenda.nowMs + OUTAGE_MS;
     for (const node of others) {

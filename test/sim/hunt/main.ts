@@ -91,11 +91,9 @@ async function huntFreshSeeds(name: string | undefined, flags: Flags): Promise<n
     return missed.length > 0 ? EXIT.failed : EXIT.passed;
   }
   const tallies = await hunt({ ...options, shrinks: flags.shrink !== false });
-  const counted = tallies.flatMap(({ world, figures }) =>
-    Object.entries(figures).flatMap(([figure, count]) => (count === 0 ? `${figure} (${world.name})` : [])),
-  );
-  const marks = marksInSource().filter((mark) => !tallies.some(({ figures }) => mark in figures));
-  report(["Not reached:", ...marks, ...counted].join("\n    "));
+  const all = new Set([...marksInSource(), ...tallies.flatMap(({ figures }) => Object.keys(figures))]);
+  const missed = [...all].filter((name) => !tallies.some(({ figures }) => figures[name]! > 0));
+  report(["Not reached:", ...missed].join("\n    "));
   return summarize(tallies);
 }
 

@@ -13,9 +13,9 @@ import { STRINGS } from "./shard-keys";
 import { USERS } from "./shard-workload";
 import type { ShardWorld } from "./shard-world";
 
-const MAX_PAUSE_MS = 1400;
+const MAX_PAUSE_MS = 700;
 /** About the time that a pipeline takes. */
-const READING_MS = 20;
+const READING_MS = 40;
 
 export class Crowds {
   private readonly nodeAt: number;
@@ -56,7 +56,7 @@ export class Crowds {
   private send(): void {
     const { world, random } = this;
     const node = random.chance(0.85) ? world.nodes[this.nodeAt]! : random.pick(world.nodes);
-    if (random.chance(0.3)) return this.sendPipeline(node);
+    if (random.chance(0.6)) return this.sendPipeline(node);
     world.clients.sendAtOnce(node, this.database, random.chance(0.7) ? this.scripts() : this.writes());
   }
 
@@ -65,13 +65,12 @@ export class Crowds {
     const { agenda, clients, nodes } = world;
     const keys = random.shuffle([...STRINGS]).slice(0, random.between(2, 3));
     const name = random.pick(["SET", "APPEND"]);
-    clients.visit(
-      node,
-      database,
-      keys.map((key) => [name, key, clients.newValue()]),
-    );
+    const writes = keys.map((key) => [name, key, clients.newValue()]);
+    const [first, ...others] = writes;
+    const mset = ["MSET", ...others.flatMap((words) => words.slice(1))];
+    clients.visit(node, database, random.pick([writes, [first!, mset]]));
     for (let readers = 0; readers < 3; readers++) {
-      agenda.after(random.fraction() * READING_MS, () => {
+      agenda.after(readers * random.fraction() * READING_MS, () => {
         if (!this.isCalm) clients.visit(random.pick(nodes), database, [["MGET", ...keys]]);
       });
     }

@@ -14,6 +14,7 @@ import type { ShardWorld } from "./shard-world";
 const EVERY_MS = 120;
 const UNFINISHED_JOBS = 2;
 const HURRY_MS = 120;
+const DELAY_MS = 600;
 const REPEATED = 0.2;
 /** In some runs, a fault closely follows this share of the steps of moves. */
 const AIMED_FAULTS = 0.12;
@@ -32,8 +33,8 @@ export class Resharder {
   /** Each stays below the number of groups that the checks know. */
   private additions = 0;
   private isCalm = false;
-  /** The moves whose source has decided to hand the keys over. */
-  readonly released = new Set<number>();
+  /** The moves whose source has decided to hand the keys over, and its time then. */
+  readonly released = new Map<number, number>();
   readonly limits: { readonly chunkBytes: number; readonly moveBytes: number };
 
   constructor(
@@ -63,11 +64,21 @@ export class Resharder {
     const { random } = this;
     const { moves } = process.assembled.shards;
     const { ask } = moves;
-    const askTwice: typeof ask = (...request) => {
-      // The cutover is near. It should meet many requests.
-      if (request[1] === "validate" || request[1] === "own") this.world.clients.hurry(HURRY_MS);
-      if (!this.isCalm && random.chance(REPEATED))
-        process.life.post(random.pick([30, 300, 2000]) * random.fraction(), () => void ask(...request));
+    const repeats: (() => Promise<unknown>)[] = [];
+    const askTwice: typeof ask = async (...request) => {
+      if (this.isCalm) return ask(...request);
+      const repeat = (): Promise<unknown> => ask(...request);
+      if (request[1] === "begin") repeats.length = 0;
+      // The cutover is near. It should meet many requests, old ones of its own, and keys that expire.
+      if (request[1] === "validate" || request[1] === "own") {
+        this.world.clients.hurry(HURRY_MS);
+        this.listKeys();
+        if (random.chance(0.15))
+          await new Promise<void>((resume) => process.life.post(DELAY_MS * random.fraction(), resume));
+        for (const each of random.chance(REPEATED) ? repeats.slice(0, 3) : []) await each();
+      } else if (request[1] === "begin" || request[1] === "chunk") repeats.push(repeat);
+      if (random.chance(REPEATED))
+        process.life.post(random.pick([30, 300, 2000]) * random.fraction(), () => void repeat());
       return ask(...request);
     };
     Object.assign(moves, { ask: askTwice });
@@ -75,7 +86,7 @@ export class Resharder {
       get: () => 0,
       set: () => assert(false, "a copy equals its source"),
     });
-    process.eachReplica(({ group, evaluator: { ownership } }) => {
+    process.eachReplica(({ group, evaluator: { ownership, hlc } }) => {
       const write = ownership.write.bind(ownership);
       ownership.write = (session, row): void => {
         const [before, after] = [ownership.row?.move, row.move].map(
@@ -86,10 +97,21 @@ export class Resharder {
           if (this.world.swarm.has("faults-at-moves") && random.chance(AIMED_FAULTS))
             this.world.faults.strikeWithin(AIM_MS);
         }
-        if (row.move?.phase === "released") this.released.add(row.lastMove);
+        const releasedMs = this.released.get(row.lastMove) ?? Infinity;
+        if (row.move?.phase === "released") this.released.set(row.lastMove, Math.min(releasedMs, hlc.ms));
+        else if (ownership.row?.move?.phase === "receiving" && !ownership.row.owned.covers(row.owned))
+          assert(hlc.ms >= releasedMs, "the time of a key does not go back when it moves");
         write(session, row);
       };
     });
+  }
+
+  /** Two groups have rows of the moving keys now. */
+  private listKeys(): void {
+    const { random, world } = this;
+    const reads = [["KEYS", "*"], ["DBSIZE"]];
+    if (world.onlyClients === undefined && random.chance(0.25))
+      world.clients.visit(random.pick(world.nodes), 0, reads, true);
   }
 
   calm(): void {
@@ -120,11 +142,11 @@ export class Resharder {
     if (paused !== undefined && (this.isCalm || random.chance(0.5)))
       return this.steer(jobs, paused.id, "run");
     if (this.isCalm) return;
-    if (unfinished.length > 0 && random.chance(this.isShort ? 0.04 : 0.08))
+    if (unfinished.length > 0 && random.chance(this.isShort ? 0.02 : 0.08))
       return this.steer(jobs, random.pick(unfinished).id, random.pick(["pause", "cancel"]));
     if (unfinished.length >= UNFINISHED_JOBS || (this.hasBalancer && random.chance(0.99))) return;
     const request = this.request(process);
-    const answer = await jobs.submit(request, "operator", random.pick([0, 0, 20_000]));
+    const answer = await jobs.submit(request, "operator", random.chance(0.15) ? 20_000 : 0);
     this.world.note(
       `job ${"value" in answer ? answer.value.id : "refused"}: ${JSON.stringify(request).slice(0, 150)}`,
     );

@@ -61,7 +61,12 @@ export const MOVE_FEATURES = {
   /** Keys move between groups all the time. */
   moves: { chance: 1 },
   ...MOVING_KEYS,
+  /** A move has a dozen steps. With the usual faults and delays, most runs would end before their second one. */
   "many-moves": { chance: 0.8 },
+  ambushes: { chance: 0.3 },
+  hiccups: { chance: 0.2 },
+  "flaky-lanes": { chance: 0.15 },
+  "rare-ways": { chance: 0.3 },
   exports: { chance: 0.2 },
 } satisfies Features;
 

@@ -42,6 +42,7 @@ export class ShardTables {
   /** For each shard of the stream. */
   private readonly iterators: string[] = [];
   private isCalm = false;
+  private isAudited = false;
   hasEnded = true;
   /** A recovery may have taken acknowledged writes back. */
   hasLostWrites = false;
@@ -58,7 +59,7 @@ export class ShardTables {
     /** Fewer clients, and the second index comes early. */
     private readonly isShort: boolean,
   ) {
-    this.clients = new TableClients(world, random.fork(), () => this.hasLostWrites);
+    this.clients = new TableClients(world, random.fork(), () => this.hasLostWrites && !this.isAudited);
   }
 
   /** Without this, the table is created under faults, which can take most of a run. */
@@ -86,6 +87,7 @@ export class ShardTables {
 
   /** Call this when the cluster is at rest. */
   async audit(): Promise<void> {
+    this.isAudited = true;
     this.begin(() => (this.hasLostWrites ? this.checkAfterLoss() : this.checkAll()));
     await this.world.runUntil("the table is audited", () => this.hasEnded);
   }
@@ -234,7 +236,11 @@ export class ShardTables {
     for (const Item of things) await clients.persist("PutItem", { TableName, Item });
     for (const update of [{ Delete: { IndexName: "byX" } }, { Create: indexRequest("byX", ["x:N"]) }]) {
       const request = { TableName, AttributeDefinitions: attributeDefinitions("x:N") };
-      await clients.persist("UpdateTable", { ...request, GlobalSecondaryIndexUpdates: [update] });
+      await clients.persist(
+        "UpdateTable",
+        { ...request, GlobalSecondaryIndexUpdates: [update] },
+        /already exists|not found/,
+      );
     }
     for (const shard of this.iterators.keys()) while ((await this.consume(shard)) > 0);
     const sources = { table: await this.scan(), index: await this.scan("byX"), stream: this.replayed };

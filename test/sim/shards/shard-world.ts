@@ -133,7 +133,8 @@ export class ShardWorld extends SimulatedCluster {
     };
     this.records = new RunRecords(this, limits);
     this.history = this.records.history;
-    const weather = isScripted ? FAIR_WEATHER : randomWeather(swarm.random("weather"));
+    const weather =
+      isScripted || swarm.has("many-moves") ? FAIR_WEATHER : randomWeather(swarm.random("weather"));
     this.network = new Network(
       this.agenda,
       swarm.random("network"),
@@ -242,7 +243,7 @@ export class ShardWorld extends SimulatedCluster {
       network,
       clients,
       note: (text) => this.note(text),
-      intervalMs: isSharded ? 1000 : 1500,
+      intervalMs: isSharded && !swarm.has("many-moves") ? 1000 : 1500,
       hasPackets: swarm.has("trunks"),
       outvotesOneClock: !swarm.has("new-nodes") && !swarm.has("member-changes"),
       resetsTime: isSharded && this.bank["kind"] !== "keeping",
@@ -351,7 +352,7 @@ export class ShardWorld extends SimulatedCluster {
       for (const part of this.parts) part.start?.(mainMs);
       this.compareEvery(COMPARE_MS);
       await this.runFor(mainMs);
-      if (isShort) await this.awaitMoves(LONGEST_SHORT_MS - mainMs);
+      if (isShort) await this.awaitMoves(LONGEST_SHORT_MS * (swarm.has("many-moves") ? 2 : 1) - mainMs);
       if (swarm.has("broken-machine"))
         await this.serveBesideBrokenMachine(
           isSharded ? STRINGS : ["s0"],

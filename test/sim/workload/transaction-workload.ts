@@ -67,10 +67,13 @@ export class TransactionClient {
     this.counter = undefined;
     const { reply } = counter.read;
     const next = reply !== undefined && NUMBER.test(reply) ? Number(reply) + 1 : 1;
+    this.sendQueued([[...counter.write, String(next)]]);
+  }
+
+  sendQueued(queued: readonly (readonly string[])[]): void {
     this.sendPiece(["MULTI"], "OK");
-    const write = [...counter.write, String(next)];
-    this.sendPiece(write, "QUEUED");
-    this.sendExec({ queued: [write], isAborted: false });
+    for (const words of queued) this.sendPiece(words, "QUEUED");
+    this.sendExec({ queued, isAborted: false });
   }
 
   private beginIncrement(): void {

@@ -302,12 +302,18 @@ export class ClusterClients {
   }
 
   /** A new client sends a pipeline, and leaves after the replies or its timeout. */
-  visit(node: ClusterNode, database: number, commands: readonly (readonly string[])[]): void {
+  visit(
+    node: ClusterNode,
+    database: number,
+    commands: readonly (readonly string[])[],
+    inMulti = false,
+  ): void {
     const { agenda, patienceMs } = this.surroundings;
     if (!takesClients(node)) return;
     const client = newClient();
     const link = this.open(client, node, database);
-    for (const words of commands) this.sendOn(link, { words });
+    if (inMulti) client.transactions!.sendQueued(commands);
+    else for (const words of commands) this.sendOn(link, { words });
     this.visitors++;
     const poll = (): void => {
       if (link.outstanding > 0 && agenda.nowMs - client.heardMs <= patienceMs)

@@ -12,6 +12,8 @@ import { MACHINE_FAULTS } from "./machine-faults";
 import { NETWORK_FAULTS } from "./network-faults";
 
 const FAULTS = [...MACHINE_FAULTS, ...NETWORK_FAULTS];
+const HICCUPS = FAULTS.filter(([name]) => name === "mute group" || name === "lagging link");
+const HICCUP_MS = 120;
 /** Each series of strikes uses one of a fault's weights. */
 const WEIGHT_AT = { fault: 0, aimed: 0, ambush: 1, lasting: 2 } as const;
 /** How long clients hurry after a fault. */
@@ -48,6 +50,7 @@ export class ClusterFaults {
     this.isCalm = false;
     network.isFlaky = swarm.has("flaky-lanes");
     if (swarm.has("ambushes")) swarm.onMark = (mark) => this.ambush(mark);
+    if (swarm.has("hiccups")) this.hiccupLater(swarm.random("hiccups"));
     this.nextLater();
   }
 
@@ -81,6 +84,16 @@ export class ClusterFaults {
     });
   }
 
+  /** Frequent delays that cause no election. They let requests overtake one another, and keep entries uncommitted for other faults. */
+  private hiccupLater(random: SeededRandom): void {
+    this.later(3 * HICCUP_MS * random.fraction(), () => {
+      const node = this.victim(random);
+      if (node !== undefined)
+        random.pick(HICCUPS)[2](this.strikeAt(node, random, random.between(10, HICCUP_MS)));
+      this.hiccupLater(random);
+    });
+  }
+
   private ambush(mark: string): void {
     const { swarm, agenda, nodes, note } = this.surroundings;
     if (!this.ambushes.has(mark)) this.ambushes.set(mark, swarm.random(mark).chance(AMBUSHED) ? 0 : Infinity);
@@ -102,19 +115,21 @@ export class ClusterFaults {
       series === "lasting" ? `lasting ${name}` : name,
       needs === undefined || surroundings[needs] === true ? weights[WEIGHT_AT[series]] : 0,
       () => {
-        const node = target ?? this.victim(strikes.random);
-        return node !== undefined && runs(node) && strike(this.strikeAt(node, series === "lasting"));
+        const { random } = strikes;
+        const node = target ?? this.victim(random);
+        const ms = random.chance(0.5) ? random.between(50, 800) : random.between(800, 4000);
+        return (
+          node !== undefined && runs(node) && strike(this.strikeAt(node, random, ms, series === "lasting"))
+        );
       },
     ]);
     strikes.strike(kinds, series);
   }
 
-  private strikeAt(node: Target, isLasting: boolean): Strike {
+  private strikeAt(node: Target, random: SeededRandom, usualMs: number, isLasting = false): Strike {
     const { surroundings, ends, later } = this;
-    const { random } = this.strikes;
     const others = surroundings.nodes.filter((other) => other !== node).map(({ nodeId }) => nodeId);
     const note = (text: string): void => surroundings.note(`n${node.nodeId}: ${text}`);
-    const usualMs = random.chance(0.5) ? random.between(50, 800) : random.between(800, 4000);
     const spell: Strike["spell"] = (text, end, ms = usualMs) => {
       note(`${text} for ${ms} ms`);
       ends.add(end);

@@ -119,7 +119,7 @@ function renewTerm({ node, life, random, note }: Strike): void {
 
 export const MACHINE_FAULTS: readonly Fault[] = [
   ["kill", [4, 3, 0], (strike) => end(strike, "kill")],
-  ["power loss", [5, 5, 1], (strike) => end(strike, "powerLoss")],
+  ["power loss", [5, 5, 3], (strike) => end(strike, "powerLoss")],
   [
     "power loss of all",
     [1, 1, 0],
