@@ -2,12 +2,13 @@
 // micromamba, or a program named redis-7.4, the tests count as skipped.
 import { SeededRandom } from "../../src/base/index";
 import { formatFloat } from "../../src/resp/index";
+import { TestedServer } from "../cluster/tested-server";
 import { checker, isObtainable } from "../long/installation/programs";
 import { DOUBLE_TEXTS } from "../unit/resp/double-texts";
 import { CompatRun } from "./compat-run";
 import { REDIS_7_4 } from "./current-dialects";
 import { ReferenceServer } from "./reference-server";
-import { TypedClient } from "./typed-client";
+import { TypedClient, render } from "./typed-client";
 
 const seed = Number(process.env["BASALT_TEST_SEED"] ?? 74);
 const commands = Number(process.env["BASALT_COMPAT_COMMANDS"] ?? 10_000);
@@ -32,6 +33,36 @@ const commands = Number(process.env["BASALT_COMPAT_COMMANDS"] ?? 10_000);
       mustTry: [],
     }).run();
   }, 400_000);
+
+  test("shows the same lag of a consumer group while entries are deleted", async () => {
+    const random = new SeededRandom(seed);
+    const lines: string[] = [];
+    for (let round = 0; round < 100; round++) {
+      lines.push("DEL x", "XGROUP CREATE x g 0 MKSTREAM");
+      for (let id = 1; id <= 12; id++) {
+        const [earlier, few] = [random.below(id + 1), random.below(4)];
+        const read = `XREADGROUP GROUP g c COUNT ${few} STREAMS x >`;
+        const change = random.pick([
+          `XDEL x ${earlier}`,
+          `XTRIM x MAXLEN ${few}`,
+          `XGROUP SETID x g ${earlier} ENTRIESREAD ${random.pick([-1, earlier])}`,
+        ]);
+        lines.push(`XADD x ${id} f v`, random.pick([read, change, "PING"]), "XINFO GROUPS x");
+      }
+    }
+    const repliesOf = async (port: number): Promise<string[]> => {
+      const client = await TypedClient.connect(port);
+      const replies = await client.pipeline(lines.map((line) => line.split(" ")));
+      await client.close();
+      return replies.map((reply, at) => `${lines[at]}: ${render(reply)}`);
+    };
+    const basalt = await TestedServer.start();
+    try {
+      expect(await repliesOf(basalt.redisPort)).toEqual(await repliesOf(redis.port));
+    } finally {
+      await basalt.close();
+    }
+  });
 
   test("writes doubles of every size in the same form", async () => {
     const random = new SeededRandom(seed);

@@ -4,8 +4,10 @@ import { itemsOf, render } from "./typed-client";
 
 const PRESENT_ID = /\b\d{13}-\d+\b/g;
 const DAY_MS = 86_400_000;
-/** Fields of XINFO. Redis 7.2 has added the last two, and Basalt has no radix tree. */
+/** Fields of XINFO. Redis 7.0 miscounts the first two ("lag-after-deletions") and lacks the last two. Basalt has no radix tree. */
 const LEFT_OUT = new Set([
+  "entries-read",
+  "lag",
   "idle",
   "seen-time",
   "radix-tree-keys",

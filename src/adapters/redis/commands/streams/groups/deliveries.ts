@@ -144,7 +144,7 @@ export function* xreadgroup(context: DataContext): Steps {
   }
 }
 
-/** The usual case: a few new entries of one stream, in a group that knows how many it has read. */
+/** The usual case: a few new entries of one stream. */
 export function xreadgroupShort(context: DataContext): void | NotReady | UseSteps {
   const { args, connection, reply, session } = context;
   const options = readOptionsOf(args, true);
@@ -160,7 +160,7 @@ export function xreadgroupShort(context: DataContext): void | NotReady | UseStep
   const group = openGroup(session, value, options.group);
   if (group === notReady) return notReady;
   const stream = new StreamView(session, value);
-  if (group === null || !isCounted(stream, group)) return useSteps;
+  if (group === null) return useSteps;
   const from = rankBehind(stream, group.lastId);
   if (from === notReady) return notReady;
   const count = Math.min(stream.length - from, options.count);
@@ -169,11 +169,13 @@ export function xreadgroupShort(context: DataContext): void | NotReady | UseStep
   const entries = stream.slice(from, from + count);
   if (entries === notReady) return notReady;
   if (entries.some(({ length }) => length > BYTES_A_TURN / FIRST_PAGE_ELEMENTS)) return useSteps;
+  const extent = isCounted(stream, group, from) ? undefined : extentOf(stream);
+  if (extent === notReady) return notReady;
   const consumer = seeConsumer(context, group, options.consumer);
   if (consumer === notReady) return notReady;
   for (const entry of entries) {
     const delivery = { id: idOfEntry(entry), consumer: consumer.number, atMs: session.nowMs, count: 1 };
-    group.moveTo(delivery.id, group.entriesRead! + 1n);
+    advance(group, delivery.id, extent);
     if (!options.isAcknowledged && group.pending.put(delivery) === notReady) return notReady;
   }
   group.serve();
@@ -184,9 +186,17 @@ export function xreadgroupShort(context: DataContext): void | NotReady | UseStep
   for (const entry of entries) replyEntry(reply, entry);
 }
 
-/** Without deletions ahead, each delivered entry counts as one more. The first id of the stream is not needed then. */
-function isCounted(stream: StreamView, { entriesRead, lastId }: GroupEditor): boolean {
-  return entriesRead !== undefined && stream.facts.highestDeletedId <= lastId;
+/**
+ * Without deletions ahead, each delivered entry counts as one more. The first id of the stream is not needed then.
+ * If the next entry has rank 0, trimming may have overtaken the group.
+ */
+function isCounted(stream: StreamView, { entriesRead, lastId }: GroupEditor, nextRank: number): boolean {
+  return entriesRead !== undefined && nextRank > 0 && stream.facts.highestDeletedId < lastId;
+}
+
+/** `extent` may be missing if `isCounted` holds. */
+function advance(group: GroupEditor, id: StreamId, extent: StreamExtent | undefined): void {
+  group.moveTo(id, extent === undefined ? group.entriesRead! + 1n : entriesReadAt(extent, id, group));
 }
 
 function awaitEntries(context: DataContext, { keysAt, streams, timeoutMs, group }: ReadOptions): void {
@@ -207,7 +217,7 @@ function* deliver(
   const { nowMs } = context.session;
   const { pending } = group;
   const consumer = yield* loaded(() => seeConsumer(context, group, options.consumer));
-  const extent = isCounted(stream, group) ? undefined : yield* loaded(() => extentOf(stream));
+  const extent = isCounted(stream, group, from) ? undefined : yield* loaded(() => extentOf(stream));
   const delivered: ByteString[] = [];
   yield* stream.eachPage(from, Math.min(stream.length, from + options.count), false, (entries) => {
     for (const entry of entries) delivered.push(shown.keep(entry));
@@ -215,8 +225,7 @@ function* deliver(
   for (let at = 0; at < delivered.length; at++) {
     if (isPauseDue(at)) yield "pause";
     const id = idOfEntry(delivered[at]!);
-    const read = group.entriesRead;
-    group.moveTo(id, extent === undefined ? read! + 1n : entriesReadAt(extent, id, read));
+    advance(group, id, extent);
     if (!options.isAcknowledged)
       yield* loaded(() => pending.put({ id, consumer: consumer.number, atMs: nowMs, count: 1 }));
   }

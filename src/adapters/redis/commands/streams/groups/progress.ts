@@ -1,9 +1,10 @@
 // How far a consumer group has come in its stream. Redis counts the entries that were ever added up to the group's last one. The
-// difference to all entries that were ever added is the group's *lag*. XDEL can make the count useless, because nobody knows
+// difference to all entries that were ever added is the group's *lag*. XDEL and trimming can make the count useless, because nobody knows
 // how many deleted entries lay before an id. Then the count starts again where it is certain.
 import type { StreamFacts } from "../stream-facts";
 import { LOWEST_ID } from "../stream-ids";
 import type { StreamId } from "../stream-ids";
+import type { GroupState } from "./group-rows";
 
 /** The facts of a stream, with those that depend on its entries. */
 export interface StreamExtent extends StreamFacts {
@@ -12,9 +13,11 @@ export interface StreamExtent extends StreamFacts {
   readonly firstId: StreamId;
 }
 
-/** Whether XDEL may have removed entries between this id and the last one. */
-function mayLackEntries(stream: StreamExtent, after: StreamId): boolean {
-  return hasGaps(stream) && after <= stream.highestDeletedId;
+type Progress = Readonly<Pick<GroupState, "lastId" | "entriesRead">>;
+
+/** Whether XDEL or trimming may have removed entries from this id on. */
+function mayLackEntries(stream: StreamExtent, from: StreamId): boolean {
+  return from < stream.firstId || (hasGaps(stream) && from <= stream.highestDeletedId);
 }
 
 /** Whether XDEL may have removed entries behind the first one. */
@@ -32,13 +35,13 @@ export function entriesUpTo(stream: StreamExtent, id: StreamId): bigint | undefi
   return entriesAdded - BigInt(length) + (id === firstId ? 1n : 0n);
 }
 
-/** The number of entries up to this one, which was delivered after `read` others. */
+/** The number of entries up to this one, which is the next that the group gets. */
 export function entriesReadAt(
   stream: StreamExtent,
   id: StreamId,
-  read: bigint | undefined,
+  { lastId, entriesRead: read }: Progress,
 ): bigint | undefined {
-  if (read !== undefined && !mayLackEntries(stream, id)) return read + 1n;
+  if (read !== undefined && !mayLackEntries(stream, lastId)) return read + 1n;
   return stream.entriesAdded === 0n ? read : entriesUpTo(stream, id);
 }
 
@@ -48,7 +51,7 @@ export function lagOf(
   lastId: StreamId,
   entriesRead: bigint | undefined,
 ): bigint | undefined {
-  if (stream.entriesAdded === 0n) return 0n;
+  if (stream.length === 0) return 0n;
   const read =
     entriesRead !== undefined && !mayLackEntries(stream, lastId) ? entriesRead : entriesUpTo(stream, lastId);
   return read === undefined ? undefined : stream.entriesAdded - read;

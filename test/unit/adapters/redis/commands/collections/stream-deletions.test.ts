@@ -66,3 +66,17 @@ test.each([8, 3000])("trimming %d entries follows ACKED and DELREF", (length) =>
   call("XADD s DELREF MAXLEN 2 9999 a b");
   expect([ids(), pending("g")]).toEqual([[length, 9999], 1]);
 });
+
+test.each([
+  ["XTRIM s MAXLEN 2", 2],
+  ["XTRIM s MAXLEN 0", 0],
+  ["XDEL s 2", null],
+])("a group that has lost unread entries to %s has no lag when it has read the others", (removal, lag) => {
+  const { call } = withStream(5);
+  const shownLag = (): Reply => (call("XINFO GROUPS s") as Reply[][])[0]!.at(-1)!;
+  call("XREADGROUP GROUP g c COUNT 1 STREAMS s >");
+  call(removal);
+  expect(shownLag()).toBe(lag);
+  call("XREADGROUP GROUP g c STREAMS s >");
+  expect(shownLag()).toBe(0);
+});
