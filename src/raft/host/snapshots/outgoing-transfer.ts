@@ -24,7 +24,7 @@ export interface TransferScope {
   readonly limits: SnapshotLimits;
   readonly budget: SendBudget;
   send(to: NodeId, message: SnapshotMessage): void;
-  /** The files cannot be read. */
+  /** The files cannot be read, or are damaged. */
   failed(transfer: OutgoingTransfer, reason: string): void;
 }
 
@@ -34,6 +34,8 @@ export class OutgoingTransfer {
   private position = UNKNOWN;
   /** The next byte to send. */
   private next = 0;
+  /** The member has had every byte. */
+  private wasComplete = false;
   private isReading = false;
   private hasEnded = false;
   private stuckTicks = 0;
@@ -63,9 +65,16 @@ export class OutgoingTransfer {
 
   /** Returns true if this is the answer to an offer, so that sending begins or continues now. */
   answered({ round, position }: SnapshotMessage): boolean {
-    if (round !== this.round || position > this.source.layout.totalBytes) return false;
+    const { totalBytes } = this.source.layout;
+    if (round !== this.round || position > totalBytes) return false;
     this.silentTicks = 0;
     const begins = this.position === UNKNOWN;
+    // The damage may lie in this node's files. They would then be sent for ever, and keep the log from being compacted.
+    if (begins && this.wasComplete && position < totalBytes) {
+      this.scope.failed(this, "the node has rejected the files");
+      return false;
+    }
+    this.wasComplete ||= position === totalBytes;
     if (begins) this.next = position;
     if (begins || position > this.position) {
       this.position = position;
@@ -114,6 +123,7 @@ export class OutgoingTransfer {
       this.isReading = false;
       if (this.hasEnded) return;
       if (result instanceof BasaltError) return this.scope.failed(this, result.message);
+      if (result.length === 0) return this.scope.failed(this, "a file is too short");
       // The member may have answered another offer meanwhile, or skipped bytes that it already has.
       if (round === this.round && next === this.next) {
         this.next += result.length;

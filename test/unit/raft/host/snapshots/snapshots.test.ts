@@ -2,6 +2,7 @@
 // process or a leader fails during the transfer.
 import { ConfChangeTransition, ConfChangeType, MessageType } from "../../../../../src/raft/core/index";
 import type { PeerBatch, SnapshotEvent } from "../../../../../src/raft/host/index";
+import { snapshotError } from "../../../../../src/storage/group-snapshot";
 import { ELECTION_MS, HostCluster, TICK_MS } from "../host-cluster";
 import type { HostNode } from "../host-node";
 import { GROUP } from "../host-node";
@@ -294,4 +295,72 @@ test("a late heartbeat from an earlier term does not cause a snapshot", () => {
   expect(leader.group.status.leading).toBe(true);
   expect(leader.host.snapshotStatistics.exportsTotal).toBe(0);
   expect(events).toEqual([]);
+});
+
+describe("a member gets its snapshot", () => {
+  /** The first chunks have arrived. The others are lost until `resume`. */
+  function interrupted(): ReturnType<typeof withLaggingMember> & { resume: () => void } {
+    const lagging = withLaggingMember();
+    const { cluster, events } = lagging;
+    cluster.heal();
+    let chunks = 0;
+    cluster.arrives = ({ snapshot }) => snapshot?.kind !== "chunk" || ++chunks <= 2;
+    passUntil(cluster, () => kinds(events, "sending") === 1);
+    const resume = (): void => {
+      cluster.arrives = () => true;
+    };
+    return { ...lagging, resume };
+  }
+
+  test.each([
+    ["damaged", (bytes: Uint8Array) => bytes.map((byte) => byte ^ 1)],
+    ["cut short", () => new Uint8Array(0)],
+    ["unreadable", () => snapshotError("SNAPSHOT_FAILED", "The disk has failed.")],
+  ])("from a new export if the leader's files are %s", (_, spoil) => {
+    const { cluster, events, leader, resume } = interrupted();
+    const { groupSnapshots } = leader.storage;
+    const readChunk = groupSnapshots.readChunk.bind(groupSnapshots);
+    let spoiledId: number | undefined;
+    let reads = 0;
+    groupSnapshots.readChunk = (id, file, offset, maxBytes, done): void => {
+      spoiledId ??= id;
+      expect(++reads).toBeLessThan(200);
+      readChunk(id, file, offset, maxBytes, (read) =>
+        done(id === spoiledId && read instanceof Uint8Array ? spoil(read) : read),
+      );
+    };
+    resume();
+    passUntil(cluster, () => kinds(events, "sent") === 1);
+    expectRows(cluster.node(3), "a");
+    expect(leader.host.snapshotStatistics.exportsTotal).toBe(2);
+  });
+
+  test("after its disk has refused the files for a while", () => {
+    const { cluster, events, resume } = interrupted();
+    const { failing } = cluster.node(3).disk;
+    failing.add("snapshotFile");
+    resume();
+    passUntil(cluster, () => kinds(events, "stopped") === 2);
+    failing.clear();
+    passUntil(cluster, () => kinds(events, "sent") === 1);
+    expectRows(cluster.node(3), "a");
+  });
+
+  test("after a silence in which both sides have given up", () => {
+    const { cluster, events, resume } = interrupted();
+    cluster.arrives = ({ snapshot }) => snapshot === undefined;
+    passUntil(cluster, () => events.some(({ reason }) => reason === "the leader does not continue it"));
+    expect(events.map(({ reason }) => reason)).toContain("the node does not answer");
+    resume();
+    passUntil(cluster, () => kinds(events, "sent") === 1);
+    expectRows(cluster.node(3), "a");
+  });
+
+  test("soon after a broken connection is reported", () => {
+    const { cluster, leader, resume } = interrupted();
+    resume();
+    leader.host.reportUnreachable(3);
+    cluster.pass(STUCK_MS / 4);
+    expectRows(cluster.node(3), "a");
+  });
 });
