@@ -1,5 +1,5 @@
 // A base is a snapshot of a shard as one file: its description, and then the bytes of its tables.
-import { BasaltError } from "../base/index";
+import { BasaltError, crc32c } from "../base/index";
 import { decodeSnapshotDescription, encodeSnapshotDescription } from "../storage/index";
 import type { SnapshotDescription, Storage } from "../storage/index";
 import type { ArchiveFiles } from "./archive-files";
@@ -12,7 +12,7 @@ const FRAME_BYTES = 1024 * 1024;
 /** Uploads an exported snapshot, and returns its size. `paced` runs each read, and throws a BasaltError once the storage must be left alone. */
 export async function writeBase(
   files: ArchiveFiles,
-  snapshots: Snapshots,
+  snapshots: Pick<Snapshots, "readChunk">,
   description: SnapshotDescription,
   history: number,
   paced: (read: () => Promise<Uint8Array>) => Promise<Uint8Array>,
@@ -20,13 +20,21 @@ export async function writeBase(
   const { id, group, applied } = description;
   async function* frames(): AsyncGenerator<Buffer> {
     yield encodeSnapshotDescription(description);
-    for (const [file, { bytes }] of description.files.entries()) {
+    for (const [file, { bytes, checksum }] of description.files.entries()) {
+      let crc = 0;
       for (let offset = 0; offset < bytes; offset += FRAME_BYTES) {
         const chunk = await paced(() =>
           outcomeOf((done) => snapshots.readChunk(id, file, offset, FRAME_BYTES, done)),
         );
+        crc = crc32c(chunk, 0, chunk.length, crc);
         yield Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
       }
+      // Otherwise only a restore would notice the damage, when the older bases may be gone.
+      if (crc !== checksum)
+        throw new BasaltError(
+          "SNAPSHOT_DAMAGED",
+          "The disk of the leader has damaged its copy of the shard.",
+        );
     }
   }
   const size = description.files.reduce((sum, { bytes }) => sum + bytes, 0);

@@ -9,8 +9,10 @@ import {
   pagesOf,
   restOf,
   verify,
+  writeBase,
   writeWindow,
 } from "../../../src/archive/index";
+import { crc32c } from "../../../src/base/index";
 import { CHAIN_ROW, SETTING_ROW, UNMARKED_ROW } from "../../../src/cluster/archive/archive-rows";
 import { MemoryObjects } from "../../sim/storage/memory-objects";
 import { textOf, vectorsFolder } from "../vectors";
@@ -105,4 +107,27 @@ test("the rows have fixed formats", () => {
     expect(CHAIN_ROW.encode(chain)).toBe(textOf(hex));
     expect(CHAIN_ROW.decode(textOf(hex))).toEqual(chain);
   }
+});
+
+test("a base is not stored if the disk has changed its bytes since the export", async () => {
+  const { files, objects } = archiveOf({});
+  const table = Buffer.alloc(1_500_000, "rows");
+  const description = {
+    group: 1,
+    id: 1,
+    applied: { index: 5, term: 1, hlcMs: 1000, hlcCounter: 0 },
+    files: [{ family: 1, bytes: table.length, checksum: crc32c(table) }],
+  };
+  const upload = (stored: Buffer): Promise<number> =>
+    writeBase(
+      files,
+      { readChunk: (_id, _file, offset, bytes, done) => done(stored.subarray(offset, offset + bytes)) },
+      description,
+      0,
+      (read) => read(),
+    );
+  for (const stored of [Buffer.from(table).fill(0, 7, 8), table.subarray(0, 1000)])
+    await expect(upload(stored)).rejects.toMatchObject({ code: "SNAPSHOT_DAMAGED" });
+  expect(objects.size).toBe(0);
+  expect([await upload(table), objects.size]).toEqual([table.length, 1]);
 });
