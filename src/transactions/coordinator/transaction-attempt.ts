@@ -204,7 +204,8 @@ export class TransactionAttempt {
     const isTentative = this.watching.has(group) && this.command?.mayWait === false;
     const flags = { hasRead, locks, locksAll, isTentative, isWatch: this.command === undefined };
     this.scope.send(group, { kind: "read", attempt, ...wanted, ...flags }, (outcome) => {
-      if (this.hasEnded) return;
+      // The prepares may overtake a check of watched keys. Then only their answers decide, because the groups may commit on their own.
+      if (this.hasEnded || this.isPreparing) return;
       if (outcome.kind !== "rows") return this.refused(outcome, group);
       if (outcome.isTentative === true) this.tentative.add(group);
       if (locksAll) this.rows.clock = laterTime(this.rows.clock, outcome.clock);
