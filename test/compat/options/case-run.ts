@@ -6,14 +6,25 @@ import { FrameClient } from "../frame-client";
 import { inSharedWords } from "../older-words";
 import { ReferenceServer, freePort } from "../reference-server";
 import { CASES, CASES_OF_A_CLUSTER, CASES_OF_REDIS_8, ENDING_CASES } from "./option-cases";
+import { SIZE_CASES, SIZE_CASES_OF_REDIS_8 } from "./size-cases";
 
 const STEP = /^(?:(B|B waits): )?(.*?)(?: > (\w+))?$/;
 const POLL_MS = 10;
 const MOST_POLLS = 1000;
 
+function expanded(text: string): string {
+  return text.replace(/<<(.*?)\*(\d+)>>/g, (_, part: string, count: string) =>
+    Array.from({ length: Number(count) }, (_each, at) => part.replaceAll("%", String(at)))
+      .join("")
+      .trim(),
+  );
+}
+
 /** All commands of a case, with its variables as they are written. */
 export function commandsIn(text: string): string[][] {
-  return text.split("; ").flatMap((step) => STEP.exec(step)![2]!.split(", ").map(wordsOf));
+  return expanded(text)
+    .split("; ")
+    .flatMap((step) => STEP.exec(step)![2]!.split(", ").map(wordsOf));
 }
 
 async function ask(client: FrameClient, ...commands: readonly string[][]): Promise<string[]> {
@@ -112,7 +123,12 @@ export async function differencesOfCases(program: string | undefined): Promise<s
     }
   };
   const [firstEnding, ...otherEndings] = ENDING_CASES;
-  await compare([...(program === undefined ? [] : CASES_OF_REDIS_8), ...CASES, firstEnding!]);
+  await compare([
+    ...(program === undefined ? [] : [...SIZE_CASES_OF_REDIS_8, ...CASES_OF_REDIS_8]),
+    ...SIZE_CASES,
+    ...CASES,
+    firstEnding!,
+  ]);
   for (const ending of otherEndings) await compare([ending]);
   if (program !== undefined)
     await compare(CASES_OF_A_CLUSTER, [

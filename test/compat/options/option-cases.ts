@@ -5,7 +5,8 @@
 //    B: command             on the second connection, whose CLIENT INFO gives $id, $addr and $laddr
 //    B waits: command       a blocking command
 //    command > name         keeps the reply as $name, and does not compare it
-const lines = (text: string): string[] => text.trim().split("\n");
+//    <<text*3>>             the text three times, with 0, 1 and 2 in place of %
+export const lines = (text: string): string[] => text.trim().split("\n");
 
 const LIBRARY = (name: string): string =>
   JSON.stringify(`#!lua name=${name}\nredis.register_function('${name}',function() return 1 end)`);

@@ -140,7 +140,8 @@ function* ofOne(
       const delivery = yield* loaded(() => group.pending.of(id));
       if (delivery!.atMs <= latestMs) found.push(delivery!);
     }
-    if (ids.length < ELEMENTS_A_TURN) return found;
+    // The id after the highest one is the lowest.
+    if (ids.length < ELEMENTS_A_TURN || ids.at(-1) === last) return found;
     from = idAfter(ids.at(-1)!);
     yield "pause";
   }
