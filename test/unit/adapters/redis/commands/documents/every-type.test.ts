@@ -1,8 +1,10 @@
 // The generic commands on JSON documents, filters, sketches and time series, and their formats.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { isReadableRow } from "../../../../../../src/adapters/redis/readable-rows";
 import { Level } from "../../../../../../src/base/index";
 import { Crc64, PAYLOAD_END_BYTES, payloadEnd } from "../../../../../../src/rdb/index";
+import { Space } from "../../../../../../src/storage/index";
 import { fixedLevel } from "../../../../../support/fixed-level";
 import { textOf, vectorsFolder } from "../../../../vectors";
 import { RedisNode } from "../../redis-node";
@@ -98,6 +100,19 @@ describe.each(TYPES)("$name", ({ name, category, create, change, read, level = L
       ...ask(client, read),
     ]).toEqual([0, "OK", full]);
     expect(ask(client, `SET k 1; ${change}`)).toEqual(["OK", expect.stringMatching(/^WRONGTYPE/)]);
+  });
+
+  test("has a header that the restore of a backup accepts, a size and an encoding", () => {
+    const node = new RedisNode();
+    const [, , bytes, encoding] = ask(
+      node.connect(),
+      `${create}; ${change}; MEMORY USAGE k; OBJECT ENCODING k`,
+    );
+    node.turn();
+    const { keys, values } = node.page(String.fromCharCode(Space.header));
+    expect(keys.map((key, at) => isReadableRow(key, values[at]!))).toEqual([true]);
+    expect(bytes).toBeGreaterThan(create.includes(LONG) ? LONG.length : values[0]!.length);
+    expect(encoding).toBe("raw");
   });
 
   test("works in transactions and scripts, and its changes are seen by WATCH and by subscribers", () => {
