@@ -141,12 +141,6 @@ void GroupTable::Synced(const LogWork& work) {
   }
 }
 
-uint64_t GroupTable::synced_index(uint32_t group) const {
-  std::lock_guard<std::mutex> lock(mutex_);
-  const Group* found = Find(group);
-  return found ? found->synced_index : 0;
-}
-
 void GroupTable::SubmitApply(uint32_t group, uint64_t last_index) {
   std::lock_guard<std::mutex> lock(mutex_);
   const auto found = groups_.find(group);

@@ -62,7 +62,6 @@ class GroupTable {
   void Submit(LogWork* work);
   /** Records that the log batch is synced. */
   void Synced(const LogWork& work);
-  uint64_t synced_index(uint32_t group) const;
 
   /** Hands synced entries up to `last_index` to the apply thread. They can never be cut again. */
   void SubmitApply(uint32_t group, uint64_t last_index);
