@@ -257,7 +257,9 @@ function inserting(onlyNew: boolean): (context: DataContext) => Steps {
 }
 
 function* remove(context: DataContext): Steps {
-  const filter = existing(CUCKOO, yield* sketchAt(context, CUCKOO));
+  const filter = yield* sketchAt(context, CUCKOO);
+  // In Redis, this command's error has a capital letter.
+  if (filter === null) throw refusal("Not found");
   const [slot] = yield* eachItem(
     context,
     filter,

@@ -124,6 +124,10 @@ test.each([
   expect(ask(new RedisNode().connect(), commands).at(-1)).toBe(text);
 });
 
+test("CF.DEL of a missing filter says Not found, with Redis's capital letter", () => {
+  expect(ask(new RedisNode().connect(), "CF.DEL k a; CF.INFO k")).toEqual(["ERR Not found", "ERR not found"]);
+});
+
 test("a top-k list finds the most frequent items, in their order", () => {
   const client = new RedisNode().connect();
   const { items, counts } = skewedItems(20_000);
