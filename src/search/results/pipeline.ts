@@ -58,6 +58,8 @@ export function propertiesRead({ steps }: AggregateRequest): readonly ByteString
 }
 
 export class Pipeline {
+  /** The number of rows that the last GROUPBY has made. */
+  groupCount: number | undefined;
   private readonly steps: readonly Step[];
   /** The first step that needs the rows of all shards. */
   private readonly joint: number;
@@ -171,7 +173,7 @@ export class Pipeline {
     };
   }
 
-  private mergedGroups({ reducers }: Grouping, groups: Iterable<Group>): Iterable<Group> {
+  private mergedGroups({ reducers }: Grouping, groups: Iterable<Group>): readonly Group[] {
     const merged = new Map<ByteString, Group>();
     for (const group of groups) {
       this.check();
@@ -184,11 +186,13 @@ export class Pipeline {
         });
       else if (merged.set(name, group).size > MAX_ROWS) throw tooLarge();
     }
-    return merged.values();
+    return [...merged.values()];
   }
 
   private *groupRows(step: Grouping, groups: Iterable<Group>): Generator<Row, void> {
-    for (const [values, states] of this.mergedGroups(step, groups)) {
+    const merged = this.mergedGroups(step, groups);
+    this.groupCount = merged.length;
+    for (const [values, states] of merged) {
       const row: Row = new Map(step.by.map((name, at) => [name, values[at]!]));
       step.reducers.forEach((reducer, at) => row.set(reducer.name, reducer.result(states[at])));
       yield row.set(ROW_ID, values);

@@ -50,16 +50,17 @@ export function optionOf(
   return source === undefined ? "" : (firstText(definition, found[definition.sources.indexOf(source)]) ?? "");
 }
 
-/** The first value as a reply shows it: a JSON string has no quotes. */
+/** The first value as a reply shows it: a JSON string has no quotes, and a null is left out. */
 export function firstText({ on }: Definition, found: Found = []): ByteString | undefined {
   const first = found[0];
+  if (on === "JSON" && first === "null") return undefined;
   return on === "JSON" && first?.startsWith('"') === true ? toUtf8(parseJson(first) as string) : first;
 }
 
 /** The same for expressions and sorting. */
 export function firstValue(definition: Definition, field: Field | undefined, found: Found = []): Value {
   const text = firstText(definition, found);
-  if (text === undefined || (definition.on === "JSON" && found[0] === "null")) return null;
+  if (text === undefined) return null;
   const isNumber = definition.on === "JSON" ? /^[-\d]/.test(found[0]!) : field?.type === "NUMERIC";
   return isNumber ? numberOf(text) : text;
 }

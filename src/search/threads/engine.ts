@@ -267,13 +267,13 @@ export class Engine {
   /** Joins the rows of all shards. `passed` is given for a page, and counts the rows before it. */
   finish(
     job: Timed & { parts: readonly Lines[]; nearest: number | undefined; passed?: number | undefined },
-  ): Lines & { readonly passed?: number } {
+  ): Lines & { readonly passed?: number; readonly groupCount?: number | undefined } {
     const { parts, passed } = job;
     const request = parseAggregate(job.words);
     const finished = this.withinTurn(job, (ms) => {
       const pipeline = new Pipeline(request, job.nearest, this.guard(ms).check);
       return passed === undefined
-        ? { lines: pipeline.finish(parts.map(({ lines }) => lines)) }
+        ? { lines: pipeline.finish(parts.map(({ lines }) => lines)), groupCount: pipeline.groupCount }
         : pipeline.finishPage(parts, passed);
     });
     if (finished === undefined) throw new TurnIsOver();

@@ -363,6 +363,31 @@ test.each([
   );
 });
 
+test("a null of JSON is not returned as the text null", () => {
+  const { run } = newShop();
+  run("FT.CREATE j ON JSON PAYLOAD_FIELD $.a SCHEMA $.a AS a TEXT $.n AS n NUMERIC");
+  run('JSON.SET k $ {"a":null,"n":null,"other":null,"text":"null"}');
+  expect(run("FT.SEARCH j * WITHPAYLOADS RETURN 4 a n $.other $.text")).toEqual([
+    1,
+    "k",
+    null,
+    ["$.text", "null"],
+  ]);
+  expect(run("FT.SEARCH j * RETURN 1 a DIALECT 3")).toEqual([1, "k", ["a", "[null]"]]);
+});
+
+test("FT.INFO has the type, the prefixes and the score at the positions where go-redis reads them", () => {
+  const { run } = newShop();
+  run("FT.CREATE i PREFIX 1 b: FILTER @price>1 LANGUAGE german SCORE 0.5 SCHEMA price NUMERIC");
+  const definition = infoOf(run("FT.INFO i"))["index_definition"] as Reply[];
+  expect(definition.slice(0, 6)).toEqual(["key_type", "HASH", "prefixes", ["b:"], "default_score", "0.5"]);
+});
+
+test.each(["SEARCH none *", "AGGREGATE none *", "EXPLAIN none *", "PROFILE none SEARCH QUERY *"])(
+  "FT.%s fails with both phrases by which clients recognise a missing index",
+  (line) => expect(newShop().run(`FT.${line}`)).toBe("Unknown index name: no such index"),
+);
+
 test("a cursor keeps the rows of its moment, until it is idle for too long", () => {
   const { node, run } = newShop();
   const [first, cursor] = run("FT.AGGREGATE books * SORTBY 1 @price WITHCURSOR COUNT 1 MAXIDLE 500") as [
@@ -415,6 +440,14 @@ describe("FT.HYBRID", () => {
     expect(infoOf(ask(`SEARCH winter VSIM @v $v ${options}`))["results"]).toEqual(
       rows.split(", ").map((row) => row.split(" ")),
     );
+  });
+
+  test.each([
+    ["LIMIT 0 1", 3],
+    ["LOAD 1 @price APPLY @price>9 AS high GROUPBY 1 @high LIMIT 0 1", 2],
+    ["LOAD 1 @price GROUPBY 1 @price GROUPBY 0 REDUCE COUNT 0", 1],
+  ])("the total of %s counts the documents, or else the last groups", (steps, total) => {
+    expect(infoOf(ask(`SEARCH winter VSIM @v $v ${steps}`))["total_results"]).toBe(total);
   });
 
   test.each([
@@ -530,7 +563,7 @@ test.each([0, 2000])("suggestions among %d others", (others) => {
 test("an index needs cluster level 5", () => {
   const client = new RedisNode({ level: fixedLevel(4) }).connect();
   expect(client.call("FT.CREATE", "i", "SCHEMA", "a", "TAG")).toContain("level 5");
-  expect(client.call("FT.SEARCH", "i", "*")).toBe("Unknown index name");
+  expect(client.call("FT.SEARCH", "i", "*")).toContain("Unknown index name");
 });
 
 test("FT.DROP keeps the documents only with KEEPDOCS, also in a transaction", () => {

@@ -62,12 +62,13 @@ export function infoOf(
     index_name: name,
     index_options: definition.options,
     index_definition: {
+      // go-redis reads the first three by their positions.
       key_type: definition.on,
       prefixes: definition.prefixes,
+      default_score: double(definition.score),
       filter: definition.filter,
       default_language: definition.language,
       language_field: definition.languageField,
-      default_score: double(definition.score),
       score_field: definition.scoreField,
       payload_field: definition.payloadField,
     },

@@ -127,13 +127,13 @@ export function* hybrid(context: SearchContext): Steps {
   const fused = fusedRows(parseDefinition(definition), request, sides, ({ content = "" }) =>
     unpackStrings(content).slice(1),
   );
-  const { lines } = yield* job(indexes.leastBusy("jobs"), "finish", {
+  const { lines, groupCount } = yield* job(indexes.leastBusy("jobs"), "finish", {
     words: request.laterWords,
     timeoutMs: leftMs(),
     parts: [{ lines: toLines(fused) }],
     nearest: fused.length,
   });
-  writeFused(context, lines, fused.length, usedMs());
+  writeFused(context, lines, groupCount ?? fused.length, usedMs());
 }
 
 /** FT.PROFILE index SEARCH|AGGREGATE [LIMITED] QUERY query … */

@@ -28,6 +28,9 @@ const CODES: Readonly<Record<string, string>> = {
   SEARCH_NO_INDEX: "",
 };
 
+/** In Redis, these commands say "no such index", and their clients look for that phrase. */
+const SAYS_NO_SUCH_INDEX = /^ft\.(?:search|aggregate|hybrid|profile|explain|explaincli)$/i;
+
 /** The function throws its errors before it has any effect, and before it replies. */
 function withErrors<Context extends Pick<DataContext, "args" | "reply">>(
   run: (context: Context) => Steps,
@@ -40,7 +43,9 @@ function withErrors<Context extends Pick<DataContext, "args" | "reply">>(
       yield* run(context);
     } catch (error) {
       if (!isSearchError(error)) throw error;
-      reply.error(`${CODES[error.code] ?? "ERR "}${error.message.replace(/[\r\n]/g, " ")}`);
+      const needsPhrase = error.code === "SEARCH_NO_INDEX" && SAYS_NO_SUCH_INDEX.test(args.string(0));
+      const message = needsPhrase ? `${error.message}: no such index` : error.message;
+      reply.error(`${CODES[error.code] ?? "ERR "}${message.replace(/[\r\n]/g, " ")}`);
     }
   };
 }
