@@ -230,7 +230,9 @@ const ROOT = join(__dirname, "..", "..", "..");
 export function addonPath(name: string): string {
   const platform = `${process.platform}-${process.arch}-gnu`;
   const released = join(ROOT, "node_modules", "@basalt-db", `server-${platform}`, `${name}.${platform}.node`);
-  return existsSync(released) ? released : join(ROOT, "native", "build", "Release", `${name}.node`);
+  return addons.has(released) || existsSync(released)
+    ? released
+    : join(ROOT, "native", "build", "Release", `${name}.node`);
 }
 
 /** Throws BasaltError ADDON_MISSING. */
@@ -238,6 +240,8 @@ export function loadAddon(path: string = addonPath("basalt")): NativeAddon {
   return loadAddonFile(path, "storage", "librocksdb-dev") as NativeAddon;
 }
 
+/** A build or an upgrade may remove the file of an addon while a node runs. */
+const addons = new Map<string, unknown>();
 const loaded: { kernels?: Kernels } = {};
 
 /** Loads the addon at the first call. */
@@ -247,6 +251,7 @@ export function kernels(): Kernels {
 }
 
 export function loadAddonFile(path: string, purpose: string, systemPackage: string): unknown {
+  if (addons.has(path)) return addons.get(path);
   const missing = (what: string, cause?: unknown): BasaltError =>
     new BasaltError(
       "ADDON_MISSING",
@@ -256,7 +261,8 @@ export function loadAddonFile(path: string, purpose: string, systemPackage: stri
     );
   if (!existsSync(path)) throw missing(`there is no file ${path}`);
   try {
-    return createRequire(__filename)(path);
+    addons.set(path, createRequire(__filename)(path));
+    return addons.get(path);
   } catch (error) {
     throw missing(`it cannot be loaded: ${errorText(error)}`, error);
   }
