@@ -88,7 +88,7 @@ const TABLE: readonly Line[] = [
     rooms: [room("proto", "deterministic", "protobufjs", "protobufjs/ext/descriptor", "protobufjs/minimal")],
   },
   { rooms: [room("peers", "free", "node:*", "@grpc/grpc-js")] },
-  { rooms: [room("cluster", "free", "node:crypto")] },
+  { rooms: [room("cluster", "free", "node:crypto", "node:zlib")] },
   // These come first, because they lie inside other rooms. Every node loads them, and they load no protocol.
   {
     rooms: [room("adapters/grpc/ordered", "deterministic"), room("adapters/dynamodb/store", "deterministic")],

@@ -55,6 +55,12 @@ function withCluster(
   });
 }
 
+function load(member: Member, name: string, result: number): Promise<unknown> {
+  const code = `#!lua name=${name}\nredis.register_function('${name}', function() return ${result} end)`;
+  const client = member.connect();
+  return client.send("FUNCTION", "LOAD", "REPLACE", code).finally(client.close);
+}
+
 async function loseOthers(cluster: BareCluster): Promise<void> {
   await cluster.sleep(500);
   for (const node of [2, 3]) cluster.member(node).end("powerLoss");
@@ -176,43 +182,28 @@ test.each([false, true])(
     }),
 );
 
-test.each([1, 2])(
-  "all shards have the same library, and a whole index, if shard %d has missed their change",
-  (behind) =>
-    withCluster(async (cluster, survivor, leader) => {
-      const load = (version: number) =>
-        leader
-          .connect()
-          .send(
-            "FUNCTION",
-            "LOAD",
-            "REPLACE",
-            `#!lua name=l\nredis.register_function('f', function() return ${version} end)`,
-          );
-      const [tables, TableName] = [new TableClients(cluster.stage, cluster.random), "things"];
-      const indexed = async () =>
-        (await tables.persist("Scan", { TableName, IndexName: "byX" }, /backfilling/)).Items;
-      await load(1);
-      await tables.persist("CreateTable", tableRequest(TableName, "pk:S"));
-      for (const name of NAMES)
-        await tables.persist("PutItem", { TableName, Item: { pk: S(name), x: S("x") } });
-      await cluster.sleep(1000);
-      freeze(survivor, behind);
-      await load(2);
-      const GlobalSecondaryIndexUpdates = [{ Create: indexRequest("byX", ["x:S"]) }];
-      const AttributeDefinitions = attributeDefinitions("x:S");
-      await tables.persist(
-        "UpdateTable",
-        { TableName, AttributeDefinitions, GlobalSecondaryIndexUpdates },
-        /exists/,
-      );
-      await cluster.sleep(3000);
-      await loseOthers(cluster);
-      for (const group of [1, 2, 3])
-        expect(await cluster.send(survivor, `FCALL f 1 ${keyIn(survivor, group)}`)).toBe(behind);
-      await cluster.until("the index can be read", async () => (await indexed()) !== undefined);
-      expect(await indexed()).toHaveLength(NAMES.length);
-    }),
+test.each([1, 2])("a global index is whole if shard %d has missed its creation", (behind) =>
+  withCluster(async (cluster, survivor) => {
+    const [tables, TableName] = [new TableClients(cluster.stage, cluster.random), "things"];
+    const indexed = async () =>
+      (await tables.persist("Scan", { TableName, IndexName: "byX" }, /backfilling/)).Items;
+    await tables.persist("CreateTable", tableRequest(TableName, "pk:S"));
+    for (const name of NAMES)
+      await tables.persist("PutItem", { TableName, Item: { pk: S(name), x: S("x") } });
+    await cluster.sleep(1000);
+    freeze(survivor, behind);
+    const GlobalSecondaryIndexUpdates = [{ Create: indexRequest("byX", ["x:S"]) }];
+    const AttributeDefinitions = attributeDefinitions("x:S");
+    await tables.persist(
+      "UpdateTable",
+      { TableName, AttributeDefinitions, GlobalSecondaryIndexUpdates },
+      /exists/,
+    );
+    await cluster.sleep(3000);
+    await loseOthers(cluster);
+    await cluster.until("the index can be read", async () => (await indexed()) !== undefined);
+    expect(await indexed()).toHaveLength(NAMES.length);
+  }),
 );
 
 test("a shard without a copy begins again while shard 1 waits for it with all keys locked", () => {
@@ -229,6 +220,33 @@ test("a shard without a copy begins again while shard 1 waits for it with all ke
     expect(await cluster.send(survivor, `MSET ${NAMES.join(" ")}`)).toBe("OK");
   });
 });
+
+test.each([1, 3])(
+  "all shards have the libraries and feeds of shard 1 if shard %d has missed their changes",
+  (behind) =>
+    withCluster(async (cluster, survivor, leader) => {
+      const inAllShards = (command: (key: string) => string): Promise<unknown[]> =>
+        Promise.all([1, 2, 3].map((group) => cluster.send(survivor, command(keyIn(survivor, group)))));
+      await load(leader, "replaced", 1);
+      await load(leader, "deleted", 1);
+      await cluster.send(leader, "FEED CREATE early MATCH key*");
+      await cluster.sleep(1000);
+      freeze(survivor, behind);
+      await load(leader, "replaced", 2);
+      await cluster.send(leader, "FUNCTION DELETE deleted");
+      await cluster.send(leader, "FEED CREATE late MATCH key*");
+      await loseOthers(cluster);
+      const [result, feed] = behind === 1 ? [1, "early"] : [2, "late"];
+      expect(await inAllShards((key) => `FCALL replaced 1 ${key}`)).toEqual([result, result, result]);
+      const deleted = await inAllShards((key) => `FCALL deleted 1 ${key}`);
+      expect(deleted.filter((reply) => reply === 1)).toHaveLength(behind === 1 ? 3 : 0);
+      await inAllShards((key) => `APPEND ${key} !`);
+      const appends = async (): Promise<number | undefined> =>
+        JSON.stringify(await cluster.send(survivor, `XRANGE basalt:feed:${feed} - +`)).match(/append/g)
+          ?.length;
+      await cluster.until("the feed has a write of each shard", async () => (await appends()) === 3, 15_000);
+    }),
+);
 
 test("a feed goes on after a gap if one shard has lost a mark", () =>
   withCluster(async (cluster, survivor, leader) => {

@@ -32,6 +32,7 @@ const BORDERS = [
 export class Resharder {
   /** Each stays below the number of groups that the checks know. */
   private additions = 0;
+  private lateRequests = 0;
   private isCalm = false;
   /** The moves whose source has decided to hand the keys over, and its time then. */
   readonly released = new Map<number, number>();
@@ -63,25 +64,29 @@ export class Resharder {
   watch(process: ClusterProcess): void {
     const { random } = this;
     const { moves } = process.assembled.shards;
-    const { ask } = moves;
+    const ask = moves["askFor"].bind(moves);
     const repeats: (() => Promise<unknown>)[] = [];
     const askTwice: typeof ask = async (...request) => {
       if (this.isCalm) return ask(...request);
+      const [, , name] = request;
       const repeat = (): Promise<unknown> => ask(...request);
-      if (request[1] === "begin") repeats.length = 0;
+      if (name === "begin") repeats.length = 0;
       // The cutover is near. It should meet many requests, old ones of its own, and keys that expire.
-      if (request[1] === "validate" || request[1] === "own") {
+      if (name === "validate" || name === "own") {
         this.world.clients.hurry(HURRY_MS);
-        this.listKeys();
+        this.world.agenda.after(0, () => this.listKeys());
         if (random.chance(0.15))
           await new Promise<void>((resume) => process.life.post(DELAY_MS * random.fraction(), resume));
-        for (const each of random.chance(REPEATED) ? repeats.slice(0, 3) : []) await each();
-      } else if (request[1] === "begin" || request[1] === "chunk") repeats.push(repeat);
+        for (const each of random.chance(REPEATED) ? repeats.slice(0, 3) : []) {
+          this.lateRequests++;
+          await each();
+        }
+      } else if (name === "begin" || name === "chunk") repeats.push(repeat);
       if (random.chance(REPEATED))
         process.life.post(random.pick([30, 300, 2000]) * random.fraction(), () => void repeat());
       return ask(...request);
     };
-    Object.assign(moves, { ask: askTwice });
+    moves["askFor"] = askTwice;
     Object.defineProperty(moves.statistics, "mismatchesTotal", {
       get: () => 0,
       set: () => assert(false, "a copy equals its source"),
@@ -110,7 +115,7 @@ export class Resharder {
   private listKeys(): void {
     const { random, world } = this;
     const reads = [["KEYS", "*"], ["DBSIZE"]];
-    if (world.onlyClients === undefined && random.chance(0.25))
+    if (!this.isCalm && world.onlyClients === undefined && random.chance(0.25))
       world.clients.visit(random.pick(world.nodes), 0, reads, true);
   }
 
@@ -124,6 +129,7 @@ export class Resharder {
     const count = (isSo: (job: Job) => boolean): number => jobs.filter(isSo).length;
     return {
       moves: this.world.leader!.cluster.jobs["current"]!.table.head.nextMove - 1,
+      "requests that come again before a cutover": this.lateRequests,
       cutovers: this.released.size,
       "finished jobs": count(({ state }) => state === "done"),
       "cancelled jobs": count(({ state }) => state === "cancelled"),

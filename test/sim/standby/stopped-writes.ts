@@ -36,7 +36,8 @@ export class StoppedWrites {
     const answered = history.answered.bind(history);
     history.answered = (link, operation, reply) => {
       const isAborted = reply === "-EXECABORT" && operation.transaction?.isAborted === false;
-      const isRefused = this.mayRefuse && (reply.includes("-READONLY") || isAborted);
+      const isRefused =
+        this.mayRefuse && (reply.includes("-READONLY") || reply === "-UNBLOCKED" || isAborted);
       if (isRefused) this.refused++;
       // It may share its batch with a write, or with an expiry.
       if (isRefused && operation.order !== undefined && hasOnlyRead(operation, reply))

@@ -42,7 +42,9 @@ export class RunRecords {
     const { records, evaluator, group } = replica;
     const isNew = entry.index > records.raft.committed.lastIndex;
     records.raft.record(replica, entry);
-    if (evaluator["leads"]) this.order.committed(group.id, entry.index);
+    // A deposed leader answers its clients as soon as it hears of the commit, perhaps before the next one serves.
+    if (evaluator["leads"] || entry.term === evaluator.leadershipTerm)
+      this.order.committed(group.id, entry.index);
     if (!isNew) return;
     records.states.record(entry);
     this.history.committedIn(entry.term, group.id);
