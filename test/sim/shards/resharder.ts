@@ -104,7 +104,11 @@ export class Resharder {
         }
         const releasedMs = this.released.get(row.lastMove) ?? Infinity;
         if (row.move?.phase === "released") this.released.set(row.lastMove, Math.min(releasedMs, hlc.ms));
-        else if (ownership.row?.move?.phase === "receiving" && !ownership.row.owned.covers(row.owned))
+        else if (
+          releasedMs < Infinity &&
+          ownership.row?.move?.phase === "receiving" &&
+          !ownership.row.owned.covers(row.owned)
+        )
           assert(hlc.ms >= releasedMs, "the time of a key does not go back when it moves");
         write(session, row);
       };
@@ -125,10 +129,9 @@ export class Resharder {
 
   /** Call this at rest. */
   get figures(): Readonly<Record<string, number>> {
-    const jobs = this.world.leader!.cluster.jobs.list();
+    const jobs = this.world.leader?.cluster.jobs.list() ?? [];
     const count = (isSo: (job: Job) => boolean): number => jobs.filter(isSo).length;
     return {
-      moves: this.world.leader!.cluster.jobs["current"]!.table.head.nextMove - 1,
       "requests that come again before a cutover": this.lateRequests,
       cutovers: this.released.size,
       "finished jobs": count(({ state }) => state === "done"),

@@ -172,7 +172,8 @@ export class ShardWorld extends SimulatedCluster {
       this.parts.push(this.bank, new ShortcutCounts(), new ShardRounds(this), new OutcomeChecks(this));
     if (this.onlyClients !== undefined) return;
     this.parts.push(this.clients);
-    this.part("patient-clients", (own) => new PatientClients(this, own));
+    // A switch to a standby ends their waits, which the model does not know.
+    if (this.standby === undefined) this.part("patient-clients", (own) => new PatientClients(this, own));
   }
 
   private part<T extends Part>(feature: ShardFeature, create: (random: SeededRandom) => T): T | undefined {

@@ -1,3 +1,6 @@
+import { deflateSync, inflateSync } from "node:zlib";
+import { TABLE_COPIES } from "../../../src/adapters/dynamodb/store/rows/table-copies";
+import { packTables, unpackTables } from "../../../src/cluster/recovery/shared-copies";
 import { replicaIdOf } from "../../../src/base/index";
 import { RECOVERY_RECORD } from "../../../src/cluster/recovery/bans";
 import { canElect, forcedChange, keptCopy } from "../../../src/cluster/recovery/copy-choice";
@@ -87,4 +90,13 @@ test("a replica set gets an epoch above the shard's, and a surviving voter", () 
   });
   expect(mended([1], copy(1, 7, [[2, 7]]))).toMatchObject({ epoch: 3, voters: [1], leaving: [3, 4] });
   expect(mended([5])).toMatchObject({ epoch: 3, voters: [replicaIdOf(5, 3)], leaving: [3, 4, 1] });
+});
+
+test("the definitions of tables travel in their format, and nothing else does", () => {
+  const rows = new Map([["\x00\x0f\x02\x00\x00\x00\x07", "\x01"]]);
+  const unpacked = (hex: string) => unpackTables(deflateSync(Buffer.from(hex, "hex")), TABLE_COPIES);
+  expect(inflateSync(packTables(rows)).toString("hex")).toBe("010107000f02000000070101");
+  expect(unpacked("010107000f02000000070101")).toEqual(rows);
+  for (const hex of ["020107000f02000000070101", "010107000802000000070101", "010107000f02000000070102"])
+    expect(unpacked(hex)).toBe("damaged");
 });
