@@ -97,7 +97,10 @@ export class RemovalChecks {
     const partners = readPendingPart(storage, group)?.partners ?? [];
     if (takesPart(storage, [group], emptied) || partners.some((partner) => partner.group === emptied))
       return "transaction";
-    if (group === emptied && evaluator.feeds.backlogs !== undefined) return "feed";
-    return group === emptied && hasReceipts(storage, group) ? "receipts" : "none";
+    if (group !== emptied) return "none";
+    // Barriers do not count. After a promotion the others may wait for one that this group lacks, until it is removed.
+    for (const outbox of evaluator.feeds.outboxes)
+      if (outbox.hasOwnRecord((key) => storage.get(group, key, "anywhere"))) return "feed";
+    return hasReceipts(storage, group) ? "receipts" : "none";
   }
 }

@@ -6,7 +6,7 @@ import type { ByteString } from "../../base/index";
 import type { KeyChange } from "./changes";
 import type { EntryEncoder } from "./entry-encoder";
 import type { Feed } from "./feed-list";
-import { HEAD, encodeRecord, headKey, recordKey } from "./outbox-rows";
+import { HEAD, decodeRecord, encodeRecord, headKey, recordKey } from "./outbox-rows";
 import type { RecordBody } from "./outbox-rows";
 
 /** Open entries become a record when they have this size. */
@@ -44,6 +44,16 @@ export class Outbox {
 
   get bytes(): number {
     return this.end - this.start;
+  }
+
+  /** Whether it has a record that no other group has: each of them has a copy of a barrier. A row that is not stored yet may be one. */
+  hasOwnRecord(stored: (key: ByteString) => ByteString | null | symbol): boolean {
+    for (let position = this.start; position < this.end;) {
+      const row = stored(recordKey(this.feed.id, position));
+      if (typeof row !== "string" || decodeRecord(row).kind !== "barrier") return true;
+      position += row.length;
+    }
+    return false;
   }
 
   add(change: KeyChange, encoder: EntryEncoder): void {
