@@ -51,7 +51,7 @@ test("a flush waits for the earlier changes of every group, and the later ones w
   await start();
   const resume = cluster.stall(2);
   await cluster.send(`SET ${b} 1`, "FLUSHALL", `SET ${c} 2`);
-  await cluster.runFor(6000);
+  await cluster.runFor(8000);
   expect(await cluster.entries(feed)).toEqual([]);
   expect(await cluster.report(feed)).toMatchObject({ state: "behind", entries: 0 });
   expect(cluster.scripted.process(2).server.feeds.led).toMatchObject([{ state: "behind" }]);
