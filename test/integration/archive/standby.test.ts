@@ -66,9 +66,9 @@ test("a standby that cannot work does not start, and leaves other data alone", a
   await send(primary, "MSET a 1 b 2 c 3");
   await administer(primary, "archive", "start", ARCHIVE);
   await windowReaches(adminAddressOf(primary), Date.now());
+  await primary.stop();
   cpSync(ARCHIVE, pathOf("other-files"), { recursive: true });
   expect(await refusal("other-files")).toMatch(/^1 .*is not empty/);
-  await primary.stop();
   expect(await refusal("primary")).toMatch(/^1 .*has the data of a primary/);
   cpSync(pathOf("primary"), pathOf("old-copy"), { recursive: true });
   primary = await startPrimary();
