@@ -6,6 +6,7 @@ import type { HybridClock } from "../hybrid-clock";
 import type { Overlay } from "../rows/overlay";
 import type { RowStorage } from "../../storage/index";
 import type { KeyLocks } from "../locks/key-locks";
+import type { Steps } from "../steps";
 import { PinnedView } from "./pinned-view";
 import type { DecodedOwnership } from "./pinned-view";
 import { ViewMemory } from "./view-memory";
@@ -62,6 +63,25 @@ export class PinnedViews {
     const make = (judgedMs: TimeAt): PinnedView =>
       new PinnedView(storage, group, judgedMs, this.ownership, new ViewMemory(overlay));
     this.whenShown(make, ready);
+  }
+
+  /** `pin` as steps. These may be dropped while they wait, for example when their client leaves. The view is then released. */
+  *pinned(): Steps<PinnedView | undefined> {
+    let view: PinnedView | undefined;
+    let phase: "waiting" | "taken" | "dropped" = "waiting";
+    try {
+      yield (resume) =>
+        this.pin((given) => {
+          if (phase === "dropped") given?.release();
+          else view = given;
+          resume();
+        });
+      phase = "taken";
+      return view;
+    } finally {
+      if (phase === "waiting") view?.release();
+      phase = "dropped";
+    }
   }
 
   /** Waits like `pin`, but gives only the entry and the time of the view. That saves a snapshot and its reads. */

@@ -1,7 +1,7 @@
 // Reads many rows within a long write.
 import { assert } from "../../../base/index";
-import { OwnedView, PinnedReader, answerOf } from "../../../kv/index";
-import type { PinnedView, Reader, Steps } from "../../../kv/index";
+import { OwnedView, PinnedReader } from "../../../kv/index";
+import type { Reader, Steps } from "../../../kv/index";
 import type { DataContext } from "../table/data-context";
 
 /**
@@ -13,7 +13,7 @@ export function* readPinned(context: DataContext, run: (reader: Reader) => Steps
   const { connection, session } = context;
   // A value that is built ahead has its views already.
   if (connection.transaction.isRunning || context.reader !== session) return yield* run(context.reader);
-  const view = yield* answerOf<PinnedView | undefined>((done) => connection.evaluator.views.pin(done));
+  const view = yield* connection.evaluator.views.pinned();
   assert(view !== undefined, "a long write whose leadership is lost takes no further step");
   try {
     const reader = new PinnedReader(new OwnedView(view), () => undefined);

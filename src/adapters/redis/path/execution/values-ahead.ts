@@ -10,15 +10,7 @@
 import { slotOfString } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import { JoinedView, OwnedView, PinnedReader, Watcher, answerOf, loaded } from "../../../../kv/index";
-import type {
-  Announcement,
-  Evaluator,
-  GroupSession,
-  PinnedView,
-  ReadView,
-  Reader,
-  Steps,
-} from "../../../../kv/index";
+import type { Announcement, Evaluator, GroupSession, ReadView, Reader, Steps } from "../../../../kv/index";
 import { ReplyWriter } from "../../../../resp/index";
 import { keyPositions } from "../../table/command-keys";
 import type { Command, Preparation } from "../../table/context";
@@ -149,7 +141,7 @@ class ValueAhead implements StagedValue {
     for (const each of this.all)
       if (!(yield* this.within(each.evaluator, (session) => this.watch(each, session)))) return false;
     for (const { evaluator } of this.sources) {
-      const view = yield* answerOf<PinnedView | undefined>((done) => evaluator.views.pin(done));
+      const view = yield* evaluator.views.pinned();
       if (view === undefined) return false;
       views.push(new OwnedView(view));
     }

@@ -207,3 +207,15 @@ describe("a STORE command", () => {
     expect(other.call("SMEMBERS", TO)).toHaveLength(COUNT + 1);
   });
 });
+
+test("a view that comes after its client has left is released", () => {
+  const { cluster, node, slow } = new Scene();
+  const { views } = node.evaluators[1]!;
+  const pin = jest.spyOn(views, "pin").mockImplementationOnce(() => undefined);
+  slow.send("RENAME", FROM, TO);
+  cluster.pass(10 * TICK_MS);
+  slow.close();
+  views.pin(pin.mock.calls[0]![0]);
+  cluster.pass(10 * TICK_MS);
+  expect(node.host.storage.statistics()["pinnedSnapshots"]).toBe(0);
+});
