@@ -32,8 +32,8 @@ export interface ShardAdministrationOptions extends Needs<
   readonly jobs: Pick<Jobs, "submit" | "list" | "uses">;
   readonly placement: Pick<PlacementUpkeep, "choice">;
   readonly removal: Pick<RemovalChecks, "needOf">;
-  /** Resolves with true when the archive has all logs so far, or if there is none. */
-  readonly isArchived?: () => Promise<boolean>;
+  /** `hasAllSoFar` resolves with true when the archive has all logs so far, or if it is off. */
+  readonly archive: { isOn(): boolean; hasAllSoFar(): Promise<boolean> };
   readonly level: { readonly promised: number; readonly current: number };
   readonly storage: Pick<Storage, "scan">;
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -166,18 +166,22 @@ export class ShardAdministration {
 
   /** `isNeeded` is asked at the moment of the change. */
   async removeEmptied(id: number, isNeeded = (): boolean => false): Promise<Answer<undefined>> {
-    const { catalog, logger } = this.options;
+    const { archive, catalog, logger, replicas } = this.options;
+    // A flush or a new library still reaches the emptied group. After the removal, nobody would upload those entries.
+    const { locks } = replicas[0]!.evaluator;
+    const { changesOfAll } = locks;
+    const isOvertaken = (): boolean => locks.changesOfAll !== changesOfAll && archive.isOn();
     const isPossible = typeof removeGroup(catalog.routes.catalog, id) !== "string";
     const need = isPossible ? await this.lastingNeedOf(id) : "none";
     if (need !== "none") return refused("FAILED_PRECONDITION", `Shard ${id} ${NEED_TEXTS[need]}`);
-    if (isPossible && (await this.options.isArchived?.()) === false)
+    if (isPossible && !(await archive.hasAllSoFar()))
       return refused(
         "FAILED_PRECONDITION",
         `The archive lacks the end of shard ${id}'s log. See: basalt archive status`,
       );
     const { version } = catalog.routes.catalog;
     const outcome = await catalog.writer.change(version, (present) =>
-      isNeeded() ? "needed" : removeGroup(present, id),
+      isNeeded() ? "needed" : isPossible && isOvertaken() ? "overtaken" : removeGroup(present, id),
     );
     if (outcome === "unknownGroup") return refused("NOT_FOUND", `There is no shard ${id}.`);
     if (outcome === "stale" || outcome === "notLeading" || outcome === "unknown")
@@ -229,6 +233,7 @@ function obstaclesToRemoval(id: number) {
   const advice = "`basalt reshard merge` moves them to another shard, and removes this one.";
   return {
     needed: `A job moves keys from or to shard ${id}. \`basalt reshard status\` shows it.`,
+    overtaken: `A command for all shards, such as a flush, has just changed shard ${id}. The archive needs that first. Try again.`,
     firstGroup: "Shard 1 stores the catalog, so it cannot be removed.",
     ownsSlots: `Shard ${id} owns slots. ${advice}`,
     ownsOrderedKeys: `Shard ${id} owns ordered keys. ${advice}`,

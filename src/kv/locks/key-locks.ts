@@ -67,6 +67,8 @@ interface Entry {
 export class KeyLocks {
   /** The number of transactions that hold locks. Every evaluation compares it with 0. */
   count = 0;
+  /** Rises when a transaction that changes all groups prepares, or may have prepared under another leader. */
+  changesOfAll = 0;
   /** The attempt for which rows are being read. Its own locks do not stop it. */
   reader: Attempt | undefined;
   /** The closed time at which rows are being read. Transactions that will commit after it do not stop the read. */
@@ -101,6 +103,7 @@ export class KeyLocks {
     lock.number = ++this.lastNumber;
     this.locks.add(lock);
     if (locksAll !== false) this.whole = lock;
+    if (locksAll === "writing") this.changesOfAll++;
     const entries = keys.map(({ database, userKey, isWritten }) => {
       const entry = { lock, isWritten };
       this.entries.add(database, userKey, entry);
@@ -133,6 +136,7 @@ export class KeyLocks {
 
   /** Leadership was lost. Everybody who waits must look for the new leader. */
   clear(): void {
+    this.changesOfAll++;
     this.ended = [];
     this.firstMark = ++this.lastNumber;
     for (const lock of [...this.locks]) this.end(lock);

@@ -197,7 +197,7 @@ export class Cluster {
       ...shared,
       jobs,
       removal,
-      isArchived: () => archive.hasAllSoFar(),
+      archive: { isOn: () => archiving.setting !== undefined, hasAllSoFar: () => archive.hasAllSoFar() },
       placement: placed.upkeep,
     });
     options.receiver.offer(MOVE_SERVICE, options.moves.serve);

@@ -15,7 +15,7 @@ test.each([
   const read = jest.fn();
   const groups = [...FIRST_CATALOG.groups, { id: 2, founders: [1], isRemoved: false }];
   const options = {
-    replicas: [{ raft }],
+    replicas: [{ raft, evaluator: { locks: {} } }],
     sites: [{ leader: 1 }],
     catalog: { routes: { catalog: { ...FIRST_CATALOG, groups } } },
     level: { promised: Level.placement, current: Level.placement },

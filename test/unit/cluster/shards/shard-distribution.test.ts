@@ -48,6 +48,7 @@ test("no group is added before the first groups have their slots", async () => {
     replicas: [],
     sites: [],
     calls: { changes: new LeaderChanges(scheduler) },
+    archive: { isOn: () => false, hasAllSoFar: () => Promise.resolve(true) },
     removal: { needOf: () => Promise.resolve("none") },
     clock: { monotonicMs: () => 0 },
     placement: { choice: () => undefined },
