@@ -21,6 +21,10 @@ export interface MethodCanary extends NamedBug {
 
 export type Canary<Sabotage = ClusterSabotage> = ProcessCanary<Sabotage> | MethodCanary;
 
+export function inProcess(name: string, sabotage: ClusterSabotage): ProcessCanary {
+  return { name, sabotage };
+}
+
 export function replacing(name: string, owner: object, method: string, replacement: unknown): MethodCanary {
   return { name, owner, method, replacement };
 }

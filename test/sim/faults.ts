@@ -4,7 +4,7 @@
 // The node is the only voter, so no other node can win an election. To depose it, the simulator sends a message from an
 // invented leader of a later term. This message may replace entries that are not committed, either by an empty entry or
 // by a write of a client of that leader.
-import { assert } from "../../src/base/index";
+import { BasaltError, assert } from "../../src/base/index";
 import type { SeededRandom } from "../../src/base/index";
 import { Batch } from "../../src/kv/batches/batch";
 import { Databases } from "../../src/kv/databases";
@@ -46,6 +46,7 @@ export class Faults {
       ["stop", 2, () => this.stop()],
       ["clock jump", 8, () => this.jumpClock()],
       ["failing disk", 2, () => this.failDisk()],
+      ["failing compaction", 3, () => this.failCompaction(process)],
       ["disconnect", 5, () => this.clients.disconnect(process)],
       ["depose", this.deposeWeight(process), () => this.depose(process)],
     ]);
@@ -85,6 +86,13 @@ export class Faults {
     const operation = this.random.pick(FAILING);
     this.trace.note(`disk fails: ${operation}`);
     this.node.disk.failing.add(operation);
+  }
+
+  /** It needs no write of the node, so it may come between any two turns. */
+  private failCompaction({ storage }: SimProcess): void {
+    this.trace.note("a compaction fails");
+    storage["fail"](new BasaltError("STORAGE_FAILED", "A compaction has failed."));
+    storage.deliver();
   }
 
   /**

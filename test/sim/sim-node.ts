@@ -21,16 +21,16 @@ import { serverConfigWith } from "../support/server-config";
 import type { CommittedLog } from "./checks/committed-log";
 import { EvaluationNotes } from "./checks/evaluation-notes";
 import type { Operation, Order } from "./checks/history";
+import { around } from "./hooks";
 import { SIMULATED_PROCESS, configuredLimits, evaluatorLimits } from "./node-limits";
 import type { NodeLimits } from "./node-limits";
-import { noteCommits, noteLeading, noteLosses, noteSweeps } from "./checks/process-notes";
+import { logicalDatabase, noteCommits, noteLeading, noteLosses, noteSweeps } from "./checks/process-notes";
 import { Proposals } from "./checks/proposals";
 import type { Proposal } from "./checks/proposals";
 import { SimClock, SimScheduler, WorkingClock, promisesSettled } from "./sim-time";
 import type { WorldTime } from "./sim-time";
 import { MemoryDisk } from "./storage/memory-disk";
 import { MemoryStorage } from "./storage/memory-storage";
-import { DATABASES } from "./workload/workload";
 import { SimLink } from "./sim-link";
 import { STAGED_HASH } from "./workload/staged-hash";
 
@@ -151,9 +151,9 @@ export class SimProcess {
     this.evaluator = evaluator;
     this.sweeper = sweeper;
     this.notes = new EvaluationNotes(this, evaluator, random.fork());
-    const propose = raft.propose.bind(raft);
-    raft.propose = (payload, term, isAwaited) =>
-      propose(payload, term, isAwaited === true || random.chance(limits.awaited));
+    around(raft, "propose", (propose, payload, term, isAwaited) =>
+      propose(payload, term, isAwaited === true || random.chance(limits.awaited)),
+    );
     this.proposals.watch(evaluator, () => this.epoch);
     noteLosses(evaluator, surroundings.following);
     noteLeading(evaluator, (term) => {
@@ -208,8 +208,7 @@ export class SimProcess {
   }
 
   expiredAhead(database: number, userKey: string, nowMs: number, order: Order): void {
-    const databases = this.evaluator.databases;
-    const logical = DATABASES.find((number) => databases.physical(number, undefined) === database);
+    const logical = logicalDatabase(this.evaluator, database);
     if (logical !== undefined) this.surroundings.swept(this, logical, userKey, nowMs, order);
   }
 

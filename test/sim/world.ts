@@ -29,6 +29,7 @@ const MAIN_STEPS = 1500;
 /** Everything must come to rest within this many steps after the last fault. */
 const CALM_STEPS = 60_000;
 const LONGER_THAN_ANY_TIME_TO_LIVE_MS = 20_000;
+const AMBUSHED = ["a long write lets others write", "a long read has its view"];
 
 type Action = Weighted<() => unknown>;
 
@@ -55,6 +56,8 @@ export class NodeWorld {
   /** The chance of a fault in each step. */
   private readonly faultChance: number;
   private readonly pace: Pace;
+  /** The step at which an ambush strikes, soon after the product has reached a mark. */
+  private ambushStep = 0;
   /** There are no more faults and no new commands. */
   private calm = false;
 
@@ -85,6 +88,10 @@ export class NodeWorld {
     });
     this.clients = new Clients(swarm, trace, () => this.node);
     this.faults = new Faults(swarm, trace, this.node, this.clients);
+    const ambushed = swarm.has("ambushes") && random.pick(AMBUSHED);
+    swarm.onMark = (mark) => {
+      if (mark === ambushed && random.chance(0.4)) this.ambushStep = trace.step + random.pick([1, 1, 3, 8]);
+    };
   }
 
   async run(): Promise<Figures> {
@@ -126,8 +133,11 @@ export class NodeWorld {
     const { process } = node;
     if (process === undefined || !process.evaluator.available) this.clients.lastUnavailableStep = trace.step;
     const runs = process !== undefined && process.failure === undefined;
+    for (const { places } of process?.evaluator.watches["all"] ?? [])
+      assert(places.size > 0, "a watcher that has ended watches nothing");
     // A long write is open to faults for only a few steps.
-    const chance = this.faultChance * (process?.evaluator.busy === true ? 4 : 1);
+    const usual = this.faultChance * (process?.evaluator.busy === true ? 4 : 1);
+    const chance = trace.step === this.ambushStep ? 1 : usual;
     if (!this.calm && runs && this.random.chance(chance)) return this.faults.strike(process);
     pickWeighted(this.random, this.actions())!();
   }

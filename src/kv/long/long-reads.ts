@@ -5,7 +5,7 @@
 // A reply that leaves out an expired key depends on the time. That time is logged before any part of the reply is sent.
 // Otherwise a later leader with a slower clock could show the key again. Every entry carries a clock value, so while
 // others write, the time is usually logged already. Then the read need not wait for a long write under way.
-import { assert } from "../../base/index";
+import { assert, reached } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
 import type { RowStorage } from "../../storage/index";
 import { effectsNotProposed } from "../batches/batch";
@@ -115,6 +115,7 @@ export class LongRead implements StepScope {
       if (view === undefined) return this.done(effectsNotProposed);
       const reader = new PinnedReader(new OwnedView(view), (announcement) => client.announce(announcement));
       this.reader = reader;
+      reached("a long read has its view");
       if (client.hasLeft) return this.ended();
       this.runner = new StepRunner(this, steps(reader));
       this.runner.advance();

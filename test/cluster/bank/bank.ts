@@ -46,6 +46,7 @@ export interface BankOptions {
 }
 
 const COUNTER_BITS = 16n;
+const BISECTIONS = 6;
 const TRIES = 4;
 const RETRY_MS = 100;
 /** A value of this length has a row of its own. */
@@ -172,7 +173,8 @@ export class Bank {
 
   private async audit(): Promise<unknown> {
     const { calls, random, options, audited } = this;
-    const kind = random.pick(["sum", "now", "near", "near", "again", "again"] as const);
+    const kind = random.pick(["sum", "now", "near", "near", "again", "again", "commit"] as const);
+    if (kind === "commit") return this.closeInOnCommit();
     if (kind === "sum") {
       const entries = await calls.scan({
         ...ACCOUNTS,
@@ -189,6 +191,13 @@ export class Bank {
     }
     const now = await this.timestamp();
     return now === undefined ? undefined : this.snapshot(now);
+  }
+
+  /** Bisects the time of the last transfer. If its keys have different times, a snapshot soon lies between them. */
+  private async closeInOnCommit(): Promise<void> {
+    const transfer = this.ledger.committed.findLast(({ presentAt }) => presentAt !== undefined);
+    for (let left = BISECTIONS; transfer !== undefined && left > 0; left--)
+      if ((await this.snapshot((transfer.absentAt + transfer.presentAt!) / 2n)) === undefined) return;
   }
 
   /** Reads all keys page by page, and checks them. Returns undefined if a page could not be read. */

@@ -10,6 +10,7 @@ import type { CommandSpec } from "../../../src/adapters/redis/index";
 import type { CommandContext, EvaluatedFunction } from "../../../src/adapters/redis/table/context";
 import type { KeyLock } from "../../../src/kv/locks/key-locks";
 import type { ClientLoop } from "../../../src/adapters/redis/path/client-loop";
+import { around } from "../hooks";
 import { compareOrder } from "./history";
 import type { Operation, Order } from "./history";
 
@@ -54,11 +55,10 @@ export class EvaluationNotes {
     private readonly random: SeededRandom,
     private readonly numbers = numbersOfOneGroup(),
   ) {
-    const begin = evaluator["begin"].bind(evaluator);
-    evaluator["begin"] = (committed, attempt, _, holding) => {
+    around(evaluator, "begin", (begin, committed, attempt, _, holding) => {
       this.committedView = committed;
       return begin(committed, attempt, false, holding);
-    };
+    });
     const finished = (sequence: number): number => {
       // A negative sequence: the evaluator kept nothing of this evaluation.
       if (sequence < 0) this.takeBack?.();
@@ -73,13 +73,11 @@ export class EvaluationNotes {
     evaluator.finish = () => (evaluator["span"] === undefined ? finish() : finished(finish()));
     const { locks, longReads, longWrites, views } = evaluator;
     const endSequences = new WeakMap<KeyLock, number>();
-    const end = locks.end.bind(locks);
-    locks.end = (lock, sequence = 0): void => {
+    around(locks, "end", (end, lock, sequence = 0) => {
       endSequences.set(lock, sequence);
       end(lock, sequence);
-    };
-    const pin = views.pin.bind(views);
-    views.pin = (ready): void => {
+    });
+    around(views, "pin", (pin, ready) => {
       const operation = this.pinning;
       const overtaking: { readonly lock: KeyLock; readonly before: Order }[] = [];
       const locked = (lock: KeyLock): void => {
@@ -100,20 +98,18 @@ export class EvaluationNotes {
         }
         ready(view);
       });
-    };
-    const run = longReads.run.bind(longReads);
-    longReads.run = (client, start, done) => {
+    });
+    around(longReads, "run", (run, client, start, done) => {
       this.pinning = this.process.operationOf(client as ClientLoop);
       const read = run(client, start, done);
       this.pinning = undefined;
       return read;
-    };
+    });
     const { session } = longWrites;
-    const meetExpired = session.lifecycle.meetExpired.bind(session.lifecycle);
-    session.lifecycle.meetExpired = (database, userKey, row) => {
+    around(session.lifecycle, "meetExpired", (meetExpired, database, userKey, row) => {
       this.expired.push({ database, userKey });
       return meetExpired(database, userKey, row);
-    };
+    });
   }
 
   /** Reports the keys that a long write found expired. Their deletion is logged with the next stage. */

@@ -4,14 +4,14 @@ import { notReady } from "../../../src/kv/index";
 import type { Evaluator, Sweeper } from "../../../src/kv/index";
 import { databaseOfKey, parseElementKey, userKeyOfHeader } from "../../../src/storage/index";
 import type { StoredEntry } from "../../../src/storage/types";
+import { around, before } from "../hooks";
 import type { MemoryStorage } from "../storage/memory-storage";
 import { DATABASES } from "../workload/workload";
 
 /** Calls `note` for every entry of the group when it is handed to the apply thread. */
 export function noteCommits(storage: MemoryStorage, group: number, note: (entry: StoredEntry) => void): void {
-  const submitApply = storage.submitApply.bind(storage);
   let last = storage.readApplied(group).index;
-  storage.submitApply = (_, lastIndex): void => {
+  around(storage, "submitApply", (submitApply, _, lastIndex) => {
     while (last < lastIndex) {
       for (const entry of storage.readEntries(group, last + 1, lastIndex + 1, 1 << 20)) {
         note(entry);
@@ -19,7 +19,7 @@ export function noteCommits(storage: MemoryStorage, group: number, note: (entry:
       }
     }
     submitApply(group, lastIndex);
-  };
+  });
 }
 
 /**
@@ -35,19 +35,17 @@ export function noteSweeps(
     if (evaluator.session.hasWritten) note(database, userKey);
   };
   const expirer = sweeper["expirer"];
-  const expire = expirer["expire"].bind(expirer);
-  expirer["expire"] = (key) => {
+  around(expirer, "expire", (expire, key) => {
     const outcome = expire(key);
     if (outcome === true) noteWrite(databaseOfKey(key), userKeyOfHeader(key));
     return outcome;
-  };
-  const deleteOrphans = sweeper["deleteOrphans"].bind(sweeper);
-  sweeper["deleteOrphans"] = (prefix) => {
+  });
+  around(sweeper, "deleteOrphans", (deleteOrphans, prefix) => {
     const outcome = deleteOrphans(prefix);
     const parts = parseElementKey(prefix);
     if (parts !== undefined && outcome !== notReady) noteWrite(parts.db, parts.userKey);
     return outcome;
-  };
+  });
 }
 
 /** Calls `leading` whenever leadership begins, after the node's own listener. */
@@ -61,11 +59,9 @@ export function noteLeading(evaluator: Evaluator, leading: (term: number) => voi
 
 /** Calls `lost` whenever leadership ends. A refused proposal can also end it, before the group reports that. */
 export function noteLosses(evaluator: Evaluator, lost: () => void): void {
-  const following = evaluator.leadership.following.bind(evaluator.leadership);
-  evaluator.leadership.following = (): void => {
+  before(evaluator.leadership, "following", () => {
     if (evaluator["leads"]) lost();
-    following();
-  };
+  });
 }
 
 /** The number under which clients know a physical database. Undefined if it was flushed, or if no client uses it. */

@@ -1,6 +1,7 @@
 // Remembers where in the log each batch was proposed, by period of leadership and sequence. A comparison with the
 // committed log then tells whether the batch survived.
 import type { Evaluator, PartName } from "../../../src/kv/index";
+import { around } from "../hooks";
 import type { CommittedLog } from "./committed-log";
 import type { Order } from "./history";
 
@@ -22,15 +23,13 @@ export class Proposals {
 
   watch(evaluator: Evaluator, epoch: () => number): void {
     const own = evaluator.batches.proposals;
-    const log = own["log"].bind(own);
-    own["log"] = (batch) => {
+    around(own, "log", (log, batch) => {
       const [term, index] = [evaluator.leadershipTerm, log(batch)];
       // The entries of rounds have no sequence of their own.
       if (index !== 0 && batch.sequence !== 0) this.note(epoch(), batch.sequence, { index, term });
       return index;
-    };
-    const proposePart = own.proposePart.bind(own);
-    own.proposePart = (batch, name, partners) => {
+    });
+    around(own, "proposePart", (proposePart, batch, name, partners) => {
       proposePart(batch, name, partners);
       if (own.unended?.batch !== batch) return;
       this.note(epoch(), batch.sequence, {
@@ -38,7 +37,7 @@ export class Proposals {
         term: name.leaderEpoch.term,
         round: { partners, batch },
       });
-    };
+    });
   }
 
   /** Without a proposal, the batch was refused, together with all its fragments. */

@@ -1,6 +1,7 @@
 // Counts the replies that a connection has written. They come in the order of the commands, so the count tells which command
 // is running. Commands that were refused by another node, and are repeated, have no reply yet.
 import type { ClientLoop } from "../../../src/adapters/redis/path/client-loop";
+import { before } from "../hooks";
 
 export class ReplyCount {
   value = 0;
@@ -8,11 +9,9 @@ export class ReplyCount {
   /** `replying` is called before each reply counts. */
   constructor(connection: ClientLoop, replying: () => void = () => undefined) {
     const { replies } = connection;
-    const answered = replies.answered.bind(replies);
-    replies.answered = (...details): void => {
+    before(replies, "answered", () => {
       replying();
       this.value++;
-      answered(...details);
-    };
+    });
   }
 }

@@ -13,6 +13,7 @@ import type { ClusterNode } from "./nodes/cluster-node";
 import type { ClusterProcess } from "./nodes/cluster-process";
 import { EPOCH_MS } from "./nodes/node-clock";
 import type { Replica } from "./nodes/replica";
+import type { WiredLinks } from "./nodes/wired-links";
 
 /** Everything must come to rest within this time after the last fault. */
 const CALM_MS = 60_000;
@@ -126,7 +127,18 @@ export abstract class SimulatedCluster {
         link.abandon();
       }
     }
+    if (this.swarm.parts.get("lasting-1")?.includes("MTU") === true) await this.forbidFlapping();
     this.kept = undefined;
+  }
+
+  /** Each return to a broken link would lose requests. */
+  private async forbidFlapping(): Promise<void> {
+    const connections = (): string =>
+      this.processes.map(({ peers }) => (peers as WiredLinks).real.statistics.urgent.connections).join();
+    await this.runFor(OUTAGE_MS);
+    const before = connections();
+    await this.runFor(OUTAGE_MS / 2);
+    assert(connections() === before, "no node tries a link again that loses large packets");
   }
 
   /** Each replica must hold the rows that its log gives. */

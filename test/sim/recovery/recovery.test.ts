@@ -11,6 +11,7 @@ import {
   indexRequest,
   tableRequest,
 } from "../../unit/adapters/dynamodb/table-cluster";
+import { around } from "../hooks";
 import { TableClients } from "../shards/table-clients";
 import { BareCluster } from "./bare-cluster";
 import type { Member } from "./bare-cluster";
@@ -26,12 +27,12 @@ function keyIn({ node }: Member, group: number, prefix = ""): string {
 /** From now on, the node gets no entries of this group. */
 function freeze({ node }: Member, group: number): void {
   const { host } = node!.shards;
-  const receive = host.receive.bind(host);
-  host.receive = (batch) =>
+  around(host, "receive", (receive, batch) =>
     receive({
       ...batch,
       messages: batch.messages.filter((each) => each.group !== group || each.message.entries.length === 0),
-    });
+    }),
+  );
 }
 
 /** Three nodes and three shards, all led by node 2. */
@@ -77,9 +78,9 @@ test.each<[number, CallName | undefined]>([
   withCluster(async (cluster, survivor, leader) => {
     const key = keyIn(survivor, 2);
     const { moves } = leader.node!.shards;
-    const answer = moves["answer"].bind(moves);
-    moves["answer"] = (envelope, body) =>
-      envelope.name === heldAt ? Promise.resolve({ answer: null }) : answer(envelope, body);
+    around(moves, "answer", (answer, envelope, body) =>
+      envelope.name === heldAt ? Promise.resolve({ answer: null }) : answer(envelope, body),
+    );
     freeze(survivor, behind);
     const keys = KeySet.ofSlots(slotOfString(key), slotOfString(key) + 1);
     await leader.inProcess((node) => node.cluster!.jobs.submit({ kind: "move", shard: 3, keys }, "operator"));
@@ -104,9 +105,9 @@ test("a key stays in one shard if a target that has missed its move takes a writ
   withCluster(async (cluster, survivor, leader) => {
     const key = keyIn(survivor, 2);
     const { moves } = leader.node!.shards;
-    const answer = moves["answer"].bind(moves);
-    moves["answer"] = (envelope, body) =>
-      envelope.name === "end" ? Promise.resolve({ answer: null }) : answer(envelope, body);
+    around(moves, "answer", (answer, envelope, body) =>
+      envelope.name === "end" ? Promise.resolve({ answer: null }) : answer(envelope, body),
+    );
     freeze(survivor, 3);
     const keys = KeySet.ofSlots(slotOfString(key), slotOfString(key) + 1);
     await leader.inProcess((node) => node.cluster!.jobs.submit({ kind: "move", shard: 3, keys }, "operator"));

@@ -2,8 +2,10 @@
 import { nodeOfReplica } from "../../../src/base/index";
 import { isChanging } from "../../../src/routing/index";
 import type { CatalogChange, ShardGroup } from "../../../src/routing/index";
+import { inProcess } from "../canary";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import type { ProcessCanary } from "../canary";
+import { around } from "../hooks";
 import { participantOf } from "../shards/transaction-notes";
 
 function withIdsOfNodes(group: ShardGroup): ShardGroup {
@@ -14,13 +16,13 @@ function withIdsOfNodes(group: ShardGroup): ShardGroup {
 }
 
 function reuseIds({ shards: { writer }, assembled }: ClusterProcess): void {
-  const change = writer.change.bind(writer);
   const withoutGenerations = <Refusal extends string>(
     made: CatalogChange | Refusal,
   ): CatalogChange | Refusal =>
     typeof made === "string" ? made : { ...made, groups: made.groups.map(withIdsOfNodes) };
-  writer.change = (version, make) =>
-    change(version, (catalog, now) => withoutGenerations(make(catalog, now)));
+  around(writer, "change", (change, version, make) =>
+    change(version, (catalog, now) => withoutGenerations(make(catalog, now))),
+  );
   assembled.shards.groups["held"].write = (): void => undefined;
   // The check for old copies of a directory would refuse the node.
   assembled.cluster!["network"]["options"].memberLogs.forgotten = (): undefined => undefined;
@@ -28,22 +30,20 @@ function reuseIds({ shards: { writer }, assembled }: ClusterProcess): void {
 
 export const REPLICA_CANARIES: readonly ProcessCanary[] = [
   { name: "a node that gets a group again has its old replica id", sabotage: reuseIds },
-  {
-    name: "a group of which the node has no replica counts as removed",
-    sabotage: (process) =>
-      process.eachReplica(({ group }) => {
-        const isRemoved = (id: number): boolean => process.assembled.shards.groups.of(id) === undefined;
-        Object.assign(participantOf(process, group.id).recovery["options"], { isRemoved });
-      }),
-  },
-  {
-    name: "leaving replicas are retired before the group has confirmed its members",
-    sabotage: ({ cluster: { replication }, shards: { routes } }) => {
+  inProcess("a group of which the node has no replica counts as removed", (process) =>
+    process.eachReplica(({ group }) => {
+      const isRemoved = (id: number): boolean => process.assembled.shards.groups.of(id) === undefined;
+      Object.assign(participantOf(process, group.id).recovery["options"], { isRemoved });
+    }),
+  ),
+  inProcess(
+    "leaving replicas are retired before the group has confirmed its members",
+    ({ cluster: { replication }, shards: { routes } }) => {
       const confirmAll = (): void => {
         for (const { id, replicas } of routes.catalog.groups)
           if (replicas !== undefined && isChanging(replicas)) replication.upkeep.confirm(id, replicas.epoch);
       };
       routes.watch({ changed: confirmAll, replaced: confirmAll });
     },
-  },
+  ),
 ];

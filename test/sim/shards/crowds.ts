@@ -4,45 +4,38 @@
 // collections. So that node learns the habits of their script.
 //
 // In a third kind of crowd, one client pipelines writes to all groups. The others look for a later write without an earlier one.
-import type { SeededRandom } from "../../../src/base/index";
+// In a fourth, clients race for two keys with writes, reads and WATCH. Both often meet a hiccup, which keeps entries uncommitted.
+import type { Turn } from "../cluster/clients/cluster-clients";
 import type { ClusterNode } from "../cluster/nodes/cluster-node";
-import { someDatabase } from "../workload/workload";
+import { readOfKeys, someDatabase } from "../workload/workload";
 import { collectionScript, someCollections } from "./collection-scripts";
-import type { Collections } from "./collection-scripts";
-import { STRINGS } from "./shard-keys";
+import { RoamingClients } from "./local-client";
+import { HASHES, SETS, STRINGS } from "./shard-keys";
 import { USERS } from "./shard-workload";
 import type { ShardWorld } from "./shard-world";
 
-const MAX_PAUSE_MS = 700;
+const MAX_PAUSE_MS = 500;
 /** About the time that a pipeline takes. */
 const READING_MS = 40;
+const RACERS = 6;
+/** Keys, and writes of two of them. Each $ is a new value. In most runs, collections of this size have a row for each element. */
+const RACES = [
+  [STRINGS, ["SET A $", "MSET A $ B $"]],
+  [HASHES, ["HSET A f0 $ f1 $ f2 $ f3 $ f4 $", "HSET A f0 $"]],
+  [SETS, ["SADD B $ $ $ $ $", "SUNIONSTORE A B", "RENAME B A"]],
+] as const;
 
-export class Crowds {
-  private readonly nodeAt: number;
-  private readonly database: number;
-  private readonly collections: Collections;
+export class Crowds extends RoamingClients<ShardWorld> {
+  private readonly nodeAt = this.random.below(this.world.nodes.length);
+  private readonly database = someDatabase(this.world.swarm, this.random);
+  private readonly collections = someCollections(this.random);
+  private readonly kinds = [1, 2].map(() => this.random.pick(["shared", "pipeline", "race", "race"]));
+  private readonly race = this.random.pick<(typeof RACES)[number]>(RACES);
+  private readonly contested = this.random.shuffle([...this.race[0]]).slice(0, 2);
   private hasFilled = false;
-  private isCalm = false;
-
-  constructor(
-    private readonly world: Pick<ShardWorld, "agenda" | "clients" | "nodes" | "swarm">,
-    private readonly random: SeededRandom,
-  ) {
-    this.nodeAt = random.below(world.nodes.length);
-    this.database = someDatabase(world.swarm, random);
-    this.collections = someCollections(random);
-  }
 
   start(): void {
-    this.world.agenda.after(this.random.fraction() * MAX_PAUSE_MS, () => {
-      if (this.isCalm) return;
-      this.send();
-      this.start();
-    });
-  }
-
-  calm(): void {
-    this.isCalm = true;
+    this.every(MAX_PAUSE_MS, () => this.gather());
   }
 
   /** A node has gone down. Another one gets a change of a user, which the first must learn at its start. */
@@ -53,27 +46,54 @@ export class Crowds {
     world.clients.visit(node, this.database, [change]);
   }
 
-  private send(): void {
+  private gather(): void {
     const { world, random } = this;
     const node = random.chance(0.85) ? world.nodes[this.nodeAt]! : random.pick(world.nodes);
-    if (random.chance(0.6)) return this.sendPipeline(node);
-    world.clients.sendAtOnce(node, this.database, random.chance(0.7) ? this.scripts() : this.writes());
+    const kind = random.pick(this.kinds);
+    if (kind !== "shared" && random.chance(0.5)) world.faults.hiccup(random);
+    if (kind === "pipeline") return this.sendPipeline(node);
+    if (kind === "race") return this.sendRacers();
+    for (const words of random.chance(0.7) ? this.scripts() : this.writes())
+      world.clients.visit(node, this.database, [words]);
+  }
+
+  private sendRacers(): void {
+    const { world, random, race, contested } = this;
+    const word = (each: string): string =>
+      each === "$" ? world.clients.newValue() : (contested["AB".indexOf(each)] ?? each);
+    const write = (): string[] => random.pick<string>(race[1]).split(" ").map(word);
+    const read: Turn = (send) => send(readOfKeys(contested.slice(0, 1), random)!);
+    const watching: Turn[] = [
+      (_, transactions) => transactions.watch(contested),
+      read,
+      (_, transactions) => transactions.sendQueued(random.chance(0.6) ? [write()] : []),
+    ];
+    for (let left = RACERS; left > 0; left--)
+      this.visitSoon(...(random.chance(0.4) ? watching : [((send) => send(write())) satisfies Turn, read]));
+  }
+
+  private visitSoon(...turns: readonly Turn[]): void {
+    const { world, random } = this;
+    world.agenda.after(random.below(3) * random.fraction() * READING_MS, () => {
+      if (!this.isCalm) world.clients.converse(random.pick(world.nodes), this.database, ...turns);
+    });
   }
 
   private sendPipeline(node: ClusterNode): void {
     const { world, random, database } = this;
-    const { agenda, clients, nodes } = world;
+    const { clients } = world;
     const keys = random.shuffle([...STRINGS]).slice(0, random.between(2, 3));
     const name = random.pick(["SET", "APPEND"]);
     const writes = keys.map((key) => [name, key, clients.newValue()]);
     const [first, ...others] = writes;
     const mset = ["MSET", ...others.flatMap((words) => words.slice(1))];
     clients.visit(node, database, random.pick([writes, [first!, mset]]));
-    for (let readers = 0; readers < 3; readers++) {
-      agenda.after(readers * random.fraction() * READING_MS, () => {
-        if (!this.isCalm) clients.visit(random.pick(nodes), database, [["MGET", ...keys]]);
-      });
-    }
+    this.visitSoon((send) => send(["MGET", ...keys]));
+    for (let readers = 0; readers < 3; readers++)
+      this.visitSoon(
+        (send) => send(["GET", keys[1]!]),
+        (send) => send(["GET", keys[0]!]),
+      );
   }
 
   /** The first one runs alone, and the others share the next transaction. */

@@ -1,7 +1,6 @@
 // A client that exports all data from time to time, as `basalt export` does. A complete dump enters the history as one read of all keys.
 // So it must show one moment, with every write that was acknowledged before.
 import { assert } from "../../../src/base/index";
-import type { SeededRandom } from "../../../src/base/index";
 import {
   JSON_MODULE,
   RdbFileReader,
@@ -14,52 +13,35 @@ import {
   readModuleType,
 } from "../../../src/rdb/index";
 import type { KeyRecord } from "../../../src/rdb/index";
-import type { ClusterHistory } from "../cluster/clients/cluster-history";
 import type { SimulatedCluster } from "../cluster/simulated-cluster";
 import { dumpText } from "../reference/dump";
 import type { DumpedKey } from "../reference/dump";
 import { versionOf } from "../reference/scripts";
-import { LocalClient } from "./local-client";
+import { RoamingClients } from "./local-client";
+import type { LocalClient } from "./local-client";
 
 const MAX_PAUSE_MS = 2500;
 /** Each export is a process of its own in the history. Those of other clients have lower numbers. */
 const FIRST_PROCESS = 1_000_000;
 const DUMP = /^\+OK\r\n\n*\$EOF:(\w{40})\r\n(.*)\1$/s;
 
-export class Exporter {
+export class Exporter extends RoamingClients<SimulatedCluster> {
   readonly figures = { exports: 0 };
   private readonly clients: LocalClient[] = [];
-  private isCalm = false;
-
-  constructor(
-    private readonly world: SimulatedCluster,
-    private readonly history: ClusterHistory,
-    private readonly random: SeededRandom,
-  ) {}
 
   start(): void {
-    this.world.agenda.after(this.random.fraction() * MAX_PAUSE_MS, () => {
-      if (this.isCalm) return;
-      this.export();
-      this.start();
-    });
+    this.every(MAX_PAUSE_MS, () => this.export());
   }
 
-  calm(): void {
-    this.isCalm = true;
-  }
-
-  get hasEnded(): boolean {
+  override get hasEnded(): boolean {
     return this.clients.every(({ isOpen }) => !isOpen);
   }
 
   export(): void {
-    const { world, history, random, clients } = this;
-    const { process } = random.pick(world.nodes);
-    if (process === undefined || process.life.isStopped || process.failure !== undefined) return;
-    const operation = history.operation(FIRST_PROCESS + clients.length, 0, { words: ["SYNC"] });
+    const { world, random, clients } = this;
+    const operation = world.records.history.operation(FIRST_PROCESS + clients.length, 0, { words: ["SYNC"] });
     operation.excluded = true;
-    const client = new LocalClient(process, (output) => {
+    const client = this.connect(random.pick(world.nodes), (output) => {
       operation.returned = world.agenda.step;
       const file = DUMP.exec(output.toString("latin1"))?.[2];
       if (file === undefined) return;
@@ -67,6 +49,7 @@ export class Exporter {
       operation.excluded = false;
       operation.reply = textOf(Buffer.from(file, "latin1"));
     });
+    if (client === undefined) return;
     clients.push(client);
     // SYNC closes the connection, unless it is refused.
     client.send(["REPLCONF", "rdb-only", "1"], ["SYNC"], ["QUIT"]);

@@ -1,4 +1,5 @@
 // Writers that are faster than a move must not keep it from ending.
+import { around } from "../hooks";
 import { ScriptedCluster } from "./scripted-cluster";
 import { STRINGS } from "./shard-keys";
 
@@ -10,12 +11,11 @@ const CHUNK_MS = 40;
 test("a writer that outruns the target is slowed down, and the move ends in its first attempt", async () => {
   const cluster = await ScriptedCluster.start(({ assembled, life }) => {
     const { moves } = assembled.shards;
-    const answer = moves["answer"].bind(moves);
-    moves["answer"] = async (envelope, body) => {
+    around(moves, "answer", async (answer, envelope, body) => {
       const answered = await answer(envelope, body);
       if (envelope.name === "chunk") await new Promise<void>((resume) => life.post(CHUNK_MS, resume));
       return answered;
-    };
+    });
   });
   const { jobs } = cluster.process(1).cluster;
   const { statistics } = cluster.process(2).assembled.shards.moves;

@@ -12,6 +12,7 @@ import { Evaluation } from "../../../src/transactions/coordinator/evaluation";
 import { needing, replacing } from "../canary";
 import type { Canary } from "../canary";
 import type { ClusterSabotage } from "../cluster/nodes/cluster-process";
+import { before } from "../hooks";
 
 const nothing = (): void => undefined;
 const noSteps = (): Iterable<never> => [];
@@ -21,13 +22,11 @@ function losing(method: "put" | "delete", space: number): ClusterSabotage {
   let calls = 0;
   return ({ assembled }) => {
     const operation = assembled.tables.scope.operations.writeItems;
-    const run = operation.run.bind(operation);
-    operation.run = (rows, input) => {
+    before(operation, "run", (rows) => {
       const change: Rows["put"] = rows[method].bind(rows);
       rows[method] = (key: string, value?: string | Uint8Array) =>
         void (key.charCodeAt(0) === space && ++calls % 5 !== 0 ? undefined : change(key, value ?? ""));
-      return run(rows, input);
-    };
+    });
   };
 }
 

@@ -6,6 +6,7 @@ import type { PipelinedCommand } from "../../../src/adapters/redis/path/spanning
 import { SpanningCommand } from "../../../src/adapters/redis/path/spanning/spanning-command";
 import type { Operation } from "../checks/history";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
+import { around } from "../hooks";
 import { LocalClient } from "./local-client";
 
 interface Waiting {
@@ -21,12 +22,11 @@ export function watchFollowers(
 ): (command: TransactionCommand) => readonly Operation[] {
   const { hotKeys } = process.server;
   const waiting = new WeakMap<PipelinedCommand, Waiting>();
-  const wait = hotKeys.wait.bind(hotKeys);
-  hotKeys.wait = (name, sharer) => {
+  around(hotKeys, "wait", (wait, name, sharer) => {
     const cancel = wait(name, sharer);
     sharer.commands.forEach((command, position) => waiting.set(command, { cancel, position }));
     return cancel;
-  };
+  });
   return (command) => {
     if (!(command instanceof SpanningCommand) || command["together"] === undefined) return [];
     // Its commands are not in the history.

@@ -4,7 +4,7 @@ import { assert } from "../../../src/base/index";
 import type { SeededRandom } from "../../../src/base/index";
 import { ReplyError, ReplyParser, encodeCommand } from "../../../src/resp/index";
 import type { OutputBlock, Reply } from "../../../src/resp/index";
-import type { Running } from "../cluster/faults/fault";
+import type { Running, Target } from "../cluster/faults/fault";
 import type { Stage } from "../cluster/simulated-cluster";
 
 const POLL_MS = 5;
@@ -77,14 +77,14 @@ export class LocalClient implements ClientSocket {
 type Commands = readonly (readonly string[])[];
 
 /** Clients that send each request on a new connection, to any node. */
-export class RoamingClients {
+export class RoamingClients<World extends Stage = Stage> {
   /** A recovery may have taken acknowledged writes back. */
   hasLostWrites = false;
-  private isCalm = false;
+  protected isCalm = false;
   private waiting = 0;
 
   constructor(
-    protected readonly world: Stage,
+    protected readonly world: World,
     protected readonly random: SeededRandom,
   ) {}
 
@@ -102,12 +102,24 @@ export class RoamingClients {
     });
   }
 
+  /** `act` begins something, and does not wait for it. */
+  protected every(maxPauseMs: number, act: () => void): void {
+    this.repeat((next) => {
+      act();
+      next();
+    }, maxPauseMs);
+  }
+
+  /** Undefined if the node takes no clients now. */
+  protected connect({ process } = this.random.pick(this.world.nodes), ended?: (output: Buffer) => void) {
+    const serves = process?.life.isStopped === false && process.assembled.storageFailure === undefined;
+    return serves ? new LocalClient(process, ended) : undefined;
+  }
+
   /** `done` gets fewer replies if the node is down, or ends the connection. */
-  protected send(commands: Commands, done: (replies: readonly Reply[]) => void): void {
-    const { process } = this.random.pick(this.world.nodes);
-    if (process === undefined || process.life.isStopped || process.assembled.storageFailure !== undefined)
-      return done([]);
-    const client = new LocalClient(process);
+  protected send(commands: Commands, done: (replies: readonly Reply[]) => void, node?: Target): void {
+    const client = this.connect(node);
+    if (client === undefined) return done([]);
     client.send(...commands);
     this.waiting++;
     const poll = (): void => {

@@ -3,6 +3,7 @@ import { SLOT_COUNT } from "../../../src/base/index";
 import { KeySet } from "../../../src/routing/index";
 import { FIRST_TIME, KeyLock } from "../../../src/kv/index";
 import { Space } from "../../../src/storage/index";
+import { around } from "../hooks";
 import { MOVE_CANARIES } from "./move-canaries";
 import { ScriptedCluster } from "./scripted-cluster";
 import { LISTS, STRINGS } from "./shard-keys";
@@ -92,9 +93,9 @@ schedule("a transaction that has its OK ends before Release", /ignores prepared/
   // No group hears of the commit. Only recovery ends it, after a second.
   for (const node of [1, 2, 3]) {
     const { router } = cluster.process(node).transactions;
-    const serve = router.serve.bind(router);
-    router.serve = (group, message, done): void =>
-      message.kind === "commit" ? undefined : serve(group, message, done);
+    around(router, "serve", (serve, group, message, done) =>
+      message.kind === "commit" ? undefined : serve(group, message, done),
+    );
   }
   expect(await cluster.send(1, `MSET ${STRINGS[0]} 1 ${KEY} 1`)).toBe("OK");
   await cluster.ended(await cluster.move(KEY, 3));

@@ -2,9 +2,12 @@
 //
 // The home of a transaction remembers its commit for a minute. Some runs shorten that time, and the others check that it is of use.
 import { Level, assert } from "../../../src/base/index";
+import { isLater } from "../../../src/kv/index";
+import type { HlcTime } from "../../../src/kv/index";
 import type { Attempt } from "../../../src/transactions/protocol";
 import { nameOf } from "../../../src/transactions/group/records";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
+import { around, before } from "../hooks";
 import type { ShardWorld } from "./shard-world";
 import { participantOf } from "./transaction-notes";
 
@@ -22,22 +25,37 @@ export class OutcomeChecks {
     const { swarm, faults, clients } = this.world;
     if (!swarm.has("forgetful-homes")) this.forbidEarlyUnknown(process);
     const { router } = process.transactions;
-    const request = router.request.bind(router);
-    router.request = (node, group, message, done): void => {
+    const readAt = new Map<string, HlcTime>();
+    around(router, "request", (request, node, group, message, done) => {
+      const name = "attempt" in message ? nameOf(message.attempt) : "";
+      if (message.kind === "prepare" && readAt.has(name))
+        assert(
+          !isLater(readAt.get(name)!, message.clock),
+          "a transaction's versions are above those that it has read",
+        );
       if (message.kind === "abort" || message.kind === "commit")
         this.agree(message.attempt, message.kind === "commit");
       if (message.kind === "finish") this.agree(message.attempt, message.isCommitted);
-      request(node, group, message, done);
-    };
+      request(node, group, message, (outcome) => {
+        if (outcome.kind === "rows" && !readAt.has(name)) readAt.set(name, outcome.clock);
+        done(outcome);
+      });
+    });
     process.eachReplica(({ group }) => {
       const { records, recovery } = participantOf(process, group.id);
-      const end = records.end.bind(records);
-      records.end = (transaction, isCommitted, unfinished): number => {
+      around(records, "end", (end, transaction, isCommitted, unfinished) => {
         const sequence = end(transaction, isCommitted, unfinished);
         if (sequence >= 0)
           records["writes"].onCommit(sequence, () => this.agree(transaction.record.attempt, isCommitted));
         return sequence;
-      };
+      });
+      before(records, "prepare", ({ participants }, { locksAll }) => {
+        const groups = locksAll && group.id === 1 ? process.placement.all : [];
+        assert(
+          groups.every((each) => participants.includes(each.group)),
+          "a lock of all keys names all groups",
+        );
+      });
       const { rememberMs } = recovery;
       const get = (): number => {
         this.isOver ||= faults.isCalm && clients.allAnswered;
@@ -61,8 +79,7 @@ export class OutcomeChecks {
   private forbidEarlyUnknown({ server }: ClusterProcess): void {
     const { agenda } = this.world;
     const coordinator = server.coordinator!;
-    const run = coordinator.run.bind(coordinator);
-    coordinator.run = (command, done, earlier) => {
+    around(coordinator, "run", (run, command, done, earlier) => {
       const isRemembered = server.level.current >= Level.rememberedOutcomes;
       const latestMs = agenda.nowMs + LEADERLESS_MS;
       const ended: typeof done = (end) => {
@@ -71,6 +88,6 @@ export class OutcomeChecks {
         done(end);
       };
       return run(command, ended, earlier);
-    };
+    });
   }
 }

@@ -8,6 +8,7 @@ import { KeySet } from "../../../src/routing/index";
 import { accountKey, journalKey } from "../../cluster/bank/ledger";
 import { AWAITED_KEYS } from "../cluster/clients/awaited-keys";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
+import { around } from "../hooks";
 import { MOST_GROUPS, SHARD_KEYS } from "./shard-keys";
 import type { ShardWorld } from "./shard-world";
 
@@ -92,8 +93,7 @@ export class Resharder {
       set: () => assert(false, "a copy equals its source"),
     });
     process.eachReplica(({ group, evaluator: { ownership, hlc } }) => {
-      const write = ownership.write.bind(ownership);
-      ownership.write = (session, row): void => {
+      around(ownership, "write", (write, session, row) => {
         const [before, after] = [ownership.row?.move, row.move].map(
           (move) => `${move?.phase ?? "idle"} ${move?.attempt ?? ""}`,
         );
@@ -111,7 +111,7 @@ export class Resharder {
         )
           assert(hlc.ms >= releasedMs, "the time of a key does not go back when it moves");
         write(session, row);
-      };
+      });
     });
   }
 
@@ -120,7 +120,17 @@ export class Resharder {
     const { random, world } = this;
     const reads = [["KEYS", "*"], ["DBSIZE"]];
     if (!this.isCalm && world.onlyClients === undefined && random.chance(0.25))
-      world.clients.visit(random.pick(world.nodes), 0, reads, true);
+      world.clients.converse(random.pick(world.nodes), 0, (_, transactions) =>
+        transactions.sendQueued(reads),
+      );
+  }
+
+  private loadScriptsSoon(): void {
+    const { random, world } = this;
+    for (const node of world.onlyClients === undefined ? world.nodes : [])
+      world.agenda.after(random.pick([20, 100]) * random.fraction(), () => {
+        if (!this.isCalm) world.clients.visit(node, 0, [world.workload.loadScript(world.clients.newValue())]);
+      });
   }
 
   calm(): void {
@@ -155,6 +165,8 @@ export class Resharder {
       return this.steer(jobs, random.pick(unfinished).id, random.pick(["pause", "cancel"]));
     if (unfinished.length >= UNFINISHED_JOBS || (this.hasBalancer && random.chance(0.99))) return;
     const request = this.request(process);
+    // The new group must not miss a change of all groups.
+    if (request.kind === "split" || request.kind === "add") this.loadScriptsSoon();
     const answer = await jobs.submit(request, "operator", random.chance(0.15) ? 20_000 : 0);
     this.world.note(
       `job ${"value" in answer ? answer.value.id : "refused"}: ${JSON.stringify(request).slice(0, 150)}`,

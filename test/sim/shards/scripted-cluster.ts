@@ -5,6 +5,7 @@ import type { JobRequest } from "../../../src/cluster/jobs/job";
 import type { CallName, Envelope } from "../../../src/cluster/moves/move-messages";
 import { KeySet } from "../../../src/routing/index";
 import type { ClusterProcess, ClusterSabotage } from "../cluster/nodes/cluster-process";
+import { around } from "../hooks";
 import { Swarm } from "../swarm";
 import type { ShardFeature } from "./shard-features";
 import { ShardWorld } from "./shard-world";
@@ -27,13 +28,12 @@ export class ScriptedCluster {
     const watch = (process: ClusterProcess): void => {
       sabotage?.(process);
       const { moves } = process.assembled.shards;
-      const answer = moves["answer"].bind(moves);
-      moves["answer"] = (envelope, body) => {
+      around(moves, "answer", (answer, envelope, body) => {
         this.sent.push([envelope, body]);
         return this.held.has(envelope.name) || this.isHeld(body)
           ? Promise.resolve({ answer: null })
           : answer(envelope, body);
-      };
+      });
     };
     const swarm = Swarm.only<ShardFeature>(
       FAST_NODES,

@@ -2,6 +2,7 @@
 // leaders follow a few requests.
 import type { ServerConfig } from "../../../src/config/index";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
+import { around, before } from "../hooks";
 import { FIRST_GROUPS, MOST_GROUPS } from "./shard-keys";
 
 export const EAGER_BALANCER = {
@@ -26,21 +27,18 @@ export class ShardBalancer {
   watch(process: ClusterProcess): void {
     const balancer = process.cluster.balancing["balancer"];
     const { cluster, isInCharge } = balancer["options"];
-    const start = cluster.start.bind(cluster);
-    cluster.start = (step) => {
+    around(cluster, "start", (start, step) => {
       const addsGroup = step.kind === "split" || step.kind === "addShard" || step.kind === "emptyFirst";
       if (addsGroup && ++this.additions > MOST_GROUPS - FIRST_GROUPS.length)
         return Promise.resolve("the simulator has no further group");
       return start(step);
-    };
+    });
     Object.assign(balancer["options"], { isInCharge: () => !this.isCalm && isInCharge() });
-    const started = balancer.log.started.bind(balancer.log);
-    balancer.log.started = (step): void => {
+    before(balancer.log, "started", (step) => {
       if (step.kind === "moveLeader") this.steps.handovers++;
       else
         this.steps[step.kind === "moveReplica" ? "replica moves of the balancer" : "jobs of the balancer"]++;
-      started(step);
-    };
+    });
   }
 
   calm(): void {

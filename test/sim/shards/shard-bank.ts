@@ -20,6 +20,7 @@ import { accountKey, journalKey } from "../../cluster/bank/ledger";
 import type { Ledger } from "../../cluster/bank/ledger";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import type { SimulatedCluster } from "../cluster/simulated-cluster";
+import { around } from "../hooks";
 
 type Errors = readonly KeyError[];
 
@@ -92,12 +93,12 @@ export class ShardBank {
   watch(process: ClusterProcess): void {
     if (this.world.swarm.has("growth")) return;
     const { writer } = process.shards;
-    const change = writer.change.bind(writer);
-    writer.change = (version, make) =>
+    around(writer, "change", (change, version, make) =>
       change(version, (catalog, now) => {
         const made = make(catalog, now);
         return typeof made === "string" || catalog.groups.length > 1 ? made : withRanges(made);
-      });
+      }),
+    );
   }
 
   start(): void {

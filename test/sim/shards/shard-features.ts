@@ -49,7 +49,8 @@ export const TRANSACTION_FEATURES = {
   ...SEVERAL_SHARDS,
   ambushes: { chance: 0.75 },
   "patient-clients": { chance: 0.1 },
-  crowds: { chance: 0.5 },
+  crowds: { chance: 0.6 },
+  bank: { chance: 0.3, excludes: ["crowds"] },
   exports: { chance: 0.15 },
   subscribers: { chance: 0.2 },
   /** New groups only get empty slots, as below the cluster level of moves. */
@@ -67,6 +68,7 @@ export const MOVE_FEATURES = {
   hiccups: { chance: 0.2 },
   "flaky-lanes": { chance: 0.15 },
   "rare-ways": { chance: 0.3 },
+  crowds: { chance: 0.25 },
   exports: { chance: 0.2 },
 } satisfies Features;
 

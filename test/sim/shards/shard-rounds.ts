@@ -2,6 +2,7 @@
 // In the others, all return to one node, and in some that node changes all the time. Faults move leaders in between.
 import { assert } from "../../../src/base/index";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
+import { before } from "../hooks";
 import type { ShardWorld } from "./shard-world";
 
 const GATHER_MS = 150;
@@ -49,20 +50,15 @@ export class ShardRounds {
   watch(process: ClusterProcess): void {
     const { figures } = this;
     process.eachReplica(({ evaluator, group }) => {
-      const finish = evaluator.finish.bind(evaluator);
-      evaluator.finish = () => {
+      before(evaluator, "finish", () => {
         if (evaluator["span"] !== undefined) figures["commands in several groups of one leader"]++;
-        return finish();
-      };
+      });
       const { batches } = evaluator;
-      const proposePart = batches.rounds.proposePart.bind(batches.rounds);
-      batches.rounds.proposePart = (partners) => {
+      before(batches.rounds, "proposePart", (partners) => {
         if (partners.every((partner) => partner.group > group.id)) figures.rounds++;
-        proposePart(partners);
-      };
+      });
       const recovery = evaluator.leadership["recovery"]!;
-      const end = recovery["end"].bind(recovery);
-      recovery["end"] = (part, ended) => {
+      before(recovery, "end", (part) => {
         figures["rounds ended by a new leader"]++;
         const isWhole = this.world.records.order.survived({
           ...part,
@@ -70,14 +66,11 @@ export class ShardRounds {
           epoch: part.leaderEpoch.term,
         });
         assert(isWhole || part.operationCount === 0, "a round takes effect only with all its parts");
-        end(part, ended);
-      };
+      });
       // A new leader tells other groups of its parts before it evaluates anything.
-      const leading = evaluator.leadership.leading.bind(evaluator.leadership);
-      evaluator.leadership.leading = (term) => {
-        this.world.records.order.committed(group.id, group.status.appliedIndex);
-        leading(term);
-      };
+      before(evaluator.leadership, "leading", () =>
+        this.world.records.order.committed(group.id, group.status.appliedIndex),
+      );
     });
   }
 }

@@ -2,6 +2,8 @@
 import { assert } from "../../../src/base/index";
 import { ReplyError } from "../../../src/resp/index";
 import type { Reply } from "../../../src/resp/index";
+import type { Target } from "../cluster/faults/fault";
+import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import { RoamingClients } from "./local-client";
 
 const KEYS = Array.from({ length: 16 }, (_, at) => `doc:${at}`);
@@ -25,10 +27,18 @@ export class ShardSearches extends RoamingClients {
   private lastNumber = 0;
 
   start(): void {
-    for (const key of KEYS) this.repeat((next) => this.write(key, next), 4 * MAX_PAUSE_MS);
+    // A later write mends the index, so some keys get few.
+    for (const [at, key] of KEYS.entries())
+      this.repeat((next) => this.write(key, next), (1 + 2 * at) * MAX_PAUSE_MS);
     for (let each = 0; each < SEARCHERS; each++) this.repeat((next) => this.search(next), MAX_PAUSE_MS);
     this.repeat((next) => this.send([CREATE], next), 10 * MAX_PAUSE_MS);
     this.send([CREATE], () => undefined);
+  }
+
+  /** A node that has just started knows least. */
+  watch({ node }: ClusterProcess): void {
+    for (const ms of this.isCalm ? [] : [0, 30, 300])
+      this.world.agenda.after(ms * this.random.fraction(), () => this.search(() => undefined, node));
   }
 
   /** At rest, a search must find the stored hashes. Then the index is dropped with its documents, which the other checks do not know. */
@@ -38,6 +48,12 @@ export class ShardSearches extends RoamingClients {
     const found = this.check((await this.ask(SEARCH))[0] as Reply[], this.acknowledged);
     for (const [at, key] of KEYS.entries())
       assert((found.get(key) ?? 0) === Number(values[at]), `a search finds ${key} as it is stored`);
+    for (const node of this.world.nodes) {
+      const ofCopies = ([, reply]: readonly Reply[]): unknown => this.check(reply as Reply[], found);
+      await this.world.runFor(MAX_PAUSE_MS);
+      this.send([["READONLY"], SEARCH], ofCopies, node);
+      await this.world.runUntil("a node searches its own copies", () => this.hasEnded);
+    }
     await this.ask(["FT.DROPINDEX", "docs", "DD"]);
   }
 
@@ -53,9 +69,9 @@ export class ShardSearches extends RoamingClients {
     });
   }
 
-  private search(next: () => void): void {
+  private search(next: () => void, node?: Target): void {
     const before = new Map(this.acknowledged);
-    this.send([SEARCH], ([reply]) => {
+    const answered = ([reply]: readonly Reply[]): void => {
       if (Array.isArray(reply)) this.check(reply, before);
       else if (reply instanceof ReplyError)
         assert(
@@ -63,7 +79,8 @@ export class ShardSearches extends RoamingClients {
           `a search fails with ${reply.message}`,
         );
       next();
-    });
+    };
+    this.send([SEARCH], answered, node);
   }
 
   private check(

@@ -172,7 +172,7 @@ export class ShardWorkload implements Workload {
     this.rush = RUSH_COMMANDS;
   }
 
-  private loadScript(version: string): string[] {
+  loadScript(version: string): string[] {
     this.scripts.push(version);
     return ["SCRIPT", "LOAD", scriptCode(version)];
   }

@@ -166,7 +166,7 @@ export class ShardWorld extends SimulatedCluster {
     this.feeds = this.part("feed", (own) => new ShardFeeds(this, own));
     this.standby = this.part("standby", (own) => new ShardStandby(this, own));
     this.part("balancer", () => new ShardBalancer());
-    this.part("exports", (own) => new Exporter(this, this.history, own));
+    this.part("exports", (own) => new Exporter(this, own));
     this.part("member-changes", (own) => new ClusterMembers(this, own));
     if (isSharded)
       this.parts.push(this.bank, new ShortcutCounts(), new ShardRounds(this), new OutcomeChecks(this));

@@ -3,27 +3,26 @@ import { Space } from "../../../src/storage/index";
 import { SharedWrites } from "../../../src/transactions/coordinator/blind-writes";
 import type { ReadSet } from "../../../src/transactions/coordinator/read-set";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
+import { around, before } from "../hooks";
 
 const isElement = (row: string): boolean => row.charCodeAt(0) === Space.element;
 
 /** Calls `begun` for each attempt of a command, before any of its rows have arrived. */
 export function eachReadSet({ server }: ClusterProcess, begun: (rows: ReadSet) => void): void {
   const coordinator = server.coordinator!;
-  const run = coordinator.run.bind(coordinator);
-  coordinator.run = (...command) => {
+  around(coordinator, "run", (run, ...command) => {
     const transaction = run(...command);
     const tell = (): void => {
       const attempt = transaction["current"];
       if (attempt !== undefined) begun(attempt["rows"]);
     };
-    const begin = transaction.begin.bind(transaction);
-    transaction.begin = (): void => {
+    around(transaction, "begin", (begin) => {
       begin();
       tell();
-    };
+    });
     tell();
     return transaction;
-  };
+  });
 }
 
 export class ShortcutCounts {
@@ -42,8 +41,7 @@ export class ShortcutCounts {
   }
 
   private countGuesses(rows: ReadSet): void {
-    const fetch = rows.fetch.bind(rows);
-    rows.fetch = (keys, arrived): void => {
+    around(rows, "fetch", (fetch, keys, arrived) => {
       const members = [...rows["guesses"]].filter(isElement);
       fetch(keys, () => {
         for (const member of members) {
@@ -52,33 +50,28 @@ export class ShortcutCounts {
         }
         arrived();
       });
-    };
+    });
   }
 
   private countHabits({ server }: ClusterProcess): void {
     const habits = server.coordinator!["habits"];
-    const usualRows = habits.usualRows.bind(habits);
-    habits.usualRows = (kind) => {
+    around(habits, "usualRows", (usualRows, kind) => {
       const rows = usualRows(kind);
       if (rows.some(isElement)) this.figures["habits with elements"]++;
       return rows;
-    };
+    });
   }
 
   /** Only transactions of several clients count. */
   private countSharing({ server }: ClusterProcess): void {
     const { hotKeys } = server;
     const coordinator = server.coordinator!;
-    const run = coordinator.run.bind(coordinator);
-    coordinator.run = (command, ...rest) => {
+    before(coordinator, "run", (command) => {
       if (command instanceof SharedWrites && command.writes.length > 1)
         this.figures["transactions shared by MSETs"]++;
-      return run(command, ...rest);
-    };
-    const ended = hotKeys["ended"].bind(hotKeys);
-    hotKeys["ended"] = (name, line, served): void => {
+    });
+    before(hotKeys, "ended", (_name, _line, served) => {
       if (served > 1) this.figures["transactions shared on a hot key"]++;
-      ended(name, line, served);
-    };
+    });
   }
 }

@@ -1,34 +1,19 @@
 // Clients that subscribe, unsubscribe and leave, on all nodes. At rest, every node must count those of the whole cluster.
 import { assert } from "../../../src/base/index";
-import type { SeededRandom } from "../../../src/base/index";
 import type { Reply } from "../../../src/resp/index";
-import type { SimulatedCluster } from "../cluster/simulated-cluster";
-import { LocalClient } from "./local-client";
+import { RoamingClients } from "./local-client";
+import type { LocalClient } from "./local-client";
 
 const CHANNELS = ["c0", "c1", "c2"];
 const MAX_PAUSE_MS = 500;
 
-export class Subscribers {
+export class Subscribers extends RoamingClients {
   static readonly QUESTION = ["PUBSUB", "NUMSUB", ...CHANNELS];
   /** The channels of each client. */
   private readonly clients = new Map<LocalClient, Set<string>>();
-  private isCalm = false;
-
-  constructor(
-    private readonly world: SimulatedCluster,
-    private readonly random: SeededRandom,
-  ) {}
 
   start(): void {
-    this.world.agenda.after(this.random.fraction() * MAX_PAUSE_MS, () => {
-      if (this.isCalm) return;
-      this.act();
-      this.start();
-    });
-  }
-
-  calm(): void {
-    this.isCalm = true;
+    this.every(MAX_PAUSE_MS, () => this.act());
   }
 
   private get open(): LocalClient[] {
@@ -40,19 +25,12 @@ export class Subscribers {
     const client = open.length === 0 || random.chance(0.3) ? this.connect() : random.pick(open);
     if (client === undefined) return;
     if (random.chance(0.1)) return client.close();
-    const channels = this.clients.get(client)!;
+    const channels = this.clients.get(client) ?? new Set();
+    this.clients.set(client, channels);
     const channel = random.pick(CHANNELS);
     const wasSubscribed = channels.delete(channel);
     if (!wasSubscribed) channels.add(channel);
     client.send([wasSubscribed ? "UNSUBSCRIBE" : "SUBSCRIBE", channel]);
-  }
-
-  private connect(): LocalClient | undefined {
-    const { process } = this.random.pick(this.world.nodes);
-    if (process === undefined || process.life.isStopped || process.failure !== undefined) return undefined;
-    const client = new LocalClient(process);
-    this.clients.set(client, new Set());
-    return client;
   }
 
   /** Checks the answer of a node to `QUESTION`. */

@@ -21,6 +21,7 @@ import { SEVERAL_GROUPS } from "../cluster/clients/cluster-history";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import { isNested } from "../checks/evaluation-notes";
 import type { Operation, Order } from "../checks/history";
+import { around, before } from "../hooks";
 import { watchFollowers } from "./followers";
 import type { GlobalOrder } from "./global-order";
 
@@ -75,8 +76,7 @@ export class TransactionNotes {
     this.watchCoordinator(process);
     this.watchOptimisticReads(process);
     const { router } = process.transactions;
-    const request = router.request.bind(router);
-    router.request = (node, group, message, done): void => {
+    around(router, "request", (request, node, group, message, done) => {
       if (message.kind === "optimisticRead") return request(node, group, message, done);
       if (message.kind === "commit" || message.kind === "confirm") this.decide(message.attempt);
       const operation = this.operations.get(nameOf(message.attempt));
@@ -85,22 +85,23 @@ export class TransactionNotes {
         if (clock !== undefined && outcome.kind === "rows") clock.ms = Math.max(clock.ms, outcome.clock.ms);
         done(outcome);
       });
-    };
+    });
     process.eachReplica(({ group }) => {
       const { records, recovery } = participantOf(process, group.id);
-      const commit = recovery.commit.bind(recovery);
-      recovery.commit = (transaction): number => {
+      before(recovery, "commit", (transaction) => {
         const { attempt } = transaction.record;
-        if (transaction.preparedIn > records["evaluator"].releasedSequence)
-          this.decidedEarly.add(nameOf(attempt));
         this.decide(attempt);
-        return commit(transaction);
-      };
-      const end = records.end.bind(records);
-      records.end = (transaction, isCommitted, unfinished): number => {
-        if (!isCommitted) this.aborted(transaction.record.attempt);
-        return end(transaction, isCommitted, unfinished);
-      };
+        if (transaction.preparedIn <= records["evaluator"].releasedSequence) return;
+        this.decidedEarly.add(nameOf(attempt));
+        // Earlier writes of the home get their places only at this commit.
+        records["writes"].onCommit(transaction.preparedIn, () => {
+          this.undecide(attempt);
+          this.decide(attempt);
+        });
+      });
+      before(records, "end", (transaction, isCommitted) => {
+        if (!isCommitted) this.undecide(transaction.record.attempt);
+      });
     });
   }
 
@@ -108,16 +109,14 @@ export class TransactionNotes {
   private watchOptimisticReads({ server, transactions: { router } }: ClusterProcess): void {
     const { optimisticReads } = server.coordinator!;
     let beginning: OptimisticRead;
-    const request = router.request.bind(router);
-    router.request = (node, group, message, done): void => {
+    around(router, "request", (request, node, group, message, done) => {
       const current = beginning;
       request(node, group, message, (outcome) => {
         if (outcome.kind === "headers") current.nowMs = Math.max(current.nowMs, timeInEra(outcome.clock.ms));
         done(outcome);
       });
-    };
-    const read = optimisticReads.read.bind(optimisticReads);
-    optimisticReads.read = (keys, done, round): void => {
+    });
+    around(optimisticReads, "read", (read, keys, done, round) => {
       const current = { place: this.order.next(), nowMs: 0 };
       beginning = current;
       const ended: typeof done = (headers) => {
@@ -126,34 +125,30 @@ export class TransactionNotes {
         this.answering = undefined;
       };
       read(keys, ended, round);
-    };
+    });
   }
 
   private watchCoordinator(process: ClusterProcess): void {
     const { coordinator } = process.server;
     assert(coordinator !== undefined, "each node coordinates the transactions of its clients");
     let starting: Operation | undefined;
-    const newAttempt = coordinator["newAttempt"].bind(coordinator);
-    coordinator["newAttempt"] = (age, floor) => {
+    around(coordinator, "newAttempt", (newAttempt, age, floor) => {
       const attempt = newAttempt(age, floor);
       if (starting !== undefined) {
         this.operations.set(nameOf(attempt), starting);
         this.clocks.set(starting, { ms: 0 });
       }
       return attempt;
-    };
+    });
     // The client of a blind write may be gone when its transaction begins.
     const blind = new WeakMap<TransactionCommand, readonly Operation[]>();
     const followersOf = watchFollowers(process);
-    const runBlind = coordinator.blindWrites.run.bind(coordinator.blindWrites);
-    coordinator.blindWrites.run = (command, done) => {
-      blind.set(command, [operationOf(process, command), ...followersOf(command)]);
-      return runBlind(command, done);
-    };
+    before(coordinator.blindWrites, "run", (command) =>
+      blind.set(command, [operationOf(process, command), ...followersOf(command)]),
+    );
     const running = new Set<TransactionCommand>();
     this.running.set(process, running);
-    const run = coordinator.run.bind(coordinator);
-    coordinator.run = (command, done, earlier) => {
+    around(coordinator, "run", (run, command, done, earlier) => {
       if (command instanceof AllKeysLock || command instanceof SpanningRun)
         return run(command, done, earlier);
       const [operation, ...followers] =
@@ -178,21 +173,19 @@ export class TransactionNotes {
         done(end);
       };
       const transaction = run(command, ended, earlier);
-      const begin = transaction.begin.bind(transaction);
-      transaction.begin = (): void => {
+      around(transaction, "begin", (begin) => {
         starting = operation;
         begin();
         starting = undefined;
-      };
+      });
       starting = undefined;
       return transaction;
-    };
-    const watch = coordinator.watch.bind(coordinator);
-    coordinator.watch = () => {
+    });
+    around(coordinator, "watch", (watch) => {
       const watched = watch();
       this.followWatch(process, watched);
       return watched;
-    };
+    });
   }
 
   /** A command that waits in vain takes its place where it has found nothing for the first time. */
@@ -205,15 +198,14 @@ export class TransactionNotes {
 
   /** Some commands need no evaluator: their effects follow from the headers of their keys. */
   private followShortForm(short: ShortForm, operation: Operation): void {
-    const effectsOf = short.effectsOf.bind(short);
-    short.effectsOf = (headers) => {
+    around(short, "effectsOf", (effectsOf, headers) => {
       const effects = effectsOf(headers);
       if (effects !== undefined) {
         operation.nowMs = timeInEra(this.clocks.get(operation)?.ms ?? 0);
         operation.order = { ...this.newOrder(0), wrote: effects.length > 0 };
       }
       return effects;
-    };
+    });
   }
 
   /** Notes a read without a transaction: an optimistic read, or the read of a node that leads all of its groups. */
@@ -241,8 +233,7 @@ export class TransactionNotes {
   /** Notes a WATCH over several groups when it ends: from then on, no change of its keys may be missed. */
   private followWatch(process: ClusterProcess, watched: WatchedKeys): void {
     const attempt = watched["attempt"];
-    const add = watched.add.bind(watched);
-    watched.add = (keys, done): void =>
+    around(watched, "add", (add, keys, done) =>
       add(keys, () => {
         const link = process.links.find(({ connection }) => connection.transaction.spanningWatch === watched);
         if (link?.running.words[0] === "WATCH" && !watched.hasChanged) {
@@ -255,9 +246,9 @@ export class TransactionNotes {
           link.running.order = this.newOrder(this.order.next());
         }
         done();
-      });
-    const run = watched.run.bind(watched);
-    watched.run = (command, ended): void => {
+      }),
+    );
+    around(watched, "run", (run, command, ended) => {
       const operation = operationOf(process, command);
       this.operations.set(nameOf(attempt["attempt"]), operation);
       run(command, (end) => {
@@ -268,10 +259,10 @@ export class TransactionNotes {
         }
         ended(end);
       });
-    };
+    });
   }
 
-  private aborted(attempt: Attempt): void {
+  private undecide(attempt: Attempt): void {
     const operation = this.operations.get(nameOf(attempt));
     if (
       this.decidedEarly.delete(nameOf(attempt)) &&

@@ -5,6 +5,7 @@ import type { SeededRandom } from "../../../src/base/index";
 import type { StandbyStatus } from "../../../src/cluster/index";
 import type { ArchiveWorld } from "../archives/archive-world";
 import { STANDBY_LIMITS } from "../../../src/standby/standby-limits";
+import { around } from "../hooks";
 import { StandbyMachine } from "./standby-machine";
 
 const READ_EVERY_MS = 3000;
@@ -35,13 +36,12 @@ export class LoneStandby {
         filesFor: (life) => world.filesFor(life),
         assembled: (standby) => {
           const groups = standby["groups"];
-          const show = groups["show"].bind(groups);
           this.startedMs = world.rightMs;
-          groups["show"] = (times) => {
+          around(groups, "show", (show, times) => {
             show(times);
             if (this.first === undefined || random.chance(0.2))
               world.agenda.after(0, () => world.agenda.begin(() => this.read()));
-          };
+          });
         },
         note: (event) => this.happened(event),
       },

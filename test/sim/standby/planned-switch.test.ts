@@ -1,4 +1,5 @@
 // Writes that were admitted before a planned switch, and would take effect after it.
+import { around } from "../hooks";
 import { ScriptedCluster } from "../shards/scripted-cluster";
 import { STRINGS } from "../shards/shard-keys";
 import { participantOf } from "../shards/transaction-notes";
@@ -41,12 +42,11 @@ test.each([
   const held: (() => void)[] = [];
   for (const group of [2, 3]) {
     const { participant } = participantOf(cluster.process(group), group);
-    const serve = participant.serve.bind(participant);
-    participant.serve = (request, done) => {
+    around(participant, "serve", (serve, request, done) => {
       if (request.kind === kind)
         held.push(() => cluster.process(group).life.post(0, () => serve(request, done)));
       else serve(request, done);
-    };
+    });
   }
   expect(await replyAfterStop(cluster, held, words)).toBe("READONLY");
   expect(await cluster.send(1, `MGET ${SECOND} ${THIRD}`)).toBe("[old old]");
@@ -56,9 +56,8 @@ test("so is a long write that has waited for its group", async () => {
   const cluster = await ScriptedCluster.start();
   const { life, replicas } = cluster.process(2);
   const { longWrites } = replicas.find(({ group }) => group.id === 2)!.evaluator;
-  const run = longWrites.run.bind(longWrites);
   const held: (() => void)[] = [];
-  longWrites.run = (...write) => void held.push(() => life.post(0, () => run(...write)));
+  around(longWrites, "run", (run, ...write) => void held.push(() => life.post(0, () => run(...write))));
   expect(await replyAfterStop(cluster, held, ["STAGEHASH", SECOND, "FIRST", "f", "v"])).toBe("READONLY");
   expect(await cluster.send(1, `EXISTS ${SECOND}`)).toBe(":0");
 });

@@ -12,6 +12,7 @@ import { MetaField, metaKey } from "../../../src/storage/index";
 import { allRows, rowsDifference } from "../checks/final-checks";
 import type { Placed } from "../checks/linearizability";
 import { Agenda } from "../cluster/agenda";
+import { around } from "../hooks";
 import { MAX_CLOCK_ERROR_MS } from "../shards/shard-ending";
 import type { ShardWorld } from "../shards/shard-world";
 import { MemoryObjects } from "../storage/memory-objects";
@@ -313,36 +314,31 @@ export class ShardStandby {
       if (this.random.chance(crashChance)) this.crashWithin(2);
       if (this.random.chance(10 * crashChance)) this.visitWithin(2);
     };
-    const log = standby["groups"]["log"].bind(standby["groups"]);
-    standby["groups"]["log"] = (writes) => {
+    around(standby["groups"], "log", (log, writes) => {
       if (writes.size > 1 && this.random.chance(this.surroundings.limits.stepBytes < 2000 ? 0.01 : 0.15))
         this.crashWithin(1.5);
       return log(writes);
-    };
-    const ofRounds = unfinished.ofRounds.bind(unfinished);
-    unfinished.ofRounds = () => {
+    });
+    around(unfinished, "ofRounds", (ofRounds) => {
       const writes = ofRounds();
       if (writes.size > 0) reached("early rounds", 0.05);
       return writes;
-    };
-    const addEffects = unfinished["addEffects"].bind(unfinished);
-    unfinished["addEffects"] = (writes, transaction) => {
+    });
+    around(unfinished, "addEffects", (addEffects, writes, transaction) => {
       this.hasEarlyDatabases = transaction.changesDatabases;
       if (transaction.changesDatabases) reached("early changes of databases", 0.4);
       else reached("early transactions", 0.005);
       addEffects(writes, transaction);
-    };
-    const addNewOwners = unfinished["addNewOwners"].bind(unfinished);
-    unfinished["addNewOwners"] = (writes) => {
+    });
+    around(unfinished, "addNewOwners", (addNewOwners, writes) => {
       const before = [...writes.values()].flat().length;
       addNewOwners(writes);
       if ([...writes.values()].flat().length > before) reached("early owners", 0.3);
-    };
-    const overtake = state.overtakeReaders.bind(state);
-    state.overtakeReaders = () => {
+    });
+    around(state, "overtakeReaders", (overtake) => {
       if (state.hasReaders) this.count("overtaken readers");
       overtake();
-    };
+    });
   };
 
   private readonly filesFor = (life: Scheduler): ArchiveFiles => {

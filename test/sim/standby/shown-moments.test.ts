@@ -4,6 +4,7 @@ import type { Route } from "../../../src/routing/index";
 import { NodeSearch, completeAnswers } from "../../../src/search/cluster/node-search";
 import type { Answer } from "../../../src/search/cluster/search-messages";
 import { StandbyGroups } from "../../../src/standby/standby-groups";
+import { around } from "../hooks";
 import { LoneRegions, isPromoted, statusOf } from "./lone-regions";
 
 const TIMEOUT_MS = 120_000;
@@ -21,12 +22,11 @@ scripted("a crash at the end of a promotion does not take the moment back", asyn
   await regions.until(async () => (await machine.lone.send("EXISTS", "key")) === 1);
   const { standby } = machine.running!;
   const groups = standby!["groups"];
-  const takeOver = groups.takeOver.bind(groups);
-  groups.takeOver = async () => {
+  around(groups, "takeOver", async (takeOver) => {
     await takeOver();
     machine.crash();
     return new Promise(() => undefined);
-  };
+  });
   await machine.ask(() => standby!.promote({ staysPut: true, untilMs: 0, atLeastMs: 0, isForced: true }));
   await regions.until(() => machine.isDown);
   const starts = jest.spyOn(StandbyGroups.prototype, "start");

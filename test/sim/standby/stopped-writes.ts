@@ -5,6 +5,7 @@ import type { Stopped } from "../../../src/cluster/archive/planned-switch";
 import type { Answer } from "../../../src/peers/index";
 import { commandText } from "../checks/history";
 import type { Operation } from "../checks/history";
+import { around } from "../hooks";
 import { stepsOf } from "../reference/steps";
 import type { ShardWorld } from "../shards/shard-world";
 
@@ -33,8 +34,7 @@ export class StoppedWrites {
 
   constructor(private readonly world: ShardWorld) {
     const { history, commands: workload } = world;
-    const answered = history.answered.bind(history);
-    history.answered = (link, operation, reply) => {
+    around(history, "answered", (answered, link, operation, reply) => {
       const isAborted = reply === "-EXECABORT" && operation.transaction?.isAborted === false;
       const isRefused =
         this.mayRefuse && (reply.includes("-READONLY") || reply === "-UNBLOCKED" || isAborted);
@@ -43,7 +43,7 @@ export class StoppedWrites {
       if (isRefused && operation.order !== undefined && hasOnlyRead(operation, reply))
         Object.defineProperty(operation, "order", { value: { ...operation.order, wrote: false } });
       answered(link, operation, isRefused ? "-TRYAGAIN" : reply);
-    };
+    });
     const without =
       (unknown: RegExp, generate: typeof workload.command): typeof generate =>
       (random, value) => {

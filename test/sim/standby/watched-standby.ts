@@ -8,6 +8,7 @@ import { ReplyError } from "../../../src/resp/index";
 import type { Reply } from "../../../src/resp/index";
 import type { Standby } from "../../../src/standby/index";
 import { commandText, unrecordedOperation } from "../checks/history";
+import { around } from "../hooks";
 import { applyOperation } from "../reference/model";
 import { STRINGS } from "../shards/shard-keys";
 import type { ShardWorld } from "../shards/shard-world";
@@ -135,8 +136,7 @@ export class WatchedStandby {
 
   private readonly assembled = (standby: Standby, node: FullNode): void => {
     const groups = standby["groups"];
-    const show = groups["show"].bind(groups);
-    groups["show"] = (...step) => {
+    around(groups, "show", (show, ...step) => {
       show(...step);
       const { momentMs } = groups;
       for (const { evaluator } of node.shards.groups.all)
@@ -155,7 +155,7 @@ export class WatchedStandby {
       const nowMs = timeInEra(momentMs);
       this.add({ state: storedState(node, nowMs), momentMs, nowMs: nowMs + 1, timesMs, completeStep });
       this.onShown(standby);
-    };
+    });
     this.onAssembled(standby);
   };
 

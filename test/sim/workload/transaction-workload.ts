@@ -113,7 +113,7 @@ export class TransactionClient {
     this.isWatching = false;
   }
 
-  private watch(keys: readonly string[] = this.twoKeys()): void {
+  watch(keys: readonly string[] = this.twoKeys()): void {
     if (!this.isWatching) {
       this.isWatching = true;
       this.sets++;

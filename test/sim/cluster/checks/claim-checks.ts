@@ -10,6 +10,7 @@ import { assert } from "../../../../src/base/index";
 import { MessageType } from "../../../../src/raft/core/index";
 import type { Message } from "../../../../src/raft/core/index";
 import type { PeerBatch } from "../../../../src/raft/host/index";
+import { before } from "../../hooks";
 import type { Replica } from "../nodes/replica";
 
 /** The host's default election timeout, measured by the fastest clock. */
@@ -35,11 +36,9 @@ export class ClaimChecks {
   /** Must be called when a process is made, before it does anything. */
   watch({ process: { host }, group: { replicaId } }: Replica): void {
     const incoming = host["incoming"];
-    const restore = incoming.restore.bind(incoming);
-    incoming.restore = (group, snapshot, hardState, done): void => {
+    before(incoming, "restore", (group, snapshot) => {
       if (group === this.group) this.replaced(replicaId, snapshot.index + 1);
-      restore(group, snapshot, hardState, done);
-    };
+    });
   }
 
   /** The entries from this one on leave the log of a node, because a leader has sent others. */

@@ -12,6 +12,7 @@ import type { Entry } from "../../../../src/raft/core/index";
 import { COMPACTED } from "../../../../src/raft/core/log/raft-log";
 import { decodeConfiguration } from "../../../../src/raft/host/configuration-record";
 import type { StoredEntry } from "../../../../src/storage/types";
+import { around, before } from "../../hooks";
 import { AppliedRows } from "../../storage/applied-rows";
 import { CommittedLog } from "../../checks/committed-log";
 import { ClaimChecks } from "./claim-checks";
@@ -55,18 +56,15 @@ export class RaftChecks {
     this.checkDisk(process);
     this.claims.watch(process);
     const { storage } = process;
-    const stepFlush = storage.stepFlush.bind(storage);
-    storage.stepFlush = (): boolean => {
+    around(storage, "stepFlush", (stepFlush) => {
       const isDone = stepFlush();
       this.checkDisk(process);
       return isDone;
-    };
-    const append = log.append.bind(log);
-    log.append = (entries): void => {
+    });
+    before(log, "append", (entries) => {
       const first = entries[0];
       if (first !== undefined) this.appended(process, entries, log.term(first.index - 1));
-      append(entries);
-    };
+    });
   }
 
   /**

@@ -54,6 +54,9 @@ function takesClients({ process, isCutFromClients }: ClusterNode): boolean {
   );
 }
 
+/** What a visitor sends before it waits for the replies. */
+export type Turn = (send: (words: readonly string[]) => void, transactions: TransactionClient) => void;
+
 export interface PipelinedCommands {
   readonly onOneKey: Workload["command"];
   /** Such a command keeps its place only among those of its key. Writes keep their order. */
@@ -82,7 +85,7 @@ export class ClusterClients {
   private readonly all: readonly Client[];
   /** Connections that their clients have given up. Their servers may still hold them open. */
   private abandoned: ClusterLink[] = [];
-  /** The number of clients of `sendAtOnce` that have not left yet. */
+  /** The number of clients of `converse` that have not left yet. */
   private visitors = 0;
   private lastProcess = 0;
   private lastValue = 0;
@@ -296,31 +299,28 @@ export class ClusterClients {
     if (random.chance(0.3)) transactions.sendWithoutWaiting();
   }
 
-  /** Each command gets a new client of this node. */
-  sendAtOnce(node: ClusterNode, database: number, commands: readonly (readonly string[])[]): void {
-    for (const words of commands) this.visit(node, database, [words]);
+  visit(node: ClusterNode, database: number, pipeline: readonly (readonly string[])[]): void {
+    this.converse(node, database, (send) => pipeline.forEach(send));
   }
 
-  /** A new client sends a pipeline, and leaves after the replies or its timeout. */
-  visit(
-    node: ClusterNode,
-    database: number,
-    commands: readonly (readonly string[])[],
-    inMulti = false,
-  ): void {
+  /** A new client takes its turns, and leaves after the last replies or its timeout. */
+  converse(node: ClusterNode, database: number, ...turns: Turn[]): void {
     const { agenda, patienceMs } = this.surroundings;
     if (!takesClients(node)) return;
     const client = newClient();
     const link = this.open(client, node, database);
-    if (inMulti) client.transactions!.sendQueued(commands);
-    else for (const words of commands) this.sendOn(link, { words });
+    const takeTurn = (): void =>
+      turns.shift()?.((words) => this.sendOn(link, { words }), client.transactions!);
     this.visitors++;
     const poll = (): void => {
-      if (link.outstanding > 0 && agenda.nowMs - client.heardMs <= patienceMs)
-        return agenda.after(PAUSE_MS, poll);
+      if (link.outstanding === 0 && client.link === link && !link.isClosed && !link.ended) takeTurn();
+      const waitedMs = agenda.nowMs - client.heardMs;
+      if (link.outstanding > 0 && waitedMs <= patienceMs)
+        return agenda.after(turns.length > 0 ? 2 + waitedMs / 4 : PAUSE_MS, poll);
       this.visitors--;
       this.leave(client, link);
     };
+    takeTurn();
     poll();
   }
 

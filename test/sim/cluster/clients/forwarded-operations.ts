@@ -12,6 +12,7 @@ import { READPOINT } from "../../../../src/adapters/redis/keyspace/read-points";
 import { unrecordedOperation } from "../../checks/history";
 import type { Operation } from "../../checks/history";
 import { ReplyCount } from "../../checks/reply-count";
+import { around, before } from "../../hooks";
 import { LocalClient } from "../../shards/local-client";
 import type { ClusterProcess } from "../nodes/cluster-process";
 import { SharedOperations } from "./shared-operations";
@@ -134,35 +135,29 @@ export class ForwardedOperations {
     const ofRuns = new WeakMap<object, readonly Operation[]>();
     this.shared.watch(process, (run) => ofRuns.get(run)!);
     const forwarder = server.forwarder!;
-    const send = forwarder.send.bind(forwarder);
-    forwarder.send = (client, run, oldest): void => {
+    around(forwarder, "send", (send, client, run, oldest) => {
       const operations = this.operationsOf(process, client as ClientLoop, run);
       ofRuns.set(run, operations);
       this.sending = operations;
       send(client, run, oldest);
       this.sending = undefined;
-    };
+    });
     // A part of a pipeline that stays on the client's node does not pass the network.
-    const sendRequest = forwarder.nodes.send.bind(forwarder.nodes);
-    forwarder.nodes.send = (node, site, request, ...rest): void => {
+    before(forwarder.nodes, "send", (node, _site, request) => {
       if (node === process.node.nodeId) this.sent(process, request);
-      sendRequest(node, site, request, ...rest);
-    };
-    const create = server.clientList.unlistedStandIn.bind(server.clientList);
-    server.clientList.unlistedStandIn = (...client) => {
+    });
+    around(server.clientList, "unlistedStandIn", (create, ...client) => {
       const standIn = create(...client);
       const operations: Operation[] = [];
       this.given.set(standIn, { operations, replied: new ReplyCount(standIn.client) });
-      const run = standIn.run.bind(standIn);
-      standIn.run = (request, done): void => {
+      before(standIn, "run", (request) => {
         const own = this.operations.get(request) ?? [this.runningFor(process, request)];
         // MULTI and the queued commands belong to the EXEC.
         for (let i = 0; i < request.preludeCommands; i++) operations.push(own[0]!);
         operations.push(...own);
-        run(request, done);
-      };
+      });
       return standIn;
-    };
+    });
   }
 
   /** The command that a transaction over several groups runs for a client, or for another stand-in. */
@@ -189,8 +184,7 @@ export class ForwardedOperations {
 
   private watchRepetitions(process: ClusterProcess): void {
     const { server } = process;
-    const create = server.newRepetition.bind(server);
-    server.newRepetition = (commands, ...rest) => {
+    around(server, "newRepetition", (create, commands, ...rest) => {
       const repetition = create(commands, ...rest);
       const connection = (repetition as DetachedClient).client;
       // MULTI and the queued commands belong to the EXEC.
@@ -217,7 +211,7 @@ export class ForwardedOperations {
       this.repetitions.set(process, [...(this.repetitions.get(process) ?? []), origin]);
       this.repeated += commands.length;
       return repetition;
-    };
+    });
   }
 
   originOf(process: ClusterProcess, connection: number): Origin | undefined {

@@ -6,6 +6,7 @@ import { STAND_IN_REQUESTS } from "../../../../src/adapters/redis/path/forwardin
 import type { SharedService } from "../../../../src/adapters/redis/path/stand-ins/shared-service";
 import type { ForwardedRequest } from "../../../../src/dispatch/index";
 import type { Operation } from "../../checks/history";
+import { around, before } from "../../hooks";
 import type { ClusterProcess } from "../nodes/cluster-process";
 
 /** One operation for each reply. */
@@ -30,11 +31,9 @@ export class SharedOperations {
 
   watch(process: ClusterProcess, operationsOf: (run: object) => Run): void {
     const requests = process.server.forwarder!.sharedRequests;
-    const send = requests["send"].bind(requests);
-    requests["send"] = (shared): void => {
+    before(requests, "send", (shared) => {
       this.sending = shared.runs.map(operationsOf);
-      send(shared);
-    };
+    });
     // A request for the node's own groups is served within `send`, and does not pass the network.
     withRunEvaluations(process, (evaluation, request) =>
       this.follow(process, evaluation, this.runs.get(request) ?? this.sending),
@@ -44,17 +43,11 @@ export class SharedOperations {
   private follow(process: ClusterProcess, evaluation: RunEvaluation, runs: readonly Run[]): void {
     const { client: connection } = evaluation;
     let operations: Operation[] = [];
-    const begin = evaluation.begin.bind(evaluation);
-    evaluation.begin = (position, ticket): void => {
+    before(evaluation, "begin", (position) => {
       operations = [...runs[position]!];
       for (const { notes } of process.replicas) notes.forgetOrderOf(connection);
-      begin(position, ticket);
-    };
-    const run = evaluation["run"].bind(evaluation);
-    evaluation["run"] = (...given): boolean => {
-      this.running.set(connection, operations.shift()!);
-      return run(...given);
-    };
+    });
+    before(evaluation, "run", () => this.running.set(connection, operations.shift()!));
   }
 }
 
@@ -64,22 +57,20 @@ export function withRunEvaluations(
   change: (evaluation: RunEvaluation, request: ForwardedRequest) => void,
 ): void {
   withSharedService(process, (service) => {
-    const evaluationFor = service["evaluationFor"].bind(service);
-    service["evaluationFor"] = (request) => {
+    around(service, "evaluationFor", (evaluationFor, request) => {
       const evaluation = evaluationFor(request);
       change(evaluation, request);
       return evaluation;
-    };
+    });
   });
 }
 
 /** Calls `change` when the process begins to serve other nodes. */
 function withSharedService({ server }: ClusterProcess, change: (service: SharedService) => void): void {
-  const offer = server.offerServices.bind(server);
-  server.offerServices = (receiver): void => {
+  around(server, "offerServices", (offer, receiver) => {
     offer(receiver);
     change(receiver.services.get(SHARED_SERVICE) as SharedService);
-  };
+  });
 }
 
 /** The requests of simulated clients often overlap, which would make runs rare. So a third of the connections forget that at once. Another third never does. */

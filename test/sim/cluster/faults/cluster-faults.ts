@@ -84,12 +84,16 @@ export class ClusterFaults {
     });
   }
 
-  /** Frequent delays that cause no election. They let requests overtake one another, and keep entries uncommitted for other faults. */
+  /** A delay that causes no election. It lets requests overtake one another, and keeps entries uncommitted for other faults. */
+  hiccup(random: SeededRandom): void {
+    const node = this.isCalm ? undefined : this.victim(random);
+    if (node !== undefined)
+      random.pick(HICCUPS)[2](this.strikeAt(node, random, random.between(10, HICCUP_MS)));
+  }
+
   private hiccupLater(random: SeededRandom): void {
     this.later(3 * HICCUP_MS * random.fraction(), () => {
-      const node = this.victim(random);
-      if (node !== undefined)
-        random.pick(HICCUPS)[2](this.strikeAt(node, random, random.between(10, HICCUP_MS)));
+      this.hiccup(random);
       this.hiccupLater(random);
     });
   }

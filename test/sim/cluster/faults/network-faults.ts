@@ -1,5 +1,6 @@
 // Faults of the links between nodes, and of those to clients.
 import { nodeOfReplica } from "../../../../src/base/index";
+import { around } from "../../hooks";
 import { ledGroups, separationMs } from "./fault";
 import type { Fault, Strike, Target } from "./fault";
 
@@ -88,12 +89,11 @@ function lag(strike: Strike): void {
 /** The node's messages in one group are lost: all, or those to some nodes. Returns a function that ends this. */
 export function mute({ process }: Target, group: number, to?: readonly number[]): () => void {
   const surroundings = process!.assembled.shards.host["surroundings"];
-  const send = surroundings.send.bind(surroundings);
   let isOver = false;
-  surroundings.send = (id, message, mayWait) => {
+  around(surroundings, "send", (send, id, message, mayWait) => {
     if (isOver || id !== group || to?.includes(nodeOfReplica(message.to)) === false)
       send(id, message, mayWait);
-  };
+  });
   return () => {
     isOver = true;
   };
@@ -134,7 +134,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   ["partition of a node", [8, 4, 1], isolate],
   ["one-way cut", [5, 5, 2], cutOneWay],
   ["cut between two", [6, 2, 3], cutBetweenTwo],
-  ["wrong MTU", [6, 0, 5], dropLargePackets, "hasPackets"],
+  ["wrong MTU", [6, 0, 9], dropLargePackets, "hasPackets"],
   ["lagging link", [5, 3, 0], lag],
   ["reset of connections", [8, 6, 0], resetConnections, "hasPackets"],
   ["mute group", [7, 5, 0], muteGroup],

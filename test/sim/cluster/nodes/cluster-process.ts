@@ -27,6 +27,7 @@ import type { NodeHost, RaftGroup, SnapshotEvent } from "../../../../src/raft/ho
 import { OutputBlockPool } from "../../../../src/resp/index";
 import { unrecordedOperation } from "../../checks/history";
 import type { Operation } from "../../checks/history";
+import { around } from "../../hooks";
 import { SIMULATED_PROCESS, evaluatorLimits } from "../../node-limits";
 import type { NodeLimits } from "../../node-limits";
 import { noteLosses } from "../../checks/process-notes";
@@ -213,11 +214,10 @@ export class ClusterProcess {
     const { records, limits } = this.surroundings;
     const replica = new Replica(this, opened, records, limits.longExecs, random);
     this.replicas.push(replica);
-    const close = opened.evaluator.close.bind(opened.evaluator);
-    opened.evaluator.close = (): void => {
+    around(opened.evaluator, "close", (close) => {
       close();
       if (opened.group !== GROUP) this.replicas.splice(this.replicas.indexOf(replica), 1);
-    };
+    });
     for (const listener of this.groupListeners) listener(replica);
   }
 
@@ -298,12 +298,11 @@ export class ClusterProcess {
       this.gaveUpStep = this.surroundings.agenda.step;
     };
     const { leaderWaits } = this.server;
-    const of = leaderWaits.of.bind(leaderWaits);
-    leaderWaits.of = (site) => {
+    around(leaderWaits, "of", (of, site) => {
       const wait = of(site);
       if (wait === undefined) gaveUp();
       return wait;
-    };
+    });
     this.eachReplica(({ evaluator }) =>
       noteLosses(evaluator, () =>
         this.life.atTurnEnd("evaluate", () =>

@@ -10,6 +10,7 @@ import { EvaluationNotes } from "../../checks/evaluation-notes";
 import type { NotedProcess } from "../../checks/evaluation-notes";
 import type { Operation, Order } from "../../checks/history";
 import { logicalDatabase, noteLeading, noteLosses, noteSweeps } from "../../checks/process-notes";
+import { before } from "../../hooks";
 import type { MemoryStorage } from "../../storage/memory-storage";
 import type { GroupRecords, RunRecords } from "../checks/run-records";
 import type { ClusterNode } from "./cluster-node";
@@ -52,12 +53,10 @@ export class Replica implements NotedProcess {
   /** An entry counts as committed when the group's listener hears of it. It may then still wait for this node's disk. */
   private noteCommits(): void {
     const { commits } = this.group["work"];
-    const tell = commits.tell.bind(commits);
-    commits.tell = (entries, listener): void => {
+    before(commits, "tell", (entries) => {
       for (const { index, term, type, data } of entries.filter((entry) => entry.index > commits.index))
         this.run.committed(this, { index, term, type, payload: Buffer.from(data ?? []) });
-      tell(entries, listener);
-    };
+    });
   }
 
   get appliedIndex(): number {

@@ -11,7 +11,7 @@
 // Otherwise, only other such commands on the same keys wait. Any other change of a key begins the work again, and then every command that names
 // one of the keys for a write waits. If they still change, as by a transaction over several groups, the last try keeps the group.
 
-import { assert } from "../../../../base/index";
+import { assert, reached } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import { Watcher, allReady, effectsNotProposed, loaded } from "../../../../kv/index";
 import type { Evaluator, Reader, StepRequest, Steps } from "../../../../kv/index";
@@ -210,6 +210,7 @@ export class PreparedWrite implements Preparation {
     for (let step = rest.next(); step.done !== true; step = rest.next()) {
       if (this.mayLetGo(step.value) && clock.monotonicMs() >= endMs) {
         if (existing === undefined) yield* this.reserveKeys();
+        reached("a long write lets others write");
         sequel.next = "further rows";
         return yield longWrites.stage;
       }
