@@ -122,7 +122,7 @@ export class ShardFeeds extends RoamingClients {
   /** At rest, the feed must tell the whole story. Then it goes with all keys, which the other checks do not know. */
   async audit(): Promise<void> {
     const [feeds] = await this.ask(["FEED", "LIST"]);
-    if (this.writes.size === 0 && (feeds as Reply[]).length === 0) return;
+    if ((this.writes.size === 0 || this.hasLostWrites) && (feeds as Reply[]).length === 0) return;
     if (this.hasLostWrites) return this.auditAfterLoss();
     // Reading deletes the keys that have expired.
     await this.world.runFor(100);

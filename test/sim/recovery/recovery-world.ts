@@ -6,6 +6,7 @@ import type { AskNode, RecoveryPlan } from "../../../src/cluster/index";
 import { ReplyError } from "../../../src/resp/index";
 import { KeySet, isChanging, presentGroups, wantedNodesOf } from "../../../src/routing/index";
 import { mute } from "../cluster/faults/network-faults";
+import { around } from "../hooks";
 import { storedState } from "../standby/stored-state";
 import type { Features, Swarm } from "../swarm";
 import { BareCluster } from "./bare-cluster";
@@ -187,11 +188,17 @@ export class RecoveryWorld extends ScriptedWorld<BareCluster> {
     if (lagging.length > 0) await cluster.sleep(random.between(100, 3000));
     if (random.chance(0.6)) cluster.network.healAll();
     await cluster.sleep(random.pick([0, 210, random.between(0, 600)]));
+    const isInDoubt = this.happens("losses with transactions in doubt", 0.5);
+    for (const { node } of isInDoubt ? lost.filter((each) => each.node !== undefined) : [])
+      around(node!.shards.transactions.router, "request", (request, to, id, message, done) =>
+        message.kind === "commit" ? undefined : request(to, id, message, done),
+      );
+    if (isInDoubt) await cluster.sleep(300);
     for (const member of lost) {
       this.note(`n${member.nodeId} is lost`);
       this.keptDown.add(member);
       member.end("powerLoss");
-      await cluster.sleep(random.pick([0, 0, 20, 1000]));
+      if (!isInDoubt) await cluster.sleep(random.pick([0, 20, 1000]));
     }
     this.isCalm = true;
     for (const guest of this.guests) Object.assign(guest, { hasLostWrites: true }).calm();

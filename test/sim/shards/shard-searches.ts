@@ -1,9 +1,11 @@
 // Clients that write hashes and search them on all nodes. Each hash has one writer, who counts it up. So a result tells which write it has seen.
 import { assert } from "../../../src/base/index";
+import type { SeededRandom } from "../../../src/base/index";
 import { ReplyError } from "../../../src/resp/index";
 import type { Reply } from "../../../src/resp/index";
 import type { Target } from "../cluster/faults/fault";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
+import type { Stage } from "../cluster/simulated-cluster";
 import { RoamingClients } from "./local-client";
 
 const KEYS = Array.from({ length: 16 }, (_, at) => `doc:${at}`);
@@ -26,7 +28,16 @@ export class ShardSearches extends RoamingClients {
   private readonly unclear = new Set<number>();
   private lastNumber = 0;
 
+  constructor(
+    world: Stage,
+    random: SeededRandom,
+    private readonly dropsIndex = false,
+  ) {
+    super(world, random);
+  }
+
   start(): void {
+    if (this.dropsIndex) this.repeat((next) => this.renewIndex(next), 4 * MAX_PAUSE_MS);
     // A later write mends the index, so some keys get few.
     for (const [at, key] of KEYS.entries())
       this.repeat((next) => this.write(key, next), (1 + 2 * at) * MAX_PAUSE_MS);
@@ -37,7 +48,19 @@ export class ShardSearches extends RoamingClients {
 
   /** A node that has just started knows least. */
   watch({ node }: ClusterProcess): void {
-    for (const ms of this.isCalm ? [] : [0, 30, 300])
+    this.searchWithin([0, 30, 300], node);
+  }
+
+  /** Searches meet shards that have the new index, and others that do not. */
+  private renewIndex(next: () => void): void {
+    this.send([["FT.DROPINDEX", "docs"]], () => {
+      this.send([CREATE], next);
+      for (const node of this.world.nodes) this.searchWithin([2, 10, 30], node);
+    });
+  }
+
+  private searchWithin(timesMs: readonly number[], node: Target): void {
+    for (const ms of this.isCalm ? [] : timesMs)
       this.world.agenda.after(ms * this.random.fraction(), () => this.search(() => undefined, node));
   }
 

@@ -13,6 +13,7 @@ import { pictureOf } from "../cluster/cluster-picture";
 import { ClusterFaults } from "../cluster/faults/cluster-faults";
 import { ClusterMembers } from "../cluster/faults/cluster-members";
 import { ClusterOperator } from "../cluster/faults/cluster-operator";
+import { mute } from "../cluster/faults/network-faults";
 import { FAIR_WEATHER, Network, randomWeather } from "../cluster/network";
 import type { Passage } from "../cluster/network";
 import { ClusterNode } from "../cluster/nodes/cluster-node";
@@ -74,6 +75,7 @@ const WIDE_LIMITS = {
   sweptRowsPerSecond: 20_000,
 };
 const PACKET_BYTES = 1500;
+const LAGGING_MS = 3500;
 const COMPARE_MS = 500;
 /** With tiny chunks, the catalog of several shards would take minutes over a network that loses some of them. */
 const LARGE_CHUNKS = { snapshots: { chunkBytes: 8_000, chunksInFlight: 4 }, snapshotFileBytes: 10_000 };
@@ -162,7 +164,10 @@ export class ShardWorld extends SimulatedCluster {
     this.subscribers = this.part("subscribers", (own) => new Subscribers(this, own));
     this.tables = this.part("tables", (own) => new ShardTables(this, own, isShort));
     this.backups = this.part("backups", (own) => new ShardBackups(this, own));
-    this.searches = this.part("searches", (own) => new ShardSearches(this, own));
+    this.searches = this.part(
+      "searches",
+      (own) => new ShardSearches(this, own, !swarm.has("standby") && own.chance(0.6)),
+    );
     this.feeds = this.part("feed", (own) => new ShardFeeds(this, own));
     this.standby = this.part("standby", (own) => new ShardStandby(this, own));
     this.part("balancer", () => new ShardBalancer());
@@ -279,6 +284,8 @@ export class ShardWorld extends SimulatedCluster {
         process.eachReplica((replica) => replica.records.raft.watch(replica));
         records.transactions.watch(process);
         this.access.watch(process);
+        if (swarm.has("laggard") && agenda.nowMs < LAGGING_MS)
+          agenda.after(LAGGING_MS - agenda.nowMs, mute({ process }, 1, [3], true));
         for (const part of this.parts) part.watch?.(process);
         this.options.sabotage?.(process);
       },

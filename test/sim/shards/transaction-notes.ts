@@ -93,14 +93,17 @@ export class TransactionNotes {
         this.decide(attempt);
         if (transaction.preparedIn <= records["evaluator"].releasedSequence) return;
         this.decidedEarly.add(nameOf(attempt));
-        // Earlier writes of the home get their places only at this commit.
-        records["writes"].onCommit(transaction.preparedIn, () => {
-          this.undecide(attempt);
-          this.decide(attempt);
+        const { leadershipTerm: epoch } = records["evaluator"];
+        const operation = this.operations.get(nameOf(attempt));
+        const batch = { ...this.newOrder(transaction.preparedIn), group: group.id, epoch };
+        // It takes its place among the writes of the home's batch, which get theirs only at the commit.
+        records["writes"].onCommit(batch.sequence, () => {
+          if (operation?.order === undefined) return;
+          operation.order = { ...this.order.placeOf(batch, Infinity), wrote: operation.order.wrote };
         });
       });
       before(records, "end", (transaction, isCommitted) => {
-        if (!isCommitted) this.undecide(transaction.record.attempt);
+        if (!isCommitted) this.aborted(transaction.record.attempt);
       });
     });
   }
@@ -262,7 +265,7 @@ export class TransactionNotes {
     });
   }
 
-  private undecide(attempt: Attempt): void {
+  private aborted(attempt: Attempt): void {
     const operation = this.operations.get(nameOf(attempt));
     if (
       this.decidedEarly.delete(nameOf(attempt)) &&

@@ -86,12 +86,18 @@ function lag(strike: Strike): void {
   onLinks(strike, `${ms} ms late`, someDirections(strike), set);
 }
 
-/** The node's messages in one group are lost: all, or those to some nodes. Returns a function that ends this. */
-export function mute({ process }: Target, group: number, to?: readonly number[]): () => void {
+/** The node's messages in one group are lost: all, or those to some nodes, or only those with entries. Returns a function that ends this. */
+export function mute(
+  { process }: Pick<Target, "process">,
+  group: number,
+  to?: readonly number[],
+  onlyEntries = false,
+): () => void {
   const surroundings = process!.assembled.shards.host["surroundings"];
   let isOver = false;
   around(surroundings, "send", (send, id, message, mayWait) => {
-    if (isOver || id !== group || to?.includes(nodeOfReplica(message.to)) === false)
+    const isSpared = isOver || (onlyEntries && message.entries.length === 0);
+    if (isSpared || id !== group || to?.includes(nodeOfReplica(message.to)) === false)
       send(id, message, mayWait);
   });
   return () => {
