@@ -188,7 +188,8 @@ export class IndexFeed {
       thread.awaitTurn(this.owner.isAwaited, () => {
         this.hasTurn = true;
         if (this.isClosed) this.endTurn();
-        else begin();
+        // The steps of a closed index end here, and release their view.
+        begin();
       }),
     );
   }
