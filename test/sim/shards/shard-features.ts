@@ -34,8 +34,6 @@ const SEVERAL_SHARDS = {
   "wide-limits": { chance: 0.7 },
   /** Homes forget commits at once, as if each coordinator that loses an answer had paused for a minute. */
   "forgetful-homes": { chance: 0.4 },
-  /** For its first seconds, node 3 gets no entry of shard 1. So it serves clients without a catalog. */
-  laggard: { chance: 0.15 },
   "wrong-clock": { chance: 0.3 },
   "last-blackout": { chance: 0.1 },
 } satisfies Features;
@@ -91,6 +89,8 @@ export const SHARD_FEATURES = {
   moves: { chance: 0.55 },
   ...MOVING_KEYS,
   "new-groups": { chance: 0.4, excludes: ["moves"] },
+  /** For its first seconds, node 3 gets no entry of shard 1. So it serves clients without a catalog. */
+  laggard: { chance: 0.45, excludes: ["moves"] },
   balancer: { chance: 0.12, needs: ["moves"] },
   /** One backup is restored after the run. */
   backups: { chance: 0.25, needs: ["moves"] },

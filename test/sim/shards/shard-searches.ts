@@ -37,7 +37,7 @@ export class ShardSearches extends RoamingClients {
   }
 
   start(): void {
-    if (this.dropsIndex) this.repeat((next) => this.renewIndex(next), 4 * MAX_PAUSE_MS);
+    if (this.dropsIndex) this.every(6 * MAX_PAUSE_MS, () => this.renewIndex());
     // A later write mends the index, so some keys get few.
     for (const [at, key] of KEYS.entries())
       this.repeat((next) => this.write(key, next), (1 + 2 * at) * MAX_PAUSE_MS);
@@ -52,9 +52,9 @@ export class ShardSearches extends RoamingClients {
   }
 
   /** Searches meet shards that have the new index, and others that do not. */
-  private renewIndex(next: () => void): void {
+  private renewIndex(): void {
     this.send([["FT.DROPINDEX", "docs"]], () => {
-      this.send([CREATE], next);
+      this.send([CREATE], () => undefined);
       for (const node of this.world.nodes) this.searchWithin([2, 10, 30], node);
     });
   }

@@ -75,7 +75,7 @@ const WIDE_LIMITS = {
   sweptRowsPerSecond: 20_000,
 };
 const PACKET_BYTES = 1500;
-const LAGGING_MS = 3500;
+const LAGGING_MS = 6000;
 const COMPARE_MS = 500;
 /** With tiny chunks, the catalog of several shards would take minutes over a network that loses some of them. */
 const LARGE_CHUNKS = { snapshots: { chunkBytes: 8_000, chunksInFlight: 4 }, snapshotFileBytes: 10_000 };
@@ -166,7 +166,7 @@ export class ShardWorld extends SimulatedCluster {
     this.backups = this.part("backups", (own) => new ShardBackups(this, own));
     this.searches = this.part(
       "searches",
-      (own) => new ShardSearches(this, own, !swarm.has("standby") && own.chance(0.6)),
+      (own) => new ShardSearches(this, own, !swarm.has("standby") && own.chance(0.75)),
     );
     this.feeds = this.part("feed", (own) => new ShardFeeds(this, own));
     this.standby = this.part("standby", (own) => new ShardStandby(this, own));
@@ -343,7 +343,8 @@ export class ShardWorld extends SimulatedCluster {
 
   private get mainMs(): number {
     if (this.swarm.has("balancer")) return BALANCED_MS;
-    if (this.standby !== undefined || this.onlyClients !== undefined) return 4000;
+    if (this.standby !== undefined) return 4000;
+    if (this.onlyClients !== undefined) return this.isShort ? 4000 : 8000;
     if (this.isShort) return SHORT_MS;
     return this.swarm.random("length").pick(this.isSharded ? [3000, 5000, 10_000] : [8000, 12_000, 25_000]);
   }
