@@ -11,9 +11,10 @@ beforeEach(() => {
 });
 afterEach(() => folder.remove());
 
-(ThinDisk.isPossible ? test : test.skip)(
-  "writes after a failed sync and a restart survive a reboot",
-  async () => {
+// Behind a small record, the log also writes zeros.
+(ThinDisk.isPossible ? test : test.skip).each([800_000, 8000])(
+  "after a failed sync of %d bytes the node starts, and its next writes survive a reboot",
+  async (bytes) => {
     const disk = await ThinDisk.create(folder.path, 256);
     const options = {
       directory: disk.directory,
@@ -32,8 +33,9 @@ afterEach(() => folder.remove());
       await serving(async (client, server) => {
         await client.send("SET", "before", "acknowledged");
         await disk.exhaustPool();
-        const reply = await client.send("SET", "large", randomBytes(400_000).toString("hex")).catch(String);
-        expect(reply).not.toBe("OK");
+        const write = () => client.send("SET", "large", randomBytes(bytes / 2).toString("hex")).catch(String);
+        for (let written = bytes; (await write()) === "OK"; written += bytes)
+          expect(written).toBeLessThan(800_000);
         expect(await server.exited).toMatchObject({ code: 70 });
       });
       await disk.restorePool();
@@ -41,6 +43,9 @@ afterEach(() => folder.remove());
         await client.send("SET", "after", "acknowledged");
         return client.send("STRLEN", "large");
       });
+      // The drill strikes one disk again and again.
+      await disk.exhaustPool();
+      await disk.restorePool();
       await disk.reboot();
       await serving(async (client) => {
         expect(await client.send("MGET", "before", "after")).toEqual(["acknowledged", "acknowledged"]);

@@ -3,6 +3,8 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <cstring>
 #include <utility>
 
 #include "base/thread-urgency.h"
@@ -174,8 +176,11 @@ Outcome OpenFailed(const std::string& path, const Status& status) {
     return Outcome("STORAGE_OPEN_FAILED", "The disk of " + path + " is full (" + status.ToString() +
                                               "). Nothing was started; free some space on it, or enlarge it.");
   }
+  // ext4 may refuse to read blocks whose write has failed, once their pages have left the cache.
+  const bool is_unreadable = status.ToString().find(std::strerror(EIO)) != std::string::npos;
+  const char* advice = is_unreadable ? " If a write has failed before, unmount and mount the disk, or reboot." : "";
   return Outcome("STORAGE_OPEN_FAILED", "The files in " + path + " cannot be opened (" + status.ToString() +
-                                            "). Nothing was started.");
+                                            "). Nothing was started." + advice);
 }
 
 rocksdb::Env* Instances::EnvironmentOf(const EngineOptions& options) {

@@ -107,7 +107,8 @@ Status SegmentWriter::Sync() {
   if (std::exchange(is_synced_, true)) return Status::OK();
   const Status status = file_->Sync({}, nullptr);
   // Zeros and the records of an earlier use lie in large pages, which each small write would dirty as a whole.
-  if (std::exchange(has_large_pages_, false)) {
+  // After a failure they stay: ext4 may refuse to read them again, and the next start reads ahead into them.
+  if (status.ok() && std::exchange(has_large_pages_, false)) {
     segment_->file->InvalidateCache(PageEnd(segment_->end), 0).PermitUncheckedError();
   }
   return status;

@@ -49,7 +49,8 @@ export class ThinDisk extends PrivateDisk {
   /** Blocks that are in use can still be written. A sync of new ones fails, as it does on a broken disk. */
   exhaustPool(): Promise<void> {
     const shrink = 'mount -o "remount,size=$(($(df --output=used -B1 . | tail -n 1)))" "$PWD"';
-    return this.inPool(`sync -f ext4 && fstrim ext4 && ${retried(shrink)}`);
+    // The first sync may report the error of an earlier exhaustion.
+    return this.inPool(`${retried("sync -f ext4")} && fstrim ext4 && ${retried(shrink)}`);
   }
 
   restorePool(): Promise<void> {
