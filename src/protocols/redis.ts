@@ -7,6 +7,7 @@ import type { ProtocolMaker } from "../node/index";
 export interface RedisProcess extends Pick<
   RedisServerOptions,
   | "pool"
+  | "fittingClients"
   | "version"
   | "cores"
   | "dataDirectory"

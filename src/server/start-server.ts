@@ -319,6 +319,7 @@ async function openNode(
     const isClosed = disk.start.kind === "member" && disk.start.isAlone && grpcPortOf(config, true) === "off";
     const withPeers = isClosed && config.core !== undefined ? withPrivatePeers(config) : config;
     const redisProcess = {
+      fittingClients: clientsWithin(openFilesLimit(), tablesIn(config.dataDir), Infinity),
       pool: new OutputBlockPool(),
       cores: surroundings.askCores && coresForRedis(config, surroundings.askCores),
       version: packageVersion(),

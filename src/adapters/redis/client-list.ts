@@ -39,6 +39,7 @@ export class ClientList {
       readonly strangers: Strangers;
     },
     private readonly pool: OutputBlockPool,
+    private readonly fittingClients = Infinity,
   ) {
     this.strangers = new Strangers(server.clock);
     this.refused = new RefusedClients(pool, server.scheduler);
@@ -47,7 +48,7 @@ export class ClientList {
   get freePlaces(): number {
     const { cores, settings } = this.server;
     const { maxClients } = settings;
-    return Math.ceil(maxClients / (cores?.count ?? 1)) - this.own.size;
+    return Math.min(Math.ceil(maxClients / (cores?.count ?? 1)), this.fittingClients) - this.own.size;
   }
 
   /** The cores of a server take turns, so that their ids differ. Clients of other cores may remember an id, so a restart leaves a gap. */

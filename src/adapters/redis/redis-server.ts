@@ -190,7 +190,7 @@ export class RedisServer implements PathServer, Protocol {
     this.clock = options.clock;
     this.scheduler = options.scheduler;
     this.table = options.table;
-    this.clientList = new ClientList(this, options.pool);
+    this.clientList = new ClientList(this, options.pool, options.fittingClients);
     this.clients = this.clientList.all;
     this.strangers = this.clientList.strangers;
     const { settings, clock } = options;
