@@ -5,7 +5,7 @@ import { PAYLOAD_HEADER_BYTES, PayloadFlag } from "../../src/storage/index";
 import type { StorageListener } from "../../src/storage/index";
 import type { ProcessCanary } from "./canary";
 import { around, before } from "./hooks";
-import type { Sabotage } from "./sim-node";
+import type { EvaluatorSabotage, Sabotage } from "./sim-node";
 import { MemoryStorage } from "./storage/memory-storage";
 
 /** The hot rows of lost batches stay in memory. */
@@ -32,10 +32,7 @@ function skipSyncsInPlace(storage: MemoryStorage, applies: () => boolean): void 
   });
 }
 
-const inEvaluator = (name: string, evaluator: (own: Evaluator) => void) => ({
-  name,
-  sabotage: { evaluator },
-});
+const inEvaluator = (name: string, evaluator: EvaluatorSabotage) => ({ name, sabotage: { evaluator } });
 const inStorage = (name: string, storage: (own: MemoryStorage) => void) => ({ name, sabotage: { storage } });
 
 export const CANARIES: readonly ProcessCanary<Sabotage>[] = [
@@ -53,10 +50,9 @@ export const CANARIES: readonly ProcessCanary<Sabotage>[] = [
     name: "a write is acknowledged when it is written to the log, before the sync",
     sabotage: { fsync: "never" },
   },
-  {
-    name: "a batch that was written in place counts as synced although nothing synced it",
-    sabotage: { storage: (storage) => skipSyncsInPlace(storage, () => true) },
-  },
+  inStorage("a batch that was written in place counts as synced although nothing synced it", (storage) =>
+    skipSyncsInPlace(storage, () => true),
+  ),
   inEvaluator(
     "a batch that only a light load lets sync in place counts as synced although nothing synced it",
     ({ awaiting, storage }) => {
@@ -92,40 +88,33 @@ export const CANARIES: readonly ProcessCanary<Sabotage>[] = [
     });
   }),
   inEvaluator("the hot rows of lost batches stay in memory", keepLostRows),
-  {
-    name: "a command hides an expired key without deleting it",
-    sabotage: {
-      sweeper: (sweeper, { session }) => {
-        let sweeping = false;
-        for (const checks of [sweeper["checks"], sweeper["expirer"]["checks"]]) {
-          around(checks, "evaluate", (evaluate, check, attempt) => {
-            sweeping = true;
-            evaluate(check, attempt);
-            sweeping = false;
-          });
-        }
-        around(session.lifecycle, "meetExpired", (meetExpired, database, userKey, row) =>
-          sweeping ? meetExpired(database, userKey, row) : null,
-        );
-      },
-    },
-  },
+  inEvaluator("a command hides an expired key without deleting it", ({ session }, sweeper) => {
+    let sweeping = false;
+    for (const checks of [sweeper["checks"], sweeper["expirer"]["checks"]]) {
+      around(checks, "evaluate", (evaluate, check, attempt) => {
+        sweeping = true;
+        evaluate(check, attempt);
+        sweeping = false;
+      });
+    }
+    around(session.lifecycle, "meetExpired", (meetExpired, database, userKey, row) =>
+      sweeping ? meetExpired(database, userKey, row) : null,
+    );
+  }),
   inEvaluator("a loss of leadership releases replies whose batches were lost", (evaluator) => {
     before(evaluator.leadership, "following", () => {
       evaluator.batches.releasedSequence = evaluator.overlay.open.sequence;
     });
   }),
-  {
-    name: "the sweeper deletes a key that storage called expired without checking it again",
-    sabotage: {
-      sweeper: (sweeper, { session }) => {
-        sweeper["expirer"]["expire"] = (key) => {
-          session.delete(key);
-          return true;
-        };
-      },
+  inEvaluator(
+    "the sweeper deletes a key that storage called expired without checking it again",
+    ({ session }, sweeper) => {
+      sweeper["expirer"]["expire"] = (key) => {
+        session.delete(key);
+        return true;
+      };
     },
-  },
+  ),
   inStorage(
     "each fragment of a batch is applied at once instead of together with the last one",
     (storage) => {
@@ -160,53 +149,41 @@ export const CANARIES: readonly ProcessCanary<Sabotage>[] = [
   inEvaluator("a change to a watched key goes unnoticed by its watchers", ({ watches }) => {
     watches.touch = (): void => undefined;
   }),
-  {
-    name: "the sweeper evaluates keys while another command has staged rows",
-    sabotage: {
-      sweeper: (sweeper, evaluator) => {
-        let isBlind = false;
-        let { busy } = evaluator;
-        Object.defineProperty(evaluator, "busy", {
-          get: () => !isBlind && busy,
-          set: (isBusy: boolean) => {
-            busy = isBusy;
-          },
-        });
-        evaluator.whenFree = (task): void => task();
-        // The sweeper may write into the batch of an evaluation that then writes nothing itself. Seal that batch, or
-        // the sweeper's write would wait there for ever.
-        const { longWrites } = evaluator;
-        const run = longWrites.run.bind(longWrites);
-        longWrites.run = (start, done): void => {
-          run(start, (sequence) => {
-            done(sequence);
-            evaluator.batches.timing.schedule();
-          });
-        };
-        const asIfIdle = (run: () => void): void => {
-          isBlind = true;
-          run();
-          isBlind = false;
-        };
-        const checks = sweeper["checks"];
-        around(checks, "evaluate", (evaluate, check, attempt) => asIfIdle(() => evaluate(check, attempt)));
+  inEvaluator("the sweeper evaluates keys while another command has staged rows", (evaluator, sweeper) => {
+    let isBlind = false;
+    let { busy } = evaluator;
+    Object.defineProperty(evaluator, "busy", {
+      get: () => !isBlind && busy,
+      set: (isBusy: boolean) => {
+        busy = isBusy;
       },
-    },
-  },
+    });
+    evaluator.whenFree = (task): void => task();
+    // The sweeper may write into the batch of an evaluation that then writes nothing itself. Seal that batch, or
+    // the sweeper's write would wait there for ever.
+    around(evaluator.longWrites, "run", (run, start, done) => {
+      run(start, (sequence) => {
+        done(sequence);
+        evaluator.batches.timing.schedule();
+      });
+    });
+    const asIfIdle = (run: () => void): void => {
+      isBlind = true;
+      run();
+      isBlind = false;
+    };
+    const checks = sweeper["checks"];
+    around(checks, "evaluate", (evaluate, check, attempt) => asIfIdle(() => evaluate(check, attempt)));
+  }),
   inEvaluator(
     "elements of a deleted collection come back with the next collection of the same name",
     ({ session }) => {
       around(session, "newVersion", (newVersion) => ({ ...newVersion(), versionMs: 1, versionCounter: 0 }));
     },
   ),
-  {
-    name: "the sweeper keeps resting after rows have changed",
-    sabotage: {
-      sweeper: (sweeper) => {
-        Object.defineProperty(sweeper, "appliedIndex", { get: () => 0 });
-      },
-    },
-  },
+  inEvaluator("the sweeper keeps resting after rows have changed", (_, sweeper) => {
+    Object.defineProperty(sweeper, "appliedIndex", { get: () => 0 });
+  }),
   inStorage("the sweeper rests although a key is still going to expire", (storage) => {
     around(storage, "readTallies", (readTallies, group, space) =>
       readTallies(group, space).map((tally) => ({ ...tally, firstMs: { keys: 0, fields: 0 } })),
@@ -219,10 +196,10 @@ export const CANARIES: readonly ProcessCanary<Sabotage>[] = [
       watches["asked"] = asked;
     });
   }),
-  {
-    name: "a long read goes on after its storage has failed",
-    sabotage: { storage: (storage) => void Object.defineProperty(storage, "hasFailed", { value: false }) },
-  },
+  inStorage(
+    "a long read goes on after its storage has failed",
+    (storage) => void Object.defineProperty(storage, "hasFailed", { value: false }),
+  ),
   inEvaluator("watches survive a loss of leadership", ({ watches }) => {
     watches.touchAll = (): void => undefined;
   }),

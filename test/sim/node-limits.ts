@@ -2,6 +2,7 @@
 import type { SeededRandom } from "../../src/base/index";
 import type { ServerConfig } from "../../src/config/index";
 import type { EvaluatorLimits } from "../../src/kv/index";
+import { createLogger } from "../../src/observability/index";
 import { limitCollections } from "./collection-limits";
 
 /** The limits and probabilities that differ from run to run. */
@@ -45,6 +46,7 @@ export function configuredLimits(limits: NodeLimits): Partial<ServerConfig> {
   return { outputLimitBytes, sweepRate, maxClients: 1000 };
 }
 
+export const SILENT = createLogger("silent");
 /** What a simulated process tells Redis clients about itself. */
 export const SIMULATED_PROCESS = { version: "0.0.0", dataDirectory: "/data", shutdown: () => undefined };
 

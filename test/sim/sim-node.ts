@@ -12,7 +12,6 @@ import type { OpenGroup } from "../../src/cluster/index";
 import type { Evaluator, Sweeper } from "../../src/kv/index";
 import { assembleNode } from "../../src/node/index";
 import type { NodeDisk } from "../../src/node/index";
-import { createLogger } from "../../src/observability/index";
 import type { FullNode } from "../../src/protocols/index";
 import { allProtocols } from "../../src/protocols/index";
 import type { RaftGroup } from "../../src/raft/host/index";
@@ -22,7 +21,7 @@ import type { CommittedLog } from "./checks/committed-log";
 import { EvaluationNotes } from "./checks/evaluation-notes";
 import type { Operation, Order } from "./checks/history";
 import { around } from "./hooks";
-import { SIMULATED_PROCESS, configuredLimits, evaluatorLimits } from "./node-limits";
+import { SILENT, SIMULATED_PROCESS, configuredLimits, evaluatorLimits } from "./node-limits";
 import type { NodeLimits } from "./node-limits";
 import { logicalDatabase, noteCommits, noteLeading, noteLosses, noteSweeps } from "./checks/process-notes";
 import { Proposals } from "./checks/proposals";
@@ -35,17 +34,17 @@ import { SimLink } from "./sim-link";
 import { STAGED_HASH } from "./workload/staged-hash";
 
 export const GROUP = 1;
-const SILENT = createLogger("silent");
 
 /** Greater than any sequence that an evaluator reaches. */
 const BEHIND_ALL_BATCHES = 2 ** 40;
+
+export type EvaluatorSabotage = (evaluator: Evaluator, sweeper: Sweeper) => void;
 
 /** A bug put in on purpose: the changes that it makes to a process at its start. */
 export interface Sabotage {
   readonly fsync?: "never";
   readonly storage?: (storage: MemoryStorage) => void;
-  readonly evaluator?: (evaluator: Evaluator) => void;
-  readonly sweeper?: (sweeper: Sweeper, evaluator: Evaluator) => void;
+  readonly evaluator?: EvaluatorSabotage;
 }
 
 export interface NodeSurroundings {
@@ -164,8 +163,7 @@ export class SimProcess {
     noteSweeps(sweeper, evaluator, (database, userKey) => {
       this.expiredAhead(database, userKey, evaluator.session.nowMs, this.notes.openOrder);
     });
-    sabotage.evaluator?.(evaluator);
-    sabotage.sweeper?.(sweeper, evaluator);
+    sabotage.evaluator?.(evaluator, sweeper);
   }
 
   /** Lets the start go on after promises that the last step has resolved. */

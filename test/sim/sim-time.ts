@@ -2,9 +2,7 @@
 // may be wrong and may jump. A turn ends and a timer runs only when the world says so. A dead process runs nothing.
 import { TurnEndTasks } from "../../src/base/index";
 import type { Clock, Scheduler, SeededRandom, TurnPhase } from "../../src/base/index";
-
-/** Simulated time begins on a day in 2023, so that expiry times look like real ones. */
-const EPOCH_MS = 1_700_000_000_000;
+import { EPOCH_MS } from "./cluster/nodes/node-clock";
 
 export class WorldTime {
   /** Milliseconds since the run began; never goes back. */

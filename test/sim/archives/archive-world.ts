@@ -386,6 +386,6 @@ export class ArchiveWorld {
   }
 
   pause(ms: number): Promise<void> {
-    return new Promise((resolve) => this.agenda.after(ms, resolve));
+    return this.agenda.sleep(ms);
   }
 }

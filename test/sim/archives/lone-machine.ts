@@ -6,7 +6,6 @@ import { SeededRandom, assert } from "../../../src/base/index";
 import type { Scheduler } from "../../../src/base/index";
 import type { StandbyState } from "../../../src/kv/index";
 import { assembleNode } from "../../../src/node/index";
-import { createLogger } from "../../../src/observability/index";
 import { allProtocols } from "../../../src/protocols/index";
 import type { FullNode } from "../../../src/protocols/index";
 import { OutputBlockPool, ReplyParser, encodeCommand } from "../../../src/resp/index";
@@ -16,10 +15,9 @@ import { Agenda } from "../cluster/agenda";
 import { NodeClock } from "../cluster/nodes/node-clock";
 import { ProcessBasis } from "../cluster/nodes/process-basis";
 import { SHORT_LOG } from "../cluster/nodes/replication-limits";
-import { SIMULATED_PROCESS } from "../node-limits";
+import { SILENT, SIMULATED_PROCESS } from "../node-limits";
 import { MemoryDisk } from "../storage/memory-disk";
 
-const SILENT = createLogger("silent");
 const FAST_DISK = { writeMs: 0.05, syncMs: 0.3, applyMs: 0.05, loadMs: 0.1, slowMs: 0, stuck: [] };
 const RECOVERY_MS = 60_000;
 

@@ -48,6 +48,10 @@ export class Agenda {
     heap[at] = item;
   }
 
+  sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => this.after(ms, resolve));
+  }
+
   /** Starts work that uses promises. If it fails, so does the run. */
   begin(work: () => Promise<void>): void {
     work().catch((error: unknown) => {

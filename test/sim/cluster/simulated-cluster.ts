@@ -41,6 +41,20 @@ export interface Part {
   readonly figures?: Figures;
 }
 
+/** A part that acts until the calm, with random numbers of its own. */
+export abstract class Actor<World = SimulatedCluster> {
+  protected isCalm = false;
+
+  constructor(
+    protected readonly world: World,
+    protected readonly random: SeededRandom,
+  ) {}
+
+  calm(): void {
+    this.isCalm = true;
+  }
+}
+
 export abstract class SimulatedCluster {
   readonly trace = new Trace();
   readonly agenda = new Agenda();

@@ -285,7 +285,7 @@ export class BareCluster {
     return picture === undefined ? [] : problemsOf(picture);
   }
 
-  readonly sleep = (ms: number): Promise<void> => new Promise((resolve) => this.agenda.after(ms, resolve));
+  readonly sleep = (ms: number): Promise<void> => this.agenda.sleep(ms);
 
   async until(
     what: string | (() => string),

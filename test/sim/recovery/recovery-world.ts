@@ -175,9 +175,8 @@ export class RecoveryWorld extends ScriptedWorld<BareCluster> {
   }
 
   /** Survivors may be cut off first, and the loss may come while they catch up. */
-  private async loseNodes(): Promise<void> {
+  private async letSurvivorsLag(): Promise<void> {
     const { cluster, random, survivors, lost } = this;
-    await cluster.sleep(random.between(0, 1200));
     // Then the survivors' copies of one shard are much older than those of the others.
     const [group, ids] = [random.pick([0, 1, 1, 2]), survivors.map(({ nodeId }) => nodeId)];
     for (const member of lost) if (member.process !== undefined) mute(member, group, ids);
@@ -188,12 +187,17 @@ export class RecoveryWorld extends ScriptedWorld<BareCluster> {
     if (lagging.length > 0) await cluster.sleep(random.between(100, 3000));
     if (random.chance(0.6)) cluster.network.healAll();
     await cluster.sleep(random.pick([0, 210, random.between(0, 600)]));
-    const isInDoubt = this.happens("losses with transactions in doubt", 0.5);
-    for (const { node } of isInDoubt ? lost.filter((each) => each.node !== undefined) : [])
+  }
+
+  private async loseNodes(): Promise<void> {
+    const { cluster, random, survivors, lost } = this;
+    await cluster.sleep(random.between(0, 1200));
+    const isInDoubt = this.happens("losses with transactions in doubt", 0.35);
+    for (const { node } of isInDoubt ? cluster.running : [])
       around(node!.shards.transactions.router, "request", (request, to, id, message, done) =>
-        message.kind === "commit" ? undefined : request(to, id, message, done),
+        message.kind === "commit" && !this.isCalm ? undefined : request(to, id, message, done),
       );
-    if (isInDoubt) await cluster.sleep(300);
+    await (isInDoubt ? cluster.sleep(300) : this.letSurvivorsLag());
     for (const member of lost) {
       this.note(`n${member.nodeId} is lost`);
       this.keptDown.add(member);

@@ -1,10 +1,10 @@
 // A client on the machine of a node, for commands that are not in the history. No fault of the network reaches it, and it takes all output at once.
 import type { ClientSocket, SocketHandler } from "../../../src/adapters/redis/sockets/socket-layer";
 import { assert } from "../../../src/base/index";
-import type { SeededRandom } from "../../../src/base/index";
 import { ReplyError, ReplyParser, encodeCommand } from "../../../src/resp/index";
 import type { OutputBlock, Reply } from "../../../src/resp/index";
 import type { Running, Target } from "../cluster/faults/fault";
+import { Actor } from "../cluster/simulated-cluster";
 import type { Stage } from "../cluster/simulated-cluster";
 
 const POLL_MS = 5;
@@ -77,23 +77,13 @@ export class LocalClient implements ClientSocket {
 type Commands = readonly (readonly string[])[];
 
 /** Clients that send each request on a new connection, to any node. */
-export class RoamingClients<World extends Stage = Stage> {
+export class RoamingClients<World extends Stage = Stage> extends Actor<World> {
   /** A recovery may have taken acknowledged writes back. */
   hasLostWrites = false;
-  protected isCalm = false;
   private waiting = 0;
-
-  constructor(
-    protected readonly world: World,
-    protected readonly random: SeededRandom,
-  ) {}
 
   get hasEnded(): boolean {
     return this.waiting === 0;
-  }
-
-  calm(): void {
-    this.isCalm = true;
   }
 
   protected repeat(act: (next: () => void) => void, maxPauseMs: number): void {

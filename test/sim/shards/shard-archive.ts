@@ -133,11 +133,12 @@ export class ShardArchive {
       await this.ask((archive) => archive.start({ target: TARGET, endpoint: "", keyFile: "", ...limits }));
       while (!this.isCalm || !world.jobsHaveEnded) {
         this.sample();
-        await this.pause(SAMPLE_MS);
+        await this.world.agenda.sleep(SAMPLE_MS);
       }
-      if (this.hasLost) await this.pause(NOTICE_MS);
+      if (this.hasLost) await this.world.agenda.sleep(NOTICE_MS);
       const isCurrent = ({ windows, lagMs }: ArchiveStatus) => windows.length > 0 && lagMs < 5000;
-      while (!isCurrent(await this.ask((archive) => archive.status()))) await this.pause(10 * SAMPLE_MS);
+      while (!isCurrent(await this.ask((archive) => archive.status())))
+        await this.world.agenda.sleep(10 * SAMPLE_MS);
       await world.standby?.catchUp();
       await this.ask((archive) => archive.stop());
       this.hasEnded = true;
@@ -211,7 +212,7 @@ export class ShardArchive {
               ),
           );
           if (entries !== undefined) return entries;
-          await new Promise<void>((resolve) => agenda.after(SAMPLE_MS, resolve));
+          await agenda.sleep(SAMPLE_MS);
         }
       },
     );
@@ -233,12 +234,8 @@ export class ShardArchive {
         leader?.life.post(0, () => agenda.begin(serve), "clients");
       });
       if (answer !== undefined && "value" in answer) return answer.value;
-      await this.pause(SAMPLE_MS);
+      await this.world.agenda.sleep(SAMPLE_MS);
     }
-  }
-
-  private pause(ms: number): Promise<void> {
-    return new Promise((resolve) => void this.world.agenda.after(ms, resolve));
   }
 }
 

@@ -1,7 +1,6 @@
 // An operator who takes backups all the time, while clients, moves and faults go on. After the run, one of them is restored into a new
 // cluster, with the code of `basalt restore`. The bank in it must be as it was at one moment.
 import { assert } from "../../../src/base/index";
-import type { SeededRandom } from "../../../src/base/index";
 import type { Manifest, RowFile } from "../../../src/backup/backup-files";
 import { restoreBackup } from "../../../src/backup/restore-backup";
 import type { RestoreJob } from "../../../src/backup/restore-backup";
@@ -13,6 +12,7 @@ import type { Answer } from "../../../src/peers/index";
 import type { KeyBorders } from "../../../src/routing/index";
 import type { ClusterNode } from "../cluster/nodes/cluster-node";
 import { addressOfNode } from "../cluster/nodes/node-links";
+import { Actor } from "../cluster/simulated-cluster";
 import type { ShardWorld } from "./shard-world";
 
 type Name = BackupOperation;
@@ -30,16 +30,10 @@ const TIMEOUT_MS = 2000;
 const RETRY_MS = 100;
 const MAX_TRIES = 50;
 
-export class ShardBackups {
+export class ShardBackups extends Actor<ShardWorld> {
   private readonly taken: Backup[] = [];
   private begun = 0;
-  private isCalm = false;
   hasEnded = true;
-
-  constructor(
-    private readonly world: ShardWorld,
-    private readonly random: SeededRandom,
-  ) {}
 
   get figures(): Readonly<Record<string, number>> {
     return { backups: this.taken.length, "restored backups": Math.min(1, this.taken.length) };
@@ -49,16 +43,12 @@ export class ShardBackups {
     this.hasEnded = false;
     this.world.agenda.begin(async () => {
       for (;;) {
-        await pause(this.world, this.random.fraction() * PAUSE_MS);
+        await this.world.agenda.sleep(this.random.fraction() * PAUSE_MS);
         if (this.isCalm) break;
         await this.take();
       }
       this.hasEnded = true;
     });
-  }
-
-  calm(): void {
-    this.isCalm = true;
   }
 
   /** `newCluster` starts an empty cluster. */
@@ -129,10 +119,6 @@ function* chunksIn(file: Buffer): Generator<Chunk> {
   }
 }
 
-function pause({ agenda }: ShardWorld, ms: number): Promise<void> {
-  return new Promise((resolve) => agenda.after(ms, resolve));
-}
-
 /** Resolves with undefined after a refusal that may pass, or without an answer. */
 function call<Of extends Name>(
   { agenda }: ShardWorld,
@@ -161,7 +147,7 @@ function restoreClient(world: ShardWorld): RestoreJob["client"] {
       const leader = world.processes.find(({ evaluator }) => evaluator.available);
       const response = leader && (await call(world, leader.node, name, request));
       if (response !== undefined) return response;
-      await pause(world, RETRY_MS);
+      await world.agenda.sleep(RETRY_MS);
     }
     throw new Error(`a cluster without faults has never accepted ${name}`);
   };

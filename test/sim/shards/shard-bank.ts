@@ -159,7 +159,7 @@ export class ShardBank {
         if (result?.kind === "done") return "aborted";
         return result?.kind === "refused" && result.reason === "alreadyCommitted" ? "committed" : undefined;
       },
-      pause: (ms) => new Promise((resolve) => this.later(ms, resolve)),
+      pause: (ms) => this.world.agenda.sleep(ms),
     };
   }
 
@@ -169,24 +169,17 @@ export class ShardBank {
   ): Promise<Result<T> | undefined> {
     const { process, clock } = this.random.pick(this.world.nodes);
     return new Promise((resolve) => {
-      if (process === undefined) return this.later(REPLY_MS, () => resolve(undefined));
-      this.later(TIMEOUT_MS, () => resolve(undefined));
+      if (process === undefined) return this.world.agenda.after(REPLY_MS, () => resolve(undefined));
+      this.world.agenda.after(TIMEOUT_MS, () => resolve(undefined));
       const done: Done<T> = (result) => {
         if (result.kind === "refused") assert(EXPECTED_REFUSALS.includes(result.reason), result.message);
-        this.later(REPLY_MS, () => resolve(result));
+        this.world.agenda.after(REPLY_MS, () => resolve(result));
       };
       const arrive = (): void => {
         if (process.failure !== undefined) return;
         send(process.assembled.ordered.keys, clock.monotonicMs() + DEADLINE_MS, done);
       };
       process.life.post(REPLY_MS, arrive, "clients");
-    });
-  }
-
-  private later(delayMs: number, resolve: () => void): void {
-    const { agenda } = this.world;
-    agenda.after(delayMs, () => {
-      resolve();
     });
   }
 }

@@ -109,7 +109,7 @@ export class LoneRegions {
   }
 
   pause(ms: number): Promise<void> {
-    return new Promise((resolve) => this.agenda.after(ms, resolve));
+    return this.agenda.sleep(ms);
   }
 
   private filesFor(life: Scheduler, link: StoreLink): ArchiveFiles {

@@ -157,7 +157,7 @@ export class ShardStandby {
         this.world.agenda.nowMs < endMs,
         `at rest, the standby has the primary's rows: ${difference}. ${problem}`,
       );
-      await this.pause(200);
+      await this.world.agenda.sleep(200);
     }
     this.count("standbys with equal rows");
   }
@@ -198,7 +198,7 @@ export class ShardStandby {
     const { watched, world, random } = this;
     await watched.until(() => watched.isFollowing);
     const { cluster } = watched.machine.running!.standby!.status;
-    await this.pause(random.between(500, 3500));
+    await this.world.agenda.sleep(random.between(500, 3500));
     world.note("writes are being stopped");
     const stop = await stopped.stop(cluster);
     world.note(`writes are stopped at ${stop.momentMs}`);
@@ -207,7 +207,7 @@ export class ShardStandby {
     await watched.until(() => watched.machine.running !== undefined && !watched.isFollowing);
     const { momentMs } = watched.last!;
     await stopped.checkCancelFails();
-    await this.pause(STOPPED_MS);
+    await this.world.agenda.sleep(STOPPED_MS);
     await watched.checkPromoted(momentMs, {
       step: world.agenda.step,
       acknowledged: world.bank.ledger.committed.length,
@@ -220,7 +220,7 @@ export class ShardStandby {
 
   private async ticketFor(stop: PrepareRequest): Promise<string> {
     const { machine } = this.watched;
-    for (; ; await this.pause(10)) {
+    for (; ; await this.world.agenda.sleep(10)) {
       // As the command line does. Each try would end a build.
       await this.watched.until(
         () => machine.running !== undefined && machine.running.standby?.status.cause !== "rebuild",
@@ -355,8 +355,4 @@ export class ShardStandby {
   private readonly count = (figure: string): void => {
     this.figures[figure] = (this.figures[figure] ?? 0) + 1;
   };
-
-  private pause(ms: number): Promise<void> {
-    return new Promise((resolve) => this.world.agenda.after(ms, resolve));
-  }
 }

@@ -90,7 +90,7 @@ export class StandbyFeatures {
     const [feeds] = await this.standby.exchange([["FEED", "LIST"]]);
     if ((feeds as Reply[]).length === 0) return;
     for (let marks = 0; ; marks++) {
-      await new Promise<void>((resolve) => this.surroundings.agenda.after(EXPIRY_MS, resolve));
+      await this.surroundings.agenda.sleep(EXPIRY_MS);
       const stored = await this.readKeys();
       const [marked] = await this.standby.exchange([["FEED", "MARK", "all", `promoted ${marks}`]]);
       assert(!(marked instanceof ReplyError), `a promoted node marks its feed: ${String(marked)}`);
@@ -110,7 +110,7 @@ export class StandbyFeatures {
     for (;;) {
       const entries = entriesOf((await this.standby.exchange([["XRANGE", STREAM, "-", "+"]]))[0]);
       if (entries.some(({ text }) => text === mark)) return entries;
-      await new Promise<void>((resolve) => this.surroundings.agenda.after(EXPIRY_MS, resolve));
+      await this.surroundings.agenda.sleep(EXPIRY_MS);
     }
   }
 

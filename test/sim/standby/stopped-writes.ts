@@ -109,7 +109,7 @@ export class StoppedWrites {
       const { leader } = this.world;
       const answer = await leader?.life.call(() => call(leader.peers.administered.plannedSwitch));
       if (answer !== undefined && "value" in answer) return answer.value;
-      await new Promise<void>((resolve) => agenda.after(RETRY_MS, resolve));
+      await agenda.sleep(RETRY_MS);
     }
   }
 }

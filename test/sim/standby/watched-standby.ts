@@ -123,7 +123,7 @@ export class WatchedStandby {
   }
 
   async until(isSo: () => boolean): Promise<void> {
-    while (!isSo()) await new Promise<void>((resolve) => this.surroundings.agenda.after(POLL_MS, resolve));
+    while (!isSo()) await this.surroundings.agenda.sleep(POLL_MS);
   }
 
   async inTime<T>(work: string, promise: Promise<T>, timeoutMs = TIMEOUT_MS): Promise<T> {
@@ -267,7 +267,7 @@ export class WatchedStandby {
     if (!this.isFollowing) return;
     const at = this.closedTime;
     await this.scanAt(at, false);
-    await new Promise<void>((resolve) => this.surroundings.agenda.after(REPEAT_MS, resolve));
+    await this.surroundings.agenda.sleep(REPEAT_MS);
     if (this.isFollowing) await this.scanAt(at, false);
   }
 

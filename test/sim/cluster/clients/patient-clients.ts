@@ -1,8 +1,7 @@
 // Clients that wait for data without a limit, each for a key of its own. Other clients add data to these keys now and then, while
 // nodes fail and leaders change. At the end, nobody may be left waiting beside a key that has data.
 import { assert } from "../../../../src/base/index";
-import type { SeededRandom } from "../../../../src/base/index";
-import type { SimulatedCluster } from "../simulated-cluster";
+import { Actor } from "../simulated-cluster";
 import { AWAITED_KEYS } from "./awaited-keys";
 import type { AwaitedKey } from "./awaited-keys";
 import type { ClusterLink } from "./cluster-link";
@@ -11,29 +10,18 @@ const LOOK_MS = 200;
 const PUSH_MS = 2500;
 const DATABASE = 0;
 
-export class PatientClients {
+export class PatientClients extends Actor {
   readonly figures = { "waits that got data": 0 };
   private readonly links = new Map<AwaitedKey, ClusterLink>();
   /** The last reply with data for each client. */
   private readonly seen = new Map<AwaitedKey, string>();
   private readonly pushes: ClusterLink[] = [];
-  private isCalm = false;
-
-  constructor(
-    private readonly world: SimulatedCluster,
-    private readonly random: SeededRandom,
-  ) {}
 
   start(): void {
     for (const key of AWAITED_KEYS) {
       this.wait(key);
       this.pushLater(key);
     }
-  }
-
-  /** No more waits and pushes begin. */
-  calm(): void {
-    this.isCalm = true;
   }
 
   /** Whether all pushes are answered. The waits may go on. */

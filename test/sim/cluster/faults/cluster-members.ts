@@ -4,7 +4,7 @@ import { assert } from "../../../../src/base/index";
 import type { SeededRandom } from "../../../../src/base/index";
 import { ConfChangeTransition, ConfChangeType } from "../../../../src/raft/core/index";
 import type { ConfChange, ConfState } from "../../../../src/raft/core/index";
-import type { SimulatedCluster } from "../simulated-cluster";
+import { Actor } from "../simulated-cluster";
 
 /** The role that a node should have in the group. */
 type Part = "voter" | "learner" | "none";
@@ -14,14 +14,8 @@ const AGAIN_MS = 250;
 /** With fewer voters, most faults would stop the group. */
 const MIN_VOTERS = 2;
 
-export class ClusterMembers {
+export class ClusterMembers extends Actor {
   readonly figures = { "changes of members": 0 };
-  private isCalm = false;
-
-  constructor(
-    private readonly world: SimulatedCluster,
-    private readonly random: SeededRandom,
-  ) {}
 
   start(): void {
     this.world.agenda.after(INTERVAL_MS * (0.4 + this.random.fraction() * 1.2), () => {
@@ -32,7 +26,7 @@ export class ClusterMembers {
   }
 
   /** All nodes become voters again. */
-  calm(): void {
+  override calm(): void {
     this.isCalm = true;
     // An earlier proposal may still take effect, so this keeps looking.
     if (!this.hasEnded) this.change(new Map(this.world.nodes.map(({ nodeId }) => [nodeId, "voter"])));

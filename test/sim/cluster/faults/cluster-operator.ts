@@ -7,7 +7,7 @@
 //
 // A node whose files are only damaged needs no operator. It asks for its removal itself.
 import { assert } from "../../../../src/base/index";
-import type { BasaltError, SeededRandom } from "../../../../src/base/index";
+import type { BasaltError } from "../../../../src/base/index";
 import { LOG_ENDS } from "../../../../src/cluster/nodes/log-ends";
 import type { LogEnd } from "../../../../src/cluster/nodes/log-ends";
 import { presentGroups } from "../../../../src/routing/index";
@@ -16,7 +16,7 @@ import { MemoryDisk } from "../../storage/memory-disk";
 import type { ClusterNode } from "../nodes/cluster-node";
 import { GROUP } from "../nodes/cluster-process";
 import { addressOfNode } from "../nodes/node-links";
-import type { SimulatedCluster } from "../simulated-cluster";
+import { Actor } from "../simulated-cluster";
 
 const INTERVAL_MS = 3000;
 const AGAIN_MS = 300;
@@ -26,9 +26,8 @@ const COPY = "copy";
 /** A node that cannot reach the cluster gives up for now. Every other refusal is final. */
 const PASSING = ["NODE_UNREACHABLE", "NO_LEADER"];
 
-export class ClusterOperator {
+export class ClusterOperator extends Actor {
   readonly figures = { "new nodes": 0, "lost disks": 0 };
-  private isCalm = false;
   /** The node whose disk was lost, until it has a vote again. */
   private lost: ClusterNode | undefined;
   /** Whether that node is being removed. It may not start meanwhile, because it could join again by itself. */
@@ -39,11 +38,6 @@ export class ClusterOperator {
   private joining: ClusterNode | undefined;
   /** All nodes must have synced the log of each group up to here before the next disk may be lost. */
   private readonly safeIndexes = new Map<number, number>();
-
-  constructor(
-    private readonly world: SimulatedCluster,
-    private readonly random: SeededRandom,
-  ) {}
 
   start(mainMs: number): void {
     const { world, random } = this;
@@ -57,11 +51,6 @@ export class ClusterOperator {
       for (const { disk } of world.nodes) if (random.chance(0.4)) disk.addCheckpoint(COPY, 1, disk.data);
       this.start(mainMs);
     });
-  }
-
-  /** No more disks are lost. All nodes join. */
-  calm(): void {
-    this.isCalm = true;
   }
 
   get hasEnded(): boolean {

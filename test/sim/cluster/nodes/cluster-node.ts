@@ -2,12 +2,11 @@
 import { BasaltError, assert } from "../../../../src/base/index";
 import type { SeededRandom } from "../../../../src/base/index";
 import type { ServerConfig } from "../../../../src/config/index";
-import { createLogger } from "../../../../src/observability/index";
 import { askForRelease } from "../../../../src/cluster/index";
 import type { Introduce, MemberRecord } from "../../../../src/cluster/index";
 import { clusterStart } from "../../../../src/cluster/start/cluster-start";
 import { serverConfigWith } from "../../../support/server-config";
-import { configuredLimits } from "../../node-limits";
+import { SILENT, configuredLimits } from "../../node-limits";
 import { MemoryDisk } from "../../storage/memory-disk";
 import type { Agenda } from "../agenda";
 import { ClusterProcess } from "./cluster-process";
@@ -18,7 +17,6 @@ import { ProcessBasis } from "./process-basis";
 import { ProcessLife } from "./process-life";
 import type { DiskPace } from "./storage-threads";
 
-const SILENT = createLogger("silent");
 const ASK_AGAIN_MS = 250;
 
 export class ClusterNode {

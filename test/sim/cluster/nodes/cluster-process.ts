@@ -20,7 +20,6 @@ import type { Evaluator } from "../../../../src/kv/index";
 import type { Cluster } from "../../../../src/node/cluster/cluster";
 import { assembleNode } from "../../../../src/node/index";
 import type { NodeTuning } from "../../../../src/node/index";
-import { createLogger } from "../../../../src/observability/index";
 import type { FullNode } from "../../../../src/protocols/index";
 import { allProtocols } from "../../../../src/protocols/index";
 import type { NodeHost, RaftGroup, SnapshotEvent } from "../../../../src/raft/host/index";
@@ -28,7 +27,7 @@ import { OutputBlockPool } from "../../../../src/resp/index";
 import { unrecordedOperation } from "../../checks/history";
 import type { Operation } from "../../checks/history";
 import { around } from "../../hooks";
-import { SIMULATED_PROCESS, evaluatorLimits } from "../../node-limits";
+import { SILENT, SIMULATED_PROCESS, evaluatorLimits } from "../../node-limits";
 import type { NodeLimits } from "../../node-limits";
 import { noteLosses } from "../../checks/process-notes";
 import type { MemoryStorage } from "../../storage/memory-storage";
@@ -54,7 +53,6 @@ import { WorkClock } from "./work-clock";
 export const GROUP = 1;
 const REDIS_PORT = 6379;
 const NODE_PORT = 7379;
-const SILENT = createLogger("silent");
 
 /** A bug put in on purpose. It changes a process before that process does anything. */
 export type ClusterSabotage = (process: ClusterProcess) => void;

@@ -1,14 +1,12 @@
 // The parts of a process that exist before it knows its cluster: its life, its storage, and the threads of that storage.
 import type { SeededRandom } from "../../../../src/base/index";
-import { createLogger } from "../../../../src/observability/index";
 import { NodeLevel } from "../../../../src/cluster/level/node-level";
+import { SILENT } from "../../node-limits";
 import { MemoryStorage } from "../../storage/memory-storage";
 import type { Agenda } from "../agenda";
 import type { ClusterNode } from "./cluster-node";
 import { ProcessLife } from "./process-life";
 import { StorageThreads } from "./storage-threads";
-
-const SILENT = createLogger("silent");
 
 export interface BasisSurroundings {
   readonly agenda: Agenda;
