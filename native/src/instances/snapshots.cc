@@ -33,8 +33,6 @@ SnapshotHandle Snapshots::Find(uint64_t id) const {
   return found == pinned_.end() ? nullptr : found->second.snapshot;
 }
 
-bool Snapshots::Has(uint64_t id) const { return Find(id) != nullptr; }
-
 void Snapshots::ReleaseAll() {
   std::lock_guard<std::mutex> lock(mutex_);
   pinned_.clear();

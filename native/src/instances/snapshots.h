@@ -24,7 +24,6 @@ class Snapshots {
   bool Release(uint64_t id);
   /** Returns nullptr for id 0, which means "no snapshot", and for unknown ids. */
   SnapshotHandle Find(uint64_t id) const;
-  bool Has(uint64_t id) const;
   void ReleaseAll();
   size_t count() const;
   /** Age of the oldest pinned snapshot. RocksDB keeps every row version that is newer than it. */

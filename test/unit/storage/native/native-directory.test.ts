@@ -116,6 +116,23 @@ test("a directory of another format version is refused every time", async () => 
   }
 });
 
+test("a directory whose record of its node is damaged is refused", async () => {
+  open();
+  storage!.writeMetadata("incarnation", "short");
+  await storage!.close();
+  expect(() => open()).toThrow(/damaged/);
+});
+
+test("a directory is refused if its mark of synced writes cannot be written", async () => {
+  open();
+  await storage!.close();
+  for (const mark of ["synced", "synced-address"].map((name) => join(path, "log", name))) {
+    rmSync(mark, { force: true });
+    mkdirSync(mark);
+  }
+  expect(expectRefusal("DIR_NOT_WRITABLE", () => open())).toContain(join("log", "synced"));
+});
+
 test("a path that cannot be a writable directory is refused", () => {
   writeFileSync(join(directory.path, "file"), "");
   path = join(directory.path, "file");

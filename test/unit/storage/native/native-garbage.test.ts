@@ -180,3 +180,12 @@ test("the first headers of every slot are sampled, over any number of slots", as
   }
   expect(hashesOf.size).toBeGreaterThan(2 * 1500);
 });
+
+test("the elements of a damaged header are no garbage, and the storage fails", async () => {
+  const element = elementPrefix(0, "k", versionBytes(1, 0)) + hashedSubKey("field");
+  await node.write(put(headerKey(0, "k"), "?"), put(element, "value"));
+  const found = jest.fn();
+  node.storage.findGarbage(GROUP, { from: undefined, maxRows: 100, databases: [0] }, found);
+  await expect(node.until(() => false)).rejects.toMatchObject({ code: "CORRUPT_ROW" });
+  expect(found).not.toHaveBeenCalled();
+}, 10_000);

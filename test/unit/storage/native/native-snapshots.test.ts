@@ -1,5 +1,7 @@
 // Tests group snapshots between native storages. native/test/group-snapshot-test.cc cuts the power at each step, and
 // the differential test compares the rows with the in-memory twin.
+import { rmSync } from "node:fs";
+import { join } from "node:path";
 import { SeededRandom } from "../../../../src/base/index";
 import type { BasaltError } from "../../../../src/base/index";
 import type { SnapshotDescription } from "../../../../src/storage/group-snapshot";
@@ -164,4 +166,15 @@ test("a released or abandoned snapshot is unknown", async () => {
     source.side.ask((done) => source.node.storage.groupSnapshots.readChunk(id, 0, 0, 10, done)),
   ).resolves.toMatchObject(unknown);
   expect(await verifySnapshot(side, id)).toBe("SNAPSHOT_UNKNOWN");
+});
+
+test("an export whose files have vanished fails, and the storage goes on", async () => {
+  const { node, side, description } = await sender();
+  rmSync(join(directories[0]!.path, "snapshots", "exported"), { recursive: true });
+  const chunk = await side.ask((done) =>
+    side.storage.groupSnapshots.readChunk(description.id, 0, 0, 100, done),
+  );
+  expect(chunk).toMatchObject({ code: "SNAPSHOT_FAILED" });
+  await node.write(put("\x10later", "1"));
+  expect((await exportGroup(side, GROUP)).applied.index).toBe(51);
 });
