@@ -7,7 +7,7 @@
 //
 // A new member belongs at a random place in this order. Here it falls into the pool in 4 of 9 cases, before or behind
 // d, a or f, and otherwise behind it, where nothing has to be done. So an old member and a new one have the same chance.
-// Members that were removed by other commands stay in the pool until they are met.
+// Members that were removed by other commands stay in the pool until they are met, or added again. No name is in a pool twice.
 //
 // A pool is only a choice. If it is lost, or if the command that took a member is taken back, no data is wrong.
 import type { ByteString, SeededRandom } from "../../../../base/index";
@@ -21,11 +21,15 @@ import { ElementLottery } from "./random-elements";
 
 /** The names in a pool may have 64 KiB each. Longer ones are never pooled. */
 const MAX_BYTES = 16 * 1024 * 1024;
+/** A pool would grow in proportion to its set. So it is dropped when it has had more names than this. */
+const MAX_NAMES = 2048;
 
 interface Pool {
   /** The term of the leader that has made the pool. In another term, other nodes may have changed the set. */
   readonly term: number;
   readonly names: ByteString[];
+  /** All of `names`, and some that were taken. The first addition makes it. */
+  seen: Set<ByteString> | undefined;
   bytes: number;
 }
 
@@ -113,9 +117,19 @@ export class RandomPools {
     if (pool === undefined) return;
     if (members.some((member) => isLongName(member.length))) return this.dropPool(id);
     let present = length - members.length;
+    const { names } = pool;
+    pool.seen ??= new Set(names);
     for (const member of members) {
+      const earlier = pool.seen.has(member) ? names.indexOf(member) : -1;
+      if (earlier >= 0) names.splice(earlier, 1);
       const place = random.below(++present);
-      if (place <= pool.names.length) pool.names.splice(place, 0, member);
+      if (place > names.length) continue;
+      names.splice(place, 0, member);
+      if (pool.seen.has(member)) continue;
+      pool.seen.add(member);
+      pool.bytes += member.length;
+      this.bytes += member.length;
+      if (pool.seen.size > MAX_NAMES || this.bytes > MAX_BYTES) return this.dropPool(id);
     }
   }
 
@@ -133,7 +147,12 @@ export class RandomPools {
 
   private keep(id: ByteString, term: number, names: ByteString[]): void {
     this.dropPool(id);
-    const pool = { term, names, bytes: names.reduce((sum, name) => sum + name.length, id.length) };
+    const pool = {
+      term,
+      names,
+      seen: undefined,
+      bytes: names.reduce((sum, name) => sum + name.length, id.length),
+    };
     this.pools.set(id, pool);
     this.bytes += pool.bytes;
     for (const oldest of this.pools.keys()) {
