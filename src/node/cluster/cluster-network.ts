@@ -344,7 +344,8 @@ export class ClusterNetwork {
     const { node, incarnation } = this.row;
     return {
       ...messageOf({ node, incarnation, clusterId, isFounded, shards, members: founders }, level),
-      nodes,
+      // Just after a start from a checkpoint, the stored row names the old directory. With it, the new node would refuse this one for ever.
+      nodes: nodes.map((row) => (row.node === node ? this.row : row)),
       nextGroup: catalog.routes.catalog.nextGroup,
     };
   }
