@@ -1,5 +1,6 @@
 // What a survivor tells a recovery about its copies, its cluster and its archive. It needs no leader, and changes nothing.
 import { existingWindow, latestOf, momentOf } from "../../archive/index";
+import type { ArchiveFiles } from "../../archive/index";
 import type { OpenArchive } from "../../archive/index";
 import { BasaltError, timeInEra } from "../../base/index";
 import type { GroupState } from "../../database/index";
@@ -134,10 +135,11 @@ export async function archivedOf({
   const none = { target: "", newestMs: 0, problem: "", hasSuccessor: false };
   if (setting?.cluster !== clusterId()) return none;
   const unread = (problem: string): Archived => ({ ...none, target: setting.target, problem });
+  let files: ArchiveFiles | undefined;
   const read = async (): Promise<Archived> => {
     try {
-      const files = await openArchive(setting);
-      const { window } = await existingWindow(files).finally(() => files.close());
+      files = await openArchive(setting);
+      const { window } = await existingWindow(files);
       const newestMs = timeInEra(latestOf(window)?.ms ?? 0);
       return { ...unread(""), newestMs, hasSuccessor: window.successor !== undefined };
     } catch (error) {
@@ -149,5 +151,8 @@ export async function archivedOf({
   const silence = new Promise<Archived>((resolve) => {
     cancel = scheduler.after(STORE_WAIT_MS, () => resolve(unread("Its store does not answer.")));
   });
-  return Promise.race([read(), silence]).finally(cancel);
+  return Promise.race([read(), silence]).finally(() => {
+    cancel();
+    files?.close();
+  });
 }
