@@ -13,7 +13,7 @@ import { beforeSharedChange } from "../unkeyed-rows";
 import { wordSet, writeReply } from "../nested-replies";
 import type { NestedReply } from "../nested-replies";
 import { FUNCTION_STATS } from "./function-stats";
-import { dumpFunctions, functionExists, restoreFunctions } from "./function-transfer";
+import { dumpFunctions, functionExists, libraryExists, restoreFunctions } from "./function-transfer";
 import { libraryNameOf, newLibrary, takenName } from "./libraries";
 import { killing } from "./script-kill";
 import type { LibraryContext } from "./libraries";
@@ -34,7 +34,7 @@ function* load(context: LibraryContext): Steps {
   const { name } = named;
   yield* beforeSharedChange(context);
   const libraries = yield* server.scripts.libraries.all(session);
-  if (libraries.has(name) && !replaces) return reply.error(`ERR Library '${name}' already exists`);
+  if (libraries.has(name) && !replaces) return reply.error(libraryExists(name));
   const task = { kind: "function", name, isReadOnly: true, ignoresSpace: false } as const;
   const library = yield* runScript(context, task, (run) => newLibrary(run, name, code, "new"));
   if (typeof library === "string") return reply.error(library);
