@@ -12,7 +12,7 @@ const ROWS = "\x24\0\0\0\x01audit";
 const CHANGE: AuditEvent = { user: "ada", via: "http", ip: "10.0.0.1", action: "shard.create" };
 const STRANGER: AuditEvent = { ...CHANGE, user: "", error: "No.", isStranger: true };
 
-function newLogs() {
+function newLogs(limits = LIMITS) {
   const cluster = new OperationCluster();
   const level = { current: 4 };
   const warn = jest.fn();
@@ -25,7 +25,7 @@ function newLogs() {
       leadsFirstGroup: () => node === 1,
       logger: { warn },
     };
-    return new AuditLog({ ...own, level, clock, scheduler, retentionMs: RETENTION_MS, limits: LIMITS });
+    return new AuditLog({ ...own, level, clock, scheduler, retentionMs: RETENTION_MS, limits });
   };
   const [first, second] = [1, 2].map(logOf);
   const pass = async (ms: number): Promise<void> => {
@@ -167,4 +167,15 @@ test("an entry that shard 1 does not take is on the node's disk before its calle
   const reading = after!.read({ limit: 10 });
   await pass(500);
   expect(await reading).toMatchObject([{ action: "shard.create", timeMs }]);
+});
+
+test("a full queue drops only entries of its own lane, and a search goes through all pages", async () => {
+  const { log, pass, read, warn } = newLogs({ ...LIMITS, changes: 3000 });
+  void log.record({ ...CHANGE, user: "first" });
+  for (let at = 0; at < 2000; at++) log.enter(CHANGE);
+  void log.record(STRANGER);
+  await pass(3000);
+  expect(warn.mock.calls).toEqual([[expect.anything(), "an audit entry could not be stored"]]);
+  expect(await read({ user: "first" })).toHaveLength(1);
+  expect(await read({ success: false })).toHaveLength(1);
 });

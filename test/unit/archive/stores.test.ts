@@ -1,10 +1,10 @@
 // The folder and S3 as stores: conditional writes, downloads that break, and the habits of various servers.
 import { randomBytes } from "node:crypto";
-import { existsSync, mkdirSync, readdirSync, utimesSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
-import { ArchiveFiles } from "../../../src/archive/index";
+import { ArchiveFiles, archiveOpener } from "../../../src/archive/index";
 import { limitedFileCalls } from "../../../src/archive/stores/file-calls";
 import { FolderStore } from "../../../src/archive/stores/folder-store";
 import { s3Client } from "../../../src/archive/stores/s3-client";
@@ -237,4 +237,33 @@ test.each([
   } finally {
     process.env = before;
   }
+});
+
+test.each(["folder", "S3"] as const)(
+  "a listing in %s has the names of one folder after a given one",
+  async (kind) => {
+    const store = newStore(kind, "listing");
+    await claim(store, "one");
+    for (const name of ["1/b", "1/a", "1/c", "10/d"]) await store.put(name, [Buffer.from(name)], name.length);
+    expect(await Readable.from(store.list("1", "")).toArray()).toEqual(["a", "b", "c"]);
+    expect(await Readable.from(store.list("1", "a")).toArray()).toEqual(["b", "c"]);
+  },
+);
+
+test("a folder takes a large file through a link, and lists no broken link", async () => {
+  const store = newStore("folder", "links");
+  for (const name of ["links", "elsewhere"]) mkdirSync(join(directory.path, name));
+  for (const name of ["elsewhere", "nowhere"])
+    symlinkSync(join(directory.path, name), join(directory.path, "links", name));
+  const parts = [randomBytes(5 << 20), randomBytes(9)];
+  await store.put("elsewhere/file", parts, (5 << 20) + 9);
+  expect(await Readable.from(store.listTree("")).toArray()).toEqual([
+    { name: "elsewhere/file", isCold: false },
+  ]);
+  expect((await buffer((await store.get("elsewhere/file"))!)).equals(Buffer.concat(parts))).toBe(true);
+});
+
+test("an archive does not open without its key file", async () => {
+  const place = { target: directory.path, endpoint: "", keyFile: join(directory.path, "missing.key") };
+  await expect(archiveOpener()(place)).rejects.toThrow(/missing\.key cannot be read/);
 });

@@ -76,3 +76,70 @@ test.each([
 test("FT.ALIASUPDATE creates an alias that does not exist", () => {
   expect([run("FT.ALIASUPDATE alias i"), run("FT.SEARCH alias run NOCONTENT")]).toEqual(["OK", [1, "b"]]);
 });
+
+describe("in a second index", () => {
+  const vector = (value: number): string => Buffer.from(Float32Array.of(value).buffer).toString("latin1");
+  const origin = `PARAMS 2 v ${vector(0)}`;
+  const other = new RedisNode().connect();
+  const ask = (line: string): Reply =>
+    other.call(...line.split(" ").map((word) => word.replaceAll("~", " ")));
+
+  beforeAll(() => {
+    const graph = "HNSW 12 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2 INITIAL_CAP 9 BLOCK_SIZE 9 EPSILON 0.1";
+    ask(`FT.CREATE j SCHEMA t TEXT tag TAG v VECTOR ${graph}`);
+    ask("FT.CREATE plain NOHL SCHEMA t TEXT");
+    ask(`HSET a t red~fox~fox tag x[1] size 2 v ${vector(1)}`);
+    ask(`HSET b t red~red tag x1 size 3.5 v ${vector(2)}`);
+    ask(`HSET c t AB\xffCD tag AB\xff size big v ${vector(3)}`);
+  });
+
+  test.each<[string, unknown]>([
+    ["FT.SEARCH j @tag:{w'x[?]'} NOCONTENT DIALECT 2", [1, "a"]],
+    ["FT.SEARCH j ab\xffcd NOCONTENT", [1, "c"]],
+    ["FT.SEARCH j fox RETURN 3 t AS text HIGHLIGHT", [1, "a", ["text", "red <b>fox</b> <b>fox</b>"]]],
+    ["FT.SEARCH plain fox HIGHLIGHT", expect.stringContaining("NOHL has no HIGHLIGHT")],
+    ["FT.AGGREGATE j * WITHOUTCOUNT LOAD 1 @size GROUPBY 0 REDUCE SUM 1 @size AS s", [1, ["s", "5.5"]]],
+    ["FT.AGGREGATE j fox APPLY timefmt(0,'%Y~%Z') AS y", [1, ["y", "1970 GMT"]]],
+  ])("%s", (line, expected) => {
+    expect(ask(line)).toEqual(expected);
+  });
+
+  test.each([
+    "FT.SEARCH j *=>[KNN~2~@v~$v~EF_RUNTIME~5] NOCONTENT DIALECT 2",
+    "FT.SEARCH j @v:[VECTOR_RANGE~4~$v]=>{$EPSILON:0.5} NOCONTENT DIALECT 2",
+    "FT.PROFILE j SEARCH QUERY red=>[KNN~3~@v~$v~HYBRID_POLICY~ADHOC_BF] NOCONTENT DIALECT 2",
+    "FT.PROFILE j SEARCH QUERY red=>[KNN~3~@v~$v~HYBRID_POLICY~BATCHES] NOCONTENT DIALECT 2",
+    "FT.HYBRID j SEARCH fox SCORER TFIDF VSIM @v $v KNN 4 K 2 EF_RUNTIME 5",
+    "FT.HYBRID j SEARCH fox VSIM @v $v RANGE 4 RADIUS 4 EPSILON 0.5",
+  ])("%s finds the two nearest", (line) => {
+    expect(
+      JSON.stringify(ask(`${line} ${origin}`))
+        .match(/"[abc]"/g)
+        ?.sort(),
+    ).toEqual(['"a"', '"b"']);
+  });
+
+  test("TFIDF divides by the count of a document's most frequent word", () => {
+    const [, first, high, second, low] = ask("FT.SEARCH j red SCORER TFIDF WITHSCORES NOCONTENT") as string[];
+    expect([first, second]).toEqual(["b", "a"]);
+    expect(Number(high) / Number(low)).toBeCloseTo(2);
+  });
+
+  test("FT.SPELLCHECK answers with maps in RESP3", () => {
+    ask("HELLO 3");
+    other.send(["FT.SPELLCHECK", "j", "fix"]);
+    const write = jest.spyOn(other.socket.received, "push");
+    other.call("HELLO", 2);
+    expect(write.mock.calls.join("").replaceAll("\r\n", " ")).toMatch(
+      /^%1 \$7 results %1 \$3 fix \*1 %1 \$3 fox ,0\.33/,
+    );
+  });
+});
+
+test("a late page of thousands of matches is in order", () => {
+  const many = new RedisNode().connect();
+  many.call("FT.CREATE", "m", "SCHEMA", "n", "NUMERIC");
+  many.pipeline(...Array.from({ length: 4200 }, (_, at) => ["HSET", `k${at}`, "n", at]));
+  const page = ["SORTBY", "n", "DESC", "LIMIT", 3000, 2, "NOCONTENT", "TIMEOUT", 60_000];
+  expect(many.call("FT.SEARCH", "m", "*", ...page)).toEqual([4200, "k1199", "k1198"]);
+});

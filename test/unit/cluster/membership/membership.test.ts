@@ -166,3 +166,20 @@ test("the removal of a member whose row is not written yet waits for the row, an
   expect(await answer).toBeUndefined();
   expect(directory.nodes.get(3)).toMatchObject({ isLeaving: true });
 });
+
+test("a node that other shards have not taken in time is reported with these shards", async () => {
+  const cluster = new HostCluster([1, 2, 3]);
+  const { group, scheduler } = cluster.lead(1);
+  const membership = new Membership({
+    replicas: [2, 3].map((id) => ({ ...replicaOf(group), group: id })),
+    scheduler,
+    directory: new WrittenRows(),
+    placed: NO_PLACED_GROUPS,
+    upkeep: { hasLeftOthers: () => true, isPromoting: false },
+    logger: createLogger("silent"),
+  });
+  const answers: unknown[] = [];
+  void membership.followed(4, true).then((answer) => answers.push(answer?.refusal.reason));
+  for (; answers.length === 0; await new Promise(setImmediate)) cluster.pass(10 * TICK_MS);
+  expect(answers).toEqual([expect.stringContaining("but not yet of shards 2, 3.")]);
+});

@@ -8,6 +8,28 @@ import { EventLoopScheduler } from "../../../../src/server/event-loop";
 beforeEach(() => void jest.useFakeTimers());
 afterEach(() => void jest.useRealTimers());
 
+test("a leader on another node is asked again until it answers", () => {
+  const scheduler = new EventLoopScheduler();
+  const answer = { isLogged: true, clock: { ms: 5, counter: 0 } };
+  const outcomes = ["notSent", { output: undefined }, { output: answer }];
+  const send = jest.fn((_node: number, _call: object, reached: (outcome: unknown) => void) =>
+    reached(outcomes.shift()),
+  );
+  const options = {
+    scheduler,
+    logger: { warn: jest.fn() },
+    calls: { changes: new LeaderChanges(scheduler), self: { node: 1 }, send },
+    siteOf: (group: number) => ({ group, leader: 3 }),
+    isRemoved: () => false,
+  };
+  const done = jest.fn();
+  new RoundQuestions(options as unknown as RoundQuestionsOptions)
+    .servicesOf({ id: 1 } as RaftGroup)
+    .ask({ group: 2, leaderEpoch: { term: 1, sinceMs: 1 }, sequence: 1 }, done);
+  jest.advanceTimersByTime(10_000);
+  expect([send.mock.calls.map(([node]) => node), done.mock.calls]).toEqual([[3, 3, 3], [[answer]]]);
+});
+
 test.each([
   [2000, 0],
   [10_000, 1],

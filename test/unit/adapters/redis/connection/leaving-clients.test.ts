@@ -10,6 +10,8 @@ test.each([
   "SORT z ALPHA",
   "SORT z ALPHA STORE t",
   "GEOSEARCHSTORE t z FROMLONLAT 0 0 BYRADIUS 900 km ASC",
+  "GEORADIUS z 0 0 900 km STORE t",
+  "DEBUG DIGEST",
   "COPY z t REPLACE",
   "DUMP z",
 ])("%s holds nothing after its client has left", (command) => {

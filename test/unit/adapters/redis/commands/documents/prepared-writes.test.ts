@@ -200,3 +200,18 @@ test("a client that is killed changes nothing, and those that wait for it go on"
   scene.other.call("CLIENT", "KILL", "ID", id);
   expect(scene.replyOf(waiting)).toBe("[11]");
 });
+
+test("long commands that arrive together for one document all count", () => {
+  const scene = new Scene(["JSON.SET", "k", "$", DOCUMENT]);
+  const clients = [scene.slow, scene.other, scene.node.connect()];
+  for (const client of clients) client.send(INCREMENT);
+  expect(clients.map((client) => String(scene.replyOf(client))[1]).sort()).toEqual(["2", "3", "4"]);
+});
+
+test("a client that leaves while its command computes changes nothing, and holds nobody up", () => {
+  const scene = new Scene(["JSON.SET", "k", "$", DOCUMENT]);
+  scene.begin(INCREMENT);
+  scene.slow.close();
+  expect(scene.other.call("JSON.NUMINCRBY", "k", "$.items[-1].price", 10)).toBe("[11]");
+  expect(scene.node.kv.storage.statistics()["pinnedSnapshots"]).toBe(0);
+});
