@@ -1,10 +1,11 @@
 // Restores, checkpoints and archives of whole simulated nodes, when something comes in between.
-import { ArchiveFiles } from "../../../src/archive/index";
+import { ArchiveFiles, existingWindow } from "../../../src/archive/index";
 import { BasaltError } from "../../../src/base/index";
 import type { Scheduler } from "../../../src/base/index";
 import { routesPage } from "../../../src/cluster/index";
 import { chunkOfRows } from "../../../src/cluster/moves/chunk";
 import { SETTINGS_KEY, encodeSettings } from "../../../src/database/settings/stored-settings";
+import { SHORT_LOG } from "../../sim/cluster/nodes/replication-limits";
 import { around } from "../../sim/hooks";
 import { BareCluster, Member } from "../../sim/recovery/bare-cluster";
 import type { BareOptions } from "../../sim/recovery/bare-cluster";
@@ -162,12 +163,18 @@ describe("an archive", () => {
 
   function newStore() {
     const objects = new Map<string, Buffer>();
-    const store = { state: "well" as "well" | "silent" | "locked", open: new Set<ArchiveFiles>() };
+    const store = {
+      state: "well" as "well" | "silent" | "failing" | "locked",
+      open: new Set<ArchiveFiles>(),
+    };
     const archiveFor = (life: Scheduler) => () => {
       if (store.state === "locked")
         return Promise.reject(new BasaltError("BAD_OPTION", "The key file is missing."));
       const arrives = () =>
-        new Promise<void>((resolve) => void (store.state === "well" && life.after(1, resolve)));
+        new Promise<void>((resolve, reject) => {
+          if (store.state === "well") life.after(1, resolve);
+          if (store.state === "failing") life.after(1, () => reject(new Error("access denied")));
+        });
       const files = new ArchiveFiles(new MemoryObjects(objects, arrives), PLACE.target);
       store.open.add(files);
       files.close = () => void store.open.delete(files);
@@ -195,6 +202,24 @@ describe("an archive", () => {
       leader.stop();
       leader.boot();
       await cluster.until("it takes writes", async () => (await cluster.send(leader, MSET)) === "OK");
+    });
+  });
+
+  test("for which the log cannot wait gets a gap, and goes on from a new base", () => {
+    const { store, archiveFor } = newStore();
+    const tuning = { host: { compaction: { ...SHORT_LOG, keepEntries: 5 } } };
+    return inCluster({ archiveFor, tuning, nodes: 2, config: { shards: 1 } }, async (cluster, leader) => {
+      await cluster.ask(leader.address, "startArchive", { ...PLACE, maxWaitingBytes: 1 << 20 });
+      await cluster.sleep(3000);
+      store.state = "failing";
+      for (let writes = 0; writes < 80; writes++) {
+        await cluster.send(leader, `SET k ${String(writes % 10).repeat(40_000)}`);
+        await cluster.sleep(200);
+      }
+      store.state = "well";
+      await cluster.sleep(30_000);
+      const { window } = await leader.inProcess(() => existingWindow([...store.open][0]!));
+      expect(window.spans).toHaveLength(2);
     });
   });
 

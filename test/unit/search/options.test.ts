@@ -97,6 +97,7 @@ describe("in a second index", () => {
     ["FT.SEARCH j @tag:{w'x[?]'} NOCONTENT DIALECT 2", [1, "a"]],
     ["FT.SEARCH j ab\xffcd NOCONTENT", [1, "c"]],
     ["FT.SEARCH j fox RETURN 3 t AS text HIGHLIGHT", [1, "a", ["text", "red <b>fox</b> <b>fox</b>"]]],
+    ["FT.AGGREGATE j fox APPLY lower('AB\xff') AS low", [1, ["low", "ab\xff"]]],
     ["FT.SEARCH plain fox HIGHLIGHT", expect.stringContaining("NOHL has no HIGHLIGHT")],
     ["FT.AGGREGATE j * WITHOUTCOUNT LOAD 1 @size GROUPBY 0 REDUCE SUM 1 @size AS s", [1, ["s", "5.5"]]],
     ["FT.AGGREGATE j fox APPLY timefmt(0,'%Y~%Z') AS y", [1, ["y", "1970 GMT"]]],

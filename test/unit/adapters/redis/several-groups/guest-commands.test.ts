@@ -102,6 +102,27 @@ const CASES: readonly (readonly [name: string, before: readonly Words[], within:
       ["SCRIPT", "LOAD", "return 1"],
     ],
   ],
+  [
+    "ACL SETUSER",
+    [],
+    [
+      ["SET", B, 1],
+      ["ACL", "SETUSER", "ada"],
+    ],
+  ],
+  [
+    "CONFIG SET",
+    [],
+    [
+      ["SET", B, 1],
+      ["CONFIG", "SET", "maxmemory-policy", "allkeys-lru"],
+    ],
+  ],
+  [
+    "PFCOUNT in a script that only reads",
+    [["PFADD", B, 1]],
+    [["EVAL_RO", "return redis.call('PFCOUNT', KEYS[2])", 2, A, B]],
+  ],
   ["DBSIZE in a script", [["SET", C, 1]], [script("'DBSIZE'")]],
   ["RANDOMKEY in a script", [], [script("'RANDOMKEY'")]],
   ["FLUSHDB in a script", [["SET", C, 1]], [script("'FLUSHDB'")]],

@@ -39,14 +39,17 @@ describe("on a node that lacks a group", () => {
   });
 });
 
-test("a read that cannot log the time of an expired key begins again with the next leader", () => {
+test("a read of all keys outlasts a leader that is cut off, and leaves no snapshot", () => {
   const cluster = newShardedCluster();
   const client = cluster.connect(1);
   client.call("SET", keyIn(1), 1);
   client.call("SET", keyIn(2), 1, "PX", TICK_MS);
   cluster.pass(3 * TICK_MS);
   cluster.hosts.isolate(2);
+  const cutOff = cluster.connect(2);
+  cutOff.send("KEYS", "*");
   expect(client.call("KEYS", "*")).toEqual([keyIn(1)]);
+  cutOff.close();
   cluster.pass(4 * ELECTION_MS);
   expect(snapshotsOf(cluster)).toEqual([0, 0, 0]);
 });
