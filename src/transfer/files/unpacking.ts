@@ -4,6 +4,7 @@ import { spawn } from "node:child_process";
 import { createReadStream } from "node:fs";
 import { open } from "node:fs/promises";
 import type { Readable } from "node:stream";
+import { finished } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
 import { BasaltError, errorText } from "../../base/index";
 import { badOption } from "../../config/index";
@@ -40,7 +41,7 @@ export async function* unpacked(path: string, name: string): AsyncGenerator<Buff
   }
 }
 
-/** The output of a program that gets `input`. Throws if it fails. */
+/** The output of a program that gets `input`. Throws if either of them fails. */
 export async function* through(
   program: string,
   words: readonly string[],
@@ -70,6 +71,8 @@ export async function* through(
     yield* child.stdout as AsyncIterable<Buffer>;
     const error = await failure;
     if (error !== undefined) throw error;
+    // tar stops at the archive's end mark. The checksum of a compressed input comes after that.
+    await finished(input.unpipe().resume());
   } finally {
     if (child.pid !== undefined) child.kill();
     input.destroy();
