@@ -72,8 +72,9 @@ function badAddress(text: string): BasaltError {
 
 /** The node that an error such as "MOVED 3999 10.0.0.2:6379" names. It takes the same login. */
 export function redirected(from: RedisAddress, error: string): RedisAddress {
-  const { host, port } = redisAddress(error.split(" ")[2] ?? "");
-  return { ...from, host, port };
+  // An IPv6 address comes without brackets. An empty host stands for the one that has answered.
+  const [, host = "", port = from.port] = /^\S+ \d+ \[?(.*?)\]?:(\d+)$/.exec(error) ?? [];
+  return { ...from, host: host || from.host, port: Number(port) };
 }
 
 export function shownAddress({ host, port }: RedisAddress): string {
