@@ -56,7 +56,9 @@ export class ProgressLine {
     if (this.output.isTerminal) this.shownMs = 0;
   }
 
-  private barOf(share: number): string {
+  private barOf(given: number): string {
+    // A source may be empty, or have grown since it was measured.
+    const share = Math.min(given || 0, 1);
     const done = Math.floor(share * BAR_LENGTH);
     const left = share > 0.01 ? (this.seconds / share) * (1 - share) : undefined;
     const rest = left === undefined ? "" : `, ${duration(left)} left`;
