@@ -144,3 +144,26 @@ test("a node learns that a caller is on another machine, or in a web page", asyn
     ["192.0.2.7", "null"],
   ]);
 });
+
+test("a write that a node never answers has an unknown outcome, and is not repeated", async () => {
+  const { client } = await start();
+  nodes[1].answer = () => undefined;
+  expect(await client.rows("SET 2", [], { timeout_ms: 1 })).toMatch(/^504 /);
+  expect(nodes.map(({ executed }) => executed.length)).toEqual([0, 1]);
+});
+
+test("an idle pool is closed, but not one whose request still waits", async () => {
+  const intervals = jest.spyOn(globalThis, "setInterval");
+  const { client, proxy } = await start();
+  const [prune] = intervals.mock.calls.find(([, ms]) => ms === 30_000)!;
+  intervals.mockRestore();
+  const idle = proxy.pools.of(nodes[0].url, "1");
+  nodes[1].answer = (response) => {
+    prune();
+    prune();
+    response.end('{"rows":["late"]}');
+  };
+  expect(await client.rows("SET 2")).toEqual(["late"]);
+  expect(idle.dispatcher).toHaveProperty("destroyed", true);
+  expect(await client.rows("SET 1")).toEqual(["1"]);
+});

@@ -1,5 +1,9 @@
 // Tests the writer of the log with real file descriptors: a file, a full device and a closed descriptor.
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { closeSync, constants, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
+import { Socket } from "node:net";
+import { text } from "node:stream/consumers";
+import { setTimeout as sleep } from "node:timers/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { LogWriter } from "../../../src/observability/log-writer";
@@ -54,4 +58,19 @@ test("lines that cannot be written are discarded, and a flush still ends", async
     await flushed(writer);
   }
   closeSync(full);
+});
+
+test("a full pipe delays the lines, and loses none", async () => {
+  const path = join(directory, "pipe");
+  execFileSync("mkfifo", [path]);
+  const fd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
+  const descriptor = openSync(path, constants.O_WRONLY | constants.O_NONBLOCK);
+  const writer = new LogWriter(descriptor);
+  const lines = Array.from({ length: 30_000 }, (_, number) => `${number}\n`).join("");
+  writer.write(lines);
+  await sleep(50);
+  const read = text(new Socket({ fd, writable: false }));
+  await flushed(writer);
+  closeSync(descriptor);
+  expect(await read).toBe(lines);
 });

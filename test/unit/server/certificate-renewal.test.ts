@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:https";
+import { createServer as createNetServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { connect } from "node:tls";
@@ -11,6 +12,7 @@ import type { OwnCertificate, TlsFiles } from "../../../src/config/index";
 import { OutputBlockPool } from "../../../src/resp/index";
 import { NodePools } from "../../../src/adapters/http/proxy/node-pools";
 import { listenTls } from "../../../src/adapters/redis/sockets/net-sockets";
+import { TlsHandshakes } from "../../../src/ports/tls-handshakes";
 import { renewed } from "../../../src/server/certificate-renewal";
 import { FAST_CLOCK, connected, eventually, startNode, stopNodes } from "../peers/linked-node";
 
@@ -202,4 +204,27 @@ test("other nodes see the renewed certificate", async () => {
   await eventually(() => given.certificate.equals(pem("chained")));
   expect(await shown()).not.toBe(first);
   await stopNodes();
+});
+
+test("the ports of the APIs show the new certificate", async () => {
+  const whenRenewed = jest.fn<void, [() => void]>();
+  const certificates = {
+    ...ownOf("node"),
+    clientAuthority: undefined,
+    needsClientCertificate: false,
+    whenRenewed,
+  };
+  const handshakes = new TlsHandshakes(certificates, []);
+  const server = createNetServer({ pauseOnConnect: true }, (socket) =>
+    handshakes.begin(socket, (secure) => secure.resume(), jest.fn()),
+  );
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  Object.assign(certificates, ownOf("stranger"));
+  whenRenewed.mock.calls[0]![0]();
+  const client = connect((server.address() as AddressInfo).port, "127.0.0.1", { rejectUnauthorized: false });
+  await once(client, "secureConnect");
+  const shown = String(client.getPeerX509Certificate());
+  client.destroy();
+  server.close();
+  expect(shown).toBe(String(pem("stranger")));
 });

@@ -2,7 +2,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { Task, itemRow } from "../../../../src/adapters/dynamodb/store/index";
 import type { Item } from "../../../../src/adapters/dynamodb/store/index";
-import { TableCluster, tableRequest } from "./table-cluster";
+import { TableCluster, indexRequest, tableRequest } from "./table-cluster";
 
 const FITTING = { pk: { S: "a" }, g: { S: "x" } };
 /** It was written before the index was added. */
@@ -128,4 +128,16 @@ test.each([
   end();
   await passUntil(() => past.readers === 0);
   expect(past.failures).toEqual([]);
+});
+
+test("a restore may change the projection of an index, but not its key", async () => {
+  await turn(true);
+  const override = (key: string) =>
+    restore({ GlobalSecondaryIndexOverride: [indexRequest("global", [key, "KEYS_ONLY"])] });
+  expect((await override("pk:S")).error).toMatch(/does not match/);
+  await override("g:S");
+  await passUntil(isActive);
+  expect(cluster.ok("DescribeTable", { TableName: "copy" })["Table"]).toMatchObject({
+    GlobalSecondaryIndexes: [indexRequest("global", ["g:S", "KEYS_ONLY"])],
+  });
 });

@@ -1,5 +1,7 @@
 // The Distribution service over a real connection, in front of a catalog in memory.
 import { Client, credentials } from "@grpc/grpc-js";
+import { CatalogStream } from "../../../../src/adapters/grpc/catalog-stream";
+import { KeySpace } from "../../../../src/cluster/index";
 import { Level } from "../../../../src/base/index";
 import { AdminClient } from "../../../../src/admin-client/index";
 import { CLIENT_OPTIONS } from "../../../../src/peers/transport/peer-service";
@@ -203,4 +205,29 @@ test("a node that does not lead names the leader", async () => {
   await expect(client.call(address, "splitRange", request, TIMEOUT_MS)).rejects.toMatchObject(refusal);
   await expect(client.call(address, "getTimestamp", {}, TIMEOUT_MS)).rejects.toMatchObject(refusal);
   expect((await client.call(address, "listRoutes", {}, TIMEOUT_MS)).routes).toHaveLength(3);
+});
+
+test("a slow watcher gets the changes that it has missed in one delta", async () => {
+  node = new KvNode();
+  distribution = distributionOf(node);
+  const { routes } = distribution.catalog;
+  const { version } = routes.catalog;
+  const send = jest.fn(() => false);
+  const stream = new CatalogStream({
+    routes,
+    space: KeySpace.slots,
+    afterVersion: version,
+    maxBatchSize: 0,
+    send,
+  });
+  for (let left = 3; left > 0; left--) {
+    const { id, start } = routes.catalog.routes.find((route) => route.end - route.start > 1)!;
+    await change(id, start + 1);
+  }
+  expect(send).toHaveBeenCalledTimes(1);
+  stream.resume();
+  stream.end();
+  expect(send.mock.calls.slice(1)).toMatchObject([
+    [{ delta: { previousVersion: version + 1, version: version + 3 } }],
+  ]);
 });

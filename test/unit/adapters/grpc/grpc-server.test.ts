@@ -352,3 +352,25 @@ test("bytes that are not HTTP/2 end only their connection", async () => {
   await eventually(() => socket.destroyed);
   expect(await call(newSession(), "Echo")).toBe("OK");
 });
+
+test("the message of a failure is escaped for its header", async () => {
+  await start();
+  const response = once(open(newSession(), "Hold").end(HELLO), "response");
+  await eventually(() => held.length === 1);
+  held[0]!.fail("ABORTED", "5%\r\né\ud800");
+  expect((await response)[0]).toMatchObject({ "grpc-message": "5%25%0D%0A%3F%3F" });
+});
+
+test("a full stream goes on when its client reads, and a reset with an error ends only that call", async () => {
+  await start();
+  const session = newSession();
+  const stream = open(session, "Hold").end(HELLO);
+  await eventually(() => held.length === 1);
+  expect(held[0]!.send(Buffer.alloc(200 * KiB))).toBe(false);
+  stream.resume();
+  await new Promise<void>((resolve) => held[0]!.whenDrained(resolve));
+  expect(held[0]!.send(Buffer.alloc(1))).toBe(true);
+  stream.close(constants.NGHTTP2_INTERNAL_ERROR);
+  await eventually(() => cancelled === 1);
+  expect(await call(session, "Echo")).toBe("OK");
+});

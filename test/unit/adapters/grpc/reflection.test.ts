@@ -65,3 +65,13 @@ test("a client that has only the reflected schema can call the service", async (
   client.close();
   expect(status).toMatchObject({ state: "RAFT_STATE_FOLLOWER", leader_id: "2", term: String(2 ** 40) });
 });
+
+test("a file is found only by its name", async () => {
+  const { address } = await startAdminNode(new FakeAdministration());
+  const reflection = new GrpcReflection(address, credentials.createInsecure());
+  await expect(reflection.getDescriptorByFileName("absent.proto")).rejects.toThrow(
+    "does not know absent.proto",
+  );
+  const described = await reflection.getDescriptorByFileName("distribution.proto");
+  expect(described.getPackageObject()).toHaveProperty("Distribution");
+});

@@ -105,3 +105,11 @@ test("a client that sends many requests at once is disconnected", async () => {
   await eventually(() => socket.closed);
   expect(socket.bytesRead).toBeLessThan(2000);
 });
+
+test("a page that fails answers 500, and the server goes on", async () => {
+  jest.spyOn(pages, "/routes").mockImplementationOnce(() => {
+    throw new Error("no catalog");
+  });
+  expect(await ask("/routes")).toMatchObject({ status: 500, body: "no catalog\n" });
+  expect((await ask("/routes")).status).toBe(200);
+});

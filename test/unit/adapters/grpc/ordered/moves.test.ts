@@ -1,8 +1,9 @@
 // The keys from "bm" up to "c" move from group 2 to group 3, and the catalog does not show that yet.
+import type { GroupSession } from "../../../../../src/kv/index";
 import { KeySet } from "../../../../../src/routing/index";
 import { TICK_MS } from "../../../raft/host/host-cluster";
 import { setOwnership } from "../../redis/redis-cluster";
-import { OrderedCluster } from "./ordered-cluster";
+import { OrderedCluster, RETENTION_MS } from "./ordered-cluster";
 
 function release(cluster: OrderedCluster): void {
   setOwnership(cluster.redis, 2, {
@@ -39,4 +40,33 @@ test("a timestamp waits until a clock covers every key", () => {
   expect(call.result).toBeUndefined();
   own(cluster);
   expect(cluster.finish(call).kind).toBe("done");
+});
+
+test("the new owner refuses a read at a time whose versions the old owner has deleted", () => {
+  const cluster = new OrderedCluster();
+  cluster.write("bx", "old");
+  const at = cluster.timestamp();
+  cluster.write("bx", "new");
+  cluster.jump(2 * RETENTION_MS);
+  cluster.collect();
+  cluster.store = cluster.newStore(100 * RETENTION_MS);
+  expect(cluster.get("c", at)).toBeNull();
+
+  const { groupState } = cluster.store;
+  let horizon = "";
+  setOwnership(cluster.redis, 2, { owned: KeySet.ofOrdered("b", "c") }, (session) => {
+    horizon = groupState.factsOf!(session as GroupSession, 2, KeySet.ofOrdered("bm", "c")) as string;
+  });
+  release(cluster);
+  // An earlier horizon from a further move changes nothing.
+  for (const facts of [horizon, "\0".repeat(horizon.length)]) {
+    const owned = KeySet.ofOrdered("bm", "");
+    setOwnership(
+      cluster.redis,
+      3,
+      { owned },
+      (session) => void groupState.adopt!(session as GroupSession, 3, facts),
+    );
+    expect(cluster.get("bx", at)).toBe("refused: compacted");
+  }
 });
