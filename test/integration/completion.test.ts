@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { ENTRY } from "./support/basalt-process";
 
 const script = execFileSync(process.execPath, [ENTRY, "completion", "bash"], { encoding: "utf8" });
+const zshScript = execFileSync(process.execPath, [ENTRY, "completion", "zsh"], { encoding: "utf8" });
 
 /** The offered words, or the kind of path that readline is told to offer. */
 function offersFor(line: string): string {
@@ -34,4 +35,19 @@ test.each([
   ["basalt nonsense ", ""],
 ])("Tab after `%s` offers `%s`", (line, offers) => {
   expect(offersFor(line)).toBe(offers);
+});
+
+// The script for zsh quotes as bash does, so bash can show the words that `_arguments` gets.
+test.each([
+  ["", /^1:command:\(\(.*serve\\:"[^"]+"/],
+  ["serve", /^--fsync=\[.*\]:value:\(always never\)$/m],
+  ["serve", /^--config=\[.*\]:value:_files$/m],
+  ["raft", /^--json\[[^\]]+\]$/m],
+  ["raft", /^1:command:\(\(status\\:"/m],
+  ["restore", /^\*:argument:_files -\/$/m],
+])("the script for zsh describes `basalt %s` with %s", (command, expected) => {
+  const input = `compdef() { :; }; shift() { :; }; _arguments() { printf '%s\\n' "$@"; }
+${zshScript.replace("$words[1]", "$1")}
+CURRENT=${command === "" ? 2 : 3} _basalt ${command}`;
+  expect(execFileSync("bash", { input, encoding: "utf8" })).toMatch(expected);
 });

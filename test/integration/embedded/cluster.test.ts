@@ -122,3 +122,8 @@ test("a dataDir keeps the data of a cluster, although its ports change", async (
 test.each([{ nodes: 0 }, { nodeId: 2 }, { memory: "little" }])("%j is refused", async (options) => {
   await expect(startCluster(options)).rejects.toMatchObject({ code: "BAD_OPTION" });
 });
+
+test("a node with several cores gets ready, and leads the keys of each core", async () => {
+  const cluster = await open({ nodes: 1, cores: 2, memory: "512MiB" });
+  for (const key of ["a", "b"]) expect(await ask(await cluster.leader(key), "INCR", key)).toBe("1");
+});

@@ -31,6 +31,14 @@ describe.each<[string, (cluster: ClusterCalls) => Promise<unknown>]>([
     await expect(run([REFUSAL], ["a", "a", "b"])).rejects.toBe(REFUSAL);
   });
 
+  test("a refusal is still reported if no leader is found afterwards", async () => {
+    const outcome = run([REFUSAL], ["a"]);
+    jest
+      .spyOn(RaftGroupClient.prototype, "leader")
+      .mockImplementation(() => Promise.reject(new Error("no leader")));
+    await expect(outcome).rejects.toBe(REFUSAL);
+  });
+
   test("a request that may have taken effect is not sent again", async () => {
     await expect(run([new BasaltError("UNKNOWN", "from a")], ["a", "b"])).rejects.toThrow("from a");
   });

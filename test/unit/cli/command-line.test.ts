@@ -86,7 +86,18 @@ test.each([
   [["cluster", "--config", "a.toml"], "`cluster` reads no configuration file: remove --config."],
   [["serve", "-p", "1"], "Unexpected argument `-p`: options begin with --. See serve --help."],
   [["completion", "fish"], "Unknown command `completion fish`: use one of bash, zsh."],
+  [["config", "from-redis"], "Write: basalt config from-redis FILE"],
+  [["import"], "The command is `import dump.rdb`, but a file is missing."],
+  [["export", "a", "b"], "The command is `export dump.rdb`, but `b` is one argument too many."],
   [["serve", "--hosst", "x"], "Unknown option --hosst: did you mean --host? See serve --help."],
 ])("%j is refused with one sentence", async (words, sentence) => {
   expect(await run(...words)).toEqual({ code: 1, printed: "", complaints: [sentence], served: [] });
+});
+
+test("`basalt reset-password` without a user fails with its usage", async () => {
+  const { code, printed, complaints } = await run("reset-password");
+  expect([code, printed + complaints.join()]).toEqual([
+    1,
+    expect.stringContaining("Usage: basalt reset-password"),
+  ]);
 });

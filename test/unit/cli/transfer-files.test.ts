@@ -102,3 +102,15 @@ test("the import of a folder says what to name instead", async () => {
     ],
   });
 });
+
+test("a password that stands in quotes causes a warning, which does not show it", async () => {
+  const secret = join(directory.path, "secret");
+  writeFileSync(secret, '"sesame"\n');
+  const withSecret: typeof runExport = (words, terminal) =>
+    runExport([...words, "--password-file", secret], terminal);
+  const { code, lines } = await run(withSecret, join(directory.path, "dump.rdb"));
+  expect([code, lines[0]]).toEqual([
+    0,
+    `Warning: the line in ${secret} of --password-file stands in quotes, and all of it counts as the secret.`,
+  ]);
+});

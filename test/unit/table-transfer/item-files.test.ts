@@ -1,9 +1,11 @@
 // The forms of files that `basalt import --table` reads.
-import { writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { exportAt, itemsOf } from "../../../src/table-transfer/export-files";
 import { parseKey } from "../../../src/table-transfer/table-key";
+import { checkExport } from "../../../src/table-transfer/export-check";
+import { ProgressLine } from "../../../src/terminal/index";
 import { temporaryDirectory } from "../../integration/support/basalt-process";
 
 const directory = temporaryDirectory("item-files");
@@ -110,4 +112,26 @@ test.each([
   ["PK\x03\x04", /save the sheet as CSV/],
 ])("the message for %j names the cause", async (content, message) => {
   await expect(read(content)).rejects.toThrow(message);
+});
+
+test("the CSV files of a folder count only if it has no JSON", () => {
+  const folder = join(directory.path, "folder");
+  mkdirSync(folder);
+  for (const name of ["b.csv.gz", "a.csv", "notes.txt"]) writeFileSync(join(folder, name), "");
+  expect(exportAt(folder).files).toEqual([join(folder, "a.csv"), join(folder, "b.csv.gz")]);
+  writeFileSync(join(folder, "c.json"), "");
+  expect(exportAt(folder).files).toEqual([join(folder, "c.json")]);
+});
+
+test("the check before an import warns of a scan that has further pages", async () => {
+  const path = join(directory.path, "page.json");
+  writeFileSync(path, pretty({ Items: ITEMS, NextToken: "x" }));
+  const print = jest.fn();
+  expect(await checkExport(exportAt(path), parseKey("id:N"), new ProgressLine({ print }))).toBe(2);
+  expect(print).toHaveBeenCalledWith(expect.stringMatching(/^Warning: .* has more pages/));
+});
+
+test("a number in the place of a typed text reaches the server as it was written", async () => {
+  const item = { id: { N: "1" }, name: { S: 5 } };
+  expect(JSON.stringify((await read(pretty({ Items: [item] }))).items)).toBe(JSON.stringify([item]));
 });

@@ -46,3 +46,8 @@ test("a group rather has too few copies than two on the cores of one server", ()
   ]);
   expect(cores.mended({ voters: [1, 3], learners: [] }).voters).toEqual([1, 1000007064]);
 });
+
+test.each(["among", "trimmed"] as const)("%s keeps a learner, unless it has left the cluster", (way) => {
+  const chosen = choice({ learningNodes: [7] })[way]({ voters: [1, 2, 3], learners: [7, 8] });
+  expect(chosen).toEqual({ voters: [1, 2, 3], learners: [7] });
+});

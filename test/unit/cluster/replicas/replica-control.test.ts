@@ -85,3 +85,13 @@ test("a node with a high id gets no replica once groups are placed", () => {
   const { control } = leaderOf([1, 2, 3, 4, HIGH]);
   expect([control.isPlacing, control.votingNodes, control.learningNodes]).toEqual([true, [1, 2, 3, 4], []]);
 });
+
+test("a learner that takes a voter's place is no learner any more", async () => {
+  const { control } = leaderOf([1, 2, 3, 4]);
+  const want = jest.spyOn(control, "want").mockImplementation(() => Promise.resolve("unknown"));
+  await control.change(2, { add: 4, drop: 1 });
+  expect(want.mock.calls[0]![1]({ voters: [1, 2, 3], learners: [4, 5] })).toEqual({
+    voters: [2, 3, 4],
+    learners: [5],
+  });
+});
