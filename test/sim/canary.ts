@@ -12,7 +12,7 @@ export interface ProcessCanary<Sabotage = ClusterSabotage> extends NamedBug {
   readonly sabotage: Sabotage;
 }
 
-/** It replaces one method for the length of a run. */
+/** It replaces one method for the length of a run. A door copies the functions of its room, so name the module that the caller imports. */
 export interface MethodCanary extends NamedBug {
   readonly owner: object;
   readonly method: string;

@@ -1,7 +1,6 @@
 // What a survivor tells a recovery about its copies, its cluster and its archive. It needs no leader, and changes nothing.
 import { existingWindow, latestOf, momentOf } from "../../archive/index";
-import type { ArchiveFiles } from "../../archive/index";
-import type { OpenArchive } from "../../archive/index";
+import type { ArchiveFiles, OpenArchive } from "../../archive/index";
 import { BasaltError, timeInEra } from "../../base/index";
 import type { GroupState } from "../../database/index";
 import { encodeOwnership, readPendingPart } from "../../kv/index";

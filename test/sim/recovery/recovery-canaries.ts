@@ -1,11 +1,12 @@
 // Canaries of recoveries. Each breaks one rule of src/cluster/recovery/README.md, or one of nodes that join under an old id.
-import { RecoveryRun } from "../../../src/cluster/index";
+import * as cluster from "../../../src/cluster/index";
 import { Bans } from "../../../src/cluster/recovery/bans";
 import * as copyChoice from "../../../src/cluster/recovery/copy-choice";
-import * as recoveryPlan from "../../../src/cluster/recovery/recovery-plan";
 import { NewReplicas } from "../../../src/cluster/replicas/new-replicas";
 import { replacing } from "../canary";
 import type { MethodCanary } from "../canary";
+
+const { RecoveryRun } = cluster;
 
 export const RECOVERY_CANARIES: readonly MethodCanary[] = [
   replacing("a survivor lets the lost nodes connect", Bans.prototype, "has", () => false),
@@ -24,12 +25,7 @@ export const RECOVERY_CANARIES: readonly MethodCanary[] = [
   replacing("a recovery leaves the places of shards as they are", RecoveryRun.prototype, "mendPlaces", () =>
     Promise.resolve(false),
   ),
-  replacing(
-    "the plan says that a shard with a majority loses nothing",
-    recoveryPlan,
-    "lossOf",
-    () => "nothing",
-  ),
+  replacing("the plan says that a shard with a majority loses nothing", cluster, "lossOf", () => "nothing"),
   replacing(
     "a new node with an old id passes for the earlier voter",
     NewReplicas.prototype,
