@@ -214,7 +214,6 @@ export class Promotion {
       if (reading instanceof BasaltError)
         return refused("FAILED_PRECONDITION", `${reading.message} ${STILL}`);
       if (this.switchState === "left") return this.unlessFree()!;
-      if (this.isChosenBy(reading.window)) return undefined;
       const outcome = await this.claim(reading);
       if (outcome !== "changed") return outcome;
     }
@@ -223,6 +222,8 @@ export class Promotion {
 
   /** Resolves with undefined if the window names this standby, and with "changed" if somebody else has written it since this reading. */
   private async claim({ window, version, text }: Reading): Promise<Refusal | "changed" | undefined> {
+    // An earlier claim has arrived. With a new ticket, the standby would take that one for a rival's.
+    if (this.isChosenBy(window)) return undefined;
     const successor = this.store({ attempt: 0, stoppedMs: this.own?.stoppedMs ?? 0 });
     // A store that ignores conditions still shows most changes here.
     const before = await this.ask(this.follower.watch.read());
