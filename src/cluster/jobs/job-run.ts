@@ -67,8 +67,7 @@ export class JobRun {
     this.span = this.scope.tracer?.begin(`job ${this.job.request.kind}`, { "basalt.job": this.id });
     let failure: string | undefined = "the leadership was lost";
     try {
-      await this.runSteps();
-      failure = this.job.failure;
+      failure = await this.runSteps();
     } finally {
       this.step?.span.end(failure);
       this.span?.end(failure);
@@ -82,7 +81,8 @@ export class JobRun {
     this.step = { name, span: this.span.child(name, facts) };
   }
 
-  private async runSteps(): Promise<void> {
+  /** Resolves with the job's failure. The table may have deleted the finished job by then. */
+  private async runSteps(): Promise<string | undefined> {
     const { table, id, scope } = this;
     // A new leader's copy of the catalog may be old. A move would then tell its groups that they own other keys than they do.
     while (!scope.catalog.isCurrent) await table.tenure.sleep(POLL_MS);
@@ -123,6 +123,7 @@ export class JobRun {
       { job: id, state, failure, movedBytes },
       "a resharding job has ended",
     );
+    return failure;
   }
 
   private get goesOn(): boolean {

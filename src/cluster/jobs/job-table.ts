@@ -6,7 +6,7 @@ import type { Tenure } from "../moves/tenure";
 import { HEAD_KEY, addedGroups, encodeJobRow, isFinished, jobKey, readJobs } from "./job";
 import type { Job, JobsHead } from "./job";
 
-/** Older finished jobs are deleted. */
+/** Jobs that have ended before these are deleted. */
 const KEPT_JOBS = 100;
 
 export class JobTable {
@@ -29,12 +29,10 @@ export class JobTable {
 
   add(job: Omit<Job, "id">): Promise<Job> {
     return this.tenure.evaluate((session) => {
-      for (const { id } of [...this.jobs.values()].filter(isFinished).slice(0, -KEPT_JOBS)) {
-        this.jobs.delete(id);
-        session.delete(jobKey(id));
-      }
       const id = this.head.nextJob;
-      return this.put(session, { id, ...job }, { nextJob: id + 1 });
+      const added = this.put(session, { id, ...job }, { nextJob: id + 1 });
+      this.prune(session);
+      return added;
     });
   }
 
@@ -43,8 +41,11 @@ export class JobTable {
     id: number,
     change: (job: Job, head: JobsHead) => Partial<Job> & { readonly head?: Partial<JobsHead> },
   ): Promise<Job> {
+    const known = this.jobs.get(id)!;
     return this.tenure.evaluate((session) => {
-      const job = this.jobs.get(id)!;
+      // A finished job may be deleted while this waits for a long write.
+      const job = this.jobs.get(id);
+      if (job === undefined) return known;
       const { head, ...changes } = change(job, this.head);
       // The plan says which groups get the names.
       const names = changes.adds !== undefined && "names" in job.request ? (job.request.names ?? []) : [];
@@ -62,6 +63,20 @@ export class JobTable {
       session.put(HEAD_KEY, encodeJobRow(this.head));
       return move;
     });
+  }
+
+  private prune(session: Session): void {
+    const all = [...this.jobs.values()];
+    // A rollback makes its plan from the other job when it begins.
+    const needed = all.flatMap((job) =>
+      job.request.kind === "rollback" && !isFinished(job) ? job.request.job : [],
+    );
+    const finished = all.filter(isFinished).sort((one, other) => (one.endedMs ?? 0) - (other.endedMs ?? 0));
+    for (const { id } of finished.slice(0, -KEPT_JOBS)) {
+      if (needed.includes(id)) continue;
+      this.jobs.delete(id);
+      session.delete(jobKey(id));
+    }
   }
 
   private put(session: Session, job: Job, head: Partial<JobsHead> | undefined): Job {
