@@ -147,8 +147,12 @@ export class ClusterSpace implements DiskSpace, DiskRoom {
           .filter(accepts)
           .map(({ id }) => id)
       : [];
+    // A node that is gone never takes its last report back.
     this.isRefusedSomewhere =
-      this.refusesData || [...this.reports.values()].some(({ refusesData }) => refusesData);
+      this.refusesData ||
+      [...this.reports.values()].some(
+        ({ node, refusesData }) => refusesData && this.options.isConnected(node),
+      );
     if (this.refusesData === refusedBefore) return;
     if (this.refusesData) {
       logger.warn({ nodes: short }, "disks are short of space: this leader refuses commands that add data");

@@ -132,6 +132,17 @@ test("if all disks are short, the leader refuses data and stays", () => {
   expect(scene.refuses(1)).toBe(true);
 });
 
+test("the refusal of a leader ends when that node is gone", () => {
+  const scene = new Scene();
+  const survivor = scene.spaces.get(2)!;
+  scene.measure(900, 900, 900);
+  expect(survivor.isRefusedSomewhere).toBe(true);
+  scene.spaces.delete(1);
+  scene.down.add(1);
+  scene.measure(900, 9000, 9000);
+  expect(survivor.isRefusedSomewhere).toBe(false);
+});
+
 test("reports have a fixed format, and other messages are none", () => {
   const report = { node: 258, isShort: true, addsData: false, refusesData: true, exempt: [3] };
   expect(DISK_REPORT.toMessage(report).toString("hex")).toBe("0205000000000000010200000003");
