@@ -2,7 +2,7 @@
 import { badOption } from "../config/index";
 import type { ProgressLine } from "../terminal/index";
 import { count, duration } from "../terminal/index";
-import { call, describeTable, storeItems } from "./import-table";
+import { call, createUnlessPresent, describeTable, storeItems } from "./import-table";
 import type { TableTarget } from "./import-table";
 import type { ExportLine } from "./export-files";
 import { keyOfDescription, keyText } from "./table-key";
@@ -44,18 +44,14 @@ export async function copyTable(
   progress: ProgressLine,
 ): Promise<boolean> {
   const description = await describeSource(source);
-  const key = keyText(keyOfDescription(description));
-  const existing = await describeTable<Description>(target);
-  if (existing !== undefined && keyText(keyOfDescription(existing)) !== key)
-    throw badOption(
-      `The table ${target.table} no longer has the key ${key}. Choose another name with --as. Nothing was changed.`,
-    );
+  const existing = await describeTarget(target, description);
   const ttlAttribute = existing && (await ttlAttributeOf(target));
   for (const part of await partsLeftOut(source, description, existing, ttlAttribute))
     progress.say(`Left out: ${part} of the table.`);
   const items = unexpired(itemsOf(source), ttlAttribute, description, progress);
   if (isDryRun) return showReplaced(items, existing && target, description, progress);
-  if (existing === undefined) await call(target, "CreateTable", definitionOf(target.table, description));
+  if (existing === undefined && !(await createUnlessPresent(target, definitionOf(target.table, description))))
+    await describeTarget(target, description);
   const { stored, refused, failure } = await storeItems(target, items, undefined, progress);
   const others = refused === 0 ? "" : ` ${count(refused)} were refused.`;
   progress.say(
@@ -63,6 +59,16 @@ export async function copyTable(
   );
   if (failure !== undefined) throw failure.reason;
   return refused === 0;
+}
+
+/** undefined if the table does not exist. Throws BasaltError BAD_OPTION if its key is not that of the source. */
+async function describeTarget(target: TableTarget, source: Description): Promise<Description | undefined> {
+  const key = keyText(keyOfDescription(source));
+  const existing = await describeTable<Description>(target);
+  if (existing === undefined || keyText(keyOfDescription(existing)) === key) return existing;
+  throw badOption(
+    `The table ${target.table} no longer has the key ${key}. Choose another name with --as. Nothing was changed.`,
+  );
 }
 
 /** The parts of the source's definition that the target will lack. */

@@ -115,11 +115,18 @@ async function keyOfTable(target: TableTarget, mayWait = true): Promise<TableKey
 
 async function createTable(target: TableTarget, key: TableKey): Promise<void> {
   const request = { TableName: target.table, BillingMode: "PAY_PER_REQUEST", ...descriptionOfKey(key) };
-  await call(target, "CreateTable", request).catch(async (error: unknown) => {
-    if (!(error instanceof Refusal) || error.type !== "ResourceInUseException") throw error;
-    // An earlier try has created it, or another import, whose key may differ.
-    await keyOfTable(target);
-  });
+  if (!(await createUnlessPresent(target, request))) await keyOfTable(target);
+}
+
+/** Returns false if the table exists. An earlier try has created it, or another client, whose key may differ. */
+export async function createUnlessPresent(target: TableTarget, request: object): Promise<boolean> {
+  try {
+    await call(target, "CreateTable", request);
+    return true;
+  } catch (error) {
+    if (error instanceof Refusal && error.type === "ResourceInUseException") return false;
+    throw error;
+  }
 }
 
 async function* batchesOf(items: AsyncIterable<ExportLine>): AsyncGenerator<readonly ExportLine[]> {

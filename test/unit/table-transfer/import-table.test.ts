@@ -3,9 +3,11 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import timers from "node:timers/promises";
 import { BasaltError } from "../../../src/base/index";
+import { copyTable } from "../../../src/table-transfer/copy-table";
 import { Refusal } from "../../../src/table-transfer/dynamodb-port";
 import type { DynamoDbPort } from "../../../src/table-transfer/dynamodb-port";
 import { importTable } from "../../../src/table-transfer/import-table";
+import { ProgressLine } from "../../../src/terminal/index";
 import { temporaryDirectory } from "../../integration/support/basalt-process";
 
 const directory = temporaryDirectory("import-retries");
@@ -110,4 +112,21 @@ test("a table that another import has just created with another key gets no item
     return tries === 1 ? new Refusal("ResourceNotFoundException", "absent") : { Table: other };
   }, "id:N");
   expect(result).toMatchObject({ outcome: expect.stringContaining("has the key id:S") as string, stored: 0 });
+});
+
+test("a restore fills its table if a try with an unknown outcome has created it", async () => {
+  const reply = { Table, Items: [{ id: { N: "1" } }], TimeToLiveDescription: {}, UnprocessedItems: {} };
+  const failingFirst = (...types: string[]) => {
+    const call = (): Promise<object> =>
+      types.length > 0 ? Promise.reject(new Refusal(types.shift()!, "refused")) : Promise.resolve(reply);
+    return { client: { call } as DynamoDbPort, table: "things", key: undefined, connections: 1 };
+  };
+  const target = failingFirst(
+    "ResourceNotFoundException",
+    "OutcomeUnknownException",
+    "ResourceInUseException",
+  );
+  const print = jest.fn();
+  await copyTable(failingFirst(), target, false, new ProgressLine({ print, isTerminal: false }));
+  expect(print).toHaveBeenCalledWith(expect.stringContaining("1 items are back"));
 });
