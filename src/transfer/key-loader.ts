@@ -23,8 +23,8 @@ import type { Master } from "./servers/cluster-nodes";
 const WINDOW_REQUESTS = 1000;
 const WINDOW_BYTES = 8 * 1024 * 1024;
 const RETRY_MS = 250;
-/** How long Basalt may be away. */
-const RECONNECT_TIMEOUT_MS = 60_000;
+/** How long Basalt may be away, or finish none of the tasks of a connection. */
+const RETRY_TIMEOUT_MS = 60_000;
 /** Basalt accepts no longer argument, and neither does Redis by default. */
 export const MAX_PAYLOAD_BYTES = 512 * 1024 * 1024;
 /** These concern all keys: the server is full or cannot write, or the user may not write. */
@@ -182,9 +182,9 @@ export class KeyLoader {
     this.changed();
   }
 
-  failWith({ message }: ReplyError): void {
+  failWith({ message }: ReplyError, { retryable = false } = {}): void {
     const sentence = `${this.recipient.name} refuses the data: ${message.replace(/\.$/, "")}.`;
-    this.fail(new BasaltError("REFUSED", sentence));
+    this.fail(new BasaltError("REFUSED", sentence, { retryable }));
   }
 
   /** A key must never get into the wrong database, so SELECT is tried before it is used in a pipeline. */
@@ -222,6 +222,8 @@ class Lane {
   private readonly tasks = new Set<Task>();
   private database = 0;
   private isClosed = false;
+  /** The time of the first retry since a task was last finished. */
+  private stalledSinceMs: number | undefined;
   bytes = 0;
 
   constructor(
@@ -255,7 +257,7 @@ class Lane {
     this.connection = connection;
     this.database = 0;
     connection.onLost = (reason) => {
-      if (this.loader.recipient.isDurable) void this.reconnect();
+      if (this.loader.recipient.isDurable && this.mayRetry()) void this.reconnect();
       else this.loader.fail(connection.lossOf(reason));
     };
     for (const task of this.tasks) this.send(connection, task);
@@ -274,7 +276,7 @@ class Lane {
 
   private async reconnect(): Promise<void> {
     this.connection = undefined;
-    const endMs = Date.now() + RECONNECT_TIMEOUT_MS;
+    const endMs = Date.now() + RETRY_TIMEOUT_MS;
     while (!this.isClosed) {
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
       try {
@@ -301,17 +303,25 @@ class Lane {
   private received(connection: RedisConnection, task: Task, reply: Reply): void {
     if (!this.tasks.has(task)) return;
     const error = reply instanceof ReplyError ? reply : undefined;
-    if (error?.code === "MOVED") return this.follow(connection, error.message);
-    if (error !== undefined && NOT_READY.has(error.code)) {
+    if (error !== undefined && (error.code === "MOVED" || NOT_READY.has(error.code))) {
+      if (!this.mayRetry()) return this.loader.failWith(error, { retryable: true });
+      if (error.code === "MOVED") return this.follow(connection, error.message);
       setTimeout(() => {
         if (connection === this.connection) this.send(connection, task);
       }, RETRY_MS);
       return;
     }
     if (error !== undefined && FINAL.test(error.message)) return this.loader.failWith(error);
+    this.stalledSinceMs = undefined;
     this.tasks.delete(task);
     this.bytes -= task.bytes;
     this.loader.answered(task, error?.message);
+  }
+
+  private mayRetry(): boolean {
+    if (this.tasks.size === 0) return true;
+    this.stalledSinceMs ??= Date.now();
+    return Date.now() - this.stalledSinceMs <= RETRY_TIMEOUT_MS;
   }
 
   /** Another node leads. It gets all unfinished tasks. */

@@ -31,8 +31,9 @@ export interface UsedDatabase {
 /** The databases that may have keys. */
 export async function databasesOf(connection: RedisConnection): Promise<UsedDatabase[]> {
   const info = await connection.call("INFO", "keyspace");
-  if (typeof info === "string" && /^# Keyspace/im.test(info)) {
-    const lines = [...info.matchAll(/^db(\d+):keys=\d+,expires=(\d+)/gm)];
+  const lines = typeof info === "string" ? [...info.matchAll(/^db(\d+):keys=\d+,expires=(\d+)/gm)] : [];
+  // An empty list proves nothing: Basalt names no database while a shard has no leader.
+  if (lines.length > 0) {
     return lines.map(([, database, expiring]) => ({
       database: Number(database),
       hasExpiries: expiring !== "0",
@@ -84,7 +85,7 @@ export async function keyPage(
   return { next, names };
 }
 
-/** The number of keys in all databases. */
+/** The number of keys in all databases. Basalt reports 0 while a shard has no leader. */
 export async function keyCount(connection: RedisConnection): Promise<number> {
   const info = await connection.demandText("INFO", "keyspace");
   let keys = 0;

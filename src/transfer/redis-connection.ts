@@ -117,6 +117,9 @@ export class RedisConnection {
   async whyNoDatabase(database: number): Promise<string | undefined> {
     if (this.databases.has(database)) return this.databases.get(database);
     const reply = await this.call("SELECT", database);
+    // These errors say nothing about the database.
+    if (reply instanceof ReplyError && (NOT_READY.has(reply.code) || reply.code === "BUSY"))
+      throw this.refusalOf(["SELECT"], reply);
     const error = reply instanceof ReplyError ? reply.message : undefined;
     if (error === undefined) await this.demand("SELECT", 0);
     this.databases.set(database, error);

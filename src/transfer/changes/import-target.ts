@@ -2,8 +2,9 @@
 // are deleted.
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError } from "../../base/index";
+import { ReplyError } from "../../resp/index";
 import type { TargetOptions } from "../key-loader";
-import { keyCount } from "../key-scan";
+import { databasesOf, keyCount } from "../key-scan";
 import { otherWriter } from "../other-writer";
 import { count } from "../../terminal/index";
 import type { ProgressLine } from "../../terminal/index";
@@ -82,7 +83,7 @@ export class ImportTarget {
   check(): Promise<void> {
     return this.with(async (connection) => {
       if (this.mayDelete || (await connection.demand("GET", MARKER)) !== null) return;
-      const keys = await keyCount(connection);
+      const keys = (await keyCount(connection)) || (await confirmedKeyCount(connection));
       if (keys === 0) return;
       throw new BasaltError(
         "NOT_EMPTY",
@@ -120,4 +121,16 @@ export class ImportTarget {
   private async with<T>(use: (connection: RedisConnection) => Promise<T>): Promise<T> {
     return (await this.connect()).use(use);
   }
+}
+
+/** Unlike INFO, DBSIZE fails if a shard has no leader. An import does not need the right to run it. */
+async function confirmedKeyCount(connection: RedisConnection): Promise<number> {
+  let keys = 0;
+  for (const { database } of await databasesOf(connection)) {
+    await connection.demand("SELECT", database);
+    const reply = await connection.call("DBSIZE");
+    if (!(reply instanceof ReplyError)) keys += Number(reply);
+    else if (reply.code !== "NOPERM") throw connection.refusalOf(["DBSIZE"], reply);
+  }
+  return keys;
 }

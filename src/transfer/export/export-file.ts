@@ -92,6 +92,8 @@ async function receive(connection: RedisConnection, path: string, progress: Prog
     connection.receiveRaw((bytes) => {
       if (dump === undefined) {
         head += bytes.toString("latin1");
+        // After an error such as NOPERM, the connection stays open.
+        if (/^-.*\r\n/.test(head)) return reject(failureOf(connection, head));
         const [line, mark] = HEAD.exec(head) ?? [];
         if (mark === undefined) return;
         [dump, bytes] = [new MarkedFile(mark), bytesOf(head.slice(line!.length))];

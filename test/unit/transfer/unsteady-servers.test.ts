@@ -1,15 +1,28 @@
 // Transfers with servers that redirect, refuse, hang or close the connection.
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { ProgressLine } from "../../../src/terminal/index";
+import { deferred } from "../../../src/transfer/changes/deferred-expiry";
+import { ImportTarget } from "../../../src/transfer/changes/import-target";
 import { KeyLoader } from "../../../src/transfer/key-loader";
 import { StreamApplier } from "../../../src/transfer/changes/stream-applier";
 import { markerText } from "../../../src/transfer/changes/marker";
-import { DatabaseMap, RedisConnection, redisAddress } from "../../../src/transfer/index";
+import {
+  DatabaseMap,
+  RedisConnection,
+  databasesOf,
+  exportFile,
+  redisAddress,
+} from "../../../src/transfer/index";
 import { redirected } from "../../../src/transfer/redis-address";
 import { connectToLeader } from "../../../src/transfer/redis-connection";
 import { encodeCommand } from "../../../src/resp/index";
+import { temporaryDirectory } from "../../integration/support/basalt-process";
 import { ScriptedServer } from "../bench/load/scripted-server";
 
 const OK = "+OK\r\n";
 const databases = new DatabaseMap(undefined);
+const progress = new ProgressLine({ print: () => undefined, isTerminal: false });
 const servers: ScriptedServer[] = [];
 afterEach(async () => {
   jest.restoreAllMocks();
@@ -49,11 +62,13 @@ test("a connection follows a redirection to the leader", async () => {
   expect(await connection.use(() => connection.call("GET", "k"))).toBe("leader");
 });
 
-test.each<[string, (port: number) => string | undefined]>([
+const TROUBLES: [string, (port: number) => string | undefined][] = [
   ["a lost connection", () => undefined],
   ["TRYAGAIN", () => "-TRYAGAIN later\r\n"],
   ["MOVED", (port) => `-MOVED 1 127.0.0.1:${port}\r\n`],
-])("after %s, a key still arrives in its database", async (_, trouble) => {
+];
+
+test.each(TROUBLES)("after %s, a key still arrives in its database", async (_, trouble) => {
   const stored: string[] = [];
   let [database, attempts] = ["0", 0];
   const address: ReturnType<typeof redisAddress> = await serve(([name, argument = ""]) => {
@@ -75,6 +90,85 @@ test.each<[string, (port: number) => string | undefined]>([
     loader.close();
   }
   expect([stored, loader.stored, complain.mock.calls]).toEqual([["k in 3"], 1, []]);
+});
+
+test.each(TROUBLES)("a load ends after a minute of nothing but %s", async (_, trouble) => {
+  let minutes = 0;
+  jest.spyOn(Date, "now").mockImplementation(() => minutes * 61_000);
+  const address: ReturnType<typeof redisAddress> = await serve(([name]) =>
+    name === "UNLINK" && [1, 3, 4].includes(++minutes) ? trouble(address.port) : OK,
+  );
+  const loader = new KeyLoader({ address, connections: 1, databases, refused: jest.fn(), warn: jest.fn() });
+  try {
+    await loader.connect();
+    await loader.remove(0, "delayed");
+    await loader.settle();
+    await loader.remove(0, "stuck");
+    await expect(loader.settle()).rejects.toMatchObject({ retryable: true });
+  } finally {
+    loader.close();
+  }
+  // The first key's delay has not counted against the second.
+  expect(minutes).toBe(4);
+});
+
+describe("if INFO shows no keys because a shard has no leader", () => {
+  /** Only database 2 has a key, and `replies` are for that database. */
+  async function targetWith(replies: Record<string, string>) {
+    const commands: string[] = [];
+    const empty: Record<string, string> = {
+      INFO: "$12\r\n# Keyspace\r\n\r\n",
+      GET: "$-1\r\n",
+      DBSIZE: ":0\r\n",
+      SCAN: "*2\r\n+0\r\n*0\r\n",
+    };
+    let database = 0;
+    const address = await serve((words) => {
+      const [name = "", argument] = words;
+      commands.push(words.join(" "));
+      if (name === "SELECT" && Number(argument) > 2) return "-ERR DB index is out of range\r\n";
+      if (name === "SELECT") database = Number(argument);
+      return (database === 2 ? replies[name] : undefined) ?? empty[name] ?? OK;
+    });
+    const target = new ImportTarget({ address, connections: 1, databases, mayDelete: false }, progress);
+    return { target, commands };
+  }
+
+  test.each([
+    [":1", "already has 1 keys"],
+    ["-CLUSTERDOWN no leader", "no leader"],
+  ])("an import deletes nothing unasked (DBSIZE answers %s)", async (reply, message) => {
+    const { target, commands } = await targetWith({ DBSIZE: `${reply}\r\n` });
+    await expect(target.clear()).rejects.toThrow(message);
+    expect(commands).not.toContain("FLUSHALL");
+  });
+
+  test("the keys still get their real times to live", async () => {
+    const { target, commands } = await targetWith({
+      SCAN: "*2\r\n+0\r\n*1\r\n+k\r\n",
+      PEXPIRETIME: `:${deferred(5000)}\r\n`,
+    });
+    await target.finish({ streams: [], refusals: 0, defersFields: false, layout: "" });
+    expect(commands).toContain("PEXPIREAT k 5000");
+  });
+});
+
+test.each(["BUSY", "TRYAGAIN"])("%s does not mean that a server has only database 0", async (code) => {
+  const address = await serve(([name]) => (name === "PING" ? OK : `-${code} later\r\n`));
+  await expect((await RedisConnection.open(address)).use(databasesOf)).rejects.toThrow(code);
+});
+
+test("an export to a file ends if the server refuses SYNC and keeps the connection", async () => {
+  const address = await serve(([name]) => (name === "SYNC" ? "-NOPERM not for you\r\n" : OK));
+  const directory = temporaryDirectory("refused-export");
+  try {
+    await expect(exportFile(join(directory.path, "dump.rdb"), address, progress)).rejects.toThrow(
+      "refuses SYNC: NOPERM not for you",
+    );
+    expect(readdirSync(directory.path)).toEqual([]);
+  } finally {
+    directory.remove();
+  }
 });
 
 test.each([
