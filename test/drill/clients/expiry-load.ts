@@ -27,6 +27,9 @@ export class ExpiryLoad {
   readonly outcomes = new CommandOutcomes();
   private clients: RoamingClients | undefined;
   private lastKey = 0;
+  private readonly wallOffsetMs = Date.now() - performance.now();
+  /** A step of this machine's wall clock, as after a pause of a virtual machine, reaches all nodes. They rightly follow it. */
+  private steppedMs = 0;
 
   constructor(
     private readonly cluster: ProcessCluster,
@@ -76,9 +79,10 @@ export class ExpiryLoad {
     const outcome = await this.outcomes.of(connection.send("PTTL", name));
     if (outcome.kind !== "answered") return outcome.kind;
     const leftMs = Number(outcome.reply);
-    const earlyMs = Math.round(earliestMs - performance.now() - Math.max(leftMs, 0));
+    this.steppedMs = Math.max(this.steppedMs, Math.abs(Date.now() - performance.now() - this.wallOffsetMs));
+    const earlyMs = Math.round(earliestMs - this.steppedMs - performance.now() - Math.max(leftMs, 0));
     if (earlyMs > 0) this.broken.push(`${name} ends ${earlyMs} ms too early: PTTL is ${leftMs}`);
-    if (leftMs === -1 || (leftMs >= 0 && sentMs + leftMs > latestMs))
+    if (leftMs === -1 || (leftMs >= 0 && sentMs + leftMs > latestMs + this.steppedMs))
       this.broken.push(`${name} lives too long: PTTL is ${leftMs}`);
     return outcome.kind;
   }
