@@ -25,3 +25,4 @@ export type {
 } from "./protocol";
 export { keyOfRow, rowOfKey } from "./transaction-keys";
 export { rowInDatabase } from "./effects";
+export { isSharedRow } from "./coordinator/group-effects";

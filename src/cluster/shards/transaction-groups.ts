@@ -2,10 +2,10 @@
 import type { ClusterLevel } from "../../base/index";
 import { transactionCalls } from "../../dispatch/index";
 import type { PeerCalls } from "../../dispatch/index";
-import { Participant, TransactionRouter, rowOfKey } from "../../transactions/index";
+import { Participant, TransactionRouter, isSharedRow, rowOfKey } from "../../transactions/index";
 import { FEED_LIST_ROW } from "../../kv/index";
 import type { Evaluator, Site } from "../../kv/index";
-import type { TransactionAnswer, TransactionKey } from "../../transactions/index";
+import type { Effect, TransactionAnswer, TransactionKey } from "../../transactions/index";
 import type { RaftGroup } from "../../raft/host/index";
 import type { RoutePlacement } from "../catalog/route-placement";
 import { FIRST_GROUP } from "../../routing/index";
@@ -45,9 +45,12 @@ export class TransactionGroups {
     // A standby changes no row, and its new group may never get the copy.
     const awaitsSharedRows = (): boolean =>
       placement()?.standby === undefined && placement()?.hasSharedRows(raft.id) !== true;
-    // Feeds wait until every group has logged a flush. A new group would not, before it has copied their list.
-    const lacksFeeds = (): boolean =>
-      awaitsSharedRows() && storage.get(FIRST_GROUP, FEED_LIST_ROW, "anywhere") !== null;
+    // A group that was added after the reads of a transaction gets only its prepare. The copy would overwrite a change of shared rows.
+    // And feeds wait until every group has logged a flush. A new group would not, before it has copied their list.
+    const needsCopyFor = (effects: readonly Effect[]): boolean =>
+      awaitsSharedRows() &&
+      (effects.some((each) => "key" in each && isSharedRow(each.key)) ||
+        storage.get(FIRST_GROUP, FEED_LIST_ROW, "anywhere") !== null);
     const participant = new Participant(evaluator, {
       group: raft.id,
       level: this.options.level,
@@ -57,8 +60,8 @@ export class TransactionGroups {
       transport: this.router,
       leaderOf: (group) => this.siteOf(group)?.leader ?? 0,
       owns,
-      namesAllGroups: (groups) =>
-        raft.id === FIRST_GROUP ? placement()?.areAllGroups(groups) === true : !lacksFeeds(),
+      namesAllGroups: (groups, effects) =>
+        raft.id === FIRST_GROUP ? placement()?.areAllGroups(groups) === true : !needsCopyFor(effects),
       areWritesStopped: () => placement()?.readOnly?.isAll === true,
       isRemoved: (group) => this.removed.has(group),
     });

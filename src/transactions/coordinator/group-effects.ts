@@ -89,7 +89,7 @@ export function divideEffects(
     if (target === undefined) continue;
     const value = textOf(payload, reader.valueStart, reader.valueEnd);
     const effect = effectOf(reader.tag, target, value, physical);
-    if (isShared(key)) {
+    if (isSharedRow(key)) {
       if (!changesShared) toAllGroups([LOCK_ALL_KEYS]);
       changesShared = true;
       toAllGroups([effect]);
@@ -148,7 +148,7 @@ function effectOf(
 }
 
 /** Whether every group has a copy of the row. */
-function isShared(key: ByteString): boolean {
+export function isSharedRow(key: ByteString): boolean {
   return key.charCodeAt(0) === Space.meta && USER_ROWS.inEveryGroup.includes(key.slice(0, 2));
 }
 

@@ -42,8 +42,8 @@ export interface ParticipantOptions extends RecoveryOptions {
   readonly level: Pick<ClusterLevel, "current">;
   /** Whether the group owns a key now. Default: it owns all. */
   readonly owns?: (key: TransactionKey) => boolean;
-  /** Whether a transaction that locks all keys names all groups. Group 1 knows that. Default: yes. */
-  readonly namesAllGroups?: (participants: readonly number[]) => boolean;
+  /** Whether a transaction that locks all keys names all groups. Group 1 knows that, and a new group whether it is ready for these effects. Default: yes. */
+  readonly namesAllGroups?: (participants: readonly number[], effects: Changes["effects"]) => boolean;
   /** Whether a planned switch has stopped all writes. Default: no. */
   readonly areWritesStopped?: () => boolean;
 }
@@ -56,7 +56,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
   private readonly recovery: Recovery;
   private readonly clock: Clock;
   private readonly owns: (key: TransactionKey) => boolean;
-  private readonly namesAllGroups: (participants: readonly number[]) => boolean;
+  private readonly namesAllGroups: NonNullable<ParticipantOptions["namesAllGroups"]>;
   private readonly areWritesStopped: () => boolean;
 
   /** Create it before the group can lead, because it locks the keys of prepared transactions when a term begins. */
@@ -191,7 +191,10 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     // The group may have released slots while the request waited.
     if (!changes.keys.every(this.owns)) return refuse();
     // A new group would miss the change for good. The coordinator tries again until it has heard of the group.
-    if (changes.locksAll && (!this.namesAllGroups(participants) || evaluator.isHandingOverKeys))
+    if (
+      changes.locksAll &&
+      (!this.namesAllGroups(participants, changes.effects) || evaluator.isHandingOverKeys)
+    )
       return refuse();
     // The switch's lock of all keys has ended the attempts that had read. A blind one may arrive at any time after it.
     if (request.isBlind && this.areWritesStopped()) return refuse();
