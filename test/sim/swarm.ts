@@ -52,6 +52,8 @@ export class Swarm<Name extends string = string> {
   readonly parts = new Map<string, string>();
   /** Hears of each mark that the product reaches. */
   onMark: ((name: string) => void) | undefined;
+  /** While a check has a deadline, the product takes no rare way. Its needless refusals would be faults of all machines. */
+  hasDeadline = false;
   private readonly without: ReadonlySet<string>;
   private readonly shares = new Map<string, number>();
 

@@ -82,7 +82,7 @@ export class EvaluationNotes {
       const overtaking: { readonly lock: KeyLock; readonly before: Order }[] = [];
       const locked = (lock: KeyLock): void => {
         if (operation !== undefined && changesKeyOf(lock, operation))
-          overtaking.push({ lock, before: this.order(0, false) });
+          overtaking.push({ lock, before: this.order(evaluator.releasedSequence, false) });
       };
       locks.listeners.add(locked);
       pin((view) => {
@@ -94,7 +94,8 @@ export class EvaluationNotes {
           const missed = overtaking.find(
             ({ lock }) => (endSequences.get(lock) ?? Infinity) > appliedSequence,
           );
-          operation.order = missed?.before ?? this.order(appliedSequence, true);
+          const isLater = missed !== undefined && missed.before.sequence <= appliedSequence;
+          operation.order = isLater ? missed.before : this.order(appliedSequence, true);
         }
         ready(view);
       });

@@ -105,6 +105,7 @@ export abstract class SimulatedCluster {
   protected async serveBesideBrokenMachine(keys: readonly string[], valueBytes = 0): Promise<void> {
     const { agenda, clients, faults, nodes } = this;
     faults.calm();
+    this.swarm.hasDeadline = true;
     for (const node of nodes) this.startLater(node, 0);
     const isMember = ({ process }: ClusterNode): boolean =>
       process?.failure === undefined && process?.cluster.replicaControl.votingNodes.length === nodes.length;
@@ -143,6 +144,7 @@ export abstract class SimulatedCluster {
     }
     if (this.swarm.parts.get("lasting-1")?.includes("MTU") === true) await this.forbidFlapping();
     this.kept = undefined;
+    this.swarm.hasDeadline = false;
   }
 
   /** Each return to a broken link would lose requests. */

@@ -18,7 +18,7 @@ export class RunMarks {
 
   private rarely(name: string): boolean {
     const { swarm, ways } = this;
-    if (!swarm.has("rare-ways")) return false;
+    if (!swarm.has("rare-ways") || swarm.hasDeadline) return false;
     if (!ways.has(name)) {
       const random = swarm.random(`rarely ${name}`);
       ways.set(name, { random, chance: random.pick([0, 0, 0.03, 0.3]) });

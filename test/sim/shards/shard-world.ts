@@ -105,6 +105,7 @@ export class ShardWorld extends SimulatedCluster {
   readonly archive: ShardArchive | undefined;
   readonly standby: ShardStandby | undefined;
   isAuditing = false;
+  private readonly exporter: Exporter | undefined;
   private readonly backups: ShardBackups | undefined;
   private readonly nodeOperator: ClusterOperator | undefined;
   private readonly forwarded = new ForwardedOperations();
@@ -171,7 +172,7 @@ export class ShardWorld extends SimulatedCluster {
     this.feeds = this.part("feed", (own) => new ShardFeeds(this, own));
     this.standby = this.part("standby", (own) => new ShardStandby(this, own));
     this.part("balancer", () => new ShardBalancer());
-    this.part("exports", (own) => new Exporter(this, own));
+    this.exporter = this.part("exports", (own) => new Exporter(this, own));
     this.part("member-changes", (own) => new ClusterMembers(this, own));
     if (isSharded)
       this.parts.push(this.bank, new ShortcutCounts(), new ShardRounds(this), new OutcomeChecks(this));
@@ -362,6 +363,8 @@ export class ShardWorld extends SimulatedCluster {
       this.compareEvery(COMPARE_MS);
       await this.runFor(mainMs);
       if (isShort) await this.awaitMoves(LONGEST_SHORT_MS * (swarm.has("many-moves") ? 2 : 1) - mainMs);
+      // Each export locks all keys. On a slow network they would pile up, and leave no time for a write.
+      this.exporter?.calm();
       if (swarm.has("broken-machine"))
         await this.serveBesideBrokenMachine(
           isSharded ? STRINGS : ["s0"],
