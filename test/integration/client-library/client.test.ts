@@ -277,11 +277,11 @@ describe("sagas", () => {
   test("one of many runners gets a saga, and keeps it through a step that outlasts the lease", async () => {
     let other: unknown;
     const b: Act = async () => {
-      await pause(1200);
+      await pause(5000);
       other = await trip().recover();
     };
     const runs = await Promise.allSettled(
-      [1, 2, 3, 4].map(() => trip({ b }, { leaseMs: 900 }).run("contested", "Ada")),
+      [1, 2, 3, 4].map(() => trip({ b }, { leaseMs: 4500 }).run("contested", "Ada")),
     );
     const ends = runs.map((run) =>
       run.status === "fulfilled" ? run.value.status : (run.reason as { code: string }).code,
