@@ -46,6 +46,8 @@ test("a disk that fills up does not end the server, and deletions make room for 
     if (!hasSmallDisk) await client.send("CONFIG", "SET", "min-free-disk", 0);
     while (await isShort(client)) await sleep(50);
     expect(await client.send("SET", "k", "v")).toBe("OK");
+    // A line of the log may arrive after the reply.
+    while (!server.output.includes("the disk has enough space again")) await sleep(50);
     expect(server.output.match(/the disk is short of space/g)).toHaveLength(1);
     expect(server.output.match(/the disk has enough space again/g)).toHaveLength(1);
     await client.close();
