@@ -16,7 +16,7 @@ export interface RedisServerOptions extends Program, SearchProcess, FeedServices
   readonly cores?: Cores | undefined;
   /** `--memory`. Without it, clients have no limit but the one that is set in bytes. */
   readonly memoryBytes?: number | undefined;
-  /** This process has open files for so many clients, whatever CONFIG SET says for the cluster. */
+  /** The most clients that fit into the limit on open files. CONFIG SET cannot raise it. */
   readonly fittingClients?: number;
   readonly maxStandIns?: number | undefined;
   /** The socket layer that `listen` uses. Default: native. */

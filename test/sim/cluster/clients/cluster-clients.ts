@@ -54,7 +54,7 @@ function takesClients({ process, isCutFromClients }: ClusterNode): boolean {
   );
 }
 
-/** What a visitor sends before it waits for the replies. */
+/** Sends the next commands of a visitor, who then waits for their replies. */
 export type Turn = (send: (words: readonly string[]) => void, transactions: TransactionClient) => void;
 
 export interface PipelinedCommands {
