@@ -11,7 +11,7 @@ import { build } from "esbuild";
 const COMPILED = resolve("build/src");
 const BUNDLE = join(COMPILED, "cli/embedded-bundle.js");
 /** The part of `start()` that runs in the user's process. Its folder has a name that coverage reports skip, and the depth of embedded/. */
-const IN_PROGRAM = join(COMPILED, "node_modules/embedded.js");
+const IN_PROGRAM = join(COMPILED, "tools/node_modules/embedded.js");
 /** How a module names the program of a process or thread, such as `join(__dirname, "..", "main.js")`. */
 const PROGRAM = /\(__dirname, ((?:"[^"]+", )*"[^"]+\.js")\)/g;
 /** A release would lack a program that is named in any other way. */
@@ -52,7 +52,7 @@ async function bundle(entry, options) {
 
 /** Each program keeps its path. The release takes the bundle for `start()` as it is. */
 async function bundleForRelease(folder) {
-  const entries = new Set(["cli/main.js", "embedded/index.js"].map((name) => join(COMPILED, name)));
+  const entries = new Set(["cli/main.js", "tools/embedded/index.js"].map((name) => join(COMPILED, name)));
   for (const entry of entries) {
     const { code, programs } = await bundle(entry);
     const path = join(folder, relative(COMPILED, entry));
@@ -80,7 +80,7 @@ async function bundleForStart() {
     lineLimit: 200,
   });
   publish(BUNDLE, `// ${createHash("sha256").update(code).digest("hex")}\n${code}`);
-  publish(IN_PROGRAM, (await bundle(join(COMPILED, "embedded/index.js"))).code);
+  publish(IN_PROGRAM, (await bundle(join(COMPILED, "tools/embedded/index.js"))).code);
   execFileSync(process.execPath, [join(COMPILED, "cli/embedded-loader.js"), "--store"], {
     env: {},
     stdio: "inherit",

@@ -1,5 +1,5 @@
 // The loads of applications, their floors, and one measured run.
-import type { SeededRandom } from "../../src/base/index";
+import type { SeededRandom } from "../../src/base/primitives/index";
 import { SETTLED, cpuUs, quiet, rateOf, timed } from "../harness/index";
 import type { Completed, Rig, Sample } from "../harness/index";
 import { workloads } from "../load/index";

@@ -1,5 +1,5 @@
 // Applications through their real libraries, on one node, on a cluster and on Redis.
-import { SeededRandom } from "../../src/base/index";
+import { SeededRandom } from "../../src/base/primitives/index";
 import { against, inTurns, installed, quiet, say, thousands, usage } from "../harness/index";
 import type { Comparison, OptionsOf, Report, Rig, Sample } from "../harness/index";
 import { ShardedCluster } from "../shards/sharded-cluster";

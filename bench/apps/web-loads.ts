@@ -6,7 +6,7 @@ import type { SessionData } from "express-session";
 import { Redis } from "ioredis";
 import { RateLimiterRedis } from "rate-limiter-flexible";
 import { createClient } from "redis";
-import { BasaltError, SeededRandom } from "../../src/base/index";
+import { BasaltError, SeededRandom } from "../../src/base/primitives/index";
 import type { Completed } from "../harness/index";
 
 const HOST = "127.0.0.1";

@@ -2,7 +2,7 @@
 // replays. Two nodes take turns with the same load, and one of them archives to a folder on the same disk.
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { AdminClient } from "../../src/admin-client/index";
+import { AdminClient } from "../../src/tools/admin-client/index";
 import { against, inTurns, table, timed, usage } from "../harness/index";
 import type { Cell, OptionsOf, Report, Rig, Sample } from "../harness/index";
 import { directoryBytes, residentBytes, untilQuiet } from "../measure/index";

@@ -11,9 +11,9 @@ import {
   joinableRuns,
   needlessFiles,
   writeWindow,
-} from "../../src/archive/index";
-import { HIGHEST_LEVEL } from "../../src/base/index";
-import { PAYLOAD_HEADER_BYTES, putPayloadHeader } from "../../src/storage/index";
+} from "../../src/storage/archive-files/index";
+import { HIGHEST_LEVEL } from "../../src/base/primitives/index";
+import { PAYLOAD_HEADER_BYTES, putPayloadHeader } from "../../src/storage/engine/index";
 import { MemoryObjects } from "../../test/sim/storage/memory-objects";
 
 const REQUEST_MS = 30;

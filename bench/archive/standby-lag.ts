@@ -2,9 +2,9 @@
 // The store is a real S3 server on loopback, behind a proxy that delays each request.
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { DUMMY_AWS, basalt } from "../../test/integration/support/archive-commands";
-import { BasaltProcess } from "../../test/integration/support/basalt-process";
-import { ConnectionLost, RedisClient } from "../../test/integration/support/redis-client";
+import { DUMMY_AWS, basalt } from "../../test/support/processes/archive-commands";
+import { BasaltProcess } from "../../test/support/processes/basalt-process";
+import { ConnectionLost, RedisClient } from "../../test/support/processes/redis-client";
 import { BUCKET, startS3 } from "../../test/long/archive/s3-server";
 import { median, rateOf, table } from "../harness/index";
 import type { Cell, Report, Rig } from "../harness/index";

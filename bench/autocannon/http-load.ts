@@ -2,7 +2,7 @@
 import { connect } from "node:net";
 import { join } from "node:path";
 import autocannon from "autocannon";
-import { BasaltError } from "../../src/base/index";
+import { BasaltError } from "../../src/base/primitives/index";
 import type { Sample } from "../harness/index";
 import { processUsage, totalUs, untilQuiet } from "../measure/index";
 import type { ServerProcess, ServerProgram } from "../servers/index";

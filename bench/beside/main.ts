@@ -8,7 +8,7 @@ import { connect } from "node:net";
 import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Worker, isMainThread, parentPort, workerData } from "node:worker_threads";
-import { encodeCommand } from "../../src/resp/index";
+import { encodeCommand } from "../../src/formats/resp/index";
 import { quantile, table, usage } from "../harness/index";
 import type { Cell, GivenOptions, Report, Rig } from "../harness/index";
 import { asking } from "../servers/index";

@@ -3,7 +3,7 @@
 // Clients read keys of a Zipf distribution, and write those that are missing. The servers count their bytes differently, so each gets
 // the limit that it needs for the wanted number of keys. Redis measures recency in seconds, so the load is slow enough for that.
 import { setTimeout as sleep } from "node:timers/promises";
-import { BasaltError, SeededRandom } from "../../src/base/index";
+import { BasaltError, SeededRandom } from "../../src/base/primitives/index";
 import { installed, table } from "../harness/index";
 import type { Cell, OptionsOf, Report, Rig } from "../harness/index";
 import { keyName, keySource } from "../load/index";

@@ -2,7 +2,7 @@
 // shows the gaps without being a load itself. When its node ends the connection, it goes on at the next node.
 import { connect } from "node:net";
 import type { Socket } from "node:net";
-import { ReplyError, ReplyParser, encodeCommand } from "../../src/resp/index";
+import { ReplyError, ReplyParser, encodeCommand } from "../../src/formats/resp/index";
 
 const PAUSE_MS = 2;
 

@@ -1,7 +1,7 @@
 // Measures how long clients cannot write when the leader is killed, and when it is stopped cleanly and hands its
 // leadership over. Two clients write at each node meanwhile. Afterwards, the node starts again and catches up.
 import { setTimeout as sleep } from "node:timers/promises";
-import { BasaltError } from "../../src/base/index";
+import { BasaltError } from "../../src/base/primitives/index";
 import { say } from "../harness/index";
 import { asking } from "../servers/index";
 import type { RunningCluster, ServerProcess } from "../servers/index";

@@ -1,5 +1,5 @@
 // A Redis primary with two replicas, which all sync every write. It is the nearest that Redis has to a Raft group, but has no safe failover.
-import { BasaltError } from "../../src/base/index";
+import { BasaltError } from "../../src/base/primitives/index";
 import type { Rig } from "../harness/index";
 import { asking, withFlags } from "../servers/index";
 import type { ServerProcess } from "../servers/index";

@@ -2,7 +2,7 @@
 //
 // On a busy machine, a cluster may change its leader during a run. Such a run is repeated: it would measure an election, a
 // load "through a follower" might suddenly reach the leader, and the outcome of some commands is unknown.
-import { BasaltError, errorText } from "../../src/base/index";
+import { BasaltError, errorText } from "../../src/base/primitives/index";
 import { SETTLED, cpuUs, say, timed } from "../harness/index";
 import type { Load, Report, Rig, Sample } from "../harness/index";
 import { etcdVersion } from "../servers/index";

@@ -1,7 +1,7 @@
 // All cases: those of the command table's commands on data, in each size, and the loads of applications.
-import { ALL_COMMANDS } from "../../src/adapters/redis/index";
-import type { CommandSpec } from "../../src/adapters/redis/index";
-import { BasaltError } from "../../src/base/index";
+import { ALL_COMMANDS } from "../../src/protocols/redis/index";
+import type { CommandSpec } from "../../src/protocols/redis/index";
+import { BasaltError } from "../../src/base/primitives/index";
 import { FIXTURES } from "./fixtures";
 import type { Fixture, FixtureName } from "./fixtures";
 import { APPLICATIONS } from "./recipes/applications";

@@ -2,8 +2,8 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import type { Socket } from "node:net";
-import { BasaltError } from "../../src/base/index";
-import { ReplyCounter, encodeCommand } from "../../src/resp/index";
+import { BasaltError } from "../../src/base/primitives/index";
+import { ReplyCounter, encodeCommand } from "../../src/formats/resp/index";
 import { Questions } from "../servers/index";
 import type { Words } from "./fixtures";
 import { Requests, dataOf, databaseOf } from "./requests";

@@ -1,5 +1,5 @@
 // Compares the CPU time of every command on data, and of requests of applications, with that of a Redis that syncs.
-import { BasaltError, Glob, errorText } from "../../src/base/index";
+import { BasaltError, Glob, errorText } from "../../src/base/primitives/index";
 import { installed, table, thousands, usage } from "../harness/index";
 import type { Cell, OptionsOf, Report, Rig } from "../harness/index";
 import { ThreadClock } from "../measure/index";

@@ -1,7 +1,7 @@
 // Makes the requests of a case from its template. A template has commands, separated by "; ", with placeholders in braces:
 //
 //   RPUSH {key} {new}; LPOP {key}   →   RPUSH queue:1000:3 n4711, LPOP queue:1000:3
-import { BasaltError } from "../../src/base/index";
+import { BasaltError } from "../../src/base/primitives/index";
 import { FIXTURES, memberOf, numbers, placeOf, scrambled, textOf } from "./fixtures";
 import type { Fixture, FixtureName, Words } from "./fixtures";
 

@@ -1,6 +1,6 @@
 // Starts the servers that the loads need, fills their tables, and runs the loads with autocannon.
 import type autocannon from "autocannon";
-import { BasaltError } from "../../src/base/index";
+import { BasaltError } from "../../src/base/primitives/index";
 import {
   CONNECTIONS,
   QUIET_WINDOW_MS,

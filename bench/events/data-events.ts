@@ -1,5 +1,5 @@
 // Events in which the nodes work through much data.
-import { BasaltError, SeededRandom } from "../../src/base/index";
+import { BasaltError, SeededRandom } from "../../src/base/primitives/index";
 import { asking } from "../servers/index";
 import { addBallast, flush } from "./event";
 import type { ClusterEvent } from "./event";

@@ -1,8 +1,8 @@
 // The cluster on which events happen, and the steady load of its clients.
 import { setTimeout as sleep } from "node:timers/promises";
-import { BasaltError, SLOT_COUNT, slotOfString } from "../../src/base/index";
-import { AdminClient } from "../../src/admin-client/index";
-import type { JobMessage } from "../../src/cluster/index";
+import { BasaltError, SLOT_COUNT, slotOfString } from "../../src/base/primitives/index";
+import { AdminClient } from "../../src/tools/admin-client/index";
+import type { JobMessage } from "../../src/cluster/control/index";
 import { quiet } from "../harness/index";
 import type { Rig } from "../harness/index";
 import { STEADY_LOAD, STEADY_RATE } from "../load/index";

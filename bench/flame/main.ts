@@ -3,7 +3,7 @@
 // ignores.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { BasaltError } from "../../src/base/index";
+import { BasaltError } from "../../src/base/primitives/index";
 import { ROOT, say } from "../harness/index";
 import type { Load, OptionsOf, Rig } from "../harness/index";
 import { WORKLOAD_NAMES, workloads } from "../load/index";

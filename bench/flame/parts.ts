@@ -21,14 +21,14 @@ const BY_STACK = [
 
 /** The first pattern that matches the path of a source file names its part. */
 const BY_FILE = [
-  ["commands, Lua", /^adapters\/redis\/(commands|scripting)\//],
-  ["transactions", /^(transactions|adapters\/redis\/path\/spanning)\//],
+  ["commands, Lua", /^protocols\/redis\/(commands|scripting)\//],
+  ["transactions", /^(database\/transactions|protocols\/redis\/path\/spanning)\//],
   [
     "forwarding, lanes",
-    /^(peers|proto|dispatch|node\/cluster|adapters\/redis\/path\/(forwarding|stand-ins))\//,
+    /^(cluster\/(peers|messages)|database\/dispatch|server\/assembly\/cluster|protocols\/redis\/path\/(forwarding|stand-ins))\//,
   ],
-  ["Redis protocol", /^(resp|adapters\/redis)\//],
-  ["rows, batches", /^(kv|storage)\//],
+  ["Redis protocol", /^(formats\/resp|protocols\/redis)\//],
+  ["rows, batches", /^(database\/kv|storage\/engine)\//],
   ["Raft", /^raft\//],
 ] as const;
 

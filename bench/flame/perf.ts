@@ -4,7 +4,7 @@ import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { rmSync } from "node:fs";
 import type { Readable, Writable } from "node:stream";
-import { BasaltError } from "../../src/base/index";
+import { BasaltError } from "../../src/base/primitives/index";
 import { foldPerfScript } from "./stacks";
 import type { FoldedStacks } from "./stacks";
 

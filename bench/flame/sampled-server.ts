@@ -4,7 +4,7 @@ import { existsSync, readFileSync, rmSync } from "node:fs";
 import type { Profiler } from "node:inspector";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { BasaltError } from "../../src/base/index";
+import { BasaltError } from "../../src/base/primitives/index";
 import { asking, withNodeFlags } from "../servers/index";
 import type { ServerProcess, ServerProgram } from "../servers/index";
 import type { FoldedStacks } from "./stacks";

@@ -18,7 +18,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { BasaltError, errorText } from "../../src/base/index";
+import { BasaltError, errorText } from "../../src/base/primitives/index";
 
 const LOCK_FILE = "package-lock.json";
 /** The copy of the lock file that scripts/setup keeps after installing the packages. */

@@ -1,7 +1,7 @@
 // Reads and checks bench/budgets.json, which lists what each form of the gate measures and the limits. A mistake in
 // that file is an error, so that the gate cannot silently check nothing.
 import { readFileSync } from "node:fs";
-import { BasaltError } from "../../src/base/index";
+import { BasaltError } from "../../src/base/primitives/index";
 import { WORKLOAD_NAMES } from "../load/index";
 import type { WorkloadName } from "../load/index";
 import type { FigureName, Limit } from "./decision";

@@ -1,7 +1,7 @@
 // Decides whether a figure misses its limit. Each figure is measured in pairs, and a *look* is the median over its
 // pairs. A figure that misses its limit in the first look is measured again, with fresh servers and more pairs. It
 // fails only if it misses again. The statistics are explained in bench/gate/README.md.
-import { assert } from "../../src/base/index";
+import { assert } from "../../src/base/primitives/index";
 import { median } from "../harness/index";
 
 /** Figures named "ratio" compare the subject with its reference. The others belong to the subject alone. */

@@ -3,7 +3,7 @@
 // line.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { BasaltError } from "../../src/base/index";
+import { BasaltError } from "../../src/base/primitives/index";
 import { ROOT, builtBasalt, say, usage } from "../harness/index";
 import type { OptionsOf, Rig } from "../harness/index";
 import { withNodeFlags } from "../servers/index";

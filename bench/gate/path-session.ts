@@ -1,7 +1,7 @@
 // Measures the latencies of paths for one look, on new servers. A round runs each probe once, so a path and its base form a pair in each
 // round. There are few clients, so that a latency is the time of the path and not that of a queue.
 import { Agent } from "node:http";
-import { BasaltError } from "../../src/base/index";
+import { BasaltError } from "../../src/base/primitives/index";
 import { ask, createTable } from "../dynamodb/calls";
 import { requestOf } from "../dynamodb/loads";
 import type { Rig } from "../harness/index";

@@ -6,7 +6,7 @@
 // - Within a pair, the sides take turns several times, for the same reason.
 // - Each look starts new servers. So an unlucky process (its memory layout, the first code that the JIT compiled)
 //   affects only one look.
-import { assert } from "../../src/base/index";
+import { assert } from "../../src/base/primitives/index";
 import { median } from "../harness/index";
 import type { Rig } from "../harness/index";
 import { workloads } from "../load/index";

@@ -2,7 +2,7 @@
 // program ends, fails or is interrupted. This includes processes that are still starting.
 import type { ChildProcess } from "node:child_process";
 import { inspect } from "node:util";
-import { BasaltError } from "../../src/base/index";
+import { BasaltError } from "../../src/base/primitives/index";
 
 interface Stoppable {
   stop(): Promise<void>;

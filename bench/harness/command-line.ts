@@ -1,6 +1,6 @@
 // Command lines. Each program declares a table of options. Parsing, the help text and all errors come from that table.
-import { BasaltError, errorText } from "../../src/base/index";
-import { nearest } from "../../src/config/index";
+import { BasaltError, errorText } from "../../src/base/primitives/index";
+import { nearest } from "../../src/base/config/index";
 
 export interface ProgramOption {
   /** The value as the help shows it, such as `N`. Absent for a flag. */

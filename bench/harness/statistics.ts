@@ -1,6 +1,6 @@
 // Statistics of a few repeated measurements: medians, spreads, and ratios of pairs. A ratio is formed only between two
 // figures of the same repetition, because the machine's speed changes between repetitions.
-import { assert } from "../../src/base/index";
+import { assert } from "../../src/base/primitives/index";
 
 /** Bounds between which the true median lies with a probability of at least 95 %. */
 export interface Interval {

@@ -9,7 +9,7 @@ import type { ServerProcess } from "../servers/index";
 
 export type Watcher = "nobody" | "traces" | "console";
 
-/** As in src/console/app/cluster.ts. */
+/** As in src/tools/console/app/cluster.ts. */
 const CONSOLE_POLL_MS = 2000;
 
 export class WatchedNodes {

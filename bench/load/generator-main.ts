@@ -1,6 +1,6 @@
 // Main program of the load generator. It is a process of its own, so that its CPU time can be measured separately. It
 // serves one request at a time from its parent (load-messages.ts) and exits when the parent is gone.
-import { BasaltError, SeededRandom, assert, errorText } from "../../src/base/index";
+import { BasaltError, SeededRandom, assert, errorText } from "../../src/base/primitives/index";
 import { ClosedLoop } from "./closed-loop";
 import type { LoadLimit } from "./closed-loop";
 import { GRPC_CALLS } from "./grpc-calls";

@@ -4,7 +4,7 @@ import { fork } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
-import { BasaltError } from "../../src/base/index";
+import { BasaltError } from "../../src/base/primitives/index";
 import { LatencyTrace } from "./latency-trace";
 import type { GeneratorAnswer, GeneratorRequest, LoadResult, LoadSpec } from "./load-messages";
 import type { PreloadName } from "./workloads/workloads";

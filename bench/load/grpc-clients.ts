@@ -10,7 +10,7 @@
 // An answer without DATA, or with too little, is an error. The contents of headers are never decoded.
 import { connect } from "node:net";
 import type { Socket } from "node:net";
-import { BasaltError } from "../../src/base/index";
+import { BasaltError } from "../../src/base/primitives/index";
 import type { CallFrames } from "./grpc-frames";
 import { Flag, FrameType, HEAD_BYTES, frame, preface } from "./grpc-frames";
 import type { LatencyRecord } from "./latency-record";

@@ -4,7 +4,7 @@
 //
 // Requests have the same length and differ only in the stream, the key's digits and the value. So one request serves as
 // the template of all others.
-import { putVarint, varintLength } from "../../src/base/index";
+import { putVarint, varintLength } from "../../src/base/primitives/index";
 import type { GrpcCall } from "./grpc-calls";
 import type { KeySource } from "./workloads/key-source";
 import type { ValuePool } from "./workloads/request-batch";

@@ -8,8 +8,8 @@
 // a closed connection makes the load fail. One load runs at a time.
 import { connect } from "node:net";
 import type { Socket } from "node:net";
-import { BasaltError, errorText } from "../../src/base/index";
-import { ReplyCounter } from "../../src/resp/index";
+import { BasaltError, errorText } from "../../src/base/primitives/index";
+import { ReplyCounter } from "../../src/formats/resp/index";
 import type { LatencyRecord } from "./latency-record";
 import type { LoadResult } from "./load-messages";
 import type { RequestBatch } from "./workloads/request-batch";

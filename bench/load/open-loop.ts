@@ -3,7 +3,7 @@
 //
 // Polling without a pause would take a core from the server. So the loop sleeps until the next batch is due, or until a reply
 // arrives. The result also says how late batches were sent although a connection was free. One load runs at a time.
-import { RingQueue } from "../../src/base/index";
+import { RingQueue } from "../../src/base/primitives/index";
 import { LatencyRecord } from "./latency-record";
 import { UNSENT } from "./latency-trace";
 import type { LoadResult } from "./load-messages";

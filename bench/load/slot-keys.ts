@@ -1,6 +1,6 @@
 // The keys of a client that knows the shards: those in the slots that its server leads.
-import { slotOfString } from "../../src/base/index";
-import type { SeededRandom } from "../../src/base/index";
+import { slotOfString } from "../../src/base/primitives/index";
+import type { SeededRandom } from "../../src/base/primitives/index";
 import type { SlotRange } from "./load-messages";
 import type { KeySource } from "./workloads/key-source";
 import { keyName } from "./workloads/request-template";

@@ -1,7 +1,7 @@
 // Finds the file system of a directory, and chooses a data directory that is on a disk. A benchmark of synced writes
 // would mean nothing on a file system in memory.
 import { mkdirSync, readFileSync, realpathSync, statfsSync } from "node:fs";
-import { BasaltError } from "../../src/base/index";
+import { BasaltError } from "../../src/base/primitives/index";
 
 const MEMORY_FILE_SYSTEMS = new Set(["tmpfs", "ramfs", "devtmpfs", "zram"]);
 const FREE_BYTES_AT_LEAST = 2 ** 30;

@@ -2,7 +2,7 @@
 // written, and memory. Linux counts CPU time in ticks of 10 ms. So a figure over a run of seconds is accurate to about
 // one per cent.
 import { readFileSync } from "node:fs";
-import { BasaltError } from "../../src/base/index";
+import { BasaltError } from "../../src/base/primitives/index";
 
 /** Duration of one tick. The kernel's USER_HZ is 100 on every platform that Node supports. */
 const TICK_US = 10_000;

@@ -1,5 +1,5 @@
 // Measures how the load generator counts and parses replies. One operation is one reply.
-import { ReplyCounter, ReplyParser } from "../../src/resp/index";
+import { ReplyCounter, ReplyParser } from "../../src/formats/resp/index";
 import { sink } from "./suite";
 import type { MicroSuite, MicroTask } from "./suite";
 

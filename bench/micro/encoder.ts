@@ -1,5 +1,5 @@
 // Measures the writer of replies with blocks of sixteen replies, as for a pipeline of 16. One operation is one reply.
-import { OutputBlockPool, ReplyWriter } from "../../src/resp/index";
+import { OutputBlockPool, ReplyWriter } from "../../src/formats/resp/index";
 import type { MicroSuite, MicroTask } from "./suite";
 
 const BLOCKS = 32;

@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { dirname, resolve } from "node:path";
 import type { Bench, BenchOptions, Task } from "tinybench" with { "resolution-mode": "import" };
-import { BasaltError, errorText } from "../../src/base/index";
+import { BasaltError, errorText } from "../../src/base/primitives/index";
 import { say, usage } from "../harness/index";
 import type { OptionsOf } from "../harness/index";
 import { suite as client } from "./client";

@@ -1,5 +1,5 @@
 // Measures the parser of commands with chunks as they arrive from sockets. One operation is one command.
-import { CommandParser, ParseStatus, encodeCommand } from "../../src/resp/index";
+import { CommandParser, ParseStatus, encodeCommand } from "../../src/formats/resp/index";
 import { sink } from "./suite";
 import type { MicroSuite, MicroTask } from "./suite";
 

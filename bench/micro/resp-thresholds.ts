@@ -1,5 +1,5 @@
 // Finds the length from which a call to native code is faster than a loop over bytes. The thresholds in
-// src/base/bytes/short-bytes.ts come from these figures. One operation is one string or one copy.
+// src/base/primitives/bytes/short-bytes.ts come from these figures. One operation is one string or one copy.
 import { sink } from "./suite";
 import type { MicroSuite, MicroTask } from "./suite";
 

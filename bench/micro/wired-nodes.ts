@@ -1,6 +1,6 @@
 // Raft nodes connected in memory, with asynchronous storage as in the Raft host. The storage only keeps entries until
 // they are applied.
-import { SeededRandom } from "../../src/base/index";
+import { SeededRandom } from "../../src/base/primitives/index";
 import { APPEND_THREAD, APPLY_THREAD, RawNode, StateType } from "../../src/raft/core/index";
 import type { ConfState, Entry, HardState, LogGap, Message, RaftStorage } from "../../src/raft/core/index";
 

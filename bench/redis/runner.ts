@@ -1,6 +1,6 @@
 // Runs a plan: starts the servers, writes the keys, and measures every case on every server in turns.
 import { setTimeout as sleep } from "node:timers/promises";
-import { BasaltError, errorText } from "../../src/base/index";
+import { BasaltError, errorText } from "../../src/base/primitives/index";
 import { cpuUs, say, thousands, timed } from "../harness/index";
 import type { Rig, Sample } from "../harness/index";
 import { workloads } from "../load/index";

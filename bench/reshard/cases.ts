@@ -1,6 +1,6 @@
 // The measurements of moves. Each starts a cluster of its own, and gives some rows of the report.
 import { setTimeout as sleep } from "node:timers/promises";
-import { SLOT_COUNT } from "../../src/base/index";
+import { SLOT_COUNT } from "../../src/base/primitives/index";
 import { GapWriter } from "../cluster/gap-writer";
 import { median, rateOf, thousands } from "../harness/index";
 import type { Figure, Rig } from "../harness/index";

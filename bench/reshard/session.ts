@@ -1,6 +1,6 @@
 // Three nodes with generated data, and the jobs and loads that are measured on them.
 import { setTimeout as sleep } from "node:timers/promises";
-import type { JobMessage, SubmitJobRequest } from "../../src/cluster/index";
+import type { JobMessage, SubmitJobRequest } from "../../src/cluster/control/index";
 import { quiet } from "../harness/index";
 import type { Load, Rig } from "../harness/index";
 import { residentBytes } from "../measure/index";

@@ -1,7 +1,7 @@
 // Measures how long a server needs to serve again after kill -9. Each round kills it under a load of SETs, so that its log contains
 // entries that its data lacks.
 import { setTimeout as sleep } from "node:timers/promises";
-import { BasaltError } from "../../src/base/index";
+import { BasaltError } from "../../src/base/primitives/index";
 import { installed, rateOf } from "../harness/index";
 import type { OptionsOf, Report, Rig } from "../harness/index";
 import { keyName } from "../load/index";

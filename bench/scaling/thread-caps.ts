@@ -1,7 +1,7 @@
 // Gives the JavaScript thread of a process a fixed share of a core, with Linux's deadline scheduler. Its other threads stay as they are.
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { BasaltError } from "../../src/base/index";
+import { BasaltError } from "../../src/base/primitives/index";
 import { childrenOf } from "../measure/index";
 
 const RUNTIME_NS = 240_000;

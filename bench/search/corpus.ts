@@ -3,8 +3,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import type { Redis } from "ioredis";
-import { BasaltError, SeededRandom, keyHashOfString } from "../../src/base/index";
-import { DEFAULT_STOPWORDS } from "../../src/search/index";
+import { BasaltError, SeededRandom, keyHashOfString } from "../../src/base/primitives/index";
+import { DEFAULT_STOPWORDS } from "../../src/database/search/index";
 
 export const DICTIONARY = "/usr/share/dictd/gcide.dict.dz";
 /** This many documents belong to one user, and have the same rare word. */

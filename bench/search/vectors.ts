@@ -5,7 +5,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import type { Redis } from "ioredis";
-import { BasaltError } from "../../src/base/index";
+import { BasaltError } from "../../src/base/primitives/index";
 import { cpuUs, median, table, thousands } from "../harness/index";
 import type { Cell, Report } from "../harness/index";
 import { startPeer } from "./python-peer";

@@ -2,8 +2,8 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import type { Redis } from "ioredis";
-import { SeededRandom } from "../../src/base/index";
-import { encodeCommand } from "../../src/resp/index";
+import { SeededRandom } from "../../src/base/primitives/index";
+import { encodeCommand } from "../../src/formats/resp/index";
 import { against, inTurns } from "../harness/index";
 import type { Report } from "../harness/index";
 

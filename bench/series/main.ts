@@ -1,7 +1,7 @@
 // Measures time series: additions against SET, an aggregation, and the bytes of a sample on disk. Kvrocks 2.14 has no TS commands, so its SET
 // stands in for them.
 import { join } from "node:path";
-import { SeededRandom, assert } from "../../src/base/index";
+import { SeededRandom, assert } from "../../src/base/primitives/index";
 import { SETTLED, against, inTurns, quiet, ratioOf, timed } from "../harness/index";
 import type { Comparison, OptionsOf, Report, Rig, Sample } from "../harness/index";
 import { workloads } from "../load/index";

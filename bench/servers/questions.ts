@@ -5,9 +5,9 @@ import type { IncomingMessage, RequestOptions } from "node:http";
 import { connect } from "node:net";
 import type { Socket } from "node:net";
 import { text as textOf } from "node:stream/consumers";
-import { BasaltError } from "../../src/base/index";
-import { ReplyError, ReplyParser, encodeCommand } from "../../src/resp/index";
-import type { Reply } from "../../src/resp/index";
+import { BasaltError } from "../../src/base/primitives/index";
+import { ReplyError, ReplyParser, encodeCommand } from "../../src/formats/resp/index";
+import type { Reply } from "../../src/formats/resp/index";
 
 const ANSWER_LIMIT_MS = 60_000;
 

@@ -1,8 +1,8 @@
 // A running cluster that is being measured: its processes, and which of them leads.
 import { setTimeout as sleep } from "node:timers/promises";
-import { BasaltError } from "../../src/base/index";
-import { AdminClient } from "../../src/admin-client/index";
-import type { JobMessage, SubmitJobRequest } from "../../src/cluster/index";
+import { BasaltError } from "../../src/base/primitives/index";
+import { AdminClient } from "../../src/tools/admin-client/index";
+import type { JobMessage, SubmitJobRequest } from "../../src/cluster/control/index";
 import { grpcAddressOf } from "./members";
 import type { ClusterKind } from "./members";
 import type { ServerProcess } from "./server-process";

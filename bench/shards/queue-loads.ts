@@ -1,7 +1,7 @@
 // Task queues on a cluster, as applications that know nothing of shards. Without a hash tag in the names of their keys, nearly every
 // script concerns several shards.
 import { Queue, Worker } from "bullmq";
-import { BasaltError } from "../../src/base/index";
+import { BasaltError } from "../../src/base/primitives/index";
 import type { Completed } from "../harness/index";
 import { Questions } from "../servers/index";
 

@@ -1,7 +1,7 @@
 // A cluster with a given number of nodes and shards, and the loads on it.
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import { BasaltError, SLOT_COUNT } from "../../src/base/index";
+import { BasaltError, SLOT_COUNT } from "../../src/base/primitives/index";
 import { SETTLED, cpuUs, say, timed } from "../harness/index";
 import type { Completed, Load as GeneratorLoad, Rig, Sample } from "../harness/index";
 import type { GeneratorProcess, SlotRange } from "../load/index";

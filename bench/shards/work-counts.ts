@@ -1,5 +1,5 @@
 // Counts the work between the nodes of a cluster, from their metrics.
-import { BasaltError } from "../../src/base/index";
+import { BasaltError } from "../../src/base/primitives/index";
 
 /** Each is a sum over all nodes. So an entry counts once for each copy. */
 const SERIES = {

@@ -2,7 +2,7 @@
 // another. Failures are counted, and the client goes on with a new connection. A client that is late sends its next request at once but
 // does not catch up on missed ones.
 import { setTimeout as sleep } from "node:timers/promises";
-import { SeededRandom, errorText } from "../../src/base/index";
+import { SeededRandom, errorText } from "../../src/base/primitives/index";
 import { LatencyRecord } from "../load/index";
 import { PROTOCOLS } from "../servers/index";
 import type { Protocol } from "../servers/index";

@@ -1,7 +1,7 @@
 // Runs a cluster under a mixed load of all protocols for a long time, moves keys, and observes everything that could
 // grow. The exit status is 1 if a figure has grown or a request has failed.
 import { setTimeout as sleep } from "node:timers/promises";
-import { errorText } from "../../src/base/index";
+import { errorText } from "../../src/base/primitives/index";
 import { say } from "../harness/index";
 import type { OptionsOf, Report, Rig } from "../harness/index";
 import { PROTOCOLS, withSmallCaches } from "../servers/index";

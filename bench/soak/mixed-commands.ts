@@ -2,8 +2,8 @@
 // counters, and hashes that grow and shrink. Some concern several shards.
 // Each kind has its own keys, so no command meets a wrong type. Any error
 // reply is therefore a failure.
-import type { SeededRandom } from "../../src/base/index";
-import { encodeCommand } from "../../src/resp/index";
+import type { SeededRandom } from "../../src/base/primitives/index";
+import { encodeCommand } from "../../src/formats/resp/index";
 
 const EXPIRY_MS_LEAST = 500;
 const EXPIRY_MS_MOST = 20_000;

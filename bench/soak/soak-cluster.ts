@@ -1,6 +1,6 @@
 // The cluster of a soak: three nodes with two shards and all ports. Keys keep moving between the shards.
 import { readdirSync } from "node:fs";
-import { SLOT_COUNT } from "../../src/base/index";
+import { SLOT_COUNT } from "../../src/base/primitives/index";
 import { createTable } from "../dynamodb/calls";
 import type { Rig } from "../harness/index";
 import { directoryBytes, mappedFileBytes, processUsage, residentBytes, totalUs } from "../measure/index";

@@ -3,7 +3,7 @@ import { fork } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
-import { BasaltError } from "../../src/base/index";
+import { BasaltError } from "../../src/base/primitives/index";
 import type { LoadSample, SoakLoadSpec } from "./load-messages";
 
 const ANSWER_LIMIT_MS = 30_000;

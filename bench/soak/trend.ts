@@ -4,7 +4,7 @@
 // Samples of a server are not independent, because compactions and garbage collections make the figures go up and down
 // over many samples. So samples are first grouped into blocks that are longer than such a cycle. The line goes through
 // the medians of the blocks.
-import { assert } from "../../src/base/index";
+import { assert } from "../../src/base/primitives/index";
 import { median } from "../harness/index";
 
 /** The first part of a run is warm-up: caches fill, code is compiled, the first files are compacted. */

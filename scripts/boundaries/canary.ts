@@ -15,36 +15,60 @@ export interface Canary {
 export const CANARIES: readonly Canary[] = [
   { rule: "room", file: "src/utils/strings.ts", text: "" },
   { rule: "room", file: "src/loose.ts", text: "" },
-  { rule: "room", file: "src/kv/session.ts", text: 'import { x } from "../helpers/index";' },
+  { rule: "room", file: "src/database/kv/session.ts", text: 'import { x } from "../../helpers/index";' },
 
-  { rule: "order", file: "src/base/errors.ts", text: 'import { x } from "../config/index";' },
+  { rule: "order", file: "src/base/primitives/errors.ts", text: 'import { x } from "../config/index";' },
   { rule: "order", file: "src/raft/core/raft.ts", text: 'import type { X } from "../host/index";' },
-  { rule: "order", file: "src/raft/core/log/entry.ts", text: 'import { x } from "../../../kv/index";' },
-  { rule: "order", file: "src/adapters/redis/server.ts", text: 'import { x } from "../grpc/index";' },
-  { rule: "order", file: "src/config/table.ts", text: 'export { x } from "../observability/index";' },
-  { rule: "order", file: "src/kv/session.ts", text: 'type X = import("../adapters/redis/index").X;' },
-  { rule: "order", file: "src/kv/session.ts", text: 'const x = require("../server/index");' },
-  { rule: "order", file: "src/kv/session.ts", text: 'import x = require("../server/index");' },
-  { rule: "order", file: "src/kv/session.ts", text: 'void import("../server/index");' },
+  {
+    rule: "order",
+    file: "src/raft/core/log/entry.ts",
+    text: 'import { x } from "../../../database/kv/index";',
+  },
+  { rule: "order", file: "src/protocols/redis/server.ts", text: 'import { x } from "../grpc/index";' },
+  { rule: "order", file: "src/base/config/table.ts", text: 'export { x } from "../observability/index";' },
+  {
+    rule: "order",
+    file: "src/database/kv/session.ts",
+    text: 'type X = import("../../protocols/redis/index").X;',
+  },
+  {
+    rule: "order",
+    file: "src/database/kv/session.ts",
+    text: 'const x = require("../../server/process/index");',
+  },
+  {
+    rule: "order",
+    file: "src/database/kv/session.ts",
+    text: 'import x = require("../../server/process/index");',
+  },
+  { rule: "order", file: "src/database/kv/session.ts", text: 'void import("../../server/process/index");' },
 
-  { rule: "door", file: "src/kv/session.ts", text: 'import { x } from "../storage/keys";' },
+  {
+    rule: "door",
+    file: "src/database/kv/session.ts",
+    text: 'import { x } from "../../storage/engine/keys";',
+  },
   { rule: "door", file: "src/raft/host/host.ts", text: 'import { x } from "../core/raft";' },
-  { rule: "door", file: "bench/main.ts", text: 'import { x } from "../src/resp/parser";' },
+  { rule: "door", file: "bench/main.ts", text: 'import { x } from "../src/formats/resp/parser";' },
 
-  { rule: "inside", file: "src/kv/session.ts", text: 'import { x } from "../../test/sim/clock";' },
+  {
+    rule: "inside",
+    file: "src/database/kv/session.ts",
+    text: 'import { x } from "../../../test/sim/clock";',
+  },
 
-  { rule: "package", file: "src/base/files.ts", text: 'import { readFileSync } from "node:fs";' },
-  { rule: "package", file: "src/kv/session.ts", text: 'import pino from "pino";' },
+  { rule: "package", file: "src/base/primitives/files.ts", text: 'import { readFileSync } from "node:fs";' },
+  { rule: "package", file: "src/database/kv/session.ts", text: 'import pino from "pino";' },
   { rule: "package", file: "src/raft/core/raft.ts", text: 'import { performance } from "node:perf_hooks";' },
-  { rule: "package", file: "src/adapters/redis/server.ts", text: 'import ioredis from "ioredis";' },
-  { rule: "package", file: "src/storage/native.ts", text: 'import { x } from "fs";' },
+  { rule: "package", file: "src/protocols/redis/server.ts", text: 'import ioredis from "ioredis";' },
+  { rule: "package", file: "src/storage/engine/native.ts", text: 'import { x } from "fs";' },
 
   {
     rule: "addon",
-    file: "src/adapters/redis/server.ts",
+    file: "src/protocols/redis/server.ts",
     text: 'const x = load("build/Release/basalt.node");',
   },
-  { rule: "addon", file: "src/server/start.ts", text: "process.dlopen(module, name);" },
+  { rule: "addon", file: "src/server/process/start.ts", text: "process.dlopen(module, name);" },
   {
     rule: "addon",
     file: "src/cli/main.ts",
@@ -65,8 +89,8 @@ export const CANARIES: readonly Canary[] = [
     [
       "src/raft/core/raft.ts",
       "src/raft/host/host.ts",
-      "src/kv/session.ts",
-      "src/cluster/health/problems.ts",
+      "src/database/kv/session.ts",
+      "src/cluster/control/health/problems.ts",
     ].map((file) => ({ rule: "purity", file, text })),
   ),
   ...[
@@ -82,15 +106,15 @@ export const CANARIES: readonly Canary[] = [
     'void fetch("x");',
   ].map((text): Canary => ({ rule: "purity", file: "src/raft/core/raft.ts", text })),
 
-  { rule: "state", file: "src/adapters/redis/table.ts", text: "let count = 0;" },
-  { rule: "state", file: "src/adapters/redis/table.ts", text: "export var count = 0;" },
-  { rule: "state", file: "src/adapters/redis/table.ts", text: "class A { static count = 0; }" },
+  { rule: "state", file: "src/protocols/redis/table.ts", text: "let count = 0;" },
+  { rule: "state", file: "src/protocols/redis/table.ts", text: "export var count = 0;" },
+  { rule: "state", file: "src/protocols/redis/table.ts", text: "class A { static count = 0; }" },
 
   {
     rule: "none",
     file: "src/raft/core/raft.ts",
     text: `
-      import { assert } from "../../base/index";
+      import { assert } from "../../base/primitives/index";
       import { log } from "./log/raft-log";
       const limits = { Date: 1, process: 2 };
       class Raft { static readonly limit = 1; readonly async: boolean = true; process(): void { this.process(); } }
@@ -101,19 +125,31 @@ export const CANARIES: readonly Canary[] = [
   },
   {
     rule: "none",
-    file: "src/cluster/health/problems.ts",
+    file: "src/cluster/control/health/problems.ts",
     text: "export async function close(): Promise<void> {}",
   },
-  { rule: "none", file: "src/addon/native.ts", text: 'const path = "native/build/Release/basalt.node";' },
+  {
+    rule: "none",
+    file: "src/storage/addon/native.ts",
+    text: 'const path = "native/build/Release/basalt.node";',
+  },
   {
     rule: "none",
     file: "src/cli/main.ts",
-    text: 'void import("../server/index.js"); const now = Date.now();',
+    text: 'void import("../server/process/index.js"); const now = Date.now();',
   },
-  { rule: "none", file: "src/kv/session.ts", text: 'import { Storage } from "../storage/index";' },
-  { rule: "none", file: "test/unit/kv/batch.test.ts", text: 'import { x } from "../../../src/kv/batch";' },
-  { rule: "none", file: "bench/micro/parser.ts", text: 'import { x } from "../../src/kv/batch";' },
-  { rule: "none", file: "src/adapters/redis/table.ts", text: "declare let provided: number; const x = 1;" },
+  {
+    rule: "none",
+    file: "src/database/kv/session.ts",
+    text: 'import { Storage } from "../../storage/engine/index";',
+  },
+  {
+    rule: "none",
+    file: "test/unit/database/kv/batch.test.ts",
+    text: 'import { x } from "../../../../src/database/kv/batch";',
+  },
+  { rule: "none", file: "bench/micro/parser.ts", text: 'import { x } from "../../src/database/kv/batch";' },
+  { rule: "none", file: "src/protocols/redis/table.ts", text: "declare let provided: number; const x = 1;" },
 ];
 
 /** One sentence for each canary that the checker judged wrongly. Empty if the checker works. */

@@ -31,12 +31,17 @@ const TABLE: readonly Line[] = [
   // These two use only the public APIs, so they stand where they can import nothing of the server.
   { rooms: [room("client", "free")] },
   // It runs in the user's program, which must not have to load the server.
-  { rooms: [room("embedded", "free", "node:*")] },
-  { rooms: [room("base", "deterministic"), room("console", "free", "preact", "preact/hooks", "uplot")] },
+  { rooms: [room("tools/embedded", "free", "node:*")] },
+  {
+    rooms: [
+      room("base/primitives", "deterministic"),
+      room("tools/console", "free", "preact", "preact/hooks", "uplot"),
+    ],
+  },
   {
     rooms: [
       room(
-        "config",
+        "base/config",
         "free",
         "node:buffer",
         "node:crypto",
@@ -46,27 +51,26 @@ const TABLE: readonly Line[] = [
         "node:path",
         "smol-toml",
       ),
-      room("observability", "free", "node:fs", "node:perf_hooks", "pino", "prom-client"),
+      room("base/observability", "free", "node:fs", "node:perf_hooks", "pino", "prom-client"),
     ],
   },
-  { rooms: [room("ports", "free", "node:*")] },
   {
-    rooms: [room("resp", "deterministic"), room("rdb", "deterministic")],
+    rooms: [room("formats/resp", "deterministic"), room("formats/rdb", "deterministic")],
   },
-  { rooms: [room("addon", "free", "node:fs", "node:module", "node:path", "node:util")] },
-  { rooms: [room("storage", "free", "node:crypto", "node:fs", "node:path", "node:util")] },
-  { rooms: [room("archive", "free", "node:*", "@aws-sdk/client-s3", "@aws-sdk/lib-storage")] },
+  { rooms: [room("storage/addon", "free", "node:fs", "node:module", "node:path", "node:util")] },
+  { rooms: [room("storage/engine", "free", "node:crypto", "node:fs", "node:path", "node:util")] },
+  { rooms: [room("storage/archive-files", "free", "node:*", "@aws-sdk/client-s3", "@aws-sdk/lib-storage")] },
   { rooms: [room("raft/core", "pure")] },
   { rooms: [room("raft/host", "deterministic")] },
-  { rooms: [room("routing", "pure")] },
-  { rooms: [room("kv", "deterministic")] },
-  { rooms: [room("json", "free", "node:buffer", "re2js")] },
-  { rooms: [room("transactions", "deterministic")] },
-  { rooms: [room("dispatch", "deterministic")] },
+  { rooms: [room("database/routing", "pure")] },
+  { rooms: [room("database/kv", "deterministic")] },
+  { rooms: [room("database/json", "free", "node:buffer", "re2js")] },
+  { rooms: [room("database/transactions", "deterministic")] },
+  { rooms: [room("database/dispatch", "deterministic")] },
   {
     rooms: [
       room(
-        "search",
+        "database/search",
         "free",
         "node:buffer",
         "node:crypto",
@@ -82,24 +86,36 @@ const TABLE: readonly Line[] = [
       ),
     ],
   },
-  { rooms: [room("access", "deterministic", "node:crypto", "jose")] },
-  { rooms: [room("database", "deterministic", "node:crypto", "node:v8")] },
+  { rooms: [room("database/access", "deterministic", "node:crypto", "jose")] },
+  { rooms: [room("database/facade", "deterministic", "node:crypto", "node:v8")] },
   {
-    rooms: [room("proto", "deterministic", "protobufjs", "protobufjs/ext/descriptor", "protobufjs/minimal")],
+    rooms: [
+      room(
+        "cluster/messages",
+        "deterministic",
+        "protobufjs",
+        "protobufjs/ext/descriptor",
+        "protobufjs/minimal",
+      ),
+    ],
   },
-  { rooms: [room("peers", "free", "node:*", "@grpc/grpc-js")] },
-  { rooms: [room("cluster", "free", "node:crypto", "node:zlib")] },
+  { rooms: [room("cluster/peers", "free", "node:*", "@grpc/grpc-js")] },
+  { rooms: [room("cluster/control", "free", "node:crypto", "node:zlib")] },
+  { rooms: [room("protocols/listeners", "free", "node:*")] },
   // These come first, because they lie inside other rooms. Every node loads them, and they load no protocol.
   {
-    rooms: [room("adapters/grpc/ordered", "deterministic"), room("adapters/dynamodb/store", "deterministic")],
+    rooms: [
+      room("protocols/grpc/ordered", "deterministic"),
+      room("protocols/dynamodb/store", "deterministic"),
+    ],
   },
   {
     rooms: [
-      room("adapters/redis", "free", "node:*"),
-      room("adapters/grpc", "free", "node:*", "@grpc/grpc-js"),
-      room("adapters/dynamodb", "free", "node:*"),
+      room("protocols/redis", "free", "node:*"),
+      room("protocols/grpc", "free", "node:*", "@grpc/grpc-js"),
+      room("protocols/dynamodb", "free", "node:*"),
       room(
-        "adapters/http",
+        "protocols/http",
         "free",
         "node:*",
         "fastify",
@@ -110,12 +126,12 @@ const TABLE: readonly Line[] = [
       ),
     ],
   },
-  { rooms: [room("node", "deterministic")] },
-  { rooms: [room("protocols", "deterministic"), room("standby", "deterministic")] },
+  { rooms: [room("server/assembly", "deterministic")] },
+  { rooms: [room("server/protocol-wiring", "deterministic"), room("server/standby", "deterministic")] },
   {
     rooms: [
       room(
-        "server",
+        "server/process",
         "free",
         "node:*",
         "etcd3",
@@ -127,15 +143,19 @@ const TABLE: readonly Line[] = [
     ],
   },
   // The command line and its engines. They stand below the server, so that it cannot load them.
-  { rooms: [room("terminal", "free")] },
+  { rooms: [room("tools/terminal", "free")] },
   {
     rooms: [
-      room("transfer", "free", "node:*"),
-      room("table-transfer", "free", "node:*", "csv-parse", "@streamparser/json"),
+      room("tools/key-transfer", "free", "node:*"),
+      room("tools/table-transfer", "free", "node:*", "csv-parse", "@streamparser/json"),
     ],
   },
-  { rooms: [room("admin-client", "free", "node:*", "@grpc/grpc-js")] },
-  { rooms: ["backup", "point-in-time", "redis-conf"].map((folder) => room(folder, "free", "node:*")) },
+  { rooms: [room("tools/admin-client", "free", "node:*", "@grpc/grpc-js")] },
+  {
+    rooms: ["tools/folder-backup", "tools/archive-restore", "tools/redis-conf"].map((folder) =>
+      room(folder, "free", "node:*"),
+    ),
+  },
   { rooms: [room("cli", "free", "node:*", "commander")] },
 ];
 
@@ -145,18 +165,18 @@ export const ROOMS: readonly Room[] = TABLE.flatMap(({ rooms }, line) =>
 
 /** Folders with a stricter purity than their room. */
 export const STRICTER_FOLDERS: readonly { readonly folder: string; readonly purity: Purity }[] = [
-  { folder: "cluster/balancer/planner", purity: "pure" },
-  { folder: "cluster/balancer", purity: "deterministic" },
-  { folder: "cluster/health", purity: "deterministic" },
-  { folder: "cluster/replicas", purity: "deterministic" },
-  { folder: "cluster/reports", purity: "deterministic" },
-  { folder: "cluster/catalog", purity: "deterministic" },
-  { folder: "cluster/nodes", purity: "deterministic" },
-  { folder: "adapters/dynamodb/actions", purity: "deterministic" },
+  { folder: "cluster/control/balancer/planner", purity: "pure" },
+  { folder: "cluster/control/balancer", purity: "deterministic" },
+  { folder: "cluster/control/health", purity: "deterministic" },
+  { folder: "cluster/control/replicas", purity: "deterministic" },
+  { folder: "cluster/control/reports", purity: "deterministic" },
+  { folder: "cluster/control/catalog", purity: "deterministic" },
+  { folder: "cluster/control/nodes", purity: "deterministic" },
+  { folder: "protocols/dynamodb/actions", purity: "deterministic" },
 ];
 
 /** The only room that may load a native addon. */
-export const ADDON_ROOM = "addon";
+export const ADDON_ROOM = "storage/addon";
 
 /** The room of a path below src/. */
 export function roomOf(path: string): Room | undefined {

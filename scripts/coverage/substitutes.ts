@@ -20,9 +20,9 @@ function useCountingAddons(): void {
 function unbundleStart(): void {
   const loader = Module as unknown as { _resolveFilename: (request: string, ...rest: unknown[]) => string };
   const { _resolveFilename: resolve } = loader;
-  const bundle = join(COMPILED, "node_modules", "embedded.js");
+  const bundle = join(COMPILED, "tools/node_modules/embedded.js");
   loader._resolveFilename = (request, ...rest) =>
-    request === bundle ? join(COMPILED, "embedded", "index.js") : resolve.call(Module, request, ...rest);
+    request === bundle ? join(COMPILED, "tools/embedded/index.js") : resolve.call(Module, request, ...rest);
 }
 
 /** The server of `start()`. src/cli/embedded-loader.ts expects a function that returns the bundle's exports. */

@@ -15,7 +15,7 @@ type Totals = Record<string, { readonly hash: string; readonly reached: readonly
 function compiledPaths(): string[] {
   const sources = readdirSync(join(ROOT, "src"), { recursive: true, encoding: "utf8" });
   return sources
-    .filter((name) => /(?<!\.d)\.[jt]s$/.test(name) && !/^(console|client\/build)\//.test(name))
+    .filter((name) => /(?<!\.d)\.[jt]s$/.test(name) && !/^(tools\/console|client\/build)\//.test(name))
     .map((name) => (name.endsWith(".js") ? `src/${name}` : `build/src/${name.replace(/ts$/, "js")}`))
     .sort();
 }

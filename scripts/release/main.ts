@@ -20,7 +20,7 @@ import {
 } from "node:fs";
 import { machine, tmpdir } from "node:os";
 import { join } from "node:path";
-import { errorText } from "../../src/base/index";
+import { errorText } from "../../src/base/primitives/index";
 import { bundleLibrary, findLibrary, neededLibraries } from "./libraries";
 import { loadedFiles } from "./loaded-files";
 
@@ -64,9 +64,9 @@ const FILES = [
   "scripts/deploy",
   "scripts/monitoring",
   "scripts/node",
-  "src/embedded/entry.d.ts",
-  "src/embedded/entry.js",
-  "src/embedded/serve-options.d.ts",
+  "src/tools/embedded/entry.d.ts",
+  "src/tools/embedded/entry.js",
+  "src/tools/embedded/serve-options.d.ts",
   "src/proto",
 ];
 

@@ -7,16 +7,16 @@ import { join, relative } from "node:path";
 
 const TESTS = join(__dirname, "..", "..", "test");
 const LASTING = [
-  /^cluster\/bank\/(?:bank|ledger)\.js$/,
+  /^support\/cluster\/bank\/(?:bank|ledger)\.js$/,
   /^sim\/(?!runner\/)[\w/-]+\.js$/,
   /^support\/(?:fixed-level|server-config)\.js$/,
-  /^unit\/adapters\/dynamodb\/table-cluster\.js$/,
-  /^unit\/adapters\/redis\/[\w-]+\.js$/,
-  /^unit\/cluster\/manual-time\.js$/,
-  /^unit\/dispatch\/operations\/operation-cluster\.js$/,
-  /^unit\/kv\/kv-node\.js$/,
+  /^unit\/protocols\/dynamodb\/table-cluster\.js$/,
+  /^unit\/protocols\/redis\/[\w-]+\.js$/,
+  /^unit\/cluster\/control\/manual-time\.js$/,
+  /^unit\/database\/dispatch\/operations\/operation-cluster\.js$/,
+  /^unit\/database\/kv\/kv-node\.js$/,
   /^unit\/raft\/host\/host-(?:cluster|node)\.js$/,
-  /^unit\/storage\/log-builder\.js$/,
+  /^unit\/storage\/engine\/log-builder\.js$/,
 ];
 
 export function isLasting(path: string): boolean {

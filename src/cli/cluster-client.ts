@@ -1,8 +1,8 @@
 // Commands that talk to a running cluster through the gRPC port or the admin port of any node, such as `basalt raft`.
-import { BasaltError } from "../base/index";
-import type { ValuesOf, clientOptions, clusterOptions, jobOptions } from "../config/index";
-import type { AdminClientOptions } from "../admin-client/index";
-import { ClusterCalls, EntranceClient } from "../admin-client/index";
+import { BasaltError } from "../base/primitives/index";
+import type { ValuesOf, clientOptions, clusterOptions, jobOptions } from "../base/config/index";
+import type { AdminClientOptions } from "../tools/admin-client/index";
+import { ClusterCalls, EntranceClient } from "../tools/admin-client/index";
 import { epilogueOf, subcommand } from "./subcommand";
 import type { Actions, Described, Invocation, Outcome, Subcommand } from "./subcommand";
 

@@ -7,9 +7,9 @@ import {
   serverOptions,
   standbyOptions,
   withoutLogins,
-} from "../config/index";
-import type { RouterConfig, ServerConfig } from "../config/index";
-import type { StandbySource } from "../server/index";
+} from "../base/config/index";
+import type { RouterConfig, ServerConfig } from "../base/config/index";
+import type { StandbySource } from "../server/process/index";
 import { completionCommand } from "./completion";
 import { LOCAL_CLUSTER } from "./local-cluster";
 import { Program } from "./program";
@@ -129,7 +129,7 @@ const BUILD = subcommand({
 A release package needs no compiling. The exit code is 1 if Basalt cannot run here.`,
   options: {},
   async run({ print }) {
-    (await import("../addon/index.js")).loadAddon();
+    (await import("../storage/addon/index.js")).loadAddon();
     print("Basalt is built.\n");
   },
 });

@@ -1,11 +1,11 @@
 // `basalt config from-redis`: writes the TOML file that matches a redis.conf, and says what it has left out.
 import { writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { errorText } from "../base/index";
-import { badOption, conversionOptions, syncFile, syncFolder, tomlText } from "../config/index";
+import { errorText } from "../base/primitives/index";
+import { badOption, conversionOptions, syncFile, syncFolder, tomlText } from "../base/config/index";
 import { subcommand } from "./subcommand";
-import { Conversion, readRedisConf } from "../redis-conf/index";
-import type { Remark } from "../redis-conf/index";
+import { Conversion, readRedisConf } from "../tools/redis-conf/index";
+import type { Remark } from "../tools/redis-conf/index";
 
 export const CONFIG = subcommand({
   usage: "from-redis FILE [OPTIONS]",

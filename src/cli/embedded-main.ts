@@ -2,14 +2,14 @@
 // place of a command line.
 import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { closePortsAtEnd, loadAddon } from "../addon/index";
-import { BasaltError, errorText } from "../base/index";
-import { badOption, loadServerConfig, nearest, packageVersion, serverOptions } from "../config/index";
-import type { GivenValue, ServerConfig } from "../config/index";
-import type { Answer, Call, NodeCalls, StartRequest, StartedNode } from "../embedded/index";
-import { createLogger, flushLogger } from "../observability/index";
-import { apisUseTls, startCores } from "../server/index";
-import type { NodeControls, RunningServer } from "../server/index";
+import { closePortsAtEnd, loadAddon } from "../storage/addon/index";
+import { BasaltError, errorText } from "../base/primitives/index";
+import { badOption, loadServerConfig, nearest, packageVersion, serverOptions } from "../base/config/index";
+import type { GivenValue, ServerConfig } from "../base/config/index";
+import type { Answer, Call, NodeCalls, StartRequest, StartedNode } from "../tools/embedded/index";
+import { createLogger, flushLogger } from "../base/observability/index";
+import { apisUseTls, startCores } from "../server/process/index";
+import type { NodeControls, RunningServer } from "../server/process/index";
 import { keepFilesPrivate, protectData } from "./privacy";
 import { ExitCode, REAL_PROCESS, serve } from "./serve";
 

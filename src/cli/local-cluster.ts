@@ -4,9 +4,15 @@ import type { ChildProcess } from "node:child_process";
 import { createWriteStream } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { DEFAULT_API_PORTS, badOption, localClusterOptions, makeFolder, optionName } from "../config/index";
-import type { PortSetting, ValuesOf } from "../config/index";
-import { runningBasaltOn, whyTaken } from "../ports/index";
+import {
+  DEFAULT_API_PORTS,
+  badOption,
+  localClusterOptions,
+  makeFolder,
+  optionName,
+} from "../base/config/index";
+import type { PortSetting, ValuesOf } from "../base/config/index";
+import { runningBasaltOn, whyTaken } from "../protocols/listeners/index";
 import { ExitCode } from "./serve";
 import { subcommand } from "./subcommand";
 import type { Terminal } from "./subcommand";
@@ -45,7 +51,8 @@ export const LOCAL_CLUSTER = subcommand({
   options: localClusterOptions,
   async run(line) {
     const { options } = line;
-    const memory = options.memory ?? (await import("../server/index.js")).defaultMemory(options.nodes);
+    const memory =
+      options.memory ?? (await import("../server/process/index.js")).defaultMemory(options.nodes);
     const nodes = nodesOf(options);
     refuseRunningBasalt(nodes, options);
     makeFolder(options.dataDir);

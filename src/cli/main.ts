@@ -2,10 +2,10 @@
 // is loaded only for `serve`, so that help and version appear at once.
 import { existsSync, readdirSync } from "node:fs";
 import { constants, getPriority, setPriority } from "node:os";
-import { closePortsAtEnd } from "../addon/index";
-import { packageVersion, withoutLogins } from "../config/index";
-import { createLogger, flushLogger } from "../observability/index";
-import type { RunningServer } from "../server/index";
+import { closePortsAtEnd } from "../storage/addon/index";
+import { packageVersion, withoutLogins } from "../base/config/index";
+import { createLogger, flushLogger } from "../base/observability/index";
+import type { RunningServer } from "../server/process/index";
 import { runCommandLine } from "./command-line";
 import { hideSecrets, keepFilesPrivate, protectData } from "./privacy";
 import { ExitCode, REAL_PROCESS, run, serve } from "./serve";
@@ -51,7 +51,7 @@ async function main(): Promise<number> {
         );
       }
       protectData(config.dataDir, givenMask, logger);
-      const { startCores, loadStandby } = await import("../server/index.js");
+      const { startCores, loadStandby } = await import("../server/process/index.js");
       const startServer = async (): Promise<RunningServer> => {
         closePortsAtEnd();
         if (standby === undefined) return startCores(config, logger);
@@ -63,7 +63,7 @@ async function main(): Promise<number> {
     },
     async route(config) {
       const logger = createLogger(config.logLevel);
-      const { startRouter } = await import("../server/index.js");
+      const { startRouter } = await import("../server/process/index.js");
       const start = () => startRouter(config, logger);
       const code = await run(start, { host: config.host }, { logger, version, process: REAL_PROCESS });
       await flushLogger(logger);

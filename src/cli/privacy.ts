@@ -1,9 +1,15 @@
 // Keeps secrets and data from the other users of this machine.
 import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { errorText } from "../base/index";
-import { importOptions, resetOptions, routerOptions, serverOptions, withoutSecrets } from "../config/index";
-import type { Logger } from "../observability/index";
+import { errorText } from "../base/primitives/index";
+import {
+  importOptions,
+  resetOptions,
+  routerOptions,
+  serverOptions,
+  withoutSecrets,
+} from "../base/config/index";
+import type { Logger } from "../base/observability/index";
 
 const GROUP = 0o070;
 const OTHERS = 0o007;

@@ -3,7 +3,7 @@
 // commander gets no defaults, variables or checks of values. They belong to config/, where a file is a further source. Its errors are
 // replaced by Basalt's own sentences.
 import { Argument, Command, CommanderError, Option } from "commander";
-import { BasaltError } from "../base/index";
+import { BasaltError } from "../base/primitives/index";
 import {
   badOption,
   defaultOf,
@@ -13,8 +13,8 @@ import {
   optionName,
   optional,
   unknownName,
-} from "../config/index";
-import type { GivenValue, OptionTable } from "../config/index";
+} from "../base/config/index";
+import type { GivenValue, OptionTable } from "../base/config/index";
 import { ExitCode } from "./serve";
 import type { Invocation, Loader, Outcome, Runnable, Subcommand, Terminal } from "./subcommand";
 

@@ -1,11 +1,11 @@
-// `basalt reset-password`: leaves a request in a node's data directory, and waits for the node's answer (server/password-resets.ts).
+// `basalt reset-password`: leaves a request in a node's data directory, and waits for the node's answer (server/process/password-resets.ts).
 import { createHash, randomBytes, randomUUID } from "node:crypto";
 import { chownSync, existsSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { BasaltError, errorText } from "../base/index";
-import { RESET_FORMAT, badOption, publishFile, resetFilesIn, resetOptions } from "../config/index";
-import type { ResetAnswer, ResetRequest } from "../config/index";
+import { BasaltError, errorText } from "../base/primitives/index";
+import { RESET_FORMAT, badOption, publishFile, resetFilesIn, resetOptions } from "../base/config/index";
+import type { ResetAnswer, ResetRequest } from "../base/config/index";
 import { subcommand } from "./subcommand";
 
 const POLL_MS = 50;

@@ -3,13 +3,13 @@
 // The exit codes are part of the command's interface; docs/configuration.md lists them. Unless the exit is clean, one line on
 // standard error says why. Stack traces go to the log only.
 import { setTimeout as sleep } from "node:timers/promises";
-import { closePorts } from "../addon/index";
-import { BasaltError, errorText } from "../base/index";
-import { DEFAULT_GRPC_PORT, startWarnings } from "../config/index";
-import type { ServerConfig } from "../config/index";
-import type { Logger } from "../observability/index";
-import { runningBasaltOn } from "../ports/index";
-import type { RunningServer } from "../server/index";
+import { closePorts } from "../storage/addon/index";
+import { BasaltError, errorText } from "../base/primitives/index";
+import { DEFAULT_GRPC_PORT, startWarnings } from "../base/config/index";
+import type { ServerConfig } from "../base/config/index";
+import type { Logger } from "../base/observability/index";
+import { runningBasaltOn } from "../protocols/listeners/index";
+import type { RunningServer } from "../server/process/index";
 
 export const ExitCode = { stopped: 0, cannotStart: 1, failed: 70, interrupted: 130 } as const;
 

@@ -1,8 +1,8 @@
 // A subcommand of `basalt` is data. Its parser, its help and its completion are made from it.
-import type { BasaltError } from "../base/index";
-import { environmentName, optionName } from "../config/index";
-import type { ConfigSources, OptionTable, ValuesOf } from "../config/index";
-import type { Output } from "../terminal/index";
+import type { BasaltError } from "../base/primitives/index";
+import { environmentName, optionName } from "../base/config/index";
+import type { ConfigSources, OptionTable, ValuesOf } from "../base/config/index";
+import type { Output } from "../tools/terminal/index";
 
 /** A command's view of its process. Tests replace it. */
 export interface Terminal extends Output {

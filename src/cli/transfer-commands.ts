@@ -1,10 +1,10 @@
 // The commands `import` and `export`: their arguments, help and errors.
-import type { BasaltError } from "../base/index";
-import { badOption, exportOptions, importOptions, readCertificates } from "../config/index";
-import type { ValuesOf } from "../config/index";
+import type { BasaltError } from "../base/primitives/index";
+import { badOption, exportOptions, importOptions, readCertificates } from "../base/config/index";
+import type { ValuesOf } from "../base/config/index";
 import { DynamoDbClient } from "./apis/dynamodb-client";
 import { withPortOf } from "./apis/node-ports";
-import { ProgressLine } from "../terminal/index";
+import { ProgressLine } from "../tools/terminal/index";
 import { subcommand } from "./subcommand";
 import type { Invocation, Subcommand } from "./subcommand";
 import {
@@ -17,9 +17,9 @@ import {
   redisAddress,
   wholeTarget,
   withLogin,
-} from "../transfer/index";
-import type { RedisAddress } from "../transfer/index";
-import { loadTableTransfers } from "../table-transfer/index";
+} from "../tools/key-transfer/index";
+import type { RedisAddress } from "../tools/key-transfer/index";
+import { loadTableTransfers } from "../tools/table-transfer/index";
 
 type ImportCall = Invocation<ValuesOf<typeof importOptions>>;
 type SharedOptions = Pick<ImportCall["options"], keyof typeof importOptions & keyof typeof exportOptions>;

@@ -1,8 +1,8 @@
 // Compares the rights of users with redis-server: random rules for a few users, and commands that they may run or not.
 // BASALT_TEST_SEED sets the seed, BASALT_COMPAT_STEPS the number of commands.
-import { SeededRandom } from "../../src/base/index";
-import type { ByteString } from "../../src/base/index";
-import { TestedServer } from "../cluster/tested-server";
+import { SeededRandom } from "../../src/base/primitives/index";
+import type { ByteString } from "../../src/base/primitives/index";
+import { TestedServer } from "../support/cluster/tested-server";
 import { TypedClient, render } from "./typed-client";
 import { inSharedWords } from "./older-words";
 import { ReferenceServer } from "./reference-server";

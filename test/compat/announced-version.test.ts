@@ -1,10 +1,10 @@
 // Compares Basalt with the version of Redis that it announces. Debian has only 7.0, so this one comes from conda-forge. Without
 // micromamba, or a program named redis-7.4, the tests count as skipped.
-import { SeededRandom } from "../../src/base/index";
-import { formatFloat } from "../../src/resp/index";
-import { TestedServer } from "../cluster/tested-server";
+import { SeededRandom } from "../../src/base/primitives/index";
+import { formatFloat } from "../../src/formats/resp/index";
+import { TestedServer } from "../support/cluster/tested-server";
 import { checker, isObtainable } from "../long/installation/programs";
-import { DOUBLE_TEXTS } from "../unit/resp/double-texts";
+import { DOUBLE_TEXTS } from "../unit/formats/resp/double-texts";
 import { CompatRun } from "./compat-run";
 import { REDIS_7_4 } from "./current-dialects";
 import { ReferenceServer } from "./reference-server";

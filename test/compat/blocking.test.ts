@@ -2,9 +2,9 @@
 // moves them, adds entries to streams, and unblocks clients. After each step, the same clients must still be waiting on both sides, and the others
 // must have the same replies. BASALT_TEST_SEED sets the seed, BASALT_COMPAT_STEPS the number of steps.
 import { setTimeout as sleep } from "node:timers/promises";
-import { SeededRandom } from "../../src/base/index";
-import type { ByteString } from "../../src/base/index";
-import { IS_CLUSTER, IS_SHARDED, TestedServer } from "../cluster/tested-server";
+import { SeededRandom } from "../../src/base/primitives/index";
+import type { ByteString } from "../../src/base/primitives/index";
+import { IS_CLUSTER, IS_SHARDED, TestedServer } from "../support/cluster/tested-server";
 import { ReferenceServer } from "./reference-server";
 import { streamAction, streamRead } from "./stream-waits";
 import { TypedClient, render } from "./typed-client";

@@ -3,8 +3,8 @@
 //
 // Results that depend on time must stay comparable. Most times to live are thousands of seconds apart and never run out
 // during a test. The others lie in the past, or last milliseconds, and then the test waits for their end.
-import type { ByteString } from "../../src/base/index";
-import type { SeededRandom } from "../../src/base/index";
+import type { ByteString } from "../../src/base/primitives/index";
+import type { SeededRandom } from "../../src/base/primitives/index";
 
 /** The year 2200. An expiry time from then on was given as an absolute time, so both servers must show exactly the same. */
 export const ABSOLUTE_FROM_SECONDS = 7_258_118_400;

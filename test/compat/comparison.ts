@@ -1,9 +1,9 @@
 // Decides whether two replies to the same command are equal. Normally every byte and every type must be the same. If
 // the order or the moment decides, a rule in the table below says how to compare. Each rule names the accepted
 // difference that allows it.
-import type { ByteString } from "../../src/base/index";
-import { TypedReply, floatOf, formatFloat, formatSeventeenDigits } from "../../src/resp/index";
-import { IS_CLUSTER } from "../cluster/tested-server";
+import type { ByteString } from "../../src/base/primitives/index";
+import { TypedReply, floatOf, formatFloat, formatSeventeenDigits } from "../../src/formats/resp/index";
+import { IS_CLUSTER } from "../support/cluster/tested-server";
 import { ABSOLUTE_FROM_SECONDS } from "./command-maker";
 import {
   countsTheSame,

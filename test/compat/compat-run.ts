@@ -2,11 +2,11 @@
 // and one in RESP3, in pipelines of random length. In between, Basalt is killed or stopped, and started again. The run
 // ends at the first reply that differs, and shows the commands before it.
 import { setTimeout as sleep } from "node:timers/promises";
-import { SeededRandom } from "../../src/base/index";
-import type { ByteString } from "../../src/base/index";
-import type { TypedReply } from "../../src/resp/index";
-import { within } from "../cluster/deadlines";
-import { TestedServer } from "../cluster/tested-server";
+import { SeededRandom } from "../../src/base/primitives/index";
+import type { ByteString } from "../../src/base/primitives/index";
+import type { TypedReply } from "../../src/formats/resp/index";
+import { within } from "../support/cluster/deadlines";
+import { TestedServer } from "../support/cluster/tested-server";
 import { CommandMaker } from "./command-maker";
 import type { RandomCommand } from "./command-maker";
 import { isSameTransaction } from "./comparison";

@@ -2,9 +2,9 @@
 // test/long/compat.test.ts. BASALT_TEST_SEED sets the seed, BASALT_COMPAT_COMMANDS the number of commands.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ReplyError, TypedReply } from "../../src/resp/index";
-import type { Reply } from "../../src/resp/index";
-import { REPOSITORY } from "../integration/support/basalt-process";
+import { ReplyError, TypedReply } from "../../src/formats/resp/index";
+import type { Reply } from "../../src/formats/resp/index";
+import { REPOSITORY } from "../support/processes/basalt-process";
 import { ABSOLUTE_FROM_SECONDS } from "./command-maker";
 import { RULES, isSame } from "./comparison";
 import { compatRound } from "./compat-round";

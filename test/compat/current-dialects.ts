@@ -1,9 +1,9 @@
 // Differential runs against Redis 7.4, Redis 8 and Valkey 9. They compare what commands do to data. These servers word some errors differently from
 // each other and from Redis 7.0, so only the first words of errors must be equal. They also describe themselves differently.
-import type { ByteString } from "../../src/base/index";
-import { RdbType } from "../../src/rdb/index";
-import { formatFloat } from "../../src/resp/index";
-import type { TypedReply } from "../../src/resp/index";
+import type { ByteString } from "../../src/base/primitives/index";
+import { RdbType } from "../../src/formats/rdb/index";
+import { formatFloat } from "../../src/formats/resp/index";
+import type { TypedReply } from "../../src/formats/resp/index";
 import type { CommandMaker, RandomCommand } from "./command-maker";
 import { isSame } from "./comparison";
 import { REDIS_7_0 } from "./dialect";

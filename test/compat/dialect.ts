@@ -1,5 +1,5 @@
 // The commands that a differential run sends to its kind of server, and how their replies are compared.
-import type { ByteString } from "../../src/base/index";
+import type { ByteString } from "../../src/base/primitives/index";
 import type { CommandMaker, RandomCommand } from "./command-maker";
 import { isSame } from "./comparison";
 import { MALFORMED_COMMANDS } from "./malformed/malformed-commands";

@@ -3,10 +3,10 @@
 // - Basalt answers each request in error-texts/ with exactly the text that is given there, and changes nothing.
 // - redis-server, if it is installed, gives the same answer, unless differences.json explains the difference.
 // - No error text of the sources is left out. Some errors cannot be provoked by a single request: a lost leader, a full
-//   disk, limits of half a gigabyte. test/unit/adapters/redis/connection/rare-errors.test.ts asserts these.
+//   disk, limits of half a gigabyte. test/unit/protocols/redis/connection/rare-errors.test.ts asserts these.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ALL_COMMANDS, CommandTable } from "../../src/adapters/redis/index";
+import { ALL_COMMANDS, CommandTable } from "../../src/protocols/redis/index";
 import { ACCESS_ERRORS } from "./error-texts/access";
 import { CONNECTION_ERRORS } from "./error-texts/connections";
 import { CURRENT_ERRORS } from "./error-texts/current";
@@ -23,8 +23,8 @@ import { SERVER_ERRORS } from "./error-texts/server";
 import { SORTED_SET_ERRORS } from "./error-texts/sorted-sets";
 import { STREAM_ERRORS } from "./error-texts/streams";
 import { VALUE_ERRORS } from "./error-texts/strings";
-import { IS_CLUSTER, TestedServer } from "../cluster/tested-server";
-import { REPOSITORY } from "../integration/support/basalt-process";
+import { IS_CLUSTER, TestedServer } from "../support/cluster/tested-server";
+import { REPOSITORY } from "../support/processes/basalt-process";
 import { ADDED_COMMANDS } from "./newer-commands";
 import { inSharedWords } from "./older-words";
 import { ReferenceServer } from "./reference-server";
@@ -180,13 +180,13 @@ test("redis-server gives the same errors, except for the differences that differ
 
 test("every error text of the sources is asserted", () => {
   const sources = errorTextsOf([
-    join(REPOSITORY, "src", "adapters", "redis"),
-    join(REPOSITORY, "src", "access"),
-    join(REPOSITORY, "src", "resp"),
+    join(REPOSITORY, "src/protocols/redis"),
+    join(REPOSITORY, "src/database/access"),
+    join(REPOSITORY, "src/formats/resp"),
   ]);
   expect(sources.length).toBeGreaterThan(80);
   // These tests assert the texts that no single request provokes.
-  const units = join(REPOSITORY, "test", "unit", "adapters", "redis");
+  const units = join(REPOSITORY, "test/unit/protocols/redis");
   const rareTests = [
     "access/users",
     "cluster/cluster-mode",
@@ -209,14 +209,14 @@ test("every error text of the sources is asserted", () => {
     "several-groups/one-moment",
     "several-groups/repeated-runs",
   ];
-  const manager = join(REPOSITORY, "test", "integration", "manager", "manager.test.ts");
-  const cores = join(REPOSITORY, "test", "integration", "cores", "one-server.test.ts");
+  const manager = join(REPOSITORY, "test/integration/protocols/http/manager/manager.test.ts");
+  const cores = join(REPOSITORY, "test/integration/server/process/cores/one-server.test.ts");
   const libraries = join(REPOSITORY, "test", "integration", "cluster", "shown-cluster.test.ts");
   const rare = errorTextsOf([
     manager,
     cores,
     libraries,
-    join(REPOSITORY, "test", "integration", "archive", "standby.test.ts"),
+    join(REPOSITORY, "test/integration/cluster/control/archive/standby.test.ts"),
     join(REPOSITORY, "test", "sim", "feeds", "feed-entries.test.ts"),
     ...rareTests.map((name) => join(units, `${name}.test.ts`)),
   ]);

@@ -5,8 +5,8 @@
 // changing anything, and the error marks the end.
 import { connect } from "node:net";
 import type { Socket } from "node:net";
-import type { ByteString } from "../../src/base/index";
-import { ReplyParser, TypedReply, encodeCommand } from "../../src/resp/index";
+import type { ByteString } from "../../src/base/primitives/index";
+import { ReplyParser, TypedReply, encodeCommand } from "../../src/formats/resp/index";
 import { render } from "./typed-client";
 
 export class FrameClient {

@@ -1,6 +1,6 @@
 // Compares the replies in which a server describes itself: COMMAND and CONFIG GET. Basalt must show everything that Redis shows,
 // except the names that are listed here.
-import type { TypedReply } from "../../src/resp/index";
+import type { TypedReply } from "../../src/formats/resp/index";
 import { ADDED_COMMANDS, ALLOWED_IN_SCRIPTS, isNewer } from "./newer-commands";
 import { fieldsOf, itemsOf, render } from "./typed-client";
 

@@ -1,12 +1,12 @@
 // Basalt in the test's own process, with two clients that act and one that receives all keyspace events. Half of the
 // rows that it reads are not in memory. Commands are therefore often undone and evaluated again. They must report their
 // effects only once.
-import { SeededRandom } from "../../src/base/index";
-import type { ByteString } from "../../src/base/index";
-import { NotificationClass } from "../../src/adapters/redis/commands/key-events";
-import { ReplyParser, TypedReply, encodeCommand } from "../../src/resp/index";
-import { ConnectionNode } from "../unit/adapters/redis/connection-node";
-import type { TestClient } from "../unit/adapters/redis/connection-node";
+import { SeededRandom } from "../../src/base/primitives/index";
+import type { ByteString } from "../../src/base/primitives/index";
+import { NotificationClass } from "../../src/protocols/redis/commands/key-events";
+import { ReplyParser, TypedReply, encodeCommand } from "../../src/formats/resp/index";
+import { ConnectionNode } from "../unit/protocols/redis/connection-node";
+import type { TestClient } from "../unit/protocols/redis/connection-node";
 import { render } from "./typed-client";
 
 const ROUNDS_MAX = 100_000;

@@ -1,7 +1,7 @@
 // Every function that a script can see gives the results and errors of redis-server's. That is Redis 8 if it has been fetched, and otherwise Debian's.
-import { RedisClient } from "../integration/support/redis-client";
+import { RedisClient } from "../support/processes/redis-client";
 import { presentChecker } from "../long/installation/programs";
-import { RedisNode } from "../unit/adapters/redis/redis-node";
+import { RedisNode } from "../unit/protocols/redis/redis-node";
 import { CASES, CASES_OF_REDIS_8, OF_ANY_VALUES, VALUES } from "./lua-cases";
 import { DESCRIBING } from "./lua-programs/program-maker";
 import { inSharedWords } from "./older-words";

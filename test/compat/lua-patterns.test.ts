@@ -1,7 +1,7 @@
 // Basalt matches Lua's string patterns itself. Random patterns must give the results and errors of redis-server's Lua.
-import { SeededRandom } from "../../src/base/index";
-import { RedisClient } from "../integration/support/redis-client";
-import { RedisNode } from "../unit/adapters/redis/redis-node";
+import { SeededRandom } from "../../src/base/primitives/index";
+import { RedisClient } from "../support/processes/redis-client";
+import { RedisNode } from "../unit/protocols/redis/redis-node";
 import { ReferenceServer } from "./reference-server";
 
 const SCRIPT = `

@@ -1,7 +1,7 @@
 // The commands that Debian's redis-server 7.0.15 does not know, or describes differently. test/long/current-servers.test.ts compares them
 // with current servers.
-import { documentation } from "../../src/adapters/redis/documentation/index";
-import { ALL_COMMANDS, CommandTable } from "../../src/adapters/redis/index";
+import { documentation } from "../../src/protocols/redis/documentation/index";
+import { ALL_COMMANDS, CommandTable } from "../../src/protocols/redis/index";
 
 const DOCUMENTED = documentation();
 

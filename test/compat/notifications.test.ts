@@ -2,8 +2,8 @@
 // transactions, while the settings change. Both must receive the same events in the same order. BASALT_TEST_SEED sets
 // the seed, BASALT_COMPAT_STEPS the number of commands.
 import { setTimeout as sleep } from "node:timers/promises";
-import { SeededRandom } from "../../src/base/index";
-import type { ByteString } from "../../src/base/index";
+import { SeededRandom } from "../../src/base/primitives/index";
+import type { ByteString } from "../../src/base/primitives/index";
 import { CommandMaker } from "./command-maker";
 import type { RandomCommand } from "./command-maker";
 import { FrameClient } from "./frame-client";

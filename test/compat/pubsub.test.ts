@@ -1,8 +1,8 @@
 // Compares publish and subscribe with redis-server, over several connections. After each command, every connection must
 // have received the same from both servers. BASALT_TEST_SEED sets the seed, BASALT_COMPAT_STEPS the number of commands.
-import { SeededRandom } from "../../src/base/index";
-import type { ByteString } from "../../src/base/index";
-import { TestedServer } from "../cluster/tested-server";
+import { SeededRandom } from "../../src/base/primitives/index";
+import type { ByteString } from "../../src/base/primitives/index";
+import { TestedServer } from "../support/cluster/tested-server";
 import { FrameClient } from "./frame-client";
 import { inSharedWords } from "./older-words";
 import { ReferenceServer } from "./reference-server";

@@ -4,7 +4,7 @@
 import { spawn, spawnSync } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { connect, createServer } from "node:net";
-import { temporaryDirectory } from "../integration/support/basalt-process";
+import { temporaryDirectory } from "../support/processes/basalt-process";
 import { presentChecker } from "../long/installation/programs";
 
 export class ReferenceServer {

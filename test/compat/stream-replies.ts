@@ -1,5 +1,5 @@
 // Replies of commands on streams, without the parts that depend on the moment.
-import { TypedReply } from "../../src/resp/index";
+import { TypedReply } from "../../src/formats/resp/index";
 import { itemsOf, render } from "./typed-client";
 
 const PRESENT_ID = /\b\d{13}-\d+\b/g;

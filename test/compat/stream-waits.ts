@@ -1,5 +1,5 @@
 // For blocking.test.ts: commands that wait for entries of streams, and commands that end such waits.
-import type { ByteString, SeededRandom } from "../../src/base/index";
+import type { ByteString, SeededRandom } from "../../src/base/primitives/index";
 
 type Words = readonly ByteString[];
 

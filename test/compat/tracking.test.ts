@@ -1,9 +1,9 @@
 // Compares CLIENT TRACKING with redis-server: several clients in all modes read and write a few keys. After each command,
 // every connection must have received the same from both servers. BASALT_TEST_SEED sets the seed, BASALT_COMPAT_STEPS the
 // number of commands.
-import { SeededRandom } from "../../src/base/index";
-import type { ByteString } from "../../src/base/index";
-import { IS_CLUSTER, IS_SHARDED, TestedServer } from "../cluster/tested-server";
+import { SeededRandom } from "../../src/base/primitives/index";
+import type { ByteString } from "../../src/base/primitives/index";
+import { IS_CLUSTER, IS_SHARDED, TestedServer } from "../support/cluster/tested-server";
 import { TypedClient } from "./typed-client";
 import { FrameClient } from "./frame-client";
 import { ReferenceServer } from "./reference-server";

@@ -2,8 +2,8 @@
 // pipelines.
 import { connect } from "node:net";
 import type { Socket } from "node:net";
-import type { ByteString } from "../../src/base/index";
-import { ReplyError, ReplyParser, TypedReply, encodeCommand } from "../../src/resp/index";
+import type { ByteString } from "../../src/base/primitives/index";
+import { ReplyError, ReplyParser, TypedReply, encodeCommand } from "../../src/formats/resp/index";
 
 export class TypedClient {
   private readonly socket: Socket;

@@ -1,5 +1,5 @@
 // Random uses of SCAN, HSCAN, SSCAN and ZSCAN, from the first cursor to the last.
-import type { ByteString, SeededRandom } from "../../src/base/index";
+import type { ByteString, SeededRandom } from "../../src/base/primitives/index";
 import { itemsOf, render } from "./typed-client";
 import type { TypedClient } from "./typed-client";
 

@@ -3,17 +3,17 @@
 // Each strike has contended keys of its own. So its history is short, and is judged before the next strike begins.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { AdminClient, RaftGroupClient, reasonOf } from "../../src/admin-client/index";
-import { SeededRandom } from "../../src/base/index";
-import { eventually, pause } from "../cluster/deadlines";
-import { knownOutcomes, lostWrites, readLast } from "../cluster/fault-run";
-import { CONTENDED_KEYS } from "../cluster/load/contended-keys";
-import { ContendedLoad } from "../cluster/load/contended-load";
-import { impossibleHistories } from "../cluster/load/load-check";
-import { FAILED_EXIT, ProcessCluster } from "../cluster/process-cluster";
+import { AdminClient, RaftGroupClient, reasonOf } from "../../src/tools/admin-client/index";
+import { SeededRandom } from "../../src/base/primitives/index";
+import { eventually, pause } from "../support/cluster/deadlines";
+import { knownOutcomes, lostWrites, readLast } from "../support/cluster/fault-run";
+import { CONTENDED_KEYS } from "../support/cluster/load/contended-keys";
+import { ContendedLoad } from "../support/cluster/load/contended-load";
+import { impossibleHistories } from "../support/cluster/load/load-check";
+import { FAILED_EXIT, ProcessCluster } from "../support/cluster/process-cluster";
 import type { Alarm } from "../hammer/alarm";
 import { KeyMover } from "../hammer/server/key-mover";
-import { RouterClient } from "../integration/router/router-client";
+import { RouterClient } from "../integration/protocols/http/router/router-client";
 import { SteadyClients } from "./clients/steady-clients";
 import { Witnesses } from "./clients/witnesses";
 import type { Stage } from "./faults/fault";

@@ -2,10 +2,10 @@
 import { randomUUID } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { errorText } from "../../src/base/index";
-import { count, duration } from "../../src/terminal/index";
+import { errorText } from "../../src/base/primitives/index";
+import { count, duration } from "../../src/tools/terminal/index";
 import { Alarm } from "../hammer/alarm";
-import { SystemCommandError } from "../integration/support/system-command";
+import { SystemCommandError } from "../support/processes/system-command";
 import { BrokenPromises, Drill } from "./drill";
 import { pageOf } from "./report/page";
 import { DrillRecord, EXIT_CODES } from "./report/record";

@@ -1,7 +1,7 @@
 // Digests of all data, to compare before and after a restart. One digest covers everything. The digests of single
 // keys show where a difference lies.
-import type { Reply } from "../../src/resp/index";
-import type { RedisClient } from "../integration/support/redis-client";
+import type { Reply } from "../../src/formats/resp/index";
+import type { RedisClient } from "../support/processes/redis-client";
 
 export interface DataPicture {
   readonly digest: string;

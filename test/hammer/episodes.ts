@@ -2,14 +2,20 @@
 // reading or none, disconnecting in the middle of a command, and writes to their own keys.
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import { ReplyError } from "../../src/resp/index";
-import type { Reply } from "../../src/resp/index";
+import { ReplyError } from "../../src/formats/resp/index";
+import type { Reply } from "../../src/formats/resp/index";
 import { REFUSED, runOnDocument } from "../sim/reference/json-model";
 import type { ModelReply } from "../sim/reference/json-model";
 import { SKETCH_FAMILIES, runOnSketch } from "../sim/reference/sketch-model";
 import type { Counts } from "../sim/reference/sketch-model";
 import { jsonCommand, sketchCommand } from "../sim/workload/document-workload";
-import { SHAPE_PARAMETERS, hashOf, randomItem, randomQuery, schemaOf } from "../unit/search/plain-model";
+import {
+  SHAPE_PARAMETERS,
+  hashOf,
+  randomItem,
+  randomQuery,
+  schemaOf,
+} from "../unit/database/search/plain-model";
 import type { GeneratedCommand, KeySpace } from "./commands/command-generator";
 import type { CommandFilter, HammerClient } from "./hammer-client";
 import { outcomeOf, shortened } from "./journal";

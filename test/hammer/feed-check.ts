@@ -1,6 +1,6 @@
 // A feed on all keys during a round. Afterwards, replaying it must give the keys, with their types and the values of short strings.
-import type { Reply } from "../../src/resp/index";
-import type { RedisClient } from "../integration/support/redis-client";
+import type { Reply } from "../../src/formats/resp/index";
+import type { RedisClient } from "../support/processes/redis-client";
 import { entriesOf } from "../sim/feeds/feed-replay";
 import type { Entry } from "../sim/feeds/feed-replay";
 import { forEachKey, stopExpiry } from "./data-picture";

@@ -1,6 +1,6 @@
 // One client: a random sequence of its own, a connection that is opened again when it ends, and keys of its own.
-import type { SeededRandom } from "../../src/base/index";
-import { ReplyError } from "../../src/resp/index";
+import type { SeededRandom } from "../../src/base/primitives/index";
+import { ReplyError } from "../../src/formats/resp/index";
 import type { Coverage } from "../compat/coverage";
 import type { Alarm } from "./alarm";
 import type { DataPicture } from "./data-picture";

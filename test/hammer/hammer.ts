@@ -1,9 +1,9 @@
 // A whole run: first every option once, then rounds of random load until the time is up, and the verdict.
 import { setTimeout as sleep } from "node:timers/promises";
-import { SeededRandom } from "../../src/base/index";
+import { SeededRandom } from "../../src/base/primitives/index";
 import { Coverage } from "../compat/coverage";
-import { freePort } from "../cluster/free-ports";
-import { RedisClient } from "../integration/support/redis-client";
+import { freePort } from "../support/cluster/free-ports";
+import { RedisClient } from "../support/processes/redis-client";
 import { Alarm } from "./alarm";
 import { BusyClock } from "./busy-clock";
 import { ClusterUnderTest } from "./server/cluster-under-test";

@@ -1,13 +1,13 @@
 // A standby of the hammered server. It gets random commands, too, and is killed under them. When the server rests, both must have the same data.
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { SeededRandom } from "../../src/base/index";
-import { ReplyError } from "../../src/resp/index";
-import { basalt } from "../integration/support/archive-commands";
-import { temporaryDirectory } from "../integration/support/basalt-process";
-import type { BasaltProcess } from "../integration/support/basalt-process";
-import { RedisClient } from "../integration/support/redis-client";
-import { caughtUp, startStandby } from "../integration/support/standbys";
+import type { SeededRandom } from "../../src/base/primitives/index";
+import { ReplyError } from "../../src/formats/resp/index";
+import { basalt } from "../support/processes/archive-commands";
+import { temporaryDirectory } from "../support/processes/basalt-process";
+import type { BasaltProcess } from "../support/processes/basalt-process";
+import { RedisClient } from "../support/processes/redis-client";
+import { caughtUp, startStandby } from "../support/processes/standbys";
 import type { Alarm } from "./alarm";
 import { standsAlone } from "./commands/surroundings";
 import { differences, takePicture } from "./data-picture";

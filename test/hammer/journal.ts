@@ -1,7 +1,7 @@
 // Keeps the last commands and their replies for the report of a failure. Long words are shortened at once, so that
 // the journal keeps no large value in memory.
-import { PushReply, ReplyError } from "../../src/resp/index";
-import type { Reply } from "../../src/resp/index";
+import { PushReply, ReplyError } from "../../src/formats/resp/index";
+import type { Reply } from "../../src/formats/resp/index";
 import type { BusyClock } from "./busy-clock";
 import type { Word } from "./commands/payloads";
 

@@ -1,7 +1,7 @@
 // The command line of the hammer.
 import { runProgram, say } from "../../bench/harness/command-line";
 import type { GivenOptions, ProgramHelp } from "../../bench/harness/command-line";
-import { BasaltError } from "../../src/base/index";
+import { BasaltError } from "../../src/base/primitives/index";
 import { HammerFailure } from "./alarm";
 import { hammer } from "./hammer";
 

@@ -3,10 +3,10 @@
 //
 // A write without an answer may or may not have happened. It may even happen later, after writes of the client's next
 // connection. The client therefore gives up the keys of such a write and continues with new names.
-import type { ByteString, SeededRandom } from "../../src/base/index";
-import { ReplyError } from "../../src/resp/index";
-import type { Reply } from "../../src/resp/index";
-import type { RedisClient } from "../integration/support/redis-client";
+import type { ByteString, SeededRandom } from "../../src/base/primitives/index";
+import { ReplyError } from "../../src/formats/resp/index";
+import type { Reply } from "../../src/formats/resp/index";
+import type { RedisClient } from "../support/processes/redis-client";
 import { askLeader, digestOf } from "./data-picture";
 import type { Word } from "./commands/payloads";
 

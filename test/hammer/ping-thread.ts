@@ -6,7 +6,7 @@
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parentPort, workerData } from "node:worker_threads";
-import { RedisClient } from "../integration/support/redis-client";
+import { RedisClient } from "../support/processes/redis-client";
 import { processorWaitMs } from "./busy-clock";
 import type { PingReport } from "./ping-watch";
 import type { ServingNode } from "./server/server-under-test";

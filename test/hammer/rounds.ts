@@ -1,10 +1,10 @@
 // Rounds of load. Each ends with a restart. After an orderly stop all data must be the same; after a crash all
 // acknowledged writes must be there. Each round begins with an empty server, which bounds the stored data.
 import { setTimeout as sleep } from "node:timers/promises";
-import { EVICTION_POLICIES } from "../../src/base/index";
-import type { Reply } from "../../src/resp/index";
-import { eventually } from "../cluster/deadlines";
-import { ConnectionLost, RedisClient } from "../integration/support/redis-client";
+import { EVICTION_POLICIES } from "../../src/base/primitives/index";
+import type { Reply } from "../../src/formats/resp/index";
+import { eventually } from "../support/cluster/deadlines";
+import { ConnectionLost, RedisClient } from "../support/processes/redis-client";
 import { differences, stopExpiry, takePicture } from "./data-picture";
 import { playEpisode } from "./episodes";
 import { CREATE_FEED, checkFeed, deleteFeeds } from "./feed-check";

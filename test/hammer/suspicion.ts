@@ -1,6 +1,6 @@
 // Finds answers that are wrong for every command: certain errors, and connections that end without a reason.
-import { ReplyError } from "../../src/resp/index";
-import type { Reply } from "../../src/resp/index";
+import { ReplyError } from "../../src/formats/resp/index";
+import type { Reply } from "../../src/formats/resp/index";
 import type { Alarm } from "./alarm";
 import { shortened } from "./journal";
 import type { Word } from "./commands/payloads";

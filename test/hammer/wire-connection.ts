@@ -7,8 +7,8 @@
 //             `------- the answer -----------'
 import { connect } from "node:net";
 import type { Socket } from "node:net";
-import { PushReply, ReplyError, ReplyParser, encodeCommand } from "../../src/resp/index";
-import type { Reply } from "../../src/resp/index";
+import { PushReply, ReplyError, ReplyParser, encodeCommand } from "../../src/formats/resp/index";
+import type { Reply } from "../../src/formats/resp/index";
 import { outcomeOf } from "./journal";
 import type { Journal, JournalEntry } from "./journal";
 import type { Word } from "./commands/payloads";

@@ -1,6 +1,6 @@
 // A minute of random commands from the server's own documentation, with restarts and kills. The long form is
 // test/long/hammer.test.ts.
-import { hammerFor } from "./support/hammer-process";
+import { hammerFor } from "../support/processes/hammer-process";
 
 test("a hammered server answers every command and loses nothing", async () => {
   await hammerFor(Number(process.env["BASALT_HAMMER_SECONDS"] ?? 60), 1, ["--lenient"]);

@@ -1,6 +1,6 @@
 // The balancer with 100 nodes and 3,000 shards. It prints the figures that docs/performance.md shows.
-import { SeededRandom } from "../../src/base/index";
-import { plan } from "../../src/cluster/balancer/planner/planner";
+import { SeededRandom } from "../../src/base/primitives/index";
+import { plan } from "../../src/cluster/control/balancer/planner/planner";
 import { ModelCluster } from "../sim/balancer/model-cluster";
 
 const NODES = 100;

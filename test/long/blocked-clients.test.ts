@@ -5,11 +5,11 @@
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { reportLine } from "../../scripts/test-reporter/report-line";
-import { eventually, within } from "../cluster/deadlines";
-import { withCluster } from "../cluster/process-cluster";
-import { BasaltProcess, temporaryDirectory } from "../integration/support/basalt-process";
-import { RedisClient } from "../integration/support/redis-client";
-import type { Reply } from "../../src/resp/index";
+import { eventually, within } from "../support/cluster/deadlines";
+import { withCluster } from "../support/cluster/process-cluster";
+import { BasaltProcess, temporaryDirectory } from "../support/processes/basalt-process";
+import { RedisClient } from "../support/processes/redis-client";
+import type { Reply } from "../../src/formats/resp/index";
 
 const CLIENTS = Number(process.env["BASALT_BLOCKED_CLIENTS"] ?? 10_000);
 const CONNECTING = 200;

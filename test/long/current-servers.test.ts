@@ -2,9 +2,9 @@
 // BASALT_COMPAT_COMMANDS their number.
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { SeededRandom } from "../../src/base/index";
-import type { TypedReply } from "../../src/resp/index";
-import { TestedServer } from "../cluster/tested-server";
+import { SeededRandom } from "../../src/base/primitives/index";
+import type { TypedReply } from "../../src/formats/resp/index";
+import { TestedServer } from "../support/cluster/tested-server";
 import { CompatRun } from "../compat/compat-run";
 import { REDIS_8, VALKEY_9 } from "../compat/current-dialects";
 import { CURRENT_ERRORS, OWN_ERRORS, SLOT_ERRORS } from "../compat/error-texts/current";
@@ -18,7 +18,7 @@ import { NEWEST_TAGS } from "../compat/random/random-newest";
 import { ReferenceServer, freePort } from "../compat/reference-server";
 import { withoutTimes } from "../compat/stream-replies";
 import { TypedClient, fieldsOf, itemsOf, render } from "../compat/typed-client";
-import { REPOSITORY, temporaryDirectory } from "../integration/support/basalt-process";
+import { REPOSITORY, temporaryDirectory } from "../support/processes/basalt-process";
 import { checker, run } from "./installation/programs";
 
 const MINUTES = 60_000;

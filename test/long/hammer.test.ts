@@ -1,6 +1,6 @@
 // An hour of random commands from the server's own documentation; the short form is test/integration/hammer.test.ts.
 import { appendFileSync } from "node:fs";
-import { hammerFor } from "../integration/support/hammer-process";
+import { hammerFor } from "../support/processes/hammer-process";
 
 const SECONDS = Number(process.env["BASALT_HAMMER_SECONDS"] ?? 3600);
 

@@ -3,11 +3,11 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { SeededRandom } from "../../src/base/index";
-import { BasaltProcess, temporaryDirectory } from "../integration/support/basalt-process";
-import { ConnectionLost, RedisClient } from "../integration/support/redis-client";
+import { SeededRandom } from "../../src/base/primitives/index";
+import { BasaltProcess, temporaryDirectory } from "../support/processes/basalt-process";
+import { ConnectionLost, RedisClient } from "../support/processes/redis-client";
 
-const ENTRY = join(__dirname, "..", "integration", "support", "faulty-server.js");
+const ENTRY = join(__dirname, "../support/processes/faulty-server.js");
 /** Inlining begins at 64 MiB of segments. */
 const [KEYS, VALUE_BYTES] = [24_000, 3000];
 const PIPELINE = 200;

@@ -4,10 +4,10 @@
 //
 // BASALT_TEST_SEED sets the seed, BASALT_KEYSPACE_KEYS the number of keys and fields.
 import { appendFileSync } from "node:fs";
-import { SeededRandom } from "../../src/base/index";
-import type { ByteString } from "../../src/base/index";
+import { SeededRandom } from "../../src/base/primitives/index";
+import type { ByteString } from "../../src/base/primitives/index";
 import { itemsOf, TypedClient } from "../compat/typed-client";
-import { BasaltProcess, temporaryDirectory } from "../integration/support/basalt-process";
+import { BasaltProcess, temporaryDirectory } from "../support/processes/basalt-process";
 
 const SEED = Number(process.env["BASALT_TEST_SEED"] ?? Date.now() % 1_000_000);
 const KEYS = Number(process.env["BASALT_KEYSPACE_KEYS"] ?? 1_000_000);

@@ -1,6 +1,6 @@
-// Fifty kills under load. The short form is test/integration/disks/kill.test.ts.
+// Fifty kills under load. The short form is test/integration/storage/engine/kill.test.ts.
 import { appendFileSync } from "node:fs";
-import { killRounds } from "../integration/support/kill-rounds";
+import { killRounds } from "../support/processes/kill-rounds";
 
 test("fifty kills under load lose no acknowledged write", async () => {
   const file = process.env["BASALT_LONG_REPORT"];

@@ -1,9 +1,9 @@
 // Runs the commands of the manual, page by page.
 import { readFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { pathOf } from "../manual/generated-pages";
-import { runCommands } from "../manual/page-commands";
-import { buildRelease } from "../upgrade/released";
+import { pathOf } from "../integration/docs/generated-pages";
+import { runCommands } from "../integration/docs/page-commands";
+import { buildRelease } from "../integration/cluster/control/level/released";
 import { checker } from "./installation/programs";
 
 function textOf(page: string): string {

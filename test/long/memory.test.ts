@@ -3,8 +3,8 @@
 import { appendFileSync, readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { SeededRandom } from "../../src/base/index";
-import { BasaltProcess, temporaryDirectory } from "../integration/support/basalt-process";
+import { SeededRandom } from "../../src/base/primitives/index";
+import { BasaltProcess, temporaryDirectory } from "../support/processes/basalt-process";
 
 const SETS = Number(process.env["BASALT_MEMORY_SETS"] ?? 5_000_000);
 const KEYS = 1_000_000;

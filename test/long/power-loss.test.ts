@@ -1,6 +1,6 @@
-// Fifty power losses under load. The short form is test/integration/disks/power-loss.test.ts.
+// Fifty power losses under load. The short form is test/integration/storage/engine/power-loss.test.ts.
 import { appendFileSync } from "node:fs";
-import { powerRounds } from "../integration/support/power-rounds";
+import { powerRounds } from "../support/processes/power-rounds";
 
 test("fifty power losses lose no acknowledged write", async () => {
   const { broken, acknowledged, seed } = await powerRounds(50, "always");

@@ -1,5 +1,5 @@
 // The long form of the fuzzing of RESTORE and of dump files. BASALT_SEED sets the first seed.
-import { fuzzRdb } from "../fuzz/rdb-fuzz";
+import { fuzzRdb } from "../unit/formats/rdb/fuzz/rdb-fuzz";
 
 const SEEDS = 10;
 const ROUNDS = 10_000;

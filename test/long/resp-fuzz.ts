@@ -4,9 +4,14 @@
 //
 // It prints one dated line. If a stream is read differently, it prints this stream with its seed and exits with code 1.
 import { isDeepStrictEqual } from "node:util";
-import { SeededRandom } from "../../src/base/index";
-import { DEFAULT_LIMITS } from "../../src/resp/index";
-import { FUZZ_LIMITS, parseInChunks, randomStream, readPlainly } from "../fuzz/resp-streams";
+import { SeededRandom } from "../../src/base/primitives/index";
+import { DEFAULT_LIMITS } from "../../src/formats/resp/index";
+import {
+  FUZZ_LIMITS,
+  parseInChunks,
+  randomStream,
+  readPlainly,
+} from "../unit/formats/resp/fuzz/resp-streams";
 
 /** Allowed growth of the memory. It leaves room for garbage that is not collected yet. */
 const MAX_GROWTH_BYTES = 32 * 1024 * 1024;

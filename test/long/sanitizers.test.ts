@@ -2,8 +2,8 @@
 import { spawnSync } from "node:child_process";
 import { mkdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { REPOSITORY } from "../integration/support/basalt-process";
-import { runNativeTests } from "../native/native-tests";
+import { REPOSITORY } from "../support/processes/basalt-process";
+import { runNativeTests } from "../unit/storage/addon/native-tests";
 
 const TIME_LIMIT_MS = 1_800_000;
 
@@ -67,7 +67,7 @@ test("the tests of search pass with its addon under address and undefined-behavi
     "--ci",
     "--reporters=default",
     "--testTimeout=900000",
-    "unit/search/",
+    "unit/database/search/",
   ];
   run(process.execPath, jest, environment);
   const loadsOfTests = statSync(loads!).size;

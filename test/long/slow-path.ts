@@ -3,8 +3,8 @@
 import { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import type { Http2Stream } from "node:http2";
-import { Router } from "../../src/adapters/redis/path/routing/router";
-import { AddonWires } from "../../src/peers/transport/addon-wires";
+import { Router } from "../../src/protocols/redis/path/routing/router";
+import { AddonWires } from "../../src/cluster/peers/transport/addon-wires";
 
 const DELAY_MS = 1;
 

@@ -1,6 +1,6 @@
 // The long form of the differential test between the native storage and its in-memory twin: many seeds, long lives,
 // kills. The seeds are printed. BASALT_SEED sets the first one, BASALT_DIFFERENTIAL_RUNS the number of runs.
-import { runDifferential } from "../unit/storage/differential/differential-run";
+import { runDifferential } from "../unit/storage/engine/differential/differential-run";
 
 const firstSeed = Number(process.env["BASALT_SEED"] ?? Math.floor(Math.random() * 2 ** 30));
 const runs = Number(process.env["BASALT_DIFFERENTIAL_RUNS"] ?? 20);

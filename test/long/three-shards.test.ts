@@ -3,14 +3,15 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { REPOSITORY } from "../integration/support/basalt-process";
+import { REPOSITORY } from "../support/processes/basalt-process";
 
 const TESTS = join(REPOSITORY, "build", "test");
 const JEST = join(REPOSITORY, "node_modules", "jest", "bin", "jest.js");
 /** Such a test chooses its number of shards, or starts joining nodes, which refuse the option. */
 const CHOOSES = /--shards|shards:|--join|--cores|ProcessCluster|withCluster/;
 /** These do so through their helpers, or open directories that were written with one shard. */
-const HAVE_THEIR_OWN = /^integration\/(cluster\/|cores\/|embedded\/|resharding|disks\/earlier-directory)/;
+const HAVE_THEIR_OWN =
+  /^integration\/(cluster\/(?!control\/(archive|administration|operator))|docs\/|.*(cores\/|embedded\/|several-shards\/|earlier-directory))/;
 
 function filesIn(...folders: string[]): string[] {
   return folders
@@ -25,8 +26,8 @@ function filesIn(...folders: string[]): string[] {
 }
 
 test.each([
-  { nodes: 1, files: filesIn("compat", "applications", "integration") },
-  { nodes: 3, files: filesIn("compat", "applications") },
+  { nodes: 1, files: filesIn("compat", "integration") },
+  { nodes: 3, files: filesIn("compat") },
 ])("the tests pass on three shards and $nodes nodes", async ({ nodes, files }) => {
   const jest = spawn(process.execPath, [JEST, "--ci", "--runTestsByPath", ...files], {
     cwd: REPOSITORY,

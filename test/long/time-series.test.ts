@@ -1,9 +1,9 @@
 // A year of samples that is larger than `--memory` is written, and then served within the memory budget after a crash.
 import { appendFileSync, readFileSync } from "node:fs";
 import { connect } from "node:net";
-import type { Reply } from "../../src/resp/index";
-import { BasaltProcess, temporaryDirectory } from "../integration/support/basalt-process";
-import { RedisClient } from "../integration/support/redis-client";
+import type { Reply } from "../../src/formats/resp/index";
+import { BasaltProcess, temporaryDirectory } from "../support/processes/basalt-process";
+import { RedisClient } from "../support/processes/redis-client";
 
 const MIB = 2 ** 20;
 const BUDGET_MIB = 64;

@@ -1,8 +1,8 @@
 // Canaries of one node.
-import { assert } from "../../src/base/index";
-import type { Evaluator } from "../../src/kv/index";
-import { PAYLOAD_HEADER_BYTES, PayloadFlag } from "../../src/storage/index";
-import type { StorageListener } from "../../src/storage/index";
+import { assert } from "../../src/base/primitives/index";
+import type { Evaluator } from "../../src/database/kv/index";
+import { PAYLOAD_HEADER_BYTES, PayloadFlag } from "../../src/storage/engine/index";
+import type { StorageListener } from "../../src/storage/engine/index";
 import type { ProcessCanary } from "./canary";
 import { around, before } from "./hooks";
 import type { EvaluatorSabotage, Sabotage } from "./sim-node";

@@ -1,19 +1,19 @@
 // Makes strings and collections outgrow their header row, and trees their nodes, after a few elements. The limits are constants in src/, and
 // readers accept any size. In some runs, names of two bytes count as long. The limits apply to all nodes of a run.
-import { assert } from "../../src/base/index";
-import type { SeededRandom } from "../../src/base/index";
-import * as treeEditor from "../../src/adapters/redis/commands/collections/counted-tree/tree-editor";
-import * as references from "../../src/adapters/redis/commands/json/references";
-import { ROW_PAGE } from "../../src/adapters/redis/commands/pages";
-import * as preparedWrites from "../../src/adapters/redis/path/execution/prepared-writes";
-import * as listEnds from "../../src/adapters/redis/commands/lists/list-ends";
-import * as partedRows from "../../src/adapters/redis/commands/sorted-sets/parted-rows";
-import * as stringEdits from "../../src/adapters/redis/commands/strings/string-edits";
-import * as expiredFields from "../../src/kv/hash-fields/expired-fields";
-import * as runs from "../../src/kv/values/runs";
-import * as storage from "../../src/storage/index";
-import * as namedRows from "../../src/storage/named-rows";
-import * as packedStrings from "../../src/storage/packed-strings";
+import { assert } from "../../src/base/primitives/index";
+import type { SeededRandom } from "../../src/base/primitives/index";
+import * as treeEditor from "../../src/protocols/redis/commands/collections/counted-tree/tree-editor";
+import * as references from "../../src/protocols/redis/commands/json/references";
+import { ROW_PAGE } from "../../src/protocols/redis/commands/pages";
+import * as preparedWrites from "../../src/protocols/redis/path/execution/prepared-writes";
+import * as listEnds from "../../src/protocols/redis/commands/lists/list-ends";
+import * as partedRows from "../../src/protocols/redis/commands/sorted-sets/parted-rows";
+import * as stringEdits from "../../src/protocols/redis/commands/strings/string-edits";
+import * as expiredFields from "../../src/database/kv/hash-fields/expired-fields";
+import * as runs from "../../src/database/kv/values/runs";
+import * as storage from "../../src/storage/engine/index";
+import * as namedRows from "../../src/storage/engine/named-rows";
+import * as packedStrings from "../../src/storage/engine/packed-strings";
 
 const USUAL = [
   storage.PACKED_MAX_ELEMENTS,

@@ -4,13 +4,13 @@
 // The node is the only voter, so no other node can win an election. To depose it, the simulator sends a message from an
 // invented leader of a later term. This message may replace entries that are not committed, either by an empty entry or
 // by a write of a client of that leader.
-import { BasaltError, assert } from "../../src/base/index";
-import type { SeededRandom } from "../../src/base/index";
-import { Batch } from "../../src/kv/batches/batch";
-import { Databases } from "../../src/kv/databases";
-import { HybridClock } from "../../src/kv/hybrid-clock";
+import { BasaltError, assert } from "../../src/base/primitives/index";
+import type { SeededRandom } from "../../src/base/primitives/index";
+import { Batch } from "../../src/database/kv/batches/batch";
+import { Databases } from "../../src/database/kv/databases";
+import { HybridClock } from "../../src/database/kv/hybrid-clock";
 import { Message, MessageType } from "../../src/raft/core/index";
-import { MetaField, metaKey, notInMemory } from "../../src/storage/index";
+import { MetaField, metaKey, notInMemory } from "../../src/storage/engine/index";
 import type { Clients } from "./workload/clients";
 import { GROUP } from "./sim-node";
 import type { SimNode, SimProcess } from "./sim-node";

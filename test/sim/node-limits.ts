@@ -1,8 +1,8 @@
 // The limits of a run's processes, drawn from its seed. Many are small, so that rare paths become common.
-import type { SeededRandom } from "../../src/base/index";
-import type { ServerConfig } from "../../src/config/index";
-import type { EvaluatorLimits } from "../../src/kv/index";
-import { createLogger } from "../../src/observability/index";
+import type { SeededRandom } from "../../src/base/primitives/index";
+import type { ServerConfig } from "../../src/base/config/index";
+import type { EvaluatorLimits } from "../../src/database/kv/index";
+import { createLogger } from "../../src/base/observability/index";
 import { limitCollections } from "./collection-limits";
 
 /** The limits and probabilities that differ from run to run. */

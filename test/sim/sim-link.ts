@@ -1,12 +1,12 @@
 // One client connection: the server's socket and the client's end in one object. It holds the bytes on their way in
 // both directions, cut at random places, and the operations that they carry. Nothing moves unless the world moves it.
-import { assert } from "../../src/base/index";
-import type { SeededRandom } from "../../src/base/index";
-import { Connection } from "../../src/adapters/redis/path/connection/connection";
-import type { RedisServer } from "../../src/adapters/redis/index";
-import type { ClientSocket } from "../../src/adapters/redis/sockets/socket-layer";
-import { ReplyParser, encodeCommand } from "../../src/resp/index";
-import type { OutputBlock, OutputBlockPool } from "../../src/resp/index";
+import { assert } from "../../src/base/primitives/index";
+import type { SeededRandom } from "../../src/base/primitives/index";
+import { Connection } from "../../src/protocols/redis/path/connection/connection";
+import type { RedisServer } from "../../src/protocols/redis/index";
+import type { ClientSocket } from "../../src/protocols/redis/sockets/socket-layer";
+import { ReplyParser, encodeCommand } from "../../src/formats/resp/index";
+import type { OutputBlock, OutputBlockPool } from "../../src/formats/resp/index";
 import type { Operation } from "./checks/history";
 import { ReplyCount } from "./checks/reply-count";
 import { replyText } from "./workload/workload";

@@ -1,21 +1,21 @@
 // One node of the simulation: a disk that stays, a clock that may jump, and one process after another on them.
 //
-// A process is the production node (src/node), without a network, over the in-memory twin of storage.
+// A process is the production node (src/server/assembly), without a network, over the in-memory twin of storage.
 // It does nothing by itself: the world decides when a turn ends or a thread advances. Hooks note when
 // each command was evaluated and which entries were committed.
-import { BasaltError, HIGHEST_LEVEL, assert } from "../../src/base/index";
-import type { SeededRandom } from "../../src/base/index";
-import type { ClientLoop } from "../../src/adapters/redis/path/client-loop";
-import type { RedisServer } from "../../src/adapters/redis/index";
-import { NodeLevel } from "../../src/cluster/index";
-import type { OpenGroup } from "../../src/cluster/index";
-import type { Evaluator, Sweeper } from "../../src/kv/index";
-import { assembleNode } from "../../src/node/index";
-import type { NodeDisk } from "../../src/node/index";
-import type { FullNode } from "../../src/protocols/index";
-import { allProtocols } from "../../src/protocols/index";
+import { BasaltError, HIGHEST_LEVEL, assert } from "../../src/base/primitives/index";
+import type { SeededRandom } from "../../src/base/primitives/index";
+import type { ClientLoop } from "../../src/protocols/redis/path/client-loop";
+import type { RedisServer } from "../../src/protocols/redis/index";
+import { NodeLevel } from "../../src/cluster/control/index";
+import type { OpenGroup } from "../../src/cluster/control/index";
+import type { Evaluator, Sweeper } from "../../src/database/kv/index";
+import { assembleNode } from "../../src/server/assembly/index";
+import type { NodeDisk } from "../../src/server/assembly/index";
+import type { FullNode } from "../../src/server/protocol-wiring/index";
+import { allProtocols } from "../../src/server/protocol-wiring/index";
 import type { RaftGroup } from "../../src/raft/host/index";
-import { OutputBlockPool } from "../../src/resp/index";
+import { OutputBlockPool } from "../../src/formats/resp/index";
 import { serverConfigWith } from "../support/server-config";
 import type { CommittedLog } from "./checks/committed-log";
 import { EvaluationNotes } from "./checks/evaluation-notes";

@@ -1,7 +1,7 @@
 // Simulated time and event-loop turns. The world has one true time. A process sees it through its node's clock, which
 // may be wrong and may jump. A turn ends and a timer runs only when the world says so. A dead process runs nothing.
-import { TurnEndTasks } from "../../src/base/index";
-import type { Clock, Scheduler, SeededRandom, TurnPhase } from "../../src/base/index";
+import { TurnEndTasks } from "../../src/base/primitives/index";
+import type { Clock, Scheduler, SeededRandom, TurnPhase } from "../../src/base/primitives/index";
 import { EPOCH_MS } from "./cluster/nodes/node-clock";
 
 export class WorldTime {

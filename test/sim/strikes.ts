@@ -1,5 +1,5 @@
 // Chooses the faults of a run. Each strike has a number and random numbers of its own, so that a failure can shrink by dropping it.
-import type { SeededRandom } from "../../src/base/index";
+import type { SeededRandom } from "../../src/base/primitives/index";
 import { pickWeighted } from "./swarm";
 import type { Swarm } from "./swarm";
 

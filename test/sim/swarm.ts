@@ -3,7 +3,7 @@
 //
 // Each choice depends only on the seed and a name. So a part can be dropped, or changed, without shifting the choices of the others.
 import { createHash } from "node:crypto";
-import { SeededRandom } from "../../src/base/index";
+import { SeededRandom } from "../../src/base/primitives/index";
 
 export interface Feature {
   /** Its share of the runs that have all that it needs. */

@@ -5,8 +5,8 @@
 // two steps.
 //
 // At the end the faults stop. Everything must come to rest, and then the whole run is checked. A seed replays exactly.
-import { assert } from "../../src/base/index";
-import type { SeededRandom } from "../../src/base/index";
+import { assert } from "../../src/base/primitives/index";
+import type { SeededRandom } from "../../src/base/primitives/index";
 import { Clients, SimClient } from "./workload/clients";
 import { CommittedLog } from "./checks/committed-log";
 import { firstContradiction } from "./checks/contradiction";

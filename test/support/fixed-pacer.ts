@@ -1,5 +1,5 @@
 // A pacer for tests whose clocks stand still during a step.
-import { Pacer } from "../../src/base/index";
+import { Pacer } from "../../src/base/primitives/index";
 
 export class FixedPacer extends Pacer {
   /** The number of steps that have rested. */

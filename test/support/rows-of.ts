@@ -1,7 +1,7 @@
 // Reads several rows of a storage, one after another.
 
-import type { ByteString } from "../../src/base/index";
-import type { NotInMemory, ReadTier, RowStorage } from "../../src/storage/index";
+import type { ByteString } from "../../src/base/primitives/index";
+import type { NotInMemory, ReadTier, RowStorage } from "../../src/storage/engine/index";
 
 export function rowsOf(
   storage: RowStorage,

@@ -1,8 +1,8 @@
 // A server's configuration without flags, variables or a file.
 
-import { serverOptions } from "../../src/config/index";
-import type { ServerConfig } from "../../src/config/index";
-import { resolveOptions } from "../../src/config/parsing/option-values";
+import { serverOptions } from "../../src/base/config/index";
+import type { ServerConfig } from "../../src/base/config/index";
+import { resolveOptions } from "../../src/base/config/parsing/option-values";
 
 /** The defaults with some values replaced. The values are not checked. */
 export function serverConfigWith(values: Partial<ServerConfig> = {}): ServerConfig {

@@ -3,8 +3,8 @@
 // test.
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { assert } from "../../src/base/index";
-import type { SnapshotDescription } from "../../src/storage/index";
+import { assert } from "../../src/base/primitives/index";
+import type { SnapshotDescription } from "../../src/storage/engine/index";
 
 interface Placed {
   readonly db: number;

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Computes archive.json from the descriptions in src/archive/README.md and src/cluster/archive/README.md, without Basalt's code.
+"""Computes archive.json from the descriptions in src/storage/archive-files/README.md and src/cluster/control/archive/README.md, without Basalt's code.
 
     python3 test/vectors/archive.py > test/vectors/archive.json       (it needs Debian's python3-cryptography)
 """
@@ -36,7 +36,7 @@ def text(string):
 
 
 MS = 1798466587000
-# The first entry of term 2, and then `SET foo bar`, as in src/storage/README.md.
+# The first entry of term 2, and then `SET foo bar`, as in src/storage/engine/README.md.
 PUT = bytes.fromhex("000e10000000002f96510e80b3666f6f1001010000") + u48(MS) + bytes.fromhex("000503626172")
 PAYLOAD = struct.pack(">BBQQ", 1, 0, 2, 0) + u48(MS) + struct.pack(">HII", 5, 1, 0) + PUT
 ENTRIES = struct.pack(">QBI", 2, 0, 0) + struct.pack(">QBI", 2, 0, len(PAYLOAD)) + PAYLOAD

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes backup.json: the files of a small backup as src/cluster/backups/README.md describes them, computed without Basalt's own code.
+"""Writes backup.json: the files of a small backup as src/cluster/control/backups/README.md describes them, computed without Basalt's own code.
 
 Run as `python3 test/vectors/backup.py > test/vectors/backup.json`. The format is frozen: every later release must restore this backup.
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes balancer.json: golden vectors for the formats of src/cluster/balancer/README.md, computed without Basalt's own code.
+"""Writes balancer.json: golden vectors for the formats of src/cluster/control/balancer/README.md, computed without Basalt's own code.
 
 Run as `python3 test/vectors/balancer.py > test/vectors/balancer.json`. The formats are frozen: lines may be added, but not changed.
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes documents.json: golden vectors for "JSON documents" and "Filters and sketches" in src/storage/README.md, computed without
+"""Writes documents.json: golden vectors for "JSON documents" and "Filters and sketches" in src/storage/engine/README.md, computed without
 Basalt's own code.
 
 Run as `python3 test/vectors/documents.py > test/vectors/documents.json`. The formats are frozen: new lines may be added, but a changed

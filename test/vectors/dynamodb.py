@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes dynamodb.json: golden vectors for the formats of src/adapters/dynamodb/store/README.md, computed without Basalt's own code.
+"""Writes dynamodb.json: golden vectors for the formats of src/protocols/dynamodb/store/README.md, computed without Basalt's own code.
 
 Run as `python3 test/vectors/dynamodb.py > test/vectors/dynamodb.json`. The formats are frozen: new lines may be added, but a changed
 line means that existing rows can no longer be read. Bytes are written in hex.

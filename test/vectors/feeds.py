@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes feeds.json: golden vectors for the formats of src/kv/feeds/ and src/adapters/redis/feeds/, computed without Basalt's own code.
+"""Writes feeds.json: golden vectors for the formats of src/database/kv/feeds/ and src/protocols/redis/feeds/, computed without Basalt's own code.
 
 Run as `python3 test/vectors/feeds.py > test/vectors/feeds.json`. The formats are frozen: new lines may be added, but a changed line
 means that existing rows can no longer be read. Bytes are written in hex.

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes formats.json: golden vectors for the formats of src/storage/README.md, computed without Basalt's own code.
+"""Writes formats.json: golden vectors for the formats of src/storage/engine/README.md, computed without Basalt's own code.
 
 Run as `python3 test/vectors/formats.py > test/vectors/formats.json`. The formats are frozen: new lines may be added, but
 a changed line means that existing data can no longer be read. Bytes are written in hex. A hybrid-clock time is given as

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes ordered.json: golden vectors for the formats of src/adapters/grpc/ordered/README.md, computed without Basalt's own code.
+"""Writes ordered.json: golden vectors for the formats of src/protocols/grpc/ordered/README.md, computed without Basalt's own code.
 
 Run as `python3 test/vectors/ordered.py > test/vectors/ordered.json`. The formats are frozen: new lines may be added, but a changed
 line means that existing rows can no longer be read. Bytes are written in hex.

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes receipts.json: golden vectors for the formats of src/dispatch/README.md, computed without Basalt's own code.
+"""Writes receipts.json: golden vectors for the formats of src/database/dispatch/README.md, computed without Basalt's own code.
 
 Run as `python3 test/vectors/receipts.py > test/vectors/receipts.json`. The formats are frozen: new lines may be added, but a changed line
 means that existing rows can no longer be read. Bytes are written in hex.

@@ -1,4 +1,4 @@
-"""Test vectors for the messages about views and feeds, written from their description in src/adapters/redis/README.md.
+"""Test vectors for the messages about views and feeds, written from their description in src/protocols/redis/README.md.
 
 Run as `python3 test/vectors/remote-reads.py > test/vectors/remote-reads.json`. The format is frozen: lines may be added, but not changed.
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes replicas.json: golden vectors for the formats of src/cluster/replicas/README.md, computed without Basalt's own code.
+"""Writes replicas.json: golden vectors for the formats of src/cluster/control/replicas/README.md, computed without Basalt's own code.
 
 Run as `python3 test/vectors/replicas.py > test/vectors/replicas.json`. The formats are frozen: lines may be added, but not changed.
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes reports.json: golden vectors for the format of src/cluster/reports/README.md, computed without Basalt's own code.
+"""Writes reports.json: golden vectors for the format of src/cluster/control/reports/README.md, computed without Basalt's own code.
 
 Run as `python3 test/vectors/reports.py > test/vectors/reports.json`. The format is frozen: lines may be added, but not changed.
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes rounds.json: golden vectors for the formats of src/kv/rounds/README.md, computed without Basalt's own code.
+"""Writes rounds.json: golden vectors for the formats of src/database/kv/rounds/README.md, computed without Basalt's own code.
 
 Run as `python3 test/vectors/rounds.py > test/vectors/rounds.json`. The formats are frozen: new lines may be added, but a changed line
 means that existing rows can no longer be read. Bytes are written in hex.

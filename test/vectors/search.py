@@ -1,4 +1,4 @@
-"""Test vectors for search, written from their description in src/search/README.md.
+"""Test vectors for search, written from their description in src/database/search/README.md.
 
 Run as `python3 test/vectors/search.py > test/vectors/search.json`. The format is frozen: lines may be added, but not changed.
 """

@@ -1,4 +1,4 @@
-"""Writes segments.json from the description in src/storage/README.md: python3 segments.py > segments.json"""
+"""Writes segments.json from the description in src/storage/engine/README.md: python3 segments.py > segments.json"""
 import json
 from struct import pack
 

@@ -1,4 +1,4 @@
-"""Test vectors for shared requests, written from their description in src/adapters/redis/README.md.
+"""Test vectors for shared requests, written from their description in src/protocols/redis/README.md.
 
 Run as `python3 test/vectors/shared-requests.py > test/vectors/shared-requests.json`. The format is frozen: lines may be added, but not changed.
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes standby.json: golden vectors for the formats of src/standby/README.md, computed without Basalt's own code.
+"""Writes standby.json: golden vectors for the formats of src/server/standby/README.md, computed without Basalt's own code.
 
 Run as `python3 test/vectors/standby.py > test/vectors/standby.json`. The formats are frozen: new lines may be added, but a changed line
 means that existing directories can no longer be read. Bytes are written in hex.

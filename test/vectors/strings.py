@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes strings.json: the rows of strings with patches, computed from src/storage/README.md without Basalt's own code.
+"""Writes strings.json: the rows of strings with patches, computed from src/storage/engine/README.md without Basalt's own code.
 
 Run as `python3 test/vectors/strings.py > test/vectors/strings.json`. Each case has writes into a new string, and its rows by their
 sub-keys. Bytes are written in hex.

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes time-series.json: golden vectors for "Time series" in src/storage/README.md, computed without Basalt's own code.
+"""Writes time-series.json: golden vectors for "Time series" in src/storage/engine/README.md, computed without Basalt's own code.
 
 Run as `python3 test/vectors/time-series.py > test/vectors/time-series.json`. The formats are frozen: new lines may be added, but a
 changed line means that existing rows can no longer be read. Bytes are written in hex. Keys of the index lack their version.

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes transactions.json: golden vectors for the formats of src/transactions/README.md, computed without Basalt's own code.
+"""Writes transactions.json: golden vectors for the formats of src/database/transactions/README.md, computed without Basalt's own code.
 
 Run as `python3 test/vectors/transactions.py > test/vectors/transactions.json`. The formats are frozen: new lines may be added, but a
 changed line means that existing records can no longer be read. Bytes are written in hex.

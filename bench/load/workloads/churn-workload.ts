@@ -1,5 +1,5 @@
 // The load of a web application over months: pages are overwritten, sessions expire, and jobs pass through queues.
-import { SeededRandom } from "../../../src/base/index";
+import { SeededRandom } from "../../../src/base/primitives/index";
 import { KEY, NEW_ELEMENT, SCORE, VALUE } from "./request-template";
 import type { WeightedRequest, WorkloadForm } from "./workload";
 

@@ -1,6 +1,6 @@
 // Chooses the key of each request as a number in [0, keys). A distribution is one class and one word in the list below.
 // Sources use the generator's seeded random numbers and allocate nothing per key.
-import type { SeededRandom } from "../../../src/base/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
 import { SpreadRanks, ZipfianRanks } from "./zipfian";
 
 export const DISTRIBUTIONS = ["uniform", "zipfian", "hot"] as const;

@@ -1,7 +1,7 @@
 // The requests that a connection sends at once, in a buffer that belongs to that connection and is reused. `compose`
 // writes new key digits and values into the buffer, so no request allocates memory. Call it only after all replies to
 // the previous batch have arrived. By then, every byte of the buffer has been sent.
-import type { SeededRandom } from "../../../src/base/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
 import type { KeySource } from "./key-source";
 import { KEY_DIGITS } from "./request-template";
 import type { RequestTemplate } from "./request-template";

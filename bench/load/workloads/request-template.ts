@@ -3,8 +3,8 @@
 //
 // A key is `key:` and twelve decimal digits, as in redis-benchmark, so that both generators cause the same work. Keys
 // of other types have other prefixes of the same length.
-import { assert } from "../../../src/base/index";
-import { encodeCommand } from "../../../src/resp/index";
+import { assert } from "../../../src/base/primitives/index";
+import { encodeCommand } from "../../../src/formats/resp/index";
 
 /** The key of a string, chosen by the key source. */
 export const KEY = Symbol("key");

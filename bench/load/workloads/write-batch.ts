@@ -1,5 +1,5 @@
 // A batch of SETs or of GETs, for a comparison of replicated writes. Only the latency of SETs counts.
-import { encodeCommand } from "../../../src/resp/index";
+import { encodeCommand } from "../../../src/formats/resp/index";
 import type { RequestBatch } from "./request-batch";
 
 /** Redis answers it when it has synced the connection's writes, and one replica has, too. */

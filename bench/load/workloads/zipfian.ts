@@ -4,8 +4,8 @@
 //
 // `SpreadRanks` maps ranks to keys one to one, so that popular keys are not neighbours in one block of a table or one
 // page of memory.
-import type { SeededRandom } from "../../../src/base/index";
-import { assert } from "../../../src/base/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
+import { assert } from "../../../src/base/primitives/index";
 
 export class ZipfianRanks {
   private readonly one: number;

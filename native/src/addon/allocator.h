@@ -5,7 +5,7 @@
 
 namespace basalt {
 
-/** Adjusts the allocator, and returns the object `allocator` of the addon (src/addon/native-addon.ts). */
+/** Adjusts the allocator, and returns the object `allocator` of the addon (src/storage/addon/native-addon.ts). */
 Napi::Object DefineAllocator(Napi::Env env);
 
 /** Gives the pages that the allocator keeps for later back to the system. */

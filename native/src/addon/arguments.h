@@ -1,4 +1,4 @@
-// Converts between JavaScript values and C++ types. Only for the environment's own thread. src/storage is the only
+// Converts between JavaScript values and C++ types. Only for the environment's own thread. src/storage/engine is the only
 // caller, so a malformed argument is a broken invariant and ends the process.
 #pragma once
 

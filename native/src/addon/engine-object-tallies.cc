@@ -1,4 +1,4 @@
-// The tallies and the expiry index of an EngineObject. src/storage/native/native-packing.ts reads the answers.
+// The tallies and the expiry index of an EngineObject. src/storage/engine/native/native-packing.ts reads the answers.
 #include "addon/arguments.h"
 #include "addon/engine-object.h"
 #include "tallies/tally-reads.h"

@@ -1,4 +1,4 @@
-// The JavaScript class `Engine`: one open engine. src/storage/native/native-storage.ts is its only caller.
+// The JavaScript class `Engine`: one open engine. src/storage/engine/native/native-storage.ts is its only caller.
 //
 // Three buffers are shared with JavaScript for as long as the object lives: scratch for keys going in, result for rows
 // coming out, and events for completions. One thread-safe function wakes the event loop.

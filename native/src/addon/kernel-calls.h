@@ -1,4 +1,4 @@
-// The kernels as JavaScript functions. src/addon/native-kernels.ts declares them.
+// The kernels as JavaScript functions. src/storage/addon/native-kernels.ts declares them.
 #pragma once
 
 #include <napi.h>

@@ -1,5 +1,5 @@
 // Hands results of loads from loader threads to the JavaScript thread, which takes each one by its id. Safe on every
-// thread. src/storage/native/native-packing.ts reads the packed forms.
+// thread. src/storage/engine/native/native-packing.ts reads the packed forms.
 #pragma once
 
 #include <cstdint>

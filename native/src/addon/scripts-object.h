@@ -1,4 +1,4 @@
-// The JavaScript class `ScriptState`: one state of Lua. src/addon/native-scripts.ts describes its methods.
+// The JavaScript class `ScriptState`: one state of Lua. src/storage/addon/native-scripts.ts describes its methods.
 //
 // A method that runs a script returns its next request. The content of the request is copied to the shared buffer if it
 // fits, otherwise `fetch` copies it.

@@ -1,4 +1,4 @@
-// The system calls that Node lacks. src/addon/native-addon.ts describes them.
+// The system calls that Node lacks. src/storage/addon/native-addon.ts describes them.
 #pragma once
 
 #include <napi.h>

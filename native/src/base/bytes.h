@@ -1,6 +1,6 @@
 // Big-endian integers in byte strings, and a bounds-checked reader for bytes that may be damaged.
 //
-// The reader accepts exactly what src/base/bytes/bytes.ts accepts. It refuses 64-bit integers of 2^53 or more, which
+// The reader accepts exactly what src/base/primitives/bytes/bytes.ts accepts. It refuses 64-bit integers of 2^53 or more, which
 // JavaScript cannot hold, and varints that are longer than necessary.
 #pragma once
 

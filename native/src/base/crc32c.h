@@ -1,5 +1,5 @@
 // CRC32C (Castagnoli), the checksum of log entries. Uses the processor's instruction where there is one, otherwise a
-// table. Both give the same values as src/base/bytes/hashes.ts. Pure functions, safe on every thread.
+// table. Both give the same values as src/base/primitives/bytes/hashes.ts. Pure functions, safe on every thread.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// Makes long work on a thread give way to clients. The node's pacer (src/base/time/pacer.ts) decides how long it rests.
+// Makes long work on a thread give way to clients. The node's pacer (src/base/primitives/time/pacer.ts) decides how long it rests.
 #pragma once
 
 #include <atomic>

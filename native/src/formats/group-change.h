@@ -1,5 +1,5 @@
 // The record of a group that is being replaced by a snapshot, or removed. It is a row of the column family `snapshots`,
-// under the group (u32). src/storage/README.md defines the format. Pure functions.
+// under the group (u32). src/storage/engine/README.md defines the format. Pure functions.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The payload of a normal log entry: a header of 34 bytes, then packed operations. src/storage/README.md defines both
+// The payload of a normal log entry: a header of 34 bytes, then packed operations. src/storage/engine/README.md defines both
 // formats.
 //
 // Every read is bounds-checked, because the bytes may come from another node or from a failing disk. Decoded slices

@@ -1,5 +1,5 @@
 // The rows of both RocksDB instances: their keys, the applied record and the fields of raft_state.
-// src/storage/README.md defines the formats.
+// src/storage/engine/README.md defines the formats.
 //
 // Pure functions, safe on every thread. Decoders check bounds and format bytes, and return false on damage.
 #pragma once

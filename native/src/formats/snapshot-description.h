@@ -1,5 +1,5 @@
 // The description of a group snapshot: its group, its last applied entry, and the length and checksum of each file.
-// src/storage/README.md defines the format, and src/storage/group-snapshot.ts has the same codec. Pure functions.
+// src/storage/engine/README.md defines the format, and src/storage/engine/group-snapshot.ts has the same codec. Pure functions.
 #pragma once
 
 #include <cstdint>

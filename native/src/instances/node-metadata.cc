@@ -12,7 +12,7 @@ namespace basalt {
 namespace {
 
 constexpr char kFormatVersion[] = "format-version";
-/** The server changes a directory to this format when its level rises above 1 (src/cluster/level/README.md). */
+/** The server changes a directory to this format when its level rises above 1 (src/cluster/control/level/README.md). */
 constexpr uint32_t kFormatWithLevels = 2;
 /** Begins with format u8 ‖ promised level u32. */
 constexpr char kLevels[] = "level";

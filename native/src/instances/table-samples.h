@@ -1,5 +1,5 @@
 // Each table of the data carries some of its rows as samples, at equal distances in bytes. The share of samples that are
-// no longer current is the share of the table that a compaction would free. src/storage/README.md has the format.
+// no longer current is the share of the table that a compaction would free. src/storage/engine/README.md has the format.
 //
 // Safe on every thread.
 #pragma once

@@ -1,4 +1,4 @@
-// Lays patches over a chunk of a string. src/storage/README.md, "Strings", has the format. Any thread may call this.
+// Lays patches over a chunk of a string. src/storage/engine/README.md, "Strings", has the format. Any thread may call this.
 #pragma once
 
 #include "kernels/vectors.h"

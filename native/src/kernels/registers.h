@@ -1,4 +1,4 @@
-// The registers of a HyperLogLog. `registers` has a byte for each. src/adapters/redis/commands/hyperloglogs/ describes the dense and the
+// The registers of a HyperLogLog. `registers` has a byte for each. src/protocols/redis/commands/hyperloglogs/ describes the dense and the
 // sparse encoding. Any thread may call these.
 #pragma once
 

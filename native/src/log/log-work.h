@@ -46,7 +46,7 @@ struct LogWork {
 };
 
 /**
- * Decodes the control buffer of src/storage/log-batch.ts and copies the bytes that it refers to. The buffer comes from
+ * Decodes the control buffer of src/storage/engine/log-batch.ts and copies the bytes that it refers to. The buffer comes from
  * this process, so a malformed record is a broken invariant.
  */
 LogWork DecodeLogBatch(Slice control, const std::vector<Slice>& payloads);

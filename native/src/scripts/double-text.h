@@ -1,4 +1,4 @@
-// Writes a double as Redis 7.4 does. src/resp/float-text.ts has the same rules, with examples.
+// Writes a double as Redis 7.4 does. src/formats/resp/float-text.ts has the same rules, with examples.
 #pragma once
 
 #include <string>

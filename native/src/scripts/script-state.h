@@ -27,7 +27,7 @@ namespace basalt {
 
 class ScriptState {
  public:
-  /** The numbers are shared with src/addon/native-scripts.ts. */
+  /** The numbers are shared with src/storage/addon/native-scripts.ts. */
   enum Request {
     kDone = 0,
     /** Run a command and answer in RESP2. */

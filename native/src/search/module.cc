@@ -1,5 +1,5 @@
 // The search addon: SQLite, Snowball's stemmers and USearch, for src/search. All calls are synchronous.
-// src/addon/native-search.ts declares the interface.
+// src/storage/addon/native-search.ts declares the interface.
 #include <libstemmer.h>
 
 #include <map>

@@ -1,5 +1,5 @@
 // The tallies and expiry indexes of all groups. They are derived: each node computes them from the rows that it applies, and
-// stores them in the same atomic write. They are never logged or sent. src/storage/README.md, "Tallies", has the design.
+// stores them in the same atomic write. They are never logged or sent. src/storage/engine/README.md, "Tallies", has the design.
 //
 // Prepare and Written belong to the apply thread, and Open to the opening engine. Any thread may call the others.
 #pragma once

@@ -1,4 +1,4 @@
-// The rows of tallies and of the expiry index in `local_rows`. src/storage/README.md, "Tallies", has the formats.
+// The rows of tallies and of the expiry index in `local_rows`. src/storage/engine/README.md, "Tallies", has the formats.
 //
 // The functions are safe on every thread. A RowWalker belongs to one.
 #pragma once

@@ -1,5 +1,5 @@
 // The segment files in log/. They hold the entries of the Raft logs, and the large values that rows of the data refer to.
-// src/storage/README.md defines their format.
+// src/storage/engine/README.md defines their format.
 //
 //   created or reused ──► open ──► closed ──► retired ──► spare, or deleted
 //

@@ -1,5 +1,5 @@
 // Remembers how much of the write-ahead log was synced, in a small file. The mark is an address in the segments, or in a
-// directory without segments a sequence number of RocksDB. src/storage/README.md defines the file.
+// directory without segments a sequence number of RocksDB. src/storage/engine/README.md defines the file.
 //
 // A recovery ends at the first damaged record. It cannot tell a tail torn by a power loss from damage to
 // acknowledged writes. The mark can: a log that ends before it has lost acknowledged writes and is refused.

@@ -28,7 +28,7 @@ struct SampleHeader {
 
 std::string SamplePayload(const SampleHeader& header, const std::vector<SampleOperation>& operations);
 
-/** Writes the same format as src/storage/log-batch.ts. */
+/** Writes the same format as src/storage/engine/log-batch.ts. */
 class SampleBatch {
  public:
   SampleBatch& Append(uint32_t group, uint64_t index, uint64_t term, std::string payload, uint8_t type = 0);

@@ -1,9 +1,9 @@
 // `basalt access-keys`: creates, lists and deletes the keys with which clients of the DynamoDB API sign their requests.
-import { accessKeyOptions } from "../../config/index";
-import type { ValuesOf } from "../../config/index";
+import { accessKeyOptions } from "../../base/config/index";
+import type { ValuesOf } from "../../base/config/index";
 import { epilogueOf, subcommand } from "../subcommand";
 import type { Invocation } from "../subcommand";
-import { tableText } from "../../terminal/index";
+import { tableText } from "../../tools/terminal/index";
 import { DynamoDbClient } from "./dynamodb-client";
 import { withPortOf } from "./node-ports";
 

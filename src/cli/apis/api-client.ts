@@ -3,9 +3,9 @@ import { request as httpRequest } from "node:http";
 import type { IncomingMessage } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { text } from "node:stream/consumers";
-import { BasaltError, errorText } from "../../base/index";
-import { badOption, readCertificates } from "../../config/index";
-import type { CertificatePaths, Certificates } from "../../config/index";
+import { BasaltError, errorText } from "../../base/primitives/index";
+import { badOption, readCertificates } from "../../base/config/index";
+import type { CertificatePaths, Certificates } from "../../base/config/index";
 
 export interface ApiClientOptions extends CertificatePaths {
   readonly endpoint: string;

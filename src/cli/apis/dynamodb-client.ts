@@ -1,6 +1,6 @@
 // Calls the DynamoDB port of a node, as a user with a password.
-import { Refusal } from "../../table-transfer/index";
-import type { DynamoDbPort } from "../../table-transfer/index";
+import { Refusal } from "../../tools/table-transfer/index";
+import type { DynamoDbPort } from "../../tools/table-transfer/index";
 import { ApiClient } from "./api-client";
 import type { ApiClientOptions } from "./api-client";
 

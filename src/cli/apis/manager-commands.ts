@@ -1,6 +1,6 @@
 // The commands that call the manager's port: `basalt tokens` and `basalt time`.
-import { tokenOptions } from "../../config/index";
-import type { ValuesOf } from "../../config/index";
+import { tokenOptions } from "../../base/config/index";
+import type { ValuesOf } from "../../base/config/index";
 import { epilogueOf, subcommand } from "../subcommand";
 import type { Invocation } from "../subcommand";
 import { askManager } from "./api-client";

@@ -1,6 +1,12 @@
 // Lets the commands that use a port for clients take `--address`, as all other commands do. The node at that address names the port.
-import { badOption, environmentName, exportOptions, importOptions, tokenOptions } from "../../config/index";
-import type { ValuesOf, clusterOptions } from "../../config/index";
+import {
+  badOption,
+  environmentName,
+  exportOptions,
+  importOptions,
+  tokenOptions,
+} from "../../base/config/index";
+import type { ValuesOf, clusterOptions } from "../../base/config/index";
 import type { Invocation } from "../subcommand";
 
 type Options = ValuesOf<typeof clusterOptions>;
@@ -21,8 +27,8 @@ export async function withPortOf<Given extends Options & { server?: string; endp
   const isDefault = "value" in option.default && options[key] === option.default.value;
   if (!isDefault && options[key] !== environment[environmentName(key)])
     throw badOption(`Give either --address or --${key}.`);
-  const { EntranceClient } = await import("../../admin-client/index.js");
-  const { addressOf, endpointOf } = await import("../../cluster/index.js");
+  const { EntranceClient } = await import("../../tools/admin-client/index.js");
+  const { addressOf, endpointOf } = await import("../../cluster/control/index.js");
   const client = new EntranceClient(options);
   const { ports } = await client.entrance().finally(() => client.close());
   if (ports === undefined)

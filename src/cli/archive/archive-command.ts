@@ -1,16 +1,16 @@
 // `basalt archive`: starts, stops, shows and verifies continuous backup.
-import { STORE_TIMEOUT_MS } from "../../admin-client/index";
-import { timesOf, verify } from "../../archive/index";
-import type { ArchivePlace } from "../../archive/index";
-import type { ArchiveStatus } from "../../cluster/index";
-import { archiveOptions, optionName } from "../../config/index";
-import type { ValuesOf } from "../../config/index";
+import { STORE_TIMEOUT_MS } from "../../tools/admin-client/index";
+import { timesOf, verify } from "../../storage/archive-files/index";
+import type { ArchivePlace } from "../../storage/archive-files/index";
+import type { ArchiveStatus } from "../../cluster/control/index";
+import { archiveOptions, optionName } from "../../base/config/index";
+import type { ValuesOf } from "../../base/config/index";
 import { JSON_SWITCH, withCluster } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
-import { ProgressLine, count, size } from "../../terminal/index";
+import { ProgressLine, count, size } from "../../tools/terminal/index";
 import { epilogueOf, subcommand } from "../subcommand";
 import type { Invocation, Outcome } from "../subcommand";
-import { windowText, withArchive } from "../../point-in-time/index";
+import { windowText, withArchive } from "../../tools/archive-restore/index";
 import { placeOf } from "./archive-place";
 
 type Options = ValuesOf<typeof archiveOptions>;

@@ -1,7 +1,7 @@
 // The archive that a command line names.
 import { resolve } from "node:path";
-import type { ArchivePlace } from "../../archive/index";
-import type { ValuesOf, archiveOptions } from "../../config/index";
+import type { ArchivePlace } from "../../storage/archive-files/index";
+import type { ValuesOf, archiveOptions } from "../../base/config/index";
 
 /** Paths become absolute, because the nodes have other working directories. */
 export function placeOf(

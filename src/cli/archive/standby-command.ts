@@ -1,17 +1,23 @@
 // `basalt standby status`, `promote` and `cancel-switch`. `basalt standby FROM` runs a server, and is in command-line.ts.
 import { setTimeout as sleep } from "node:timers/promises";
-import { BasaltError } from "../../base/index";
-import type { PromoteStandbyRequest, StandbyStatus } from "../../cluster/index";
-import { promoteOptions } from "../../config/index";
-import type { ValuesOf } from "../../config/index";
+import { BasaltError } from "../../base/primitives/index";
+import type { PromoteStandbyRequest, StandbyStatus } from "../../cluster/control/index";
+import { promoteOptions } from "../../base/config/index";
+import type { ValuesOf } from "../../base/config/index";
 import { JSON_SWITCH, withCluster } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
-import { LIST_TIMEOUT_MS, PROMOTION_MS, cancelSwitch, reasonOf, switchOver } from "../../admin-client/index";
+import {
+  LIST_TIMEOUT_MS,
+  PROMOTION_MS,
+  cancelSwitch,
+  reasonOf,
+  switchOver,
+} from "../../tools/admin-client/index";
 import { epilogueOf, subcommand } from "../subcommand";
 import type { Invocation, Outcome } from "../subcommand";
-import { duration } from "../../terminal/index";
-import { exactText, timeOf } from "../../point-in-time/index";
-import type { Switched } from "../../admin-client/index";
+import { duration } from "../../tools/terminal/index";
+import { exactText, timeOf } from "../../tools/archive-restore/index";
+import type { Switched } from "../../tools/admin-client/index";
 
 type Call = Invocation<ValuesOf<typeof promoteOptions>>;
 

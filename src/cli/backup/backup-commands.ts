@@ -1,11 +1,11 @@
 // `basalt backup` and `basalt restore`: their arguments, help and output.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { timeInEra } from "../../base/index";
-import { badOption, clusterOptions, restoreOptions } from "../../config/index";
+import { timeInEra } from "../../base/primitives/index";
+import { badOption, clusterOptions, restoreOptions } from "../../base/config/index";
 import { withCluster } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
-import { ProgressLine, duration, size, timeText } from "../../terminal/index";
+import { ProgressLine, duration, size, timeText } from "../../tools/terminal/index";
 import { subcommand } from "../subcommand";
 import type { Outcome } from "../subcommand";
 import {
@@ -15,8 +15,8 @@ import {
   chunksOf,
   restoreBackup,
   takeBackup,
-} from "../../backup/index";
-import type { Manifest } from "../../backup/index";
+} from "../../tools/folder-backup/index";
+import type { Manifest } from "../../tools/folder-backup/index";
 
 const OF_ARCHIVES = ["dir", "keys", "db", "table", "as", "into", "s3Endpoint", "keyFile"] as const;
 

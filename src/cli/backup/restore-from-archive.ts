@@ -1,11 +1,11 @@
-// `basalt restore FROM --at TIME`: turns its options into a request to point-in-time/.
+// `basalt restore FROM --at TIME`: turns its options into a request to tools/archive-restore/.
 import { unescape } from "node:querystring";
-import { badOption, readCertificates } from "../../config/index";
-import type { ValuesOf, restoreOptions } from "../../config/index";
-import { loadRestores } from "../../point-in-time/index";
-import type { Part, PastLogin } from "../../point-in-time/index";
-import { ProgressLine } from "../../terminal/index";
-import { redisAddress, withLogin } from "../../transfer/index";
+import { badOption, readCertificates } from "../../base/config/index";
+import type { ValuesOf, restoreOptions } from "../../base/config/index";
+import { loadRestores } from "../../tools/archive-restore/index";
+import type { Part, PastLogin } from "../../tools/archive-restore/index";
+import { ProgressLine } from "../../tools/terminal/index";
+import { redisAddress, withLogin } from "../../tools/key-transfer/index";
 import { DynamoDbClient } from "../apis/dynamodb-client";
 import { placeOf } from "../archive/archive-place";
 import type { Invocation } from "../subcommand";

@@ -1,13 +1,13 @@
 // `basalt feed`: creates, lists and deletes feeds of changes.
-import { feedOptions, optionName } from "../../config/index";
-import type { ValuesOf } from "../../config/index";
-import { hasRecentGap } from "../../database/index";
-import type { FeedCondition, FeedReport } from "../../database/index";
+import { feedOptions, optionName } from "../../base/config/index";
+import type { ValuesOf } from "../../base/config/index";
+import { hasRecentGap } from "../../database/facade/index";
+import type { FeedCondition, FeedReport } from "../../database/facade/index";
 import { JSON_SWITCH, withCluster } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
 import { epilogueOf, subcommand } from "../subcommand";
 import type { Invocation, Outcome } from "../subcommand";
-import { count, duration, size, tableText, timeText } from "../../terminal/index";
+import { count, duration, size, tableText, timeText } from "../../tools/terminal/index";
 
 type Call = Invocation<ValuesOf<typeof feedOptions>>;
 

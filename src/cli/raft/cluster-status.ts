@@ -1,8 +1,8 @@
 // The table that `raft status` prints for a cluster with several groups: one line for each node.
-import { BasaltError } from "../../base/index";
-import type { MemberMessage, NodeReplicas, PlacementMessage } from "../../cluster/index";
-import { FIRST_GROUP } from "../../routing/index";
-import { listText, nodeAddressText, tableText } from "../../terminal/index";
+import { BasaltError } from "../../base/primitives/index";
+import type { MemberMessage, NodeReplicas, PlacementMessage } from "../../cluster/control/index";
+import { FIRST_GROUP } from "../../database/routing/index";
+import { listText, nodeAddressText, tableText } from "../../tools/terminal/index";
 
 type ReplicaDescription = NodeReplicas["replicas"][number];
 

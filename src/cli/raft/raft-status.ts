@@ -1,8 +1,8 @@
 // The table that `raft status` prints.
-import { BasaltError, RaftState } from "../../base/index";
-import type { StatusResponse } from "../../cluster/index";
-import type { MemberStatus } from "../../admin-client/index";
-import { nodeAddressText, tableText } from "../../terminal/index";
+import { BasaltError, RaftState } from "../../base/primitives/index";
+import type { StatusResponse } from "../../cluster/control/index";
+import type { MemberStatus } from "../../tools/admin-client/index";
+import { nodeAddressText, tableText } from "../../tools/terminal/index";
 
 const ROLES: Readonly<Record<number, string>> = {
   [RaftState.follower]: "follower",

@@ -1,13 +1,13 @@
 // `basalt raft`: shows and changes the members of a running cluster, through any node.
-import { BasaltError, RaftState } from "../../base/index";
-import { badOption, clientOptions } from "../../config/index";
-import type { PlacementMessage } from "../../cluster/index";
+import { BasaltError, RaftState } from "../../base/primitives/index";
+import { badOption, clientOptions } from "../../base/config/index";
+import type { PlacementMessage } from "../../cluster/control/index";
 import { JSON_SWITCH, clusterCommand } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
-import { unchangedText } from "../../terminal/index";
+import { unchangedText } from "../../tools/terminal/index";
 import { clusterStatus } from "./cluster-status";
-import { LIST_TIMEOUT_MS, checkReplicas, reasonOf } from "../../admin-client/index";
-import type { Comparison, RaftGroupClient } from "../../admin-client/index";
+import { LIST_TIMEOUT_MS, checkReplicas, reasonOf } from "../../tools/admin-client/index";
+import type { Comparison, RaftGroupClient } from "../../tools/admin-client/index";
 import { leaderIn, statusText } from "./raft-status";
 
 export const RAFT = clusterCommand({

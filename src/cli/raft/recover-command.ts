@@ -1,15 +1,15 @@
 // `basalt recover`: shows what the survivors of a lost majority have, and lets them serve again.
 import { randomInt } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { BasaltError, SeededRandom, machineOf } from "../../base/index";
-import { RecoveryRun, lossOf, nodeOfCopy, planRecovery, refusedRecovery } from "../../cluster/index";
-import type { Archived, AskNode, RecoveryPlan, ShardState } from "../../cluster/index";
-import { recoverOptions } from "../../config/index";
-import type { ValuesOf } from "../../config/index";
-import { EntranceClient } from "../../admin-client/index";
+import { BasaltError, SeededRandom, machineOf } from "../../base/primitives/index";
+import { RecoveryRun, lossOf, nodeOfCopy, planRecovery, refusedRecovery } from "../../cluster/control/index";
+import type { Archived, AskNode, RecoveryPlan, ShardState } from "../../cluster/control/index";
+import { recoverOptions } from "../../base/config/index";
+import type { ValuesOf } from "../../base/config/index";
+import { EntranceClient } from "../../tools/admin-client/index";
 import { epilogueOf, subcommand } from "../subcommand";
 import type { Invocation } from "../subcommand";
-import { listText, tableText } from "../../terminal/index";
+import { listText, tableText } from "../../tools/terminal/index";
 
 type Call = Invocation<ValuesOf<typeof recoverOptions>>;
 

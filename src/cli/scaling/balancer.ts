@@ -1,9 +1,9 @@
 // `basalt balancer`: says what the balancer does or why it does nothing, turns it on and off, and pins the leaders to a zone.
-import type { BalancerStatus } from "../../cluster/index";
-import { clusterOptions } from "../../config/index";
+import type { BalancerStatus } from "../../cluster/control/index";
+import { clusterOptions } from "../../base/config/index";
 import { JSON_SWITCH, clusterCommand } from "../cluster-client";
 import type { ClusterClient, ClusterSettings } from "../cluster-client";
-import { listText, timeText, unchangedText } from "../../terminal/index";
+import { listText, timeText, unchangedText } from "../../tools/terminal/index";
 
 const NAMED_SHARDS = 8;
 const IS_OFF =

@@ -1,12 +1,12 @@
 // Submits resharding jobs to a cluster, and follows them through changes of its leader.
 import { setTimeout as sleep } from "node:timers/promises";
-import { BasaltError } from "../../base/index";
-import { badOption } from "../../config/index";
-import type { JobMessage, SubmitJobRequest } from "../../cluster/index";
-import { FIRST_GROUP } from "../../routing/index";
-import { LIST_TIMEOUT_MS } from "../../admin-client/index";
+import { BasaltError } from "../../base/primitives/index";
+import { badOption } from "../../base/config/index";
+import type { JobMessage, SubmitJobRequest } from "../../cluster/control/index";
+import { FIRST_GROUP } from "../../database/routing/index";
+import { LIST_TIMEOUT_MS } from "../../tools/admin-client/index";
 import type { ClusterClient } from "../cluster-client";
-import { ProgressLine } from "../../terminal/index";
+import { ProgressLine } from "../../tools/terminal/index";
 import { endText, planText, progressText } from "./job-text";
 
 export const JOB_SWITCHES = {

@@ -1,6 +1,6 @@
 // Resharding jobs in words and tables.
-import type { JobMessage, KeysMessage, LegMessage } from "../../cluster/index";
-import { count, duration, size, tableText } from "../../terminal/index";
+import type { JobMessage, KeysMessage, LegMessage } from "../../cluster/control/index";
+import { count, duration, size, tableText } from "../../tools/terminal/index";
 
 const NO_SPACE = "waits for disk space";
 const LISTED_RANGES = 3;

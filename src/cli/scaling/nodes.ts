@@ -1,8 +1,8 @@
 // `basalt nodes`: shows the nodes and the health of their shards, and drains a node.
-import { BasaltError, coreOf, machineCount } from "../../base/index";
+import { BasaltError, coreOf, machineCount } from "../../base/primitives/index";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { HealthList, NodeList, NodeMessage } from "../../cluster/index";
-import { clusterOptions } from "../../config/index";
+import type { HealthList, NodeList, NodeMessage } from "../../cluster/control/index";
+import { clusterOptions } from "../../base/config/index";
 import { JSON_SWITCH, clusterCommand } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
 import {
@@ -14,7 +14,7 @@ import {
   tableText,
   timeText,
   unchangedText,
-} from "../../terminal/index";
+} from "../../tools/terminal/index";
 import { BALANCER_CALLS, obstacleLines } from "./balancer";
 
 const POLL_MS = 1000;

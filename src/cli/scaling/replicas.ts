@@ -1,9 +1,9 @@
 // `basalt replicas`: shows and changes which nodes have a copy of which shard.
-import type { PlacedShard, PlacementMessage } from "../../cluster/index";
-import { clusterOptions } from "../../config/index";
+import type { PlacedShard, PlacementMessage } from "../../cluster/control/index";
+import { clusterOptions } from "../../base/config/index";
 import { JSON_SWITCH, clusterCommand } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
-import { tableText, unchangedText } from "../../terminal/index";
+import { tableText, unchangedText } from "../../tools/terminal/index";
 
 const MAX_NUMBER = 2 ** 32 - 1;
 const WATCH = "To watch it, run: basalt replicas list\n";

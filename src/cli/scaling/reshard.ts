@@ -1,11 +1,11 @@
 // `basalt reshard`: moves keys between shards, and steers the jobs that do so.
-import { BasaltError, SLOT_COUNT } from "../../base/index";
-import type { JobMessage, KeysMessage } from "../../cluster/index";
-import { jobOptions } from "../../config/index";
-import { LIST_TIMEOUT_MS } from "../../admin-client/index";
+import { BasaltError, SLOT_COUNT } from "../../base/primitives/index";
+import type { JobMessage, KeysMessage } from "../../cluster/control/index";
+import { jobOptions } from "../../base/config/index";
+import { LIST_TIMEOUT_MS } from "../../tools/admin-client/index";
 import { JSON_SWITCH, clusterCommand } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
-import { unchangedText } from "../../terminal/index";
+import { unchangedText } from "../../tools/terminal/index";
 import { JOB_SWITCHES, listJobs, refuseJobOptions, runJob } from "./job-client";
 import { jobsText } from "./job-text";
 

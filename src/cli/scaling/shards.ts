@@ -1,12 +1,12 @@
 // `basalt shards`: shows and changes which Raft group owns which hash slots.
-import { BasaltError, SLOT_COUNT } from "../../base/index";
-import { badOption, jobOptions } from "../../config/index";
-import { slotKey, slotOfRouteKey } from "../../cluster/index";
-import type { RouteMessage } from "../../cluster/index";
-import { LIST_TIMEOUT_MS } from "../../admin-client/index";
+import { BasaltError, SLOT_COUNT } from "../../base/primitives/index";
+import { badOption, jobOptions } from "../../base/config/index";
+import { slotKey, slotOfRouteKey } from "../../cluster/control/index";
+import type { RouteMessage } from "../../cluster/control/index";
+import { LIST_TIMEOUT_MS } from "../../tools/admin-client/index";
 import { JSON_SWITCH, clusterCommand } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
-import { tableText } from "../../terminal/index";
+import { tableText } from "../../tools/terminal/index";
 import { JOB_SWITCHES, refuseJobOptions, runJob } from "./job-client";
 import { nodesText } from "./replicas";
 

@@ -1,13 +1,13 @@
 // `basalt status`: health, nodes, shards and the archive on one screen.
-import { BasaltError } from "../../base/index";
-import type { ArchiveStatus, LevelStatus, StandbyStatus } from "../../cluster/index";
-import { clusterOptions } from "../../config/index";
+import { BasaltError } from "../../base/primitives/index";
+import type { ArchiveStatus, LevelStatus, StandbyStatus } from "../../cluster/control/index";
+import { clusterOptions } from "../../base/config/index";
 import { standbyText } from "../archive/standby-command";
 import { JSON_SWITCH, withCluster } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
-import { LIST_TIMEOUT_MS, reasonOf } from "../../admin-client/index";
+import { LIST_TIMEOUT_MS, reasonOf } from "../../tools/admin-client/index";
 import { epilogueOf, subcommand } from "../subcommand";
-import { timeText } from "../../terminal/index";
+import { timeText } from "../../tools/terminal/index";
 import { BALANCER_CALLS } from "./balancer";
 import { nodesText, problemsText, shardsText, stateOf } from "./nodes";
 

@@ -1,10 +1,10 @@
 // `basalt upgrade`: shows the level of a cluster, and raises it when all nodes run the new release.
-import { BasaltError, HIGHEST_LEVEL } from "../../base/index";
-import { clusterOptions } from "../../config/index";
-import type { LevelStatus } from "../../cluster/index";
+import { BasaltError, HIGHEST_LEVEL } from "../../base/primitives/index";
+import { clusterOptions } from "../../base/config/index";
+import type { LevelStatus } from "../../cluster/control/index";
 import { clusterCommand } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
-import { listText, tableText, unchangedText } from "../../terminal/index";
+import { listText, tableText, unchangedText } from "../../tools/terminal/index";
 
 const NAMED_NODES = 16;
 

@@ -2,7 +2,7 @@
 //
 // `settings` checks the options once and fills in defaults. In production there is no log sink. Every log line is
 // written as `sink?.info(...)`, so its text is not even built then.
-import { BasaltError, MAX_REPLICA_ID } from "../../base/index";
+import { BasaltError, MAX_REPLICA_ID } from "../../base/primitives/index";
 import type { RaftStorage } from "./log/storage";
 import type { LogIndex, NodeId } from "./types";
 

@@ -1,6 +1,6 @@
 // How a leader handles messages. It appends proposals to its log and sends them to all members. Answers of followers
 // update their `Progress`, and may advance the commit index, confirm reads or complete a leadership transfer.
-import { assert } from "../../base/index";
+import { assert } from "../../base/primitives/index";
 import { payloadSizeOf } from "./log/entry-size";
 import { Message, MessageType } from "./message";
 import { ProgressState } from "./progress/progress";

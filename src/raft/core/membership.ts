@@ -2,7 +2,7 @@
 // leaves a joint configuration automatically.
 //
 // A change takes effect when its entry is applied, not when it is appended. Only one change is under way at a time.
-import { AssertionFailure, assert } from "../../base/index";
+import { AssertionFailure, assert } from "../../base/primitives/index";
 import { proposeEntries } from "./leader";
 import { applyChange, restoreConfiguration } from "./quorum/changer";
 import type { ChangeResult } from "./quorum/changer";

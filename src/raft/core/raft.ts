@@ -5,7 +5,7 @@
 //
 // A message that claims something durable, such as a vote, a candidacy or appended entries, waits in
 // `messagesAfterAppend` until the host has synced it.
-import { AssertionFailure, assert } from "../../base/index";
+import { AssertionFailure, assert } from "../../base/primitives/index";
 import type { LogSink, RandomSource, RaftSettings } from "./config";
 import { RaftLog } from "./log/raft-log";
 import { MessageType, messageTypeName } from "./message";

@@ -8,7 +8,7 @@
 //   asynchronous   (`asyncStorageWrites`, used by Basalt) Storage work comes as messages to APPEND_THREAD and
 //                  APPLY_THREAD. Each thread works in order. When a message is done, its `responses` are stepped
 //                  here or sent to other members. The next Ready need not wait for this.
-import { assert } from "../../base/index";
+import { assert } from "../../base/primitives/index";
 import { settings } from "./config";
 import type { RaftConfig } from "./config";
 import { proposeData } from "./leader";

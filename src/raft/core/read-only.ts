@@ -2,7 +2,7 @@
 //
 // Each request stores the commit index at its arrival and the members that have answered a heartbeat with its context.
 // A quorum for one request also confirms all earlier ones. The host chooses the contexts, which must be unique.
-import { assert } from "../../base/index";
+import { assert } from "../../base/primitives/index";
 import type { Message } from "./message";
 import type { LogIndex, NodeId } from "./types";
 

@@ -1,6 +1,6 @@
 // How a leader replicates its log: appending, sending entries, snapshots and heartbeats, and advancing the commit
 // index. Each follower's `Progress` decides what may be sent to it. Every message gets its own array of entries.
-import { assert } from "../../base/index";
+import { assert } from "../../base/primitives/index";
 import { payloadSizeOf } from "./log/entry-size";
 import { Message, MessageType } from "./message";
 import { ProgressState } from "./progress/progress";

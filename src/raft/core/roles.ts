@@ -1,6 +1,6 @@
 // The transitions between roles. Each one resets the state of the previous role, except becoming a pre-candidate: that
 // changes neither term nor vote.
-import { assert } from "../../base/index";
+import { assert } from "../../base/primitives/index";
 import type { Raft } from "./raft";
 import { hex } from "./raft";
 import { appendOwn } from "./replication";

@@ -1,6 +1,6 @@
 // Encodes and decodes the group configuration that is stored in `raft_state`, with the index of the entry that created
 // it. The format is described in [README.md](README.md), "Configuration record". Pure functions.
-import { Layout, StoredFormat, bytesOf } from "../../base/index";
+import { Layout, StoredFormat, bytesOf } from "../../base/primitives/index";
 import type { ConfState, LogIndex } from "../core/index";
 
 /** Format 1 has no index. It dates from before configurations could change. */

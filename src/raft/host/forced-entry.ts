@@ -1,4 +1,4 @@
-// Commits an entry without a majority, for the recovery of a group that has lost it (cluster/recovery/README.md).
+// Commits an entry without a majority, for the recovery of a group that has lost it (cluster/control/recovery/README.md).
 //
 // The core gets an append that a leader of a later term could have sent. So the entry is synced and applied like any other, and the
 // other members get it from the log, too. This breaks Raft's guarantees unless the missing voters never return.

@@ -1,6 +1,6 @@
 // The interfaces of a Raft group: to its users, and to its node.
-import type { Clock } from "../../base/index";
-import type { Storage } from "../../storage/index";
+import type { Clock } from "../../base/primitives/index";
+import type { Storage } from "../../storage/engine/index";
 import type { Entry, Message, NodeId, RaftStatus, RandomSource } from "../core/index";
 import type { CompactionLimits, LogHold } from "./log/compaction";
 import type { LogBatches } from "./log/log-batches";

@@ -4,8 +4,8 @@
 // Nothing here blocks, reads timers or does I/O: log writes go into the host's log
 // batch, committed entries go to the apply thread, and both report back through `synced` and `applied`. The core's
 // responses are delivered then.
-import { assert, nodeOfReplica } from "../../base/index";
-import type { LogBatch } from "../../storage/index";
+import { assert, nodeOfReplica } from "../../base/primitives/index";
+import type { LogBatch } from "../../storage/engine/index";
 import { APPEND_THREAD, APPLY_THREAD, MessageType, RawNode } from "../core/index";
 import type { ConfChange, ConfState, Message, NodeId, ProgressStatus, Snapshot } from "../core/index";
 import { ApplyWork } from "./log/apply-work";

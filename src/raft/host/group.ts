@@ -1,7 +1,7 @@
 // One Raft group of this node, for its users: the evaluator, and administration. `group-work.ts` does the group's work.
 //
 // It names members by their nodes, unless a comment says otherwise (`member-nodes.ts`).
-import { nodeOfReplica, rarely, reached } from "../../base/index";
+import { nodeOfReplica, rarely, reached } from "../../base/primitives/index";
 import { ConfChangeType, NO_NODE } from "../core/index";
 import type { ConfChange, ConfState, LogIndex, NodeId, ProgressStatus, RawNode } from "../core/index";
 import type { ElectionCounter } from "./leadership/election-counter";

@@ -1,6 +1,6 @@
-// The core knows the members of a group by their replica ids (base/terms/replica-id.ts). The users of a group think in nodes. A node has one
+// The core knows the members of a group by their replica ids (base/primitives/terms/replica-id.ts). The users of a group think in nodes. A node has one
 // member at most, so nothing is lost in between.
-import { isReservedForReplicas, nodeOfReplica } from "../../base/index";
+import { isReservedForReplicas, nodeOfReplica } from "../../base/primitives/index";
 import type { ConfState, NodeId, ProgressStatus, RaftStatus } from "../core/index";
 
 export function membersOf({ voters, votersOutgoing, learners }: ConfState): NodeId[] {

@@ -4,9 +4,9 @@
 // The work of all groups in one turn becomes one log batch, which is synced once. Only groups with work are visited. Time,
 // turns and randomness are passed in, so simulations run this code unchanged. It runs on the JavaScript thread and blocks
 // only to sync a small log batch that nearly all clients are waiting for.
-import { assert, nodeOfReplica, replicaIdOf, timeInEra } from "../../base/index";
-import type { Clock, Pacer, Scheduler } from "../../base/index";
-import type { Storage, StorageListener } from "../../storage/index";
+import { assert, nodeOfReplica, replicaIdOf, timeInEra } from "../../base/primitives/index";
+import type { Clock, Pacer, Scheduler } from "../../base/primitives/index";
+import type { Storage, StorageListener } from "../../storage/engine/index";
 import type { NodeId, RandomSource } from "../core/index";
 import { DEFAULT_COMPACTION } from "./log/compaction";
 import type { CompactionLimits, LogHold } from "./log/compaction";

@@ -2,8 +2,8 @@
 // connection.
 import { connect } from "node:net";
 import type { Socket } from "node:net";
-import type { ByteString } from "../../../src/base/index";
-import { ReplyError, ReplyParser, TypedReply, encodeCommand } from "../../../src/resp/index";
+import type { ByteString } from "../../../src/base/primitives/index";
+import { ReplyError, ReplyParser, TypedReply, encodeCommand } from "../../../src/formats/resp/index";
 import { itemsOf } from "../typed-client";
 
 /** The form in which MONITOR reports the commands of other clients. */

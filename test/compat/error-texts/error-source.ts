@@ -1,4 +1,4 @@
-// Finds every error that src/adapters/redis and src/resp can send: all texts and templates in their syntax trees that read like
+// Finds every error that src/protocols/redis and src/formats/resp can send: all texts and templates in their syntax trees that read like
 // an error. A new error can therefore not be forgotten.
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";

@@ -1,6 +1,6 @@
 // One error that a server can answer: the request that provokes it, and its exact text. The lists beside this file
 // contain every error of every command, by family. error-texts.test.ts sends them to Basalt and to redis-server.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 
 export interface ErrorText {
   /**

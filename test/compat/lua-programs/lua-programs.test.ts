@@ -1,6 +1,6 @@
 // Random Lua programs give the results of redis-server's Lua. That is Redis 8 if it has been fetched, and otherwise Debian's.
 // Everyone runs the same programs here, and test/long/current-servers.test.ts draws new ones. BASALT_TEST_SEED sets the first seed.
-import { TestedServer } from "../../cluster/tested-server";
+import { TestedServer } from "../../support/cluster/tested-server";
 import { presentChecker } from "../../long/installation/programs";
 import { ReferenceServer } from "../reference-server";
 import { LIBRARY_CALLS } from "./library-calls";

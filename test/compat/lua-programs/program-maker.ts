@@ -1,5 +1,5 @@
 // Makes random Lua programs from the forms of grammar.ts and library-calls.ts.
-import type { SeededRandom } from "../../../src/base/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
 import { GRAMMAR } from "./grammar";
 import { LIBRARY_CALLS } from "./library-calls";
 

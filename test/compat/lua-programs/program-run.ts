@@ -1,6 +1,6 @@
 // Runs random Lua programs on a redis-server and on Basalt, and shrinks each program whose notes or reply differ.
-import { SeededRandom } from "../../../src/base/index";
-import type { TypedReply } from "../../../src/resp/index";
+import { SeededRandom } from "../../../src/base/primitives/index";
+import type { TypedReply } from "../../../src/formats/resp/index";
 import { withShortestNumbers } from "../comparison";
 import { inSharedWords } from "../older-words";
 import type { ReferenceServer } from "../reference-server";

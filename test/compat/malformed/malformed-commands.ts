@@ -1,6 +1,6 @@
 // Malformed commands: wrong names, numbers of arguments, options and numbers. Redis's error for each of them is
 // compared like any other reply.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 import { ADMINISTRATION_SEQUENCE } from "../random/random-administration";
 import { MALFORMED_GROUP_COMMANDS } from "./malformed-groups";
 import { MALFORMED_KEY_COMMANDS } from "./malformed-keys";

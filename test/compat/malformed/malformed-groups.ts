@@ -1,5 +1,5 @@
 // Malformed commands on consumer groups, and some right ones that they need. None of them waits longer than a few milliseconds.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 import { commandsIn } from "./malformed-streams";
 
 export const MALFORMED_GROUP_COMMANDS: readonly (readonly ByteString[])[] = commandsIn(`

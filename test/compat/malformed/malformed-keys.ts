@@ -1,5 +1,5 @@
 // Malformed commands on keys.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 
 export const MALFORMED_KEY_COMMANDS: readonly (readonly ByteString[])[] = [
   ["SCAN", "0", "match"],

@@ -1,5 +1,5 @@
 // Malformed commands on lists.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 
 const RANKS = ["x", "", "1.5", "9223372036854775807", "-9223372036854775807"];
 const LONGS = [...RANKS, "-9223372036854775808"];

@@ -1,5 +1,5 @@
 // Malformed scripts, libraries and their commands.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 
 const LIBRARIES: readonly ByteString[] = [
   "",

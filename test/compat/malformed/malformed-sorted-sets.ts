@@ -1,5 +1,5 @@
 // Malformed commands on sorted sets and places.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 import { GEO_ERRORS } from "../error-texts/geo";
 import { SORTED_SET_ERRORS } from "../error-texts/sorted-sets";
 import { wordsOf } from "../error-texts/error-text";

@@ -1,5 +1,5 @@
 // Malformed commands on streams. None of them waits longer than a few milliseconds.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 
 /** Splits lines into words. `""` is the empty word. */
 export function commandsIn(lines: string): readonly (readonly ByteString[])[] {

@@ -1,5 +1,5 @@
 // Malformed commands on strings, bitmaps and HyperLogLogs, and strings that only look like sketches.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 
 const sketch = (...bytes: number[]): ByteString =>
   `HYLL\x01\0\0\0\0\0\0\0\0\0\0\x80${String.fromCharCode(...bytes)}`;

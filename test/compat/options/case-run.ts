@@ -1,6 +1,6 @@
 // Runs the cases of option-cases.ts on a redis-server and on Basalt.
 import { setTimeout as sleep } from "node:timers/promises";
-import { TestedServer } from "../../cluster/tested-server";
+import { TestedServer } from "../../support/cluster/tested-server";
 import { wordsOf } from "../error-texts/error-text";
 import { FrameClient } from "../frame-client";
 import { inSharedWords } from "../older-words";

@@ -1,9 +1,9 @@
 // Every option of a command is compared with redis-server: by the random commands, or by a case of option-cases.ts.
 // The reference is Redis 8 if it has been fetched. Debian's lacks the newer options, which test/long/current-servers.test.ts then compares.
-import { documentation } from "../../../src/adapters/redis/documentation/index";
-import type { DocumentedArgument } from "../../../src/adapters/redis/documentation/documented-command";
-import { SeededRandom } from "../../../src/base/index";
-import type { ByteString } from "../../../src/base/index";
+import { documentation } from "../../../src/protocols/redis/documentation/index";
+import type { DocumentedArgument } from "../../../src/protocols/redis/documentation/documented-command";
+import { SeededRandom } from "../../../src/base/primitives/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 import { presentChecker } from "../../long/installation/programs";
 import { CommandMaker } from "../command-maker";
 import { REDIS_8 } from "../current-dialects";

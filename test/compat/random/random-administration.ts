@@ -1,6 +1,6 @@
 // Random forms of administrative commands. They leave nothing behind that a later comparison would see, because Basalt
 // is restarted in between and the reference is not.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 import type { CommandMaker, RandomCommand } from "../command-maker";
 import { plain } from "../command-maker";
 

@@ -1,5 +1,5 @@
 // Random forms of the bitmap commands. Some of the strings are stored inline, others in chunks.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 import { plain } from "../command-maker";
 import type { CommandMaker, RandomCommand } from "../command-maker";
 

@@ -1,5 +1,5 @@
 // Random commands of every kind. Each has tags for the coverage: one for the command, and one for each of its options.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 import { ALL_KEYS, plain } from "../command-maker";
 import { ADMINISTRATION_GENERATORS } from "./random-administration";
 import type { CommandMaker, Pool, RandomCommand } from "../command-maker";

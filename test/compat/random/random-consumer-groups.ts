@@ -1,6 +1,6 @@
 // Random forms of the commands on consumer groups. Idle times are either almost nothing or far more than a test lasts, so both
 // servers judge them in the same way.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 import { plain } from "../command-maker";
 import type { CommandMaker, RandomCommand } from "../command-maker";
 import { entryIds, nearbyId, numberOf } from "./random-streams";

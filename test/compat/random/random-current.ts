@@ -1,5 +1,5 @@
 // Random forms of the commands and options that Redis 8 and Valkey 9 share, and Redis 7.0 lacks. Times lie far ahead or in the past.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 import { plain } from "../command-maker";
 import type { CommandMaker, RandomCommand } from "../command-maker";
 

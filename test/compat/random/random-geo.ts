@@ -1,5 +1,5 @@
 // Random forms of the commands on places. Most places lie around three points, so that searches of every size find some.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 import { plain } from "../command-maker";
 import type { CommandMaker, RandomCommand } from "../command-maker";
 

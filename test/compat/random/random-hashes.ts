@@ -1,7 +1,7 @@
 // Random forms of the commands on hashes. Most hashes are small. Now and then one outgrows its header row.
 //
 // HINCRBY and HINCRBYFLOAT usually work on fields of their own, which hold numbers.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 import { plain } from "../command-maker";
 import type { CommandMaker, RandomCommand } from "../command-maker";
 import { randomFloat } from "./random-strings";

@@ -1,5 +1,5 @@
 // Random forms of the commands on keys: renaming, copying, moving, swapping databases, and asking about a key.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 import { ALL_KEYS, plain } from "../command-maker";
 import type { CommandMaker, Pool, RandomCommand } from "../command-maker";
 

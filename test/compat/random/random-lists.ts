@@ -1,6 +1,6 @@
 // Random forms of the commands on lists. Here, blocking commands wait for a few milliseconds at most. blocking.test.ts lets
 // them wait for other clients.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 import { plain } from "../command-maker";
 import type { CommandMaker, RandomCommand } from "../command-maker";
 

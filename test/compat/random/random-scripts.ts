@@ -1,6 +1,6 @@
 // Random scripts. Most of them pass on a random command, so each reply of the command is converted to Lua and back.
 import { createHash } from "node:crypto";
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 import type { CommandMaker, RandomCommand } from "../command-maker";
 import { plain } from "../command-maker";
 

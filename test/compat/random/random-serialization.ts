@@ -1,8 +1,8 @@
 // Random forms of DUMP and RESTORE. The restored values are those of the golden vectors, which Redis 7.0 knows, and damaged
 // ones.
-import type { ByteString } from "../../../src/base/index";
-import { RdbType } from "../../../src/rdb/index";
-import { redisValues } from "../../unit/rdb/redis-values";
+import type { ByteString } from "../../../src/base/primitives/index";
+import { RdbType } from "../../../src/formats/rdb/index";
+import { redisValues } from "../../unit/formats/rdb/redis-values";
 import { ALL_KEYS, plain } from "../command-maker";
 import type { CommandMaker, Pool, RandomCommand } from "../command-maker";
 

@@ -1,6 +1,6 @@
 // Random forms of the commands on sets. Members come from a small range, so that sets overlap. Some sets hold only
 // integers, which Redis stores in a special way. Now and then a set outgrows its header row.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 import { plain } from "../command-maker";
 import type { CommandMaker, RandomCommand } from "../command-maker";
 

@@ -1,6 +1,6 @@
 // Random forms of the HyperLogLog commands. GET of a sketch is compared, too, so every byte of its encoding must be
 // equal.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 import { plain } from "../command-maker";
 import type { CommandMaker, RandomCommand } from "../command-maker";
 

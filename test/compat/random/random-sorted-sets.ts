@@ -1,5 +1,5 @@
 // Random forms of the commands on sorted sets. Many scores are equal, so that the members decide the order.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 import { plain } from "../command-maker";
 import type { CommandMaker, RandomCommand } from "../command-maker";
 import { blocking, timeout } from "./random-lists";

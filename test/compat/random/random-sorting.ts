@@ -1,6 +1,6 @@
 // Random forms of SORT and SORT_RO. Collections of numbers, and of texts, with weights and objects to which the patterns of
 // BY and GET lead.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 import { plain } from "../command-maker";
 import type { CommandMaker, RandomCommand } from "../command-maker";
 

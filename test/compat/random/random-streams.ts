@@ -1,6 +1,6 @@
 // Random forms of the commands on streams. Most ids lie far in the future, so the two servers choose the same next ones for
 // "*". Here, blocking commands wait for a few milliseconds at most.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 import { plain } from "../command-maker";
 import type { CommandMaker, RandomCommand } from "../command-maker";
 

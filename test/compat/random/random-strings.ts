@@ -1,6 +1,6 @@
 // Random forms of the string commands other than GET and SET, such as SETNX, SETEX, GETEX, INCRBYFLOAT and LCS.
-import type { ByteString } from "../../../src/base/index";
-import type { SeededRandom } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
 import { plain } from "../command-maker";
 import type { CommandMaker, RandomCommand } from "../command-maker";
 

@@ -1,6 +1,6 @@
 // Random transactions over two connections. One watches, queues and executes, and the other one writes in between. The
 // queued commands are drawn like all others, and some are wrong.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 import type { CommandMaker } from "../command-maker";
 import { ALL_KEYS } from "../command-maker";
 import type { Dialect } from "../dialect";

@@ -2,13 +2,13 @@
 //
 // A client is the only writer of its pair, so it knows the right value. After an unknown outcome it begins a new pair. So every pair ends
 // at its number of acknowledged increments, or at one more if its last outcome was unknown.
-import type { SeededRandom } from "../../../src/base/index";
-import { RouterClient } from "../../integration/router/router-client";
-import type { Answer } from "../../integration/router/router-client";
-import { eventually, pause } from "../../cluster/deadlines";
-import { ANSWER_MS, UNANSWERED } from "../../cluster/load/command-outcomes";
-import type { Observer, Outcome } from "../../cluster/load/command-outcomes";
-import type { ProcessCluster } from "../../cluster/process-cluster";
+import type { SeededRandom } from "../../../src/base/primitives/index";
+import { RouterClient } from "../../integration/protocols/http/router/router-client";
+import type { Answer } from "../../integration/protocols/http/router/router-client";
+import { eventually, pause } from "../../support/cluster/deadlines";
+import { ANSWER_MS, UNANSWERED } from "../../support/cluster/load/command-outcomes";
+import type { Observer, Outcome } from "../../support/cluster/load/command-outcomes";
+import type { ProcessCluster } from "../../support/cluster/process-cluster";
 
 export type Post = (
   port: string,

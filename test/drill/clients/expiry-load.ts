@@ -1,11 +1,11 @@
 // Clients whose keys expire. By the test's own clock, no key may vanish long before its time, and none may outlive it for long.
-import type { SeededRandom } from "../../../src/base/index";
-import { pause } from "../../cluster/deadlines";
-import { CommandOutcomes } from "../../cluster/load/command-outcomes";
-import type { Outcome } from "../../cluster/load/command-outcomes";
-import { RoamingClients } from "../../cluster/load/roaming-clients";
-import type { Visit } from "../../cluster/load/roaming-clients";
-import type { ProcessCluster } from "../../cluster/process-cluster";
+import type { SeededRandom } from "../../../src/base/primitives/index";
+import { pause } from "../../support/cluster/deadlines";
+import { CommandOutcomes } from "../../support/cluster/load/command-outcomes";
+import type { Outcome } from "../../support/cluster/load/command-outcomes";
+import { RoamingClients } from "../../support/cluster/load/roaming-clients";
+import type { Visit } from "../../support/cluster/load/roaming-clients";
+import type { ProcessCluster } from "../../support/cluster/process-cluster";
 
 interface ExpiringKey {
   readonly name: string;

@@ -1,12 +1,12 @@
 // The checked clients that run from the first strike to the last, on all four protocols.
-import type { SeededRandom } from "../../../src/base/index";
-import { AccountsLoad } from "../../cluster/accounts/accounts";
-import { checkAccounts } from "../../cluster/accounts/accounts-run";
-import { Bank } from "../../cluster/bank/bank";
-import { GrpcCalls } from "../../cluster/bank/grpc-calls";
-import { eventually } from "../../cluster/deadlines";
-import type { Observer } from "../../cluster/load/command-outcomes";
-import type { ProcessCluster } from "../../cluster/process-cluster";
+import type { SeededRandom } from "../../../src/base/primitives/index";
+import { AccountsLoad } from "../../support/cluster/accounts/accounts";
+import { checkAccounts } from "../../support/cluster/accounts/accounts-run";
+import { Bank } from "../../support/cluster/bank/bank";
+import { GrpcCalls } from "../../support/cluster/bank/grpc-calls";
+import { eventually } from "../../support/cluster/deadlines";
+import type { Observer } from "../../support/cluster/load/command-outcomes";
+import type { ProcessCluster } from "../../support/cluster/process-cluster";
 import { CounterLoad, DYNAMODB_COUNTERS, ROUTER_COUNTERS } from "./counter-load";
 import { ExpiryLoad } from "./expiry-load";
 

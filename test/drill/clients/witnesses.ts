@@ -1,12 +1,12 @@
 // Checks liveness. Through each of some nodes, a client writes keys of all shards and reads them back, again and again.
 //
 // Unlike the other clients, a witness never goes to another node. Its values fill more than one packet, so a wrong MTU stops them.
-import { errorText } from "../../../src/base/index";
-import { ReplyError } from "../../../src/resp/index";
-import { pause, within } from "../../cluster/deadlines";
-import type { ProcessCluster } from "../../cluster/process-cluster";
-import { ConnectionLost } from "../../integration/support/redis-client";
-import type { RedisClient } from "../../integration/support/redis-client";
+import { errorText } from "../../../src/base/primitives/index";
+import { ReplyError } from "../../../src/formats/resp/index";
+import { pause, within } from "../../support/cluster/deadlines";
+import type { ProcessCluster } from "../../support/cluster/process-cluster";
+import { ConnectionLost } from "../../support/processes/redis-client";
+import type { RedisClient } from "../../support/processes/redis-client";
 
 /** Twice the longest pause that the manual allows, for a busy machine. */
 export const SERVE_MS = 20_000;

@@ -1,5 +1,5 @@
 // Keys that move between shards, and machines that replace others.
-import { pause } from "../../cluster/deadlines";
+import { pause } from "../../support/cluster/deadlines";
 import { ofNode } from "./fault";
 import type { FaultKind, Stage } from "./fault";
 

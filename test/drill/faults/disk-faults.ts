@@ -1,8 +1,8 @@
 // Power cuts, failed syncs, frozen and full disks, and flipped bytes.
 import { existsSync } from "node:fs";
-import { eventually, pause } from "../../cluster/deadlines";
-import { FILE_KINDS, flipByte, largestFile } from "../../integration/support/flipped-bytes";
-import type { FileKind } from "../../integration/support/flipped-bytes";
+import { eventually, pause } from "../../support/cluster/deadlines";
+import { FILE_KINDS, flipByte, largestFile } from "../../support/processes/flipped-bytes";
+import type { FileKind } from "../../support/processes/flipped-bytes";
 import { ofNode } from "./fault";
 import type { Fault, FaultKind, Stage } from "./fault";
 

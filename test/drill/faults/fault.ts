@@ -1,7 +1,7 @@
 // The interface of a fault, and the parts that it may use.
-import type { SeededRandom } from "../../../src/base/index";
-import type { ContendedLoad } from "../../cluster/load/contended-load";
-import type { ProcessCluster } from "../../cluster/process-cluster";
+import type { SeededRandom } from "../../../src/base/primitives/index";
+import type { ContendedLoad } from "../../support/cluster/load/contended-load";
+import type { ProcessCluster } from "../../support/cluster/process-cluster";
 import type { Machines } from "../machines/machines";
 import type { Obstacles } from "../machines/sandbox";
 

@@ -1,5 +1,5 @@
 // Links between nodes that lose all packets, some, or the large ones. Clients reach every node, so a stale read would be seen.
-import type { NodeNetworks } from "../../cluster/node-networks";
+import type { NodeNetworks } from "../../support/cluster/node-networks";
 import type { Fault, FaultKind } from "./fault";
 
 type Damage = (networks: NodeNetworks, from: number, to: number) => void;

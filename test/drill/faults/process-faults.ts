@@ -1,5 +1,5 @@
 // Kills, pauses and wrong clocks.
-import { pause } from "../../cluster/deadlines";
+import { pause } from "../../support/cluster/deadlines";
 import { ofNode } from "./fault";
 import type { Fault, FaultKind, Stage } from "./fault";
 

@@ -1,5 +1,5 @@
 // The strikes of a drill. They depend only on the seed and the chosen kinds, never on what happens.
-import { SeededRandom } from "../../../src/base/index";
+import { SeededRandom } from "../../../src/base/primitives/index";
 import { JOIN, MOVE } from "./cluster-changes";
 import { BLACKOUT, FLIP, FREEZE, FULL, POWER, SYNC } from "./disk-faults";
 import type { Cast, Fault, FaultKind } from "./fault";

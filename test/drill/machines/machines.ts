@@ -1,10 +1,10 @@
 // A machine for each node: a network, a disk and a wall clock of its own, as far as the drill's rights allow.
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { NodeNetworks } from "../../cluster/node-networks";
-import type { Places } from "../../cluster/process-cluster";
-import { PrivateDisk } from "../../integration/support/private-disk";
-import { ThinDisk } from "../../integration/support/thin-disk";
+import { NodeNetworks } from "../../support/cluster/node-networks";
+import type { Places } from "../../support/cluster/process-cluster";
+import { PrivateDisk } from "../../support/processes/private-disk";
+import { ThinDisk } from "../../support/processes/thin-disk";
 import type { Obstacles } from "./sandbox";
 
 export const SHIFTED_SERVER = join(__dirname, "shifted-server.js");

@@ -5,8 +5,8 @@
 import { spawnSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { errorText } from "../../../src/base/index";
-import { ThinDisk } from "../../integration/support/thin-disk";
+import { errorText } from "../../../src/base/primitives/index";
+import { ThinDisk } from "../../support/processes/thin-disk";
 
 /** For each thing that the drill cannot have, the reason. */
 export interface Obstacles {

@@ -16,7 +16,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { eventually } from "../../cluster/deadlines";
+import { eventually } from "../../support/cluster/deadlines";
 
 const PREFIX = "basalt-drill-";
 /** Written after the lock is taken. A folder without it is never removed. */

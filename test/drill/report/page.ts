@@ -2,8 +2,8 @@
 import { readFileSync } from "node:fs";
 import { cpus, release } from "node:os";
 import { join } from "node:path";
-import { count } from "../../../src/terminal/index";
-import { REPOSITORY } from "../../integration/support/basalt-process";
+import { count } from "../../../src/tools/terminal/index";
+import { REPOSITORY } from "../../support/processes/basalt-process";
 import { SERVE_MS } from "../clients/witnesses";
 import { KINDS } from "../faults/schedule";
 import type { Settings } from "../settings";
@@ -26,7 +26,7 @@ function escaped(text: string): string {
 /** The colours and the font are those of the console. */
 function styles(): string {
   const font = `data:font/woff2;base64,${read(`node_modules/${FONT}`, "base64")}`;
-  const theme = read("src/console/styles/theme.css").replace(FONT, font);
+  const theme = read("src/tools/console/styles/theme.css").replace(FONT, font);
   return read("node_modules/uplot/dist/uPlot.min.css") + theme + read("test/drill/report/page.css");
 }
 

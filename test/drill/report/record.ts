@@ -1,5 +1,5 @@
 // Everything that the terminal and the page show of a drill.
-import type { Observer } from "../../cluster/load/command-outcomes";
+import type { Observer } from "../../support/cluster/load/command-outcomes";
 import type { Strike } from "../faults/schedule";
 
 export interface StrikeRecord {

@@ -1,7 +1,7 @@
 // The drill's output: a line for each strike, and the verdict at the very end.
 import { styleText } from "node:util";
 import { say } from "../../../bench/harness/command-line";
-import { count } from "../../../src/terminal/index";
+import { count } from "../../../src/tools/terminal/index";
 import { KINDS } from "../faults/schedule";
 import type { Settings } from "../settings";
 import type { DrillRecord, StrikeRecord, Verdict } from "./record";

@@ -1,7 +1,7 @@
 // Plausible values for documented arguments. Most follow from the argument's type. The table below lists names whose
 // values have a meaning: a bit is 0 or 1, a database has a low number, a timeout is short. A new command needs a row
 // only if the hammer reports that one of its options never succeeds.
-import type { SeededRandom } from "../../../src/base/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
 import type { Argument, DocumentedCommand } from "./documentation";
 import type { Payloads, Word } from "./payloads";
 import type { ServerFacts } from "../server/server-facts";

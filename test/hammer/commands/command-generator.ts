@@ -1,6 +1,6 @@
 // Writes random commands from their documentation. It decides which optional arguments to include, which alternative
 // to take and how often to repeat an argument. `aim` names one option that the command must use.
-import type { ByteString, SeededRandom } from "../../../src/base/index";
+import type { ByteString, SeededRandom } from "../../../src/base/primitives/index";
 import { valueOf } from "./argument-values";
 import type { ValueContext } from "./argument-values";
 import type { Argument, DocumentedCommand } from "./documentation";

@@ -1,7 +1,7 @@
 // Reads a server's commands from the server itself: arguments from COMMAND DOCS, flags and categories from COMMAND.
 // The hammer has no list of commands of its own, so a new command takes part as soon as it is documented.
-import type { Reply } from "../../../src/resp/index";
-import type { RedisClient } from "../../integration/support/redis-client";
+import type { Reply } from "../../../src/formats/resp/index";
+import type { RedisClient } from "../../support/processes/redis-client";
 
 /** One argument; `parts` are the members of a block or the alternatives of a oneof. */
 export interface Argument {

@@ -1,6 +1,6 @@
 // The first part of a run: sends every command with each of its options until it has succeeded once. Random commands
 // alone would need more than a minute for that.
-import type { SeededRandom } from "../../../src/base/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
 import type { DocumentedCommand } from "./documentation";
 import { MAY_NEVER_SUCCEED, NEEDS_ONE_CORE, NEVER_SENT, ONLY_ON_LEADER } from "./exceptions";
 import type { HammerClient, Workshop } from "../hammer-client";

@@ -1,6 +1,6 @@
 // The values that commands store: mostly small, some large (300 KB), a few very large (40 MB). At most two commands
 // with a very large value are under way at a time; others get a smaller value instead.
-import type { ByteString, SeededRandom } from "../../../src/base/index";
+import type { ByteString, SeededRandom } from "../../../src/base/primitives/index";
 
 /** A word of a command. Long ones are Buffers, so that they are not copied more often than necessary. */
 export type Word = ByteString | Buffer;

@@ -1,8 +1,8 @@
 // A cluster that is hammered. Its clients use all nodes. While they work, one node after another is killed and started again.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ProcessCluster } from "../../cluster/process-cluster";
-import { temporaryDirectory } from "../../integration/support/basalt-process";
+import { ProcessCluster } from "../../support/cluster/process-cluster";
+import { temporaryDirectory } from "../../support/processes/basalt-process";
 import type { Alarm } from "../alarm";
 import type { KeyMover } from "./key-mover";
 import { cacheFlags } from "./server-under-test";

@@ -1,9 +1,9 @@
 // Keeps keys moving between the shards of a hammered cluster: whenever no job is under way, it submits one for a random range of slots.
-import { BasaltError, SLOT_COUNT } from "../../../src/base/index";
-import type { SeededRandom } from "../../../src/base/index";
-import { AdminClient } from "../../../src/admin-client/index";
-import { eventually, pause } from "../../cluster/deadlines";
-import type { ProcessCluster } from "../../cluster/process-cluster";
+import { BasaltError, SLOT_COUNT } from "../../../src/base/primitives/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
+import { AdminClient } from "../../../src/tools/admin-client/index";
+import { eventually, pause } from "../../support/cluster/deadlines";
+import type { ProcessCluster } from "../../support/cluster/process-cluster";
 import type { Alarm } from "../alarm";
 
 const CALL_MS = 5000;

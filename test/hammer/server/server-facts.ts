@@ -1,7 +1,7 @@
 // Facts about the server under test that the generator needs to write commands that succeed. They are read once, over
 // the wire.
-import { eventually } from "../../cluster/deadlines";
-import type { RedisClient } from "../../integration/support/redis-client";
+import { eventually } from "../../support/cluster/deadlines";
+import type { RedisClient } from "../../support/processes/redis-client";
 import { readDocumentation } from "../commands/documentation";
 import type { DocumentedCommand } from "../commands/documentation";
 

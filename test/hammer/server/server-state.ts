@@ -1,7 +1,7 @@
 // The server's own view of its clients and its memory, for the report of a failure. It shows whether the server runs a
 // command, holds it back, or has never read it.
 import { setTimeout as sleep } from "node:timers/promises";
-import { RedisClient } from "../../integration/support/redis-client";
+import { RedisClient } from "../../support/processes/redis-client";
 
 const QUESTIONS = [
   ["INFO", "clients", "memory", "persistence", "stats", "replication"],

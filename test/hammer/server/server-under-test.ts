@@ -2,9 +2,9 @@
 // the interface, so a cluster (cluster-under-test.ts) can take the place of the single process.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { BasaltProcess, temporaryDirectory } from "../../integration/support/basalt-process";
-import type { Exit } from "../../integration/support/basalt-process";
-import { coresOf, killWhole } from "../../integration/support/core-servers";
+import { BasaltProcess, temporaryDirectory } from "../../support/processes/basalt-process";
+import type { Exit } from "../../support/processes/basalt-process";
+import { coresOf, killWhole } from "../../support/processes/core-servers";
 import type { Alarm } from "../alarm";
 
 /** A process that serves clients. */

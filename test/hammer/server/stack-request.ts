@@ -1,7 +1,7 @@
 // The hammer's side of `stack-witness.ts`: asks its servers where their main threads are.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { temporaryDirectory } from "../../integration/support/basalt-process";
+import { temporaryDirectory } from "../../support/processes/basalt-process";
 
 export class StackRequest {
   private readonly directory = temporaryDirectory("stacks");

@@ -4,8 +4,8 @@ import { costOf } from "../../../bench/commands/cost";
 import { LoadedServer } from "../../../bench/commands/loaded-server";
 import { fixtureOf, keysOf } from "../../../bench/commands/requests";
 import { ThreadClock } from "../../../bench/measure/index";
-import { ReplyError } from "../../../src/resp/index";
-import { BasaltProcess, temporaryDirectory } from "../support/basalt-process";
+import { ReplyError } from "../../../src/formats/resp/index";
+import { BasaltProcess, temporaryDirectory } from "../../support/processes/basalt-process";
 
 const cases = allCases();
 

@@ -1,6 +1,6 @@
 // Money moves between accounts on different shards while the leaders change. test/long/cluster/accounts.test.ts has the whole proof.
-import { transferWithFaults, transfersGoOn } from "../../cluster/accounts/accounts-run";
-import { withCluster } from "../../cluster/process-cluster";
+import { transferWithFaults, transfersGoOn } from "../../support/cluster/accounts/accounts-run";
+import { withCluster } from "../../support/cluster/process-cluster";
 
 const SHARDS = 3;
 

@@ -3,14 +3,14 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { SeededRandom } from "../../../src/base/index";
+import { SeededRandom } from "../../../src/base/primitives/index";
 import { EXPORT, IMPORT } from "../../unit/cli/transfer-commands";
-import { ReplyError } from "../../../src/resp/index";
-import type { Reply } from "../../../src/resp/index";
-import type { BasaltProcess } from "../support/basalt-process";
-import { temporaryDirectory } from "../support/basalt-process";
-import { RedisClient } from "../support/redis-client";
-import { IDS, ShardedNodes, persistently } from "../support/sharded-nodes";
+import { ReplyError } from "../../../src/formats/resp/index";
+import type { Reply } from "../../../src/formats/resp/index";
+import type { BasaltProcess } from "../../support/processes/basalt-process";
+import { temporaryDirectory } from "../../support/processes/basalt-process";
+import { RedisClient } from "../../support/processes/redis-client";
+import { IDS, ShardedNodes, persistently } from "../../support/processes/sharded-nodes";
 import { runnerOf } from "../../unit/cli/runner";
 
 const runExport = runnerOf("export", EXPORT);

@@ -2,12 +2,12 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Redis } from "ioredis";
-import { eventually } from "../../cluster/deadlines";
-import { freePort } from "../../cluster/free-ports";
-import { withCluster } from "../../cluster/process-cluster";
-import { makeAuthority } from "../support/authority";
-import { BasaltProcess, temporaryDirectory } from "../support/basalt-process";
-import { runBasalt } from "../support/command-line";
+import { eventually } from "../../support/cluster/deadlines";
+import { freePort } from "../../support/cluster/free-ports";
+import { withCluster } from "../../support/cluster/process-cluster";
+import { makeAuthority } from "../../support/processes/authority";
+import { BasaltProcess, temporaryDirectory } from "../../support/processes/basalt-process";
+import { runBasalt } from "../../support/processes/command-line";
 
 jest.setTimeout(120_000);
 

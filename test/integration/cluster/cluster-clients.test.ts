@@ -4,7 +4,7 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { Cluster, Redis } from "ioredis";
 import { createCluster, createSentinel } from "redis";
-import { ListeningCluster } from "../support/listening-cluster";
+import { ListeningCluster } from "../../support/processes/listening-cluster";
 
 const run = promisify(execFile);
 let nodes: ListeningCluster;

@@ -1,6 +1,6 @@
 // A cluster of real processes survives the two most common disasters. test/long/cluster/cluster-faults.test.ts has all others.
-import { clientsGoOn, runWithFaults } from "../../cluster/fault-run";
-import { withCluster } from "../../cluster/process-cluster";
+import { clientsGoOn, runWithFaults } from "../../support/cluster/fault-run";
+import { withCluster } from "../../support/cluster/process-cluster";
 
 test("when the leader is killed, clients go on, no write is lost and no read is stale", async () => {
   await withCluster({}, async (cluster) => {

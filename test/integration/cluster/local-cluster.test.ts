@@ -5,9 +5,9 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { eventually } from "../../cluster/deadlines";
-import { freePort } from "../../cluster/free-ports";
-import { ENTRY, REPOSITORY, temporaryDirectory } from "../support/basalt-process";
+import { eventually } from "../../support/cluster/deadlines";
+import { freePort } from "../../support/cluster/free-ports";
+import { ENTRY, REPOSITORY, temporaryDirectory } from "../../support/processes/basalt-process";
 
 test("a local cluster ends with a clear message if one of its nodes cannot start", async () => {
   const directory = temporaryDirectory("local-cluster");

@@ -1,7 +1,7 @@
 // A node that was down while a password changed must not let the old one reach current data. Its clients arrive before any other node is up.
-import { withCluster } from "../../cluster/process-cluster";
-import type { ProcessCluster } from "../../cluster/process-cluster";
-import { freePort } from "../../cluster/free-ports";
+import { withCluster } from "../../support/cluster/process-cluster";
+import type { ProcessCluster } from "../../support/cluster/process-cluster";
+import { freePort } from "../../support/cluster/free-ports";
 
 jest.setTimeout(120_000);
 

@@ -1,9 +1,9 @@
 // Three nodes that spread their keys over three Raft groups, as real processes.
-import { slotOfString } from "../../../src/base/index";
-import { FIRST_CATALOG, slotsOnRing } from "../../../src/routing/index";
-import { spanningCases } from "../../unit/adapters/redis/several-groups/spanning-cases";
-import { RedisClient } from "../support/redis-client";
-import { IDS, ShardedNodes, persistently } from "../support/sharded-nodes";
+import { slotOfString } from "../../../src/base/primitives/index";
+import { FIRST_CATALOG, slotsOnRing } from "../../../src/database/routing/index";
+import { spanningCases } from "../../unit/protocols/redis/several-groups/spanning-cases";
+import { RedisClient } from "../../support/processes/redis-client";
+import { IDS, ShardedNodes, persistently } from "../../support/processes/sharded-nodes";
 
 const KEYS = Array.from({ length: 60 }, (_, i) => `key${i}`);
 const owners = slotsOnRing(IDS, FIRST_CATALOG.ring);

@@ -1,9 +1,9 @@
 // What client libraries and `basalt status` see of three nodes outside cluster mode.
-import type { Reply } from "../../../src/resp/index";
-import { eventually } from "../../cluster/deadlines";
-import { withCluster } from "../../cluster/process-cluster";
-import { ran, runBasalt } from "../support/command-line";
-import { RedisClient } from "../support/redis-client";
+import type { Reply } from "../../../src/formats/resp/index";
+import { eventually } from "../../support/cluster/deadlines";
+import { withCluster } from "../../support/cluster/process-cluster";
+import { ran, runBasalt } from "../../support/processes/command-line";
+import { RedisClient } from "../../support/processes/redis-client";
 
 const NO_CLUSTER = { message: "ERR This instance has cluster support disabled" };
 const library = (name: string): string[] => ["SETINFO", "LIB-NAME", name];

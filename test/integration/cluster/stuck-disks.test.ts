@@ -1,12 +1,12 @@
 // Real processes whose disks get stuck or slow. The simulator's test of the same name checks the times.
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { eventually, pause } from "../../cluster/deadlines";
-import { VariedLoad } from "../../cluster/load/varied-load";
-import { withCluster } from "../../cluster/process-cluster";
-import type { ProcessCluster } from "../../cluster/process-cluster";
-import { STUCK_MS, StallingDisks } from "../../cluster/stalling-disks";
-import { runBasalt } from "../support/command-line";
+import { eventually, pause } from "../../support/cluster/deadlines";
+import { VariedLoad } from "../../support/cluster/load/varied-load";
+import { withCluster } from "../../support/cluster/process-cluster";
+import type { ProcessCluster } from "../../support/cluster/process-cluster";
+import { STUCK_MS, StallingDisks } from "../../support/cluster/stalling-disks";
+import { runBasalt } from "../../support/processes/command-line";
 
 const LIMIT_MS = 40_000;
 /** Small caches and buffers, so that the load reads and writes tables. */

@@ -1,13 +1,13 @@
 // Transfers over three shards and three protocols, with kills and a move; then FLUSHALL, the loss of all nodes, and restores of 20 moments.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { SeededRandom } from "../../../src/base/index";
-import { eventually, pause } from "../../cluster/deadlines";
-import { freePort } from "../../cluster/free-ports";
-import { withCluster } from "../../cluster/process-cluster";
-import { basalt, windowReaches } from "../../integration/support/archive-commands";
-import { BasaltProcess, temporaryDirectory } from "../../integration/support/basalt-process";
-import { RedisClient } from "../../integration/support/redis-client";
+import { SeededRandom } from "../../../src/base/primitives/index";
+import { eventually, pause } from "../../support/cluster/deadlines";
+import { freePort } from "../../support/cluster/free-ports";
+import { withCluster } from "../../support/cluster/process-cluster";
+import { basalt, windowReaches } from "../../support/processes/archive-commands";
+import { BasaltProcess, temporaryDirectory } from "../../support/processes/basalt-process";
+import { RedisClient } from "../../support/processes/redis-client";
 import { CLOCK_MS, PROTOCOLS, Tellers, booksOf, faultsOf } from "./transfers";
 import type { Transfer } from "./transfers";
 

@@ -5,9 +5,9 @@ import { mkdirSync } from "node:fs";
 import { createServer, request } from "node:http";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { S3 } from "@aws-sdk/client-s3";
-import { eventually } from "../../cluster/deadlines";
-import { freePort } from "../../cluster/free-ports";
-import { DUMMY_AWS } from "../../integration/support/archive-commands";
+import { eventually } from "../../support/cluster/deadlines";
+import { freePort } from "../../support/cluster/free-ports";
+import { DUMMY_AWS } from "../../support/processes/archive-commands";
 import { checker } from "../installation/programs";
 
 export const BUCKET = "backups";

@@ -2,11 +2,11 @@
 import { createHash, randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { eventually, pause } from "../../cluster/deadlines";
-import { freePort } from "../../cluster/free-ports";
-import { DUMMY_AWS, archiveStatus, basalt, windowReaches } from "../../integration/support/archive-commands";
-import { BasaltProcess, temporaryDirectory } from "../../integration/support/basalt-process";
-import { RedisClient } from "../../integration/support/redis-client";
+import { eventually, pause } from "../../support/cluster/deadlines";
+import { freePort } from "../../support/cluster/free-ports";
+import { DUMMY_AWS, archiveStatus, basalt, windowReaches } from "../../support/processes/archive-commands";
+import { BasaltProcess, temporaryDirectory } from "../../support/processes/basalt-process";
+import { RedisClient } from "../../support/processes/redis-client";
 import { BUCKET, startS3 } from "./s3-server";
 
 const directory = temporaryDirectory("s3");

@@ -2,16 +2,16 @@
 // state that the primary had. Then the drill of the manual runs as printed. Both use a real S3 server.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { SeededRandom } from "../../../src/base/index";
-import { pause } from "../../cluster/deadlines";
-import { withCluster } from "../../cluster/process-cluster";
-import { DUMMY_AWS, basalt } from "../../integration/support/archive-commands";
-import { temporaryDirectory } from "../../integration/support/basalt-process";
-import type { BasaltProcess } from "../../integration/support/basalt-process";
-import { RedisClient } from "../../integration/support/redis-client";
-import { adminAddressOf, startStandby } from "../../integration/support/standbys";
-import { pathOf } from "../../manual/generated-pages";
-import { runCommands } from "../../manual/page-commands";
+import { SeededRandom } from "../../../src/base/primitives/index";
+import { pause } from "../../support/cluster/deadlines";
+import { withCluster } from "../../support/cluster/process-cluster";
+import { DUMMY_AWS, basalt } from "../../support/processes/archive-commands";
+import { temporaryDirectory } from "../../support/processes/basalt-process";
+import type { BasaltProcess } from "../../support/processes/basalt-process";
+import { RedisClient } from "../../support/processes/redis-client";
+import { adminAddressOf, startStandby } from "../../support/processes/standbys";
+import { pathOf } from "../../integration/docs/generated-pages";
+import { runCommands } from "../../integration/docs/page-commands";
 import { BUCKET, startS3 } from "./s3-server";
 import { ACCOUNTS, PROTOCOLS, Tellers, booksOf, faultsOf } from "./transfers";
 

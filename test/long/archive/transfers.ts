@@ -1,14 +1,14 @@
 // Transfers between accounts over three protocols. Each leaves a receipt, so a restored node shows which of them it has.
 import { paginateScan } from "@aws-sdk/client-dynamodb";
 import type { DynamoDB } from "@aws-sdk/client-dynamodb";
-import type { SeededRandom } from "../../../src/base/index";
-import { GrpcCalls } from "../../cluster/bank/grpc-calls";
-import { pause, within } from "../../cluster/deadlines";
-import type { ProcessCluster } from "../../cluster/process-cluster";
-import type { BasaltProcess } from "../../integration/support/basalt-process";
-import { dynamoDbAt } from "../../integration/support/dynamodb-client";
-import { KvClient } from "../../integration/support/kv-client";
-import { RedisClient } from "../../integration/support/redis-client";
+import type { SeededRandom } from "../../../src/base/primitives/index";
+import { GrpcCalls } from "../../support/cluster/bank/grpc-calls";
+import { pause, within } from "../../support/cluster/deadlines";
+import type { ProcessCluster } from "../../support/cluster/process-cluster";
+import type { BasaltProcess } from "../../support/processes/basalt-process";
+import { dynamoDbAt } from "../../support/processes/dynamodb-client";
+import { KvClient } from "../../support/processes/kv-client";
+import { RedisClient } from "../../support/processes/redis-client";
 
 export const PROTOCOLS = ["redis", "dynamodb", "grpc"] as const;
 export type Protocol = (typeof PROTOCOLS)[number];

@@ -91,7 +91,7 @@ test("the short report shows its progress, prints one screen, and writes one pag
   });
   expect(stdout).toMatch(/three nodes[^]*BullMQ[^]*Time was short[^]*latency\.html\n$/);
   expect([readdirSync(out), readdirSync(dataDir)]).toEqual([["latency.html"], []]);
-  expect(readFileSync(join(out, "latency.html"), "utf8")).toContain("src/adapters/redis/");
+  expect(readFileSync(join(out, "latency.html"), "utf8")).toContain("src/protocols/redis/");
 });
 
 test("an interrupted bench stops its servers and removes their data", async () => {

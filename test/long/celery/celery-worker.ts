@@ -5,9 +5,9 @@ import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { eventually } from "../../cluster/deadlines";
-import { REPOSITORY, temporaryDirectory } from "../../integration/support/basalt-process";
-import { pathOf } from "../../manual/generated-pages";
+import { eventually } from "../../support/cluster/deadlines";
+import { REPOSITORY, temporaryDirectory } from "../../support/processes/basalt-process";
+import { pathOf } from "../../integration/docs/generated-pages";
 import { checker } from "../installation/programs";
 
 const APPLICATION = join(REPOSITORY, "test", "long", "celery");

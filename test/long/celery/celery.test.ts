@@ -1,7 +1,7 @@
 // A Celery worker with the settings of the manual, on three nodes with three shards, while nodes are killed.
-import { freePort } from "../../cluster/free-ports";
-import { withCluster } from "../../cluster/process-cluster";
-import type { ProcessCluster } from "../../cluster/process-cluster";
+import { freePort } from "../../support/cluster/free-ports";
+import { withCluster } from "../../support/cluster/process-cluster";
+import type { ProcessCluster } from "../../support/cluster/process-cluster";
 import { CeleryWorker } from "./celery-worker";
 
 const TASKS = 2000;

@@ -3,12 +3,12 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { DynamoDB } from "@aws-sdk/client-dynamodb";
-import { eventually } from "../../cluster/deadlines";
-import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../../integration/support/basalt-process";
-import { dynamoDbAt } from "../../integration/support/dynamodb-client";
-import { freePorts } from "../../integration/support/free-ports";
-import { RawConnection } from "../../integration/support/raw-connection";
-import { RedisClient } from "../../integration/support/redis-client";
+import { eventually } from "../../support/cluster/deadlines";
+import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../../support/processes/basalt-process";
+import { dynamoDbAt } from "../../support/processes/dynamodb-client";
+import { freePorts } from "../../support/processes/free-ports";
+import { RawConnection } from "../../support/processes/raw-connection";
+import { RedisClient } from "../../support/processes/redis-client";
 
 const IDS = [1, 2, 3, 4];
 const KEYS = Array.from({ length: 3000 }, (_, at) => `key:${at}`).sort();

@@ -1,7 +1,7 @@
 // 1,000 accounts on three shards, while every node is killed, stopped and paused several times.
-import { transferWithFaults, transfersGoOn } from "../../cluster/accounts/accounts-run";
-import { pause } from "../../cluster/deadlines";
-import { withCluster } from "../../cluster/process-cluster";
+import { transferWithFaults, transfersGoOn } from "../../support/cluster/accounts/accounts-run";
+import { pause } from "../../support/cluster/deadlines";
+import { withCluster } from "../../support/cluster/process-cluster";
 
 const SHARDS = 3;
 const ROUNDS = 4;

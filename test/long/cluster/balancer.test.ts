@@ -3,10 +3,10 @@ import type {
   BalancerStatus,
   HealthList,
   NodeList,
-} from "../../../src/cluster/balancer/balancer-administration";
-import { eventually } from "../../cluster/deadlines";
-import { withCluster } from "../../cluster/process-cluster";
-import type { ProcessCluster } from "../../cluster/process-cluster";
+} from "../../../src/cluster/control/balancer/balancer-administration";
+import { eventually } from "../../support/cluster/deadlines";
+import { withCluster } from "../../support/cluster/process-cluster";
+import type { ProcessCluster } from "../../support/cluster/process-cluster";
 
 const SOON_MS = 30_000;
 

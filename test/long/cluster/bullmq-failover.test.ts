@@ -1,6 +1,6 @@
 // BullMQ processes 10,000 jobs with retries and delays while the leader of a cluster is killed.
-import { processThroughFailover } from "../../applications/bullmq-failover";
-import { withCluster } from "../../cluster/process-cluster";
+import { processThroughFailover } from "../../compat/applications/bullmq-failover";
+import { withCluster } from "../../support/cluster/process-cluster";
 
 const JOBS = 10_000;
 const LIMIT_MS = 600_000;

@@ -2,9 +2,9 @@
 // all three are up. With only two nodes, nobody can say whose clock is right, so either may lead.
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { clientsGoOn, runWithFaults } from "../../cluster/fault-run";
-import { withCluster } from "../../cluster/process-cluster";
-import type { Places, ProcessCluster } from "../../cluster/process-cluster";
+import { clientsGoOn, runWithFaults } from "../../support/cluster/fault-run";
+import { withCluster } from "../../support/cluster/process-cluster";
+import type { Places, ProcessCluster } from "../../support/cluster/process-cluster";
 
 const WRONG = 1;
 const ROUNDS = 3;

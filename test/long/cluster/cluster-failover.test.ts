@@ -1,8 +1,8 @@
 // How long clients cannot write after the leader was killed, and while leadership is handed over by a clean stop. The
 // times go to the report. Their bounds follow from the election timeout, and leave room for a busy machine.
 import { appendFileSync } from "node:fs";
-import { ProcessCluster } from "../../cluster/process-cluster";
-import { pause } from "../../cluster/deadlines";
+import { ProcessCluster } from "../../support/cluster/process-cluster";
+import { pause } from "../../support/cluster/deadlines";
 
 const ROUNDS = 20;
 /** The restarted node catches up, and the new leader gets a lease. */

@@ -1,11 +1,11 @@
 // A cluster of real processes under load meets one disaster after another. After each, the history of all clients must be
 // linearizable, and no acknowledged write may be missing.
 import { join } from "node:path";
-import { clientsGoOn, runWithFaults } from "../../cluster/fault-run";
-import type { ContendedLoad } from "../../cluster/load/contended-load";
-import { eventually, pause } from "../../cluster/deadlines";
-import { withCluster } from "../../cluster/process-cluster";
-import type { ProcessCluster } from "../../cluster/process-cluster";
+import { clientsGoOn, runWithFaults } from "../../support/cluster/fault-run";
+import type { ContendedLoad } from "../../support/cluster/load/contended-load";
+import { eventually, pause } from "../../support/cluster/deadlines";
+import { withCluster } from "../../support/cluster/process-cluster";
+import type { ProcessCluster } from "../../support/cluster/process-cluster";
 
 type Faults = (cluster: ProcessCluster, load: ContendedLoad) => Promise<void>;
 
@@ -20,7 +20,7 @@ const LITTLE_LOG = ["--write-buffer-bytes", "8MiB"];
 const SNAPSHOT_MS = 60_000;
 /** A leader waits for a silent voter for 30 seconds, and the next leader does so again. */
 const NEW_VOTER_MS = 90_000;
-const CARELESS = join(__dirname, "..", "..", "cluster", "careless-server.js");
+const CARELESS = join(__dirname, "../../support/cluster/careless-server.js");
 
 async function survives(faults: Faults, flags: readonly string[] = []): Promise<ContendedLoad> {
   let load: ContendedLoad | undefined;

@@ -1,14 +1,14 @@
 // One node of three has a small disk, which fills up. The cluster goes on, and the node protects itself. When a second disk
 // runs short, the cluster refuses further data.
 import { randomBytes } from "node:crypto";
-import { eventually } from "../../cluster/deadlines";
-import { withCluster } from "../../cluster/process-cluster";
-import type { ProcessCluster } from "../../cluster/process-cluster";
-import { placesWithSmallDisk } from "../../cluster/small-disk-places";
-import { ReplyError } from "../../../src/resp/index";
-import { temporaryDirectory } from "../../integration/support/basalt-process";
-import type { RedisClient } from "../../integration/support/redis-client";
-import { canMount } from "../../integration/support/small-disk";
+import { eventually } from "../../support/cluster/deadlines";
+import { withCluster } from "../../support/cluster/process-cluster";
+import type { ProcessCluster } from "../../support/cluster/process-cluster";
+import { placesWithSmallDisk } from "../../support/cluster/small-disk-places";
+import { ReplyError } from "../../../src/formats/resp/index";
+import { temporaryDirectory } from "../../support/processes/basalt-process";
+import type { RedisClient } from "../../support/processes/redis-client";
+import { canMount } from "../../support/processes/small-disk";
 
 const SMALL = 3;
 /** The small disk has 256 MiB. */

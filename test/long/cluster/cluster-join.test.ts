@@ -1,13 +1,13 @@
 // An empty node joins a cluster that has much data, while clients write: a million keys, then 5 GB of values. The times go to the
 // report. Nothing is asserted about them, because they depend on the machine.
 import { appendFileSync } from "node:fs";
-import { eventually } from "../../cluster/deadlines";
-import { runWithFaults } from "../../cluster/fault-run";
-import { forgetPeak, memoryOf } from "../../cluster/process-memory";
-import type { ProcessMemory } from "../../cluster/process-memory";
-import { withCluster } from "../../cluster/process-cluster";
-import type { ProcessCluster } from "../../cluster/process-cluster";
-import type { RedisClient } from "../../integration/support/redis-client";
+import { eventually } from "../../support/cluster/deadlines";
+import { runWithFaults } from "../../support/cluster/fault-run";
+import { forgetPeak, memoryOf } from "../../support/cluster/process-memory";
+import type { ProcessMemory } from "../../support/cluster/process-memory";
+import { withCluster } from "../../support/cluster/process-cluster";
+import type { ProcessCluster } from "../../support/cluster/process-cluster";
+import type { RedisClient } from "../../support/processes/redis-client";
 
 const KEYS = 1_000_000;
 const KEYS_PER_COMMAND = 1000;

@@ -1,12 +1,12 @@
 // The network between the nodes of a cluster breaks in several ways. Clients still reach every node, so a deposed leader
 // that answered reads would be found.
-import { clientsGoOn, runWithFaults } from "../../cluster/fault-run";
-import type { ContendedLoad } from "../../cluster/load/contended-load";
-import { pause } from "../../cluster/deadlines";
-import { NodeNetworks, whyNoNetworks } from "../../cluster/node-networks";
-import { SlowLink, whyNoSlowLinks } from "../../cluster/slow-link";
-import { withCluster } from "../../cluster/process-cluster";
-import type { ProcessCluster } from "../../cluster/process-cluster";
+import { clientsGoOn, runWithFaults } from "../../support/cluster/fault-run";
+import type { ContendedLoad } from "../../support/cluster/load/contended-load";
+import { pause } from "../../support/cluster/deadlines";
+import { NodeNetworks, whyNoNetworks } from "../../support/cluster/node-networks";
+import { SlowLink, whyNoSlowLinks } from "../../support/cluster/slow-link";
+import { withCluster } from "../../support/cluster/process-cluster";
+import type { ProcessCluster } from "../../support/cluster/process-cluster";
 
 const NODES = [1, 2, 3];
 /** Longer than an election, and than the time in which a leader notices that it is alone. */

@@ -1,12 +1,12 @@
 // Nodes of a cluster lose their power under load: the file system of the test build discards everything that was not synced.
 // In another case, a disk takes no more data.
 import { join } from "node:path";
-import { clientsGoOn, runWithFaults } from "../../cluster/fault-run";
-import type { FaultRun } from "../../cluster/fault-run";
-import { withCluster } from "../../cluster/process-cluster";
-import type { ProcessCluster } from "../../cluster/process-cluster";
+import { clientsGoOn, runWithFaults } from "../../support/cluster/fault-run";
+import type { FaultRun } from "../../support/cluster/fault-run";
+import { withCluster } from "../../support/cluster/process-cluster";
+import type { ProcessCluster } from "../../support/cluster/process-cluster";
 
-const ENTRY = join(__dirname, "..", "..", "integration", "support", "faulty-server.js");
+const ENTRY = join(__dirname, "../../support/processes/faulty-server.js");
 const ROUNDS_WITHOUT_SYNC = 8;
 
 async function run(

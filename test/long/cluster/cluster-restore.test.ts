@@ -1,6 +1,6 @@
 // All nodes of a cluster are lost. A checkpoint of a follower begins a new cluster, which others join.
-import { eventually } from "../../cluster/deadlines";
-import { withCluster } from "../../cluster/process-cluster";
+import { eventually } from "../../support/cluster/deadlines";
+import { withCluster } from "../../support/cluster/process-cluster";
 
 const KEYS = 1000;
 

@@ -1,14 +1,14 @@
 // Nodes are killed again and again. The clients of the other nodes see no error, and each of their commands runs once.
-import { SeededRandom } from "../../../src/base/index";
-import { eventually, pause } from "../../cluster/deadlines";
+import { SeededRandom } from "../../../src/base/primitives/index";
+import { eventually, pause } from "../../support/cluster/deadlines";
 import {
   COUNTING_SHARDS,
   CountingClient,
   FORMS,
   SHARED_COUNTER,
   Tally,
-} from "../../cluster/load/counting-clients";
-import { withCluster } from "../../cluster/process-cluster";
+} from "../../support/cluster/load/counting-clients";
+import { withCluster } from "../../support/cluster/process-cluster";
 
 const KILLS = Number(process.env["BASALT_TEST_KILLS"] ?? 50);
 const PROGRESS_MS = 30_000;

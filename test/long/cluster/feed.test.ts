@@ -1,12 +1,12 @@
 // Feeds on real nodes: through kills and moves, after a restore from an archive, on a server with several cores, and a hundred at once.
 import { join } from "node:path";
 import { Redis } from "ioredis";
-import { eventually, pause } from "../../cluster/deadlines";
-import { withCluster } from "../../cluster/process-cluster";
-import { basalt, windowReaches } from "../../integration/support/archive-commands";
-import { BasaltProcess, temporaryDirectory } from "../../integration/support/basalt-process";
-import { freePorts } from "../../integration/support/free-ports";
-import { RedisClient } from "../../integration/support/redis-client";
+import { eventually, pause } from "../../support/cluster/deadlines";
+import { withCluster } from "../../support/cluster/process-cluster";
+import { basalt, windowReaches } from "../../support/processes/archive-commands";
+import { BasaltProcess, temporaryDirectory } from "../../support/processes/basalt-process";
+import { freePorts } from "../../support/processes/free-ports";
+import { RedisClient } from "../../support/processes/redis-client";
 import { FeedReplay, entriesOf } from "../../sim/feeds/feed-replay";
 
 const KEYS = Array.from({ length: 200 }, (_, at) => `counter:${at}`);

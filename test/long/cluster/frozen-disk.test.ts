@@ -5,11 +5,11 @@ import { mkdirSync, readFileSync } from "node:fs";
 import { connect } from "node:net";
 import type { Socket } from "node:net";
 import { join } from "node:path";
-import { eventually, pause } from "../../cluster/deadlines";
-import { freePort } from "../../cluster/free-ports";
-import { BasaltProcess, temporaryDirectory } from "../../integration/support/basalt-process";
-import { RedisClient } from "../../integration/support/redis-client";
-import { ThinDisk } from "../../integration/support/thin-disk";
+import { eventually, pause } from "../../support/cluster/deadlines";
+import { freePort } from "../../support/cluster/free-ports";
+import { BasaltProcess, temporaryDirectory } from "../../support/processes/basalt-process";
+import { RedisClient } from "../../support/processes/redis-client";
+import { ThinDisk } from "../../support/processes/thin-disk";
 
 const { isPossible } = ThinDisk;
 if (!isPossible) process.stdout.write("frozen disks are not tested: only root may use loop devices\n");

@@ -1,12 +1,12 @@
 // One node with one shard grows to six nodes with six shards, loses a node for good, and shrinks to three. A bank and a BullMQ queue run all the time.
 import { randomBytes } from "node:crypto";
-import type { HealthList, NodeList } from "../../../src/cluster/balancer/balancer-administration";
-import type { JobMessage } from "../../../src/cluster/jobs/job-administration";
-import { JobStream } from "../../applications/bullmq-stream";
-import { transferWithFaults, transfersGoOn } from "../../cluster/accounts/accounts-run";
-import { eventually, pause } from "../../cluster/deadlines";
-import { withCluster } from "../../cluster/process-cluster";
-import type { ProcessCluster } from "../../cluster/process-cluster";
+import type { HealthList, NodeList } from "../../../src/cluster/control/balancer/balancer-administration";
+import type { JobMessage } from "../../../src/cluster/control/jobs/job-administration";
+import { JobStream } from "../../compat/applications/bullmq-stream";
+import { transferWithFaults, transfersGoOn } from "../../support/cluster/accounts/accounts-run";
+import { eventually, pause } from "../../support/cluster/deadlines";
+import { withCluster } from "../../support/cluster/process-cluster";
+import type { ProcessCluster } from "../../support/cluster/process-cluster";
 
 const SOON_MS = 240_000;
 const PHASES = ["pending", "precopy", "deltasync", "validation", "cutover"];

@@ -1,6 +1,6 @@
 // Overwrites gigabytes of large values while nodes are killed. So segments are emptied and reused, and nodes catch up from logs and snapshots.
-import { SeededRandom } from "../../../src/base/index";
-import { withCluster } from "../../cluster/process-cluster";
+import { SeededRandom } from "../../../src/base/primitives/index";
+import { withCluster } from "../../support/cluster/process-cluster";
 
 const SEED = Number(process.env["BASALT_TEST_SEED"] ?? Date.now() % 1_000_000);
 const SIZES = [10, 1000, 5000, 20_000, 65_536, 65_537, 200_000];

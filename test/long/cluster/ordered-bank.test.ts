@@ -1,10 +1,10 @@
 // The bank on ordered keys, over gRPC, while nodes are killed and paused. All ordered keys lie in one shard. The states of the transactions
 // lie in all three, so most commits span shards.
-import { SeededRandom } from "../../../src/base/index";
-import { Bank } from "../../cluster/bank/bank";
-import { GrpcCalls } from "../../cluster/bank/grpc-calls";
-import { eventually, pause } from "../../cluster/deadlines";
-import { withCluster } from "../../cluster/process-cluster";
+import { SeededRandom } from "../../../src/base/primitives/index";
+import { Bank } from "../../support/cluster/bank/bank";
+import { GrpcCalls } from "../../support/cluster/bank/grpc-calls";
+import { eventually, pause } from "../../support/cluster/deadlines";
+import { withCluster } from "../../support/cluster/process-cluster";
 
 const KILLS = Number(process.env["BASALT_TEST_KILLS"] ?? 20);
 const CLIENTS = {

@@ -2,10 +2,10 @@
 import { randomBytes } from "node:crypto";
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import type { PlacementMessage } from "../../../src/cluster/replicas/replica-administration";
-import { eventually } from "../../cluster/deadlines";
-import { withCluster } from "../../cluster/process-cluster";
-import type { ProcessCluster } from "../../cluster/process-cluster";
+import type { PlacementMessage } from "../../../src/cluster/control/replicas/replica-administration";
+import { eventually } from "../../support/cluster/deadlines";
+import { withCluster } from "../../support/cluster/process-cluster";
+import type { ProcessCluster } from "../../support/cluster/process-cluster";
 
 const PATIENCE_MS = 90_000;
 /** As the manual promises. */

@@ -1,7 +1,7 @@
 // An operator changes a cluster while applications use it. Clients of the nodes that stay must see no error.
-import { VariedLoad } from "../../cluster/load/varied-load";
-import { withCluster } from "../../cluster/process-cluster";
-import type { ProcessCluster } from "../../cluster/process-cluster";
+import { VariedLoad } from "../../support/cluster/load/varied-load";
+import { withCluster } from "../../support/cluster/process-cluster";
+import type { ProcessCluster } from "../../support/cluster/process-cluster";
 
 async function unnoticed(
   cluster: ProcessCluster,

@@ -4,12 +4,12 @@ import { randomBytes } from "node:crypto";
 import { promisify } from "node:util";
 import { Cluster } from "ioredis";
 import { createCluster } from "redis";
-import { SeededRandom, slotOfString } from "../../../src/base/index";
-import type { NodeList } from "../../../src/cluster/balancer/balancer-administration";
-import { eventually } from "../../cluster/deadlines";
-import { CountingClient, FORMS, Tally } from "../../cluster/load/counting-clients";
-import { withCluster } from "../../cluster/process-cluster";
-import type { ProcessCluster } from "../../cluster/process-cluster";
+import { SeededRandom, slotOfString } from "../../../src/base/primitives/index";
+import type { NodeList } from "../../../src/cluster/control/balancer/balancer-administration";
+import { eventually } from "../../support/cluster/deadlines";
+import { CountingClient, FORMS, Tally } from "../../support/cluster/load/counting-clients";
+import { withCluster } from "../../support/cluster/process-cluster";
+import type { ProcessCluster } from "../../support/cluster/process-cluster";
 
 const JOBS = [
   "shards add --move",

@@ -1,11 +1,11 @@
 // Upgrades a cluster of the first release node by node, under load.
-import { clientsGoOn, runWithFaults } from "../../cluster/fault-run";
-import { withCluster } from "../../cluster/process-cluster";
-import type { ProcessCluster } from "../../cluster/process-cluster";
-import { ENTRY } from "../../integration/support/basalt-process";
-import { buildRelease } from "../../upgrade/released";
-import type { Release } from "../../upgrade/released";
-import { readSample, writeSample } from "../../upgrade/sample-data";
+import { clientsGoOn, runWithFaults } from "../../support/cluster/fault-run";
+import { withCluster } from "../../support/cluster/process-cluster";
+import type { ProcessCluster } from "../../support/cluster/process-cluster";
+import { ENTRY } from "../../support/processes/basalt-process";
+import { buildRelease } from "../../integration/cluster/control/level/released";
+import type { Release } from "../../integration/cluster/control/level/released";
+import { readSample, writeSample } from "../../integration/cluster/control/level/sample-data";
 
 let release: Release;
 

@@ -4,15 +4,15 @@ import { get } from "node:http";
 import type { IncomingMessage } from "node:http";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { eventually, pause, within } from "../../cluster/deadlines";
-import { NodeNetworks, whyNoNetworks } from "../../cluster/node-networks";
-import { withCluster } from "../../cluster/process-cluster";
-import type { ProcessCluster } from "../../cluster/process-cluster";
-import { REPOSITORY } from "../../integration/support/basalt-process";
+import { eventually, pause, within } from "../../support/cluster/deadlines";
+import { NodeNetworks, whyNoNetworks } from "../../support/cluster/node-networks";
+import { withCluster } from "../../support/cluster/process-cluster";
+import type { ProcessCluster } from "../../support/cluster/process-cluster";
+import { REPOSITORY } from "../../support/processes/basalt-process";
 
 const NODES = [1, 2, 3];
 const RECOVERY_MS = 10_000;
-const pem = (name: string): string => join(REPOSITORY, `test/unit/peers/certificates/${name}.pem`);
+const pem = (name: string): string => join(REPOSITORY, `test/support/certificates/${name}.pem`);
 const TLS = ["--tls-cert", pem("node"), "--tls-key", pem("node-key"), "--tls-ca", pem("authority")];
 
 const obstacle = whyNoNetworks();

@@ -1,7 +1,7 @@
 // The CPU time that a server needs for a command. RocksDB compacts files in threads of its own, often for earlier writes, so
 // these do not count.
 import { readFileSync, readdirSync } from "node:fs";
-import type { SeededRandom } from "../../../src/base/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
 import { render } from "../../compat/typed-client";
 import type { TypedClient } from "../../compat/typed-client";
 import type { ElementCommand, Exchange } from "./collection-loads";

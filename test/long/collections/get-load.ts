@@ -6,7 +6,7 @@ import type { Socket } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
-import { encodeCommand } from "../../../src/resp/index";
+import { encodeCommand } from "../../../src/formats/resp/index";
 
 const LEAST_MS = 5000;
 const LEAST_TIMES = 3;

@@ -1,7 +1,7 @@
 // The thread behind `get-load.ts`. Some clients send one GET after another and note how long each takes, in milliseconds.
 import { setTimeout as sleep } from "node:timers/promises";
 import { parentPort, workerData } from "node:worker_threads";
-import { RedisClient } from "../../integration/support/redis-client";
+import { RedisClient } from "../../support/processes/redis-client";
 
 const CLIENTS = 10;
 const KEYS = 1000;

@@ -7,11 +7,11 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { SeededRandom } from "../../../src/base/index";
+import { SeededRandom } from "../../../src/base/primitives/index";
 import { reportLine } from "../../../scripts/test-reporter/report-line";
-import { eventually } from "../../cluster/deadlines";
+import { eventually } from "../../support/cluster/deadlines";
 import { TypedClient, render } from "../../compat/typed-client";
-import { BasaltProcess, temporaryDirectory } from "../../integration/support/basalt-process";
+import { BasaltProcess, temporaryDirectory } from "../../support/processes/basalt-process";
 import { COLLECTION_LOADS, RANGE } from "./collection-loads";
 import type { CollectionLoad } from "./collection-loads";
 import { CommandCost } from "./command-cost";

@@ -1,6 +1,6 @@
 // Fields and members at the limit of 16 MiB, on a real server with three shards, and across a crash.
 import { TypedClient, render } from "../../compat/typed-client";
-import { BasaltProcess, temporaryDirectory } from "../../integration/support/basalt-process";
+import { BasaltProcess, temporaryDirectory } from "../../support/processes/basalt-process";
 
 const MIB = 1024 * 1024;
 const NAME = "x".repeat(16 * MIB);

@@ -6,10 +6,10 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import type { Browser } from "playwright-core";
 import { Client } from "../../../src/client/index";
-import { pause } from "../../cluster/deadlines";
-import { ProcessCluster } from "../../cluster/process-cluster";
-import { basalt, windowReaches } from "../../integration/support/archive-commands";
-import { ENTRY } from "../../integration/support/basalt-process";
+import { pause } from "../../support/cluster/deadlines";
+import { ProcessCluster } from "../../support/cluster/process-cluster";
+import { basalt, windowReaches } from "../../support/processes/archive-commands";
+import { ENTRY } from "../../support/processes/basalt-process";
 import { Tab, launchBrowser } from "./browser";
 
 const folder = mkdtempSync(join(tmpdir(), "basalt-time-line-"));

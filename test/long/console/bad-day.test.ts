@@ -2,9 +2,9 @@
 import { CreateTableCommand } from "@aws-sdk/client-dynamodb";
 import type { Browser } from "playwright-core";
 import { Client } from "../../../src/client/index";
-import { pause } from "../../cluster/deadlines";
-import { ProcessCluster } from "../../cluster/process-cluster";
-import { dynamoDbAt } from "../../integration/support/dynamodb-client";
+import { pause } from "../../support/cluster/deadlines";
+import { ProcessCluster } from "../../support/cluster/process-cluster";
+import { dynamoDbAt } from "../../support/processes/dynamodb-client";
 import { Tab, launchBrowser } from "./browser";
 
 const LONG_KEY = "session:eu-west:tenant-4711:0f8fad5b-d9cb-469f-a165-70867728950e/cart";

@@ -9,11 +9,11 @@ import { text as bodyOf } from "node:stream/consumers";
 import { CreateTableCommand, DynamoDBClient } from "@aws-sdk/client-dynamodb";
 import type { Browser } from "playwright-core";
 import { BasaltError, Client } from "../../../src/client/index";
-import { eventually, pause } from "../../cluster/deadlines";
-import { ProcessCluster } from "../../cluster/process-cluster";
-import { ENTRY, REPOSITORY } from "../../integration/support/basalt-process";
-import { KvClient } from "../../integration/support/kv-client";
-import { ReceivedSpans } from "../../integration/traces/received-spans";
+import { eventually, pause } from "../../support/cluster/deadlines";
+import { ProcessCluster } from "../../support/cluster/process-cluster";
+import { ENTRY, REPOSITORY } from "../../support/processes/basalt-process";
+import { KvClient } from "../../support/processes/kv-client";
+import { ReceivedSpans } from "../../integration/server/process/traces/received-spans";
 import { run } from "../installation/programs";
 import { Tab, launchBrowser } from "./browser";
 

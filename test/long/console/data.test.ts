@@ -2,7 +2,7 @@
 import { gzipSync } from "node:zlib";
 import type { Browser } from "playwright-core";
 import { Client } from "../../../src/client/index";
-import { ProcessCluster } from "../../cluster/process-cluster";
+import { ProcessCluster } from "../../support/cluster/process-cluster";
 import { Tab, launchBrowser } from "./browser";
 
 let cluster: ProcessCluster;

@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import pino from "pino";
 import type { Browser } from "playwright-core";
-import { consoleFiles } from "../../../src/adapters/http/manager/console-files";
+import { consoleFiles } from "../../../src/protocols/http/manager/console-files";
 import type { Job } from "../../../src/client/index";
 import { Tab, launchBrowser } from "./browser";
 import { largeCluster } from "./large-cluster";

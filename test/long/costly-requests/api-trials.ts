@@ -1,5 +1,5 @@
 // Costly requests to the ports of DynamoDB, the router and gRPC. The trials of a group run in order on one server.
-import { tableRequest } from "../../unit/adapters/dynamodb/table-cluster";
+import { tableRequest } from "../../unit/protocols/dynamodb/table-cluster";
 import { atOnce, dynamoDb, grpc, redis, router, times } from "./trial-server";
 import type { Trial } from "./trial-server";
 

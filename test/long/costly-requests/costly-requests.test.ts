@@ -1,8 +1,8 @@
 // Requests that cost far more than their size suggests, on all protocols. The server has a small heap, and must answer each one rightly and
 // within the test's time. The report has the longest wait of a PING during each request. No such time is asserted.
 import { reportLine } from "../../../scripts/test-reporter/report-line";
-import { temporaryDirectory } from "../../integration/support/basalt-process";
-import { RedisClient } from "../../integration/support/redis-client";
+import { temporaryDirectory } from "../../support/processes/basalt-process";
+import { RedisClient } from "../../support/processes/redis-client";
 import { longestWaitMs } from "../long-commands/longest-wait";
 import { API_TRIALS } from "./api-trials";
 import { REDIS_TRIALS } from "./redis-trials";

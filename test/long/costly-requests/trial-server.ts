@@ -3,9 +3,9 @@ import { once } from "node:events";
 import { request } from "node:http";
 import type { IncomingMessage } from "node:http";
 import { connect } from "node:net";
-import { encodeCommand } from "../../../src/resp/index";
-import { BasaltProcess } from "../../integration/support/basalt-process";
-import { KvClient } from "../../integration/support/kv-client";
+import { encodeCommand } from "../../../src/formats/resp/index";
+import { BasaltProcess } from "../../support/processes/basalt-process";
+import { KvClient } from "../../support/processes/kv-client";
 
 const HEAP_MIB = 512;
 const SHOWN_BYTES = 300;

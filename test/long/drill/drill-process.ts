@@ -4,8 +4,8 @@ import type { ChildProcessWithoutNullStreams } from "node:child_process";
 import { once } from "node:events";
 import { chmodSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { eventually } from "../../cluster/deadlines";
-import { REPOSITORY, temporaryDirectory } from "../../integration/support/basalt-process";
+import { eventually } from "../../support/cluster/deadlines";
+import { REPOSITORY, temporaryDirectory } from "../../support/processes/basalt-process";
 
 const ENTRY = join(REPOSITORY, "build", "test", "drill", "main.js");
 const SAY_MS = 120_000;

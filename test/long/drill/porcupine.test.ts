@@ -3,10 +3,10 @@ import { execFileSync } from "node:child_process";
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { reportLine } from "../../../scripts/test-reporter/report-line";
-import { SeededRandom } from "../../../src/base/index";
-import { CONTENDED_KEYS, keyOf } from "../../cluster/load/contended-keys";
-import { impossibleHistories } from "../../cluster/load/load-check";
-import { REPOSITORY } from "../../integration/support/basalt-process";
+import { SeededRandom } from "../../../src/base/primitives/index";
+import { CONTENDED_KEYS, keyOf } from "../../support/cluster/load/contended-keys";
+import { impossibleHistories } from "../../support/cluster/load/load-check";
+import { REPOSITORY } from "../../support/processes/basalt-process";
 import type { Operation } from "../../sim/checks/history";
 import { DrillProcess, withFolder } from "./drill-process";
 

@@ -3,10 +3,10 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { eventually, pause } from "../../cluster/deadlines";
-import { whyNoNetworks } from "../../cluster/node-networks";
+import { eventually, pause } from "../../support/cluster/deadlines";
+import { whyNoNetworks } from "../../support/cluster/node-networks";
 import { loopDevicesOf } from "../../drill/machines/workspace";
-import { ThinDisk } from "../../integration/support/thin-disk";
+import { ThinDisk } from "../../support/processes/thin-disk";
 import { launchBrowser } from "../console/browser";
 import { DrillProcess, withFolder } from "./drill-process";
 

@@ -4,8 +4,8 @@
 import { chmodSync, cpSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { reportLine } from "../../../scripts/test-reporter/report-line";
-import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../../integration/support/basalt-process";
-import { RedisClient } from "../../integration/support/redis-client";
+import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../../support/processes/basalt-process";
+import { RedisClient } from "../../support/processes/redis-client";
 import { StartedCommand, checker, run } from "./programs";
 
 const BUILD = join(REPOSITORY, "build", "arm64");

@@ -1,7 +1,7 @@
 // Packs the client library, installs it into an empty folder, and uses it from ESM, CommonJS and TypeScript.
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../../integration/support/basalt-process";
+import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../../support/processes/basalt-process";
 import { run } from "./programs";
 
 const directory = temporaryDirectory("client-package");

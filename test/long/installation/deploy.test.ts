@@ -6,9 +6,9 @@
 import { randomInt } from "node:crypto";
 import { cpSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { eventually } from "../../cluster/deadlines";
-import { REPOSITORY, temporaryDirectory } from "../../integration/support/basalt-process";
-import { RedisClient } from "../../integration/support/redis-client";
+import { eventually } from "../../support/cluster/deadlines";
+import { REPOSITORY, temporaryDirectory } from "../../support/processes/basalt-process";
+import { RedisClient } from "../../support/processes/redis-client";
 import { DEPLOY, composeFile, composeNodes, deployFile } from "./deployed-nodes";
 import { imageNode, systemdNode } from "./deployed-nodes";
 import type { DeployedNode } from "./deployed-nodes";

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { REPOSITORY } from "../../integration/support/basalt-process";
+import { REPOSITORY } from "../../support/processes/basalt-process";
 
 export const DEPLOY = join(REPOSITORY, "scripts", "deploy");
 

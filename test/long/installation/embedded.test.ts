@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { reportLine } from "../../../scripts/test-reporter/report-line";
-import { REPOSITORY, temporaryDirectory } from "../../integration/support/basalt-process";
+import { REPOSITORY, temporaryDirectory } from "../../support/processes/basalt-process";
 import { run } from "./programs";
 
 const TOOLS = "jest@30 vitest@3 ioredis@6 bullmq@6 typescript@5 @types/node@20".split(" ");

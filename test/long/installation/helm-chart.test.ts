@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { parseAllDocuments } from "yaml";
-import { temporaryDirectory } from "../../integration/support/basalt-process";
+import { temporaryDirectory } from "../../support/processes/basalt-process";
 import { DEPLOY, deployFile } from "./deployed-nodes";
 import { checker, run } from "./programs";
 

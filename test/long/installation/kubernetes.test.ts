@@ -1,7 +1,7 @@
 // Runs the chart against a real control plane. kubernetes/ has the steps, and the stand-in for the kubelet.
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { temporaryDirectory } from "../../integration/support/basalt-process";
+import { temporaryDirectory } from "../../support/processes/basalt-process";
 import { checker, run } from "./programs";
 
 /** Nothing in them reaches another machine, or outlives the program. */

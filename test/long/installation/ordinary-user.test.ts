@@ -5,7 +5,7 @@
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { reportLine } from "../../../scripts/test-reporter/report-line";
-import { REPOSITORY, temporaryDirectory } from "../../integration/support/basalt-process";
+import { REPOSITORY, temporaryDirectory } from "../../support/processes/basalt-process";
 import { makeDebianWithNode, runInDebian } from "./fresh-debian";
 import { run } from "./programs";
 

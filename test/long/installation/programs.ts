@@ -3,7 +3,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { REPOSITORY } from "../../integration/support/basalt-process";
+import { REPOSITORY } from "../../support/processes/basalt-process";
 
 /** The checkers stay here between runs. Nothing is installed on the machine itself. */
 const TOOLS = process.env["BASALT_LONG_TOOLS"] ?? join(REPOSITORY, "build", "tools");

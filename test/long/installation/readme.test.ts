@@ -1,8 +1,8 @@
 // Runs the README from top to bottom, with its own ports, in a network namespace that has only loopback.
 import { mkdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { REPOSITORY, temporaryDirectory } from "../../integration/support/basalt-process";
-import { runBash, scriptOf } from "../../manual/page-commands";
+import { REPOSITORY, temporaryDirectory } from "../../support/processes/basalt-process";
+import { runBash, scriptOf } from "../../integration/docs/page-commands";
 import { USER_ENVIRONMENT } from "./programs";
 
 const PRELUDE = `ip link set lo up

@@ -2,7 +2,7 @@
 import { cpSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { reportLine } from "../../../scripts/test-reporter/report-line";
-import { REPOSITORY, temporaryDirectory } from "../../integration/support/basalt-process";
+import { REPOSITORY, temporaryDirectory } from "../../support/processes/basalt-process";
 import { makeDebianWithNode, runInDebian } from "./fresh-debian";
 import { run } from "./programs";
 

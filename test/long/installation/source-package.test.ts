@@ -2,9 +2,9 @@
 // The test of git installs the last commit, not the working tree.
 import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { freePort } from "../../cluster/free-ports";
-import { REPOSITORY, temporaryDirectory } from "../../integration/support/basalt-process";
-import { RedisClient } from "../../integration/support/redis-client";
+import { freePort } from "../../support/cluster/free-ports";
+import { REPOSITORY, temporaryDirectory } from "../../support/processes/basalt-process";
+import { RedisClient } from "../../support/processes/redis-client";
 import { StartedCommand, run } from "./programs";
 
 /** Permissions do not stop root, but a read-only mount does. The command replaces the shell, so it gets the signals. */

@@ -1,5 +1,5 @@
 // Checks the workflow for GitHub with actionlint.
-import { REPOSITORY } from "../../integration/support/basalt-process";
+import { REPOSITORY } from "../../support/processes/basalt-process";
 import { checker, run } from "./programs";
 
 test("actionlint accepts the workflow", () => {

@@ -2,10 +2,10 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { reportLine } from "../../../scripts/test-reporter/report-line";
-import { AdminClient } from "../../../src/admin-client/index";
-import { ReplyError } from "../../../src/resp/index";
-import { withCluster } from "../../cluster/process-cluster";
-import type { ProcessCluster } from "../../cluster/process-cluster";
+import { AdminClient } from "../../../src/tools/admin-client/index";
+import { ReplyError } from "../../../src/formats/resp/index";
+import { withCluster } from "../../support/cluster/process-cluster";
+import type { ProcessCluster } from "../../support/cluster/process-cluster";
 import { longestWaitMs } from "./longest-wait";
 import { scenariosOf } from "./scenarios";
 import type { LongCommand } from "./scenarios";

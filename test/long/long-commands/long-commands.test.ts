@@ -1,9 +1,9 @@
 // Commands with half a million arguments or elements run beside a client that sends PING. The report has the longest wait of a PING during
 // each command. No time is asserted.
 import { reportLine } from "../../../scripts/test-reporter/report-line";
-import { ReplyError } from "../../../src/resp/index";
-import { BasaltProcess, temporaryDirectory } from "../../integration/support/basalt-process";
-import { RedisClient } from "../../integration/support/redis-client";
+import { ReplyError } from "../../../src/formats/resp/index";
+import { BasaltProcess, temporaryDirectory } from "../../support/processes/basalt-process";
+import { RedisClient } from "../../support/processes/redis-client";
 import { longestWaitMs } from "./longest-wait";
 import { scenariosOf } from "./scenarios";
 

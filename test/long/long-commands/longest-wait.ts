@@ -1,6 +1,6 @@
 // Measures for how long a command stops a node.
 import { setTimeout as sleep } from "node:timers/promises";
-import type { RedisClient } from "../../integration/support/redis-client";
+import type { RedisClient } from "../../support/processes/redis-client";
 
 /** The longest wait for a PING until `reply` has come. */
 export async function longestWaitMs(pinger: RedisClient, reply: Promise<unknown>): Promise<number> {

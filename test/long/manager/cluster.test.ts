@@ -3,11 +3,11 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { ClusterNode, Shard, Job } from "../../../src/client/index";
-import { eventually, pause } from "../../cluster/deadlines";
-import { ManagerClient } from "../../integration/manager/manager-client";
-import { BasaltProcess, ENTRY, temporaryDirectory } from "../../integration/support/basalt-process";
-import { freePorts } from "../../integration/support/free-ports";
-import { RedisClient } from "../../integration/support/redis-client";
+import { eventually, pause } from "../../support/cluster/deadlines";
+import { ManagerClient } from "../../integration/protocols/http/manager/manager-client";
+import { BasaltProcess, ENTRY, temporaryDirectory } from "../../support/processes/basalt-process";
+import { freePorts } from "../../support/processes/free-ports";
+import { RedisClient } from "../../support/processes/redis-client";
 
 jest.setTimeout(90_000);
 const KEYS = Array.from({ length: 20_000 }, (_, at) => `key:${at}`);

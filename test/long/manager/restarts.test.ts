@@ -3,12 +3,12 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { ClusterNode, Job } from "../../../src/client/index";
-import { eventually } from "../../cluster/deadlines";
-import { ManagerClient } from "../../integration/manager/manager-client";
-import { BasaltProcess, ENTRY, temporaryDirectory } from "../../integration/support/basalt-process";
-import { freePorts } from "../../integration/support/free-ports";
-import { RedisClient } from "../../integration/support/redis-client";
-import { buildRelease } from "../../upgrade/released";
+import { eventually } from "../../support/cluster/deadlines";
+import { ManagerClient } from "../../integration/protocols/http/manager/manager-client";
+import { BasaltProcess, ENTRY, temporaryDirectory } from "../../support/processes/basalt-process";
+import { freePorts } from "../../support/processes/free-ports";
+import { RedisClient } from "../../support/processes/redis-client";
+import { buildRelease } from "../../integration/cluster/control/level/released";
 
 jest.setTimeout(300_000);
 const directory = temporaryDirectory("manager-restarts");

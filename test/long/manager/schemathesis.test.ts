@@ -1,9 +1,9 @@
 // Schemathesis sends valid and invalid requests to every call of both HTTP APIs. No reply may be a 5xx, or differ from its description.
 import { execFile } from "node:child_process";
 import { join } from "node:path";
-import { eventually } from "../../cluster/deadlines";
-import { ManagerClient } from "../../integration/manager/manager-client";
-import { BasaltProcess, temporaryDirectory } from "../../integration/support/basalt-process";
+import { eventually } from "../../support/cluster/deadlines";
+import { ManagerClient } from "../../integration/protocols/http/manager/manager-client";
+import { BasaltProcess, temporaryDirectory } from "../../support/processes/basalt-process";
 import { checker } from "../installation/programs";
 
 const CHECKS =

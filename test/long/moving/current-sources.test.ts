@@ -1,10 +1,10 @@
 // Redis 8 and Valkey 9 as sources in all their forms, and what may happen to them during an import.
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { SeededRandom } from "../../../src/base/index";
+import { SeededRandom } from "../../../src/base/primitives/index";
 import { TypedClient, itemsOf, render } from "../../compat/typed-client";
-import { BasaltProcess, temporaryDirectory } from "../../integration/support/basalt-process";
-import { ImportRun } from "../../integration/support/transfer-run";
+import { BasaltProcess, temporaryDirectory } from "../../support/processes/basalt-process";
+import { ImportRun } from "../../support/processes/transfer-run";
 import { SourceLoad, roundOf } from "./source-load";
 import { Sources } from "./sources";
 import type { Maker } from "./sources";

@@ -2,8 +2,8 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
-import { memoryOf } from "../../cluster/process-memory";
-import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../../integration/support/basalt-process";
+import { memoryOf } from "../../support/cluster/process-memory";
+import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../../support/processes/basalt-process";
 import { Sources } from "./sources";
 import type { SourceServer } from "./sources";
 

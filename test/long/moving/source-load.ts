@@ -1,7 +1,7 @@
 // A load of all types, with expiring keys and fields, and with the commands that only one of the servers has. Many commands have
 // another effect if they run twice or never, and many times are shorter than the lag of an import.
 import { setTimeout as sleep } from "node:timers/promises";
-import { SeededRandom } from "../../../src/base/index";
+import { SeededRandom } from "../../../src/base/primitives/index";
 import { isError, render } from "../../compat/typed-client";
 import { masterOf } from "./sources";
 import type { Maker, SourceServer } from "./sources";

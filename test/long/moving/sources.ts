@@ -5,10 +5,10 @@ import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { slotOf } from "../../../src/base/index";
-import { freePort } from "../../cluster/free-ports";
+import { slotOf } from "../../../src/base/primitives/index";
+import { freePort } from "../../support/cluster/free-ports";
 import { TypedClient, isError, render } from "../../compat/typed-client";
-import { temporaryDirectory } from "../../integration/support/basalt-process";
+import { temporaryDirectory } from "../../support/processes/basalt-process";
 import { checker } from "../installation/programs";
 
 export type Maker = "redis-8" | "valkey-9";

@@ -2,7 +2,7 @@
 // are followed into three shards on three nodes.
 import { setTimeout as sleep } from "node:timers/promises";
 import { TypedClient, itemsOf, render } from "../../compat/typed-client";
-import { ShardedNodes } from "../../integration/support/sharded-nodes";
+import { ShardedNodes } from "../../support/processes/sharded-nodes";
 import { SourceLoad } from "./source-load";
 import { Sources } from "./sources";
 import type { SourceServer } from "./sources";

@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import type { ChildProcessWithoutNullStreams } from "node:child_process";
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
-import { ENTRY } from "../../integration/support/basalt-process";
+import { ENTRY } from "../../support/processes/basalt-process";
 
 const TIMEOUT_MS = 60_000;
 

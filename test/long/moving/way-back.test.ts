@@ -1,10 +1,10 @@
 // `basalt export redis://…` with the real command line, from three shards on three nodes to current and older servers.
 import { setTimeout as sleep } from "node:timers/promises";
-import { SeededRandom } from "../../../src/base/index";
+import { SeededRandom } from "../../../src/base/primitives/index";
 import { TypedClient, itemsOf, render } from "../../compat/typed-client";
-import { ShardedNodes } from "../../integration/support/sharded-nodes";
-import { TargetServer, send } from "../../integration/support/target-server";
-import { DATA } from "../../integration/support/transfer-data";
+import { ShardedNodes } from "../../support/processes/sharded-nodes";
+import { TargetServer, send } from "../../support/processes/target-server";
+import { DATA } from "../../support/processes/transfer-data";
 import { checker } from "../installation/programs";
 import { roundOf } from "./source-load";
 import { TransferProcess } from "./transfer-process";

@@ -1,12 +1,12 @@
 // --catalog-mirror with real servers. A test is skipped if its server is not installed.
 import { readFileSync } from "node:fs";
 import { createHash } from "node:crypto";
-import { mirrorUrlOf } from "../../../src/config/index";
-import { EtcdStore } from "../../../src/server/mirror/etcd-store";
-import { eventually } from "../../cluster/deadlines";
-import { withCluster } from "../../cluster/process-cluster";
-import { RouterClient } from "../../integration/router/router-client";
-import { BasaltProcess } from "../../integration/support/basalt-process";
+import { mirrorUrlOf } from "../../../src/base/config/index";
+import { EtcdStore } from "../../../src/server/process/mirror/etcd-store";
+import { eventually } from "../../support/cluster/deadlines";
+import { withCluster } from "../../support/cluster/process-cluster";
+import { RouterClient } from "../../integration/protocols/http/router/router-client";
+import { BasaltProcess } from "../../support/processes/basalt-process";
 import { EtcdServer, PASSWORD, PostgresServer } from "./mirror-servers";
 import type { MirrorServer } from "./mirror-servers";
 

@@ -8,9 +8,9 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { Etcd3 } from "etcd3";
 import { Client } from "pg";
-import { eventually } from "../../cluster/deadlines";
-import { freePort } from "../../cluster/free-ports";
-import { temporaryDirectory } from "../../integration/support/basalt-process";
+import { eventually } from "../../support/cluster/deadlines";
+import { freePort } from "../../support/cluster/free-ports";
+import { temporaryDirectory } from "../../support/processes/basalt-process";
 
 export const PASSWORD = "mirror-secret";
 

@@ -1,11 +1,11 @@
 // The router's API on three nodes with three shards, directly and through `basalt router`, while keys move and nodes fail.
 import { setTimeout as sleep } from "node:timers/promises";
-import { eventually } from "../../cluster/deadlines";
-import { freePort } from "../../cluster/free-ports";
-import { withCluster } from "../../cluster/process-cluster";
-import type { ProcessCluster } from "../../cluster/process-cluster";
-import { RouterClient } from "../../integration/router/router-client";
-import { BasaltProcess } from "../../integration/support/basalt-process";
+import { eventually } from "../../support/cluster/deadlines";
+import { freePort } from "../../support/cluster/free-ports";
+import { withCluster } from "../../support/cluster/process-cluster";
+import type { ProcessCluster } from "../../support/cluster/process-cluster";
+import { RouterClient } from "../../integration/protocols/http/router/router-client";
+import { BasaltProcess } from "../../support/processes/basalt-process";
 
 interface Setting {
   readonly cluster: ProcessCluster;

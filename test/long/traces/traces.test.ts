@@ -2,12 +2,16 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
-import { freePort } from "../../cluster/free-ports";
-import { withCluster } from "../../cluster/process-cluster";
-import { RouterClient } from "../../integration/router/router-client";
-import { dynamoDbAt } from "../../integration/support/dynamodb-client";
-import { KvClient } from "../../integration/support/kv-client";
-import { ReceivedSpans, traceIdOf, traceparentOf } from "../../integration/traces/received-spans";
+import { freePort } from "../../support/cluster/free-ports";
+import { withCluster } from "../../support/cluster/process-cluster";
+import { RouterClient } from "../../integration/protocols/http/router/router-client";
+import { dynamoDbAt } from "../../support/processes/dynamodb-client";
+import { KvClient } from "../../support/processes/kv-client";
+import {
+  ReceivedSpans,
+  traceIdOf,
+  traceparentOf,
+} from "../../integration/server/process/traces/received-spans";
 import { checker } from "../installation/programs";
 
 const KEYS = Array.from({ length: 12 }, (_, at) => `key${at}`);

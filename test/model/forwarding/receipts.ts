@@ -1,4 +1,4 @@
-// A model of forwarding with receipts (src/dispatch/README.md). One client sends a pipeline through a follower: GET, INCR, INCR, each in a
+// A model of forwarding with receipts (src/database/dispatch/README.md). One client sends a pipeline through a follower: GET, INCR, INCR, each in a
 // request of its own. Messages arrive in any order or never, the follower may inquire at any time, leaders change and lose entries, and a
 // deposed leader goes on answering. Whatever happens, the replies must be 0, 1 and 2.
 import type { Model, Step } from "../explore";

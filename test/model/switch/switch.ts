@@ -1,6 +1,6 @@
 // One primary, its archive, some standbys, and an operator who runs any commands at once, interrupts them, restarts machines and puts the
 // primary's directory back. The archive may be stopped and started, and a standby may be unable to read or write it. No command has --force.
-// src/cluster/archive/README.md describes the protocol.
+// src/cluster/control/archive/README.md describes the protocol.
 //
 // Ctrl-C needs no step of its own: a command may stop after any step, and the next one may be late for ever. Clients write before each attempt,
 // so a standby has all writes if it has those of the last attempt. A primary that runs is never cut off from its store for long.

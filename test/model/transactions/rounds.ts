@@ -1,4 +1,4 @@
-// A model of rounds (src/kv/rounds/README.md). One node leads two groups, and runs commands that write both or one of them, each resting on the one
+// A model of rounds (src/database/kv/rounds/README.md). One node leads two groups, and runs commands that write both or one of them, each resting on the one
 // before. Either group may get a new leader at any moment, and the old one may notice that late. Readers read committed data wherever that is allowed.
 //
 // A group's state is the number of the last command that it shows. So a reader that has seen n anywhere must find at least the last write up to n

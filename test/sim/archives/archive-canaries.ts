@@ -1,6 +1,6 @@
 // Bugs that the simulator of archives must find. Each replaces one method for the length of a run.
-import { ShardArchiver } from "../../../src/cluster/archive/shard-archiver";
-import { Upkeep } from "../../../src/cluster/archive/upkeep";
+import { ShardArchiver } from "../../../src/cluster/control/archive/shard-archiver";
+import { Upkeep } from "../../../src/cluster/control/archive/upkeep";
 import { replacing } from "../canary";
 import type { MethodCanary } from "../canary";
 

@@ -3,12 +3,19 @@
 // the node had. At the end, the archive must have healed by itself.
 //
 // Each write adds keys with its number. The writes form a tree, which forks where a directory is put back. A state is a path from its root.
-import { ArchiveFiles, existingWindow, latestOf, spanAt, timesOf, verify } from "../../../src/archive/index";
-import type { OpenArchive } from "../../../src/archive/index";
-import { ERA_MS, assert, eraOf, errorText } from "../../../src/base/index";
-import type { Scheduler, SeededRandom } from "../../../src/base/index";
-import type { ArchiveStatus } from "../../../src/cluster/index";
-import type { Reply } from "../../../src/resp/index";
+import {
+  ArchiveFiles,
+  existingWindow,
+  latestOf,
+  spanAt,
+  timesOf,
+  verify,
+} from "../../../src/storage/archive-files/index";
+import type { OpenArchive } from "../../../src/storage/archive-files/index";
+import { ERA_MS, assert, eraOf, errorText } from "../../../src/base/primitives/index";
+import type { Scheduler, SeededRandom } from "../../../src/base/primitives/index";
+import type { ArchiveStatus } from "../../../src/cluster/control/index";
+import type { Reply } from "../../../src/formats/resp/index";
 import { Agenda } from "../cluster/agenda";
 import { SimulationFailure } from "../simulation-failure";
 import { LoneStandby } from "../standby/lone-standby";

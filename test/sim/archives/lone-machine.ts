@@ -1,15 +1,15 @@
 // A machine with a node that runs alone, and its Redis clients. Restored moments and standbys run on it, too.
-import { restoreDirectory, clusterStart } from "../../../src/cluster/index";
-import type { ArchiveLimits } from "../../../src/cluster/index";
-import type { Destination, OpenArchive } from "../../../src/archive/index";
-import { SeededRandom, assert } from "../../../src/base/index";
-import type { Scheduler } from "../../../src/base/index";
-import type { StandbyState } from "../../../src/kv/index";
-import { assembleNode } from "../../../src/node/index";
-import { allProtocols } from "../../../src/protocols/index";
-import type { FullNode } from "../../../src/protocols/index";
-import { OutputBlockPool, ReplyParser, encodeCommand } from "../../../src/resp/index";
-import type { Reply } from "../../../src/resp/index";
+import { restoreDirectory, clusterStart } from "../../../src/cluster/control/index";
+import type { ArchiveLimits } from "../../../src/cluster/control/index";
+import type { Destination, OpenArchive } from "../../../src/storage/archive-files/index";
+import { SeededRandom, assert } from "../../../src/base/primitives/index";
+import type { Scheduler } from "../../../src/base/primitives/index";
+import type { StandbyState } from "../../../src/database/kv/index";
+import { assembleNode } from "../../../src/server/assembly/index";
+import { allProtocols } from "../../../src/server/protocol-wiring/index";
+import type { FullNode } from "../../../src/server/protocol-wiring/index";
+import { OutputBlockPool, ReplyParser, encodeCommand } from "../../../src/formats/resp/index";
+import type { Reply } from "../../../src/formats/resp/index";
 import { serverConfigWith } from "../../support/server-config";
 import { Agenda } from "../cluster/agenda";
 import { NodeClock } from "../cluster/nodes/node-clock";

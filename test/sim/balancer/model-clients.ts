@@ -1,5 +1,5 @@
 // The clients of a model cluster. They send as much as they want, or as the busiest thread can serve.
-import type { ReportedArrivals } from "../../../src/cluster/reports/report-format";
+import type { ReportedArrivals } from "../../../src/cluster/control/reports/report-format";
 
 export interface ModelClients {
   /**

@@ -1,18 +1,22 @@
 // A cluster without data: shards are sizes and loads, and a copy takes the time that its size needs. The reports, their format, the
 // survey, the planner and the balancer are the production code.
-import { SeededRandom, assert, machineCount, sharesMachine } from "../../../src/base/index";
-import type { BalancedCluster, ClusterLayout, Roster } from "../../../src/cluster/balancer/balanced-cluster";
-import { Balancer } from "../../../src/cluster/balancer/balancer";
-import type { Settings } from "../../../src/cluster/balancer/balancer-settings";
-import { ORDERS } from "../../../src/cluster/balancer/handovers";
-import type { LeaderTuning } from "../../../src/cluster/balancer/leaders/leader-tuning";
-import type { Action } from "../../../src/cluster/balancer/planner/picture";
-import { RecentSteps } from "../../../src/cluster/balancer/recent-steps";
-import { Survey } from "../../../src/cluster/balancer/survey";
-import { ClusterReports } from "../../../src/cluster/reports/cluster-reports";
-import { encodeReport } from "../../../src/cluster/reports/report-format";
-import type { LedGroup } from "../../../src/cluster/reports/report-format";
-import { ManualTime } from "../../unit/cluster/manual-time";
+import { SeededRandom, assert, machineCount, sharesMachine } from "../../../src/base/primitives/index";
+import type {
+  BalancedCluster,
+  ClusterLayout,
+  Roster,
+} from "../../../src/cluster/control/balancer/balanced-cluster";
+import { Balancer } from "../../../src/cluster/control/balancer/balancer";
+import type { Settings } from "../../../src/cluster/control/balancer/balancer-settings";
+import { ORDERS } from "../../../src/cluster/control/balancer/handovers";
+import type { LeaderTuning } from "../../../src/cluster/control/balancer/leaders/leader-tuning";
+import type { Action } from "../../../src/cluster/control/balancer/planner/picture";
+import { RecentSteps } from "../../../src/cluster/control/balancer/recent-steps";
+import { Survey } from "../../../src/cluster/control/balancer/survey";
+import { ClusterReports } from "../../../src/cluster/control/reports/cluster-reports";
+import { encodeReport } from "../../../src/cluster/control/reports/report-format";
+import type { LedGroup } from "../../../src/cluster/control/reports/report-format";
+import { ManualTime } from "../../unit/cluster/control/manual-time";
 import { serve } from "./model-clients";
 import type { ModelClients, Served } from "./model-clients";
 

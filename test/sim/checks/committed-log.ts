@@ -1,9 +1,9 @@
 // Every entry that any node has ever committed, recorded when the node hands it to its apply thread. Recording checks
 // that a committed entry is the same on every node and after every crash. At the end of a run, the whole log can be
 // applied to an empty disk.
-import { SeededRandom, assert } from "../../../src/base/index";
-import { LogBatch } from "../../../src/storage/index";
-import type { StoredEntry } from "../../../src/storage/types";
+import { SeededRandom, assert } from "../../../src/base/primitives/index";
+import { LogBatch } from "../../../src/storage/engine/index";
+import type { StoredEntry } from "../../../src/storage/engine/types";
 import { MemoryDisk } from "../storage/memory-disk";
 import { MemoryStorage } from "../storage/memory-storage";
 

@@ -3,13 +3,13 @@
 //
 // The class wraps methods of the evaluator and the functions of the command table. Commands behave as they do in
 // production, with one exception: some short EXECs run as long writes.
-import type { SeededRandom } from "../../../src/base/index";
-import { notReady } from "../../../src/kv/index";
-import type { Evaluator, GroupSession, Steps } from "../../../src/kv/index";
-import type { CommandSpec } from "../../../src/adapters/redis/index";
-import type { CommandContext, EvaluatedFunction } from "../../../src/adapters/redis/table/context";
-import type { KeyLock } from "../../../src/kv/locks/key-locks";
-import type { ClientLoop } from "../../../src/adapters/redis/path/client-loop";
+import type { SeededRandom } from "../../../src/base/primitives/index";
+import { notReady } from "../../../src/database/kv/index";
+import type { Evaluator, GroupSession, Steps } from "../../../src/database/kv/index";
+import type { CommandSpec } from "../../../src/protocols/redis/index";
+import type { CommandContext, EvaluatedFunction } from "../../../src/protocols/redis/table/context";
+import type { KeyLock } from "../../../src/database/kv/locks/key-locks";
+import type { ClientLoop } from "../../../src/protocols/redis/path/client-loop";
 import { around } from "../hooks";
 import { compareOrder } from "./history";
 import type { Operation, Order } from "./history";

@@ -3,8 +3,8 @@
 // - The applied rows hold the reference model's state and nothing else: no element without its header, no expired
 //   header or field, no row of a flushed database, no tombstone.
 // - Applying the whole log to an empty disk gives the same rows, byte for byte.
-import { assert } from "../../../src/base/index";
-import type { ByteString } from "../../../src/base/index";
+import { assert } from "../../../src/base/primitives/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 import {
   MetaField,
   Space,
@@ -15,7 +15,7 @@ import {
   metaKey,
   notInMemory,
   userKeyOfHeader,
-} from "../../../src/storage/index";
+} from "../../../src/storage/engine/index";
 import { isLiveAt, stateText, withLiveFields } from "../reference/state";
 import type { State, Value } from "../reference/state";
 import type { MemoryStorage } from "../storage/memory-storage";

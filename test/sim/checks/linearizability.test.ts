@@ -1,5 +1,5 @@
 // Tests the linearizability checker itself: which histories it must accept, and which it must reject.
-import { SeededRandom } from "../../../src/base/index";
+import { SeededRandom } from "../../../src/base/primitives/index";
 import { firstContradiction } from "./contradiction";
 import { checkLinearizability } from "./linearizability";
 import type { Operation } from "./history";

@@ -17,7 +17,7 @@
 // An operation without a reply may take effect once within its interval, or not at all. The order in which the server
 // evaluated the operations is only a hint about what to try first. With it, a correct history is confirmed without
 // searching.
-import { assert } from "../../../src/base/index";
+import { assert } from "../../../src/base/primitives/index";
 import { applyOperation } from "../reference/model";
 import { EMPTY_STATE, stateText } from "../reference/state";
 import type { State } from "../reference/state";

@@ -1,9 +1,9 @@
 // Notes the actions that a process takes by itself: the committed entries that it hands to the apply thread, and the
 // keys that its sweeper deletes, which then disappear for clients.
-import { notReady } from "../../../src/kv/index";
-import type { Evaluator, Sweeper } from "../../../src/kv/index";
-import { databaseOfKey, parseElementKey, userKeyOfHeader } from "../../../src/storage/index";
-import type { StoredEntry } from "../../../src/storage/types";
+import { notReady } from "../../../src/database/kv/index";
+import type { Evaluator, Sweeper } from "../../../src/database/kv/index";
+import { databaseOfKey, parseElementKey, userKeyOfHeader } from "../../../src/storage/engine/index";
+import type { StoredEntry } from "../../../src/storage/engine/types";
 import { around, before } from "../hooks";
 import type { MemoryStorage } from "../storage/memory-storage";
 import { DATABASES } from "../workload/workload";

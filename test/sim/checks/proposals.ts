@@ -1,6 +1,6 @@
 // Remembers where in the log each batch was proposed, by period of leadership and sequence. A comparison with the
 // committed log then tells whether the batch survived.
-import type { Evaluator, PartName } from "../../../src/kv/index";
+import type { Evaluator, PartName } from "../../../src/database/kv/index";
 import { around } from "../hooks";
 import type { CommittedLog } from "./committed-log";
 import type { Order } from "./history";

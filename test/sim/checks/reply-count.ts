@@ -1,6 +1,6 @@
 // Counts the replies that a connection has written. They come in the order of the commands, so the count tells which command
 // is running. Commands that were refused by another node, and are repeated, have no reply yet.
-import type { ClientLoop } from "../../../src/adapters/redis/path/client-loop";
+import type { ClientLoop } from "../../../src/protocols/redis/path/client-loop";
 import { before } from "../hooks";
 
 export class ReplyCount {

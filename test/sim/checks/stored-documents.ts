@@ -1,9 +1,9 @@
-// Decodes JSON documents, filters and sketches as src/storage/README.md describes them. Every length and every index that
+// Decodes JSON documents, filters and sketches as src/storage/engine/README.md describes them. Every length and every index that
 // the rows repeat is checked, and no row may be left over.
-import { assert, keyHashOfString, murmur3, xxhash32 } from "../../../src/base/index";
-import type { ByteString } from "../../../src/base/index";
-import { ValueEncoding, ValueType, getU32String, u32String } from "../../../src/storage/index";
-import type { ValueHeader } from "../../../src/storage/index";
+import { assert, keyHashOfString, murmur3, xxhash32 } from "../../../src/base/primitives/index";
+import type { ByteString } from "../../../src/base/primitives/index";
+import { ValueEncoding, ValueType, getU32String, u32String } from "../../../src/storage/engine/index";
+import type { ValueHeader } from "../../../src/storage/engine/index";
 import { SKETCH_TYPES } from "../reference/sketch-model";
 import type { NamedElements } from "../reference/state";
 import { ITEMS } from "../workload/document-workload";

@@ -1,7 +1,7 @@
-// Decodes long lists and counted trees as src/storage/README.md describes them. Every count that the rows repeat is checked.
-import { assert } from "../../../src/base/index";
-import type { ByteString } from "../../../src/base/index";
-import { PackedCursor, getU32String, u32String, unpackStrings } from "../../../src/storage/index";
+// Decodes long lists and counted trees as src/storage/engine/README.md describes them. Every count that the rows repeat is checked.
+import { assert } from "../../../src/base/primitives/index";
+import type { ByteString } from "../../../src/base/primitives/index";
+import { PackedCursor, getU32String, u32String, unpackStrings } from "../../../src/storage/engine/index";
 
 /** The rows of one collection, or of a part of it, by their sub-keys. */
 export type Rows = ReadonlyMap<ByteString, ByteString>;

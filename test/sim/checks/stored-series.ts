@@ -1,7 +1,7 @@
-// Decodes the time series of the workload, which are not compressed, as src/storage/README.md describes them. All that the header and the
+// Decodes the time series of the workload, which are not compressed, as src/storage/engine/README.md describes them. All that the header and the
 // summaries repeat is checked.
-import { ByteReader, assert } from "../../../src/base/index";
-import type { ValueHeader } from "../../../src/storage/index";
+import { ByteReader, assert } from "../../../src/base/primitives/index";
+import type { ValueHeader } from "../../../src/storage/engine/index";
 import { seriesValue } from "../reference/series";
 import type { NamedElements } from "../reference/state";
 import type { Rows } from "./stored-lists";

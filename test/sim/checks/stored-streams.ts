@@ -1,7 +1,7 @@
-// Decodes stored streams as src/storage/README.md describes them. Every count and every order that the rows repeat is checked.
-import { assert } from "../../../src/base/index";
-import type { ByteString } from "../../../src/base/index";
-import { unpackStrings } from "../../../src/storage/index";
+// Decodes stored streams as src/storage/engine/README.md describes them. Every count and every order that the rows repeat is checked.
+import { assert } from "../../../src/base/primitives/index";
+import type { ByteString } from "../../../src/base/primitives/index";
+import { unpackStrings } from "../../../src/storage/engine/index";
 import type { ConsumerGroup, Delivery, StreamValue } from "../reference/stream-value";
 import { longList, treeElements } from "./stored-lists";
 import type { Rows } from "./stored-lists";

@@ -1,8 +1,8 @@
-// Decodes stored values as src/storage/README.md describes them. It shares only the decoders of headers and packed strings with
+// Decodes stored values as src/storage/engine/README.md describes them. It shares only the decoders of headers and packed strings with
 // src/. Every count and every order that the rows repeat is checked.
-import { assert } from "../../../src/base/index";
-import type { ByteString } from "../../../src/base/index";
-import { PART_BYTES } from "../../../src/adapters/redis/commands/sorted-sets/parted-rows";
+import { assert } from "../../../src/base/primitives/index";
+import type { ByteString } from "../../../src/base/primitives/index";
+import { PART_BYTES } from "../../../src/protocols/redis/commands/sorted-sets/parted-rows";
 import {
   ValueEncoding,
   ValueType,
@@ -12,10 +12,10 @@ import {
   u32String,
   unpackStrings,
   versionBytes,
-} from "../../../src/storage/index";
-import type { ValueHeader } from "../../../src/storage/index";
-import { hashedSubKey } from "../../../src/storage/keys";
-import { LABELS_SUB_KEY, labelKeys } from "../../../src/storage/label-rows";
+} from "../../../src/storage/engine/index";
+import type { ValueHeader } from "../../../src/storage/engine/index";
+import { hashedSubKey } from "../../../src/storage/engine/keys";
+import { LABELS_SUB_KEY, labelKeys } from "../../../src/storage/engine/label-rows";
 import { storedSeries } from "./stored-series";
 import { documentValue } from "../reference/documents";
 import { endOf } from "../reference/state";

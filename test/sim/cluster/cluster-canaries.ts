@@ -1,10 +1,10 @@
 // Canaries of Raft, leases, snapshots and members.
-import { assert } from "../../../src/base/index";
-import { notReady } from "../../../src/kv/index";
+import { assert } from "../../../src/base/primitives/index";
+import { notReady } from "../../../src/database/kv/index";
 import { MessageType } from "../../../src/raft/core/index";
-import { MemberLogs } from "../../../src/cluster/membership/member-logs";
-import { u32String } from "../../../src/storage/keys";
-import { Space } from "../../../src/storage/row-kinds";
+import { MemberLogs } from "../../../src/cluster/control/membership/member-logs";
+import { u32String } from "../../../src/storage/engine/keys";
+import { Space } from "../../../src/storage/engine/row-kinds";
 import { inProcess } from "../canary";
 import { around, before } from "../hooks";
 import { OrderedMap } from "../storage/ordered-map";

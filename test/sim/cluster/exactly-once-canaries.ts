@@ -1,5 +1,5 @@
-// Canaries for the rules by which a command runs exactly once (src/dispatch/README.md, "Schedules that break simpler versions").
-import type { Receipts } from "../../../src/dispatch/index";
+// Canaries for the rules by which a command runs exactly once (src/database/dispatch/README.md, "Schedules that break simpler versions").
+import type { Receipts } from "../../../src/database/dispatch/index";
 import { inProcess } from "../canary";
 import type { ProcessCanary } from "../canary";
 import { noteLosses } from "../checks/process-notes";

@@ -1,6 +1,6 @@
 // The network between nodes. Every batch takes its own time, so batches overtake one another. Some are lost, and some
 // arrive twice. A cut, in one direction or in both, loses every batch that meets it.
-import type { SeededRandom } from "../../../src/base/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
 import { Message } from "../../../src/raft/core/index";
 import type { PeerBatch } from "../../../src/raft/host/index";
 import type { Agenda } from "./agenda";

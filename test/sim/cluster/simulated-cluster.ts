@@ -1,7 +1,7 @@
 // The basis of a simulated cluster: nodes on an agenda of events in true time, the course of a run, and processes
 // that end when their disk has failed.
-import { assert, timeInEra } from "../../../src/base/index";
-import type { SeededRandom } from "../../../src/base/index";
+import { assert, timeInEra } from "../../../src/base/primitives/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
 import type { Figures, Swarm } from "../swarm";
 import { Trace } from "../trace";
 import { Agenda } from "./agenda";

@@ -1,5 +1,5 @@
-// Canaries of feeds: bugs that are put into every process on purpose. Each breaks one rule of src/kv/feeds/README.md.
-import type { GroupFeeds } from "../../../src/kv/feeds/group-feeds";
+// Canaries of feeds: bugs that are put into every process on purpose. Each breaks one rule of src/database/kv/feeds/README.md.
+import type { GroupFeeds } from "../../../src/database/kv/feeds/group-feeds";
 import { inProcess } from "../canary";
 import type { ProcessCanary } from "../canary";
 import { around } from "../hooks";

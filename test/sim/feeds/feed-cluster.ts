@@ -1,8 +1,8 @@
 // A scripted cluster whose tests send commands with any words, and read feeds.
-import { slotOfString } from "../../../src/base/index";
-import type { Evaluator } from "../../../src/kv/index";
-import { ReplyError } from "../../../src/resp/index";
-import type { Reply } from "../../../src/resp/index";
+import { slotOfString } from "../../../src/base/primitives/index";
+import type { Evaluator } from "../../../src/database/kv/index";
+import { ReplyError } from "../../../src/formats/resp/index";
+import type { Reply } from "../../../src/formats/resp/index";
 import { LocalClient } from "../shards/local-client";
 import { ScriptedCluster } from "../shards/scripted-cluster";
 import { entriesOf } from "./feed-replay";

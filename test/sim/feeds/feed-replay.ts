@@ -1,5 +1,5 @@
 // Replays the entries of a feed with values, as a consumer that keeps a copy would. Throws at the first entry that cannot follow the earlier ones.
-import { assert } from "../../../src/base/index";
+import { assert } from "../../../src/base/primitives/index";
 
 export type Entry = Readonly<Partial<Record<string, string>>> & { readonly id: string };
 

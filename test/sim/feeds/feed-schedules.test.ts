@@ -1,6 +1,6 @@
 // Feeds whose deliveries are late or impossible, and whose streams are flushed, moved, replaced and trimmed.
-import { KeySet } from "../../../src/routing/index";
-import { Space, spaceRange } from "../../../src/storage/index";
+import { KeySet } from "../../../src/database/routing/index";
+import { Space, spaceRange } from "../../../src/storage/engine/index";
 import { FeedCluster, lineOf } from "./feed-cluster";
 
 let cluster: FeedCluster;

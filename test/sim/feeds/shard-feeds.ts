@@ -1,7 +1,7 @@
 // Clients that change keys in every way while a feed reports them, and a consumer. Each written token is unique, so its entry can be found.
-import { assert } from "../../../src/base/index";
-import { ReplyError } from "../../../src/resp/index";
-import type { Reply } from "../../../src/resp/index";
+import { assert } from "../../../src/base/primitives/index";
+import { ReplyError } from "../../../src/formats/resp/index";
+import type { Reply } from "../../../src/formats/resp/index";
 import { RoamingClients } from "../shards/local-client";
 import { COUNTERS, LISTS, STRINGS } from "../shards/shard-keys";
 import { FeedReplay, entriesOf } from "./feed-replay";

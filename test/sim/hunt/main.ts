@@ -1,7 +1,7 @@
 // The command line of `npm run hunt`, which draws fresh seeds, and of `npm run sim`, which runs chosen ones.
 import { availableParallelism } from "node:os";
 import { Command, InvalidArgumentError, Option } from "commander";
-import { errorText } from "../../../src/base/index";
+import { errorText } from "../../../src/base/primitives/index";
 import { ALL_CANARIES, measureCanaries } from "./canary-rates";
 import type { Sought } from "./canary-rates";
 import { hunt } from "./hunt";

@@ -1,7 +1,7 @@
-// The simulators' side of the marks in the product (src/base/marks.ts).
+// The simulators' side of the marks in the product (src/base/primitives/marks.ts).
 import { readFileSync, readdirSync } from "node:fs";
 import * as path from "node:path";
-import * as base from "../../../src/base/index";
+import * as base from "../../../src/base/primitives/index";
 import type { Swarm } from "../swarm";
 
 const SOURCE = path.join(__dirname, "../../../../src");

@@ -1,5 +1,5 @@
 // Nodes start again with their data at other addresses.
-import type { ServerConfig } from "../../../src/config/index";
+import type { ServerConfig } from "../../../src/base/config/index";
 import { BareCluster } from "./bare-cluster";
 import type { Member } from "./bare-cluster";
 import { recover } from "./recovery-world";

@@ -1,5 +1,5 @@
 // Lets a majority of three nodes forget acknowledged writes.
-import { assert } from "../../../src/base/index";
+import { assert } from "../../../src/base/primitives/index";
 import type { BareCluster, Member } from "./bare-cluster";
 
 export async function start(cluster: BareCluster, ...members: Member[]): Promise<void> {

@@ -1,8 +1,8 @@
 // A node that joins may have the id of an earlier member. Its empty replica begins with the group's first voters, so it finds its id among them.
-import { NewReplicas } from "../../../src/cluster/replicas/new-replicas";
+import { NewReplicas } from "../../../src/cluster/control/replicas/new-replicas";
 import { MessageType, Message } from "../../../src/raft/core/index";
 import { Newcomer } from "../../../src/raft/host/leadership/newcomer";
-import { presentGroups } from "../../../src/routing/index";
+import { presentGroups } from "../../../src/database/routing/index";
 import { withCanary } from "../canary";
 import { mute } from "../cluster/faults/network-faults";
 import { BareCluster } from "./bare-cluster";

@@ -1,8 +1,8 @@
-// Canaries of recoveries. Each breaks one rule of src/cluster/recovery/README.md, or one of nodes that join under an old id.
-import * as cluster from "../../../src/cluster/index";
-import { Bans } from "../../../src/cluster/recovery/bans";
-import * as copyChoice from "../../../src/cluster/recovery/copy-choice";
-import { NewReplicas } from "../../../src/cluster/replicas/new-replicas";
+// Canaries of recoveries. Each breaks one rule of src/cluster/control/recovery/README.md, or one of nodes that join under an old id.
+import * as cluster from "../../../src/cluster/control/index";
+import { Bans } from "../../../src/cluster/control/recovery/bans";
+import * as copyChoice from "../../../src/cluster/control/recovery/copy-choice";
+import { NewReplicas } from "../../../src/cluster/control/replicas/new-replicas";
 import { replacing } from "../canary";
 import type { MethodCanary } from "../canary";
 

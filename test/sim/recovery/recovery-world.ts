@@ -1,10 +1,10 @@
 // The world of recoveries. A cluster of any shape loses nodes for good while clients write, keys move and survivors lag. Operators
 // run `basalt recover`, also twice at once and with interruptions. Then the lost nodes return, and at last they are replaced.
-import { BasaltError, assert, slotOfString } from "../../../src/base/index";
-import { RecoveryRun, isFinished, lossOf, planRecovery } from "../../../src/cluster/index";
-import type { AskNode, RecoveryPlan } from "../../../src/cluster/index";
-import { ReplyError } from "../../../src/resp/index";
-import { KeySet, isChanging, presentGroups, wantedNodesOf } from "../../../src/routing/index";
+import { BasaltError, assert, slotOfString } from "../../../src/base/primitives/index";
+import { RecoveryRun, isFinished, lossOf, planRecovery } from "../../../src/cluster/control/index";
+import type { AskNode, RecoveryPlan } from "../../../src/cluster/control/index";
+import { ReplyError } from "../../../src/formats/resp/index";
+import { KeySet, isChanging, presentGroups, wantedNodesOf } from "../../../src/database/routing/index";
 import { mute } from "../cluster/faults/network-faults";
 import { around } from "../hooks";
 import { storedState } from "../standby/stored-state";

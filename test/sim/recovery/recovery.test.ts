@@ -1,16 +1,16 @@
 // Schedules of recoveries that few seeds reach.
-import { slotOfString } from "../../../src/base/index";
-import { planRecovery } from "../../../src/cluster/index";
-import type { CallName } from "../../../src/cluster/moves/move-messages";
-import { readPendingPart } from "../../../src/kv/index";
-import { KeySet } from "../../../src/routing/index";
-import { Store } from "../../health/advice-case";
+import { slotOfString } from "../../../src/base/primitives/index";
+import { planRecovery } from "../../../src/cluster/control/index";
+import type { CallName } from "../../../src/cluster/control/moves/move-messages";
+import { readPendingPart } from "../../../src/database/kv/index";
+import { KeySet } from "../../../src/database/routing/index";
+import { Store } from "../../integration/cluster/control/health/advice-case";
 import {
   S,
   attributeDefinitions,
   indexRequest,
   tableRequest,
-} from "../../unit/adapters/dynamodb/table-cluster";
+} from "../../unit/protocols/dynamodb/table-cluster";
 import { around } from "../hooks";
 import { TableClients } from "../shards/table-clients";
 import { BareCluster } from "./bare-cluster";

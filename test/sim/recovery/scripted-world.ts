@@ -1,6 +1,6 @@
 // The base of the worlds of recoveries and of lost volumes: an operator's script on a bare cluster, while the usual faults strike.
-import { errorText } from "../../../src/base/index";
-import type { SeededRandom } from "../../../src/base/index";
+import { errorText } from "../../../src/base/primitives/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
 import { ClusterFaults } from "../cluster/faults/cluster-faults";
 import { randomWeather } from "../cluster/network";
 import { SHORT_LOG } from "../cluster/nodes/replication-limits";

@@ -1,7 +1,7 @@
 // A node comes back from an old snapshot of its disk, and elects a node that has missed the last writes. The holder of these writes starts last.
-import { Disputes } from "../../../src/cluster/index";
-import { MILESTONES } from "../../../src/cluster/membership/stored-milestones";
-import type { Hello } from "../../../src/proto/index";
+import { Disputes } from "../../../src/cluster/control/index";
+import { MILESTONES } from "../../../src/cluster/control/membership/stored-milestones";
+import type { Hello } from "../../../src/cluster/messages/index";
 import { textOf } from "../../unit/vectors";
 import { BareCluster } from "./bare-cluster";
 import type { BareOptions, Member } from "./bare-cluster";

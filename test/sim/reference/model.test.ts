@@ -1,8 +1,8 @@
 // Compares the reference model with redis-server. An error in the model would otherwise hide the same error in Basalt.
-import { SeededRandom } from "../../../src/base/index";
+import { SeededRandom } from "../../../src/base/primitives/index";
 import { ReferenceServer } from "../../compat/reference-server";
-import { RedisClient } from "../../integration/support/redis-client";
-import type { Reply } from "../../../src/resp/index";
+import { RedisClient } from "../../support/processes/redis-client";
+import type { Reply } from "../../../src/formats/resp/index";
 import { collectionScript, someCollections } from "../shards/collection-scripts";
 import type { Operation } from "../checks/history";
 import { applyCommand, applyOperation } from "./model";

@@ -1,7 +1,7 @@
-// Canaries of replica moves. Each breaks one rule of src/cluster/replicas/README.md, and ordinary seeds must find it.
-import { nodeOfReplica } from "../../../src/base/index";
-import { isChanging } from "../../../src/routing/index";
-import type { CatalogChange, ShardGroup } from "../../../src/routing/index";
+// Canaries of replica moves. Each breaks one rule of src/cluster/control/replicas/README.md, and ordinary seeds must find it.
+import { nodeOfReplica } from "../../../src/base/primitives/index";
+import { isChanging } from "../../../src/database/routing/index";
+import type { CatalogChange, ShardGroup } from "../../../src/database/routing/index";
 import { inProcess } from "../canary";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import type { ProcessCanary } from "../canary";

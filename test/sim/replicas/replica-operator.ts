@@ -1,9 +1,9 @@
 // Moves replicas all the time, as the balancer does, but without its caution: also to nodes that are down, back to nodes that have just
 // lost one, and while another move of the group is under way. In some runs it changes the replication factor.
-import { nodeOfReplica } from "../../../src/base/index";
-import type { SeededRandom } from "../../../src/base/index";
-import { isChanging, wantedNodesOf } from "../../../src/routing/index";
-import type { ReplicaSet } from "../../../src/routing/index";
+import { nodeOfReplica } from "../../../src/base/primitives/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
+import { isChanging, wantedNodesOf } from "../../../src/database/routing/index";
+import type { ReplicaSet } from "../../../src/database/routing/index";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import type { SimulatedCluster } from "../cluster/simulated-cluster";
 

@@ -3,9 +3,9 @@
 // - When a change is acknowledged, it holds on every node that the others could reach and hear all the time since it was sent.
 // - It also holds on a node that starts later, before that node serves data.
 // - At rest, every node has the values of the reference model.
-import { assert } from "../../../src/base/index";
-import { lineOfUser } from "../../../src/access/user-file";
-import type { Reply } from "../../../src/resp/index";
+import { assert } from "../../../src/base/primitives/index";
+import { lineOfUser } from "../../../src/database/access/user-file";
+import type { Reply } from "../../../src/formats/resp/index";
 import type { Operation } from "../checks/history";
 import type { Network } from "../cluster/network";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";

@@ -1,6 +1,6 @@
 // Scripts on a hash, a set, a sorted set and a list. In two runs out of three, these outgrow their header rows after a few elements
 // (../collection-limits.ts). Then a coordinator guesses that the members are absent, and learns which rows a script usually reads.
-import type { SeededRandom } from "../../../src/base/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
 import { evalSteps } from "../reference/steps";
 import type { Step } from "../reference/steps";
 import { HASHES, LISTS, SETS, SORTED_SETS } from "./shard-keys";

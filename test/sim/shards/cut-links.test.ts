@@ -1,5 +1,5 @@
 // One link of three swallows packets. The real lanes, trunks and relays run over simulated connections.
-import { problemsOf } from "../../../src/cluster/index";
+import { problemsOf } from "../../../src/cluster/control/index";
 import { ScriptedCluster } from "./scripted-cluster";
 
 async function start() {

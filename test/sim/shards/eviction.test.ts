@@ -1,5 +1,5 @@
 // A simulated cluster as a cache: the limit holds for all shards together, through crashes and moves, and replicas stay equal.
-import { EVICTION_POLICIES, SeededRandom } from "../../../src/base/index";
+import { EVICTION_POLICIES, SeededRandom } from "../../../src/base/primitives/index";
 import { LocalClient } from "./local-client";
 import { ScriptedCluster } from "./scripted-cluster";
 import { STRINGS } from "./shard-keys";

@@ -1,6 +1,6 @@
 // A client that exports all data from time to time, as `basalt export` does. A complete dump enters the history as one read of all keys.
 // So it must show one moment, with every write that was acknowledged before.
-import { assert } from "../../../src/base/index";
+import { assert } from "../../../src/base/primitives/index";
 import {
   JSON_MODULE,
   RdbFileReader,
@@ -11,8 +11,8 @@ import {
   moduleNameAt,
   nextModuleString,
   readModuleType,
-} from "../../../src/rdb/index";
-import type { KeyRecord } from "../../../src/rdb/index";
+} from "../../../src/formats/rdb/index";
+import type { KeyRecord } from "../../../src/formats/rdb/index";
 import type { SimulatedCluster } from "../cluster/simulated-cluster";
 import { dumpText } from "../reference/dump";
 import type { DumpedKey } from "../reference/dump";

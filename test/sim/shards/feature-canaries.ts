@@ -1,14 +1,14 @@
 // Canaries of scripts, search, tables and documents, and of machines that stay half broken.
-import { StoredContainer } from "../../../src/adapters/redis/commands/json/stored-container";
-import { StaleBuckets } from "../../../src/adapters/redis/commands/time-series/rule-buckets";
-import * as rules from "../../../src/adapters/redis/commands/time-series/rules";
-import { SpanningCommand } from "../../../src/adapters/redis/path/spanning/spanning-command";
-import type { Rows } from "../../../src/dispatch/index";
-import * as probe from "../../../src/peers/connecting/probe";
+import { StoredContainer } from "../../../src/protocols/redis/commands/json/stored-container";
+import { StaleBuckets } from "../../../src/protocols/redis/commands/time-series/rule-buckets";
+import * as rules from "../../../src/protocols/redis/commands/time-series/rules";
+import { SpanningCommand } from "../../../src/protocols/redis/path/spanning/spanning-command";
+import type { Rows } from "../../../src/database/dispatch/index";
+import * as probe from "../../../src/cluster/peers/connecting/probe";
 import { NodeTime } from "../../../src/raft/host/time/node-time";
-import { Backlog } from "../../../src/search/replicas/backlog";
-import { Space } from "../../../src/storage/index";
-import { Evaluation } from "../../../src/transactions/coordinator/evaluation";
+import { Backlog } from "../../../src/database/search/replicas/backlog";
+import { Space } from "../../../src/storage/engine/index";
+import { Evaluation } from "../../../src/database/transactions/coordinator/evaluation";
 import { needing, replacing } from "../canary";
 import type { Canary } from "../canary";
 import type { ClusterSabotage } from "../cluster/nodes/cluster-process";

@@ -1,9 +1,9 @@
 // Finds the commands that run in the transaction of another one: those behind it in a pipeline, and those of other clients on a hot key.
-import { assert } from "../../../src/base/index";
-import type { TransactionCommand } from "../../../src/transactions/coordinator/transaction-command";
-import type { ClientLoop } from "../../../src/adapters/redis/path/client-loop";
-import type { PipelinedCommand } from "../../../src/adapters/redis/path/spanning/hot-keys";
-import { SpanningCommand } from "../../../src/adapters/redis/path/spanning/spanning-command";
+import { assert } from "../../../src/base/primitives/index";
+import type { TransactionCommand } from "../../../src/database/transactions/coordinator/transaction-command";
+import type { ClientLoop } from "../../../src/protocols/redis/path/client-loop";
+import type { PipelinedCommand } from "../../../src/protocols/redis/path/spanning/hot-keys";
+import { SpanningCommand } from "../../../src/protocols/redis/path/spanning/spanning-command";
 import type { Operation } from "../checks/history";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import { around } from "../hooks";

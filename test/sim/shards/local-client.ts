@@ -1,8 +1,8 @@
 // A client on the machine of a node, for commands that are not in the history. No fault of the network reaches it, and it takes all output at once.
-import type { ClientSocket, SocketHandler } from "../../../src/adapters/redis/sockets/socket-layer";
-import { assert } from "../../../src/base/index";
-import { ReplyError, ReplyParser, encodeCommand } from "../../../src/resp/index";
-import type { OutputBlock, Reply } from "../../../src/resp/index";
+import type { ClientSocket, SocketHandler } from "../../../src/protocols/redis/sockets/socket-layer";
+import { assert } from "../../../src/base/primitives/index";
+import { ReplyError, ReplyParser, encodeCommand } from "../../../src/formats/resp/index";
+import type { OutputBlock, Reply } from "../../../src/formats/resp/index";
 import type { Running, Target } from "../cluster/faults/fault";
 import { Actor } from "../cluster/simulated-cluster";
 import type { Stage } from "../cluster/simulated-cluster";

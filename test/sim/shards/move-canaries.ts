@@ -1,8 +1,8 @@
-// Canaries of moves: bugs that are put into every process on purpose. Each breaks one rule of src/cluster/moves/README.md.
-import type { Envelope } from "../../../src/cluster/moves/move-messages";
-import type { CutOptions } from "../../../src/cluster/backups/backup-cut";
-import type { LockEvent } from "../../../src/transactions/index";
-import type { Evaluator } from "../../../src/kv/index";
+// Canaries of moves: bugs that are put into every process on purpose. Each breaks one rule of src/cluster/control/moves/README.md.
+import type { Envelope } from "../../../src/cluster/control/moves/move-messages";
+import type { CutOptions } from "../../../src/cluster/control/backups/backup-cut";
+import type { LockEvent } from "../../../src/database/transactions/index";
+import type { Evaluator } from "../../../src/database/kv/index";
 import { inProcess, needing } from "../canary";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import type { ProcessCanary } from "../canary";

@@ -1,8 +1,8 @@
 // Schedules that break simpler versions of a move. Each must pass, and must fail with the canary that takes its rule away.
-import { SLOT_COUNT } from "../../../src/base/index";
-import { KeySet } from "../../../src/routing/index";
-import { FIRST_TIME, KeyLock } from "../../../src/kv/index";
-import { Space } from "../../../src/storage/index";
+import { SLOT_COUNT } from "../../../src/base/primitives/index";
+import { KeySet } from "../../../src/database/routing/index";
+import { FIRST_TIME, KeyLock } from "../../../src/database/kv/index";
+import { Space } from "../../../src/storage/engine/index";
 import { around } from "../hooks";
 import { MOVE_CANARIES } from "./move-canaries";
 import { ScriptedCluster } from "./scripted-cluster";

@@ -1,11 +1,11 @@
 // All groups of a transaction, and its coordinator, must reach the same outcome. Replies alone would seldom show a difference.
 //
 // The home of a transaction remembers its commit for a minute. Some runs shorten that time, and the others check that it is of use.
-import { Level, assert } from "../../../src/base/index";
-import { isLater } from "../../../src/kv/index";
-import type { HlcTime } from "../../../src/kv/index";
-import type { Attempt } from "../../../src/transactions/protocol";
-import { nameOf } from "../../../src/transactions/group/records";
+import { Level, assert } from "../../../src/base/primitives/index";
+import { isLater } from "../../../src/database/kv/index";
+import type { HlcTime } from "../../../src/database/kv/index";
+import type { Attempt } from "../../../src/database/transactions/protocol";
+import { nameOf } from "../../../src/database/transactions/group/records";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import { around, before } from "../hooks";
 import type { ShardWorld } from "./shard-world";

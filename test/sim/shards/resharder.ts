@@ -1,11 +1,11 @@
 // An operator who moves keys all the time, while clients and faults go on. It submits jobs of every kind, and pauses, cancels and rolls back some.
-import { assert, slotOfString } from "../../../src/base/index";
-import type { SeededRandom } from "../../../src/base/index";
-import type { Job, Jobs } from "../../../src/cluster/index";
-import type { JobRequest } from "../../../src/cluster/jobs/job";
-import { presentGroups } from "../../../src/routing/catalog";
-import { KeySet } from "../../../src/routing/index";
-import { accountKey, journalKey } from "../../cluster/bank/ledger";
+import { assert, slotOfString } from "../../../src/base/primitives/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
+import type { Job, Jobs } from "../../../src/cluster/control/index";
+import type { JobRequest } from "../../../src/cluster/control/jobs/job";
+import { presentGroups } from "../../../src/database/routing/catalog";
+import { KeySet } from "../../../src/database/routing/index";
+import { accountKey, journalKey } from "../../support/cluster/bank/ledger";
 import { AWAITED_KEYS } from "../cluster/clients/awaited-keys";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import { around } from "../hooks";

@@ -1,9 +1,9 @@
 // A simulated cluster of three shards without clients and faults of its own. A test sends commands, submits jobs, and holds back the requests of moves.
-import { assert, slotOfString } from "../../../src/base/index";
-import type { Job } from "../../../src/cluster/index";
-import type { JobRequest } from "../../../src/cluster/jobs/job";
-import type { CallName, Envelope } from "../../../src/cluster/moves/move-messages";
-import { KeySet } from "../../../src/routing/index";
+import { assert, slotOfString } from "../../../src/base/primitives/index";
+import type { Job } from "../../../src/cluster/control/index";
+import type { JobRequest } from "../../../src/cluster/control/jobs/job";
+import type { CallName, Envelope } from "../../../src/cluster/control/moves/move-messages";
+import { KeySet } from "../../../src/database/routing/index";
 import type { ClusterProcess, ClusterSabotage } from "../cluster/nodes/cluster-process";
 import { around } from "../hooks";
 import { Swarm } from "../swarm";

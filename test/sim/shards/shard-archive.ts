@@ -1,14 +1,14 @@
 // Continuous backup, to a store that is slow, loses answers and files, and is away at times. After the run, its window must be intact. Then random
 // moments of its window are restored, each into a lone node, whose bank must be as it was at one moment. Few moments hit a
 // transaction, so the order on which restores rest is checked for each one.
-import type { Entry } from "../../../src/adapters/grpc/ordered/index";
-import { ArchiveFiles, spanAt, timesOf, verify } from "../../../src/archive/index";
-import type { ArchiveWindow, OpenArchive, TimeRange } from "../../../src/archive/index";
-import { assert, timeInEra } from "../../../src/base/index";
-import type { Scheduler, SeededRandom } from "../../../src/base/index";
-import type { ArchiveAdministration, ArchiveStatus } from "../../../src/cluster/index";
-import type { Answer } from "../../../src/peers/index";
-import { nameOf } from "../../../src/transactions/group/records";
+import type { Entry } from "../../../src/protocols/grpc/ordered/index";
+import { ArchiveFiles, spanAt, timesOf, verify } from "../../../src/storage/archive-files/index";
+import type { ArchiveWindow, OpenArchive, TimeRange } from "../../../src/storage/archive-files/index";
+import { assert, timeInEra } from "../../../src/base/primitives/index";
+import type { Scheduler, SeededRandom } from "../../../src/base/primitives/index";
+import type { ArchiveAdministration, ArchiveStatus } from "../../../src/cluster/control/index";
+import type { Answer } from "../../../src/cluster/peers/index";
+import { nameOf } from "../../../src/database/transactions/group/records";
 import { inRestored } from "../archives/lone-machine";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import { MemoryObjects } from "../storage/memory-objects";

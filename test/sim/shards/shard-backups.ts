@@ -1,15 +1,18 @@
 // An operator who takes backups all the time, while clients, moves and faults go on. After the run, one of them is restored into a new
 // cluster, with the code of `basalt restore`. The bank in it must be as it was at one moment.
-import { assert } from "../../../src/base/index";
-import type { Manifest, RowFile } from "../../../src/backup/backup-files";
-import { restoreBackup } from "../../../src/backup/restore-backup";
-import type { RestoreJob } from "../../../src/backup/restore-backup";
-import type { BackupOperation, OperationMethods } from "../../../src/cluster/administration/operations";
-import { FRAME_HEAD } from "../../../src/cluster/backups/backup-rows";
-import { FRAME_HEAD_BYTES, SHARED_FILE } from "../../../src/cluster/index";
-import type { Chunk } from "../../../src/cluster/index";
-import type { Answer } from "../../../src/peers/index";
-import type { KeyBorders } from "../../../src/routing/index";
+import { assert } from "../../../src/base/primitives/index";
+import type { Manifest, RowFile } from "../../../src/tools/folder-backup/backup-files";
+import { restoreBackup } from "../../../src/tools/folder-backup/restore-backup";
+import type { RestoreJob } from "../../../src/tools/folder-backup/restore-backup";
+import type {
+  BackupOperation,
+  OperationMethods,
+} from "../../../src/cluster/control/administration/operations";
+import { FRAME_HEAD } from "../../../src/cluster/control/backups/backup-rows";
+import { FRAME_HEAD_BYTES, SHARED_FILE } from "../../../src/cluster/control/index";
+import type { Chunk } from "../../../src/cluster/control/index";
+import type { Answer } from "../../../src/cluster/peers/index";
+import type { KeyBorders } from "../../../src/database/routing/index";
 import type { ClusterNode } from "../cluster/nodes/cluster-node";
 import { addressOfNode } from "../cluster/nodes/node-links";
 import { Actor } from "../cluster/simulated-cluster";

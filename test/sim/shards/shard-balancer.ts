@@ -1,6 +1,6 @@
 // Lets the production balancer act in a run. Its limits are so low that it splits shards of a few rows, repairs within seconds, and lets
 // leaders follow a few requests.
-import type { ServerConfig } from "../../../src/config/index";
+import type { ServerConfig } from "../../../src/base/config/index";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import { around, before } from "../hooks";
 import { FIRST_GROUPS, MOST_GROUPS } from "./shard-keys";

@@ -1,23 +1,23 @@
-// The bank of test/cluster/bank on a simulated cluster. Its clients call the ordered keys of any node, as the gRPC services do.
+// The bank of test/support/cluster/bank on a simulated cluster. Its clients call the ordered keys of any node, as the gRPC services do.
 //
 // Splits stay in their group, so no call spreads ordered keys over groups. The simulator does, in the change that distributes the slots.
-import { assert } from "../../../src/base/index";
-import type { SeededRandom } from "../../../src/base/index";
+import { assert } from "../../../src/base/primitives/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
 import type {
   Done,
   Entry,
   KeyError,
   OrderedKeys,
   RefusalReason,
-} from "../../../src/adapters/grpc/ordered/index";
-import type { Result } from "../../../src/adapters/grpc/ordered/call";
-import type { ServerConfig } from "../../../src/config/index";
-import { FIRST_ORDERED_ROUTE } from "../../../src/routing/index";
-import type { CatalogChange } from "../../../src/routing/index";
-import { Bank } from "../../cluster/bank/bank";
-import type { BankCalls } from "../../cluster/bank/bank";
-import { accountKey, journalKey } from "../../cluster/bank/ledger";
-import type { Ledger } from "../../cluster/bank/ledger";
+} from "../../../src/protocols/grpc/ordered/index";
+import type { Result } from "../../../src/protocols/grpc/ordered/call";
+import type { ServerConfig } from "../../../src/base/config/index";
+import { FIRST_ORDERED_ROUTE } from "../../../src/database/routing/index";
+import type { CatalogChange } from "../../../src/database/routing/index";
+import { Bank } from "../../support/cluster/bank/bank";
+import type { BankCalls } from "../../support/cluster/bank/bank";
+import { accountKey, journalKey } from "../../support/cluster/bank/ledger";
+import type { Ledger } from "../../support/cluster/bank/ledger";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import type { SimulatedCluster } from "../cluster/simulated-cluster";
 import { around } from "../hooks";

@@ -1,10 +1,10 @@
 // Canaries of transactions over several groups: bugs that are put into every process on purpose. Each breaks one rule of the protocol
-// (src/transactions/README.md), and ordinary seeds must find it.
-import { slotOfString } from "../../../src/base/index";
-import { FIRST_TIME } from "../../../src/kv/index";
-import type { TransactionOutcome } from "../../../src/transactions/index";
-import { decodeBusMessage } from "../../../src/database/bus/bus-message";
-import { Connection } from "../../../src/adapters/redis/path/connection/connection";
+// (src/database/transactions/README.md), and ordinary seeds must find it.
+import { slotOfString } from "../../../src/base/primitives/index";
+import { FIRST_TIME } from "../../../src/database/kv/index";
+import type { TransactionOutcome } from "../../../src/database/transactions/index";
+import { decodeBusMessage } from "../../../src/database/facade/bus/bus-message";
+import { Connection } from "../../../src/protocols/redis/path/connection/connection";
 import { inProcess, needing } from "../canary";
 import type { ProcessCanary } from "../canary";
 import type { ClusterProcess, ClusterSabotage } from "../cluster/nodes/cluster-process";

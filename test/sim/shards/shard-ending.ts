@@ -1,10 +1,10 @@
 // The end of a run. The faults stop, and everything must come to rest. Last clients read all keys of each database at once. Then the
 // history and the rows of all groups are checked together.
-import { assert } from "../../../src/base/index";
-import { MetaField, Space, metaKey } from "../../../src/storage/index";
-import { FIRST_TIME } from "../../../src/kv/index";
-import { KeySet } from "../../../src/routing/index";
-import { floorRow } from "../../../src/transactions/group/records";
+import { assert } from "../../../src/base/primitives/index";
+import { MetaField, Space, metaKey } from "../../../src/storage/engine/index";
+import { FIRST_TIME } from "../../../src/database/kv/index";
+import { KeySet } from "../../../src/database/routing/index";
+import { floorRow } from "../../../src/database/transactions/group/records";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import type { ClusterNode } from "../cluster/nodes/cluster-node";
 import { allRows, rowsDifference, stateDifference, stateOfRows } from "../checks/final-checks";

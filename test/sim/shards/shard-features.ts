@@ -2,7 +2,7 @@
 import type { Features } from "../swarm";
 
 const ANY_CLUSTER = {
-  /** The real lanes of src/peers over simulated TCP. The model of the network is harsher: it also reorders and repeats messages. */
+  /** The real lanes of src/cluster/peers over simulated TCP. The model of the network is harsher: it also reorders and repeats messages. */
   trunks: { chance: 0.35 },
   "faults-at-founding": { chance: 0.1 },
   /** A node that has missed a few entries needs a snapshot. */

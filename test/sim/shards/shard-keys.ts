@@ -1,7 +1,7 @@
 // The keys of the clients. Each type has one key in each of the first three groups. Two of them lie in slots that a new group wants, so
 // they change hands if they are absent at that moment.
-import { slotOfString } from "../../../src/base/index";
-import { FIRST_CATALOG, slotsOnRing } from "../../../src/routing/index";
+import { slotOfString } from "../../../src/base/primitives/index";
+import { FIRST_CATALOG, slotsOnRing } from "../../../src/database/routing/index";
 
 export const FIRST_GROUPS: readonly number[] = [1, 2, 3];
 export const ADDED_GROUPS: readonly number[] = [4, 5];

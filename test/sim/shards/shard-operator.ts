@@ -1,7 +1,7 @@
 // The operator of a sharded cluster. It adds one or two groups, as `basalt shards add` does, while clients and faults
 // go on.
-import { Level } from "../../../src/base/index";
-import type { SeededRandom } from "../../../src/base/index";
+import { Level } from "../../../src/base/primitives/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import type { SimulatedCluster } from "../cluster/simulated-cluster";
 import { ADDED_GROUPS } from "./shard-keys";

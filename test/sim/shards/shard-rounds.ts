@@ -1,6 +1,6 @@
-// Places the leaders of a run, and counts its rounds (src/kv/rounds/README.md). In half of the runs, each group returns to a node of its own.
+// Places the leaders of a run, and counts its rounds (src/database/kv/rounds/README.md). In half of the runs, each group returns to a node of its own.
 // In the others, all return to one node, and in some that node changes all the time. Faults move leaders in between.
-import { assert } from "../../../src/base/index";
+import { assert } from "../../../src/base/primitives/index";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import { before } from "../hooks";
 import type { ShardWorld } from "./shard-world";

@@ -1,8 +1,8 @@
 // Clients that write hashes and search them on all nodes. Each hash has one writer, who counts it up. So a result tells which write it has seen.
-import { assert } from "../../../src/base/index";
-import type { SeededRandom } from "../../../src/base/index";
-import { ReplyError } from "../../../src/resp/index";
-import type { Reply } from "../../../src/resp/index";
+import { assert } from "../../../src/base/primitives/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
+import { ReplyError } from "../../../src/formats/resp/index";
+import type { Reply } from "../../../src/formats/resp/index";
 import type { Target } from "../cluster/faults/fault";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import type { Stage } from "../cluster/simulated-cluster";

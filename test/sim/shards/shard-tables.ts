@@ -1,16 +1,16 @@
 // A DynamoDB table on a simulated cluster. Clients change items and transfer money, a second index is added under their load, and
 // consumers follow the stream. All of them go on through the faults. ../README.md lists what is checked.
 import { isDeepStrictEqual } from "node:util";
-import type { Item } from "../../../src/adapters/dynamodb/store/index";
-import { assert } from "../../../src/base/index";
-import type { SeededRandom } from "../../../src/base/index";
+import type { Item } from "../../../src/protocols/dynamodb/store/index";
+import { assert } from "../../../src/base/primitives/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
 import {
   N,
   S,
   attributeDefinitions,
   indexRequest,
   tableRequest,
-} from "../../unit/adapters/dynamodb/table-cluster";
+} from "../../unit/protocols/dynamodb/table-cluster";
 import { EPOCH_MS } from "../cluster/nodes/node-clock";
 import type { Stage } from "../cluster/simulated-cluster";
 import { NOT_RUN, TableClients, UNKNOWN } from "./table-clients";

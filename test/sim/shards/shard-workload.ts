@@ -1,5 +1,5 @@
 // The commands of clients whose keys are spread over several groups. Most commands name several keys.
-import type { SeededRandom } from "../../../src/base/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
 import type { PipelinedCommands } from "../cluster/clients/cluster-clients";
 import { COUNT_INTO, LIBRARY_NAME, digestOf, libraryCode, scriptCode } from "../reference/scripts";
 import { pickWeighted } from "../swarm";

@@ -2,8 +2,8 @@
 //
 // A run has some seconds with clients and faults. Then the faults stop, everything must come to rest, and one order of all commands must
 // explain every reply. Raft's guarantees and the equality of the nodes' states are checked all the time.
-import { assert, slotOfString } from "../../../src/base/index";
-import type { SeededRandom } from "../../../src/base/index";
+import { assert, slotOfString } from "../../../src/base/primitives/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
 import { RunRecords } from "../cluster/checks/run-records";
 import { ClusterClients } from "../cluster/clients/cluster-clients";
 import type { ClusterHistory } from "../cluster/clients/cluster-history";

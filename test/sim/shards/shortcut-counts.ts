@@ -1,7 +1,7 @@
-// Counts how often coordinators take their shortcuts (src/transactions/README.md). Tests check with these figures that runs reach them all.
-import { Space } from "../../../src/storage/index";
-import { SharedWrites } from "../../../src/transactions/coordinator/blind-writes";
-import type { ReadSet } from "../../../src/transactions/coordinator/read-set";
+// Counts how often coordinators take their shortcuts (src/database/transactions/README.md). Tests check with these figures that runs reach them all.
+import { Space } from "../../../src/storage/engine/index";
+import { SharedWrites } from "../../../src/database/transactions/coordinator/blind-writes";
+import type { ReadSet } from "../../../src/database/transactions/coordinator/read-set";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import { around, before } from "../hooks";
 

@@ -1,6 +1,6 @@
 // The balancer splits shards of simulated nodes. Sizes and loads are those that the nodes measure and report.
-import type { Job } from "../../../src/cluster/index";
-import { KeySet } from "../../../src/routing/index";
+import type { Job } from "../../../src/cluster/control/index";
+import { KeySet } from "../../../src/database/routing/index";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import { ScriptedCluster } from "./scripted-cluster";
 

@@ -1,5 +1,5 @@
 // One disk of three gets stuck or slow, in every way. The other nodes go on, and their clients get no error.
-import { problemsOf } from "../../../src/cluster/index";
+import { problemsOf } from "../../../src/cluster/control/index";
 import { STALLS } from "../cluster/nodes/storage-threads";
 import { ScriptedCluster } from "./scripted-cluster";
 

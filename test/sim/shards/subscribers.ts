@@ -1,6 +1,6 @@
 // Clients that subscribe, unsubscribe and leave, on all nodes. At rest, every node must count those of the whole cluster.
-import { assert } from "../../../src/base/index";
-import type { Reply } from "../../../src/resp/index";
+import { assert } from "../../../src/base/primitives/index";
+import type { Reply } from "../../../src/formats/resp/index";
 import { RoamingClients } from "./local-client";
 import type { LocalClient } from "./local-client";
 

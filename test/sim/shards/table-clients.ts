@@ -1,13 +1,13 @@
 // Calls the DynamoDB API on random nodes of a simulated cluster, as an SDK would over HTTP.
-import { ACTIONS, DynamoDbApi } from "../../../src/adapters/dynamodb/index";
-import type { Caller } from "../../../src/adapters/dynamodb/actions/call";
-import { encodeError, encodeReply } from "../../../src/adapters/dynamodb/requests/body";
-import type { Json } from "../../../src/adapters/dynamodb/requests/shapes";
-import { DynamoError } from "../../../src/adapters/dynamodb/store/index";
-import { assert, bytesOf } from "../../../src/base/index";
-import type { SeededRandom } from "../../../src/base/index";
-import { replyOf } from "../../unit/adapters/dynamodb/table-cluster";
-import type { Reply } from "../../unit/adapters/dynamodb/table-cluster";
+import { ACTIONS, DynamoDbApi } from "../../../src/protocols/dynamodb/index";
+import type { Caller } from "../../../src/protocols/dynamodb/actions/call";
+import { encodeError, encodeReply } from "../../../src/protocols/dynamodb/requests/body";
+import type { Json } from "../../../src/protocols/dynamodb/requests/shapes";
+import { DynamoError } from "../../../src/protocols/dynamodb/store/index";
+import { assert, bytesOf } from "../../../src/base/primitives/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
+import { replyOf } from "../../unit/protocols/dynamodb/table-cluster";
+import type { Reply } from "../../unit/protocols/dynamodb/table-cluster";
 import type { Running } from "../cluster/faults/fault";
 import type { Stage } from "../cluster/simulated-cluster";
 

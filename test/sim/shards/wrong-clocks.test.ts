@@ -1,7 +1,7 @@
 // Wall clocks that are wrong by a year: on one machine, on most of them, and the way back.
-import { ERA_MS, SeededRandom, timeInEra } from "../../../src/base/index";
-import { problemsOf } from "../../../src/cluster/index";
-import { tableRequest } from "../../unit/adapters/dynamodb/table-cluster";
+import { ERA_MS, SeededRandom, timeInEra } from "../../../src/base/primitives/index";
+import { problemsOf } from "../../../src/cluster/control/index";
+import { tableRequest } from "../../unit/protocols/dynamodb/table-cluster";
 import { ScriptedCluster } from "./scripted-cluster";
 import { TableClients } from "./table-clients";
 

@@ -1,5 +1,5 @@
 // Links that lose their large packets, and links that are merely slow. The real lanes, probes and relays run over simulated connections.
-import { problemsOf } from "../../../src/cluster/index";
+import { problemsOf } from "../../../src/cluster/control/index";
 import type { WiredLinks } from "../cluster/nodes/wired-links";
 import { ScriptedCluster } from "./scripted-cluster";
 

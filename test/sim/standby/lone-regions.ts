@@ -1,12 +1,12 @@
 // A lone primary, its store and standbys, for scripted runs in simulated time.
-import { ArchiveFiles } from "../../../src/archive/index";
-import { SeededRandom, assert } from "../../../src/base/index";
-import type { Scheduler } from "../../../src/base/index";
-import type { PromoteStandbyRequest, StandbyStatus } from "../../../src/cluster/index";
-import type { AdministeredNode } from "../../../src/cluster/administration/administered-node";
-import type { Answer } from "../../../src/peers/index";
-import { ReplyError } from "../../../src/resp/index";
-import { STANDBY_LIMITS } from "../../../src/standby/standby-limits";
+import { ArchiveFiles } from "../../../src/storage/archive-files/index";
+import { SeededRandom, assert } from "../../../src/base/primitives/index";
+import type { Scheduler } from "../../../src/base/primitives/index";
+import type { PromoteStandbyRequest, StandbyStatus } from "../../../src/cluster/control/index";
+import type { AdministeredNode } from "../../../src/cluster/control/administration/administered-node";
+import type { Answer } from "../../../src/cluster/peers/index";
+import { ReplyError } from "../../../src/formats/resp/index";
+import { STANDBY_LIMITS } from "../../../src/server/standby/standby-limits";
 import { LoneMachine } from "../archives/lone-machine";
 import { Agenda } from "../cluster/agenda";
 import { MemoryObjects } from "../storage/memory-objects";

@@ -1,10 +1,10 @@
 // A standby in the simulator `archives`. It crashes, and is sometimes down for a minute, while the archive loses files and begins new histories.
 // Its keys must always be a state that the primary had, in the order of its one client. It must follow by itself when the faults have ended.
-import { assert } from "../../../src/base/index";
-import type { SeededRandom } from "../../../src/base/index";
-import type { StandbyStatus } from "../../../src/cluster/index";
+import { assert } from "../../../src/base/primitives/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
+import type { StandbyStatus } from "../../../src/cluster/control/index";
 import type { ArchiveWorld } from "../archives/archive-world";
-import { STANDBY_LIMITS } from "../../../src/standby/standby-limits";
+import { STANDBY_LIMITS } from "../../../src/server/standby/standby-limits";
 import { around } from "../hooks";
 import { StandbyMachine } from "./standby-machine";
 

@@ -1,5 +1,5 @@
 // Promotions and switches that are interrupted, repeated or slow, on real nodes in simulated time. test/model/switch/ tries all orders.
-import { ArchiveFiles, existingWindow, latestOf } from "../../../src/archive/index";
+import { ArchiveFiles, existingWindow, latestOf } from "../../../src/storage/archive-files/index";
 import { inRestored } from "../archives/lone-machine";
 import { MemoryObjects } from "../storage/memory-objects";
 import { LoneRegions, isPromoted, statusOf, takesWrites, valueOf } from "./lone-regions";

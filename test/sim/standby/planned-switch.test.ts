@@ -4,7 +4,7 @@ import { ScriptedCluster } from "../shards/scripted-cluster";
 import { STRINGS } from "../shards/shard-keys";
 import { participantOf } from "../shards/transaction-notes";
 import { LocalClient } from "../shards/local-client";
-import { ReplyError } from "../../../src/resp/index";
+import { ReplyError } from "../../../src/formats/resp/index";
 
 const [FIRST, SECOND, THIRD] = STRINGS as [string, string, string];
 

@@ -5,7 +5,7 @@
 // moving forward only.
 //
 // Example: the order is `MSET a 1 b 1`, `SET c 2`, `SET b 3`. A state with b = 3 needs the MSET, so it must have a = 1. It may lack c.
-import { assert, eraOf, timeInEra } from "../../../src/base/index";
+import { assert, eraOf, timeInEra } from "../../../src/base/primitives/index";
 import { commandText } from "../checks/history";
 import type { Operation } from "../checks/history";
 import type { Placed } from "../checks/linearizability";

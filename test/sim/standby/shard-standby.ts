@@ -1,14 +1,14 @@
 // A standby follows the archive of the sharded cluster in tiny steps, while it crashes and its store fails. ../README.md lists what is checked.
 //
 // A run can promote its standby only once. So some crashes leave a copy of the directory, and each copy is promoted after the run, without a store.
-import { ArchiveFiles } from "../../../src/archive/index";
-import { assert } from "../../../src/base/index";
-import type { ByteString, Scheduler, SeededRandom } from "../../../src/base/index";
-import { ALL_CHANGE_ROWS, FIELDS_OF_OLD_CLUSTER } from "../../../src/cluster/index";
-import type { PrepareRequest, PromoteStandbyRequest } from "../../../src/cluster/index";
-import type { Standby } from "../../../src/standby/index";
-import { STANDBY_LIMITS } from "../../../src/standby/standby-limits";
-import { MetaField, metaKey } from "../../../src/storage/index";
+import { ArchiveFiles } from "../../../src/storage/archive-files/index";
+import { assert } from "../../../src/base/primitives/index";
+import type { ByteString, Scheduler, SeededRandom } from "../../../src/base/primitives/index";
+import { ALL_CHANGE_ROWS, FIELDS_OF_OLD_CLUSTER } from "../../../src/cluster/control/index";
+import type { PrepareRequest, PromoteStandbyRequest } from "../../../src/cluster/control/index";
+import type { Standby } from "../../../src/server/standby/index";
+import { STANDBY_LIMITS } from "../../../src/server/standby/standby-limits";
+import { MetaField, metaKey } from "../../../src/storage/engine/index";
 import { allRows, rowsDifference } from "../checks/final-checks";
 import type { Placed } from "../checks/linearizability";
 import { Agenda } from "../cluster/agenda";

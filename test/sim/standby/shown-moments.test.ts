@@ -1,9 +1,9 @@
 // A standby shows one moment, which keeps its delay and never goes back. These schedules are rare in the simulators.
-import { ERA_MS, eraOf } from "../../../src/base/index";
-import type { Route } from "../../../src/routing/index";
-import { NodeSearch, completeAnswers } from "../../../src/search/cluster/node-search";
-import type { Answer } from "../../../src/search/cluster/search-messages";
-import { StandbyGroups } from "../../../src/standby/standby-groups";
+import { ERA_MS, eraOf } from "../../../src/base/primitives/index";
+import type { Route } from "../../../src/database/routing/index";
+import { NodeSearch, completeAnswers } from "../../../src/database/search/cluster/node-search";
+import type { Answer } from "../../../src/database/search/cluster/search-messages";
+import { StandbyGroups } from "../../../src/server/standby/standby-groups";
 import { around } from "../hooks";
 import { LoneRegions, isPromoted, statusOf } from "./lone-regions";
 

@@ -1,9 +1,9 @@
 // Bugs that the simulators of a standby must find. Each replaces one method for the length of a run.
-import { MergedLogs } from "../../../src/standby/merged-logs";
-import { Standby } from "../../../src/standby/standby";
-import { StandbyGroups } from "../../../src/standby/standby-groups";
-import { UnfinishedWork } from "../../../src/standby/unfinished-work";
-import type { Writes } from "../../../src/standby/unfinished-work";
+import { MergedLogs } from "../../../src/server/standby/merged-logs";
+import { Standby } from "../../../src/server/standby/standby";
+import { StandbyGroups } from "../../../src/server/standby/standby-groups";
+import { UnfinishedWork } from "../../../src/server/standby/unfinished-work";
+import type { Writes } from "../../../src/server/standby/unfinished-work";
 import { replacing } from "../canary";
 import type { MethodCanary } from "../canary";
 

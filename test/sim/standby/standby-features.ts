@@ -1,9 +1,9 @@
 // Reads of a standby whose primary has a search index, a table or a feed. Each is skipped until the standby has that thing.
-import { assert } from "../../../src/base/index";
-import type { SeededRandom } from "../../../src/base/index";
-import type { Item } from "../../../src/adapters/dynamodb/store/index";
-import { ReplyError } from "../../../src/resp/index";
-import type { Reply } from "../../../src/resp/index";
+import { assert } from "../../../src/base/primitives/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
+import type { Item } from "../../../src/protocols/dynamodb/store/index";
+import { ReplyError } from "../../../src/formats/resp/index";
+import type { Reply } from "../../../src/formats/resp/index";
 import type { SimulatedCluster } from "../cluster/simulated-cluster";
 import { FeedReplay, entriesOf } from "../feeds/feed-replay";
 import type { Entry } from "../feeds/feed-replay";

@@ -1,15 +1,15 @@
-// A machine that runs `basalt standby`, as src/server/standby does: it builds a directory, starts a node on it, builds another one beside it, and
+// A machine that runs `basalt standby`, as src/server/process/standby does: it builds a directory, starts a node on it, builds another one beside it, and
 // starts again. A supervisor starts it after a crash.
-import { existingWindow, latestOf } from "../../../src/archive/index";
-import type { ArchiveFiles, ArchiveWindow } from "../../../src/archive/index";
-import { BasaltError } from "../../../src/base/index";
-import type { Scheduler, SeededRandom } from "../../../src/base/index";
-import { readStandbyRole } from "../../../src/cluster/index";
-import { StandbyState } from "../../../src/kv/index";
-import type { FullNode } from "../../../src/protocols/index";
-import { buildStandby, standbyOf } from "../../../src/standby/index";
-import type { Standby } from "../../../src/standby/index";
-import type { StandbyLimits } from "../../../src/standby/standby-limits";
+import { existingWindow, latestOf } from "../../../src/storage/archive-files/index";
+import type { ArchiveFiles, ArchiveWindow } from "../../../src/storage/archive-files/index";
+import { BasaltError } from "../../../src/base/primitives/index";
+import type { Scheduler, SeededRandom } from "../../../src/base/primitives/index";
+import { readStandbyRole } from "../../../src/cluster/control/index";
+import { StandbyState } from "../../../src/database/kv/index";
+import type { FullNode } from "../../../src/server/protocol-wiring/index";
+import { buildStandby, standbyOf } from "../../../src/server/standby/index";
+import type { Standby } from "../../../src/server/standby/index";
+import type { StandbyLimits } from "../../../src/server/standby/standby-limits";
 import { LoneMachine } from "../archives/lone-machine";
 import type { Agenda } from "../cluster/agenda";
 import type { ProcessLife } from "../cluster/nodes/process-life";

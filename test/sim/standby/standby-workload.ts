@@ -1,5 +1,5 @@
 // The requests of a standby's clients, on the keys of the sharded cluster.
-import type { SeededRandom } from "../../../src/base/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
 import { COUNT_INTO } from "../reference/scripts";
 import {
   COUNTERS,

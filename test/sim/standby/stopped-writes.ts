@@ -1,8 +1,8 @@
 // The primary during a planned switch. Its clients go on, and so do the faults. Afterwards the switch is cancelled by force, so that the run can end as usual.
-import { assert } from "../../../src/base/index";
-import { PlannedSwitch } from "../../../src/cluster/index";
-import type { Stopped } from "../../../src/cluster/archive/planned-switch";
-import type { Answer } from "../../../src/peers/index";
+import { assert } from "../../../src/base/primitives/index";
+import { PlannedSwitch } from "../../../src/cluster/control/index";
+import type { Stopped } from "../../../src/cluster/control/archive/planned-switch";
+import type { Answer } from "../../../src/cluster/peers/index";
 import { commandText } from "../checks/history";
 import type { Operation } from "../checks/history";
 import { around } from "../hooks";

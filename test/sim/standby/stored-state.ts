@@ -1,9 +1,9 @@
 // The Redis keys that the rows of a lone node show, with all its shards together.
-import { assert, slotOfString } from "../../../src/base/index";
-import type { ByteString } from "../../../src/base/index";
-import { OWNERSHIP_ROW, decodeOwnership, readPendingPart } from "../../../src/kv/index";
-import type { OwnershipRow } from "../../../src/kv/index";
-import type { FullNode } from "../../../src/protocols/index";
+import { assert, slotOfString } from "../../../src/base/primitives/index";
+import type { ByteString } from "../../../src/base/primitives/index";
+import { OWNERSHIP_ROW, decodeOwnership, readPendingPart } from "../../../src/database/kv/index";
+import type { OwnershipRow } from "../../../src/database/kv/index";
+import type { FullNode } from "../../../src/server/protocol-wiring/index";
 import {
   MetaField,
   Space,
@@ -12,9 +12,9 @@ import {
   metaKey,
   notInMemory,
   userKeyOfHeader,
-} from "../../../src/storage/index";
-import type { Storage } from "../../../src/storage/index";
-import { readRecords } from "../../../src/transactions/group/records";
+} from "../../../src/storage/engine/index";
+import type { Storage } from "../../../src/storage/engine/index";
+import { readRecords } from "../../../src/database/transactions/group/records";
 import { logicalDatabases } from "../checks/final-checks";
 import { decodeValue } from "../checks/stored-values";
 import { isLiveAt } from "../reference/state";

@@ -1,12 +1,12 @@
 // A standby of the sharded cluster with its clients. It notes every state that it shows, and each reply must come from one of these.
-import type { Entry } from "../../../src/adapters/grpc/ordered/index";
-import type { Result } from "../../../src/adapters/grpc/ordered/call";
-import { assert, eraOf, timeInEra } from "../../../src/base/index";
-import type { SeededRandom } from "../../../src/base/index";
-import type { FullNode } from "../../../src/protocols/index";
-import { ReplyError } from "../../../src/resp/index";
-import type { Reply } from "../../../src/resp/index";
-import type { Standby } from "../../../src/standby/index";
+import type { Entry } from "../../../src/protocols/grpc/ordered/index";
+import type { Result } from "../../../src/protocols/grpc/ordered/call";
+import { assert, eraOf, timeInEra } from "../../../src/base/primitives/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
+import type { FullNode } from "../../../src/server/protocol-wiring/index";
+import { ReplyError } from "../../../src/formats/resp/index";
+import type { Reply } from "../../../src/formats/resp/index";
+import type { Standby } from "../../../src/server/standby/index";
 import { commandText, unrecordedOperation } from "../checks/history";
 import { around } from "../hooks";
 import { applyOperation } from "../reference/model";

@@ -3,11 +3,11 @@
 //
 // Each call of `apply` is one atomic write. Rows and applied record change together. If an entry cannot be applied, the
 // rows stay unchanged.
-import { assert, getU48, getU64, bytesOf } from "../../../src/base/index";
-import type { ByteString } from "../../../src/base/index";
-import { getU32String, u32String } from "../../../src/storage/keys";
-import { MetaField, metaKey } from "../../../src/storage/row-kinds";
-import type { AppliedRecord, StoredEntry } from "../../../src/storage/types";
+import { assert, getU48, getU64, bytesOf } from "../../../src/base/primitives/index";
+import type { ByteString } from "../../../src/base/primitives/index";
+import { getU32String, u32String } from "../../../src/storage/engine/keys";
+import { MetaField, metaKey } from "../../../src/storage/engine/row-kinds";
+import type { AppliedRecord, StoredEntry } from "../../../src/storage/engine/types";
 import { EntryApplier, noApplied } from "./entry-applier";
 import { OrderedMap } from "./ordered-map";
 import type { RowImage } from "./ordered-map";

@@ -10,19 +10,19 @@
 // Entries without operations may stand between fragments. They count as applied together with the batch.
 //
 // Applying never makes decisions. An entry that breaks a rule is an error that stops the node.
-import { BasaltError, assert, byteString, putU16, putU48, putU64 } from "../../../src/base/index";
-import type { ByteString } from "../../../src/base/index";
+import { BasaltError, assert, byteString, putU16, putU48, putU64 } from "../../../src/base/primitives/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 import {
   OperationReader,
   OperationTag,
   PAYLOAD_HEADER_BYTES,
   PayloadFlag,
   readPayloadHeader,
-} from "../../../src/storage/payload";
-import type { PayloadHeader } from "../../../src/storage/payload";
-import { MetaField, Space, metaKey } from "../../../src/storage/row-kinds";
-import { EntryKind } from "../../../src/storage/types";
-import type { AppliedRecord, StoredEntry } from "../../../src/storage/types";
+} from "../../../src/storage/engine/payload";
+import type { PayloadHeader } from "../../../src/storage/engine/payload";
+import { MetaField, Space, metaKey } from "../../../src/storage/engine/row-kinds";
+import { EntryKind } from "../../../src/storage/engine/types";
+import type { AppliedRecord, StoredEntry } from "../../../src/storage/engine/types";
 import type { OrderedMap } from "./ordered-map";
 
 const APPLIED_FORMAT = 1;

@@ -8,8 +8,8 @@
 //   3. change the log, and delete the record with the same write
 //
 // A removal cannot tell from the rows how far it came, so the next start repeats it.
-import type { AppliedRecord } from "../../../src/storage/types";
-import type { RestoredState } from "../../../src/storage/group-snapshot";
+import type { AppliedRecord } from "../../../src/storage/engine/types";
+import type { RestoredState } from "../../../src/storage/engine/group-snapshot";
 import { GroupLog } from "./group-log";
 import { OrderedMap } from "./ordered-map";
 import type { RowImage } from "./ordered-map";

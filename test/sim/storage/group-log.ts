@@ -6,11 +6,11 @@
 //
 // LogTail holds only numbers and asserts that the caller keeps the rules, for example that indexes follow each other.
 // GroupLog holds entries as the bytes of raft_log rows, so a read checks format and checksum, as the addon does.
-import { assert, getU32, getU64 } from "../../../src/base/index";
-import { LogRecord } from "../../../src/storage/log-batch";
-import type { LogBatch } from "../../../src/storage/log-batch";
+import { assert, getU32, getU64 } from "../../../src/base/primitives/index";
+import { LogRecord } from "../../../src/storage/engine/log-batch";
+import type { LogBatch } from "../../../src/storage/engine/log-batch";
 import { decodeLogEntry, encodeLogEntry } from "./log-entry";
-import type { GroupLogState, HardStateRecord, StoredEntry } from "../../../src/storage/types";
+import type { GroupLogState, HardStateRecord, StoredEntry } from "../../../src/storage/engine/types";
 
 export interface AppendRecord {
   readonly kind: typeof LogRecord.append;

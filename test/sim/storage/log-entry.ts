@@ -2,9 +2,9 @@
 //
 // The checksum covers the row's key, too, so an entry in the wrong place is detected. This codec is for the in-memory
 // twin and tools; on disk, the addon writes and checks the same bytes. The format is frozen; golden vectors are in
-// test/unit/storage/log-entry.test.ts and native/test.
-import { BasaltError, crc32c, getU32, getU64, putU32, putU64 } from "../../../src/base/index";
-import type { StoredEntry } from "../../../src/storage/types";
+// test/unit/storage/engine/log-entry.test.ts and native/test.
+import { BasaltError, crc32c, getU32, getU64, putU32, putU64 } from "../../../src/base/primitives/index";
+import type { StoredEntry } from "../../../src/storage/engine/types";
 
 export const LOG_ENTRY_FORMAT = 1;
 const HEAD_BYTES = 10;

@@ -8,10 +8,10 @@
 //
 // One MemoryStorage at a time uses a disk. After `crash` or `close`, the next one can open it. Failing operations are
 // configured here, so a broken disk stays broken after a restart.
-import { BasaltError, assert, byteString, putU64 } from "../../../src/base/index";
-import type { ByteString, SeededRandom } from "../../../src/base/index";
-import { u32String } from "../../../src/storage/keys";
-import { MetaField, metaKey } from "../../../src/storage/row-kinds";
+import { BasaltError, assert, byteString, putU64 } from "../../../src/base/primitives/index";
+import type { ByteString, SeededRandom } from "../../../src/base/primitives/index";
+import { u32String } from "../../../src/storage/engine/keys";
+import { MetaField, metaKey } from "../../../src/storage/engine/row-kinds";
 import { encodeAppliedRecord } from "./entry-applier";
 import { changedLog, changedRows } from "./group-changes";
 import type { GroupChange } from "./group-changes";

@@ -1,5 +1,5 @@
 // What drives the in-memory twin: a simulator or a test.
-import type { ByteString, SeededRandom } from "../../../src/base/index";
+import type { ByteString, SeededRandom } from "../../../src/base/primitives/index";
 
 /** The driver's side: randomness, and decisions that threads and memory would make in a real node. */
 export interface MemoryDriver {

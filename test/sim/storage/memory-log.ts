@@ -1,10 +1,10 @@
 // The raft logs of all groups, in the in-memory twin: log batches that wait to be written, the written logs, and how
 // far the caller knows that they are synced. Checks each submitted log batch against the rules of `Storage`. MemoryDisk
 // decides what survives a crash.
-import { assert } from "../../../src/base/index";
-import { LogRecord } from "../../../src/storage/log-batch";
-import type { LogBatch } from "../../../src/storage/log-batch";
-import type { GroupLogState, StoredEntry } from "../../../src/storage/types";
+import { assert } from "../../../src/base/primitives/index";
+import { LogRecord } from "../../../src/storage/engine/log-batch";
+import type { LogBatch } from "../../../src/storage/engine/log-batch";
+import type { GroupLogState, StoredEntry } from "../../../src/storage/engine/types";
 import type { AppliedRows } from "./applied-rows";
 import { GroupLog, LogTail, decodeLogBatch } from "./group-log";
 import type { LogChange, LogWrite } from "./group-log";

@@ -1,6 +1,6 @@
 // An archive's store in memory. `arrives` decides when each request takes effect, and whether it fails.
 import { createHash } from "node:crypto";
-import type { Listed, ObjectStore, Versioned } from "../../../src/archive/stores/object-store";
+import type { Listed, ObjectStore, Versioned } from "../../../src/storage/archive-files/stores/object-store";
 
 /** Small pages and pieces make readers cross their borders. */
 const PAGE_NAMES = 5;

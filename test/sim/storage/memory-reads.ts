@@ -1,13 +1,13 @@
 // The reads of the in-memory twin. Short ones answer at once, from an image of the applied rows. Long ones are loads: each
 // reads and answers when the driver lets it make progress.
-import { assert } from "../../../src/base/index";
-import type { ByteString } from "../../../src/base/index";
-import { u32String } from "../../../src/storage/keys";
-import { checkRange, checkRowKey } from "../../../src/storage/row-limits";
-import type { ExpiringPage, ExpiringRequest, RowCount, Tally } from "../../../src/storage/tallies";
-import { LOADED_VALUE_MAX_BYTES } from "../../../src/storage/row-keys";
-import type { RowKeys, ValueReceiver } from "../../../src/storage/row-keys";
-import { ABSENT_LENGTH, NOT_IN_MEMORY_LENGTH, notInMemory } from "../../../src/storage/types";
+import { assert } from "../../../src/base/primitives/index";
+import type { ByteString } from "../../../src/base/primitives/index";
+import { u32String } from "../../../src/storage/engine/keys";
+import { checkRange, checkRowKey } from "../../../src/storage/engine/row-limits";
+import type { ExpiringPage, ExpiringRequest, RowCount, Tally } from "../../../src/storage/engine/tallies";
+import { LOADED_VALUE_MAX_BYTES } from "../../../src/storage/engine/row-keys";
+import type { RowKeys, ValueReceiver } from "../../../src/storage/engine/row-keys";
+import { ABSENT_LENGTH, NOT_IN_MEMORY_LENGTH, notInMemory } from "../../../src/storage/engine/types";
 import type {
   CountRequest,
   Garbage,
@@ -19,7 +19,7 @@ import type {
   SlotSample,
   SlotSampleRequest,
   Snapshot,
-} from "../../../src/storage/types";
+} from "../../../src/storage/engine/types";
 import type { MemoryDriver } from "./memory-driver";
 import type { RowImage } from "./ordered-map";
 import { PendingLoads } from "./pending-loads";

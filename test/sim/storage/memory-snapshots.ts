@@ -2,17 +2,17 @@
 //
 // Each call is a generator. Every `yield` ends a step of a background thread, so a driver can place a crash there. The
 // steps run as loads (`stepLoad`), in random order among the other loads.
-import { assert, crc32c } from "../../../src/base/index";
-import type { BasaltError, SeededRandom } from "../../../src/base/index";
-import { snapshotError } from "../../../src/storage/group-snapshot";
+import { assert, crc32c } from "../../../src/base/primitives/index";
+import type { BasaltError, SeededRandom } from "../../../src/base/primitives/index";
+import { snapshotError } from "../../../src/storage/engine/group-snapshot";
 import type {
   ExportOptions,
   GroupSnapshots,
   RestoredState,
   SnapshotDescription,
   SnapshotFile,
-} from "../../../src/storage/group-snapshot";
-import type { AppliedRecord } from "../../../src/storage/types";
+} from "../../../src/storage/engine/group-snapshot";
+import type { AppliedRecord } from "../../../src/storage/engine/types";
 import type { AppliedRows } from "./applied-rows";
 import { changedLog, changedRows } from "./group-changes";
 import type { GroupChange } from "./group-changes";

@@ -14,10 +14,10 @@
 //
 // All randomness comes from the driver, so a run can be repeated. Where `Storage` has a rule for
 // callers, this class asserts it.
-import { BasaltError, assert, errorText } from "../../../src/base/index";
-import type { ByteString, SeededRandom } from "../../../src/base/index";
-import { LogRecord } from "../../../src/storage/log-batch";
-import type { LogBatch } from "../../../src/storage/log-batch";
+import { BasaltError, assert, errorText } from "../../../src/base/primitives/index";
+import type { ByteString, SeededRandom } from "../../../src/base/primitives/index";
+import { LogRecord } from "../../../src/storage/engine/log-batch";
+import type { LogBatch } from "../../../src/storage/engine/log-batch";
 import type {
   AppliedRecord,
   DiskTimes,
@@ -27,7 +27,7 @@ import type {
   StorageMemory,
   StorageStatistics,
   StoredEntry,
-} from "../../../src/storage/types";
+} from "../../../src/storage/engine/types";
 import { AppliedRows } from "./applied-rows";
 import { decodeLogBatch } from "./group-log";
 import type { CrashOptions, DiskOperation, MemoryDisk } from "./memory-disk";

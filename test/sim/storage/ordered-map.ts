@@ -11,7 +11,7 @@
 // and are changed in place.
 //
 // Keys are ByteStrings. JavaScript compares strings by code unit, which is byte order here.
-import type { ByteString } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 
 const MAX_ITEMS = 32;
 const MIN_ITEMS = 8;

@@ -3,8 +3,8 @@
 // A load reads at one moment and reports at a later one. Entries may be applied in between, so the answer may be out
 // of date. The addon's threads behave in the same way. The driver's seeded random chooses the next load, and whether
 // it reports immediately after reading.
-import { assert } from "../../../src/base/index";
-import type { SeededRandom } from "../../../src/base/index";
+import { assert } from "../../../src/base/primitives/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
 
 const REPORT_LATER = 0.25;
 

@@ -1,8 +1,8 @@
 // The parts of a group snapshot that were received, on the disk of the in-memory twin.
-import { crc32c } from "../../../src/base/index";
-import type { BasaltError, SeededRandom } from "../../../src/base/index";
-import { snapshotError } from "../../../src/storage/group-snapshot";
-import type { SnapshotDescription } from "../../../src/storage/group-snapshot";
+import { crc32c } from "../../../src/base/primitives/index";
+import type { BasaltError, SeededRandom } from "../../../src/base/primitives/index";
+import { snapshotError } from "../../../src/storage/engine/group-snapshot";
+import type { SnapshotDescription } from "../../../src/storage/engine/group-snapshot";
 
 export class ReceivedSnapshot {
   /** The bytes of each file so far. */

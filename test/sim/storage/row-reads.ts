@@ -4,8 +4,8 @@
 // The search for garbage visits the spaces of a group in this order: tombstones (0x40), headers (0x10), elements
 // (0x11). `next` is the first key that was not examined. To save time, the search examines only the first element of
 // each incarnation. Of the headers of a database, and of the elements of a deleted one, it examines only the first.
-import { assert, prefixEnd } from "../../../src/base/index";
-import type { ByteString } from "../../../src/base/index";
+import { assert, prefixEnd } from "../../../src/base/primitives/index";
+import type { ByteString } from "../../../src/base/primitives/index";
 import {
   ELEMENT_KEY_PREFIX_BYTES,
   HEADER_KEY_PREFIX_BYTES,
@@ -17,9 +17,9 @@ import {
   headerKeyOfElement,
   parseElementKey,
   slotPrefix,
-} from "../../../src/storage/keys";
-import { Space } from "../../../src/storage/row-kinds";
-import { checkRange } from "../../../src/storage/row-limits";
+} from "../../../src/storage/engine/keys";
+import { Space } from "../../../src/storage/engine/row-kinds";
+import { checkRange } from "../../../src/storage/engine/row-limits";
 import type {
   Garbage,
   GarbageRequest,
@@ -27,10 +27,10 @@ import type {
   ScanRequest,
   SlotSample,
   SlotSampleRequest,
-} from "../../../src/storage/types";
-import { decodeValueHeader, versionBytes } from "../../../src/storage/value-header";
+} from "../../../src/storage/engine/types";
+import { decodeValueHeader, versionBytes } from "../../../src/storage/engine/value-header";
 import type { RowImage } from "./ordered-map";
-import { owningVersion } from "../../../src/storage/field-times";
+import { owningVersion } from "../../../src/storage/engine/field-times";
 
 /** Length of the group (u32) that precedes each logical key. */
 export const GROUP_PREFIX_BYTES = 4;

@@ -1,15 +1,21 @@
 // The twin's tallies and expiry index. It keeps none, and reads the rows for each answer. So it shares no mistake with the addon,
 // which the tests compare with it.
-import { BasaltError, prefixEnd } from "../../../src/base/index";
-import type { ByteString } from "../../../src/base/index";
-import { earlierOf, firstExpiryOf } from "../../../src/storage/field-times";
-import { getU32String, u32String } from "../../../src/storage/keys";
-import { slotOfRow } from "../../../src/storage/plain-rows";
-import { Space } from "../../../src/storage/row-kinds";
-import { EXPIRING_PAGE_BYTES, LAST_EXPIRY_MS, itemExpiryOf } from "../../../src/storage/tallies";
-import type { Expiring, ExpiringPage, ExpiringRequest, RowCount, Tally } from "../../../src/storage/tallies";
-import type { CountRequest } from "../../../src/storage/types";
-import { decodeValueHeader } from "../../../src/storage/value-header";
+import { BasaltError, prefixEnd } from "../../../src/base/primitives/index";
+import type { ByteString } from "../../../src/base/primitives/index";
+import { earlierOf, firstExpiryOf } from "../../../src/storage/engine/field-times";
+import { getU32String, u32String } from "../../../src/storage/engine/keys";
+import { slotOfRow } from "../../../src/storage/engine/plain-rows";
+import { Space } from "../../../src/storage/engine/row-kinds";
+import { EXPIRING_PAGE_BYTES, LAST_EXPIRY_MS, itemExpiryOf } from "../../../src/storage/engine/tallies";
+import type {
+  Expiring,
+  ExpiringPage,
+  ExpiringRequest,
+  RowCount,
+  Tally,
+} from "../../../src/storage/engine/tallies";
+import type { CountRequest } from "../../../src/storage/engine/types";
+import { decodeValueHeader } from "../../../src/storage/engine/value-header";
 import type { RowImage } from "./ordered-map";
 
 /** Of space ‖ id, and of an item's format ‖ size. */

@@ -4,11 +4,18 @@
 //   lower ‖ upper ‖ key ‖ value ‖ key ‖ value ‖ …      each with its length (u32) before it
 //
 // These files travel only between twins.
-import { ByteReader, assert, byteString, bytesOf, prefixEnd, putU32 } from "../../../src/base/index";
-import type { ByteString } from "../../../src/base/index";
-import { SnapshotFamily } from "../../../src/storage/group-snapshot";
-import { u32String } from "../../../src/storage/keys";
-import { Space } from "../../../src/storage/row-kinds";
+import {
+  ByteReader,
+  assert,
+  byteString,
+  bytesOf,
+  prefixEnd,
+  putU32,
+} from "../../../src/base/primitives/index";
+import type { ByteString } from "../../../src/base/primitives/index";
+import { SnapshotFamily } from "../../../src/storage/engine/group-snapshot";
+import { u32String } from "../../../src/storage/engine/keys";
+import { Space } from "../../../src/storage/engine/row-kinds";
 import type { OrderedMap, RowImage } from "./ordered-map";
 
 /** The range [lower, upper) of all rows of a group. */

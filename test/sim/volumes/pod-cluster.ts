@@ -1,5 +1,5 @@
 // A simulated cluster whose nodes start as the chart's pods do: always with the same options and --rejoin, whatever their directories hold.
-import { assert } from "../../../src/base/index";
+import { assert } from "../../../src/base/primitives/index";
 import { BareCluster, Member } from "../recovery/bare-cluster";
 import type { BareOptions } from "../recovery/bare-cluster";
 import { PASSING_EXITS } from "../recovery/scripted-world";

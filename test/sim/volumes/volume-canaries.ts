@@ -1,7 +1,7 @@
 // Bugs that the simulator of lost volumes must find. Each replaces one method for the length of a run.
-import { Disputes } from "../../../src/cluster/index";
-import { NOT_STARTED } from "../../../src/cluster/nodes/node-row";
-import { Release } from "../../../src/cluster/repair/release";
+import { Disputes } from "../../../src/cluster/control/index";
+import { NOT_STARTED } from "../../../src/cluster/control/nodes/node-row";
+import { Release } from "../../../src/cluster/control/repair/release";
 import { needing, replacing } from "../canary";
 import type { MethodCanary } from "../canary";
 

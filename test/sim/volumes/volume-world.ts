@@ -1,8 +1,8 @@
 // The world of lost volumes. While clients write, one node after the other comes back with an empty directory, and replaces itself.
 // Meanwhile it crashes or loses its volume again, other nodes lag or are down, and the usual faults strike.
 // No acknowledged write may be lost.
-import { assert } from "../../../src/base/index";
-import { ReplyError } from "../../../src/resp/index";
+import { assert } from "../../../src/base/primitives/index";
+import { ReplyError } from "../../../src/formats/resp/index";
 import type { Member } from "../recovery/bare-cluster";
 import { forgetWrites, ownCopyOf, start } from "../recovery/forgotten-writes";
 import { GUEST_FEATURES, ScriptedWorld, randomOptions } from "../recovery/scripted-world";

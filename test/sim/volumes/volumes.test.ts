@@ -1,6 +1,6 @@
 // Schedules of lost volumes that few seeds reach.
-import { KNOWN_CLUSTER } from "../../../src/cluster/start/known-cluster";
-import { ReplyError } from "../../../src/resp/index";
+import { KNOWN_CLUSTER } from "../../../src/cluster/control/start/known-cluster";
+import { ReplyError } from "../../../src/formats/resp/index";
 import { BareCluster } from "../recovery/bare-cluster";
 import type { Member } from "../recovery/bare-cluster";
 import { recover } from "../recovery/recovery-world";

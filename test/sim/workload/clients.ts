@@ -4,8 +4,8 @@
 // Some outcomes stay unknown, for example when the server dies before it replies. Whether such a command took effect is
 // decided later, from the log. This happens when the node next starts to lead, because everything that its log kept is
 // applied by then. The rest is decided at the end of the run, when all batches are applied.
-import { assert } from "../../../src/base/index";
-import type { SeededRandom } from "../../../src/base/index";
+import { assert } from "../../../src/base/primitives/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
 import { newOperation } from "../checks/history";
 import type { Operation, Order } from "../checks/history";
 import type { SimLink } from "../sim-link";

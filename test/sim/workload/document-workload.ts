@@ -1,5 +1,5 @@
 // The commands of simulated clients on JSON documents, filters, sketches and time series.
-import type { SeededRandom } from "../../../src/base/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
 import { limitDocuments } from "../collection-limits";
 import { BUCKET_MS } from "../reference/series";
 import { SKETCH_FAMILIES } from "../reference/sketch-model";

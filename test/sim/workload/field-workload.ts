@@ -1,5 +1,5 @@
 // The commands of simulated clients on fields of hashes that expire.
-import type { SeededRandom } from "../../../src/base/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
 
 type Generator = (random: SeededRandom, value: () => string) => string[];
 

@@ -3,10 +3,10 @@
 // before it stages, LAST afterwards. FIRST lets others write at any pause.
 //
 // It stands for all commands that write more than memory should hold, and tests their staging with little data.
-import { loaded } from "../../../src/kv/index";
-import type { Steps } from "../../../src/kv/index";
-import type { CommandContext } from "../../../src/adapters/redis/table/context";
-import type { CommandSpec } from "../../../src/adapters/redis/index";
+import { loaded } from "../../../src/database/kv/index";
+import type { Steps } from "../../../src/database/kv/index";
+import type { CommandContext } from "../../../src/protocols/redis/table/context";
+import type { CommandSpec } from "../../../src/protocols/redis/index";
 import {
   ValueEncoding,
   ValueType,
@@ -14,8 +14,8 @@ import {
   nameSubKey,
   namedValue,
   versionBytes,
-} from "../../../src/storage/index";
-import type { ValueHeader } from "../../../src/storage/index";
+} from "../../../src/storage/engine/index";
+import type { ValueHeader } from "../../../src/storage/engine/index";
 
 const FIRST_FIELD = 3;
 

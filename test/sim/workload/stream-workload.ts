@@ -1,6 +1,6 @@
 // The commands on streams that simulated clients send. A stream has few different ids, so that commands that name an id find its
 // entry. Other streams get their ids from the leader's clock.
-import type { SeededRandom } from "../../../src/base/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
 
 export const STREAMS: readonly string[] = ["x0", "x1"];
 const GROUPS = ["g0", "g0", "g0", "g1"];

@@ -4,7 +4,7 @@
 //
 // The client remembers its own commands. It therefore knows the expected reply to each piece of a transaction, and
 // which WATCH belongs to which EXEC.
-import type { SeededRandom } from "../../../src/base/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
 import type { Operation, Transaction } from "../checks/history";
 import { ORDINARY_WORKLOAD } from "./workload";
 

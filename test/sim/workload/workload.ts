@@ -1,10 +1,10 @@
 // The commands that simulated clients send: bursts over few keys, so that clients get in each other's way. Every
 // written value is unique, so that a read tells which write it saw. `replyText` turns replies into the notation of the
 // reference model.
-import type { SeededRandom } from "../../../src/base/index";
-import { ERR_TOO_LARGE } from "../../../src/adapters/redis/dispatch-errors";
-import { ReplyError } from "../../../src/resp/index";
-import type { Reply } from "../../../src/resp/index";
+import type { SeededRandom } from "../../../src/base/primitives/index";
+import { ERR_TOO_LARGE } from "../../../src/protocols/redis/dispatch-errors";
+import { ReplyError } from "../../../src/formats/resp/index";
+import type { Reply } from "../../../src/formats/resp/index";
 import type { Operation } from "../checks/history";
 import { transactionText } from "../reference/model";
 import { COUNT_INTO } from "../reference/scripts";

@@ -6,7 +6,7 @@ import { foldV8Profile } from "../../../bench/flame/sampled-server";
 import { foldPerfScript, foldedText, innermost, threads } from "../../../bench/flame/stacks";
 
 const SCRIPT = `node  29/29
-	          1a2b JS:*header /home/project/build/src/kv/overlay.js:74:11 (/tmp/perf-29.map)
+	          1a2b JS:*header /home/project/build/src/database/kv/overlay.js:74:11 (/tmp/perf-29.map)
 	          3c4d Builtins_InterpreterEntryTrampoline (/usr/bin/node)
 
 node  29/30  
@@ -15,7 +15,7 @@ node  29/30
 	          78 rocksdb::DBImpl::Get(rocksdb::Slice const&) (/usr/lib/librocksdb.so.7.8.3)
 
 node  29/29  
-	          1a2b JS:*header /home/project/build/src/kv/overlay.js:74:11 (/tmp/perf-29.map)
+	          1a2b JS:*header /home/project/build/src/database/kv/overlay.js:74:11 (/tmp/perf-29.map)
 	          3c4d Builtins_InterpreterEntryTrampoline (/usr/bin/node)
 
 rocksdb:low  29/31  
@@ -26,7 +26,7 @@ const stacks = foldPerfScript(SCRIPT, "/home/project");
 
 test("stacks are folded from the outermost frame inwards, with paths relative to the project", () => {
   expect([...stacks]).toEqual([
-    ["node;Builtins_InterpreterEntryTrampoline;JS:*header src/kv/overlay.js:74:11", 2],
+    ["node;Builtins_InterpreterEntryTrampoline;JS:*header src/database/kv/overlay.js:74:11", 2],
     ["node;rocksdb::DBImpl::Get(rocksdb::Slice const&);[librocksdb.so.7.8.3];do_syscall_64_[k]", 1],
     ["rocksdb:low;[unknown]", 1],
   ]);
@@ -37,7 +37,7 @@ test("a profile of V8 is folded without idle time", () => {
   const frames = [
     ["(root)", "", 0, [2, 3]],
     ["(idle)", "", 50, []],
-    ["", "file:///home/project/build/src/kv/batch.js", 2, [4]],
+    ["", "file:///home/project/build/src/database/kv/batch.js", 2, [4]],
     ["flush", "", 3, []],
   ] as const;
   const nodes = frames.map(([functionName, url, hitCount, children], at) => ({
@@ -47,13 +47,13 @@ test("a profile of V8 is folded without idle time", () => {
     children: [...children],
   }));
   expect([...foldV8Profile({ nodes })]).toEqual([
-    ["JS:(anonymous) src/kv/batch.js:7", 2],
-    ["JS:(anonymous) src/kv/batch.js:7;(native code)", 3],
+    ["JS:(anonymous) src/database/kv/batch.js:7", 2],
+    ["JS:(anonymous) src/database/kv/batch.js:7;(native code)", 3],
   ]);
 });
 
 test("the innermost frames are listed with their share of all samples", () => {
-  expect(innermost(stacks)[0]).toEqual({ frame: "JS:*header src/kv/overlay.js:74:11", share: 0.5 });
+  expect(innermost(stacks)[0]).toEqual({ frame: "JS:*header src/database/kv/overlay.js:74:11", share: 0.5 });
 });
 
 test("the threads are listed with their share of all samples", () => {
@@ -86,12 +86,12 @@ test("a frame that is too narrow to be seen is left out together with the frames
 });
 
 const COMMAND =
-  "node;JS:*run src/adapters/redis/path/client-loop.js:1:1;JS:*set src/adapters/redis/commands/set.js:1:1";
+  "node;JS:*run src/protocols/redis/path/client-loop.js:1:1;JS:*set src/protocols/redis/commands/set.js:1:1";
 
 test.each([
   [COMMAND, "commands, Lua"],
-  [`${COMMAND};JS:*copy src/base/bytes/bytes.js:1:1;Builtins_StringAdd`, "commands, Lua"],
-  [`${COMMAND};JS:*put src/kv/batch.js:1:1`, "rows, batches"],
+  [`${COMMAND};JS:*copy src/base/primitives/bytes/bytes.js:1:1;Builtins_StringAdd`, "commands, Lua"],
+  [`${COMMAND};JS:*put src/database/kv/batch.js:1:1`, "rows, batches"],
   [`${COMMAND};v8::internal::Heap::CollectGarbage;memcpy`, "V8's compilers and collector"],
   [`${COMMAND};do_syscall_64_[k];tcp_sendmsg_[k];ip_output_[k]`, "kernel: sends"],
   ["node;do_syscall_64_[k];ep_poll_[k]", "kernel: receives, wake-ups, other"],
@@ -109,9 +109,9 @@ test("the costs of the parts are divided by the requests, and add up", () => {
 });
 
 test.each([
-  ["adapters/redis/path/spanning/spanning-execution.js", "transactions"],
-  ["adapters/redis/path/forwarding/pipeline.js", "forwarding, lanes"],
-  ["adapters/redis/path/stand-ins/stand-in.js", "forwarding, lanes"],
+  ["protocols/redis/path/spanning/spanning-execution.js", "transactions"],
+  ["protocols/redis/path/forwarding/pipeline.js", "forwarding, lanes"],
+  ["protocols/redis/path/stand-ins/stand-in.js", "forwarding, lanes"],
 ])("%s exists, and belongs to the part %s", (file, part) => {
   expect(require.resolve(`../../../src/${file}`)).toContain(file);
   expect(partOf(`node;JS:*run src/${file}:1:1`)).toBe(part);

@@ -7,7 +7,7 @@ import { helpOf } from "../../../bench/harness/benchmark";
 import { readCommandLine } from "../../../bench/harness/command-line";
 import { ROOT, Report, Rig } from "../../../bench/harness/index";
 import { suites } from "../../../bench/micro/main";
-import { BasaltError } from "../../../src/base/index";
+import { BasaltError } from "../../../src/base/primitives/index";
 
 const WORKLOADS = [
   "set,set-one-slot,get,mixed,mostly-get,churn,mget,mset,incr,incr-spread,hset,rate-limiter",

@@ -1,7 +1,7 @@
 // Tests the keys of the benchmarks with shards.
 import { SlotKeys } from "../../../bench/load/slot-keys";
 import { keyName } from "../../../bench/load/workloads/request-template";
-import { SeededRandom, slotOf } from "../../../src/base/index";
+import { SeededRandom, slotOf } from "../../../src/base/primitives/index";
 
 test("a client that knows the shards uses all keys of its slots, and no others", () => {
   const slotOfNumber = (number: number): number => slotOf(Buffer.from(keyName(number)), 0, 16);

@@ -1,7 +1,7 @@
 // Tests the soak's verdicts with series whose trend is known.
 import { SAMPLES_AT_LEAST, trendOf } from "../../../bench/soak/trend";
 import type { Point } from "../../../bench/soak/trend";
-import { SeededRandom } from "../../../src/base/index";
+import { SeededRandom } from "../../../src/base/primitives/index";
 
 const SAMPLES = 240;
 const tenth = (level: number): number => level * 0.1;

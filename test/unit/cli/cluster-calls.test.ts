@@ -1,7 +1,7 @@
-import { ClusterCalls, RaftGroupClient } from "../../../src/admin-client/index";
-import type { EntranceClient } from "../../../src/admin-client/index";
-import { BasaltError } from "../../../src/base/index";
-import { NO_LEADER_NOW } from "../../../src/cluster/index";
+import { ClusterCalls, RaftGroupClient } from "../../../src/tools/admin-client/index";
+import type { EntranceClient } from "../../../src/tools/admin-client/index";
+import { BasaltError } from "../../../src/base/primitives/index";
+import { NO_LEADER_NOW } from "../../../src/cluster/control/index";
 
 const REFUSAL = new BasaltError("FAILED_PRECONDITION", "from a");
 const NOT_READY = new BasaltError("FAILED_PRECONDITION", NO_LEADER_NOW);

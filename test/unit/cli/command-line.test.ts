@@ -1,8 +1,8 @@
 // Tests the subcommands of `basalt`, its help and version texts, and the sentences with which it refuses a command
 // line.
 import { runCommandLine } from "../../../src/cli/index";
-import { optionName, serverOptions } from "../../../src/config/index";
-import type { ServerConfig } from "../../../src/config/index";
+import { optionName, serverOptions } from "../../../src/base/config/index";
+import type { ServerConfig } from "../../../src/base/config/index";
 
 interface Outcome {
   code: number;

@@ -1,10 +1,10 @@
 // `basalt raft` against real gRPC ports. Behind them are fake nodes.
 import { RAFT } from "../../../src/cli/raft/raft";
-import { RaftState } from "../../../src/base/index";
-import type { StatusResponse } from "../../../src/cluster/index";
-import type { Answer } from "../../../src/peers/index";
-import { FakeAdministration, FakeReplicas, startAdminNode } from "../adapters/grpc/admin-node";
-import { stopNodes } from "../peers/linked-node";
+import { RaftState } from "../../../src/base/primitives/index";
+import type { StatusResponse } from "../../../src/cluster/control/index";
+import type { Answer } from "../../../src/cluster/peers/index";
+import { FakeAdministration, FakeReplicas, startAdminNode } from "../protocols/grpc/admin-node";
+import { stopNodes } from "../cluster/peers/linked-node";
 import { runnerOf } from "./runner";
 
 const runRaft = runnerOf("raft", RAFT);

@@ -2,7 +2,7 @@
 import { serveCommand } from "../../../src/cli/command-line";
 import { Program } from "../../../src/cli/program";
 import type { Subcommand, Terminal } from "../../../src/cli/subcommand";
-import type { ServerConfig } from "../../../src/config/index";
+import type { ServerConfig } from "../../../src/base/config/index";
 
 export type Runner = (words: readonly string[], terminal: Terminal) => Promise<number>;
 

@@ -7,8 +7,8 @@ import { NODES } from "../../../src/cli/scaling/nodes";
 import { nodesText } from "../../../src/cli/scaling/replicas";
 import { UPGRADE } from "../../../src/cli/scaling/upgrade";
 import type { Subcommand } from "../../../src/cli/subcommand";
-import { RaftState } from "../../../src/base/index";
-import type { JobMessage, PlacementMessage } from "../../../src/cluster/index";
+import { RaftState } from "../../../src/base/primitives/index";
+import type { JobMessage, PlacementMessage } from "../../../src/cluster/control/index";
 import { runnerOf } from "./runner";
 
 const keys = {

@@ -1,9 +1,9 @@
 // Tests the life cycle of `serve` with a scripted server: exit codes, messages and signals.
 import { EventEmitter } from "node:events";
-import { AssertionFailure, BasaltError } from "../../../src/base/index";
+import { AssertionFailure, BasaltError } from "../../../src/base/primitives/index";
 import { serve } from "../../../src/cli/index";
-import type { RunningServer } from "../../../src/server/index";
-import { createLogger } from "../../../src/observability/index";
+import type { RunningServer } from "../../../src/server/process/index";
+import { createLogger } from "../../../src/base/observability/index";
 import { serverConfigWith } from "../../support/server-config";
 
 const never = new Promise<never>(() => undefined);

@@ -1,5 +1,5 @@
 // `basalt shards` against a real gRPC port, in front of a catalog in memory.
-import { RaftState } from "../../../src/base/index";
+import { RaftState } from "../../../src/base/primitives/index";
 import { SHARDS } from "../../../src/cli/scaling/shards";
 import {
   STATUS,
@@ -7,9 +7,9 @@ import {
   FakeReplicas,
   distributionOf,
   startAdminNode,
-} from "../adapters/grpc/admin-node";
-import { stopNodes } from "../peers/linked-node";
-import { KvNode } from "../kv/kv-node";
+} from "../protocols/grpc/admin-node";
+import { stopNodes } from "../cluster/peers/linked-node";
+import { KvNode } from "../database/kv/kv-node";
 import { runnerOf } from "./runner";
 
 const runShards = runnerOf("shards", SHARDS);

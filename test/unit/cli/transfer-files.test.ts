@@ -6,7 +6,7 @@ import { createServer } from "node:net";
 import type { AddressInfo, Server } from "node:net";
 import { join } from "node:path";
 import { EXPORT, IMPORT } from "./transfer-commands";
-import { temporaryDirectory } from "../../integration/support/basalt-process";
+import { temporaryDirectory } from "../../support/processes/basalt-process";
 import { runnerOf } from "./runner";
 
 const runExport = runnerOf("export", EXPORT);

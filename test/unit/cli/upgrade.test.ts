@@ -1,5 +1,5 @@
 // `basalt upgrade finish` under a leader of an older release, which reports success at its own highest level.
-import { HIGHEST_LEVEL } from "../../../src/base/index";
+import { HIGHEST_LEVEL } from "../../../src/base/primitives/index";
 import { ClusterClient } from "../../../src/cli/cluster-client";
 import { UPGRADE } from "../../../src/cli/scaling/upgrade";
 import { runnerOf } from "./runner";

@@ -5,7 +5,7 @@ import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Client } from "../../../src/client/index";
-import { eventually } from "../../cluster/deadlines";
+import { eventually } from "../../support/cluster/deadlines";
 
 type Script = (response: ServerResponse, request: IncomingMessage) => void;
 

@@ -1,5 +1,5 @@
 // Tests which keys and values the hammer's random commands get.
-import { SeededRandom } from "../../../src/base/index";
+import { SeededRandom } from "../../../src/base/primitives/index";
 import { CommandGenerator } from "../../hammer/commands/command-generator";
 import type { GeneratedCommand, KeySpace } from "../../hammer/commands/command-generator";
 import type { Argument, DocumentedCommand } from "../../hammer/commands/documentation";

@@ -49,24 +49,24 @@ test("a checker that reports nothing, or a violation everywhere, fails the canar
 
 test("a violation names the file, the line and the forbidden import", () => {
   const [violation] = violationsOf(
-    "src/kv/session.ts",
-    "// one\n\nimport {\n  x,\n} from '../adapters/redis/index';\n",
+    "src/database/kv/session.ts",
+    "// one\n\nimport {\n  x,\n} from '../../protocols/redis/index';\n",
   );
   expect(violation).toEqual({
     rule: "order",
-    file: "src/kv/session.ts",
+    file: "src/database/kv/session.ts",
     line: 3,
-    sentence: "imports adapters/redis/, which is not above kv/ in the table",
+    sentence: "imports protocols/redis/, which is not above database/kv/ in the table",
   });
 });
 
 test("every room stands once in the table, and all protocol adapters share one line", () => {
   expect(new Set(ROOMS.map(({ folder }) => folder)).size).toBe(ROOMS.length);
-  const line = ROOMS.find(({ folder }) => folder === "adapters/redis")?.line;
+  const line = ROOMS.find(({ folder }) => folder === "protocols/redis")?.line;
   expect(ROOMS.filter((room) => room.line === line).map(({ folder }) => folder)).toEqual([
-    "adapters/redis",
-    "adapters/grpc",
-    "adapters/dynamodb",
-    "adapters/http",
+    "protocols/redis",
+    "protocols/grpc",
+    "protocols/dynamodb",
+    "protocols/http",
   ]);
 });

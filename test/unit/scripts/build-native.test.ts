@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { REPOSITORY, temporaryDirectory } from "../../integration/support/basalt-process";
+import { REPOSITORY, temporaryDirectory } from "../../support/processes/basalt-process";
 
 const checkout = temporaryDirectory("build-native");
 const pathOf = (name: string): string => join(checkout.path, name);

@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { REPOSITORY } from "../../integration/support/basalt-process";
+import { REPOSITORY } from "../../support/processes/basalt-process";
 
 let folder: string;
 beforeEach(() => {
@@ -22,10 +22,10 @@ test("a release has the program of every process and thread", () => {
   expect(files.filter((name) => name.endsWith(".js")).sort()).toEqual([
     "cli/embedded-loader.js",
     "cli/main.js",
-    "embedded/index.js",
-    "peers/busy/watchdog-thread.js",
-    "search/threads/thread-main.js",
-    "server/cores/core-main.js",
+    "cluster/peers/busy/watchdog-thread.js",
+    "database/search/threads/thread-main.js",
+    "server/process/cores/core-main.js",
+    "tools/embedded/index.js",
   ]);
 });
 

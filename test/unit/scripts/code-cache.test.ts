@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { REPOSITORY } from "../../integration/support/basalt-process";
+import { REPOSITORY } from "../../support/processes/basalt-process";
 
 const CODE_CACHE = join(REPOSITORY, "build/scripts/test-runtime/code-cache.js");
 let folder: string;

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stop, transformSync } from "esbuild";
-import { REPOSITORY, temporaryDirectory } from "../../integration/support/basalt-process";
+import { REPOSITORY, temporaryDirectory } from "../../support/processes/basalt-process";
 
 const SAMPLE = `interface Unused { readonly size: number }
 export function sign(value: number): string {

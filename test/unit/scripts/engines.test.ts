@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { REPOSITORY } from "../../integration/support/basalt-process";
+import { REPOSITORY } from "../../support/processes/basalt-process";
 
 interface Entry {
   readonly engines?: { readonly node?: string };

@@ -45,7 +45,7 @@ beforeEach(() => {
   for (const name of [
     "src/cli",
     "src/client",
-    "src/console",
+    "src/tools/console",
     "test",
     "bench",
     "scripts",
@@ -178,7 +178,7 @@ test("exports and fields are assigned only once, unless the constructor may leav
 
 test("a changed console is bundled again", () => {
   setup();
-  file("src/console/page.css", "");
+  file("src/tools/console/page.css", "");
   expect(setup().said).toContain("setup: bundling the console\n");
   expect(setup()).toEqual(quiet);
 });

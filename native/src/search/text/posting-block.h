@@ -1,4 +1,4 @@
-// A block of postings: some of the documents that have one token. src/search/README.md has the format. Pure functions.
+// A block of postings: some of the documents that have one token. src/database/search/README.md has the format. Pure functions.
 #pragma once
 
 #include <cstdint>

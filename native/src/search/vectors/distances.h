@@ -9,7 +9,7 @@ namespace basalt::search {
 /** Vectors are padded with zeros to a multiple of this many numbers. */
 constexpr size_t kLanes = 8;
 
-/** In the order of src/addon/native-search.ts. */
+/** In the order of src/storage/addon/native-search.ts. */
 enum class NumberType : uint8_t { kFloat32, kFloat16, kBrainFloat16, kInt8, kUint8 };
 
 constexpr size_t NumberBytes(NumberType type) { return type == NumberType::kFloat32 ? 4 : type >= NumberType::kInt8 ? 1 : 2; }

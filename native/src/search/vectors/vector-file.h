@@ -1,5 +1,5 @@
 // A file of vectors, to which records are only appended. It is read through a mapping, so the system decides which parts are in memory.
-// src/search/README.md has the format. It is not thread-safe, but several threads may read.
+// src/database/search/README.md has the format. It is not thread-safe, but several threads may read.
 #pragma once
 
 #include <span>

@@ -2,7 +2,7 @@
 // stable, and cut off at the end when a new leader replaces them. No operation moves the remaining entries.
 //
 // Free slots are cleared, so that payloads can be garbage-collected.
-import { assert } from "../../../base/index";
+import { assert } from "../../../base/primitives/index";
 import type { Entry } from "../types";
 
 const FIRST_CAPACITY = 64;

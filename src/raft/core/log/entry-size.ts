@@ -3,7 +3,7 @@
 // The encoded size is that of raftpb.Entry in protobuf. Every limit therefore takes effect exactly where it does in
 // etcd, which the traces check. The payload size counts only the data. An empty entry has payload size 0, so no limit
 // can refuse it.
-import { varintLength } from "../../../base/index";
+import { varintLength } from "../../../base/primitives/index";
 import type { Entry } from "../types";
 
 export function encodedSize(entry: Entry): number {

@@ -8,7 +8,7 @@
 //
 // At most `maxApplyingBytes` are under application at a time, but always at least one entry. No entries are handed out
 // while a snapshot waits to be stored, because the snapshot comes first.
-import { AssertionFailure, assert } from "../../../base/index";
+import { AssertionFailure, assert } from "../../../base/primitives/index";
 import type { LogSink } from "../config";
 import { EntryType, NO_ENTRIES } from "../types";
 import type { Entry, LogIndex, Snapshot, Term } from "../types";

@@ -5,7 +5,7 @@
 //
 // Entries leave when the host reports them as stable. The report must match the entry's index and term, because the
 // entry may have been replaced since.
-import { assert } from "../../../base/index";
+import { assert } from "../../../base/primitives/index";
 import type { LogSink } from "../config";
 import type { Entry, LogIndex, Snapshot, Term } from "../types";
 import { EntryRing } from "./entry-ring";

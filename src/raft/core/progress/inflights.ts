@@ -3,7 +3,7 @@
 //
 // The window is full when it holds `maxMessages` messages or at least `maxBytes` bytes. The last message may exceed the
 // byte limit.
-import { assert } from "../../../base/index";
+import { assert } from "../../../base/primitives/index";
 import type { LogIndex } from "../types";
 
 const FIRST_CAPACITY = 16;

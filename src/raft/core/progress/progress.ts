@@ -6,7 +6,7 @@
 //
 // A follower starts in `probe`. Its first positive answer moves it to `replicate`. It moves to `snapshot` if it needs
 // entries that were compacted. Always `match < next`.
-import { AssertionFailure } from "../../../base/index";
+import { AssertionFailure } from "../../../base/primitives/index";
 import type { LogIndex } from "../types";
 import type { Inflights } from "./inflights";
 

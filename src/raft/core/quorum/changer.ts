@@ -4,7 +4,7 @@
 // These functions modify none of their arguments. They return a new configuration with its progress map, or the reason
 // why the change is impossible. Remaining members keep their progress. New members count as recently active, so that a
 // quorum check does not depose the leader before they could answer.
-import { AssertionFailure, assert } from "../../../base/index";
+import { AssertionFailure, assert } from "../../../base/primitives/index";
 import type { Progress } from "../progress/progress";
 import type { Tracker } from "../progress/tracker";
 import type { ConfState, LogIndex, NodeId } from "../types";

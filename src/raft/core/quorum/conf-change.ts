@@ -3,7 +3,7 @@
 // The bytes are those of etcd's raftpb (protobuf). An entry of type `confChange` holds a single change as ConfChange;
 // `confChangeV2` entries hold any change. An entry without data leaves a joint configuration. Decoding checks all
 // lengths, and that ids are safe integers.
-import { BasaltError, ByteReader, Layout, bytesOf } from "../../../base/index";
+import { BasaltError, ByteReader, Layout, bytesOf } from "../../../base/primitives/index";
 import { EntryType } from "../types";
 import type { Entry, NodeId } from "../types";
 

@@ -1,7 +1,7 @@
 // The cluster to which a data directory belongs. The record is synced to the directory's metadata before the node votes
 // for the first time. README.md in the folder above describes the format.
-import { BasaltError, Layout, bytesOf, murmur3 } from "../../../base/index";
-import type { ByteString } from "../../../base/index";
+import { BasaltError, Layout, bytesOf, murmur3 } from "../../../base/primitives/index";
+import type { ByteString } from "../../../base/primitives/index";
 import type { NodeId } from "../../core/index";
 
 /** A cluster with one shard. Earlier releases can read it. */

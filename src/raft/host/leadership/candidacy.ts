@@ -4,7 +4,7 @@
 // - a wall clock that is wrong, or a time that is not known yet after a start. The leader decides when keys expire (`../time/`);
 // - a disk that is much slower than the others (`slow-disks.ts`);
 // - a log that does not reach this node's admission yet (`newcomer.ts`).
-import { nodeOfReplica } from "../../../base/index";
+import { nodeOfReplica } from "../../../base/primitives/index";
 import type { ConfState, Message, RawNode } from "../../core/index";
 import { NO_NODE, StateType } from "../../core/index";
 import type { ApplyWork } from "../log/apply-work";

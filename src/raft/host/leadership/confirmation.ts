@@ -4,7 +4,7 @@
 // call, and the group's listener knows everything that was committed by then. Only one round runs at a time, and
 // requests that arrive meanwhile share the next one. No timeout is needed, because a leader that cannot reach a quorum
 // steps down, which answers all requests.
-import { putU64 } from "../../../base/index";
+import { putU64 } from "../../../base/primitives/index";
 import type { ReadState } from "../../core/index";
 
 type Asker = (confirmed: boolean) => void;

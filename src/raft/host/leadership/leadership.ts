@@ -6,7 +6,7 @@
 //                      entries did not commit in time ───┴─ handing over
 //
 // The listener hears `leading` when the leadership is announced, and only then evaluates commands.
-import { assert, reached } from "../../../base/index";
+import { assert, reached } from "../../../base/primitives/index";
 import { Message, MessageType, NO_NODE, StateType } from "../../core/index";
 import type { ConfState, LogIndex, NodeId, RawNode, Term } from "../../core/index";
 import type { ApplyWork } from "../log/apply-work";

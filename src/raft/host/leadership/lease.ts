@@ -24,7 +24,7 @@
 // A leader that hands leadership over asks another node to campaign. That node may receive the request late, and the
 // voters then elect it in spite of their promise. So the old leader surrenders its lease for the rest of the term. If
 // the handover fails, it begins a new term (`leadership.ts`).
-import type { Clock } from "../../../base/index";
+import type { Clock } from "../../../base/primitives/index";
 import { EVERY_INDEX, NO_NODE, jointCommitted } from "../../core/index";
 import type { AckedIndexes, ConfState, NodeId } from "../../core/index";
 

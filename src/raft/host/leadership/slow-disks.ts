@@ -1,7 +1,7 @@
 // Keeps leadership away from nodes whose disks are much slower than the others. The node's owner judges the disks.
 //
 // A slow leader is better than none. So a slow node stands back only if the group can do without it.
-import { nodeOfReplica } from "../../../base/index";
+import { nodeOfReplica } from "../../../base/primitives/index";
 import { VoteResult, jointVote } from "../../core/index";
 import type { ConfState, NodeId } from "../../core/index";
 

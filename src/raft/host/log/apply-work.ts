@@ -4,9 +4,9 @@
 // Configuration changes take effect here, when their entry is handed out. The new configuration must be durable before
 // the entry is applied. Otherwise a crash could leave data that include the change next to a stored configuration that
 // does not.
-import { RingQueue } from "../../../base/index";
-import { BatchEnds } from "../../../storage/index";
-import type { Storage } from "../../../storage/index";
+import { RingQueue } from "../../../base/primitives/index";
+import { BatchEnds } from "../../../storage/engine/index";
+import type { Storage } from "../../../storage/engine/index";
 import { EntryType, decodeConfChange } from "../../core/index";
 import type { ConfChange, ConfState, Entry, LogIndex, Message } from "../../core/index";
 import { encodeConfiguration } from "../configuration-record";

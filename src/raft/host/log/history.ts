@@ -8,8 +8,8 @@
 // Within one log, neither terms nor timestamps ever fall. So "entry 101 has term 6" contradicts "entry 120 has term 5". A replica keeps such
 // *milestones* for its last terms, because the entries may be long compacted when the other node returns. Timestamps tell logs apart whose
 // terms are equal.
-import { wholeBatchMs } from "../../../storage/index";
-import type { AppliedRecord } from "../../../storage/index";
+import { wholeBatchMs } from "../../../storage/engine/index";
+import type { AppliedRecord } from "../../../storage/engine/index";
 import { EntryType, MessageType } from "../../core/index";
 import type { Entry, Message, NodeId, RawNode } from "../../core/index";
 

@@ -2,10 +2,10 @@
 //
 // Normally the log thread syncs it. This thread does it itself, which saves two thread wake-ups, if nearly all clients
 // wait for a small log batch and the disk is fast.
-import { assert } from "../../../base/index";
-import type { Clock } from "../../../base/index";
-import { LogBatch } from "../../../storage/index";
-import type { Storage } from "../../../storage/index";
+import { assert } from "../../../base/primitives/index";
+import type { Clock } from "../../../base/primitives/index";
+import { LogBatch } from "../../../storage/engine/index";
+import type { Storage } from "../../../storage/engine/index";
 
 /**
  * A log batch that reaches this size is submitted before the turn ends. The log thread syncs it as a whole, and the

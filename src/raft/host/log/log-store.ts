@@ -1,8 +1,8 @@
 // The stable log of one group, as the core reads it. Entries stay in memory from their submission to the log thread
 // until they are applied. Older entries are read from storage, which happens only for a follower that lags and for the
 // replay after a restart.
-import { BasaltError, assert } from "../../../base/index";
-import type { Storage } from "../../../storage/index";
+import { BasaltError, assert } from "../../../base/primitives/index";
+import type { Storage } from "../../../storage/engine/index";
 import { EntryType, encodedSize } from "../../core/index";
 import type { ConfState, Entry, HardState, LogGap, RaftStorage, Snapshot } from "../../core/index";
 import { decodeConfiguration } from "../configuration-record";

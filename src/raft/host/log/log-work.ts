@@ -2,7 +2,7 @@
 //
 // A commit index alone is not worth a sync. It waits here for the next write and may be lost in a crash: a new leader
 // finds it again.
-import { RingQueue } from "../../../base/index";
+import { RingQueue } from "../../../base/primitives/index";
 import type { HardState, LogIndex, Message } from "../../core/index";
 import type { LogBatches } from "./log-batches";
 import type { LogStore } from "./log-store";

@@ -9,7 +9,7 @@
 // Entries for a *spare* follower (spare-followers.ts) leave at every third beat, together with those of all other groups. So that node syncs
 // once for many batches. They leave sooner if their group has committed nothing for a beat, because a needed follower may have died.
 // The first entries after a pause go to all followers at once.
-import type { Scheduler } from "../../../base/index";
+import type { Scheduler } from "../../../base/primitives/index";
 import { MessageType } from "../../core/index";
 import type { Message } from "../../core/index";
 

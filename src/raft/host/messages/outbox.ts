@@ -1,7 +1,7 @@
 // Collects messages to other nodes during a turn. Each node gets one message batch per lane, with the messages of all
 // groups.
-import { nodeOfReplica } from "../../../base/index";
-import type { Clock, Scheduler } from "../../../base/index";
+import { nodeOfReplica } from "../../../base/primitives/index";
+import type { Clock, Scheduler } from "../../../base/primitives/index";
 import type { Message, NodeId } from "../../core/index";
 import { HeldAppends } from "./held-appends";
 import type { NodeTime } from "../time/node-time";

@@ -3,7 +3,7 @@
 //   leads alone   always rests: there is nobody to talk to
 //   leads others  rests when all members know everything, and pulses stand for its heartbeats. Any work wakes it up
 //   follows       rests while pulses stand for the heartbeats of its leader, whatever else happens
-import { nodeOfReplica } from "../../../base/index";
+import { nodeOfReplica } from "../../../base/primitives/index";
 import type { ConfState, NodeId, RawNode, Term } from "../../core/index";
 import type { Candidacy } from "../leadership/candidacy";
 import type { GroupSurroundings } from "../group-interfaces";

@@ -1,6 +1,6 @@
 // The pulses from one other node to this one. They stand for the heartbeats of the groups that the other node leads and
 // this one follows.
-import type { Clock } from "../../../base/index";
+import type { Clock } from "../../../base/primitives/index";
 import type { NodeId, Term } from "../../core/index";
 import { mayAwaitBusyLeader } from "../leadership/busy-signs";
 import type { LedGroup, Pulse, PulseAnswer } from "./pulse";

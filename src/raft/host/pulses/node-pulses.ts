@@ -1,5 +1,5 @@
 // All pulses of a node: to and from every other node. pulse.ts explains pulses.
-import type { Clock } from "../../../base/index";
+import type { Clock } from "../../../base/primitives/index";
 import type { NodeId, RandomSource } from "../../core/index";
 import { IncomingPulses } from "./incoming-pulses";
 import type { FollowingGroup } from "./incoming-pulses";

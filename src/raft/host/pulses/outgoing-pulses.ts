@@ -1,6 +1,6 @@
 // The pulses from this node to one other node. They stand for the heartbeats of the groups that this node leads and the
 // other one follows.
-import type { Clock } from "../../../base/index";
+import type { Clock } from "../../../base/primitives/index";
 import type { NodeId, RandomSource, Term } from "../../core/index";
 import type { PulseAnswer, PulseSender } from "./pulse";
 

@@ -2,8 +2,8 @@
 //
 // A snapshot is useful only while the log still has the entries after it, and only for nodes that are members in it. The
 // log is therefore not compacted beyond a snapshot that is in use (`heldIndex`).
-import { BasaltError } from "../../../base/index";
-import type { SnapshotDescription, Storage } from "../../../storage/index";
+import { BasaltError } from "../../../base/primitives/index";
+import type { SnapshotDescription, Storage } from "../../../storage/engine/index";
 import type { LogIndex, Snapshot } from "../../core/index";
 import type { StoredConfiguration } from "../configuration-record";
 import { membersOf } from "../member-nodes";

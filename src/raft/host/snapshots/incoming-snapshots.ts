@@ -2,10 +2,10 @@
 //
 // A complete snapshot is passed to the group's Raft core as if it had just arrived. The core may ignore it, because the
 // log may have passed it during the transfer. The files replace the group's rows only if the core accepts it.
-import { BasaltError, assert } from "../../../base/index";
-import type { Clock } from "../../../base/index";
-import { decodeSnapshotDescription } from "../../../storage/index";
-import type { HardStateRecord, Storage } from "../../../storage/index";
+import { BasaltError, assert } from "../../../base/primitives/index";
+import type { Clock } from "../../../base/primitives/index";
+import { decodeSnapshotDescription } from "../../../storage/engine/index";
+import type { HardStateRecord, Storage } from "../../../storage/engine/index";
 import { Message, MessageType } from "../../core/index";
 import type { NodeId, RawNode, Snapshot } from "../../core/index";
 import { decodeConfiguration, encodeConfiguration } from "../configuration-record";

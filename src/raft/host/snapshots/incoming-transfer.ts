@@ -7,8 +7,8 @@
 //   restoring   storage replaces the group
 //
 // The owner forgets a transfer that ends early. Storage may still answer it then, so `isOver` is checked in every answer.
-import { BasaltError, reached } from "../../../base/index";
-import type { SnapshotDescription, Storage } from "../../../storage/index";
+import { BasaltError, reached } from "../../../base/primitives/index";
+import type { SnapshotDescription, Storage } from "../../../storage/engine/index";
 import type { NodeId, Term } from "../../core/index";
 import type { StoredConfiguration } from "../configuration-record";
 import { FileLayout, NO_BYTES } from "./snapshot-message";

@@ -1,7 +1,7 @@
 // The snapshots that the leader of a group sends. The Raft core decides which member needs one. It then sends that
 // member nothing else until the member answers or the transfer fails.
-import { nodeOfReplica } from "../../../base/index";
-import type { Clock } from "../../../base/index";
+import { nodeOfReplica } from "../../../base/primitives/index";
+import type { Clock } from "../../../base/primitives/index";
 import type { LogIndex, Message, NodeId, ProgressStatus } from "../../core/index";
 import { GroupExports } from "./group-exports";
 import type { ExportScope } from "./group-exports";

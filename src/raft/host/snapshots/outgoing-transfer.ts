@@ -1,8 +1,8 @@
 // Sends one snapshot to one member. A few chunks are on their way at a time. They are read from disk one after another,
 // so they leave in order.
-import { BasaltError } from "../../../base/index";
-import type { Storage } from "../../../storage/index";
-import { encodeSnapshotDescription } from "../../../storage/index";
+import { BasaltError } from "../../../base/primitives/index";
+import type { Storage } from "../../../storage/engine/index";
+import { encodeSnapshotDescription } from "../../../storage/engine/index";
 import type { NodeId, Term } from "../../core/index";
 import { encodeConfiguration } from "../configuration-record";
 import type { GroupExport } from "./group-exports";

@@ -2,8 +2,8 @@
 //
 // Until storage has done that, nothing may be written for the group. So the core's next messages to the log thread wait
 // here, in order.
-import { reached } from "../../../base/index";
-import type { HardStateRecord } from "../../../storage/index";
+import { reached } from "../../../base/primitives/index";
+import type { HardStateRecord } from "../../../storage/engine/index";
 import type { Message, Snapshot } from "../../core/index";
 import type { StoredConfiguration } from "../configuration-record";
 import type { LogBatches } from "../log/log-batches";

@@ -1,5 +1,5 @@
 // Snapshots as operators see them: events for the log, and counters for metrics.
-import type { Clock } from "../../../base/index";
+import type { Clock } from "../../../base/primitives/index";
 import type { NodeId } from "../../core/index";
 
 /**

@@ -1,5 +1,5 @@
 // How fast snapshots are sent. Log entries share the network and the disk with them and must not wait.
-import type { Pacer } from "../../../base/index";
+import type { Pacer } from "../../../base/primitives/index";
 
 export interface SnapshotLimits {
   readonly chunkBytes: number;

@@ -14,7 +14,7 @@
 // their own.
 //
 // A *position* counts the bytes of all files, one after another.
-import type { SnapshotFile } from "../../../storage/index";
+import type { SnapshotFile } from "../../../storage/engine/index";
 
 export type SnapshotMessageKind = "offer" | "position" | "chunk" | "cancel";
 

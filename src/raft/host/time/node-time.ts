@@ -3,8 +3,8 @@
 //
 // Example: the wall clock jumps a year ahead, and is corrected a second later. The node's time goes on from its anchor, and no key
 // expires. Had a majority of the machines shown the new year for five seconds, the node would have moved its anchor.
-import { reached } from "../../../base/index";
-import type { Clock } from "../../../base/index";
+import { reached } from "../../../base/primitives/index";
+import type { Clock } from "../../../base/primitives/index";
 
 /** Clocks that differ by no more than this agree. A step of this size is small. */
 export const MAX_OFFSET_MS = 500;

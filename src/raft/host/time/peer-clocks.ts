@@ -6,8 +6,8 @@
 //
 // Example: we send at 1,000 ms and receive the echo at 1,040 ms. The wall clock in the message batch is 700 ms ahead of
 // ours. It was read up to 40 ms ago, so the true difference is between 700 and 740 ms, and certainly above 500 ms.
-import { nodeOfReplica } from "../../../base/index";
-import type { Clock } from "../../../base/index";
+import { nodeOfReplica } from "../../../base/primitives/index";
+import type { Clock } from "../../../base/primitives/index";
 import { VoteResult, jointVote } from "../../core/index";
 import type { ConfState, NodeId } from "../../core/index";
 import type { PeerBatch } from "../messages/transport";

@@ -3,7 +3,7 @@
 //
 // A start without such a majority needs an estimate. Example: node 1 is down, and the clocks of nodes 2 and 3 show 12:00 and 15:00. Either may
 // be right, so both take 12:00, at which no key expires too soon. If a log has reached 14:50, they take that time instead.
-import { nodeOfReplica } from "../../../base/index";
+import { nodeOfReplica } from "../../../base/primitives/index";
 import { VoteResult, jointVote } from "../../core/index";
 import type { ConfState, NodeId } from "../../core/index";
 import { MAX_OFFSET_MS } from "./node-time";

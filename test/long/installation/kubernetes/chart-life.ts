@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { eventually, pause, within } from "../../../cluster/deadlines";
-import { DUMMY_AWS } from "../../../integration/support/archive-commands";
+import { eventually, pause, within } from "../../../support/cluster/deadlines";
+import { DUMMY_AWS } from "../../../support/processes/archive-commands";
 import { BUCKET, startS3 } from "../../archive/s3-server";
 import { DEPLOY } from "../deployed-nodes";
 import { ControlPlane } from "./control-plane";

@@ -6,7 +6,7 @@ import { request } from "node:https";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
-import { eventually, pause } from "../../../cluster/deadlines";
+import { eventually, pause } from "../../../support/cluster/deadlines";
 import { checker, run } from "../programs";
 
 const SERVER = "https://127.0.0.1:6443";

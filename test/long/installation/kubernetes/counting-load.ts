@@ -1,7 +1,7 @@
 // Clients that count up through each pod in turn, as behind a service. A pod that is being deleted gets no more commands.
 import { Redis } from "ioredis";
 import type { RedisOptions } from "ioredis";
-import { pause } from "../../../cluster/deadlines";
+import { pause } from "../../../support/cluster/deadlines";
 import type { Kubelet } from "./kubelet";
 import type { PodProcess } from "./pod-process";
 

@@ -1,8 +1,8 @@
 // Stands in for the kubelets of some machines, for a provisioner of volumes, and for DNS. It polls one namespace of a real API server.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { pause } from "../../../cluster/deadlines";
-import { ENTRY, REPOSITORY } from "../../../integration/support/basalt-process";
+import { pause } from "../../../support/cluster/deadlines";
+import { ENTRY, REPOSITORY } from "../../../support/processes/basalt-process";
 import { run } from "../programs";
 import type { ControlPlane } from "./control-plane";
 import type { Claim, EndpointSlice, PodObject, Service, Stored, Stores } from "./objects";

@@ -4,7 +4,7 @@ import { execFile, spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { mkdirSync, openSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { pause } from "../../../cluster/deadlines";
+import { pause } from "../../../support/cluster/deadlines";
 import { imageNode } from "../deployed-nodes";
 import type { Container, PodObject, Stores, Texts } from "./objects";
 

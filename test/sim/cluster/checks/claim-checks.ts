@@ -6,7 +6,7 @@
 //
 // Example for the last rule: node 3 acknowledges entry 7, which is committed because nodes 1 and 3 have it. Then node 3 comes
 // back with an empty directory. If it could vote, nodes 2 and 3 could elect a leader without this entry.
-import { assert } from "../../../../src/base/index";
+import { assert } from "../../../../src/base/primitives/index";
 import { MessageType } from "../../../../src/raft/core/index";
 import type { Message } from "../../../../src/raft/core/index";
 import type { PeerBatch } from "../../../../src/raft/host/index";

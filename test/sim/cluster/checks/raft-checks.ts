@@ -6,12 +6,12 @@
 // - Nodes keep their word (see claim-checks.ts).
 // - A log is never compacted beyond the state that is on disk.
 // - A lease has ended before another node leads.
-import { assert } from "../../../../src/base/index";
+import { assert } from "../../../../src/base/primitives/index";
 import { EntryType } from "../../../../src/raft/core/index";
 import type { Entry } from "../../../../src/raft/core/index";
 import { COMPACTED } from "../../../../src/raft/core/log/raft-log";
 import { decodeConfiguration } from "../../../../src/raft/host/configuration-record";
-import type { StoredEntry } from "../../../../src/storage/types";
+import type { StoredEntry } from "../../../../src/storage/engine/types";
 import { around, before } from "../../hooks";
 import { AppliedRows } from "../../storage/applied-rows";
 import { CommittedLog } from "../../checks/committed-log";

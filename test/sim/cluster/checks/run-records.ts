@@ -1,5 +1,5 @@
 // The records that all processes of a run share: the log and the permanent checks of each group, the clients' history, and its observed order.
-import type { StoredEntry } from "../../../../src/storage/types";
+import type { StoredEntry } from "../../../../src/storage/engine/types";
 import { Proposals } from "../../checks/proposals";
 import type { NodeLimits } from "../../node-limits";
 import { GlobalOrder } from "../../shards/global-order";

@@ -4,10 +4,10 @@
 //
 // A reference storage applies each entry as soon as it is known to be committed, and keeps the state after every one.
 // These images share the rows that they have in common.
-import { SeededRandom, assert } from "../../../../src/base/index";
-import { LOG_ENDS } from "../../../../src/cluster/nodes/log-ends";
-import { LogBatch, u32String } from "../../../../src/storage/index";
-import type { StoredEntry } from "../../../../src/storage/types";
+import { SeededRandom, assert } from "../../../../src/base/primitives/index";
+import { LOG_ENDS } from "../../../../src/cluster/control/nodes/log-ends";
+import { LogBatch, u32String } from "../../../../src/storage/engine/index";
+import type { StoredEntry } from "../../../../src/storage/engine/types";
 import { MemoryDisk } from "../../storage/memory-disk";
 import { MemoryStorage } from "../../storage/memory-storage";
 import type { RowImage } from "../../storage/ordered-map";

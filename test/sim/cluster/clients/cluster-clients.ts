@@ -3,7 +3,7 @@
 //
 // If a node says that a command was not run, the client tries another node. If it hears nothing for a while, it gives
 // up the connection, and the outcomes of its commands are unknown.
-import type { SeededRandom } from "../../../../src/base/index";
+import type { SeededRandom } from "../../../../src/base/primitives/index";
 import type { Operation } from "../../checks/history";
 import type { Swarm } from "../../swarm";
 import { TRANSACTION_SHARES, TransactionClient } from "../../workload/transaction-workload";

@@ -3,7 +3,7 @@
 // Some outcomes stay unknown to the client. They are decided when a later leader begins to evaluate. The log then holds
 // all entries of earlier terms that it will ever hold. The rest is decided when everything has come to rest. By then
 // the client may be gone, and its bytes may still be on their way.
-import { assert } from "../../../../src/base/index";
+import { assert } from "../../../../src/base/primitives/index";
 import { newOperation } from "../../checks/history";
 import type { Operation, Order } from "../../checks/history";
 import type { Request } from "../../workload/transaction-workload";

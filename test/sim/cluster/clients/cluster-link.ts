@@ -1,8 +1,8 @@
 // A client's connection over the simulated network. Bytes keep their order and take their time. They wait while the
 // client and the node cannot reach each other. The client may give up the connection while its own bytes are still on
 // their way.
-import type { SeededRandom } from "../../../../src/base/index";
-import type { OutputBlock } from "../../../../src/resp/index";
+import type { SeededRandom } from "../../../../src/base/primitives/index";
+import type { OutputBlock } from "../../../../src/formats/resp/index";
 import type { Operation } from "../../checks/history";
 import { SimLink } from "../../sim-link";
 import type { Agenda } from "../agenda";

@@ -1,14 +1,14 @@
 // Finds the clients' operations for commands that run on another connection: forwarded ones, and those that run again after a lost leadership.
-import { assert } from "../../../../src/base/index";
-import type { ForwardAnswer, ForwardedRequest } from "../../../../src/dispatch/index";
-import type { ClientLoop } from "../../../../src/adapters/redis/path/client-loop";
-import type { KeptCommand } from "../../../../src/adapters/redis/path/replies/reply-gate";
-import { SHARED_SERVICE } from "../../../../src/adapters/redis/path/forwarding/shared-messages";
-import type { StandIn } from "../../../../src/adapters/redis/path/stand-ins/stand-in";
-import type { DetachedClient } from "../../../../src/adapters/redis/path/detached-client";
-import type { Run } from "../../../../src/adapters/redis/path/forwarding/run";
-import { RequestRunner } from "../../../../src/adapters/redis/requests/request-runner";
-import { READPOINT } from "../../../../src/adapters/redis/keyspace/read-points";
+import { assert } from "../../../../src/base/primitives/index";
+import type { ForwardAnswer, ForwardedRequest } from "../../../../src/database/dispatch/index";
+import type { ClientLoop } from "../../../../src/protocols/redis/path/client-loop";
+import type { KeptCommand } from "../../../../src/protocols/redis/path/replies/reply-gate";
+import { SHARED_SERVICE } from "../../../../src/protocols/redis/path/forwarding/shared-messages";
+import type { StandIn } from "../../../../src/protocols/redis/path/stand-ins/stand-in";
+import type { DetachedClient } from "../../../../src/protocols/redis/path/detached-client";
+import type { Run } from "../../../../src/protocols/redis/path/forwarding/run";
+import { RequestRunner } from "../../../../src/protocols/redis/requests/request-runner";
+import { READPOINT } from "../../../../src/protocols/redis/keyspace/read-points";
 import { unrecordedOperation } from "../../checks/history";
 import type { Operation } from "../../checks/history";
 import { ReplyCount } from "../../checks/reply-count";

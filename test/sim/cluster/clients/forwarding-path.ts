@@ -2,9 +2,13 @@
 // in order, once or not at all. Their outcome is unknown if the connection breaks after they
 // have left: when a cut loses a message, or the other process ends. Sometimes the sender gives up a connection
 // that works, and a request is still running then, or arrives seconds later.
-import type { SeededRandom } from "../../../../src/base/index";
-import { isEarly } from "../../../../src/dispatch/index";
-import type { ForwardAnswer, ForwardedRequest, ForwardingTransport } from "../../../../src/dispatch/index";
+import type { SeededRandom } from "../../../../src/base/primitives/index";
+import { isEarly } from "../../../../src/database/dispatch/index";
+import type {
+  ForwardAnswer,
+  ForwardedRequest,
+  ForwardingTransport,
+} from "../../../../src/database/dispatch/index";
 import type { ClusterNode } from "../nodes/cluster-node";
 import type { ClusterProcess } from "../nodes/cluster-process";
 import type { ForwardedOperations } from "./forwarded-operations";

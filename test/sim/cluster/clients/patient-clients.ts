@@ -1,6 +1,6 @@
 // Clients that wait for data without a limit, each for a key of its own. Other clients add data to these keys now and then, while
 // nodes fail and leaders change. At the end, nobody may be left waiting beside a key that has data.
-import { assert } from "../../../../src/base/index";
+import { assert } from "../../../../src/base/primitives/index";
 import { Actor } from "../simulated-cluster";
 import { AWAITED_KEYS } from "./awaited-keys";
 import type { AwaitedKey } from "./awaited-keys";

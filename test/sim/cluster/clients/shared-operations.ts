@@ -1,10 +1,10 @@
 // Finds the clients' operations for the commands of shared requests.
-import type { ClientLoop } from "../../../../src/adapters/redis/path/client-loop";
-import { SHARED_SERVICE } from "../../../../src/adapters/redis/path/forwarding/shared-messages";
-import type { RunEvaluation } from "../../../../src/adapters/redis/path/stand-ins/run-evaluation";
-import { STAND_IN_REQUESTS } from "../../../../src/adapters/redis/path/forwarding/command-forwarder";
-import type { SharedService } from "../../../../src/adapters/redis/path/stand-ins/shared-service";
-import type { ForwardedRequest } from "../../../../src/dispatch/index";
+import type { ClientLoop } from "../../../../src/protocols/redis/path/client-loop";
+import { SHARED_SERVICE } from "../../../../src/protocols/redis/path/forwarding/shared-messages";
+import type { RunEvaluation } from "../../../../src/protocols/redis/path/stand-ins/run-evaluation";
+import { STAND_IN_REQUESTS } from "../../../../src/protocols/redis/path/forwarding/command-forwarder";
+import type { SharedService } from "../../../../src/protocols/redis/path/stand-ins/shared-service";
+import type { ForwardedRequest } from "../../../../src/database/dispatch/index";
 import type { Operation } from "../../checks/history";
 import { around, before } from "../../hooks";
 import type { ClusterProcess } from "../nodes/cluster-process";

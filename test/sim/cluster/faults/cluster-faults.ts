@@ -2,7 +2,7 @@
 //
 // A delicate step lasts a millisecond, so a random time seldom meets it. Therefore many runs lay an ambush at a few of the product's
 // marks: a fault strikes the node that has just reached one.
-import type { SeededRandom } from "../../../../src/base/index";
+import type { SeededRandom } from "../../../../src/base/primitives/index";
 import { Strikes } from "../../strikes";
 import type { FaultKind } from "../../strikes";
 import type { Figures } from "../../swarm";

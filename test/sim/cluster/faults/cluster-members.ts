@@ -1,7 +1,7 @@
 // Changes the group's members now and then, through the current leader. Voters become learners or leave, and come back:
 // one at a time, or several at once through a joint configuration. At the end all nodes become voters again.
-import { assert } from "../../../../src/base/index";
-import type { SeededRandom } from "../../../../src/base/index";
+import { assert } from "../../../../src/base/primitives/index";
+import type { SeededRandom } from "../../../../src/base/primitives/index";
 import { ConfChangeTransition, ConfChangeType } from "../../../../src/raft/core/index";
 import type { ConfChange, ConfState } from "../../../../src/raft/core/index";
 import { Actor } from "../simulated-cluster";

@@ -6,12 +6,12 @@
 //   the node              gets a snapshot or the log as a learner, and then a vote
 //
 // A node whose files are only damaged needs no operator. It asks for its removal itself.
-import { assert } from "../../../../src/base/index";
-import type { BasaltError } from "../../../../src/base/index";
-import { LOG_ENDS } from "../../../../src/cluster/nodes/log-ends";
-import type { LogEnd } from "../../../../src/cluster/nodes/log-ends";
-import { presentGroups } from "../../../../src/routing/index";
-import { MetaField, metaKey, u32String } from "../../../../src/storage/index";
+import { assert } from "../../../../src/base/primitives/index";
+import type { BasaltError } from "../../../../src/base/primitives/index";
+import { LOG_ENDS } from "../../../../src/cluster/control/nodes/log-ends";
+import type { LogEnd } from "../../../../src/cluster/control/nodes/log-ends";
+import { presentGroups } from "../../../../src/database/routing/index";
+import { MetaField, metaKey, u32String } from "../../../../src/storage/engine/index";
 import { MemoryDisk } from "../../storage/memory-disk";
 import type { ClusterNode } from "../nodes/cluster-node";
 import { GROUP } from "../nodes/cluster-process";

@@ -1,5 +1,5 @@
 // A kind of fault of a cluster, and the things that it can reach.
-import type { SeededRandom } from "../../../../src/base/index";
+import type { SeededRandom } from "../../../../src/base/primitives/index";
 import type { RaftGroup } from "../../../../src/raft/host/index";
 import type { Swarm } from "../../swarm";
 import type { Agenda } from "../agenda";

@@ -1,5 +1,5 @@
 // Faults of the links between nodes, and of those to clients.
-import { nodeOfReplica } from "../../../../src/base/index";
+import { nodeOfReplica } from "../../../../src/base/primitives/index";
 import { around } from "../../hooks";
 import { ledGroups, separationMs } from "./fault";
 import type { Fault, Strike, Target } from "./fault";

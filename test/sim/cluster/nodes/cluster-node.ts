@@ -1,10 +1,10 @@
 // One node of the cluster: a disk and clocks that stay, and one process after another on them.
-import { BasaltError, assert } from "../../../../src/base/index";
-import type { SeededRandom } from "../../../../src/base/index";
-import type { ServerConfig } from "../../../../src/config/index";
-import { askForRelease } from "../../../../src/cluster/index";
-import type { Introduce, MemberRecord } from "../../../../src/cluster/index";
-import { clusterStart } from "../../../../src/cluster/start/cluster-start";
+import { BasaltError, assert } from "../../../../src/base/primitives/index";
+import type { SeededRandom } from "../../../../src/base/primitives/index";
+import type { ServerConfig } from "../../../../src/base/config/index";
+import { askForRelease } from "../../../../src/cluster/control/index";
+import type { Introduce, MemberRecord } from "../../../../src/cluster/control/index";
+import { clusterStart } from "../../../../src/cluster/control/start/cluster-start";
 import { serverConfigWith } from "../../../support/server-config";
 import { SILENT, configuredLimits } from "../../node-limits";
 import { MemoryDisk } from "../../storage/memory-disk";

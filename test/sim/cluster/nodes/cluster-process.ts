@@ -1,12 +1,12 @@
-// One process of a cluster node: the production node (src/node) over the in-memory twin of storage. It does nothing by itself: the
+// One process of a cluster node: the production node (src/server/assembly) over the in-memory twin of storage. It does nothing by itself: the
 // world provides time, network, disk and clients. Hooks report to the checkers from outside.
-import { BasaltError, assert } from "../../../../src/base/index";
-import type { SeededRandom } from "../../../../src/base/index";
-import type { ClientLoop } from "../../../../src/adapters/redis/path/client-loop";
-import { StandIn } from "../../../../src/adapters/redis/path/stand-ins/stand-in";
-import type { CommandSpec, RedisServer } from "../../../../src/adapters/redis/index";
-import type { StandIns } from "../../../../src/adapters/redis/path/stand-ins/stand-ins";
-import type { OpenArchive } from "../../../../src/archive/index";
+import { BasaltError, assert } from "../../../../src/base/primitives/index";
+import type { SeededRandom } from "../../../../src/base/primitives/index";
+import type { ClientLoop } from "../../../../src/protocols/redis/path/client-loop";
+import { StandIn } from "../../../../src/protocols/redis/path/stand-ins/stand-in";
+import type { CommandSpec, RedisServer } from "../../../../src/protocols/redis/index";
+import type { StandIns } from "../../../../src/protocols/redis/path/stand-ins/stand-ins";
+import type { OpenArchive } from "../../../../src/storage/archive-files/index";
 import type {
   ArchiveLimits,
   ClusterStart,
@@ -15,15 +15,15 @@ import type {
   ShardCatalog,
   SlotOffers,
   TransactionGroups,
-} from "../../../../src/cluster/index";
-import type { Evaluator } from "../../../../src/kv/index";
-import type { Cluster } from "../../../../src/node/cluster/cluster";
-import { assembleNode } from "../../../../src/node/index";
-import type { NodeTuning } from "../../../../src/node/index";
-import type { FullNode } from "../../../../src/protocols/index";
-import { allProtocols } from "../../../../src/protocols/index";
+} from "../../../../src/cluster/control/index";
+import type { Evaluator } from "../../../../src/database/kv/index";
+import type { Cluster } from "../../../../src/server/assembly/cluster/cluster";
+import { assembleNode } from "../../../../src/server/assembly/index";
+import type { NodeTuning } from "../../../../src/server/assembly/index";
+import type { FullNode } from "../../../../src/server/protocol-wiring/index";
+import { allProtocols } from "../../../../src/server/protocol-wiring/index";
 import type { NodeHost, RaftGroup, SnapshotEvent } from "../../../../src/raft/host/index";
-import { OutputBlockPool } from "../../../../src/resp/index";
+import { OutputBlockPool } from "../../../../src/formats/resp/index";
 import { unrecordedOperation } from "../../checks/history";
 import type { Operation } from "../../checks/history";
 import { around } from "../../hooks";

@@ -1,6 +1,6 @@
 // A node's clocks. The wall clock is wrong, drifts and jumps. The monotonic clock starts at a random value and runs a
 // little fast or slow. It also counts while the process is suspended.
-import type { Clock, SeededRandom } from "../../../../src/base/index";
+import type { Clock, SeededRandom } from "../../../../src/base/primitives/index";
 import type { Agenda } from "../agenda";
 
 /** Simulated time begins on a day in 2023, so that expiry times look like real ones. */

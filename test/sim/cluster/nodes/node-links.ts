@@ -1,4 +1,4 @@
-// The connections of a process to the other nodes, in place of src/peers. The real handshake decides whether two processes may
+// The connections of a process to the other nodes, in place of src/cluster/peers. The real handshake decides whether two processes may
 // connect:
 //
 //   node 2                          node 1
@@ -8,23 +8,23 @@
 //
 // The node with the higher id opens the connection, and tries again as long as there is none. A connection belongs to two
 // processes. It ends with one of them, and sometimes when a message meets a cut. Only the messages of a connection arrive.
-import { BasaltError, assert } from "../../../../src/base/index";
-import type { SeededRandom } from "../../../../src/base/index";
-import type { AdministeredNode } from "../../../../src/cluster/administration/administered-node";
-import type { Introduction } from "../../../../src/peers/index";
-import { greetingOf, helloTo } from "../../../../src/peers/connecting/handshake";
-import type { Identity } from "../../../../src/peers/connecting/handshake";
-import type { IntroductionPurpose } from "../../../../src/peers/introductions";
-import { LaneStatistics } from "../../../../src/peers/lanes/lane";
-import type { ClientName, ForwardAnswer, ForwardedRequest } from "../../../../src/dispatch/index";
+import { BasaltError, assert } from "../../../../src/base/primitives/index";
+import type { SeededRandom } from "../../../../src/base/primitives/index";
+import type { AdministeredNode } from "../../../../src/cluster/control/administration/administered-node";
+import type { Introduction } from "../../../../src/cluster/peers/index";
+import { greetingOf, helloTo } from "../../../../src/cluster/peers/connecting/handshake";
+import type { Identity } from "../../../../src/cluster/peers/connecting/handshake";
+import type { IntroductionPurpose } from "../../../../src/cluster/peers/introductions";
+import { LaneStatistics } from "../../../../src/cluster/peers/lanes/lane";
+import type { ClientName, ForwardAnswer, ForwardedRequest } from "../../../../src/database/dispatch/index";
 import type {
   TransactionAnswer,
   TransactionOutcome,
   TransactionRequest,
-} from "../../../../src/transactions/index";
+} from "../../../../src/database/transactions/index";
 import type { PeerBatch } from "../../../../src/raft/host/index";
-import { endpointOf } from "../../../../src/cluster/addresses";
-import type { Links, LinksOptions } from "../../../../src/node/cluster/links";
+import { endpointOf } from "../../../../src/cluster/control/addresses";
+import type { Links, LinksOptions } from "../../../../src/server/assembly/cluster/links";
 import type { Agenda } from "../agenda";
 import type { ForwardingPath } from "../clients/forwarding-path";
 import type { Network } from "../network";

@@ -1,6 +1,6 @@
 // The parts of a process that exist before it knows its cluster: its life, its storage, and the threads of that storage.
-import type { SeededRandom } from "../../../../src/base/index";
-import { NodeLevel } from "../../../../src/cluster/level/node-level";
+import type { SeededRandom } from "../../../../src/base/primitives/index";
+import { NodeLevel } from "../../../../src/cluster/control/level/node-level";
 import { SILENT } from "../../node-limits";
 import { MemoryStorage } from "../../storage/memory-storage";
 import type { Agenda } from "../agenda";

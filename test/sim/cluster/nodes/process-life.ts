@@ -1,8 +1,8 @@
 // Decides when a process runs. After its death nothing happens in it any more. While it is suspended (SIGSTOP), all its
 // work waits in order. Everything that a process does is posted here, including the work of its threads, so a
 // suspension stops them, too.
-import { TurnEndTasks } from "../../../../src/base/index";
-import type { Scheduler, SeededRandom, TurnPhase } from "../../../../src/base/index";
+import { TurnEndTasks } from "../../../../src/base/primitives/index";
+import type { Scheduler, SeededRandom, TurnPhase } from "../../../../src/base/primitives/index";
 import type { Agenda } from "../agenda";
 import type { NodeClock } from "./node-clock";
 

@@ -1,10 +1,10 @@
 // One Raft group on one process. It reports its commits, evaluations and changes of leadership to the records of the run.
-import type { CommandSpec } from "../../../../src/adapters/redis/index";
-import type { ClientLoop } from "../../../../src/adapters/redis/path/client-loop";
-import type { CommandContext, EvaluatedFunction } from "../../../../src/adapters/redis/table/context";
-import type { SeededRandom } from "../../../../src/base/index";
-import type { OpenGroup } from "../../../../src/cluster/index";
-import type { Evaluator, Sweeper } from "../../../../src/kv/index";
+import type { CommandSpec } from "../../../../src/protocols/redis/index";
+import type { ClientLoop } from "../../../../src/protocols/redis/path/client-loop";
+import type { CommandContext, EvaluatedFunction } from "../../../../src/protocols/redis/table/context";
+import type { SeededRandom } from "../../../../src/base/primitives/index";
+import type { OpenGroup } from "../../../../src/cluster/control/index";
+import type { Evaluator, Sweeper } from "../../../../src/database/kv/index";
 import type { RaftGroup } from "../../../../src/raft/host/index";
 import { EvaluationNotes } from "../../checks/evaluation-notes";
 import type { NotedProcess } from "../../checks/evaluation-notes";

@@ -1,6 +1,6 @@
 // How much log the nodes of a run keep, and how they transfer snapshots. Most runs keep little, so that a node that was
 // down for a moment needs a snapshot.
-import type { SeededRandom } from "../../../../src/base/index";
+import type { SeededRandom } from "../../../../src/base/primitives/index";
 import type { CompactionLimits } from "../../../../src/raft/host/log/compaction";
 import type { SnapshotLimits } from "../../../../src/raft/host/snapshots/snapshot-limits";
 

@@ -1,8 +1,8 @@
 // A TCP connection between two simulated processes. Bytes arrive in order, in chunks of any size. A cut in either direction holds them
 // up without a word, because the acknowledgements cannot pass. They go on when the cut has healed.
 // With a wrong MTU, a long write holds up itself and all that follows it.
-import type { SeededRandom } from "../../../../src/base/index";
-import type { Wire } from "../../../../src/peers/transport/wires";
+import type { SeededRandom } from "../../../../src/base/primitives/index";
+import type { Wire } from "../../../../src/cluster/peers/transport/wires";
 import type { Agenda } from "../agenda";
 import type { Network } from "../network";
 import type { ProcessLife } from "./process-life";

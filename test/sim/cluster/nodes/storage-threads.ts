@@ -1,7 +1,7 @@
 // The threads of a process's storage. Each step that the in-memory twin has to take happens after a delay. While the
 // disk is slow, some take longer. While it is stuck, some steps do not end.
-import type { Clock, SeededRandom } from "../../../../src/base/index";
-import type { DiskTimes } from "../../../../src/storage/index";
+import type { Clock, SeededRandom } from "../../../../src/base/primitives/index";
+import type { DiskTimes } from "../../../../src/storage/engine/index";
 import type { MemoryStorage } from "../../storage/memory-storage";
 import type { ProcessLife } from "./process-life";
 

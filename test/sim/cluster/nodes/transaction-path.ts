@@ -1,8 +1,8 @@
-// The way of the transactions' messages from one process to another: a stream, as in src/peers/lanes/transaction-lane.ts. Messages arrive in
+// The way of the transactions' messages from one process to another: a stream, as in src/cluster/peers/lanes/transaction-lane.ts. Messages arrive in
 // their order. A cut holds them up, and they arrive after it has healed, perhaps seconds later. If the cut lasts too long, the stream
 // breaks: everything on it is lost, and nobody will answer the requests that it has carried.
-import type { SeededRandom } from "../../../../src/base/index";
-import type { TransactionOutcome } from "../../../../src/transactions/index";
+import type { SeededRandom } from "../../../../src/base/primitives/index";
+import type { TransactionOutcome } from "../../../../src/database/transactions/index";
 import type { Agenda } from "../agenda";
 import type { Network } from "../network";
 import type { ProcessLife } from "./process-life";

@@ -1,11 +1,11 @@
-// The real lanes, trunks and relays of src/peers, over simulated TCP connections. Only introductions still take the model's way.
+// The real lanes, trunks and relays of src/cluster/peers, over simulated TCP connections. Only introductions still take the model's way.
 // The urgent lane has a trunk of its own in place of its gRPC call.
-import type { ClientName, ForwardAnswer, ForwardedRequest } from "../../../../src/dispatch/index";
-import { endpointOf } from "../../../../src/cluster/addresses";
-import type { Admission } from "../../../../src/peers/connecting/admission";
-import { NodeLinks as RealLinks } from "../../../../src/peers/node-links";
-import { CHANNELS, Trunk } from "../../../../src/peers/transport/trunk";
-import type { Wires } from "../../../../src/peers/transport/wires";
+import type { ClientName, ForwardAnswer, ForwardedRequest } from "../../../../src/database/dispatch/index";
+import { endpointOf } from "../../../../src/cluster/control/addresses";
+import type { Admission } from "../../../../src/cluster/peers/connecting/admission";
+import { NodeLinks as RealLinks } from "../../../../src/cluster/peers/node-links";
+import { CHANNELS, Trunk } from "../../../../src/cluster/peers/transport/trunk";
+import type { Wires } from "../../../../src/cluster/peers/transport/wires";
 import type { PeerBatch } from "../../../../src/raft/host/index";
 import { NodeLinks } from "./node-links";
 import { SimWire } from "./sim-wire";

@@ -1,5 +1,5 @@
 // The clock by which a command measures how long it has been running. Sometimes a few milliseconds pass between two looks.
-import type { Clock, SeededRandom } from "../../../../src/base/index";
+import type { Clock, SeededRandom } from "../../../../src/base/primitives/index";
 
 export class WorkClock implements Clock {
   private workedMs = 0;

@@ -7,7 +7,7 @@ import { readBudgets } from "../../../../bench/gate/budgets";
 import type { GateForm } from "../../../../bench/gate/budgets";
 import { isMissed, lookFigure, outcomeOf, ratios, secondLookPairs } from "../../../../bench/gate/decision";
 import type { Limit } from "../../../../bench/gate/decision";
-import { SeededRandom } from "../../../../src/base/index";
+import { SeededRandom } from "../../../../src/base/primitives/index";
 
 const BUDGETS = join(__dirname, "../../../../../bench/budgets.json");
 const base = readBudgets(BUDGETS, "base");

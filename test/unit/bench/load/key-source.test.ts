@@ -6,7 +6,7 @@ import {
   ZipfianRanks,
   keySource,
 } from "../../../../bench/load/index";
-import { SeededRandom } from "../../../../src/base/index";
+import { SeededRandom } from "../../../../src/base/primitives/index";
 
 const DRAWS = 200_000;
 

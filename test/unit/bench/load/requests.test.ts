@@ -12,8 +12,8 @@ import {
   workloads,
 } from "../../../../bench/load/index";
 import type { RequestBatch, WorkloadName } from "../../../../bench/load/index";
-import { SeededRandom } from "../../../../src/base/index";
-import { CommandParser, ParseStatus } from "../../../../src/resp/index";
+import { SeededRandom } from "../../../../src/base/primitives/index";
+import { CommandParser, ParseStatus } from "../../../../src/formats/resp/index";
 
 interface Load {
   workload: WorkloadName;

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { createServer } from "node:net";
 import type { AddressInfo, Server, Socket } from "node:net";
-import { CommandParser, ParseStatus } from "../../../../src/resp/index";
+import { CommandParser, ParseStatus } from "../../../../src/formats/resp/index";
 
 /**
  * Answers every command with the result of a callback, and closes the connection if there is none. Counts the commands.

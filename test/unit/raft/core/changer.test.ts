@@ -1,6 +1,6 @@
 // Tests sequences of random configuration changes. A joint change and the same changes made one by one lead to the same
 // members. A stored configuration is restored unchanged. The quorums of neighbouring configurations overlap.
-import { SeededRandom } from "../../../../src/base/index";
+import { SeededRandom } from "../../../../src/base/primitives/index";
 import { Tracker } from "../../../../src/raft/core/progress/tracker";
 import {
   enterJoint,

@@ -1,5 +1,5 @@
 // Tests the encoding of configuration changes: fixed bytes, round trips, and damaged bytes.
-import { SeededRandom } from "../../../../src/base/index";
+import { SeededRandom } from "../../../../src/base/primitives/index";
 import {
   ConfChangeTransition,
   ConfChangeType,

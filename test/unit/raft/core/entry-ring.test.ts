@@ -1,5 +1,5 @@
 // Compares the entry ring with a plain array.
-import { SeededRandom } from "../../../../src/base/index";
+import { SeededRandom } from "../../../../src/base/primitives/index";
 import { EntryRing } from "../../../../src/raft/core/log/entry-ring";
 import type { Entry } from "../../../../src/raft/core/index";
 

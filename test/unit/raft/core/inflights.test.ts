@@ -1,5 +1,5 @@
 // Compares the window of unanswered messages with a plain list.
-import { SeededRandom } from "../../../../src/base/index";
+import { SeededRandom } from "../../../../src/base/primitives/index";
 import { Inflights } from "../../../../src/raft/core/progress/inflights";
 
 const SEED = Number(process.env["RAFT_SEED"] ?? 11);

@@ -1,7 +1,7 @@
 // Tests that the storage used by tests keeps the promises of RaftStorage.
 import type { Entry } from "../../../../src/raft/core/index";
 import { EMPTY_CONF_STATE } from "../../../../src/raft/core/types";
-import { MemoryRaftStorage } from "../../../raft/memory-storage";
+import { MemoryRaftStorage } from "./conformance/memory-storage";
 
 function entries(first: number, ...terms: number[]): Entry[] {
   return terms.map((term, at) => ({ term, index: first + at, type: 0, data: null }));

@@ -1,5 +1,5 @@
 // Compares majorities with their definition, by counting, and checks the rules for joint ones.
-import { SeededRandom } from "../../../../src/base/index";
+import { SeededRandom } from "../../../../src/base/primitives/index";
 import {
   EVERY_INDEX,
   VoteResult,

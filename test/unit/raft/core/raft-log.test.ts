@@ -2,7 +2,7 @@
 import { COMPACTED, RaftLog, UNAVAILABLE } from "../../../../src/raft/core/log/raft-log";
 import type { Entry } from "../../../../src/raft/core/index";
 import { EMPTY_CONF_STATE } from "../../../../src/raft/core/types";
-import { MemoryRaftStorage } from "../../../raft/memory-storage";
+import { MemoryRaftStorage } from "./conformance/memory-storage";
 
 const NO_LIMIT = Number.POSITIVE_INFINITY;
 

@@ -10,7 +10,7 @@ import {
 import type { RaftConfig } from "../../../../src/raft/core/index";
 import type { Ready } from "../../../../src/raft/core/ready";
 import { EMPTY_CONF_STATE } from "../../../../src/raft/core/types";
-import { MemoryRaftStorage } from "../../../raft/memory-storage";
+import { MemoryRaftStorage } from "./conformance/memory-storage";
 
 function storageOf(...voters: number[]): MemoryRaftStorage {
   const storage = new MemoryRaftStorage();

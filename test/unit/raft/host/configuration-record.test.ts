@@ -1,5 +1,5 @@
 // Tests the stored configuration record: its frozen bytes and the refusal of damaged ones.
-import { BasaltError } from "../../../../src/base/index";
+import { BasaltError } from "../../../../src/base/primitives/index";
 import { decodeConfiguration, encodeConfiguration } from "../../../../src/raft/host/configuration-record";
 
 const SINGLE = {

@@ -1,7 +1,7 @@
 // Several host nodes over in-memory storage, connected by a network that a test can cut. Time passes for all nodes
 // together or for one alone. Only the hosts' own seeded timeouts are random. This file is shared by the tests of this
 // folder and holds no test.
-import { assert } from "../../../../src/base/index";
+import { assert } from "../../../../src/base/primitives/index";
 import type { PeerBatch } from "../../../../src/raft/host/index";
 import { MemoryDisk } from "../../../sim/storage/memory-disk";
 import { HostNode } from "./host-node";

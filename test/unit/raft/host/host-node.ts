@@ -1,15 +1,15 @@
 // A node host over the in-memory storage, whose steps a test takes one by one. Its listeners record every call as
 // words. This file is shared by the tests of this folder and holds no test.
-import { SeededRandom, assert } from "../../../../src/base/index";
+import { SeededRandom, assert } from "../../../../src/base/primitives/index";
 import { NodeHost } from "../../../../src/raft/host/index";
 import type { DiskRoom, NodeHostOptions, PeerBatch, RaftGroup } from "../../../../src/raft/host/index";
 import type { Message } from "../../../../src/raft/core/index";
-import type { LogBatch } from "../../../../src/storage/index";
-import { PAYLOAD_HEADER_BYTES, notInMemory, putPayloadHeader } from "../../../../src/storage/index";
+import type { LogBatch } from "../../../../src/storage/engine/index";
+import { PAYLOAD_HEADER_BYTES, notInMemory, putPayloadHeader } from "../../../../src/storage/engine/index";
 import { MemoryDisk } from "../../../sim/storage/memory-disk";
 import { MemoryStorage } from "../../../sim/storage/memory-storage";
-import { TestClock, TestScheduler } from "../../kv/kv-node";
-import { encodeOperation, put } from "../../storage/log-builder";
+import { TestClock, TestScheduler } from "../../database/kv/kv-node";
+import { encodeOperation, put } from "../../storage/engine/log-builder";
 
 export const GROUP = 1;
 

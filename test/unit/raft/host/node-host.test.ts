@@ -1,6 +1,6 @@
 // Tests the host of a node's groups: leadership, proposals, the cost of a write, replay, compaction, disk failures and
 // peers.
-import { SeededRandom } from "../../../../src/base/index";
+import { SeededRandom } from "../../../../src/base/primitives/index";
 import { Message, MessageType } from "../../../../src/raft/core/index";
 import { MemoryDisk } from "../../../sim/storage/memory-disk";
 import { GROUP, HostNode } from "./host-node";

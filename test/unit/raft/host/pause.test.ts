@@ -1,5 +1,5 @@
 // Pauses of application: at a given index, storage shows exactly the rows of that index.
-import { PayloadFlag } from "../../../../src/storage/index";
+import { PayloadFlag } from "../../../../src/storage/engine/index";
 import { HostCluster } from "./host-cluster";
 import { GROUP, HostNode } from "./host-node";
 

@@ -7,7 +7,7 @@
 // - A confirmed read sees everything that was committed when it was requested.
 //
 // This file is shared by tests and holds no test.
-import { SeededRandom } from "../../../../src/base/index";
+import { SeededRandom } from "../../../../src/base/primitives/index";
 import { ConfChangeTransition, ConfChangeType, Message } from "../../../../src/raft/core/index";
 import type { ConfChangeSingle } from "../../../../src/raft/core/quorum/conf-change";
 import type { PeerBatch } from "../../../../src/raft/host/index";

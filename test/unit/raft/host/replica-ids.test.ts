@@ -1,5 +1,5 @@
 // Raft knows its members by replica ids, and the users of a group by their nodes.
-import { replicaIdOf } from "../../../../src/base/index";
+import { replicaIdOf } from "../../../../src/base/primitives/index";
 import { ConfChangeTransition, ConfChangeType } from "../../../../src/raft/core/index";
 import { MemoryDisk } from "../../../sim/storage/memory-disk";
 import { ELECTION_MS, HostCluster } from "./host-cluster";

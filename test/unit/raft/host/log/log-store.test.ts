@@ -1,10 +1,10 @@
 // Tests the stable log as the core reads it. Entries come from memory until they are applied, and from storage
 // afterwards and after a restart. Also tests replaced suffixes, compaction, and a log that ends before the applied
 // data.
-import { SeededRandom } from "../../../../../src/base/index";
+import { SeededRandom } from "../../../../../src/base/primitives/index";
 import { LogStore } from "../../../../../src/raft/host/log/log-store";
 import type { Entry } from "../../../../../src/raft/core/index";
-import { LogBatch } from "../../../../../src/storage/index";
+import { LogBatch } from "../../../../../src/storage/engine/index";
 import { MemoryDisk } from "../../../../sim/storage/memory-disk";
 import { MemoryStorage } from "../../../../sim/storage/memory-storage";
 import { HostNode } from "../host-node";

@@ -1,5 +1,5 @@
 // A member that receives a snapshot.
-import { SeededRandom } from "../../../../../src/base/index";
+import { SeededRandom } from "../../../../../src/base/primitives/index";
 import { IncomingTransfer } from "../../../../../src/raft/host/snapshots/incoming-transfer";
 import { MemoryDisk } from "../../../../sim/storage/memory-disk";
 import { MemoryStorage } from "../../../../sim/storage/memory-storage";

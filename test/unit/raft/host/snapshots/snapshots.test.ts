@@ -2,7 +2,7 @@
 // process or a leader fails during the transfer.
 import { ConfChangeTransition, ConfChangeType, MessageType } from "../../../../../src/raft/core/index";
 import type { PeerBatch, SnapshotEvent } from "../../../../../src/raft/host/index";
-import { snapshotError } from "../../../../../src/storage/group-snapshot";
+import { snapshotError } from "../../../../../src/storage/engine/group-snapshot";
 import { ELECTION_MS, HostCluster, TICK_MS } from "../host-cluster";
 import type { HostNode } from "../host-node";
 import { GROUP } from "../host-node";

@@ -1,0 +1,23 @@
+// The door of facade/: everything that the protocols of a node share.
+export type { DiskSpace } from "./disk-space";
+export { DEFAULT_CLIENT_MEMORY_PERCENT, LiveSettings, settingsWith } from "./settings/live-settings";
+export { SETTINGS_KEY, decodeSettings, encodeSettings } from "./settings/stored-settings";
+export type { ClusterMember, ClusterView, LedGroup } from "./cluster-view";
+export { immutableParameter, wordParameter } from "./settings/parameter";
+export { redisParameters, shownText, textOfBytes } from "./settings/redis-parameters";
+export type { ChangedParameter, ConfigRewriter, SetFailure } from "./settings/parameter-registry";
+export type { Parameter } from "./settings/parameter";
+export { UNMEASURED_DISK } from "./disk-space";
+export { ParameterRegistry } from "./settings/parameter-registry";
+export { AccessControl } from "./users/access-control";
+export { Broadcasts } from "./bus/broadcasts";
+export { Confirmation, Confirmations } from "./bus/confirmations";
+export { KeyspaceEvent } from "./settings/keyspace-events";
+export type { Compaction, OutputBufferLimit } from "./settings/live-settings";
+export type { DeniedAccess } from "./users/access-log";
+export type { GroupState, Protocol, TableCopies } from "./protocol";
+export type { BusMessage, PauseKind, SubscriptionCount, SubscriptionKind } from "./bus/bus-message";
+export { Database } from "./database";
+export type { DatabaseOptions } from "./database";
+export { hasRecentGap } from "./feeds";
+export type { FeedCondition, FeedFailure, FeedReport, Feeds } from "./feeds";

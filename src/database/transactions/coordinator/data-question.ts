@@ -1,0 +1,40 @@
+// Asks the groups of awaited keys for data. The command of the attempt has found none.
+import type { ByteString } from "../../../base/primitives/index";
+import type { AwaitedKeys } from "../../kv/index";
+import { ownerOfRow } from "../../routing/index";
+import type { RowRoutes } from "../../routing/index";
+import type { Attempt, TransactionKey, TransactionOutcome, TransactionRequest } from "../protocol";
+import { rowOfKey } from "../transaction-keys";
+
+interface QuestionScope {
+  readonly routes: RowRoutes;
+  send(group: number, request: TransactionRequest, done: (outcome: TransactionOutcome) => void): void;
+}
+
+/** Each answer means that there may be data, and may name the key that has it. Returns the groups that were asked. */
+export function askForData(
+  scope: QuestionScope,
+  attempt: Attempt,
+  { database, keys: userKeys, type: valueType, consumerGroup }: AwaitedKeys,
+  answered: (readyKey: ByteString | undefined) => void,
+): ReadonlySet<number> {
+  const byGroup = new Map<number, TransactionKey[]>();
+  for (const userKey of userKeys) {
+    const key = { database, userKey };
+    const group = ownerOfRow(rowOfKey(key), scope.routes);
+    byGroup.set(group, [...(byGroup.get(group) ?? []), key]);
+  }
+  for (const [group, keys] of byGroup) {
+    const request = {
+      kind: "await",
+      attempt,
+      keys,
+      valueType,
+      consumerGroup: consumerGroup ?? null,
+    } as const;
+    scope.send(group, request, (outcome) =>
+      answered(outcome.kind === "done" ? (outcome.readyKey ?? undefined) : undefined),
+    );
+  }
+  return new Set(byGroup.keys());
+}

@@ -1,0 +1,53 @@
+// Reads the items that a table had at a past moment. `basalt restore` does that in a process of its own, so it takes neither the node's
+// thread nor its memory.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Item } from "../../protocols/dynamodb/store/index";
+import type { ReadArchivedItems } from "../protocol-wiring/index";
+
+const MAIN = join(__dirname, "../../cli/main.js");
+
+export const readArchivedItems: ReadArchivedItems = async function* (place, table, momentMs, signal) {
+  const options = {
+    at: new Date(momentMs).toISOString(),
+    table,
+    into: "-",
+    "s3-endpoint": place.endpoint,
+    "key-file": place.keyFile,
+  };
+  const flags = Object.entries(options).flatMap(([name, text]) => (text === "" ? [] : `--${name}=${text}`));
+  const foreign = Object.entries(process.env).filter(([name]) => !name.startsWith("BASALT_"));
+  // A process that is killed cannot delete its own files.
+  const TMPDIR = await mkdtemp(join(tmpdir(), "basalt-table-"));
+  const child = spawn(process.execPath, [MAIN, "restore", place.target, ...flags], {
+    env: { ...Object.fromEntries(foreign), TMPDIR },
+    stdio: ["ignore", "pipe", "pipe"],
+  });
+  const kill = (): void => void (child.kill("SIGKILL"), child.stdout.destroy());
+  signal.addEventListener("abort", kill);
+  let said = "";
+  child.stderr.setEncoding("utf8").on("data", (text: string) => {
+    said = (said + text).slice(-2000);
+  });
+  const closed = once(child, "close").catch((error: unknown) => {
+    said = String(error);
+  });
+  try {
+    signal.throwIfAborted();
+    let rest = "";
+    for await (const text of child.stdout.setEncoding("utf8")) {
+      const lines = `${rest}${String(text)}`.split("\n");
+      rest = lines.pop()!;
+      yield lines.map((line) => (JSON.parse(line) as { readonly Item: Item }).Item);
+    }
+    await closed;
+    if (child.exitCode !== 0) throw new Error(`\`basalt restore\` has failed: ${said.trim()}`);
+  } finally {
+    kill();
+    await closed;
+    await rm(TMPDIR, { recursive: true, force: true });
+  }
+};

@@ -1,0 +1,132 @@
+// The window as people see it: which times can be restored, and from which span. All results are milliseconds since 1970.
+//
+// After a wrong clock, several spans have the same time. A wrong clock rarely lasts long, so the longest stretch without a leap wins. A leap
+// counts only up to the beginning of another span. Example: the clock was 30 days ahead for one start, and was then right again.
+//
+//   span 1     ━━━━━━━━━━━━━━━━┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄ a leap of 30 days ┄┄┄┄┄┄┄┄━
+//   span 2                       ━━━━━━━━━━
+//   restored   1111111111111111112222222222
+//
+// A span that has begun too early, and has then leapt past the end of the one before it, had a clock that was behind. It counts from that leap on.
+import { eraOf, timeInEra } from "../../base/primitives/index";
+import { holesIn, spansOf } from "./chains";
+import { lengthOf } from "./spans";
+import type { ArchiveWindow, Span, TimeRange } from "./window";
+
+type Spans = Pick<ArchiveWindow, "spans" | "losses">;
+
+interface Stretch extends TimeRange {
+  readonly span: Span;
+  /** The highest one wins. */
+  readonly rank: number;
+}
+
+/** The times that can be restored, up to the end of the newest span. Oldest first. Between two ranges is a gap. */
+export function timesOf(window: Spans): readonly TimeRange[] {
+  const endMs = timeInEra(window.spans.at(-1)?.toMs ?? 0);
+  const parts = stretchesOf(window.spans)
+    .flatMap((stretch) =>
+      without(stretch, [...lostIn(window, stretch.span), { fromMs: endMs + 1, toMs: Infinity }]),
+    )
+    .sort((one, other) => one.fromMs - other.fromMs);
+  const merged: TimeRange[] = [];
+  for (const { fromMs, toMs } of parts) {
+    const last = merged.at(-1);
+    if (last === undefined || fromMs > last.toMs + 1) merged.push({ fromMs, toMs });
+    else merged[merged.length - 1] = { fromMs: last.fromMs, toMs: Math.max(last.toMs, toMs) };
+  }
+  return merged;
+}
+
+/** The span for a time. It may be one that has lost this time, so that a restore can name the missing file, or finds it again. */
+export function spanAt(window: Spans, ms: number): Span | undefined {
+  const has = ({ fromMs, toMs }: TimeRange): boolean => fromMs <= ms && ms <= toMs;
+  const stretches = stretchesOf(window.spans)
+    .filter(has)
+    .sort((one, other) => one.rank - other.rank);
+  return (stretches.findLast(({ span }) => !lostIn(window, span).some(has)) ?? stretches.at(-1))?.span;
+}
+
+/** The newest moment that can be restored. undefined if there is none. */
+export function latestOf(window: Spans): { readonly span: Span; readonly ms: number } | undefined {
+  for (const span of window.spans.toReversed()) {
+    const last = without(inTime(span), lostIn(window, span)).at(-1);
+    if (last !== undefined) return { span, ms: last.toMs };
+  }
+  return undefined;
+}
+
+function stretchesOf(spans: readonly Span[]): readonly Stretch[] {
+  return spans.flatMap((span, at) => {
+    const whole = { ...inTime(span), fromMs: firstRightMs(span, spans[at - 1]) };
+    const leaps = span.leaps?.map(inTime) ?? [];
+    const starts = spans.flatMap((other, place) =>
+      other === span ? [] : firstRightMs(other, spans[place - 1]),
+    );
+    const skipped = leaps
+      .filter((leap) => leap.toMs >= whole.fromMs)
+      .map((leap) => {
+        const fromMs = Math.max(leap.fromMs, whole.fromMs);
+        const toMs = Math.min(leap.toMs, ...starts.filter((ms) => ms > fromMs).map((ms) => ms - 1));
+        return { fromMs, toMs, span, rank: -1 - at };
+      });
+    return [...skipped, ...without(whole, leaps).map((run) => ({ ...run, span, rank: lengthOf(run) }))];
+  });
+}
+
+function firstRightMs(span: Span, before: Span | undefined): number {
+  const { fromMs } = inTime(span);
+  if (before === undefined || !goesBack(before, span)) return fromMs;
+  const endMs = timeInEra(before.toMs);
+  const back = span.leaps?.map(inTime).find((leap) => leap.fromMs <= endMs && endMs <= leap.toMs);
+  return back === undefined ? fromMs : back.toMs + 1;
+}
+
+/** Whether a span begins before the end of the one before it, and not in a time that this one has skipped. */
+export function goesBack(before: Span, span: Span): boolean {
+  const { fromMs } = inTime(span);
+  const isSkipped = before.leaps?.map(inTime).some((leap) => leap.fromMs <= fromMs && fromMs <= leap.toMs);
+  return fromMs < timeInEra(before.toMs) && isSkipped !== true;
+}
+
+/** The span for a timestamp of group 1's log. The first moments of an era precede its span, which rests on the same files as the one before. */
+export function spanWithStamp(spans: readonly Span[], history: number, stampMs: number): Span | undefined {
+  const continues = ({ shards, fromMs }: Span, before: Span | undefined): boolean =>
+    before !== undefined &&
+    before.toMs < stampMs &&
+    eraOf(before.toMs) < eraOf(fromMs) &&
+    Object.entries(shards).every(([shard, end]) => before.shards[shard]?.history === end.history);
+  return spans.findLast(
+    (span, at) =>
+      spansOf([span], { shard: 1, history }).length > 0 &&
+      stampMs <= span.toMs &&
+      (span.fromMs <= stampMs || continues(span, spans[at - 1])),
+  );
+}
+
+function lostIn({ losses = [] }: Spans, span: Span): readonly TimeRange[] {
+  return losses
+    .filter(
+      (loss) => spansOf([span], loss).length > 0 && holesIn({ ...loss, holes: [loss] }, span).length > 0,
+    )
+    .map(({ shard, fromMs, toMs = Infinity }) =>
+      inTime({
+        fromMs: Math.max(fromMs, span.fromMs),
+        toMs: Math.min(toMs, span.toMs, span.shards[shard]!.removedMs ?? Infinity),
+      }),
+    );
+}
+
+function inTime({ fromMs, toMs }: TimeRange): TimeRange {
+  return { fromMs: timeInEra(fromMs), toMs: timeInEra(toMs) };
+}
+
+/** The parts of a range, in their order, that lie outside of all the others. */
+function without(range: TimeRange, others: readonly TimeRange[]): readonly TimeRange[] {
+  const cut = (part: TimeRange, other: TimeRange): TimeRange[] =>
+    [
+      { fromMs: part.fromMs, toMs: Math.min(part.toMs, other.fromMs - 1) },
+      { fromMs: Math.max(part.fromMs, other.toMs + 1), toMs: part.toMs },
+    ].filter((each) => lengthOf(each) >= 0);
+  return others.reduce((parts, other) => parts.flatMap((part) => cut(part, other)), [range]);
+}

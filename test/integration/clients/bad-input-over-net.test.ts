@@ -1,3 +1,0 @@
-// Runs the tests of bad-input.test.ts over the sockets of Node's `net`.
-import "../support/over-net";
-import "./bad-input.test";

@@ -1,3 +1,0 @@
-// Runs the tests of clients.test.ts over the sockets of Node's `net`.
-import "../support/over-net";
-import "./clients.test";

@@ -1,0 +1,15 @@
+// An emptied shard takes part in flushes until it is removed. The archive must have these entries, too.
+import { LoneRegions, valueOf } from "../../../../sim/standby/lone-regions";
+
+test("a shard is not removed if a flush has come while it waited for the archive", () =>
+  LoneRegions.run(2, async (regions) => {
+    const id = valueOf(await regions.administer(({ shards }) => shards.found()));
+    await regions.pause(5000);
+    regions.link.requestMs = 300;
+    const remove = () => regions.administer(({ shards }) => shards.remove(id));
+    const first = remove();
+    await regions.pause(200);
+    expect(await regions.primary.send("FLUSHALL")).toBe("OK");
+    expect(await first).toMatchObject({ refusal: { reason: expect.stringContaining("such as a flush") } });
+    expect(await remove()).toEqual({ value: undefined });
+  }));

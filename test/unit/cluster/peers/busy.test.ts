@@ -1,0 +1,62 @@
+// The watchdog's signs, between nodes that share this thread. A sign that is sent while the thread is blocked arrives afterwards.
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Client, Metadata, credentials, status as Status } from "@grpc/grpc-js";
+import { readTlsFiles } from "../../../../src/base/config/index";
+import {
+  CLIENT_OPTIONS,
+  PEER_SERVICE,
+  passBytes,
+} from "../../../../src/cluster/peers/transport/peer-service";
+import { startPair, stopNodes } from "./linked-node";
+
+const pem = (name: string): string => join(__dirname, `../../../../../test/support/certificates/${name}.pem`);
+const TLS = readTlsFiles(
+  { tlsCert: pem("node"), tlsKey: pem("node-key"), tlsCa: pem("authority") },
+  Date.UTC(2027, 0),
+);
+
+afterEach(stopNodes);
+
+function block(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+}
+
+test("busy nodes send signs in both directions, also with TLS, but only at level 4", async () => {
+  const levels = () => ({ highestLevel: 4, clusterLevel: 4 });
+  const pairs = [await startPair({ levels, secret: "open sesame" }), await startPair({ levels, tls: TLS })];
+  const older = await startPair();
+  for (const [one, two] of [...pairs, older]) one.links.setAddress(2, two.address);
+  while (pairs.flat().some(({ arrivals }) => arrivals.busy.length === 0)) {
+    block(200);
+    await sleep(20);
+  }
+  for (const pair of pairs)
+    expect(pair.map(({ arrivals }) => [...new Set(arrivals.busy)])).toEqual([[2], [1]]);
+  expect(older.flatMap(({ arrivals }) => arrivals.busy)).toEqual([]);
+});
+
+test("a sign counts only from a connected node of the cluster that knows the secret", async () => {
+  const [one] = await startPair({ secret: "open sesame" });
+  const client = new Client(one.address, credentials.createInsecure(), CLIENT_OPTIONS);
+  const call = (secret: string, cluster: string, node: string): Promise<Status> => {
+    const metadata = new Metadata();
+    for (const [name, value] of Object.entries({ secret, cluster, node }))
+      metadata.set(`basalt-${name}`, value);
+    return new Promise((resolve) => {
+      client.makeUnaryRequest(
+        PEER_SERVICE.busy.path,
+        passBytes,
+        passBytes,
+        Buffer.alloc(0),
+        metadata,
+        (error) => resolve(error?.code ?? Status.OK),
+      );
+    });
+  };
+  expect(await call("wrong", "cluster-1", "2")).toBe(Status.PERMISSION_DENIED);
+  expect(await call("open sesame", "cluster-2", "2")).toBe(Status.PERMISSION_DENIED);
+  for (const node of ["3", "two", "2"]) expect(await call("open sesame", "cluster-1", node)).toBe(Status.OK);
+  client.close();
+  expect(one.arrivals.busy).toEqual([2]);
+});

@@ -1,0 +1,483 @@
+// The coordinator of a transaction, with groups that answer as a test says.
+import { LeaderChanges, LeaderWaits } from "../../../../src/database/dispatch/index";
+import { slotOfString } from "../../../../src/base/primitives/index";
+import type { ByteString } from "../../../../src/base/primitives/index";
+import { Coordinator } from "../../../../src/database/transactions/index";
+import { EvaluatorStatistics, notReady } from "../../../../src/database/kv/index";
+import type { Evaluator, NotReady, Session, Site } from "../../../../src/database/kv/index";
+import type {
+  TransactionCommand,
+  TransactionEnd,
+  TransactionOutcome,
+  TransactionRequest,
+} from "../../../../src/database/transactions/index";
+import { decodeEffects } from "../../../../src/database/transactions/effects";
+import {
+  ValueEncoding,
+  ValueType,
+  elementPrefix,
+  encodeValueHeader,
+} from "../../../../src/storage/engine/index";
+import { TestClock, TestScheduler } from "../kv/kv-node";
+
+type Kind = TransactionRequest["kind"];
+type Requested<K extends Kind> = Extract<TransactionRequest, { kind: K }>;
+
+const STEP_MS = 50;
+const CLOCK = { ms: 1000, counter: 5 };
+const DONE: TransactionOutcome = { kind: "done", clock: CLOCK };
+
+/** A string that expires at the given time. */
+function stored(rest: ByteString, expiryMs = 0): ByteString {
+  const { inline } = ValueEncoding;
+  const version = { versionMs: 1, versionCounter: 1 };
+  return encodeValueHeader({
+    type: ValueType.string,
+    encoding: inline,
+    expiryMs,
+    ...version,
+    length: rest.length,
+    rest,
+  });
+}
+
+/** Slot n belongs to group n % 2 + 1. */
+class Groups {
+  readonly scheduler = new TestScheduler();
+  readonly clock = new TestClock();
+  readonly sites: Site[] = [1, 2].map((group) => ({ group, leader: 1, term: 1, evaluator: undefined }));
+  readonly requests: { readonly group: number; readonly request: TransactionRequest }[] = [];
+  readonly values = new Map<ByteString, ByteString>();
+  readonly clocks = new Map([[2, { ms: 5000, counter: 0 }]]);
+  /** Answers a request in place of the usual answer. */
+  answer: (request: TransactionRequest, group: number) => TransactionOutcome | undefined = () => undefined;
+  ended: TransactionEnd | undefined;
+  readonly level = { current: 2 };
+  readonly coordinator = new Coordinator({
+    node: 1,
+    processNumber: 9,
+    level: this.level,
+    leaderWaits: new LeaderWaits({
+      nodeId: 9,
+      level: this.level,
+      clock: this.clock,
+      changes: new LeaderChanges(this.scheduler),
+    }),
+    placement: {
+      only: undefined,
+      all: this.sites,
+      groupOfOrderedKey: () => 1,
+      siteOf: (slot) => this.sites[slot % 2]!,
+    },
+    clock: this.clock,
+    scheduler: this.scheduler,
+    statistics: new EvaluatorStatistics(),
+    events: () => undefined,
+    transport: {
+      request: (_node, group, request, done) => {
+        this.requests.push({ group, request });
+        const outcome = this.answer(request, group) ?? this.usual(request, group);
+        this.scheduler.atTurnEnd("evaluate", () => done(outcome));
+      },
+    },
+  });
+
+  private usual(request: TransactionRequest, group: number): TransactionOutcome {
+    if (request.kind !== "read") return DONE;
+    const headers = request.keys.map(({ userKey }) => this.values.get(userKey) ?? null);
+    return { kind: "rows", clock: this.clocks.get(group) ?? CLOCK, headers, rows: [], ranges: [] };
+  }
+
+  run(command: TransactionCommand): void {
+    this.ended = undefined;
+    this.requests.length = 0;
+    this.coordinator.run(command, (end) => {
+      this.ended = end;
+    });
+    for (let turns = 0; turns < 500 && this.ended === undefined; turns++) {
+      this.clock.monotonic += STEP_MS;
+      this.scheduler.pass(STEP_MS);
+    }
+  }
+
+  of<K extends Kind>(kind: K): readonly (Requested<K> & { readonly group: number })[] {
+    return this.requests.flatMap(({ group, request }) =>
+      request.kind === kind ? [{ ...(request as Requested<K>), group }] : [],
+    );
+  }
+}
+
+/** Keys of group 1 and group 2. */
+const [A, B] = [1, 2].map((group) =>
+  ["a", "b", "c", "d"].find((key) => slotOfString(key) % 2 === group - 1),
+) as [string, string];
+
+function commandOf(
+  userKeys: readonly string[],
+  evaluate: (session: Session) => NotReady | void,
+): TransactionCommand {
+  const command: TransactionCommand = {
+    keys: userKeys.map((userKey) => ({ database: 0, userKey })),
+    short: undefined,
+    mustWait: false,
+    mayWait: false,
+    run(evaluator: Evaluator, replied: () => void): void {
+      if (evaluate(evaluator.beginLatest()) === notReady)
+        return evaluator.loadThen(() => command.run(evaluator, replied));
+      const sequence = evaluator.finish();
+      if (sequence === 0) replied();
+      else evaluator.waitFor(sequence, { released: replied, lost: () => undefined });
+    },
+    drop: () => undefined,
+  };
+  return command;
+}
+
+function set(session: Session, userKey: string, rest: string): void {
+  const version = session.newVersion();
+  const { inline } = ValueEncoding;
+  const header = { type: ValueType.string, encoding: inline, expiryMs: 0, length: rest.length, rest };
+  session.putHeader(0, userKey, { ...header, ...version });
+}
+
+const setBoth = commandOf([A, B], (session) => {
+  set(session, A, "1");
+  set(session, B, "2");
+});
+
+test("a transaction reads its keys, prepares all groups, and tells the home", () => {
+  const groups = new Groups();
+  groups.run(setBoth);
+  expect(groups.ended).toBe("committed");
+  expect(groups.requests.map(({ group, request }) => `${request.kind} ${group}`)).toEqual([
+    "read 1",
+    "read 2",
+    "prepare 1",
+    "prepare 2",
+    "commit 1",
+  ]);
+  const [one, two] = groups.of("prepare");
+  expect(one).toMatchObject({ participants: [1, 2], hasRead: true, judgedMs: 5000 });
+  expect(decodeEffects(one!.effects)).toHaveLength(1);
+  // Versions are above the clocks of all groups, and this node's clock does not matter.
+  expect(two!.clock.ms).toBe(5000);
+});
+
+test("a group that was added later takes part in FLUSHALL", () => {
+  const groups = new Groups();
+  groups.sites.push({ group: 3, leader: 2, term: 1, evaluator: undefined });
+  groups.run(commandOf([], (session) => void session.bulk.flushDatabases([0, 1])));
+  expect(groups.ended).toBe("committed");
+  expect(groups.of("prepare").map(({ group }) => group)).toEqual([1, 2, 3]);
+  for (const { effects } of groups.of("prepare"))
+    expect(decodeEffects(effects)).toEqual([{ kind: "flush", databases: [0, 1] }]);
+});
+
+describe("a group without slots may be removed during FLUSHALL, so only the home knows what its no means", () => {
+  const flushAll = commandOf([], (session) => void session.bulk.flushDatabases([0]));
+  const REFUSED: TransactionOutcome = { kind: "refused", floor: CLOCK };
+
+  /** Group 3 has no slots. `refuser` answers its first prepare with `no`. */
+  function run(refuser: number, no: TransactionOutcome, outcome: "committed" | "aborted"): Groups {
+    const groups = new Groups();
+    groups.sites.push({ group: 3, leader: 2, term: 1, evaluator: undefined });
+    let refusals = 1;
+    groups.answer = ({ kind }, group) => {
+      if (kind === "outcome") return { kind, outcome };
+      return kind === "prepare" && group === refuser && refusals-- > 0 ? no : undefined;
+    };
+    groups.run(flushAll);
+    expect(groups.ended).toBe("committed");
+    return groups;
+  }
+
+  test.each<TransactionOutcome>([REFUSED, { kind: "notLeader" }, { kind: "notSent" }])(
+    "after $kind, nothing is aborted or repeated if the home commits",
+    (no) => {
+      const groups = run(3, no, "committed");
+      expect(groups.of("outcome").map(({ group }) => group)).toEqual([1]);
+      expect(groups.of("abort")).toEqual([]);
+      expect(groups.of("prepare")).toHaveLength(3);
+    },
+  );
+
+  test("there is another attempt if the home aborts", () => {
+    expect(run(3, REFUSED, "aborted").of("prepare")).toHaveLength(6);
+  });
+
+  test("the no of a group with slots needs no question", () => {
+    const groups = run(2, REFUSED, "committed");
+    expect(groups.of("outcome")).toEqual([]);
+    expect(groups.of("abort").map(({ group }) => group)).toEqual([1, 3]);
+  });
+});
+
+test("after a refusal, the others are told, and the next attempt starts above the floor", () => {
+  const groups = new Groups();
+  const floor = { ms: groups.clock.wall + 1e6, counter: 3 };
+  let refusals = 3;
+  groups.answer = ({ kind }, group) =>
+    kind === "prepare" && group === 2 && refusals-- > 0 ? { kind: "refused", floor } : undefined;
+  groups.run(setBoth);
+  expect(groups.ended).toBe("committed");
+  expect(groups.of("abort").map(({ group }) => group)).toEqual([1, 1, 1]);
+  const prepares = groups.of("prepare").filter(({ group }) => group === 1);
+  const starts = prepares.map(({ attempt }) => attempt.started);
+  expect(starts[0]!.ms).toBeLessThan(floor.ms);
+  expect(starts.slice(1)).toEqual([4, 5, 6].map((counter) => ({ ms: floor.ms, counter })));
+  expect(new Set(prepares.map(({ attempt }) => attempt.age))).toEqual(new Set([starts[0]]));
+  // A command that was refused twice locks its keys first.
+  expect(groups.of("read").map(({ locks }) => locks)).toEqual([
+    false,
+    false,
+    false,
+    false,
+    true,
+    true,
+    true,
+    true,
+  ]);
+});
+
+describe("when the answer to a prepare is lost, only the home knows the outcome", () => {
+  const run = (...outcomes: readonly ("committed" | "aborted" | "undecided" | "unknown")[]): Groups => {
+    const groups = new Groups();
+    const left = [...outcomes];
+    let isLost = false;
+    groups.answer = ({ kind }, group) => {
+      if (kind === "outcome") return { kind, outcome: left.shift() ?? "unknown" };
+      if (kind !== "prepare" || group !== 2 || isLost) return undefined;
+      isLost = true;
+      return { kind: "unanswered" };
+    };
+    groups.run(setBoth);
+    expect(groups.of("outcome").map(({ group }) => group)).toEqual(outcomes.map(() => 1));
+    return groups;
+  };
+
+  test("it was committed", () => {
+    const groups = run("undecided", "undecided", "committed");
+    expect(groups.ended).toBe("committed");
+    expect(groups.of("prepare")).toHaveLength(2);
+  });
+
+  test("it was aborted, so there is another attempt", () => {
+    const groups = run("aborted");
+    expect(groups.ended).toBe("committed");
+    expect(groups.of("prepare")).toHaveLength(4);
+  });
+
+  test("the home has forgotten it, so nobody can tell", () => {
+    const groups = run("unknown");
+    expect(groups.ended).toBe("unknown");
+    // An abort could undo a part of a committed transaction.
+    expect(groups.of("abort")).toEqual([]);
+  });
+});
+
+describe("from cluster level 3 on", () => {
+  /** The answer of group 2 to its prepare is lost. The home cannot decide for `undecidedMs`. */
+  function run(undecidedMs: number, leader: number): Groups {
+    const groups = new Groups();
+    groups.level.current = 3;
+    groups.sites[1] = { ...groups.sites[1]!, leader };
+    groups.answer = ({ kind }, group) => {
+      if (kind === "outcome")
+        return { kind, outcome: groups.clock.monotonic < undecidedMs ? "undecided" : "committed" };
+      return kind === "prepare" && group === 2 ? { kind: "unanswered" } : undefined;
+    };
+    groups.run(setBoth);
+    return groups;
+  }
+
+  test("the coordinator waits for the decision as long as all groups have leaders, and confirms it", () => {
+    const groups = run(20_000, 1);
+    expect(groups.ended).toBe("committed");
+    expect(
+      [...groups.of("prepare"), ...groups.of("outcome")].every(({ isRemembered }) => isRemembered === true),
+    ).toBe(true);
+    expect(groups.of("commit").map(({ group }) => group)).toEqual([1]);
+  });
+
+  test("the outcome is unknown after ten seconds without a leader", () => {
+    expect([run(9000, 0).ended, run(11_000, 0).ended]).toEqual(["committed", "unknown"]);
+  });
+
+  test.each([
+    [3, 3],
+    [2, 1],
+  ])("at level %i, a commit that fails twice is sent %i times", (level, times) => {
+    const groups = new Groups();
+    groups.level.current = level;
+    groups.answer = ({ kind }) =>
+      kind === "commit" && groups.of("commit").length < 3 ? { kind: "notLeader" } : undefined;
+    groups.run(setBoth);
+    for (let turns = 0; turns < 20; turns++) groups.scheduler.pass(STEP_MS);
+    expect(groups.of("commit")).toHaveLength(times);
+  });
+});
+
+test("a transaction without effects asks all groups whether its keys are untouched", () => {
+  const groups = new Groups();
+  groups.values.set(B, stored("x"));
+  const found: unknown[] = [];
+  const command = commandOf([A, B], (session) => {
+    const headers = [A, B].map((key) => session.header(0, key));
+    if (headers.includes(notReady)) return notReady;
+    found.push(headers.map((header) => (header === null || header === notReady ? null : header.rest)));
+    return undefined;
+  });
+  groups.run(command);
+  expect(groups.ended).toBe("committed");
+  expect(found).toEqual([[null, "x"]]);
+  expect(groups.of("confirm").map(({ group }) => group)).toEqual([1, 2]);
+  expect(groups.of("prepare")).toEqual([]);
+});
+
+test("a key that has expired by the clock of another group is gone, and all groups log that time", () => {
+  const groups = new Groups();
+  groups.values.set(A, stored("x", 4000));
+  let found: unknown;
+  groups.run(
+    commandOf([A, B], (session) => {
+      found = session.header(0, A);
+    }),
+  );
+  expect(found).toBeNull();
+  expect(groups.ended).toBe("committed");
+  expect(groups.of("confirm")).toEqual([]);
+  expect(groups.of("prepare").map(({ clock, effects }) => [clock.ms, effects.length])).toEqual([
+    [5000, 0],
+    [5000, 0],
+  ]);
+});
+
+test("a key that the command has not named is read before it gets a version", () => {
+  const groups = new Groups();
+  groups.run(commandOf([A], (session) => set(session, B, "1")));
+  expect(groups.ended).toBe("committed");
+  expect(groups.of("read").map(({ group }) => group)).toEqual([1, 2]);
+  expect(groups.of("prepare")[1]!.clock.ms).toBe(5000);
+});
+
+test("a command that reads too much is refused, and its memory is free again", () => {
+  const groups = new Groups();
+  const large = stored("x".repeat(40 * 1024 * 1024));
+  for (const key of [A, B]) groups.values.set(key, large);
+  groups.run(setBoth);
+  expect(groups.ended).toBe("tooLarge");
+  expect(groups.of("prepare")).toEqual([]);
+  expect(groups.coordinator["attemptScope"].memory.readBytes).toBe(0);
+});
+
+test("while a group has no leader, a command waits, but not for ever", () => {
+  const groups = new Groups();
+  let hasLeader = false;
+  groups.answer = (_request, group) => (group === 2 && !hasLeader ? { kind: "notSent" } : undefined);
+  groups.run(setBoth);
+  expect(groups.ended).toBe("leaderless");
+  expect(groups.of("prepare")).toEqual([]);
+  // Commands that follow immediately are refused at once.
+  groups.clock.monotonic += 200;
+  groups.scheduler.after(1000, () => {
+    hasLeader = true;
+  });
+  groups.run(setBoth);
+  expect(groups.ended).toBe("committed");
+});
+
+test("a command gives up although each of its attempts takes long to miss the leader", () => {
+  const groups = new Groups();
+  let attempts = 0;
+  groups.answer = (request, group) => {
+    if (group !== 2 || request.kind !== "read" || ++attempts > 500) return undefined;
+    groups.clock.monotonic += 200;
+    return { kind: "notLeader" };
+  };
+  groups.run(setBoth);
+  expect(groups.ended).toBe("leaderless");
+});
+
+test("a command judges expiry at one time, also if later answers bring a later clock", () => {
+  const groups = new Groups();
+  groups.values.set(A, stored("alive", 6000));
+  groups.answer = (request) =>
+    request.kind === "read" && request.rows.length > 0
+      ? { kind: "rows", clock: { ms: 7000, counter: 0 }, headers: [], rows: [null], ranges: [] }
+      : undefined;
+  const seen: unknown[] = [];
+  groups.run(
+    commandOf([A, B], (session): NotReady | void => {
+      if (session.get(elementPrefix(0, B, "12345678")) === notReady) return notReady;
+      seen.push(session.nowMs, session.header(0, A) !== null);
+      set(session, B, "1");
+    }),
+  );
+  expect(seen).toEqual([5000, true]);
+  expect(groups.of("prepare").map(({ judgedMs }) => judgedMs)).toEqual([5000, 5000]);
+});
+
+test("a command whose client leaves between two attempts does not run any more", () => {
+  const groups = new Groups();
+  groups.answer = () => ({ kind: "notSent" });
+  const transaction = groups.coordinator.run(setBoth, (end) => {
+    groups.ended = end;
+  });
+  groups.scheduler.pass(1);
+  transaction.cancel();
+  groups.answer = () => undefined;
+  groups.scheduler.pass(STEP_MS);
+  expect([groups.ended, groups.of("prepare")]).toEqual(["leaderless", []]);
+});
+
+test("a command outlasts two short changes of leaders, however long it waits for other things between them", () => {
+  const groups = new Groups();
+  let changes = 2;
+  groups.answer = (_request, group) => {
+    if (group !== 2 || changes === 0) return undefined;
+    changes--;
+    groups.clock.monotonic += 5000;
+    return { kind: "notLeader" };
+  };
+  groups.run(setBoth);
+  expect(groups.ended).toBe("committed");
+});
+
+describe("keys that a command has not named", () => {
+  const far = Array.from({ length: 20 }, (_, at) => `far${at}`);
+
+  test("are read together, although each leads to the next", () => {
+    const groups = new Groups();
+    groups.values.set(far[7]!, stored("x"));
+    const found: string[] = [];
+    const command = commandOf([A], (session) => {
+      found.length = 0;
+      for (const key of far) {
+        const header = session.header(0, key);
+        if (header === notReady) return notReady;
+        if (header !== null) found.push(key);
+      }
+      set(session, A, "1");
+      return undefined;
+    });
+    groups.run(command);
+    expect(groups.ended).toBe("committed");
+    expect(found).toEqual([far[7]]);
+    expect(groups.of("read").map(({ group }) => group)).toEqual([1, 1, 2]);
+  });
+
+  test("are read even if the command waits for ever because it has taken them for absent", () => {
+    const groups = new Groups();
+    groups.values.set(B, stored("x"));
+    const usual = commandOf([A], (session) => set(session, A, "1"));
+    groups.run({
+      ...usual,
+      run(evaluator, replied) {
+        const header = evaluator.beginLatest().header(0, B);
+        evaluator.abandon();
+        if (header !== null) usual.run(evaluator, replied);
+      },
+    });
+    expect(groups.ended).toBe("committed");
+  });
+});

@@ -1,7 +1,0 @@
-// The generated part of the package's types.
-import { readFileSync } from "node:fs";
-import { OPTION_TYPES, optionTypes } from "../../manual/option-types";
-
-test("the types of start() have the current options of serve. If not, run `npm run docs`", () => {
-  expect(readFileSync(OPTION_TYPES, "utf8")).toBe(optionTypes());
-});

@@ -1,0 +1,240 @@
+// Restores, checkpoints and archives of whole simulated nodes, when something comes in between.
+import { ArchiveFiles, existingWindow } from "../../../../src/storage/archive-files/index";
+import { BasaltError } from "../../../../src/base/primitives/index";
+import type { Scheduler } from "../../../../src/base/primitives/index";
+import { routesPage } from "../../../../src/cluster/control/index";
+import { chunkOfRows } from "../../../../src/cluster/control/moves/chunk";
+import { SETTINGS_KEY, encodeSettings } from "../../../../src/database/facade/settings/stored-settings";
+import { SHORT_LOG } from "../../../sim/cluster/nodes/replication-limits";
+import { around } from "../../../sim/hooks";
+import { BareCluster, Member } from "../../../sim/recovery/bare-cluster";
+import type { BareOptions } from "../../../sim/recovery/bare-cluster";
+import { MemoryObjects } from "../../../sim/storage/memory-objects";
+
+const KEYS = "a b c d e f";
+const MSET = "MSET a 1 b 1 c 1 d 1 e 1 f 1";
+const BACKUP = { id: "backup", level: 4 };
+
+/** `leader` leads shard 1. */
+function inCluster(
+  options: BareOptions,
+  script: (cluster: BareCluster, leader: Member) => Promise<void>,
+): Promise<void> {
+  const cluster = new BareCluster({ nodes: 1, config: { shards: 2 }, ...options });
+  return cluster.run(async () => {
+    await cluster.found();
+    await script(cluster, cluster.leaderOf(1)!);
+  });
+}
+
+describe("a restore", () => {
+  test("that meets a late write keeps it, and opens all shards again", () =>
+    inCluster({}, async (cluster, leader) => {
+      let written: Promise<unknown> | undefined;
+      around(leader.node!.shards.moves, "answer", async (answer, envelope, body) => {
+        if (envelope.name === "close") written ??= cluster.send(leader, "SET late 1");
+        await written;
+        return answer(envelope, body);
+      });
+      await expect(cluster.ask(leader.address, "beginRestore", BACKUP)).rejects.toThrow(
+        "Nothing was changed",
+      );
+      expect(await cluster.send(leader, MSET)).toBe("OK");
+      expect(await cluster.send(leader, `DEL late ${KEYS}`)).toBe(7);
+      expect(await cluster.ask(leader.address, "beginRestore", BACKUP)).toMatchObject({ attempt: 1 });
+    }));
+
+  test("names a shard that does not answer, and can be repeated", () =>
+    inCluster({}, async ({ ask }, { node, address }) => {
+      let silentGroup = 2;
+      around(node!.shards.moves, "answer", (answer, envelope, body) =>
+        envelope.name === "close" && envelope.group === silentGroup
+          ? Promise.resolve({ answer: null })
+          : answer(envelope, body),
+      );
+      await expect(ask(address, "beginRestore", BACKUP)).rejects.toThrow("Shard 2 does not answer");
+      silentGroup = 0;
+      const { move, attempt } = await ask(address, "beginRestore", BACKUP);
+      await ask(address, "beginRestore", BACKUP);
+      await expect(ask(address, "sumRows", { move, attempt, shard: 2 })).rejects.toThrow("has taken over");
+    }));
+
+  test("takes a chunk in pieces, and keeps the settings that the backup lacks", () =>
+    inCluster({}, async (cluster, leader) => {
+      const [{ ask }, { address }] = [cluster, leader];
+      await cluster.send(leader, "CONFIG SET maxmemory-policy allkeys-lru notify-keyspace-events KA");
+      const { move, attempt } = await ask(address, "beginRestore", BACKUP);
+      const settings = encodeSettings([
+        { name: "maxmemory-policy", value: "volatile-ttl", version: "12345678" },
+      ]);
+      const { operations, ...sums } = chunkOfRows({ keys: [SETTINGS_KEY], values: [settings] });
+      const upload = (offset: number, end?: number) =>
+        ask(address, "uploadPiece", { offset, piece: operations.subarray(offset, end) });
+      await upload(0, 5);
+      await expect(upload(6)).rejects.toThrow("does not continue");
+      await upload(5);
+      await ask(address, "shareRows", {
+        move,
+        attempt,
+        chunk: { ...sums, operations: Buffer.alloc(0), isUploaded: true },
+      });
+      const chunk = { ...chunkOfRows({ keys: [], values: [] }), isUploaded: false };
+      await ask(address, "finishRestore", { move, attempt, clockMs: 1, clockCounter: 0, facts: [], chunk });
+      leader.end("powerLoss");
+      await cluster.found();
+      expect(await cluster.send(leader, "CONFIG GET maxmemory-policy")).toContain("volatile-ttl");
+      expect(await cluster.send(leader, "CONFIG GET notify-keyspace-events")).toContain("AK");
+    }));
+});
+
+test("a backup whose shard does not answer fails, and lets clients write again", () =>
+  inCluster({}, async (cluster, leader) => {
+    around(leader.node!.shards.moves, "answer", async (answer, envelope, body) => {
+      if (envelope.name === "pin" && envelope.group === 2) await cluster.sleep(600_000);
+      return answer(envelope, body);
+    });
+    await expect(cluster.ask(leader.address, "beginBackup", { id: "backup" })).rejects.toThrow(
+      "at one moment",
+    );
+    expect(await cluster.send(leader, MSET)).toBe("OK");
+  }));
+
+test.each([1, 3])(
+  "a checkpoint of one of %i nodes begins a new cluster, which a node can join at once",
+  (nodes) =>
+    inCluster({ nodes }, async (cluster) => {
+      cluster.members[1] ??= new Member(2, cluster);
+      const [first, second] = [cluster.member(1), cluster.member(2)];
+      await cluster.send(first, MSET);
+      await cluster.sleep(1000);
+      expect(await cluster.send(first, "SAVE")).toBe("OK");
+      for (const member of cluster.members) member.end("kill");
+      first.disk = [...first.disk.checkpoints.values()][0]!;
+      first.host = "elsewhere";
+      first.config = { cluster: new Map([[1, first.address]]) };
+      // The joining node comes too early, and has to ask again.
+      second.join(first);
+      await cluster.sleep(1000);
+      first.boot();
+      await cluster.untilHealthy();
+      expect([first.exit, second.exit]).toEqual([undefined, undefined]);
+      expect(await cluster.send(second, `DEL ${KEYS}`)).toBe(6);
+    }),
+);
+
+test("a node without its gRPC port cannot join", () =>
+  inCluster({}, async (cluster) => {
+    const second = new Member(2, cluster);
+    second.config = { join: cluster.member(1).address, grpcPort: "off" };
+    second.boot();
+    await cluster.until("it has ended", () => second.exit !== undefined);
+    expect(second.exit!.message).toContain("--grpc-port must not be off");
+  }));
+
+test("the page of the routes agrees with the placement of keys", () =>
+  inCluster({}, (_, { node }) => {
+    const { catalog, placement } = node!.shards;
+    const page = routesPage(catalog.routes.catalog) as {
+      groups: { slots: number }[];
+      routes: Record<"firstSlot" | "lastSlot" | "group", number>[];
+    };
+    expect(page.groups[0]!.slots + page.groups[1]!.slots).toBe(16_384);
+    const ends = page.routes.map(({ firstSlot, lastSlot }) =>
+      [firstSlot, lastSlot].map((slot) => placement.siteOf(slot).group),
+    );
+    expect(ends).toEqual(page.routes.map(({ group }) => [group, group]));
+    return Promise.resolve();
+  }));
+
+test("CONFIG SET changes the level of the log", () =>
+  inCluster({}, async (cluster, leader) => {
+    expect(await cluster.send(leader, "CONFIG SET log-level error")).toBe("OK");
+    expect(leader.node!.options.logger.level).toBe("error");
+  }));
+
+describe("an archive", () => {
+  const PLACE = {
+    target: "/archive",
+    endpoint: "",
+    keyFile: "",
+    keepMs: 3_600_000,
+    maxWaitingBytes: 1 << 30,
+  };
+
+  function newStore() {
+    const objects = new Map<string, Buffer>();
+    const store = {
+      state: "well" as "well" | "silent" | "failing" | "locked",
+      open: new Set<ArchiveFiles>(),
+    };
+    const archiveFor = (life: Scheduler) => () => {
+      if (store.state === "locked")
+        return Promise.reject(new BasaltError("BAD_OPTION", "The key file is missing."));
+      const arrives = () =>
+        new Promise<void>((resolve, reject) => {
+          if (store.state === "well") life.after(1, resolve);
+          if (store.state === "failing") life.after(1, () => reject(new Error("access denied")));
+        });
+      const files = new ArchiveFiles(new MemoryObjects(objects, arrives), PLACE.target);
+      store.open.add(files);
+      files.close = () => void store.open.delete(files);
+      return Promise.resolve(files);
+    };
+    return { store, archiveFor };
+  }
+
+  test("whose store is silent holds up no command and no start, and they close their connections", () => {
+    const { store, archiveFor } = newStore();
+    return inCluster({ archiveFor }, async (cluster, leader) => {
+      store.state = "silent";
+      await expect(cluster.ask(leader.address, "startArchive", PLACE)).rejects.toThrow(
+        "does not answer node 1",
+      );
+      expect(store.open.size).toBe(0);
+      store.state = "well";
+      await cluster.ask(leader.address, "startArchive", PLACE);
+      await cluster.sleep(3000);
+      store.state = "silent";
+      const before = store.open.size;
+      const survey = await cluster.ask(leader.address, "surveyArchive", {});
+      expect(JSON.stringify(survey)).toContain("Its store does not answer.");
+      expect(store.open.size).toBe(before);
+      leader.stop();
+      leader.boot();
+      await cluster.until("it takes writes", async () => (await cluster.send(leader, MSET)) === "OK");
+    });
+  });
+
+  test("for which the log cannot wait gets a gap, and goes on from a new base", () => {
+    const { store, archiveFor } = newStore();
+    const tuning = { host: { compaction: { ...SHORT_LOG, keepEntries: 5 } } };
+    return inCluster({ archiveFor, tuning, nodes: 2, config: { shards: 1 } }, async (cluster, leader) => {
+      await cluster.ask(leader.address, "startArchive", { ...PLACE, maxWaitingBytes: 1 << 20 });
+      await cluster.sleep(3000);
+      store.state = "failing";
+      for (let writes = 0; writes < 80; writes++) {
+        await cluster.send(leader, `SET k ${String(writes % 10).repeat(40_000)}`);
+        await cluster.sleep(200);
+      }
+      store.state = "well";
+      await cluster.sleep(30_000);
+      const { window } = await leader.inProcess(() => existingWindow([...store.open][0]!));
+      expect(window.spans).toHaveLength(2);
+    });
+  });
+
+  test("that cannot be opened after a restart goes on when it can", () => {
+    const { store, archiveFor } = newStore();
+    return inCluster({ archiveFor }, async (cluster, leader) => {
+      const problems = async () => (await cluster.ask(leader.address, "archiveStatus", {})).problems.join();
+      await cluster.ask(leader.address, "startArchive", PLACE);
+      store.state = "locked";
+      leader.end("kill");
+      leader.boot();
+      await cluster.sleep(5000);
+      expect(await problems()).toContain("The key file is missing.");
+      store.state = "well";
+      await cluster.until("the problem is gone", async () => (await problems()) === "");
+    });
+  });
+});

@@ -1,0 +1,17 @@
+import { LoneRegions } from "../../../sim/standby/lone-regions";
+
+test("a repeated promotion keeps the ticket that the first one has written into the window", () =>
+  LoneRegions.run(1, async (regions) => {
+    const standby = await regions.addStandby();
+    regions.primary.losePower();
+    const last = regions.objects.get("window");
+    standby.link.requestMs = 400;
+    const first = regions.promote(standby);
+    await regions.until(() => regions.objects.get("window") !== last);
+    standby.link.mood = "away";
+    expect(await first).toMatch(/If the write has arrived after all/);
+    const second = regions.promote(standby);
+    await regions.pause(100);
+    standby.link.mood = "readOnly";
+    expect(await second).toBe("promoted");
+  }));

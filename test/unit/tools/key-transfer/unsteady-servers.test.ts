@@ -1,0 +1,214 @@
+// Transfers with servers that redirect, refuse, hang or close the connection.
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { ProgressLine } from "../../../../src/tools/terminal/index";
+import { deferred } from "../../../../src/tools/key-transfer/changes/deferred-expiry";
+import { ImportTarget } from "../../../../src/tools/key-transfer/changes/import-target";
+import { KeyLoader } from "../../../../src/tools/key-transfer/key-loader";
+import { StreamApplier } from "../../../../src/tools/key-transfer/changes/stream-applier";
+import { markerText } from "../../../../src/tools/key-transfer/changes/marker";
+import {
+  DatabaseMap,
+  RedisConnection,
+  databasesOf,
+  exportFile,
+  redisAddress,
+} from "../../../../src/tools/key-transfer/index";
+import { redirected } from "../../../../src/tools/key-transfer/redis-address";
+import { connectToLeader } from "../../../../src/tools/key-transfer/redis-connection";
+import { encodeCommand } from "../../../../src/formats/resp/index";
+import { temporaryDirectory } from "../../../support/processes/basalt-process";
+import { ScriptedServer } from "../../bench/load/scripted-server";
+
+const OK = "+OK\r\n";
+const databases = new DatabaseMap(undefined);
+const progress = new ProgressLine({ print: () => undefined, isTerminal: false });
+const servers: ScriptedServer[] = [];
+afterEach(async () => {
+  jest.restoreAllMocks();
+  await Promise.all(servers.splice(0).map((server) => server.stop()));
+});
+
+async function serve(answer: (command: string[]) => string | undefined) {
+  const server = await ScriptedServer.start(answer);
+  servers.push(server);
+  return redisAddress(`127.0.0.1:${server.port}`);
+}
+
+test.each([
+  ["127.0.0.2:7000", "127.0.0.2"],
+  ["node.example:7000", "node.example"],
+  ["::1:7000", "::1"],
+  ["[::1]:7000", "::1"],
+  [":7000", "localhost"],
+])("MOVED to %s leads to %s, with the same login", (endpoint, host) => {
+  const from = redisAddress("rediss://ada:secret@localhost:1");
+  expect(redirected(from, `MOVED 5 ${endpoint}`)).toEqual({ ...from, host, port: 7000 });
+});
+
+test.each([
+  ["redis://ada:secret@host:1/3", /`redis:\/\/…@host:1\/3`.*All databases are copied/],
+  ["redis://ada:secret%@host", /`redis:\/\/…@host`.*write % as %25/],
+  ["redis://ada:secret/x@host", /`redis:\/\/…@host`.*write % as %25/],
+  ["host:1?password=secret", /`host:1\?…`/],
+])("the address %s is refused, and its password is not shown", (text, expected) => {
+  expect(() => redisAddress(text)).toThrow(expected);
+});
+
+test("a connection follows a redirection to the leader", async () => {
+  const leader = await serve(() => "+leader\r\n");
+  const follower = await serve(([name]) => (name === "GET" ? `-MOVED 1 127.0.0.1:${leader.port}\r\n` : OK));
+  const connection = await connectToLeader(follower, ["GET", "k"]);
+  expect(await connection.use(() => connection.call("GET", "k"))).toBe("leader");
+});
+
+const TROUBLES: [string, (port: number) => string | undefined][] = [
+  ["a lost connection", () => undefined],
+  ["TRYAGAIN", () => "-TRYAGAIN later\r\n"],
+  ["MOVED", (port) => `-MOVED 1 127.0.0.1:${port}\r\n`],
+];
+
+test.each(TROUBLES)("after %s, a key still arrives in its database", async (_, trouble) => {
+  const stored: string[] = [];
+  let [database, attempts] = ["0", 0];
+  const address: ReturnType<typeof redisAddress> = await serve(([name, argument = ""]) => {
+    // Each connection begins with PING.
+    if (name === "PING") database = "0";
+    if (name === "SELECT") database = argument;
+    if (name !== "RESTORE") return OK;
+    if (attempts++ === 0) return trouble(address.port);
+    stored.push(`${argument} in ${database}`);
+    return OK;
+  });
+  const complain = jest.fn();
+  const loader = new KeyLoader({ address, connections: 1, databases, refused: complain, warn: complain });
+  try {
+    await loader.connect();
+    await loader.load({ database: 3, name: "k", expiryMs: 0, type: 0, payload: Buffer.from("value") });
+    await loader.settle();
+  } finally {
+    loader.close();
+  }
+  expect([stored, loader.stored, complain.mock.calls]).toEqual([["k in 3"], 1, []]);
+});
+
+test.each(TROUBLES)("a load ends after a minute of nothing but %s", async (_, trouble) => {
+  let minutes = 0;
+  jest.spyOn(Date, "now").mockImplementation(() => minutes * 61_000);
+  const address: ReturnType<typeof redisAddress> = await serve(([name]) =>
+    name === "UNLINK" && [1, 3, 4].includes(++minutes) ? trouble(address.port) : OK,
+  );
+  const loader = new KeyLoader({ address, connections: 1, databases, refused: jest.fn(), warn: jest.fn() });
+  try {
+    await loader.connect();
+    await loader.remove(0, "delayed");
+    await loader.settle();
+    await loader.remove(0, "stuck");
+    await expect(loader.settle()).rejects.toMatchObject({ retryable: true });
+  } finally {
+    loader.close();
+  }
+  // The first key's delay has not counted against the second.
+  expect(minutes).toBe(4);
+});
+
+describe("if INFO shows no keys because a shard has no leader", () => {
+  /** Only database 2 has a key, and `replies` are for that database. */
+  async function targetWith(replies: Record<string, string>) {
+    const commands: string[] = [];
+    const empty: Record<string, string> = {
+      INFO: "$12\r\n# Keyspace\r\n\r\n",
+      GET: "$-1\r\n",
+      DBSIZE: ":0\r\n",
+      SCAN: "*2\r\n+0\r\n*0\r\n",
+    };
+    let database = 0;
+    const address = await serve((words) => {
+      const [name = "", argument] = words;
+      commands.push(words.join(" "));
+      if (name === "SELECT" && Number(argument) > 2) return "-ERR DB index is out of range\r\n";
+      if (name === "SELECT") database = Number(argument);
+      return (database === 2 ? replies[name] : undefined) ?? empty[name] ?? OK;
+    });
+    const target = new ImportTarget({ address, connections: 1, databases, mayDelete: false }, progress);
+    return { target, commands };
+  }
+
+  test.each([
+    [":1", "already has 1 keys"],
+    ["-CLUSTERDOWN no leader", "no leader"],
+  ])("an import deletes nothing unasked (DBSIZE answers %s)", async (reply, message) => {
+    const { target, commands } = await targetWith({ DBSIZE: `${reply}\r\n` });
+    await expect(target.clear()).rejects.toThrow(message);
+    expect(commands).not.toContain("FLUSHALL");
+  });
+
+  test("the keys still get their real times to live", async () => {
+    const { target, commands } = await targetWith({
+      SCAN: "*2\r\n+0\r\n*1\r\n+k\r\n",
+      PEXPIRETIME: `:${deferred(5000)}\r\n`,
+    });
+    await target.finish({ streams: [], refusals: 0, defersFields: false, layout: "" });
+    expect(commands).toContain("PEXPIREAT k 5000");
+  });
+});
+
+test.each(["BUSY", "TRYAGAIN"])("%s does not mean that a server has only database 0", async (code) => {
+  const address = await serve(([name]) => (name === "PING" ? OK : `-${code} later\r\n`));
+  await expect((await RedisConnection.open(address)).use(databasesOf)).rejects.toThrow(code);
+});
+
+test("an export to a file ends if the server refuses SYNC and keeps the connection", async () => {
+  const address = await serve(([name]) => (name === "SYNC" ? "-NOPERM not for you\r\n" : OK));
+  const directory = temporaryDirectory("refused-export");
+  try {
+    await expect(exportFile(join(directory.path, "dump.rdb"), address, progress)).rejects.toThrow(
+      "refuses SYNC: NOPERM not for you",
+    );
+    expect(readdirSync(directory.path)).toEqual([]);
+  } finally {
+    directory.remove();
+  }
+});
+
+test.each([
+  ["a full server", "-OOM full\r\n", "-EXECABORT discarded\r\n", "OOM full"],
+  ["an unknown outcome", "+QUEUED\r\n", "-UNKNOWN perhaps\r\n", "UNKNOWN perhaps"],
+  ["a touched marker", "+QUEUED\r\n", "*-1\r\n", "the transaction was not run"],
+])("a change is tried again after %s, and is not left out", async (_, INCR, EXEC, reason) => {
+  const streams = [{ history: "file", offset: 0, database: 0 }];
+  const place = { streams, refusals: 0, defersFields: false, layout: "file" };
+  const GETEX = `+${markerText(place)}\r\n`;
+  let replies: Record<string, string> = { GETEX, INCR, EXEC };
+  const address = await serve(([name = ""]) => replies[name] ?? OK);
+  const applier = new StreamApplier(place, { databases, warn: jest.fn() });
+  const apply = async () => (await RedisConnection.open(address)).use((each) => applier.apply(each));
+  applier.push(0, encodeCommand(["INCR", "k"]));
+  await expect(apply()).rejects.toMatchObject({
+    retryable: true,
+    message: `Basalt refuses the commands: ${reason}.`,
+  });
+  expect(applier.applied).toEqual(place);
+  replies = { GETEX, EXEC: `*2\r\n:1\r\n${OK}` };
+  await apply();
+  expect(applier).toMatchObject({ commandsApplied: 1, refusals: 0 });
+});
+
+test("a server that never answers ends the wait", async () => {
+  await expect(RedisConnection.open(await serve(() => ""), { timeoutMs: 20 })).rejects.toThrow(
+    "ended: it does not answer.",
+  );
+});
+
+test("the pings of a watch take no other reply, and find a server that has failed", async () => {
+  let pings = 0;
+  const address = await serve(([name]) => (name === "PING" && ++pings === 3 ? undefined : `+${name}\r\n`));
+  const connection = await RedisConnection.open(address);
+  const intervals = jest.spyOn(globalThis, "setInterval");
+  const lost = new Promise((resolve) => connection.keepWatch(resolve));
+  const [tick] = intervals.mock.calls[0]!;
+  tick();
+  expect([await connection.call("TIME"), pings]).toEqual(["TIME", 2]);
+  tick();
+  expect(await lost).toMatchObject({ code: "UNREACHABLE" });
+});
