@@ -106,7 +106,7 @@ spec:
               - secret: { name: basalt }
       containers:
         - name: basalt
-          image: registry.example/basalt-server:0.1.0
+          image: registry.example/basalt-server:0.10.0
           securityContext: {"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true}
           # With an empty volume, the node joins the cluster of the other pods. It founds one only if all of them are empty.
           # They know each other by NODE_COUNT alone, so a pod with a higher number must not get any data.

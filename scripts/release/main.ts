@@ -57,6 +57,7 @@ const EMBEDDED = ["js", ...(IS_CROSS_BUILD ? [] : [`${process.arch}-${process.ve
 const FILES = [
   "LICENSE",
   "README.md",
+  "build/commit",
   "build/console",
   "docs",
   "scripts/basalt",

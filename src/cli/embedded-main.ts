@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { closePortsAtEnd, loadAddon } from "../storage/addon/index";
 import { BasaltError, errorText } from "../base/primitives/index";
-import { badOption, loadServerConfig, nearest, packageVersion, serverOptions } from "../base/config/index";
+import { badOption, loadServerConfig, nearest, VERSION, serverOptions } from "../base/config/index";
 import type { GivenValue, ServerConfig } from "../base/config/index";
 import type { Answer, Call, NodeCalls, StartRequest, StartedNode } from "../tools/embedded/index";
 import { createLogger, flushLogger } from "../base/observability/index";
@@ -61,7 +61,7 @@ function serveUntilExit(config: ServerConfig): Promise<RunningServer> {
   return new Promise((started, failed) => {
     const starting = startCores(config, logger);
     starting.then(started, failed);
-    const options = { config, logger, version: packageVersion(), process: REAL_PROCESS };
+    const options = { config, logger, version: VERSION, process: REAL_PROCESS };
     void serve({ ...options, startServer: () => starting }).then(async (code) => {
       await flushLogger(logger);
       // After a failed start, the program reads the answer, and then kills this process.

@@ -3,7 +3,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { constants, getPriority, setPriority } from "node:os";
 import { closePortsAtEnd } from "../storage/addon/index";
-import { packageVersion, withoutLogins } from "../base/config/index";
+import { RELEASE, VERSION, withoutLogins } from "../base/config/index";
 import { createLogger, flushLogger } from "../base/observability/index";
 import type { RunningServer } from "../server/process/index";
 import { runCommandLine } from "./command-line";
@@ -28,11 +28,11 @@ function lowerPriority(): void {
 async function main(): Promise<number> {
   const hasSecrets = hideSecrets();
   const givenMask = keepFilesPrivate();
-  const version = packageVersion();
+  const version = VERSION;
   // A backup often runs beside a node, whose clients come first.
   if (process.argv[2] === "backup") lowerPriority();
   return runCommandLine(process.argv.slice(2), {
-    version,
+    version: RELEASE,
     environment: process.env,
     isTerminal: process.stdout.isTTY,
     onInterrupt: (handler) => void process.once("SIGINT", handler),

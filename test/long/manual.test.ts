@@ -45,10 +45,10 @@ test("the commands of grpc.md work with grpcurl and Python", async () => {
   expect(await runCommands(path + textOf("grpc.md"))).toContain('"success":true');
 });
 
-test("the commands of upgrading.md upgrade a cluster of the first release", async () => {
-  const release = await buildRelease();
+test("the commands of upgrading.md upgrade a cluster of level 9", async () => {
+  const release = await buildRelease(9);
   try {
-    expect(await runCommands(textOf("upgrading.md"), release.entry)).toContain("The cluster has level 1.");
+    expect(await runCommands(textOf("upgrading.md"), release.entry)).toContain("The cluster has level 9.");
   } finally {
     await release.remove();
   }

@@ -58,7 +58,7 @@ export {
   syncFolder,
 } from "./files/durable-files";
 export { OPTIONS_BY_REDIS_NAME, whyNoCounterpart } from "./options/redis-names";
-export { packageVersion } from "./package-version";
+export { RELEASE, VERSION } from "./package-version";
 export { ioThreadsOf } from "./io-threads";
 export { readCertificates } from "./files/client-certificates";
 export type { CertificatePaths, Certificates } from "./files/client-certificates";

@@ -39,7 +39,7 @@ export { WaitingRoom } from "./collections/waiting-room";
 export { LatencyHistogram } from "./collections/latency-histogram";
 export { ERA_MS, LAST_ERA, ONE_ERA, eraOf, timeInEra } from "./time/eras";
 export type { Eras } from "./time/eras";
-export { HIGHEST_LEVEL, Level } from "./terms/level";
+export { HIGHEST_LEVEL, LOWEST_LEVEL, Level } from "./terms/level";
 export type { ClusterLevel } from "./terms/level";
 export { Glob } from "./text/glob";
 export { shortened } from "./text/shortened";

@@ -1,6 +1,6 @@
 // `basalt status`: health, nodes, shards and the archive on one screen.
 import { BasaltError } from "../../base/primitives/index";
-import type { ArchiveStatus, LevelStatus, StandbyStatus } from "../../cluster/control/index";
+import type { ArchiveStatus, LevelStatus } from "../../cluster/control/index";
 import { clusterOptions } from "../../base/config/index";
 import { standbyText } from "../archive/standby-command";
 import { JSON_SWITCH, withCluster } from "../cluster-client";
@@ -26,49 +26,34 @@ export const STATUS = subcommand({
 async function showStatus(cluster: ClusterClient): Promise<boolean> {
   const { address } = await cluster.admin.entrance();
   // Only the archive needs a leader. The rest must show also while there is none.
-  const archive = await archiveOf(cluster);
+  const archive = await cluster.askLeader("archiveStatus", {}, 3 * LIST_TIMEOUT_MS).catch(reasonOf);
   const [standby, health, list, levels] = await Promise.all([
-    standbyOf(cluster),
+    cluster.ask("standbyStatus", {}).then((status) => (status.isStandby ? status : undefined)),
     cluster.ask("getHealth", {}),
     cluster.ask("listNodes", {}),
     cluster.ask("getLevel", {}),
   ]);
-  const isArchiveWell =
-    archive === undefined || (!(archive instanceof BasaltError) && !archive.isBehind && !archive.isFailing);
+  const isArchiveWell = !(archive instanceof BasaltError) && !archive.isBehind && !archive.isFailing;
   const state = stateOf(health) === "healthy" && !isArchiveWell ? "degraded" : stateOf(health);
   const { problems, shards } = health;
+  const { level } = levels;
+  const release = levels.release || "0.1.0";
   const parts = [
-    `Basalt at ${address} is ${state}.\n`,
+    `Basalt at ${address} is ${state}.\nVersion ${release}, cluster level ${level}.\n`,
     problemsText(problems) + nodesText(list),
     shardsText(shards, MAX_LISTED_SHARDS),
     standby === undefined ? archiveText(archive) + upgradeText(levels) : standbyText(standby),
   ];
-  const { level } = levels;
   cluster.show(
-    { state, address, level, problems, nodes: list.nodes, shards, archive, standby },
+    { state, address, release, level, problems, nodes: list.nodes, shards, archive, standby },
     parts.join("\n"),
   );
   return state === "healthy";
 }
 
-/** undefined for a primary, also for one whose release has no standbys. */
-async function standbyOf(cluster: ClusterClient): Promise<StandbyStatus | undefined> {
-  const answer = await cluster.ask("standbyStatus", {}).catch(reasonOf);
-  if (!(answer instanceof BasaltError)) return answer.isStandby ? answer : undefined;
-  if (answer.code === "UNIMPLEMENTED") return undefined;
-  throw answer;
-}
-
-/** undefined if the leader's release has no archive. */
-async function archiveOf(cluster: ClusterClient): Promise<ArchiveStatus | BasaltError | undefined> {
-  const answer = await cluster.askLeader("archiveStatus", {}, 3 * LIST_TIMEOUT_MS).catch(reasonOf);
-  return answer instanceof BasaltError && answer.code === "UNIMPLEMENTED" ? undefined : answer;
-}
-
-function archiveText(archive: ArchiveStatus | BasaltError | undefined): string {
+function archiveText(archive: ArchiveStatus | BasaltError): string {
   if (archive instanceof BasaltError) return `Archive: not known. ${archive.message}\n`;
-  if (archive?.isOn !== true)
-    return "Archive: off. To turn it on, run: basalt archive start s3://BUCKET/PREFIX\n";
+  if (!archive.isOn) return "Archive: off. To turn it on, run: basalt archive start s3://BUCKET/PREFIX\n";
   const { target, windows, isBehind, problems } = archive;
   const spans = windows.map(
     ({ fromMs, toMs }) =>

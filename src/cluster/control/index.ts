@@ -87,6 +87,9 @@ export { JobAdministration } from "./jobs/job-administration";
 export type { JobMessage, KeysMessage, LegMessage, SubmitJobRequest } from "./jobs/job-administration";
 export { Jobs } from "./jobs/jobs";
 export { GroupRow } from "./group-rows";
+export { FirstLevel } from "./level/first-level";
+export type { OpenMeetingPort } from "./level/migration";
+export { MIGRATION_WAITS } from "./level/old-releases";
 export { NodeLevel } from "./level/node-level";
 export { PeerLevels, toldLevels } from "./level/peer-levels";
 export { Upgrade } from "./level/upgrade";
@@ -153,7 +156,6 @@ export type { OpenGroup, Replica, ShardGroupsOptions } from "./shards/shard-grou
 export { TransactionGroups } from "./shards/transaction-groups";
 export { snapshotLog } from "./snapshot-log";
 export { eventually } from "./membership/membership-change";
-export { firstLevelOf } from "./level/first-level";
 export { closedPort, clusterStart, grpcPortOf } from "./start/cluster-start";
 export type { ClusterStart, StartSurroundings } from "./start/cluster-start";
 export { FirstMeeting, messageOf } from "./start/first-meeting";

@@ -1,13 +1,14 @@
 // Loads `src/cluster/peers`, the network between nodes. A node alone does not need it.
-import type { Clock } from "../../base/primitives/index";
+import { HIGHEST_LEVEL } from "../../base/primitives/index";
+import type { Clock, Scheduler } from "../../base/primitives/index";
 import { badOption, clusterSecretsOf, readTlsFiles } from "../../base/config/index";
 import type { ServerConfig } from "../../base/config/index";
 import type { NodeNetwork } from "../assembly/index";
 import type { Logger } from "../../base/observability/index";
 import type { CertificateExpiry } from "./certificate-expiry";
 import { renewed } from "./certificate-renewal";
-import { closedPort, grpcPortOf, isLoopback } from "../../cluster/control/index";
-import type { ClusterStart, Introduce } from "../../cluster/control/index";
+import { MIGRATION_WAITS, addressOf, closedPort, grpcPortOf, isLoopback } from "../../cluster/control/index";
+import type { ClusterStart, Introduce, OpenMeetingPort } from "../../cluster/control/index";
 
 /** Returns undefined if the node is alone and its port for others is closed. Throws a BasaltError if strangers could reach that port. */
 export async function loadNetwork(
@@ -47,6 +48,50 @@ export function checkProtection({ host, clusterSecret, previousClusterSecret, tl
   throw badOption(
     `Other machines could reach the port for nodes on ${host}. Protect it: give all nodes the same --cluster-secret, or use TLS (--tls-cert, --tls-key, --tls-ca).`,
   );
+}
+
+/** Opens the port for nodes for the time of a migration. It refuses every connection but those of introductions. */
+export function meetingPortOf(
+  config: ServerConfig,
+  surroundings: { readonly clock: Clock; readonly scheduler: Scheduler; readonly logger: Logger },
+): OpenMeetingPort {
+  return async (clusterId, answer) => {
+    const { nodeId, host, cluster, advertiseHost } = config;
+    const port = grpcPortOf(config, false);
+    if (port === "off") throw closedPort();
+    checkProtection(config);
+    const { NodeLinks } = await import("../../cluster/peers/index.js");
+    const noLane = (): never => {
+      throw new TypeError("a node that waits for its migration has no lanes");
+    };
+    const links = new NodeLinks({
+      ...surroundings,
+      ...clusterSecretsOf(config),
+      tls: readTlsFiles(config, surroundings.clock.wallMs()),
+      nodeId,
+      host,
+      port,
+      addresses: new Map(),
+      clusterId: () => clusterId,
+      introduced: (other, purpose) => Promise.resolve(answer(other, purpose)),
+      greeted: () => MIGRATION_WAITS,
+      levels: () => ({ highestLevel: HIGHEST_LEVEL, clusterLevel: 0 }),
+      place: noLane,
+      received: noLane,
+      unreachable: noLane,
+      busy: noLane,
+      forwarded: noLane,
+      transactionRequested: noLane,
+      released: noLane,
+      heard: noLane,
+    });
+    await links.listen();
+    return {
+      address: cluster?.get(nodeId) ?? addressOf(advertiseHost, links.port),
+      introduce: (...call) => links.introduce(...call),
+      close: () => links.close(),
+    };
+  };
 }
 
 export async function loadIntroduce(config: ServerConfig, clock: Clock): Promise<Introduce> {

@@ -9,7 +9,7 @@ import { SeededRandom, coreOf } from "../../base/primitives/index";
 import type { Clock, Scheduler, Tracer } from "../../base/primitives/index";
 import { NodeLevel, addressOf, clusterStart, routesPage, grpcPortOf } from "../../cluster/control/index";
 import type { Introduce, NodeActivity } from "../../cluster/control/index";
-import { mirrorUrlOf, packageVersion } from "../../base/config/index";
+import { mirrorUrlOf, VERSION } from "../../base/config/index";
 import type { ServerConfig } from "../../base/config/index";
 import { assembleNode } from "../assembly/index";
 import type { DiskReading, NodeDisk, NodeTuning } from "../assembly/index";
@@ -31,7 +31,7 @@ import { DiskReserve } from "./disks/disk-reserve";
 import { Repair } from "./disks/repair";
 import { TableScrubber } from "./disks/table-scrubber";
 import { EventLoopScheduler, SystemClock } from "./event-loop";
-import { loadIntroduce, loadNetwork } from "./grpc-network";
+import { loadIntroduce, loadNetwork, meetingPortOf } from "./grpc-network";
 import { checkBeforeJoining } from "./join-check";
 import { defaultMemory, feedShare, inFlightShare, memoryShares, searchShare } from "./memory/memory-budget";
 import { governorOf } from "./memory/process-memory";
@@ -274,7 +274,7 @@ async function loadTracer(
     endpoint: new URL(otlpEndpoint),
     oneIn,
     nodeId,
-    version: packageVersion(),
+    version: VERSION,
     logger,
   });
 }
@@ -322,7 +322,7 @@ async function openNode(
       fittingClients: clientsWithin(openFilesLimit(), tablesIn(config.dataDir), Infinity),
       pool: new OutputBlockPool(),
       cores: surroundings.askCores && coresForRedis(config, surroundings.askCores),
-      version: packageVersion(),
+      version: VERSION,
       dataDirectory: path.resolve((config.core?.server ?? config).dataDir),
       searchDirectory: path.resolve(dataDir, "search"),
       searchBytes: searchShare(config),
@@ -370,7 +370,8 @@ async function diskOf(
     return loadIntroduce(config, clock);
   };
   const joining = { loadIntroduce: checkAndLoad, returnsTo: repair.returnsTo, isStopping: repair.isStopping };
-  const start = await clusterStart(config, { ...surroundings, storage, level, ...joining });
+  const openMeetingPort = meetingPortOf(config, surroundings);
+  const start = await clusterStart(config, { ...surroundings, storage, level, openMeetingPort, ...joining });
   const readSpace = (): Promise<DiskReading> => readDisk(config.dataDir);
   const keepReserve = (reading: DiskReading): void => reserve.adjust(reading, storage.memory().memtableBytes);
   return { storage, level, start, readSpace, keepReserve, damage: () => repair.state };

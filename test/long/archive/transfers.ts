@@ -40,6 +40,7 @@ export class Tellers {
   constructor(
     private readonly cluster: ProcessCluster,
     private readonly random: SeededRandom,
+    private readonly protocols: readonly Protocol[] = PROTOCOLS,
   ) {
     this.calls = new GrpcCalls(cluster, random);
   }
@@ -55,7 +56,7 @@ export class Tellers {
 
   /** Resolves after `close`. */
   async run(): Promise<void> {
-    const tellers = PROTOCOLS.flatMap((protocol) => Array.from({ length: TELLERS }, () => protocol));
+    const tellers = this.protocols.flatMap((protocol) => Array.from({ length: TELLERS }, () => protocol));
     await Promise.all(tellers.map((protocol) => this.work(protocol)));
     this.calls.close();
     for (const client of this.dynamoDbs.values()) client.destroy();
@@ -69,6 +70,8 @@ export class Tellers {
     const { random, cluster, transfers } = this;
     while (this.isOpen) {
       await pause(random.below(30));
+      const ready = cluster.running.filter((each) => cluster.endpoint(each) !== undefined);
+      if (ready.length === 0) continue;
       const first = random.below(ACCOUNTS);
       const transfer = {
         protocol,
@@ -80,7 +83,7 @@ export class Tellers {
         acknowledgedMs: Infinity,
       };
       transfers.push(transfer);
-      const node = random.pick(cluster.running.filter((each) => cluster.endpoint(each) !== undefined));
+      const node = random.pick(ready);
       // A node may die at any moment. The outcome is unknown then.
       const isDone = await within(CALL_MS, "no reply", this[protocol](transfer, node)).catch(() => false);
       if (isDone) transfer.acknowledgedMs = Date.now();

@@ -1,8 +1,8 @@
-// Nodes of the fourth release know only one secret.
+// Each restart brings both the new release and the new secret.
 import { changeSecret } from "../../support/cluster/secret-change";
-import { FOURTH_RELEASE, buildRelease } from "../../integration/cluster/control/level/released";
+import { buildRelease } from "../../integration/cluster/control/level/released";
 
 test("the secret changes during an upgrade, and no client sees an error", async () => {
-  const release = await buildRelease(FOURTH_RELEASE);
+  const release = await buildRelease(9);
   await changeSecret(release.entry).finally(() => release.remove());
 });

@@ -1,4 +1,4 @@
-// Upgrades a cluster of the first release node by node, under load.
+// Upgrades a cluster of level 9 node by node, under load.
 import { clientsGoOn, runWithFaults } from "../../support/cluster/fault-run";
 import { withCluster } from "../../support/cluster/process-cluster";
 import type { ProcessCluster } from "../../support/cluster/process-cluster";
@@ -10,7 +10,7 @@ import { readSample, writeSample } from "../../integration/cluster/control/level
 let release: Release;
 
 beforeAll(async () => {
-  release = await buildRelease();
+  release = await buildRelease(9);
 });
 afterAll(() => release.remove());
 
@@ -25,12 +25,6 @@ async function send(cluster: ProcessCluster, node: number, ...words: string[]): 
   const reply = await client.send(...words);
   await client.close();
   return reply;
-}
-
-/** ACL GETUSER follows Redis 7.4, which lists a flag that the first release did not. */
-function withoutNewFlag(reply: unknown): unknown {
-  if (!Array.isArray(reply)) return reply;
-  return reply.filter((item) => item !== "sanitize-payload").map(withoutNewFlag);
 }
 
 test("three nodes with three shards are upgraded one by one, and no write is lost", async () => {
@@ -52,6 +46,9 @@ test("three nodes with three shards are upgraded one by one, and no write is los
         [1, ENTRY],
         [2, ENTRY],
       ] as const) {
+        // Node 3 has the old release. As the leader, it knows no higher level.
+        await cluster.raft("transfer", "3", "--group", "1").catch(String);
+        await expect(finish()).rejects.toThrow(/An older release still runs/);
         await restart(cluster, node, entry);
         await clientsGoOn(load);
       }
@@ -60,14 +57,15 @@ test("three nodes with three shards are upgraded one by one, and no write is los
       await expect(finish()).rejects.toThrow(/no connection to node 3/);
       await cluster.start(3, ENTRY);
       await cluster.caughtUp(3);
-      expect(await cluster.administer("upgrade", "status")).toMatch(/has level 1[^]*All nodes are ready/);
-      await expect(cluster.administer("reshard", "split", "1")).rejects.toThrow("basalt upgrade finish");
+      expect(await cluster.administer("upgrade", "status")).toMatch(/has level 9[^]*All nodes are ready/);
+      expect(await send(cluster, 1, "CONFIG", "SET", "ts-retention-policy", "1000")).toMatchObject({
+        message: expect.stringContaining("basalt upgrade finish"),
+      });
       expect(await finish()).toContain("has level 10");
       for (const node of cluster.running) {
         expect(await send(cluster, node, "INFO", "server")).toContain("basalt_level:10");
       }
       expect(await finish()).toContain("has level 10");
-      expect(await cluster.administer("balancer", "status")).toContain("is off");
       expect(await cluster.administer("shards", "add", "--move")).toContain("Shard 4 was added");
       await cluster.join(5, ENTRY);
       await cluster.votes(5);
@@ -77,14 +75,13 @@ test("three nodes with three shards are upgraded one by one, and no write is los
 
     for (const node of cluster.running) {
       const reader = await cluster.connect(node);
-      expect(withoutNewFlag((await readSample(reader)).slice(1))).toEqual(sample);
+      expect((await readSample(reader)).slice(1)).toEqual(sample);
       await reader.close();
     }
     await cluster.raft("check");
-    expect(await cluster.administer("balancer", "status")).toContain("The balancer is off.");
 
     await cluster.stop(3);
-    await expect(cluster.start(3, release.entry)).rejects.toThrow(/has format version 2/);
+    await expect(cluster.start(3, release.entry)).rejects.toThrow("has level 10");
     await expect(cluster.join(4)).rejects.toThrow(/Node 4 runs a release that is too old/);
     expect(cluster.surprises.splice(0)).toHaveLength(2);
   });

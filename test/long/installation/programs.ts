@@ -99,7 +99,7 @@ const SOURCES = {
 /** The environment of a user's shell: without the settings that `npm run` passes on to its scripts, and those of the tests. */
 export const USER_ENVIRONMENT: NodeJS.ProcessEnv = Object.fromEntries(
   Object.entries(process.env).filter(
-    ([name]) => !/^npm_(config_(local_)?prefix|package_|lifecycle_)|^BASALT_RELEASED_TREE$/.test(name),
+    ([name]) => !/^npm_(config_(local_)?prefix|package_|lifecycle_)|^BASALT_RELEASED_TREES$/.test(name),
   ),
 );
 

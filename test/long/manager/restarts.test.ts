@@ -1,11 +1,9 @@
 // The manager over restarts: a node that is alone and later gets company, and the data of the first release.
-import { execFile } from "node:child_process";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import type { ClusterNode, Job } from "../../../src/client/index";
 import { eventually } from "../../support/cluster/deadlines";
 import { ManagerClient } from "../../integration/protocols/http/manager/manager-client";
-import { BasaltProcess, ENTRY, temporaryDirectory } from "../../support/processes/basalt-process";
+import { BasaltProcess, temporaryDirectory } from "../../support/processes/basalt-process";
 import { freePorts } from "../../support/processes/free-ports";
 import { RedisClient } from "../../support/processes/redis-client";
 import { buildRelease } from "../../integration/cluster/control/level/released";
@@ -63,8 +61,8 @@ test("a node that is alone keeps its tokens, jobs and read-only shards over a cr
   ]);
 });
 
-test("in a cluster of the first release, the manager waits for the upgrade, and then gives its users roles", async () => {
-  const release = await buildRelease();
+test("in a cluster of the first release, the manager gives the old users roles", async () => {
+  const release = await buildRelease(1);
   try {
     const addresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
     const members = addresses.map((address, at) => `${at + 1}=${address}`).join(",");
@@ -77,33 +75,23 @@ test("in a cluster of the first release, the manager waits for the upgrade, and 
         return (await client.send("ACL", "SETUSER", name, "on", ">pw", "+get", "~*")) === "OK" || undefined;
       });
     await setUser("old");
-    for (const at of [0, 1, 2]) {
-      await nodes[at]!.stop();
-      nodes[at] = await startAt(at, ["--manager-port", "0"], {
-        environment: { BASALT_MANAGER_METRICS_PORT: "" },
-      });
-      // The other nodes of this host may have its number for their own metrics.
-      expect(nodes[at].output).toContain("The managerMetrics port stays closed");
-      await setUser(`during${at}`);
-    }
+    await Promise.all(nodes.map((node) => node.stop()));
+    await Promise.all(
+      addresses.map(async (_, at) => {
+        nodes[at] = await startAt(at, ["--manager-port", "0"], {
+          environment: { BASALT_MANAGER_METRICS_PORT: "" },
+        });
+        // The other nodes of this host may have its number for their own metrics.
+        expect(nodes[at].output).toContain("The managerMetrics port stays closed");
+      }),
+    );
+    await setUser("new");
     const admin = new ManagerClient(nodes[0]!.ports["manager"]!);
-    for (const [method, path] of [
-      ["GET", "/shards"],
-      ["POST", "/shards"],
-      ["POST", "/auth/rotate-keys"],
-    ] as const)
-      expect(await admin.call(method, path)).toMatchObject({
-        status: 409,
-        body: { error: { message: expect.stringContaining("basalt upgrade finish") as string } },
-      });
-    const finish = () =>
-      promisify(execFile)(process.execPath, [ENTRY, "upgrade", "finish", "--address", addresses[0]!]);
-    await eventually(20_000, "the upgrade does not finish", () => finish().catch(() => undefined));
     await admin.ok("PUT", "/users/old", { roles: ["viewer"] });
     const old = await ManagerClient.logIn(nodes[1]!.ports["manager"]!, "old", "pw");
     expect(await old.shards()).toMatchObject([{ id: "1" }]);
     expect(await old.status("POST", "/v1/execute", { query: "GET a" })).toBe(200);
-    expect(await admin.audit("action=user.set&success=true")).toHaveLength(3);
+    expect(await admin.audit("action=user.set&success=true")).toHaveLength(1);
   } finally {
     await release.remove();
   }

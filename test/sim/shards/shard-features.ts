@@ -24,6 +24,8 @@ export const ONE_SHARD_FEATURES = {
   "new-nodes": { chance: 0.3 },
   /** Nodes leave the group and come back. */
   "member-changes": { chance: 0.3, excludes: ["new-nodes"] },
+  /** Nodes of two levels run side by side. */
+  upgrade: { chance: 0.15, excludes: ["new-nodes", "member-changes"] },
   /** At the end one machine stays broken, and the others must serve. */
   "broken-machine": { chance: 0.7, excludes: ["new-nodes", "member-changes"] },
 } satisfies Features;
@@ -100,6 +102,7 @@ export const SHARD_FEATURES = {
   /** Five nodes keep three copies of each group, and these move. */
   replicas: { chance: 0.3 },
   "new-nodes": { chance: 0.15 },
+  upgrade: { chance: 0.15, excludes: ["new-nodes", "standby"] },
   /** With fewer than three copies, a lost node would take a group with it. */
   "new-factors": { chance: 0.6, needs: ["replicas"], excludes: ["new-nodes"] },
   /** Otherwise a run in which keys or replicas move has fewer clients, and ends after a few moves. */

@@ -2,7 +2,7 @@
 //
 // A run has some seconds with clients and faults. Then the faults stop, everything must come to rest, and one order of all commands must
 // explain every reply. Raft's guarantees and the equality of the nodes' states are checked all the time.
-import { assert, slotOfString } from "../../../src/base/primitives/index";
+import { LOWEST_LEVEL, assert, slotOfString } from "../../../src/base/primitives/index";
 import type { SeededRandom } from "../../../src/base/primitives/index";
 import { RunRecords } from "../cluster/checks/run-records";
 import { ClusterClients } from "../cluster/clients/cluster-clients";
@@ -38,6 +38,7 @@ import { Crowds } from "./crowds";
 import { Exporter } from "./exporter";
 import { OutcomeChecks } from "./outcome-checks";
 import { Resharder } from "./resharder";
+import { RollingUpgrade } from "./rolling-upgrade";
 import { ShardArchive } from "./shard-archive";
 import { ShardBackups } from "./shard-backups";
 import { EAGER_BALANCER, EAGER_LIMITS, ShardBalancer } from "./shard-balancer";
@@ -173,6 +174,8 @@ export class ShardWorld extends SimulatedCluster {
     this.standby = this.part("standby", (own) => new ShardStandby(this, own));
     this.part("balancer", () => new ShardBalancer());
     this.exporter = this.part("exports", (own) => new Exporter(this, own));
+    if (this.part("upgrade", (own) => new RollingUpgrade(this, own)))
+      for (const node of this.nodes) node.release = LOWEST_LEVEL;
     this.part("member-changes", (own) => new ClusterMembers(this, own));
     if (isSharded)
       this.parts.push(this.bank, new ShortcutCounts(), new ShardRounds(this), new OutcomeChecks(this));

@@ -3,6 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { HIGHEST_LEVEL } from "../../../src/base/primitives/index";
 
 const REPOSITORY = join(__dirname, "..", "..", "..", "..");
 const MAIN = join(REPOSITORY, "build", "src", "cli", "main.js");
@@ -12,11 +13,15 @@ function run(...words: string[]): { status: number | null; stdout: string; stder
   return { status, stdout, stderr };
 }
 
-test("--version prints the version of package.json", () => {
+test("--version prints the version, which follows the level, and the commit", () => {
   const { version } = JSON.parse(readFileSync(join(REPOSITORY, "package.json"), "utf8")) as {
     version: string;
   };
-  expect(run("--version")).toEqual({ status: 0, stdout: `basalt ${version}\n`, stderr: "" });
+  expect(version.split(".")[1]).toBe(String(HIGHEST_LEVEL));
+  const commit = readFileSync(join(REPOSITORY, "build/commit"), "utf8").trim();
+  const stdout = `basalt ${version}${commit && ` (commit ${commit})`}\n`;
+  expect(run("--version")).toEqual({ status: 0, stdout, stderr: "" });
+  expect(spawnSync(join(REPOSITORY, "scripts/basalt"), ["-v"], { encoding: "utf8" }).stdout).toBe(stdout);
 });
 
 test("help is written to standard output", () => {

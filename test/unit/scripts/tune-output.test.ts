@@ -23,7 +23,7 @@ test("no index.js exports getters or is stored as a hash table", () => {
     (name) => basename(name) === "index.js",
   );
   expect(doors.map((name) => dirname(name))).toEqual(
-    expect.arrayContaining(["base", "kv", "resp", "storage"]),
+    expect.arrayContaining(["base/primitives", "database/kv", "formats/resp", "storage/engine"]),
   );
   const paths = doors.map((name) => join(SOURCES, name));
   const run = spawnSync(process.execPath, ["-e", SCRIPT, ...paths], {

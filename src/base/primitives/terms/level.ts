@@ -103,7 +103,9 @@ export const Level = {
   seriesDefaults: 10,
 } as const;
 
-/** The highest level that this release can run. */
+/** No node runs below this level. An older directory is migrated at the start. */
+export const LOWEST_LEVEL = 9;
+/** The highest level that this release can run. It is also the second number of the version in package.json. */
 export const HIGHEST_LEVEL = 10;
 
 export interface ClusterLevel {

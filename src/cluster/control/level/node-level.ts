@@ -1,5 +1,11 @@
 // The level of the cluster, as this node's data directory records it. README.md in this folder explains both numbers.
-import { BasaltError, HIGHEST_LEVEL, Layout, Level, StoredFormat } from "../../../base/primitives/index";
+import {
+  BasaltError,
+  HIGHEST_LEVEL,
+  LOWEST_LEVEL,
+  Layout,
+  StoredFormat,
+} from "../../../base/primitives/index";
 import type { ClusterLevel, LaidOut } from "../../../base/primitives/index";
 import type { Logger } from "../../../base/observability/index";
 import { u32String } from "../../../storage/engine/index";
@@ -22,6 +28,8 @@ export const LEVELS = new StoredFormat(
   "The level of the data directory",
   "CORRUPT_METADATA",
 );
+/** The levels of a directory without a record: a new one, or one of the first release. */
+const UNRECORDED: Levels = { promised: 1, current: 1 };
 
 export class NodeLevel implements ClusterLevel {
   private levels: Levels;
@@ -34,19 +42,25 @@ export class NodeLevel implements ClusterLevel {
   constructor(
     private readonly storage: Pick<Storage, "readMetadata" | "writeMetadata">,
     private readonly logger: Pick<Logger, "info">,
+    /** The highest level of this release. The simulator also runs the release before. */
+    readonly highest = HIGHEST_LEVEL,
   ) {
     const record = storage.readMetadata(RECORD);
-    this.levels =
-      record === undefined ? { promised: Level.first, current: Level.first } : LEVELS.decode(record);
-    if (this.promised > HIGHEST_LEVEL) {
+    this.levels = record === undefined ? UNRECORDED : LEVELS.decode(record);
+    if (this.promised > highest) {
       throw new BasaltError(
         "DIR_FORMAT",
-        `The data directory has level ${this.promised}, but this release can run level ${HIGHEST_LEVEL} at most. Use the release that wrote it, or a later one.`,
+        `The data directory has level ${this.promised}, but this release can run level ${highest} at most. Use the release that wrote it, or a later one.`,
       );
     }
   }
 
   get current(): number {
+    return Math.max(LOWEST_LEVEL, this.stored);
+  }
+
+  /** Below `current` until the node has founded, joined or migrated its cluster. */
+  get stored(): number {
     return this.levels.current;
   }
 
@@ -69,12 +83,12 @@ export class NodeLevel implements ClusterLevel {
 
   /** From now on, only releases that can run `level` open the directory. */
   promise(level: number): void {
-    if (level > this.promised) this.sync({ promised: level, current: this.current });
+    if (level > this.promised) this.sync({ promised: level, current: this.stored });
   }
 
   /** The cluster has reached `level`. */
   raise(level: number): void {
-    if (level <= this.current) return;
+    if (level <= this.stored) return;
     this.begin(level);
     this.logger.info(
       { clusterLevel: level },
@@ -84,12 +98,12 @@ export class NodeLevel implements ClusterLevel {
 
   /** The same for a node that founds or joins a cluster. That is no news for the log. */
   begin(level: number): void {
-    if (level > this.current) this.sync({ promised: Math.max(level, this.promised), current: level });
+    if (level > this.stored) this.sync({ promised: Math.max(level, this.promised), current: level });
   }
 
   private sync(levels: Levels): void {
     // In the other order, a crash could leave a promise that old releases do not see.
-    if (this.promised === Level.first) this.storage.writeMetadata(DIRECTORY_FORMAT, FORMAT_WITH_LEVELS);
+    if (this.levels === UNRECORDED) this.storage.writeMetadata(DIRECTORY_FORMAT, FORMAT_WITH_LEVELS);
     this.storage.writeMetadata(RECORD, LEVELS.encode(levels));
     this.levels = levels;
   }

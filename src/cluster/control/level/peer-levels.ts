@@ -1,5 +1,5 @@
 // Keeps the levels of a cluster's nodes in step: refuses nodes whose release is too old, and follows when the level rises.
-import { HIGHEST_LEVEL, Layout, Level } from "../../../base/primitives/index";
+import { Layout } from "../../../base/primitives/index";
 import { MetaField, metaKey } from "../../../storage/engine/index";
 import type { Storage } from "../../../storage/engine/index";
 import type { Needs } from "../cluster-scope";
@@ -43,7 +43,7 @@ export class PeerLevels {
 
   /** 0 if the node has not connected. */
   highestOf(node: number): number {
-    return node === this.options.self ? HIGHEST_LEVEL : (this.releases.get(node) ?? 0);
+    return node === this.options.self ? this.options.level.highest : (this.releases.get(node) ?? 0);
   }
 
   /** Undefined if the node has not reported since it connected. */
@@ -54,10 +54,9 @@ export class PeerLevels {
   /** A member connects. Returns a sentence if it may not. */
   greeted(node: number, told: ToldLevels): string | undefined {
     const { level, self } = this.options;
-    const highest = Math.max(Level.first, told.highestLevel);
-    if (highest < level.current) return tooOld(node, level.current);
-    if (told.clusterLevel > HIGHEST_LEVEL) return tooOld(self, told.clusterLevel);
-    this.releases.set(node, highest);
+    if (told.highestLevel < level.current) return tooOld(node, level.current);
+    if (told.clusterLevel > level.highest) return tooOld(self, told.clusterLevel);
+    this.releases.set(node, told.highestLevel);
     this.reports.delete(node);
     // The directory is marked before this connection brings the first row of that level.
     level.raise(told.clusterLevel);
@@ -67,7 +66,7 @@ export class PeerLevels {
   /** Why a node may not join. An upgrade that has begun counts, so that no older node slips in before its end. */
   whyNotJoining(node: number, { highestLevel }: ToldLevels): string | undefined {
     const { promised } = this.options.level;
-    return Math.max(Level.first, highestLevel) < promised ? tooOld(node, promised) : undefined;
+    return highestLevel < promised ? tooOld(node, promised) : undefined;
   }
 
   /** Tells the other nodes this node's levels. They follow. */
@@ -85,7 +84,7 @@ export class PeerLevels {
     const { level } = this.options;
     this.reports.set(report.node, report);
     // A node that cannot run the level confirms nothing, so the upgrade fails.
-    if (report.promised > HIGHEST_LEVEL) return true;
+    if (report.promised > level.highest) return true;
     level.promise(report.promised);
     level.raise(report.current);
     if (report.wantsAnswers) this.report(false);
@@ -100,10 +99,10 @@ export class PeerLevels {
 }
 
 /** This node's levels, for a hello or an introduction. */
-export function toldLevels(level: Pick<NodeLevel, "current">): ToldLevels {
-  return { highestLevel: HIGHEST_LEVEL, clusterLevel: level.current };
+export function toldLevels(level: Pick<NodeLevel, "current" | "highest">): ToldLevels {
+  return { highestLevel: level.highest, clusterLevel: level.current };
 }
 
-function tooOld(node: number, level: number): string {
+export function tooOld(node: number, level: number): string {
   return `Node ${node} runs a release that is too old for this cluster, which has level ${level}. Start it with the release of the other nodes.`;
 }

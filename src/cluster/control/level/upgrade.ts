@@ -1,5 +1,5 @@
 // `basalt upgrade`: raises the level of the cluster, on the leader of group 1. README.md in this folder lists the steps.
-import { HIGHEST_LEVEL } from "../../../base/primitives/index";
+import { RELEASE } from "../../../base/config/index";
 import type { Answer } from "../../peers/index";
 import type { RaftGroup } from "../../../raft/host/index";
 import { notLeading, refused } from "../administration/refusals";
@@ -7,17 +7,13 @@ import type { Refused } from "../administration/refusals";
 import type { Needs } from "../cluster-scope";
 import type { Membership } from "../membership/membership";
 import { eventually } from "../membership/membership-change";
-import { FIRST_LEVEL_ROW, firstLevelOf } from "./first-level";
 import type { Levels } from "./node-level";
 import { LEVEL_ROW } from "./peer-levels";
 import type { PeerLevels } from "./peer-levels";
 
 export type LevelStatus = ReturnType<Upgrade["status"]>;
 
-export interface UpgradeOptions extends Needs<
-  "self" | "level" | "storage" | "evaluator" | "isConnected" | "scheduler"
-> {
-  readonly offers: { readonly areSettled: boolean };
+export interface UpgradeOptions extends Needs<"self" | "level" | "evaluator" | "isConnected" | "scheduler"> {
   readonly peers: PeerLevels;
   /** Group 1, and its evaluator. */
   readonly group: Pick<RaftGroup, "report">;
@@ -37,14 +33,14 @@ export class Upgrade {
     const nodes = membership.nodes.map((node) => {
       return { node, highestLevel: node === self || isConnected(node) ? peers.highestOf(node) : 0 };
     });
-    return { level: level.current, nodes };
+    return { level: level.current, nodes, release: RELEASE };
   }
 
   /** Answers when the cluster has the highest level of this node's release. */
   async finish(): Promise<Answer<LevelStatus>> {
     const { level, group, evaluator, membership } = this.options;
     if (!evaluator.available) return notLeading(group.report(), (node) => membership.addressOf(node));
-    const refusal = level.current < HIGHEST_LEVEL ? await this.decide() : undefined;
+    const refusal = level.current < level.highest ? await this.decide() : undefined;
     if (refusal !== undefined) return refusal;
     // A node that does not answer learns the level when it connects again.
     await this.silentAbout("current", this.connectedNodes);
@@ -56,35 +52,27 @@ export class Upgrade {
   }
 
   private async decide(): Promise<Refused | undefined> {
-    const { level, evaluator, membership, offers, scheduler } = this.options;
-    const unready = whyUnready(this.status());
+    const { level, evaluator, membership, scheduler } = this.options;
+    const unready = whyUnready(this.status(), level.highest);
     if (unready !== undefined) return refused("FAILED_PRECONDITION", unready);
-    // From the level of moves on, a group must not get slots in any other way.
-    if (!(await eventually(scheduler, ANSWER_TIMEOUT_MS, () => offers.areSettled)))
-      return refused(
-        "ABORTED",
-        "A new shard is still getting its slots. Has every shard a leader? Try again later.",
-      );
     const { nodes } = membership;
-    level.promise(HIGHEST_LEVEL);
+    level.promise(level.highest);
     const silent = await this.silentAbout("promised", nodes);
     if (silent.length > 0) return unfinished(`No answer came from ${nodesText(silent)}.`);
     const isSettled = await eventually(scheduler, ANSWER_TIMEOUT_MS, () => membership.isSettled);
     if (!isSettled || membership.nodes.join() !== nodes.join())
       return unfinished("The members are changing.");
-    const isNoted = await FIRST_LEVEL_ROW.write(evaluator, firstLevelOf(this.options, nodes));
-    if (!isNoted || !(await LEVEL_ROW.write(evaluator, HIGHEST_LEVEL))) {
+    if (!(await LEVEL_ROW.write(evaluator, level.highest)))
       return unfinished("The leader could not log the level.");
-    }
-    level.raise(HIGHEST_LEVEL);
+    level.raise(level.highest);
     return undefined;
   }
 
   /** Tells the other nodes this node's levels until they have followed. Returns those that have not. */
   private async silentAbout(which: keyof Levels, nodes: readonly number[]): Promise<readonly number[]> {
-    const { peers, scheduler } = this.options;
+    const { level, peers, scheduler } = this.options;
     const silent = (): readonly number[] =>
-      nodes.filter((node) => (peers.levelsOf(node)?.[which] ?? 0) < HIGHEST_LEVEL);
+      nodes.filter((node) => (peers.levelsOf(node)?.[which] ?? 0) < level.highest);
     for (let waitedMs = 0; waitedMs < ANSWER_TIMEOUT_MS && silent().length > 0; waitedMs += ASK_AGAIN_MS) {
       peers.report(true);
       await eventually(scheduler, ASK_AGAIN_MS, () => silent().length === 0);
@@ -93,12 +81,12 @@ export class Upgrade {
   }
 }
 
-function whyUnready({ nodes }: LevelStatus): string | undefined {
+function whyUnready({ nodes }: LevelStatus, wanted: number): string | undefined {
   const absent = nodes.filter(({ highestLevel }) => highestLevel === 0).map(({ node }) => node);
   if (absent.length > 0) {
     return `There is no connection to ${nodesText(absent)}. All nodes must run, or be removed (basalt raft remove). Nothing was changed.`;
   }
-  const old = nodes.filter(({ highestLevel }) => highestLevel < HIGHEST_LEVEL).map(({ node }) => node);
+  const old = nodes.filter(({ highestLevel }) => highestLevel < wanted).map(({ node }) => node);
   if (old.length === 0) return undefined;
   return `An older release still runs on ${nodesText(old)}. Upgrade all nodes first. Nothing was changed.`;
 }

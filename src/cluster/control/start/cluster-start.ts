@@ -1,9 +1,18 @@
 // Decides how a node starts: alone, as a member of its cluster, or as a node that has to found or join one first.
 //
 // The data directory decides. Once it belongs to a cluster, --cluster and --join are only hints (nodes/member-search.ts).
-import { BasaltError, HIGHEST_LEVEL, coreOf, machineOf } from "../../../base/primitives/index";
+import {
+  BasaltError,
+  HIGHEST_LEVEL,
+  LOWEST_LEVEL,
+  assert,
+  coreOf,
+  machineOf,
+} from "../../../base/primitives/index";
 import { DEFAULT_GRPC_PORT } from "../../../base/config/index";
 import type { PortSetting, ServerConfig } from "../../../base/config/index";
+import { Migration } from "../level/migration";
+import type { OpenMeetingPort } from "../level/migration";
 import { noteFoundedLevel } from "../level/node-level";
 import { storeNodes, storedNodes } from "../nodes/node-directory";
 import type { Logger } from "../../../base/observability/index";
@@ -41,6 +50,8 @@ export interface StartSurroundings extends Surroundings {
   readonly level: NodeLevel;
   /** Called only if the node may join a cluster. */
   readonly loadIntroduce: () => Promise<Introduce>;
+  /** Needed only to migrate the directory of a cluster's member. */
+  readonly openMeetingPort?: OpenMeetingPort;
   /** The other nodes, if a repair has emptied the directory. The node then joins again, whatever its options say. */
   readonly returnsTo?: readonly string[] | undefined;
   /** Whether the operator wants the process to end. A wait without a timeout asks this. */
@@ -49,12 +60,25 @@ export interface StartSurroundings extends Surroundings {
 
 /**
  * Reads the directory's record. Without one, the node joins a cluster (--join), prepares to found one (--cluster), or is a
- * cluster of its own. Throws a BasaltError if the options do not fit the directory.
+ * cluster of its own. A directory of an old release is migrated. Throws a BasaltError if the options do not fit the directory.
  */
 export async function clusterStart(
   config: ServerConfig,
   surroundings: StartSurroundings,
 ): Promise<ClusterStart> {
+  const { level, openMeetingPort, isStopping = () => false } = surroundings;
+  const start = await decideStart(config, surroundings);
+  if (start.kind === "founding" || level.stored >= LOWEST_LEVEL) return start;
+  if (start.isAlone || start.isRestoring === true) {
+    level.raise(level.highest);
+  } else {
+    assert(openMeetingPort !== undefined, "the members of an old cluster can meet");
+    await new Migration({ ...surroundings, config, record: start.record, openMeetingPort, isStopping }).run();
+  }
+  return start;
+}
+
+async function decideStart(config: ServerConfig, surroundings: StartSurroundings): Promise<ClusterStart> {
   const { nodeId, cluster, join } = config;
   const { storage } = surroundings;
   const isUsed = storage.groups().length > 0;

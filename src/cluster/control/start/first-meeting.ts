@@ -1,11 +1,12 @@
 // The first members of a cluster meet over the network. raft/host/identity/founding.ts has the rules.
-import { BasaltError, HIGHEST_LEVEL, errorText } from "../../../base/primitives/index";
+import { BasaltError, LOWEST_LEVEL, errorText } from "../../../base/primitives/index";
 import type { Introduction as IntroductionMessage } from "../../peers/index";
 import { Founding } from "../../../raft/host/index";
 import type { ClusterRecord, Introduction } from "../../../raft/host/index";
 import type { ClusterScope } from "../cluster-scope";
 import { noteFoundedLevel } from "../level/node-level";
 import type { NodeLevel } from "../level/node-level";
+import { MIGRATION_WAITS, oldRelease, runsOldRelease } from "../level/old-releases";
 import { toldLevels } from "../level/peer-levels";
 import { noteFirstFactor } from "../replicas/replica-rows";
 import { badOption, syncRecord } from "./cluster-start";
@@ -50,7 +51,7 @@ export class FirstMeeting {
       sync: (record) => {
         const others = [...record.founders.keys()].flatMap((node) => this.levels.get(node) ?? []);
         if (record.isFounded) {
-          level.begin(Math.min(HIGHEST_LEVEL, ...others));
+          level.begin(Math.min(level.highest, ...others));
           noteFoundedLevel(storage, level.current);
           noteFirstFactor(config, storage, { founders: record.founders.size, level: level.current });
         }
@@ -125,7 +126,10 @@ export class FirstMeeting {
     // A node that names no first members only asks whether there is a cluster (rejoining.ts).
     if (!other.isFounded && other.members.length === 0) return undefined;
     if (!other.isFounded && this.founding.cluster === undefined && !this.mayFound) return undefined;
-    this.levels.set(other.node, other.isFounded ? other.clusterLevel : other.highestLevel);
+    const level = other.isFounded ? other.clusterLevel : other.highestLevel;
+    if (level < LOWEST_LEVEL)
+      return { reason: runsOldRelease(other) ? oldRelease(other).message : MIGRATION_WAITS, isFinal: false };
+    this.levels.set(other.node, level);
     return this.founding.hear(introductionOf(other));
   }
 
@@ -139,6 +143,10 @@ export class FirstMeeting {
       if (!isDown) this.report(errorText(error), { address });
       return;
     }
+    if (runsOldRelease(answer)) throw oldRelease(answer);
+    // A cluster that waits for its migration exists all the same, so this node must not found another.
+    if (this.rejoins && answer.isFounded && answer.clusterLevel < LOWEST_LEVEL)
+      noteMember(this.options.storage, address);
     const refusal = this.take(answer);
     if (refusal?.isFinal === true) {
       if (!this.rejoins) throw badOption(refusal.reason);

@@ -4,7 +4,7 @@ import type { Introduction } from "../../peers/index";
 import type { Needs } from "../cluster-scope";
 import type { NodeRow } from "../nodes/node-row";
 import type { ClusterRecord } from "../../../raft/host/index";
-import { toldLevels } from "../level/peer-levels";
+import { askAboutCluster, strangersQuestion } from "../level/old-releases";
 import { addressOf } from "../addresses";
 import type { Introduce } from "../repair/release-request";
 import type { Surroundings } from "../surroundings";
@@ -39,15 +39,9 @@ export async function joinCluster(addresses: readonly string[], options: Joining
   const address = config.cluster?.get(node) ?? addressOf(config.peerHost ?? config.advertiseHost, port);
   const own = { node, incarnation, address, redisAddress: "" };
   const introduction: Introduction = {
-    node,
-    incarnation,
-    clusterId: "",
-    isFounded: false,
-    members: [],
-    shards: 1,
+    ...strangersQuestion(options),
     nodes: [own],
     repair: options.isReturning === true ? "return" : undefined,
-    ...toldLevels(options.level),
   };
   logger.info({ address: addresses.join(", ") }, "asking the cluster to add this node");
   const {
@@ -57,10 +51,11 @@ export async function joinCluster(addresses: readonly string[], options: Joining
     nodes,
     clusterLevel,
     nextGroup = 0,
-  } = await persistently(
-    (attempt) => options.introduce(addresses[attempt % addresses.length]!, "join", introduction),
-    options,
-  );
+  } = await persistently(async (attempt) => {
+    const member = addresses[attempt % addresses.length]!;
+    await askAboutCluster(member, options);
+    return options.introduce(member, "join", introduction);
+  }, options);
   logger.info({ cluster: clusterId, nodes: nodes.map((one) => one.node) }, "the cluster has added this node");
   options.level.begin(clusterLevel);
   const founders = new Map(members.map((founder) => [founder.node, founder.incarnation]));

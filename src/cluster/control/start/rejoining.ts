@@ -8,7 +8,7 @@
 // changes of their members, and then add this one as a learner. A group without a majority removes nobody, and the node waits.
 import { BasaltError } from "../../../base/primitives/index";
 import type { Introduction } from "../../peers/index";
-import { toldLevels } from "../level/peer-levels";
+import { askAboutCluster } from "../level/old-releases";
 import { NOT_STARTED } from "../nodes/node-row";
 import { askForRelease } from "../repair/release-request";
 import { joinCluster } from "./joining";
@@ -38,7 +38,7 @@ export class Rejoining {
       for (const address of new Set([...addresses, knownMember(storage) || addresses[0]!])) {
         if (isStopping()) throw new BasaltError("JOIN_STOPPED", "The node was stopped before it had joined.");
         try {
-          const answer = await this.meet(address);
+          const answer = await askAboutCluster(address, this.options);
           if (!answer.isFounded) throw new BasaltError("NO_LEADER", "That node belongs to no cluster yet.");
           // The others have completed the founding while this node was down.
           if (answer.members.some((member) => this.isSelf(member))) return undefined;
@@ -46,20 +46,13 @@ export class Rejoining {
           await this.releaseEarlierNode(address, answer);
           return await joinCluster([address], { ...this.options, givesUp: () => true });
         } catch (error) {
-          if (!(error instanceof BasaltError) || error.code.startsWith("CORRUPT")) throw error;
+          if (!(error instanceof BasaltError) || /^(CORRUPT|OLD_RELEASE)/.test(error.code)) throw error;
           if (!isFirstMember || knownMember(storage) !== undefined) this.report(address, error.message);
         }
       }
       if (isFirstMember && knownMember(storage) === undefined) return undefined;
       await new Promise<void>((resolve) => void scheduler.after(AGAIN_MS, resolve));
     }
-  }
-
-  /** The introduction names no first members, so it takes no part in a founding. */
-  private meet(address: string): Promise<Introduction> {
-    const { config, storage, level, introduce } = this.options;
-    const own = { node: config.nodeId, incarnation: storage.incarnation, clusterId: "", isFounded: false };
-    return introduce(address, "meet", { ...own, shards: 1, members: [], nodes: [], ...toldLevels(level) });
   }
 
   private isSelf({ node, incarnation }: Introduction["members"][number]): boolean {

@@ -1,10 +1,11 @@
 // The cluster as this node sees it, for the Redis commands that describe it (CLUSTER, SENTINEL, ROLE, WAIT, INFO).
-import type { ClusterScope } from "../../../cluster/control/index";
+import type { ClusterScope, FirstLevel } from "../../../cluster/control/index";
 import type { ClusterMember, ClusterView, LedGroup } from "../../../database/facade/index";
-import { endpointOf, firstLevelOf, redisEndpointOf } from "../../../cluster/control/index";
+import { endpointOf, redisEndpointOf } from "../../../cluster/control/index";
 
 export interface ServerClusterViewOptions extends ClusterScope {
   readonly clusterId: () => string;
+  readonly firstLevel: FirstLevel;
 }
 
 export class ServerClusterView implements ClusterView {
@@ -15,10 +16,7 @@ export class ServerClusterView implements ClusterView {
   }
 
   get firstLevel(): number {
-    return firstLevelOf(
-      this.options,
-      this.members.map(({ id }) => id),
-    );
+    return this.options.firstLevel.value;
   }
 
   get self(): number {

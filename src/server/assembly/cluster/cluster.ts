@@ -10,6 +10,7 @@ import {
   CONTROL_SERVICE,
   CatalogCluster,
   ClusterLog,
+  FirstLevel,
   GroupAdministration,
   JobAdministration,
   Jobs,
@@ -122,6 +123,7 @@ export class Cluster {
   private readonly log: ClusterLog;
   private readonly logTimes = new LogTimes();
   private readonly peerLevels: PeerLevels;
+  private readonly firstLevel: FirstLevel;
   readonly standing: Standing;
   private cancelWatch: (() => void) | undefined;
 
@@ -316,7 +318,12 @@ export class Cluster {
       isFounded: () => network.clusterId !== "",
       addressOf: (node) => directory.nodes.get(node)?.address,
     });
-    this.view = new ServerClusterView({ ...shared, clusterId: () => network.clusterId });
+    this.firstLevel = new FirstLevel(storage);
+    this.view = new ServerClusterView({
+      ...shared,
+      firstLevel: this.firstLevel,
+      clusterId: () => network.clusterId,
+    });
   }
 
   private get first(): RaftGroup {
@@ -412,6 +419,7 @@ export class Cluster {
     const { first } = this;
     this.logTimes.add(first.status.lastIndex, clock.monotonicMs());
     this.peerLevels.refresh();
+    this.firstLevel.share(this.options.replicas[0]!.evaluator);
     this.log.poll();
     this.standing.poll();
     this.cancelWatch = scheduler.after(WATCH_EVERY_MS, () => this.watch());

@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError, MAX_NODE_WITH_CORES } from "../../../base/primitives/index";
 import type { ServerConfig } from "../../../base/config/index";
 import type { Logger } from "../../../base/observability/index";
@@ -32,12 +33,12 @@ export async function startCores(config: ServerConfig, logger: Logger): Promise<
   if (config.corePorts + PORTS_PER_CORE * cores > 2 ** 16)
     throw new BasaltError("BAD_OPTION", `--core-ports is too high for ${PORTS_PER_CORE * cores} ports.`);
   const supervisor = new Supervisor({ ...config, cores }, logger);
-  // With --rejoin, core 1 may wait for its cluster without a limit.
-  const signalled = (config.rejoin === "yes" ? ["SIGTERM", "SIGINT"] : []).map((signal) =>
-    once(process, signal).then(
-      () => new BasaltError("JOIN_STOPPED", "The node was stopped before it had joined."),
-    ),
-  );
+  // Core 1 may wait for its cluster without a limit: with --rejoin, or for a migration. Any other start gets the time to end cleanly.
+  const signalled = ["SIGTERM", "SIGINT"].map(async (signal) => {
+    await once(process, signal);
+    if (config.rejoin !== "yes") await sleep(DRAIN_MS, undefined, { ref: false });
+    return new BasaltError("JOIN_STOPPED", "The node was stopped before it had joined.");
+  });
   const started = await Promise.race([
     supervisor.start().catch((error: Error) => error),
     supervisor.failed,

@@ -1,5 +1,5 @@
 // One node of the cluster: a disk and clocks that stay, and one process after another on them.
-import { BasaltError, assert } from "../../../../src/base/primitives/index";
+import { BasaltError, HIGHEST_LEVEL, assert } from "../../../../src/base/primitives/index";
 import type { SeededRandom } from "../../../../src/base/primitives/index";
 import type { ServerConfig } from "../../../../src/base/config/index";
 import { askForRelease } from "../../../../src/cluster/control/index";
@@ -25,6 +25,8 @@ export class ClusterNode {
   readonly pace: DiskPace;
   /** How late timers may be. On a busy node a leader without followers is therefore slow to notice that it is alone. */
   readonly timersLateMs: number;
+  /** The highest level that the next process can run. */
+  release = HIGHEST_LEVEL;
   config = serverConfigWith();
   /** The present process, also while it waits until a cluster adds it. */
   private basis: ProcessBasis | undefined;

@@ -24,16 +24,11 @@ export class ProcessBasis {
   ran: () => void = () => undefined;
 
   constructor(
-    {
-      nodeId,
-      disk,
-      clock,
-      pace,
-      timersLateMs,
-    }: Pick<ClusterNode, "nodeId" | "disk" | "clock" | "pace" | "timersLateMs">,
+    node: Pick<ClusterNode, "nodeId" | "disk" | "clock" | "pace" | "timersLateMs"> & { release?: number },
     random: SeededRandom,
     { agenda, limits, replication, turnMs }: BasisSurroundings,
   ) {
+    const { nodeId, disk, clock, pace, timersLateMs, release } = node;
     const memory = random.fork();
     this.storage = new MemoryStorage(disk, {
       nodeId,
@@ -45,7 +40,7 @@ export class ProcessBasis {
       },
       snapshotFileBytes: replication.snapshotFileBytes,
     });
-    this.level = new NodeLevel(this.storage, SILENT);
+    this.level = new NodeLevel(this.storage, SILENT, release);
     this.life = new ProcessLife(agenda, clock, random.fork(), turnMs, timersLateMs, () => {
       this.threads.arrange();
       this.ran();

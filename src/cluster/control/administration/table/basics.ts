@@ -50,7 +50,11 @@ const RELEASE = new Message("NodeRelease", {
   node: field(1, "uint64"),
   highestLevel: field(2, "uint32", "The highest level that its release can run. 0 if it is not connected."),
 });
-const LEVEL = new Message("LevelStatus", { level: field(1, "uint32"), nodes: repeated(2, RELEASE) });
+const LEVEL = new Message("LevelStatus", {
+  level: field(1, "uint32"),
+  nodes: repeated(2, RELEASE),
+  release: field(3, "string", "The version and commit of the node that answers. Empty for version 0.1.0."),
+});
 
 export const UPGRADES = service(FILE, "basalt.admin.v1.Upgrades", {
   getLevel: operation({

@@ -22,7 +22,7 @@ async function withServer<T>(
   }
 }
 
-test("a directory of the first release opens whole, and keeps its level", async () => {
+test("a directory of the first release opens whole, and is migrated", async () => {
   const expected = await withServer(undefined, async (client) => {
     await writeSample(client);
     expect(await client.send("INFO", "server")).toContain("basalt_level:10");
@@ -30,6 +30,6 @@ test("a directory of the first release opens whole, and keeps its level", async 
   });
   await withServer(join(REPOSITORY, "test", "vectors", "released-directory.tar.gz"), async (client) => {
     expect(await readSample(client)).toEqual(expected);
-    expect(await client.send("INFO", "server")).toContain("basalt_level:1\r");
+    expect(await client.send("INFO", "server")).toContain("basalt_level:10");
   });
 });

@@ -1,15 +1,11 @@
-// The releases of Basalt. Every later one must open their directories, and work beside them in a cluster.
+// The releases of Basalt. Every later one must open their directories.
 import { join } from "node:path";
 import { BaseTree } from "../../../../../bench/gate/base-tree";
 import { REPOSITORY } from "../../../../support/processes/basalt-process";
 
-const FIRST_RELEASE = "aee16c34";
-/** It has cluster level 4. */
-export const SECOND_RELEASE = "ed03675b";
-/** It has cluster level 5. */
-export const THIRD_RELEASE = "fdbd39e8";
-/** It has cluster level 6. */
-export const FOURTH_RELEASE = "997b27db";
+/** Each commit, by the highest cluster level that it can run. */
+const COMMITS = { 1: "aee16c34", 4: "ed03675b", 5: "fdbd39e8", 6: "997b27db", 9: "dbb9d3d1" } as const;
+export type ReleasedLevel = keyof typeof COMMITS;
 
 export interface Release {
   /** The program's entry point. */
@@ -17,12 +13,13 @@ export interface Release {
   remove(): Promise<void>;
 }
 
-/** Builds the release, which takes a few minutes. BASALT_RELEASED_TREE names a checkout in which it is built already. */
-export async function buildRelease(commit = FIRST_RELEASE): Promise<Release> {
+/** Builds the release, which takes a few minutes. BASALT_RELEASED_TREES names a folder with built checkouts, each named by its commit. */
+export async function buildRelease(level: ReleasedLevel): Promise<Release> {
   const entryIn = (root: string): string => join(root, "build", "src", "cli", "main.js");
-  const built = process.env["BASALT_RELEASED_TREE"];
-  if (built !== undefined) return { entry: entryIn(built), remove: () => Promise.resolve() };
+  const built = process.env["BASALT_RELEASED_TREES"];
+  if (built !== undefined)
+    return { entry: entryIn(join(built, COMMITS[level])), remove: () => Promise.resolve() };
   const tree = new BaseTree(REPOSITORY);
-  await tree.build(commit);
+  await tree.build(COMMITS[level]);
   return { entry: entryIn(tree.root), remove: () => tree.stop() };
 }

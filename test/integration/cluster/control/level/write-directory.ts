@@ -7,7 +7,7 @@ import { buildRelease } from "./released";
 import { writeSample } from "./sample-data";
 
 async function main(): Promise<void> {
-  const release = await buildRelease();
+  const release = await buildRelease(1);
   const directory = temporaryDirectory("released");
   const options = { directory: directory.path, entry: release.entry, flags: ["--shards", "3"] };
   // A clean stop in between leaves some rows in tables, and the rest only in the log.

@@ -2,16 +2,20 @@
 import { Level, bytesOf } from "../../../../../src/base/primitives/index";
 import { createLogger } from "../../../../../src/base/observability/index";
 import { LEVELS, NodeLevel } from "../../../../../src/cluster/control/level/node-level";
-import { FIRST_LEVEL_ROW, firstLevelOf } from "../../../../../src/cluster/control/level/first-level";
+import {
+  FIRST_LEVEL_ROW,
+  FirstLevel,
+  noteFirstLevel,
+} from "../../../../../src/cluster/control/level/first-level";
 import { LEVEL_REPORT, LEVEL_ROW, PeerLevels } from "../../../../../src/cluster/control/level/peer-levels";
 import { Upgrade } from "../../../../../src/cluster/control/level/upgrade";
 import { RedisCluster } from "../../../protocols/redis/redis-cluster";
 
 const SILENT = createLogger("silent");
-const OLD = { highestLevel: 0, clusterLevel: 0 };
-const NEW = { highestLevel: 10, clusterLevel: 1 };
+const OLD = { highestLevel: 9, clusterLevel: 9 };
+const NEW = { highestLevel: 10, clusterLevel: 9 };
 
-/** Three nodes whose directories have level 1. Node 1 leads. */
+/** Three nodes whose directories have level 9. Node 1 leads. */
 function newCluster() {
   const cluster = new RedisCluster();
   const leader = cluster.lead(1);
@@ -20,6 +24,7 @@ function newCluster() {
   const nodes = [1, 2, 3].map((self) => {
     const { storage } = cluster.node(self).host;
     const level = new NodeLevel(storage, SILENT);
+    level.begin(9);
     level.isAlone = () => false;
     const tell = (message: Buffer): void => {
       for (const other of nodes)
@@ -32,7 +37,7 @@ function newCluster() {
   for (const node of [2, 3]) first!.peers.greeted(node, NEW);
   const { group, scheduler } = leader.host;
   const parts = { ...first!, group, scheduler, evaluator: leader.evaluator, membership };
-  const upgrade = new Upgrade({ ...parts, offers: { areSettled: true }, isConnected: () => true });
+  const upgrade = new Upgrade({ ...parts, isConnected: () => true });
   const finish = async () => {
     let answer: Awaited<ReturnType<Upgrade["finish"]>> | undefined;
     void upgrade.finish().then((value) => {
@@ -59,17 +64,20 @@ test("golden bytes", () => {
   expect(() => LEVEL_ROW.decode("\x02\0\0\0\x02")).toThrow(/cannot be decoded/);
 });
 
-test("every node remembers the level that the cluster had before its upgrade", async () => {
-  const { cluster, nodes, first, finish } = newCluster();
-  expect([firstLevelOf(first, [1, 2, 3]), firstLevelOf(first, [1])]).toEqual([1, 10]);
-  expect(await finish()).toBe(10);
-  cluster.pass(1000);
-  expect(nodes.map((node) => firstLevelOf(node, [1, 2, 3]))).toEqual([1, 1, 1]);
+test("the leader logs the level from which it has migrated, unless an earlier upgrade has logged one", () => {
+  const { cluster, nodes, first } = newCluster();
+  for (const level of [4, 6]) {
+    noteFirstLevel(first.storage, level);
+    new FirstLevel(first.storage).share(cluster.node(1).evaluator);
+    cluster.pass(1000);
+    expect(nodes.map(({ storage }) => new FirstLevel(storage).value)).toEqual([4, 4, 4]);
+  }
+  expect(bytesOf(first.storage.readMetadata("first level")!).toString("hex")).toBe("0100000006");
 });
 
 test("finishing marks all directories and raises the level of all nodes", async () => {
   const { nodes, finish, levels } = newCluster();
-  expect(nodes.map(({ level }) => level.use(Level.longMembers))).toEqual([false, false, false]);
+  expect(nodes.map(({ level }) => level.use(Level.seriesDefaults))).toEqual([false, false, false]);
   expect(await finish()).toBe(10);
   expect(levels()).toEqual(["10 of 10", "10 of 10", "10 of 10"]);
   for (const { storage } of nodes) {
@@ -82,15 +90,14 @@ test("nothing changes while a node runs an older release", async () => {
   const { first, finish, levels } = newCluster();
   expect(first.peers.greeted(3, OLD)).toBeUndefined();
   expect(await finish()).toMatch(/older release still runs on node 3/);
-  expect(levels()).toEqual(["1 of 1", "1 of 1", "1 of 1"]);
-  expect(first.storage.readMetadata("format-version")).toBe("\0\0\0\x01");
+  expect(levels()).toEqual(["9 of 9", "9 of 9", "9 of 9"]);
 });
 
 test("the level stays while a node has not marked its directory, but no older node may join", async () => {
   const { first, deaf, finish, levels } = newCluster();
   deaf.add(3);
   expect(await finish()).toMatch(/No answer came from node 3/);
-  expect(levels()).toEqual(["1 of 10", "1 of 10", "1 of 1"]);
+  expect(levels()).toEqual(["9 of 10", "9 of 10", "9 of 9"]);
   expect(first.peers.whyNotJoining(4, OLD)).toMatch(/too old/);
   expect(first.peers.whyNotJoining(4, NEW)).toBeUndefined();
   deaf.clear();
@@ -101,7 +108,7 @@ test("the level stays while a node is joining", async () => {
   const { membership, finish, levels } = newCluster();
   membership.isSettled = false;
   expect(await finish()).toMatch(/members are changing/);
-  expect(levels()).toEqual(["1 of 10", "1 of 10", "1 of 10"]);
+  expect(levels()).toEqual(["9 of 10", "9 of 10", "9 of 10"]);
 });
 
 test("a node that has missed the last step finds the level in the row of group 1", async () => {
@@ -111,7 +118,7 @@ test("a node that has missed the last step finds the level in the row of group 1
   deaf.add(3);
   expect(await finish()).toBe(10);
   cluster.pass(500);
-  expect(levels()[2]).toBe("1 of 10");
+  expect(levels()[2]).toBe("9 of 10");
   nodes[2]!.peers.refresh();
   expect(levels()[2]).toBe("10 of 10");
 });
@@ -121,7 +128,7 @@ test("a hello brings the level, and nodes whose release cannot run it are refuse
   expect(first.peers.greeted(2, { highestLevel: 11, clusterLevel: 11 })).toMatch(
     /Node 1 runs a release that is too old/,
   );
-  expect(first.level.current).toBe(1);
+  expect(first.level.current).toBe(9);
   expect(first.peers.greeted(2, { highestLevel: 11, clusterLevel: 10 })).toBeUndefined();
   expect(first.level.current).toBe(10);
   expect(first.peers.greeted(3, OLD)).toMatch(/Node 3 runs a release that is too old/);
@@ -130,8 +137,8 @@ test("a hello brings the level, and nodes whose release cannot run it are refuse
 test("a node that is alone raises its level only for a row", () => {
   const { level, storage } = newCluster().first;
   level.isAlone = () => true;
-  expect([level.understands(2), level.current]).toEqual([true, 1]);
-  expect([level.use(2), level.current]).toEqual([true, 2]);
+  expect([level.understands(10), level.current]).toEqual([true, 9]);
+  expect([level.use(10), level.current]).toEqual([true, 10]);
   storage.writeMetadata("level", LEVELS.encode({ promised: 11, current: 2 }));
   expect(() => new NodeLevel(storage, SILENT)).toThrow(/has level 11, but this release can run level 10/);
 });

@@ -30,6 +30,7 @@ function start(storage: MemoryStorage, options: Partial<ServerConfig> = {}): Pro
     logger: LOGGER,
     loadIntroduce,
   };
+  surroundings.level.begin(surroundings.level.highest);
   return clusterStart(serverConfigWith(options), surroundings);
 }
 

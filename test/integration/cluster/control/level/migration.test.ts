@@ -1,0 +1,41 @@
+// The meeting of real nodes whose directories have an old level. test/long/cluster/old-releases.test.ts runs the old releases themselves.
+import { HIGHEST_LEVEL } from "../../../../../src/base/primitives/index";
+import { LEVELS } from "../../../../../src/cluster/control/level/node-level";
+import { openNativeStorage } from "../../../../../src/storage/engine/index";
+import { eventually } from "../../../../support/cluster/deadlines";
+import { withCluster } from "../../../../support/cluster/process-cluster";
+
+test("members wait for each other, can be stopped meanwhile, and pass their old default on to a node that joins", () =>
+  withCluster({}, async (cluster) => {
+    const nodes = cluster.running;
+    await cluster.caughtUp(3);
+    await Promise.all(nodes.map((node) => cluster.kill(node)));
+    for (const nodeId of nodes) {
+      const storage = openNativeStorage({ directory: cluster.directoryOf(nodeId), nodeId });
+      storage.writeMetadata("level", LEVELS.encode({ promised: 5, current: 5 }));
+      await storage.close();
+    }
+
+    const [first, second] = [cluster.start(1), cluster.start(2).catch(String)];
+    await eventually(
+      60_000,
+      "node 2 does not wait",
+      () => /"missing":\[(1,)?3\]/.exec(cluster.logOf(2)) ?? undefined,
+    );
+    await expect(cluster.stop(2)).rejects.toThrow("did not stop cleanly: 1");
+    expect(await second).toContain("stopped before all members had met. Nothing was changed.");
+    expect(cluster.endpoint(1)).toBeUndefined();
+
+    await Promise.all([first, cluster.start(2), cluster.start(3)]);
+    await cluster.join(4);
+    const client = await cluster.connect(4);
+    expect(await client.send("GET", "marker:0")).toBe("1");
+    expect(await client.send("INFO", "server")).toContain(`basalt_level:${HIGHEST_LEVEL}`);
+    await client.send("CLIENT", "SETINFO", "LIB-NAME", "rueidis");
+    await eventually(
+      20_000,
+      "node 4 shows no cluster",
+      async () => Array.isArray(await client.send("CLUSTER", "SLOTS")) || undefined,
+    );
+    await client.close();
+  }));
