@@ -1,6 +1,6 @@
 // The network between the nodes of a cluster: Raft batches, and commands that clients have sent to another node than the
 // leader. Several lanes lead to each node, each with a queue of its own.
-import { Level, machineOf } from "../../base/primitives/index";
+import { machineOf } from "../../base/primitives/index";
 import type { ClientName, ForwardAnswer, ForwardedRequest, PeerLinks } from "../../database/dispatch/index";
 import type { TransactionOutcome, TransactionRequest } from "../../database/transactions/index";
 import type { LaneName } from "../messages/index";
@@ -182,7 +182,6 @@ export class NodeLinks implements PeerTransport, PeerLinks {
   }
 
   private signTargets(): SignTarget[] {
-    if (this.options.levels().clusterLevel < Level.busySigns) return [];
     return [...this.peers].flatMap(([node, peer]) => {
       const address = this.directAddressOf(peer);
       return address === undefined ? [] : [{ address, secret: this.secrets.of(node) }];
@@ -193,7 +192,7 @@ export class NodeLinks implements PeerTransport, PeerLinks {
     // There is no network between the cores of a server. The other core is down, or has a new port.
     if (machineOf(target) === machineOf(this.options.nodeId)) return [];
     return [...this.peers].flatMap(([node, peer]) => {
-      const address = node !== target && peer.knowsRelays ? this.directAddressOf(peer) : undefined;
+      const address = node === target ? undefined : this.directAddressOf(peer);
       return address === undefined ? [] : [{ node, address }];
     });
   }

@@ -70,11 +70,6 @@ export class Peer {
     return this.dialling?.isRelayed === true;
   }
 
-  /** Whether its release relays, and sends frequent signs of life. */
-  get knowsRelays(): boolean {
-    return this.urgent.isConnected && this.urgent.highestLevel >= Level.relays;
-  }
-
   private get lanes(): readonly Lane[] {
     return [this.urgent, this.bulk, this.commands, this.transactions];
   }
@@ -98,15 +93,12 @@ export class Peer {
     const { urgent, commands, dialling } = this;
     if (!urgent.isConnected) return this.excuse();
     dialling?.check();
-    if (!this.knowsRelays) return;
     urgent.check();
     commands.check();
     this.checks = commands.isConnected ? this.checks + 1 : 0;
     if (urgent.highestLevel >= Level.probes && this.checks % PADDING_CHECKS === 1) commands.sendPadding();
     const limit = commands.isConnected ? SILENT_CHECKS : UNCONNECTED_CHECKS;
     if (urgent.silentChecks < SILENT_CHECKS && commands.silentChecks < limit) return;
-    // Without the signs of busy nodes, a long command would look the same.
-    if (this.options.levels().clusterLevel < Level.busySigns) return;
     // A cut silences both trunks within two checks of each other.
     const stalled = commands.isConnected ? LARGE_PACKETS_LOST : LANES_MISSING;
     const reason = urgent.silentChecks <= 1 ? stalled : "Nothing has arrived for more than a second.";

@@ -19,7 +19,7 @@ export type RefusalStatus =
   | "OUT_OF_RANGE"
   /** The place is taken, and waiting will not change that. */
   | "ALREADY_EXISTS"
-  /** The cluster's level is too low. An older node gives the same answer. */
+  /** This node does not offer the call. */
   | "UNIMPLEMENTED"
   /** The change may still take effect, or may have. */
   | "UNKNOWN";

@@ -1,4 +1,4 @@
-// Opens the lanes to one node. The urgent lane goes first: it finds the way, and its hello tells whether the node knows trunks.
+// Opens the lanes to one node. The urgent lane goes first, and finds the way.
 import { Level } from "../../../base/primitives/index";
 import { Dialler } from "./dialler";
 import { UNKNOWN_LANE } from "./handshake";
@@ -128,7 +128,7 @@ export class PeerDialling {
     const { wires } = this.options;
     const isDirect = route.relay === undefined;
     const grpc: OpenCall = (listener, ended) => wires.call(address, listener, ended);
-    // The first release knows no trunks, and a proxy between the nodes may pass only gRPC.
+    // A proxy between the nodes may pass only gRPC.
     if (name === "urgent") {
       const wasRefused = isDirect && this.urgentTrunk?.isRefused === true;
       const own = wasRefused ? undefined : new Trunk(route.connect(address), wires);
@@ -136,7 +136,7 @@ export class PeerDialling {
       // The hello names the lane, so any channel will do.
       return own === undefined ? grpc : (listener, ended) => own.open(CHANNELS.bulk, listener, ended);
     }
-    if (isDirect && (this.highestLevel < Level.trunks || this.trunk?.isRefused === true)) return grpc;
+    if (isDirect && this.trunk?.isRefused === true) return grpc;
     if (this.trunk?.hasEnded !== false) this.trunk = new Trunk(route.connect(address), wires);
     const { trunk } = this;
     return (listener, ended) => trunk.open(CHANNELS[name], listener, ended);

@@ -4,7 +4,7 @@ import { BasaltError, Layout, bytesOf, murmur3 } from "../../../base/primitives/
 import type { ByteString } from "../../../base/primitives/index";
 import type { NodeId } from "../../core/index";
 
-/** A cluster with one shard. Earlier releases can read it. */
+/** A cluster with one shard. */
 const FORMAT = 1;
 /** The number of shards stands behind the head. */
 const SHARDED_FORMAT = 2;

@@ -39,6 +39,6 @@ export interface PulseAnswer {
 /** Messages leave at once, so that their send times are exact. */
 export interface PulseSender {
   sendNow(to: NodeId, part: { readonly pulse: Pulse } | { readonly pulseAnswer: PulseAnswer }): void;
-  /** Asks for a sign of life, in a way that earlier releases understand, too. */
+  /** Asks for a sign of life. */
   probe(to: NodeId): void;
 }

@@ -22,18 +22,15 @@ function block(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }
 
-test("busy nodes send signs in both directions, also with TLS, but only at level 4", async () => {
-  const levels = () => ({ highestLevel: 4, clusterLevel: 4 });
-  const pairs = [await startPair({ levels, secret: "open sesame" }), await startPair({ levels, tls: TLS })];
-  const older = await startPair();
-  for (const [one, two] of [...pairs, older]) one.links.setAddress(2, two.address);
+test("busy nodes send signs in both directions, also with TLS", async () => {
+  const pairs = [await startPair({ secret: "open sesame" }), await startPair({ tls: TLS })];
+  for (const [one, two] of pairs) one.links.setAddress(2, two.address);
   while (pairs.flat().some(({ arrivals }) => arrivals.busy.length === 0)) {
     block(200);
     await sleep(20);
   }
   for (const pair of pairs)
     expect(pair.map(({ arrivals }) => [...new Set(arrivals.busy)])).toEqual([[2], [1]]);
-  expect(older.flatMap(({ arrivals }) => arrivals.busy)).toEqual([]);
 });
 
 test("a sign counts only from a connected node of the cluster that knows the secret", async () => {

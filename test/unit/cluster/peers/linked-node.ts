@@ -75,7 +75,7 @@ export async function startNode(
       lastIndex: 0,
       otherLogs: [],
     }),
-    levels: () => ({ highestLevel: 4, clusterLevel: 2 }),
+    levels: () => ({ highestLevel: 9, clusterLevel: 9 }),
     greeted: () => undefined,
     introduced: () => Promise.reject(new Error("this node meets nobody")),
     clock: { wallMs: () => Date.now(), monotonicMs: () => performance.now() },

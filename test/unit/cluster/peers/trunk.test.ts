@@ -87,11 +87,10 @@ test("a trunk of a stranger gets the reason for a refusal, and cannot send much"
 });
 
 test.each([
-  ["both know trunks", 4, true, "BB"],
-  ["the other node is older", 3, true, "BPPP"],
-  ["a proxy passes only HTTP/2", 4, false, "BBPPPP"],
-])("all lanes work if %s", async (_, highestLevel, passesTrunks, firstBytes) => {
-  const one = await startNode(1, {}, { levels: () => ({ highestLevel, clusterLevel: 2 }) });
+  ["a proxy passes trunks", true, "BB"],
+  ["a proxy passes only HTTP/2", false, "BBPPPP"],
+])("all lanes work if %s", async (_, passesTrunks, firstBytes) => {
+  const one = await startNode(1, {});
   const seen: string[] = [];
   const proxy = createServer((near) =>
     near.once("data", (first: Buffer) => {

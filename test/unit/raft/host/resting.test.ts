@@ -34,7 +34,7 @@ function ledBy(cluster: HostCluster, id: number): number {
   return cluster.node(id).groups.filter(({ status }) => status.leading).length;
 }
 
-/** Sends nothing of what earlier releases did not know. */
+/** Neither sends nor answers pulses. */
 function withoutPulses(cluster: HostCluster, id: number): void {
   const { host } = cluster.node(id);
   const receive = host.receive.bind(host);
@@ -180,7 +180,7 @@ test("a late pulse of an earlier list counts only for groups that still follow i
   expect(second!.hasLease).toBe(true);
 });
 
-test("a node of an earlier release gets heartbeats", () => {
+test("a node that answers no pulse gets heartbeats", () => {
   const cluster = new HostCluster([1, 2, 3], { groups: [1, 2] });
   withoutPulses(cluster, 3);
   leadAll(cluster);
