@@ -1,7 +1,6 @@
 // Builds the first state of a standby: a restore that notes where each group's log goes on.
 import type { ArchiveFiles, ArchiveWindow } from "../../storage/archive-files/index";
-import { Level } from "../../base/primitives/index";
-import { NodeLevel, restoreDirectory, writeStandbyRole } from "../../cluster/control/index";
+import { restoreDirectory, writeStandbyRole } from "../../cluster/control/index";
 import type { Storage } from "../../storage/engine/index";
 import { firstGoal } from "./goals";
 import { OPEN_BATCH_MS } from "./standby-groups";
@@ -37,7 +36,6 @@ export async function buildStandby({ limitMs, ...build }: StandbyBuild): Promise
       }),
     ],
   });
-  new NodeLevel(storage, { info: () => undefined }).promise(Level.standby);
   writeStandbyRole(storage, { phase: "following", momentMs: 0, cluster: window.cluster });
   return ms;
 }

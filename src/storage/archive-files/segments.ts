@@ -17,8 +17,8 @@ export interface Moment {
 export interface SegmentStart {
   readonly history: number;
   readonly first: number;
-  /** The `lastMs` of the segment before it. undefined below cluster level 6, where segments have no links. */
-  readonly previousMs?: number | undefined;
+  /** The `lastMs` of the segment before it; 0 if that is not known. */
+  readonly previousMs: number;
 }
 
 /** term u64 ‖ type u8 ‖ length u32 */
@@ -41,7 +41,7 @@ export class Segment {
 
   constructor(private readonly start: SegmentStart) {
     this.last = start.first - 1;
-    this.lastMs = start.previousMs ?? 0;
+    this.lastMs = start.previousMs;
   }
 
   add(page: readonly StoredEntry[]): void {
@@ -65,8 +65,7 @@ export class Segment {
 
   write(files: ArchiveFiles, shard: number, isJoined = false): Promise<void> {
     const { start, last, lastMs, bytes } = this;
-    const link =
-      start.previousMs === undefined ? undefined : { previousMs: start.previousMs, bytes, isJoined };
+    const link = { previousMs: start.previousMs, bytes, isJoined };
     return files.write(fileName(shard, "segments", { ...start, last, lastMs, link }), this.frames, bytes);
   }
 }

@@ -1,11 +1,11 @@
 // Starts, stops and describes continuous backup, on the leader of group 1.
 import { timesOf } from "../../../storage/archive-files/index";
 import type { ArchivePlace } from "../../../storage/archive-files/index";
-import { BasaltError, Level } from "../../../base/primitives/index";
+import { BasaltError } from "../../../base/primitives/index";
 import type { Answer } from "../../peers/index";
 import { Message, emptyValue, field, repeated } from "../administration/message";
 import type { ValueOf } from "../administration/message";
-import { BELOW_LEVEL, refused } from "../administration/refusals";
+import { refused } from "../administration/refusals";
 import { eventually } from "../membership/membership-change";
 import { SETTING_ROW, UNMARKED_ROW } from "./archive-rows";
 import type { ArchiveSetting } from "./archive-rows";
@@ -100,10 +100,9 @@ export class ArchiveAdministration {
   /** For an archive that is on, it changes the limits. */
   start(request: ValueOf<typeof SETTING>): Promise<Answer<ArchiveStatus>> {
     return this.change(async () => {
-      const { evaluator, level, clusterId } = this.options;
+      const { evaluator, clusterId } = this.options;
       const { target, endpoint, keyFile, keepMs, maxWaitingBytes } = request;
       const current = this.archiving.setting;
-      if (!level.use(Level.archive)) return BELOW_LEVEL;
       if (keepMs < MIN_KEEP_MS || keepMs > MAX_KEEP_MS || maxWaitingBytes === 0)
         return refused(
           "INVALID_ARGUMENT",
@@ -121,7 +120,6 @@ export class ArchiveAdministration {
       }
       const claim = await this.claim(request, current === undefined);
       if (typeof claim === "string") return refused("FAILED_PRECONDITION", `${claim} Nothing was changed.`);
-      if (current === undefined) level.use(Level.histories);
       const startedMs = current?.startedMs ?? evaluator.hlc.read().ms;
       const setting = { cluster: clusterId(), startedMs, keepMs, maxWaitingBytes, target, endpoint, keyFile };
       const stored = await this.store(setting);

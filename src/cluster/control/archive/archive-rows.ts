@@ -27,7 +27,7 @@ export const SETTING_ROW = new GroupRow(
   SETTING.format(1),
   "The setting of the archive",
 );
-/** The setting of a stopped archive, until its window says so. Nodes of level 6 ignore this row. */
+/** The setting of a stopped archive, until its window says so. */
 export const UNMARKED_ROW = new GroupRow(
   `${SETTING_ROW.key}\x01`,
   SETTING.format(1),
@@ -59,11 +59,11 @@ const CHAIN = Layout.of({
   lastMs: u48,
 });
 export type Chain = Readonly<Required<Omit<LaidOut<typeof CHAIN>, "format">>>;
-/** Nodes of level 5 can read it while `history` and `lastMs` are 0. */
+/** Format 1 is from cluster level 5. Its chain goes on in history 0. */
 export const CHAIN_ROW = new GroupRow(
   metaKey(MetaField.archiveChain),
   CHAIN.as<Chain>(
-    (chain) => ({ ...chain, format: chain.history === 0 && chain.lastMs === 0 ? 1 : 2 }),
+    (chain) => ({ ...chain, format: 2 }),
     ({ format, ...fields }) =>
       format === 1 || format === 2 ? { history: 0, lastMs: 0, ...fields } : undefined,
   ),

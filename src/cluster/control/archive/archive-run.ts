@@ -39,9 +39,6 @@ export class ArchiveStatistics {
   incidentsTotal = 0;
 }
 
-/** A keeper of cluster level 5 names no id. */
-export const UNNAMED_KEEPER = "";
-
 const MIB = 1024 * 1024;
 const LIMITS: ArchiveLimits = {
   segmentBytes: 32 * MIB,
@@ -124,7 +121,7 @@ export class ArchiveRun {
     this.check();
     this.checkCluster(window);
     if (problem !== undefined) throw problem;
-    if (keeperId === UNNAMED_KEEPER || keeperId === window.keeper?.id) return { files, window };
+    if (keeperId === window.keeper?.id) return { files, window };
     throw new BasaltError(
       "ARCHIVE_KEEPER",
       `Node ${this.options.self} finds another window in ${files.target} than the leader of shard 1 has written.`,

@@ -8,7 +8,7 @@ import { Tenure } from "../moves/tenure";
 import type { Replica } from "../shards/shard-groups";
 import { SETTING_ROW } from "./archive-rows";
 import type { ArchiveSetting } from "./archive-rows";
-import { ArchiveRun, ArchiveStatistics, UNNAMED_KEEPER } from "./archive-run";
+import { ArchiveRun, ArchiveStatistics } from "./archive-run";
 import type { ArchiveRunOptions } from "./archive-run";
 import { LastWrites } from "./last-writes";
 import type { StopQuestion, StopReply } from "./last-writes";
@@ -28,13 +28,9 @@ export interface ArchivingOptions
   readonly diskSpace: { readonly isShort: boolean; readonly freeBytes: number | undefined };
 }
 
-/** Without `first`, it asks the group's leader for its report. With it, any replica is to upload the segment that begins there. */
-interface Question extends Partial<Upload>, Partial<KeeperRequest> {
-  readonly startedMs: number;
-  readonly group: number;
-  /** From a node that stops. It names group 0, so a node of level 6 ignores it. */
-  readonly stop?: StopQuestion;
-}
+/** The keeper asks a group's leader for its report. A leader asks any replica for an upload. A node that stops asks all nodes. */
+type Subject = ({ readonly group: number } & (KeeperRequest | Upload)) | { readonly stop: StopQuestion };
+type Question = Subject & { readonly startedMs: number };
 
 interface Reply extends StopReply {
   readonly report?: ShardReport;
@@ -69,7 +65,7 @@ export class Archiving extends Periodic {
         this.poll();
         return this.keeper;
       },
-      ask: (node, stop, timeoutMs) => this.ask(node, { group: 0, stop }, timeoutMs),
+      ask: (node, stop, timeoutMs) => this.ask(node, { stop }, timeoutMs),
     });
   }
 
@@ -166,11 +162,7 @@ export class Archiving extends Periodic {
     return undefined;
   };
 
-  private async ask(
-    node: number,
-    about: Omit<Question, "startedMs">,
-    timeoutMs: number,
-  ): Promise<Reply | undefined> {
+  private async ask(node: number, about: Subject, timeoutMs: number): Promise<Reply | undefined> {
     const input = { ...about, startedMs: this.run?.setting.startedMs ?? 0 };
     const reached = await this.options.calls.ask(node, {
       service: ARCHIVE_SERVICE,
@@ -182,12 +174,12 @@ export class Archiving extends Periodic {
   }
 
   private readonly answer = async (question: Question): Promise<Reply> => {
-    const { startedMs, group, first, history = 0, previousMs, keeperId = UNNAMED_KEEPER } = question;
-    if (question.stop !== undefined) return this.lastWrites.answer(question.stop);
+    if ("stop" in question) return this.lastWrites.answer(question.stop);
+    const { startedMs, group, keeperId } = question;
     const { run } = this;
     const replica = this.options.replicas.find((each) => each.group === group);
     if (run?.setting.startedMs !== startedMs || replica === undefined) return {};
-    if (first === undefined) {
+    if (!("first" in question)) {
       run.keeperId = keeperId;
       const archiver = this.archivers.get(group);
       if (archiver?.tenure.isOver !== false) return {};
@@ -195,12 +187,8 @@ export class Archiving extends Periodic {
       archiver.hurryTo(question.wantedMs ?? 0);
       return { report: { ...archiver.state, clock: replica.evaluator.hlc.read() } };
     }
-    if (replica.raft.log.firstIndex() > first) return {};
-    const uploading = run.upload(
-      replica,
-      { history, first, previousMs, keeperId },
-      replica.raft.status.appliedIndex,
-    );
+    if (replica.raft.log.firstIndex() > question.first) return {};
+    const uploading = run.upload(replica, question, replica.raft.status.appliedIndex);
     const problem = await run.problemOf(uploading);
     if (problem !== "") return { problem };
     const segment = await uploading;

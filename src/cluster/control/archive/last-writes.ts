@@ -15,7 +15,6 @@ export interface StopQuestion {
   readonly groups: readonly number[];
 }
 
-/** Nodes of level 6 answer with neither field. */
 export interface StopReply {
   readonly isStopping?: boolean;
   /** Absent if the node has no keeper. */

@@ -4,19 +4,17 @@
 //   2. Lock all keys for a moment. That waits for the writes under way, and ends the transactions that have only read so far.
 //   3. Wait until the archive has passed this moment.
 //   4. When the standby has reached it, hand over to its ticket. Until then, the switch can be cancelled.
-import { Level, timeInEra } from "../../../base/primitives/index";
+import { timeInEra } from "../../../base/primitives/index";
 import type { Answer } from "../../peers/index";
 import type { AllKeysLock, LockEvent } from "../../../database/transactions/index";
-import { BELOW_LEVEL, refused } from "../administration/refusals";
+import { refused } from "../administration/refusals";
 import type { Needs } from "../cluster-scope";
 import { Tenure } from "../moves/tenure";
 import { SLOW_STORE_MS } from "./archive-administration";
 import type { Archiving } from "./archiving";
 import type { Switch } from "./switch-state";
 
-export interface PlannedSwitchOptions extends Needs<
-  "evaluator" | "scheduler" | "level" | "logger" | "notLeading"
-> {
+export interface PlannedSwitchOptions extends Needs<"evaluator" | "scheduler" | "logger" | "notLeading"> {
   readonly archiving: Archiving;
   readonly newLock: () => AllKeysLock;
   /** Resolves when all connected nodes have applied this entry of group 1. */
@@ -69,15 +67,14 @@ export class PlannedSwitch {
 
   /** Answers with a time that the archive has reached, and by which all writes had ended. After a refusal, writes may stay stopped. */
   async stopWrites({ cluster, willHandOver }: StopRequest): Promise<Answer<Stopped>> {
-    const { archiving, evaluator, level, notLeading } = this.options;
+    const { archiving, evaluator, notLeading } = this.options;
     if (!evaluator.available) return notLeading();
     archiving.poll();
     if (archiving.switchState.applied.phase === "handedOver") return HANDED_OVER;
     if (archiving.setting === undefined) return NO_ARCHIVE;
     if (archiving.setting.cluster !== cluster)
       return refused("FAILED_PRECONDITION", "The standby follows another cluster than this one.");
-    if (!level.use(Level.standby)) return BELOW_LEVEL;
-    const attempt = await this.endWrites(willHandOver && level.use(Level.decidedSwitch));
+    const attempt = await this.endWrites(willHandOver);
     if (typeof attempt !== "number") return attempt;
     // The lock has brought the clock of group 1 past those of all groups.
     const momentMs = timeInEra(evaluator.hlc.read().ms);
@@ -116,7 +113,6 @@ export class PlannedSwitch {
     const { evaluator, notLeading, archiving, logger } = this.options;
     if (!evaluator.available) return notLeading();
     archiving.poll();
-    if (isForced) archiving.switchState.dismiss(archiving.keeper?.window?.successor);
     let wasStopped = false;
     const after = await this.change((before) => {
       const isOpen = before.phase === "stopped" && (attempt === 0 || attempt === before.attempt);
@@ -135,12 +131,12 @@ export class PlannedSwitch {
   }
 
   /** Resolves with the attempt. A stop that a caller of level 6 has seen has none, because its standby needs no handover. */
-  private async endWrites(isDecidedHere: boolean): Promise<Answer<never> | number> {
+  private async endWrites(willHandOver: boolean): Promise<Answer<never> | number> {
     const { nodes, refusesWrites, evaluator, logger } = this.options;
     const after = await this.change((before) => {
-      if (before.phase === "handedOver" || (before.isClosed && isDecidedHere)) return undefined;
+      if (before.phase === "handedOver" || (before.isClosed && willHandOver)) return undefined;
       const attempt = Math.max(before.attempt + 1, evaluator.hlc.read().ms);
-      return { ...before, phase: isDecidedHere ? "stopped" : "serving", attempt, isClosed: true };
+      return { ...before, phase: willHandOver ? "stopped" : "serving", attempt, isClosed: true };
     });
     if (after === undefined) return LEADER_CHANGED;
     if (after.phase === "handedOver") return HANDED_OVER;

@@ -7,7 +7,7 @@
 // Whenever another keeper has taken the window, the leader first compares its log with the store's.
 import { momentOf, outcomeOf, writeBase } from "../../../storage/archive-files/index";
 import type { LogPoint, SegmentStart, ShardProgress } from "../../../storage/archive-files/index";
-import { BasaltError, Level } from "../../../base/primitives/index";
+import { BasaltError } from "../../../base/primitives/index";
 import { OperationReader, PAYLOAD_HEADER_BYTES, readPayloadHeader } from "../../../storage/engine/index";
 import type { SnapshotDescription, StoredEntry } from "../../../storage/engine/index";
 import type { Needs } from "../cluster-scope";
@@ -22,23 +22,23 @@ import { Nap } from "./nap";
 
 export type Upload = SegmentStart & { readonly keeperId: string };
 
-/** The leader's answer to the keeper. Nodes of level 5 leave the optional fields out. */
+/** The leader's answer to the keeper. The optional fields are absent until it has compared its log. */
 export interface ArchiverState {
   /** undefined while no moment can be restored. */
   readonly progress: ShardProgress | undefined;
   /** Empty if nothing has failed. */
   readonly problem: string;
   /** The keeper for which the log was compared with the store; null for none. */
-  readonly comparedFor?: string | null;
+  readonly comparedFor: string | null;
   readonly history?: number;
   /** Why this leader has begun the chain anew. Empty if it has not. */
   readonly reason?: string;
   readonly baseMs?: number;
-  /** The time of the last uploaded entry that may have changed data. Nodes of level 6 leave it out. */
+  /** The time of the last uploaded entry that may have changed data. */
   readonly changedMs?: number | undefined;
 }
 
-export interface ShardArchiverOptions extends Needs<"storage" | "scheduler" | "logger" | "level"> {
+export interface ShardArchiverOptions extends Needs<"storage" | "scheduler" | "logger"> {
   /** Asks the other replicas to upload a segment. Resolves with its end, or with undefined if none can. */
   readonly uploadElsewhere: (replica: Replica, upload: Upload) => Promise<LogPoint | undefined>;
   readonly hasRoomForBase: (group: number) => boolean;
@@ -128,29 +128,20 @@ export class ShardArchiver {
 
   /** Logs the chain, which also proves that this node still leads. Resolves with an applied entry that is not before that one. */
   private async mark(): Promise<number> {
-    const row = CHAIN_ROW.encode(this.hasHistories ? this.chain : { ...this.chain, lastMs: 0 });
+    const row = CHAIN_ROW.encode(this.chain);
     await this.tenure.evaluate((session) => session.put(CHAIN_ROW.key, row));
     return this.applied();
   }
 
-  private get hasHistories(): boolean {
-    return this.options.level.current >= Level.histories;
-  }
-
   /** Begins a new history unless the log has all that the store has of this one. */
   private async compare(keeperId: string): Promise<void> {
-    const { storage, level, logger } = this.options;
+    const { storage, logger } = this.options;
     const { replica, run } = this;
     this.comparedFor = undefined;
     const { files, window } = await run.reach(keeperId);
     const points = await storedPoints(files, window, replica.group, this.chain);
     const applied = await this.mark();
     if (!points.every((point) => hasPoint(storage, replica, this.chain, applied, point))) {
-      if (!level.use(Level.histories))
-        throw new BasaltError(
-          "ARCHIVE_DIVERGED",
-          `${DIVERGED} A new history needs cluster level ${Level.histories}. Run: basalt upgrade finish`,
-        );
       logger.error(
         { shard: replica.group },
         "the log of a shard differs from the archive's, so a new history begins",
@@ -178,7 +169,7 @@ export class ShardArchiver {
     this.chainStart = isWhole ? 0 : applied;
     this.chain = {
       startedMs,
-      history: this.hasHistories ? Math.max(baseMs, (formerHistory ?? 0) + 1) : 0,
+      history: Math.max(baseMs, (formerHistory ?? 0) + 1),
       lastIndex: this.chainStart,
       lastMs: 0,
       fromMs: isWhole ? firstMs : 0,
@@ -196,8 +187,7 @@ export class ShardArchiver {
     if (isIdle && last - this.chain.lastIndex < IDLE.waitingEntries) return;
     while (this.chain.lastIndex < last) {
       const { history, lastIndex, lastMs } = this.chain;
-      const previousMs = this.hasHistories ? lastMs : undefined;
-      const upload = { history, first: lastIndex + 1, previousMs, keeperId };
+      const upload = { history, first: lastIndex + 1, previousMs: lastMs, keeperId };
       const segment = await run.upload(replica, upload, last);
       tenure.check();
       // A replica that has begun with a snapshot lacks the entries before it.

@@ -7,7 +7,7 @@
 // The window repeats the ticket as its `successor`. A standby of a silent cluster writes its ticket there itself, and the row then follows.
 import { readWindow } from "../../../storage/archive-files/index";
 import type { OpenArchive } from "../../../storage/archive-files/index";
-import { BasaltError, Layout, Level } from "../../../base/primitives/index";
+import { BasaltError, Layout } from "../../../base/primitives/index";
 import type { ByteString, LaidOut } from "../../../base/primitives/index";
 import {
   ALL_READ_ONLY,
@@ -45,7 +45,7 @@ export interface Switch extends Omit<SwitchRow, "cluster"> {
   readonly isClosed: boolean;
 }
 
-export interface SwitchStateOptions extends Needs<"storage" | "level" | "readOnly" | "logger"> {
+export interface SwitchStateOptions extends Needs<"storage" | "readOnly" | "logger"> {
   readonly clusterId: () => string;
 }
 
@@ -56,10 +56,6 @@ const START_WAIT_MS = 3000;
 const START_HOLD_MS = 30_000;
 
 export class SwitchState {
-  /** Below level 7, there is no row that could remember a forced cancel. */
-  private dismissed = "";
-  private lastHeard = "";
-
   constructor(private readonly options: SwitchStateOptions) {}
 
   /** As this node has applied it. */
@@ -69,7 +65,7 @@ export class SwitchState {
 
   /** `decide` gets the latest state, and returns the next one, or undefined to leave it. Resolves when this node has applied the result. */
   async change(tenure: Tenure, decide: (before: Switch) => Switch | undefined): Promise<Switch> {
-    const { level, readOnly, clusterId } = this.options;
+    const { readOnly, clusterId } = this.options;
     const { evaluator } = tenure;
     const result = await tenure.evaluate((session) => {
       const row = session.get(SWITCH_ROW.key);
@@ -79,8 +75,7 @@ export class SwitchState {
       const before = { phase, attempt, successor, isClosed: decodeReadOnly(list).includes(ALL_READ_ONLY) };
       const after = decide(before);
       if (after === undefined) return before;
-      if (level.current >= Level.decidedSwitch)
-        session.put(SWITCH_ROW.key, SWITCH_ROW.encode({ ...after, cluster: clusterId() }));
+      session.put(SWITCH_ROW.key, SWITCH_ROW.encode({ ...after, cluster: clusterId() }));
       if (after.isClosed !== before.isClosed) session.put(READ_ONLY_ROW, withWrites(list, !after.isClosed));
       return after;
     });
@@ -92,31 +87,22 @@ export class SwitchState {
 
   /** The keeper calls this with the successor of each window that it reads. */
   async hear(successor: string | undefined, tenure: Tenure): Promise<void> {
-    const { level, logger, readOnly } = this.options;
-    if (successor === undefined || this.isKnown(successor)) return;
-    if (successor === this.lastHeard && readOnly.isAll && level.current < Level.decidedSwitch) return;
-    level.use(Level.decidedSwitch);
+    if (successor === undefined || successor === this.applied.successor) return;
     await this.change(tenure, (before) =>
       before.successor === successor
         ? undefined
         : { ...before, phase: "handedOver", successor, isClosed: true },
     );
-    this.lastHeard = successor;
-    logger.error(
+    this.options.logger.error(
       { advice: "Stop this cluster." },
       "a standby has become the primary, so this cluster takes no writes",
     );
   }
 
-  /** A forced cancel has made this successor of the window void. */
-  dismiss(successor: string | undefined): void {
-    this.dismissed = successor ?? "";
-  }
-
   /** The successor for the next write of a window that has this one. */
   successorAfter(stored: string | undefined): string | undefined {
-    if (stored !== undefined && !this.isKnown(stored)) return stored;
     const { phase, successor } = this.applied;
+    if (stored !== undefined && stored !== successor) return stored;
     return phase === "handedOver" ? successor : undefined;
   }
 
@@ -124,10 +110,6 @@ export class SwitchState {
   get isForeign(): boolean {
     const row = SWITCH_ROW.read(this.options.storage);
     return row !== undefined && row.phase !== "serving" && row.cluster !== this.options.clusterId();
-  }
-
-  private isKnown(successor: string): boolean {
-    return successor === this.applied.successor || successor === this.dismissed;
   }
 
   private ownOf(row: SwitchRow | undefined): Omit<Switch, "isClosed"> {

@@ -19,14 +19,14 @@ import type {
   Loss,
   ShardFile,
 } from "../../../storage/archive-files/index";
-import { BasaltError, Level } from "../../../base/primitives/index";
+import { BasaltError } from "../../../base/primitives/index";
 import type { Needs } from "../cluster-scope";
 import type { Tenure } from "../moves/tenure";
 import type { ArchiveRun } from "./archive-run";
 import { PROBE } from "./first-claim";
 import type { ArchiverState } from "./shard-archiver";
 
-export interface UpkeepOptions extends Needs<"catalog" | "level" | "clock"> {
+export interface UpkeepOptions extends Needs<"catalog" | "clock"> {
   readonly lost: (text: string) => void;
 }
 
@@ -96,7 +96,7 @@ export class Upkeep {
   }
 
   private async audit({ files, window: stored, horizonMs, shards }: AuditStart): Promise<void> {
-    const { clock, catalog, level } = this.options;
+    const { clock, catalog } = this.options;
     const { limits, setting } = this.run;
     const beganMs = clock.monotonicMs();
     const everyMs = Math.min(limits.auditEveryMs, setting.keepMs / AUDITS_PER_WINDOW);
@@ -125,8 +125,7 @@ export class Upkeep {
     await writeWindowCopy(files, { ...window, ...this.findings });
     this.tenure.check();
     this.begin("deleting", "deletion", () => this.prune(files, needless));
-    if (level.current >= Level.histories)
-      this.begin("joining", "join", () => this.join(files, found.chains, all.cold));
+    this.begin("joining", "join", () => this.join(files, found.chains, all.cold));
   }
 
   private publish(

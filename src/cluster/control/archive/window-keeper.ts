@@ -357,7 +357,7 @@ export class WindowKeeper {
     if (!reports.includes(undefined)) for (const each of waiting) each.ms ??= evaluator.hlc.read().ms;
     this.obstacles = reports.flatMap((report, at) => obstacleOf(groups[at]!, report, keeperId) ?? []);
     const current = groups.flatMap((group, at) =>
-      reports[at] !== undefined && isCompared(reports[at], keeperId) ? [[group, reports[at]] as const] : [],
+      reports[at]?.comparedFor === keeperId ? [[group, reports[at]] as const] : [],
     );
     this.reports = new Map(current);
     // The catalog must have every group that was added before the entries which group 1 has reported.
@@ -371,10 +371,6 @@ export function removedShardsOf({ routes }: ShardCatalog): number {
   return routes.catalog.groups.filter(({ isRemoved }) => isRemoved).length;
 }
 
-function isCompared({ comparedFor }: ShardReport, keeperId: string): boolean {
-  return comparedFor === undefined || comparedFor === keeperId;
-}
-
 function obstacleOf(
   shard: number,
   report: ShardReport | undefined,
@@ -383,7 +379,7 @@ function obstacleOf(
   if (report === undefined) return { cause: "behind", text: `Shard ${shard} has no leader that answers.` };
   const { problem, progress, reason = "" } = report;
   if (problem !== "") return { cause: "store", text: `Shard ${shard}: ${problem}` };
-  if (!isCompared(report, keeperId))
+  if (report.comparedFor !== keeperId)
     return { cause: "behind", text: `Shard ${shard} is comparing its log with the archive's.` };
   if (progress !== undefined) return undefined;
   const text = `Shard ${shard} is still writing its base. ${reason}`.trimEnd();

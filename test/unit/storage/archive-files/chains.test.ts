@@ -20,6 +20,7 @@ import {
   readPayloadHeader,
 } from "../../../../src/storage/engine/index";
 import { MemoryObjects } from "../../../sim/storage/memory-objects";
+import { writeUnlinked } from "./old-segments";
 
 /** Entry N has the time 10 N + `shift`. Without `previousMs`, the file is one of cluster level 5. */
 type Piece = readonly [first: number, last: number, previousMs?: number, shift?: number];
@@ -39,14 +40,14 @@ async function archiveOf(
   const writer = new ArchiveFiles(new MemoryObjects(objects), "s3://b/p");
   await writeWindow(writer, WINDOW, undefined);
   for (const [first, last, previousMs, shift = 0] of pieces) {
-    const segment = new Segment({ history: 0, first, previousMs });
+    const segment = new Segment({ history: 0, first, previousMs: previousMs ?? 0 });
     for (let index = first; index <= last; index++) {
       const payload = Buffer.alloc(PAYLOAD_HEADER_BYTES);
       const header = { flags: 0, term: 1, routeEpoch: 0, hlcCounter: 0, operationCount: 0, fragment: 0 };
       putPayloadHeader(payload, 0, { ...header, hlcMs: 10 * index + shift });
       segment.add([{ index, term: 1, type: 0, payload }]);
     }
-    await segment.write(writer, 1);
+    await (previousMs === undefined ? writeUnlinked(segment, writer) : segment.write(writer, 1));
   }
   for (const last of bases)
     await writer.write(
