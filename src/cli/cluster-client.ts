@@ -1,7 +1,6 @@
 // Commands that talk to a running cluster through the gRPC port or the admin port of any node, such as `basalt raft`.
 import { BasaltError } from "../base/primitives/index";
 import type { ValuesOf, clientOptions, clusterOptions, jobOptions } from "../base/config/index";
-import type { AdminClientOptions } from "../tools/admin-client/index";
 import { ClusterCalls, EntranceClient } from "../tools/admin-client/index";
 import { epilogueOf, subcommand } from "./subcommand";
 import type { Actions, Described, Invocation, Outcome, Subcommand } from "./subcommand";
@@ -11,7 +10,7 @@ type ClusterCall = Invocation<
   ValuesOf<typeof clusterOptions> & Partial<ValuesOf<typeof clientOptions & typeof jobOptions>>
 >;
 
-export interface ClusterSettings extends Pick<AdminClientOptions, "ifOlder"> {
+export interface ClusterSettings {
   /** For a call that names no other. */
   readonly timeoutMs?: number;
 }
@@ -30,10 +29,14 @@ const TIMEOUT_MS = 30_000;
 export function clusterCommand(command: ClusterCommand): Subcommand {
   const actions = Object.entries(command.actions).map(([form, action]) => {
     const run = (call: ClusterCall, ...given: string[]): Promise<Outcome> =>
-      withCluster(call, command, async (cluster) => {
-        command.check?.(cluster);
-        return action.run(cluster, ...given);
-      });
+      withCluster(
+        call,
+        async (cluster) => {
+          command.check?.(cluster);
+          return action.run(cluster, ...given);
+        },
+        command,
+      );
     return [form, { meaning: action.meaning, run }] as const;
   });
   return subcommand({
@@ -45,10 +48,10 @@ export function clusterCommand(command: ClusterCommand): Subcommand {
 
 export async function withCluster(
   call: ClusterCall,
-  { ifOlder, timeoutMs = TIMEOUT_MS }: ClusterSettings,
   use: (cluster: ClusterClient) => Promise<Outcome>,
+  { timeoutMs = TIMEOUT_MS }: ClusterSettings = {},
 ): Promise<Outcome> {
-  const admin = new EntranceClient(call.options, ifOlder);
+  const admin = new EntranceClient(call.options);
   try {
     return await use(new ClusterClient(admin, call, timeoutMs));
   } finally {

@@ -176,7 +176,7 @@ export class Client {
     }
     if ((username ?? password) === undefined) return undefined;
     const [name, secret] = [username ?? "default", password ?? ""];
-    const basic = `Basic ${base64Of(new TextEncoder().encode(`${name}:${secret}`))}`;
-    return managers === undefined ? basic : new Tokens(() => this.manager.login(name, secret), basic);
+    if (managers !== undefined) return new Tokens(() => this.manager.login(name, secret));
+    return `Basic ${base64Of(new TextEncoder().encode(`${name}:${secret}`))}`;
   }
 }

@@ -16,18 +16,12 @@ interface HeldToken {
 
 /** Of a token's life. */
 const RENEW_AFTER = 0.75;
-/** A cluster without tokens is asked again after this time. */
-const BASIC_SECONDS = 60;
 
 export class Tokens {
   private held: HeldToken | undefined;
   private pending: Promise<string> | undefined;
 
-  constructor(
-    private readonly logIn: () => Promise<IssuedToken>,
-    /** The header with the password, for a cluster that has no tokens before its upgrade is finished. */
-    private readonly basic: string,
-  ) {}
+  constructor(private readonly logIn: () => Promise<IssuedToken>) {}
 
   /** The value of the header `authorization`. */
   async get(signal: AbortSignal | undefined): Promise<string> {
@@ -56,16 +50,12 @@ export class Tokens {
 
   private async fetchToken(): Promise<string> {
     const startMs = Date.now();
-    const hold = (authorization: string, seconds: number): string => {
-      const lifeMs = seconds * 1000;
-      this.held = { authorization, expiresAtMs: startMs + lifeMs, renewAtMs: startMs + lifeMs * RENEW_AFTER };
-      return authorization;
-    };
     try {
       const { token, expires_in } = await this.logIn();
-      return hold(`Bearer ${token}`, expires_in);
+      const [authorization, lifeMs] = [`Bearer ${token}`, expires_in * 1000];
+      this.held = { authorization, expiresAtMs: startMs + lifeMs, renewAtMs: startMs + lifeMs * RENEW_AFTER };
+      return authorization;
     } catch (error) {
-      if (error instanceof BasaltError && error.status === 409) return hold(this.basic, BASIC_SECONDS);
       if (!(error instanceof BasaltError) || error.outcome === "notRun") throw error;
       // The caller asks about its own request, which was never sent.
       const { code, message, status } = error;

@@ -19,8 +19,6 @@ type Call = Invocation<Options>;
 const DEFAULT_KEEP_MS = 7 * 86_400_000;
 const DEFAULT_MAX_WAITING_BYTES = 2 ** 30;
 const IS_OFF = "Continuous backup is off. To turn it on, run: basalt archive start s3://BUCKET/PREFIX\n";
-const ifOlder = (): string =>
-  "Continuous backup needs this release on all nodes. Upgrade them, and run: basalt upgrade finish";
 
 export const ARCHIVE = subcommand({
   description: `Continuous backup sends copies of all shards, and then their logs, to S3 or to a folder that all nodes share. From there,
@@ -75,7 +73,7 @@ function inCluster(
   use: (cluster: ClusterClient) => Promise<Outcome>,
 ): Promise<Outcome> {
   refuseOptions(call, unused);
-  return withCluster(call, { ifOlder }, use);
+  return withCluster(call, use);
 }
 
 function refuseOptions(call: Call, unused: readonly (keyof Options)[]): void {

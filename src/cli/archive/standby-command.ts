@@ -25,7 +25,6 @@ const FORCE = "--force";
 const RESTART = { timeoutMs: 60_000, pollMs: 50 } as const;
 const NEXT_STEPS =
   "It is one node without an archive. Let other nodes join it, and run: basalt archive start NEW-PLACE\n";
-const ifOlder = (address: string): string => `${address} runs a release without standbys. Upgrade it.`;
 
 export const STANDBY_ACTIONS = subcommand({
   description: `These commands talk to a running standby. To start one, see: basalt standby --help`,
@@ -45,7 +44,7 @@ export const STANDBY_ACTIONS = subcommand({
     },
     promote: {
       meaning: "make it a primary; with --primary, stop that cluster's writes first, so that none is lost",
-      run: (call) => withCluster(call, { ifOlder }, (standby) => promote(call, standby)),
+      run: (call) => withCluster(call, (standby) => promote(call, standby)),
     },
     "cancel-switch": {
       meaning: "let the primary at --address take writes again, after promote --primary was interrupted",
@@ -69,7 +68,7 @@ export function standbyText(status: StandbyStatus): string {
 function withoutOptions(call: Call, use: (cluster: ClusterClient) => Promise<Outcome>): Promise<Outcome> {
   const given = (["at", "primary"] as const).find((name) => call.options[name] !== undefined);
   if (given !== undefined) throw call.misuse(`it does not take --${given}`);
-  return withCluster(call, { ifOlder }, use);
+  return withCluster(call, use);
 }
 
 async function statusOf(standby: ClusterClient): Promise<StandbyStatus> {
@@ -101,9 +100,7 @@ async function promote(call: Call, standby: ClusterClient): Promise<void> {
       : isForced
         ? "Later writes of the old primary are missing. If it or another standby takes writes, there are two primaries now: stop one of them."
         : "Later writes of the old primary are missing. If it still runs, stop it.";
-  // A standby of level 6 names only the cause.
-  const lack = before.switchState === "" ? "The archive may have later changes. " : "";
-  const rest = `${last.problem && `${lack}${last.problem}\n`}${old}\n`;
+  const rest = `${last.problem && `${last.problem}\n`}${old}\n`;
   await untilPrimary(standby, moment);
   const [{ source }, { momentMs, problem }] = [before, last];
   standby.show(
@@ -141,7 +138,7 @@ async function switchFrom(
       `${standbyText(before)}Nothing was changed. Try again when it has caught up with the primary.`,
     );
   let last!: Switched;
-  await withCluster({ ...call, options: { ...call.options, address } }, { ifOlder }, async (primary) => {
+  await withCluster({ ...call, options: { ...call.options, address } }, async (primary) => {
     last = await switchOver(primary, standby, before, standby.say);
   });
   return last;

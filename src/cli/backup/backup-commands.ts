@@ -99,9 +99,7 @@ function withProgress(
   call: ClusterClient["call"],
   run: (cluster: ClusterClient, progress: ProgressLine) => Promise<string>,
 ): Promise<Outcome> {
-  const ifOlder = (): string =>
-    "Backups need this release on all nodes. Upgrade them, and run: basalt upgrade finish";
-  return withCluster(call, { ifOlder }, async (cluster) => {
+  return withCluster(call, async (cluster) => {
     const progress = new ProgressLine(call);
     progress.postpone();
     progress.say(await run(cluster, progress).catch(explainFolder));

@@ -12,8 +12,6 @@ import { count, duration, size, tableText, timeText } from "../../tools/terminal
 type Call = Invocation<ValuesOf<typeof feedOptions>>;
 
 const SETTINGS = ["match", "values", "keep", "maxSize"] as const;
-const ifOlder = (): string =>
-  "Feeds need this release on all nodes. Upgrade them, and run: basalt upgrade finish";
 
 const PROBLEMS: Readonly<Record<Exclude<FeedCondition, "current">, string>> = {
   behind: "is behind. Has every shard a leader? See: basalt status",
@@ -37,7 +35,7 @@ XREADGROUP, and go on where it has stopped.`,
       run(call, name) {
         const { match, values = 0, keep = 0, maxSize = 0 } = call.options;
         if (match === undefined) throw call.misuse("it needs --match, such as --match 'user:*'");
-        return withCluster(call, { ifOlder }, async (cluster) => {
+        return withCluster(call, async (cluster) => {
           await cluster.askLeader("createFeed", {
             name,
             match,
@@ -74,7 +72,7 @@ XREADGROUP, and go on where it has stopped.`,
 function withoutSettings(call: Call, use: (cluster: ClusterClient) => Promise<Outcome>): Promise<Outcome> {
   const given = SETTINGS.find((key) => call.options[key] !== undefined);
   if (given !== undefined) throw call.misuse(`it does not take --${optionName(given)}`);
-  return withCluster(call, { ifOlder }, use);
+  return withCluster(call, use);
 }
 
 function listText(feeds: readonly FeedReport[]): string {

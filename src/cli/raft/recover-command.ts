@@ -32,10 +32,7 @@ The nodes that do not answer can never return with their data.`,
     [EMPTY]: "let shards of which no copy is left begin again without keys",
   },
   async run(call) {
-    const admin = new EntranceClient(
-      call.options,
-      (address) => `The node at ${address} runs an older release. Start all survivors with this one.`,
-    );
+    const admin = new EntranceClient(call.options);
     const ask: AskNode = (address, name, request) =>
       admin.call(address, name, request, name === "surveyNode" ? SURVEY_MS : CHANGE_MS);
     try {

@@ -10,10 +10,7 @@ const IS_OFF =
   "The balancer is off. It replaces no lost node, and evens out nothing. Drains go on. To turn it on, run: basalt balancer on\n";
 
 /** Also for `basalt nodes`. */
-export const BALANCER_CALLS: ClusterSettings = {
-  timeoutMs: 15_000,
-  ifOlder: (address) => `An older release runs on the node at ${address}. Upgrade all nodes first.`,
-};
+export const BALANCER_CALLS: ClusterSettings = { timeoutMs: 15_000 };
 
 export const BALANCER = clusterCommand({
   ...BALANCER_CALLS,

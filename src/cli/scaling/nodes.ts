@@ -172,7 +172,6 @@ function stateText({ state, silentMs, drain, isShort }: NodeMessage): string {
 }
 
 export function stateOf({ shards, problems }: HealthList): string {
-  // A node of an earlier release lists no problems.
   const states = [...shards.map(({ health }) => health), ...problems.map(({ state }) => state)];
   return (["unhealthy", "degraded"] as const).find((state) => states.includes(state)) ?? "healthy";
 }

@@ -22,8 +22,6 @@ export interface AdminClientOptions extends ClusterSecrets {
   readonly authority?: Buffer | undefined;
   /** For an admin port. */
   readonly login?: { readonly user: string; readonly password: string } | undefined;
-  /** The sentence for a node that lacks a call. */
-  readonly ifOlder?: ((address: string) => string) | undefined;
 }
 
 export type AdminMethods = OperationMethods;
@@ -97,25 +95,25 @@ export class AdminClient {
       .call(entrance, method, request, metadata, timeoutMs)
       .catch((error: ServiceError) => {
         // A node without a network has the port 0.
-        throw failureOf(error, address.endsWith(":0") ? entrance : address, this.options);
+        throw failureOf(error, address.endsWith(":0") ? entrance : address);
       });
     // The schema has decoded the response, so it has the type that AdminMethods gives it.
     return response;
   }
 }
 
-function failureOf(
-  { code, details }: ServiceError,
-  address: string,
-  { ifOlder }: AdminClientOptions,
-): BasaltError {
+function failureOf({ code, details }: ServiceError, address: string): BasaltError {
   const name = Status[code] ?? "UNKNOWN";
   if (code === Status.UNAVAILABLE)
     return new NoAnswer(
       address,
       /Last error: (?:Error: )?(.*?)\.? Resolution note/s.exec(details)?.[1] ?? details,
     );
-  if (code === Status.UNIMPLEMENTED && ifOlder !== undefined) return new BasaltError(name, ifOlder(address));
+  if (code === Status.UNIMPLEMENTED)
+    return new BasaltError(
+      name,
+      `${address} does not know this call. If an older release runs there, upgrade it, or use that release's \`basalt\` command.`,
+    );
   if (code === Status.DEADLINE_EXCEEDED) {
     const sentence = `${address} has not answered in time. A change that was requested may still take effect.`;
     return new BasaltError(name, sentence);

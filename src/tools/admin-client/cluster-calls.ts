@@ -1,5 +1,4 @@
 // A running cluster, reached through any of its nodes.
-import { BasaltError } from "../../base/primitives/index";
 import type { PlacementMessage } from "../../cluster/control/index";
 import { FIRST_GROUP } from "../../database/routing/index";
 import type { AdminMethods, RequestOf, ResponseOf } from "./admin-client";
@@ -9,14 +8,6 @@ import { RaftGroupClient } from "./raft-group";
 export const LIST_TIMEOUT_MS = 5000;
 /** The cluster waits up to ten minutes for the store of its archive. */
 export const STORE_TIMEOUT_MS = 660_000;
-const EVERYWHERE = {
-  address: "",
-  isEverywhere: true,
-  voters: [],
-  learners: [],
-  leaving: [],
-  isChanging: false,
-};
 
 export class ClusterCalls {
   /** Any node of the cluster. */
@@ -52,15 +43,7 @@ export class ClusterCalls {
   }
 
   /** Which nodes have which shards. */
-  async placement(): Promise<PlacementMessage> {
-    try {
-      return await this.ask("getPlacement", {}, LIST_TIMEOUT_MS);
-    } catch (error) {
-      if (!(error instanceof BasaltError) || error.code !== "UNIMPLEMENTED") throw error;
-    }
-    // A node of an earlier release has every shard.
-    const { replicas } = await this.ask("listReplicas", {}, LIST_TIMEOUT_MS);
-    const shards = replicas.map(({ groupId, leader }) => ({ shard: groupId, leader, ...EVERYWHERE }));
-    return { factor: 0, votingNodes: [], shards };
+  placement(): Promise<PlacementMessage> {
+    return this.ask("getPlacement", {}, LIST_TIMEOUT_MS);
   }
 }

@@ -16,7 +16,7 @@ import {
 import type { ValuesOf, clusterOptions } from "../../base/config/index";
 import { SECRET_HEADER } from "../../cluster/peers/index";
 import { AdminClient, NoAnswer } from "./admin-client";
-import type { AdminClientOptions, AdminMethods, RequestOf, ResponseOf } from "./admin-client";
+import type { AdminMethods, RequestOf, ResponseOf } from "./admin-client";
 import { reasonOf } from "./raft-group";
 
 export interface Entrance {
@@ -39,11 +39,7 @@ export class EntranceClient extends AdminClient {
   private found: Promise<Entrance> | undefined;
 
   /** Without --address, the first of `defaults` at which something listens counts. */
-  constructor(
-    given: ValuesOf<typeof clusterOptions>,
-    ifOlder?: AdminClientOptions["ifOlder"],
-    defaults = DEFAULTS,
-  ) {
+  constructor(given: ValuesOf<typeof clusterOptions>, defaults = DEFAULTS) {
     const { address, user, password, tlsCert, tlsKey, tlsCa } = given;
     const hasOwnCertificate = (tlsCert ?? tlsKey) !== undefined;
     super({
@@ -51,7 +47,6 @@ export class EntranceClient extends AdminClient {
       tls: hasOwnCertificate ? readTlsFiles(given, Date.now()) : undefined,
       authority: hasOwnCertificate ? undefined : readAuthority("--tls-ca", tlsCa),
       login: user === "default" && password === "" ? undefined : { user, password },
-      ifOlder,
     });
     this.candidates = address === undefined ? defaults : [address];
     this.address = this.candidates[0]!;

@@ -182,12 +182,6 @@ describe("tokens", () => {
     expect(tokensOf(queries)).toEqual([..."abbc"].map((name) => `Bearer ${name}`));
   });
 
-  test("a cluster that has no tokens before the end of its upgrade gets the password", async () => {
-    const { client, queries } = await loggingIn([refuse(409)], [answer]);
-    await client.query("PING");
-    expect(tokensOf(queries)).toEqual([`Basic ${btoa("default:p")}`]);
-  });
-
   test("a write has certainly not run if its login is lost", async () => {
     const { client, queries } = await loggingIn([breakOff], [answer]);
     await expect(client.query("INCR n")).rejects.toMatchObject({ outcome: "notRun" });

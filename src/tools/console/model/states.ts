@@ -87,9 +87,6 @@ const REWORDINGS: readonly (readonly [RegExp, string])[] = [
   [/^`(?:\w+\.\d+\.)?(\w+)[\w.]*` in the \w+ is wrong\. Expected:? /, "Check the $1. It must be "],
   [/^`(?:\w+\.\d+\.)?(\w+)[\w.]*` in the \w+ /, "The $1 "],
   [/^(?:\w+Exception: (?:One or more parameter values were invalid: )?|ERR |READONLY |OOM )/, ""],
-  // The leader may run an older release, whose errors say "group".
-  [/\bGroup(?= \d)/g, "Shard"],
-  [/\bgroup(?= \d)/g, "shard"],
 ];
 
 /** An error as a sentence for an operator. */

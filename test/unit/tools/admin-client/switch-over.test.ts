@@ -30,11 +30,21 @@ test.each<[string, Record<string, BasaltError>, number, string]>([
   const ask = (name: string, request: object): Promise<object> => {
     if (name === "cancelSwitch") cancellations.push(request);
     const failure = failures[name];
-    return failure ? Promise.reject(failure) : Promise.resolve({ attempt: 7, wasStopped: true });
+    return failure ? Promise.reject(failure) : Promise.resolve({ level: 9, attempt: 7, wasStopped: true });
   };
-  const admin = { entrance: () => Promise.resolve() };
-  const calls = { address: "primary", admin, ask, askLeader: ask } as unknown as ClusterCalls;
+  const calls = { address: "primary", ask, askLeader: ask } as unknown as ClusterCalls;
   const before = { switchState: "none" } as StandbyStatus;
   await expect(switchOver(calls, calls, before, jest.fn())).rejects.toMatchObject({ message });
   expect(cancellations).toEqual([{ isForced: false, attempt }]);
+});
+
+test.each([
+  ["an old primary", 6, "none", "Nothing was changed", ["getLevel"]],
+  ["an old standby", 9, "", "Nothing was changed", []],
+  ["a stop by an older command", 9, "none", OUTCOME_UNKNOWN, ["getLevel", "stopWrites"]],
+])("%s ends the switch without a promotion or a cancel", async (_, level, switchState, text, expected) => {
+  const ask = jest.fn((_name: string) => Promise.resolve({ level, attempt: 0 }));
+  const calls = { address: "primary", ask, askLeader: ask } as unknown as ClusterCalls;
+  await expect(switchOver(calls, calls, { switchState } as StandbyStatus, jest.fn())).rejects.toThrow(text);
+  expect(ask.mock.calls.map(([name]) => name)).toEqual(expected);
 });

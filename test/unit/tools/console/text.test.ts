@@ -64,7 +64,6 @@ test.each([
     "ValidationException: One or more parameter values were invalid: Empty attribute name",
     "Empty attribute name.",
   ],
-  ["Group 3 owns slots.", "Shard 3 owns slots."],
 ])("the API's error %s is put in the operator's words", (message, text) => {
   expect(explain(new BasaltError("BAD_REQUEST", message, { outcome: "notRun", status: 400 }))).toBe(text);
 });
