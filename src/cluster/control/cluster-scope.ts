@@ -38,7 +38,7 @@ export interface ClusterScope extends Surroundings {
   readonly audit: Audit;
   /** The Raft groups of `replicas`. */
   readonly groups: () => readonly RaftGroup[];
-  /** Whether the catalog has the first groups, and all slots that groups have given up below the level of moves. */
+  /** Whether the catalog has the first groups, and new groups have their shared rows. */
   readonly isSettled: () => boolean;
   readonly ask: Ask;
   readonly untilAnswered: UntilAnswered;

@@ -14,7 +14,7 @@ export const DISK_REPORT = Layout.of({})
   })
   .and({
     node: Layout.u64,
-    /** It accepts them for these groups all the same. Earlier releases ignore this. */
+    /** It accepts them for these groups all the same. */
     exempt: Layout.u32.list(),
   })
   .format(2);

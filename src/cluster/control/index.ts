@@ -73,7 +73,8 @@ export type { CatalogEvent, RouteMessage, WatchRequest } from "./catalog/distrib
 export { RoutePlacement } from "./catalog/route-placement";
 export { ALL_CHANGE_ROWS } from "./catalog/catalog-rows";
 export { ShardCatalog } from "./catalog/shard-catalog";
-export { SlotOffers } from "./catalog/slot-offers";
+export { AbandonedSlots } from "./catalog/old-formats/abandoned-slots";
+export { SharedRowCopies } from "./catalog/shared-row-copies";
 export { ClusterLog } from "./cluster-log";
 export type { ClusterScope, Needs } from "./cluster-scope";
 export { DISK_REPORT } from "./disk-report";

@@ -1,9 +1,10 @@
 // The data side of a node: its Raft groups with their evaluators, their part in transactions, and the catalog that says which keys they own.
 //
-//   catalog ──changes──▶ groups (opens and deletes replicas) ──▶ sites ──▶ placement (the group of a key) ◀──released slots── offers
-import { Level, machineCount } from "../../base/primitives/index";
+//   catalog ──changes──▶ groups (opens and deletes replicas) ──▶ sites ──▶ placement (the group of a key)
+import { machineCount } from "../../base/primitives/index";
 import type { Pacer } from "../../base/primitives/index";
 import {
+  AbandonedSlots,
   Bans,
   ClusterReports,
   GroupSites,
@@ -15,7 +16,7 @@ import {
   SILENT_MS,
   ShardCatalog,
   ShardGroups,
-  SlotOffers,
+  SharedRowCopies,
   TransactionGroups,
   TroubleKind,
 } from "../../cluster/control/index";
@@ -48,7 +49,7 @@ export class NodeShards {
   readonly rounds: RoundQuestions;
   readonly catalog: ShardCatalog;
   readonly placement: RoutePlacement;
-  readonly offers: SlotOffers;
+  readonly rowCopies: SharedRowCopies;
   readonly moves: NodeMoves;
   readonly calls: PeerCalls;
   /** What all nodes have reported, with the leader of each group. */
@@ -57,6 +58,7 @@ export class NodeShards {
   readonly bans: Bans;
   /** The number of groups with which the cluster has begun. */
   readonly foundedCount: number;
+  private readonly abandonedSlots: AbandonedSlots;
   private readonly sites: GroupSites;
   /** undefined if this node may open replicas from its start. */
   private readonly joinPoint: JoinPoint | undefined;
@@ -141,23 +143,16 @@ export class NodeShards {
     const founders = [...(start.kind === "founding" ? start.addresses : start.record.founders).keys()];
     const hasJoined =
       start.kind === "member" && start.record.founders.get(config.nodeId) !== storage.incarnation;
-    const awaitsCatalog = hasJoined && options.disk.level.current >= Level.placement;
     const isRestoring = start.kind === "member" && start.isRestoring === true;
-    groups.start(awaitsCatalog ? [FIRST_GROUP] : founded, founders, isRestoring, hasJoined);
+    groups.start(hasJoined ? [FIRST_GROUP] : founded, founders, isRestoring, hasJoined);
     this.first = groups.all[0]!;
     const { evaluator } = this.first;
     this.sites = new GroupSites(this.first, config.nodeId, this.reports);
     const sites = this.sites.all;
 
-    const keepsFacts = (): boolean => options.disk.level.current >= Level.management;
-    const catalog = new ShardCatalog({
-      ...shared,
-      group: FIRST_GROUP,
-      evaluator,
-      keepsFacts,
-    });
+    const catalog = new ShardCatalog({ ...shared, group: FIRST_GROUP, evaluator });
     this.catalog = catalog;
-    const { routes, writer } = catalog;
+    const { routes } = catalog;
     this.updateSites();
     const placement = new RoutePlacement(routes, sites, storage, catalog, scheduler, standby);
     this.placement = placement;
@@ -174,16 +169,11 @@ export class NodeShards {
       isRecovering: () => this.bans.isUnfinished,
       chunkBytes: tuning.moves?.chunkBytes,
     });
-    this.offers = new SlotOffers({
-      ...shared,
-      sites,
-      routes,
-      writer,
-      released: ({ group }, slots) => placement.release(group, slots),
-    });
+    this.rowCopies = new SharedRowCopies({ ...shared, sites, routes });
+    this.abandonedSlots = new AbandonedSlots({ ...shared, sites, catalog, evaluator });
     const follow = (): void => this.follow();
     routes.watch({ changed: follow, replaced: follow });
-    if (awaitsCatalog) this.joinPoint = new JoinPoint({ storage, catalog, scheduler, reached: follow });
+    if (hasJoined) this.joinPoint = new JoinPoint({ storage, catalog, scheduler, reached: follow });
   }
 
   /** The groups in which this node does background work. */
@@ -220,11 +210,12 @@ export class NodeShards {
     this.sites.update(isPlaced, (id) => groups.of(id));
   }
 
-  /** Begins the periodic work: sweeping, and giving slots to new groups. */
+  /** Begins the periodic work: sweeping, and giving new groups their shared rows. */
   startUpkeep(): void {
     if (this.placement.standby !== undefined) return;
     this.groups.startSweepers();
-    this.offers.start();
+    this.rowCopies.start();
+    this.abandonedSlots.start();
     this.times.start();
     this.joinPoint?.start();
   }
@@ -236,7 +227,8 @@ export class NodeShards {
     this.rounds.stop();
     this.times.stop();
     this.groups.stop();
-    this.offers.stop();
+    this.rowCopies.stop();
+    this.abandonedSlots.stop();
     this.moves.stop();
     this.placement.owners.stop();
     this.catalog.stop();

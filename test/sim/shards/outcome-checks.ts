@@ -1,7 +1,7 @@
 // All groups of a transaction, and its coordinator, must reach the same outcome. Replies alone would seldom show a difference.
 //
 // The home of a transaction remembers its commit for a minute. Some runs shorten that time, and the others check that it is of use.
-import { Level, assert } from "../../../src/base/primitives/index";
+import { assert } from "../../../src/base/primitives/index";
 import { isLater } from "../../../src/database/kv/index";
 import type { HlcTime } from "../../../src/database/kv/index";
 import type { Attempt } from "../../../src/database/transactions/protocol";
@@ -80,10 +80,9 @@ export class OutcomeChecks {
     const { agenda } = this.world;
     const coordinator = server.coordinator!;
     around(coordinator, "run", (run, command, done, earlier) => {
-      const isRemembered = server.level.current >= Level.rememberedOutcomes;
       const latestMs = agenda.nowMs + LEADERLESS_MS;
       const ended: typeof done = (end) => {
-        const mayBeUnknown = !isRemembered || this.isOver || agenda.nowMs > latestMs;
+        const mayBeUnknown = this.isOver || agenda.nowMs > latestMs;
         assert(end !== "unknown" || mayBeUnknown, "a transaction has a known outcome");
         done(end);
       };

@@ -1,6 +1,5 @@
 // The operator of a sharded cluster. It adds one or two groups, as `basalt shards add` does, while clients and faults
 // go on.
-import { Level } from "../../../src/base/primitives/index";
 import type { SeededRandom } from "../../../src/base/primitives/index";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import type { SimulatedCluster } from "../cluster/simulated-cluster";
@@ -20,14 +19,6 @@ export class ShardOperator {
     /** Called just before a request. */
     private readonly adding: () => void,
   ) {}
-
-  /** New groups get their slots as they do while the nodes of a cluster are being upgraded. */
-  watch({ offers, peers }: ClusterProcess): void {
-    if (this.world.swarm.has("replicas") || this.world.swarm.has("new-nodes")) return;
-    const level = { promised: Level.moves - 1 };
-    Object.assign(offers["options"], { level });
-    Object.assign(peers.administered.shards["options"], { level });
-  }
 
   start(mainMs: number): void {
     this.left = this.random.pick([1, ADDED_GROUPS.length]);

@@ -43,3 +43,5 @@ export function notLeading({ leader, id }: GroupReport, addressOf: (node: number
 export function noGroup(id: number): Refused {
   return refused("NOT_FOUND", `This node has no shard ${id}.`);
 }
+
+export const NOT_FOUNDED = refused("ABORTED", "The first members of the cluster have not met yet.");

@@ -1,11 +1,11 @@
 // The backups and restores of one node: it answers `basalt backup` and `basalt restore`, and other nodes' requests to its leaders.
 import type { HlcTime } from "../../../database/kv/index";
-import { BasaltError, ERA_MS, LAST_ERA, Level, bytesOf, eraOf } from "../../../base/primitives/index";
+import { BasaltError, ERA_MS, LAST_ERA, bytesOf, eraOf } from "../../../base/primitives/index";
 import type { ByteString } from "../../../base/primitives/index";
 import { isLater } from "../../../database/kv/index";
 import type { Answer } from "../../peers/index";
 import { VERSION_BYTES } from "../../../storage/engine/index";
-import { refused } from "../administration/refusals";
+import { NOT_FOUNDED, refused } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
 import type { Chunk } from "../moves/chunk";
 import type { MoveScope } from "../moves/move-scope";
@@ -47,7 +47,6 @@ type Done = Promise<Answer<object>>;
 /** More than the largest row. */
 const MAX_UPLOAD_BYTES = 520 * 1024 * 1024;
 const SHOWN_KEY_BYTES = 16;
-const TOO_OLD = refused("UNIMPLEMENTED", "The upgrade of this cluster is not finished.");
 
 export class Backups {
   private readonly pinned: PinnedBackups;
@@ -79,7 +78,6 @@ export class Backups {
 
   async beginBackup({ id }: { id: string }) {
     const { level, storage, addressOf, logger } = this.options;
-    if (!level.use(Level.backups)) return TOO_OLD;
     if (isRestoring(storage)) return refused("FAILED_PRECONDITION", "The cluster is being restored.");
     const cut = await cutAllGroups(id, this.options);
     if (cut === undefined) return refused("ABORTED", this.whyNoCut());
@@ -123,8 +121,7 @@ export class Backups {
 
   async beginRestore({ id, level: needed }: { id: string; level: number }) {
     const { level } = this.options;
-    if (!level.isKnown) return refused("ABORTED", "The first members of the cluster have not met yet.");
-    if (!level.use(Level.backups)) return TOO_OLD;
+    if (!level.isKnown) return NOT_FOUNDED;
     if (needed > level.current)
       return refused(
         "OUT_OF_RANGE",
@@ -167,8 +164,7 @@ export class Backups {
   }
 
   async sumRows({ move, attempt, shard }: OfAttempt & { shard: number }): Promise<Answer<RowSum>> {
-    const { level, ask } = this.options;
-    const sum = level.current < Level.backups ? null : await ask(shard, "sum", { move, attempt });
+    const sum = await this.options.ask(shard, "sum", { move, attempt });
     return sum === null ? notTaking(shard) : { value: sum };
   }
 
@@ -195,13 +191,13 @@ export class Backups {
 
   /** A time that is far ahead would stop expiry here, too. So the restored data begins the next era. */
   private restoredClock(given: HlcTime): HlcTime | Refused {
-    const { evaluator, level } = this.options;
+    const { evaluator } = this.options;
     const isAhead = evaluator.hlc.isFarFuture(given.ms);
     const era = eraOf(given.ms) + (isAhead ? 1 : 0);
-    if (era > LAST_ERA || (era > 0 && !level.use(Level.eras)))
+    if (era > LAST_ERA)
       return refused(
         "FAILED_PRECONDITION",
-        "The time of the backup is far ahead of this cluster's. Check the clocks, and run: basalt upgrade finish",
+        "The time of the backup is far ahead of this cluster's. Check the clocks.",
       );
     // All other groups follow the era of group 1.
     if (evaluator.available) evaluator.hlc.observe(era * ERA_MS, 0);
@@ -210,7 +206,6 @@ export class Backups {
 
   /** Leaders trust the chunks of other nodes. So those from outside are checked here. */
   private chunkOf(given: ChunkMessage | null, isAllowed: (key: ByteString) => boolean): Chunk | Refused {
-    if (this.options.level.current < Level.backups) return TOO_OLD;
     if (given === null) return refused("INVALID_ARGUMENT", "The request has no chunk.");
     const { count, checksum, isUploaded } = given;
     const chunk = {

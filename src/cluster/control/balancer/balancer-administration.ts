@@ -1,7 +1,7 @@
 // `basalt nodes` and `basalt balancer`. Any node shows nodes and health. Everything else needs the leader of group 1.
-import { Level, machineCount, machineOf, sharesMachine } from "../../../base/primitives/index";
+import { machineCount, machineOf, sharesMachine } from "../../../base/primitives/index";
 import type { Answer } from "../../peers/index";
-import { BELOW_LEVEL, refused } from "../administration/refusals";
+import { NOT_FOUNDED, refused } from "../administration/refusals";
 import type { Answered, Refused } from "../administration/refusals";
 import type { ClusterScope } from "../cluster-scope";
 import type { FailoverHistory } from "../health/failover-history";
@@ -29,7 +29,7 @@ export class BalancerAdministration {
   constructor(private readonly options: BalancerAdministrationOptions) {}
 
   listNodes(): Answer<NodeList> {
-    if (this.isTooOld) return BELOW_LEVEL;
+    if (!this.options.level.isKnown) return NOT_FOUNDED;
     const picture = this.options.survey.picture();
     const neededBy = this.needsIn(picture);
     const nodes = picture.nodes.map((node) => messageOf(node, picture, neededBy(node.node)));
@@ -52,7 +52,7 @@ export class BalancerAdministration {
   }
 
   getHealth() {
-    if (this.isTooOld) return BELOW_LEVEL;
+    if (!this.options.level.isKnown) return NOT_FOUNDED;
     const { survey, history } = this.options;
     const picture = survey.picture();
     const shards = picture.shards.map(({ shard, shownHealth, leader, replicas, bytes, rowsPerSecond }) => {
@@ -120,15 +120,10 @@ export class BalancerAdministration {
     return this.whyNotDeciding() ?? (await this.change(change)) ?? { value: undefined };
   }
 
-  /** A node that is alone raises its level for this. */
-  private get isTooOld(): boolean {
-    return !this.options.level.use(Level.reports);
-  }
-
   private whyNotPinning(zone: string): Refused | undefined {
     if (zone === "") return undefined;
     const zones = new Set(this.options.survey.picture().nodes.map((node) => node.zone));
-    if (zones.has(zone)) return this.options.level.use(Level.arrivals) ? undefined : BELOW_LEVEL;
+    if (zones.has(zone)) return undefined;
     zones.delete("");
     const advice =
       zones.size === 0 ? "Start the nodes with --zone." : `The zones are: ${[...zones].sort().join(", ")}.`;
@@ -136,7 +131,6 @@ export class BalancerAdministration {
   }
 
   private whyNotDeciding(): Refused | undefined {
-    if (this.isTooOld) return BELOW_LEVEL;
     return this.options.evaluator.available ? undefined : this.options.notLeading();
   }
 

@@ -6,7 +6,7 @@ import type { Needs } from "../cluster-scope";
 import { GroupRow } from "../group-rows";
 import { eventually } from "../membership/membership-change";
 
-/** `unset`: the cluster was upgraded, and nobody has decided. Then the nodes spread their leaders as older releases do. */
+/** `unset`: the cluster was upgraded, and nobody has decided. Then the nodes spread their leaders by themselves. */
 const MODES = ["unset", "on", "off"] as const;
 
 export interface Settings {
@@ -37,7 +37,7 @@ const FIELDS = Layout.of({
     return repairs && { mode, draining, ...(repairs !== "unset" && { repairs }) };
   },
 );
-/** Format 2 begins with the zone. Without a zone, the row keeps format 1, which nodes below level 6 can read. */
+/** Format 2 begins with the zone. Without a zone, the row has format 1. */
 const FORMATS = Layout.of({ format: Layout.u8.choice([1, 2], 1) }).andIf(({ format }) => format === 2, {
   leaderZone: Layout.utf8(Layout.u8),
 });

@@ -18,7 +18,7 @@ export interface BalancerOptions extends BalancerLogOptions, ClientDemandOptions
   readonly cluster: BalancedCluster;
   readonly survey: Survey;
   readonly recent: RecentSteps;
-  /** Whether this node leads group 1, and the cluster has the level of reports. */
+  /** Whether this node leads group 1. */
   readonly isInCharge: () => boolean;
   /** Sends a message to one node, which may be this one. */
   readonly tell: (node: number, message: Buffer) => void;

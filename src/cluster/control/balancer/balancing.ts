@@ -1,5 +1,5 @@
 // Builds the balancer and the health checks of one node, and runs them.
-import { Level, Periodic } from "../../../base/primitives/index";
+import { Periodic } from "../../../base/primitives/index";
 import type { ClusterScope } from "../cluster-scope";
 import { FailoverHistory } from "../health/failover-history";
 import { foundedLevelOf } from "../level/node-level";
@@ -30,6 +30,7 @@ export interface BalancingOptions extends ClusterScope {
 }
 
 const UPKEEP_MS = 1000;
+const FIRST_LEVEL_WITH_BALANCER = 4;
 
 export class Balancing extends Periodic {
   private isRunning = false;
@@ -44,7 +45,7 @@ export class Balancing extends Periodic {
 
   constructor(private readonly options: BalancingOptions) {
     super(options.scheduler, UPKEEP_MS);
-    const { self, evaluator, config, level, clock, balancerTuning } = options;
+    const { self, evaluator, config, clock, balancerTuning } = options;
     const settings = new BalancerSettings(options);
     this.settings = settings;
     const recent = new RecentSteps(clock, balancerTuning?.restMs);
@@ -60,7 +61,7 @@ export class Balancing extends Periodic {
       survey,
       recent,
       leaderTuning: balancerTuning?.leaders,
-      isInCharge: () => evaluator.available && level.current >= Level.reports,
+      isInCharge: () => evaluator.available,
       tell: (node, message) =>
         void (node === self ? handovers.receive(message) : options.calls.tell(node, message)),
     });
@@ -74,9 +75,9 @@ export class Balancing extends Periodic {
     this.isToBeTurnedOn = balancerTuning?.isOnAtFirst ?? true;
   }
 
-  /** undefined while nodes send no reports, and after `stop`. */
+  /** undefined until the first members have met, and after `stop`. */
   picture(): Surveyed | undefined {
-    return this.isRunning && this.options.level.current >= Level.reports ? this.survey.picture() : undefined;
+    return this.isRunning && this.options.level.isKnown ? this.survey.picture() : undefined;
   }
 
   get drainingNodes(): readonly number[] {
@@ -125,7 +126,7 @@ export class Balancing extends Periodic {
 
   /** The founders of a new cluster turn the balancer on. An upgraded cluster waits for its operator. */
   private turnOnIfNew(): void {
-    const isNew = foundedLevelOf(this.options.storage) >= Level.reports;
+    const isNew = foundedLevelOf(this.options.storage) >= FIRST_LEVEL_WITH_BALANCER;
     this.isToBeTurnedOn = isNew && this.settings.read().mode === "unset";
     if (this.isToBeTurnedOn) void this.turnOnUnlessDecided();
   }

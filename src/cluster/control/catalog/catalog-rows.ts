@@ -54,7 +54,7 @@ function stored<T>(layout: Layout<T>): StoredFormat<T> {
 // ── Writing ───────────────────────────────────────────────────────────────────────────────────────────────────────────
 
 export function rowsOfCatalog(catalog: Catalog): RowChange[] {
-  // Releases below the level of ordered keys refuse such rows, so there is none until the first split.
+  // The first ordered route is implied, so there is no such row until the first split.
   const ordered = catalog.orderedRoutes.filter(({ id }) => id !== FIRST_ORDERED_ROUTE.id);
   return rowsOf({ ...catalog, orderedRoutes: ordered, deletedRoutes: [], deletedOrderedRoutes: [] });
 }

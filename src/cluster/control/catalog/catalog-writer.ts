@@ -33,7 +33,6 @@ export class CatalogWriter {
   constructor(
     private readonly evaluator: Evaluator,
     private readonly engine: RouteEngine,
-    private readonly keepsFacts: () => boolean = () => false,
   ) {}
 
   /** After `changed`, this node's copy shows the change, too. */
@@ -86,7 +85,7 @@ export class CatalogWriter {
     if (typeof change === "string") return refuse(change);
 
     const rows = rowsOfChange(change);
-    const facts = this.keepsFacts() ? factsOfChange(engine.catalog, change, timeInEra(versionMs)) : [];
+    const facts = factsOfChange(engine.catalog, change, timeInEra(versionMs));
     // The first catalog is not stored until it changes.
     for (const [key, value] of [...(head === null ? rowsOfCatalog(FIRST_CATALOG) : []), ...rows, ...facts]) {
       if (value === undefined) session.delete(key);

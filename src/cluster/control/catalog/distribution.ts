@@ -1,6 +1,6 @@
 // The operations of the Distribution service, which two ports offer. The schema, distribution.proto, explains them.
-import { Level, byteString, slotOf } from "../../../base/primitives/index";
-import type { ByteString, ClusterLevel } from "../../../base/primitives/index";
+import { byteString, slotOf } from "../../../base/primitives/index";
+import type { ByteString } from "../../../base/primitives/index";
 import {
   MAX_ORDERED_KEY_BYTES,
   MAX_ORDERED_ROUTES,
@@ -26,7 +26,7 @@ import {
 } from "./distribution-messages";
 import type { RoutesMessage } from "./distribution-messages";
 
-export type Distribution = Needs<"catalog" | "notLeading"> & { readonly level: Pick<ClusterLevel, "use"> };
+export type Distribution = Needs<"catalog" | "notLeading">;
 
 type InSpace = { readonly keySpace: number };
 export type SplitRequest = {
@@ -86,7 +86,7 @@ export async function splitRange(node: Distribution, request: SplitRequest) {
   const { expectedCatalogVersion: version } = request;
   let halves: Split | Split<ByteString> | undefined;
   const outcome = await node.catalog.writer.change(version, (catalog, now) => {
-    const result = splitOfEitherKind(node, catalog, request, now);
+    const result = splitOfEitherKind(catalog, request, now);
     if (typeof result === "string") return result;
     halves = result;
     return result.change;
@@ -111,24 +111,13 @@ function splitRefusals({ expectedCatalogVersion: version, routeId }: SplitReques
       "RESOURCE_EXHAUSTED",
       `Ordered keys have at most ${MAX_ORDERED_ROUTES} routes, with ${MAX_SPLIT_KEYS_BYTES} bytes of split keys together.`,
     ),
-    belowLevel: refused(
-      "FAILED_PRECONDITION",
-      `Routes of ordered keys need cluster level ${Level.orderedKeys}. Upgrade all nodes, then run 'basalt upgrade finish'.`,
-    ),
     unknown: refused("UNKNOWN", "The leader has changed. The split may still take effect: list the routes."),
   };
 }
 
-function splitOfEitherKind(
-  { level }: Distribution,
-  catalog: Catalog,
-  { routeId, splitKey }: SplitRequest,
-  now: Timestamp,
-) {
+function splitOfEitherKind(catalog: Catalog, { routeId, splitKey }: SplitRequest, now: Timestamp) {
   const ofSlots = split(catalog, routeId, slotOfRouteKey(splitKey), now);
-  if (ofSlots !== "unknownRoute") return ofSlots;
-  const ordered = splitOrdered(catalog, routeId, stringOf(splitKey), now);
-  return typeof ordered === "string" || level.use(Level.orderedKeys) ? ordered : "belowLevel";
+  return ofSlots === "unknownRoute" ? splitOrdered(catalog, routeId, stringOf(splitKey), now) : ofSlots;
 }
 
 function stringOf(key: Uint8Array): ByteString {

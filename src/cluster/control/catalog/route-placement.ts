@@ -66,11 +66,7 @@ export class RoutePlacement implements Placement {
       ownership.onChange = (): void => this.owners.setOwned(group, ownership.row?.owned);
       ownership.onChange();
     }
-    this.release(group, releasedBy(this.storage, group));
-  }
-
-  /** From now on, this node does not serve these slots of a group that it leads. */
-  release(group: number, slots: ReleasedSlots): void {
+    const slots = releasedBy(this.storage, group);
     if (slots.firstRoute > 0) this.released.set(group, slots);
     else if (!this.released.delete(group)) return;
     this.refresh();

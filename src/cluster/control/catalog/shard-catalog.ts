@@ -27,8 +27,6 @@ export interface ShardCatalogOptions {
   /** The group that stores the catalog, and its evaluator. */
   readonly group: number;
   readonly evaluator: Evaluator;
-  /** Whether the cluster's level allows the rows of `shard-facts.ts`. */
-  readonly keepsFacts?: () => boolean;
 }
 
 const REFRESH_MS = 200;
@@ -45,7 +43,7 @@ export class ShardCatalog {
     private readonly options: ShardCatalogOptions,
     readonly routes = new RouteEngine(),
   ) {
-    this.writer = new CatalogWriter(options.evaluator, routes, options.keepsFacts);
+    this.writer = new CatalogWriter(options.evaluator, routes);
   }
 
   /** On the leader of group 1: whether the copy shows every change, also those that are not committed yet. */

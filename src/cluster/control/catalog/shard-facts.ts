@@ -6,7 +6,7 @@ import { MetaField, getU32String, metaKey, u32String } from "../../../storage/en
 import type { Storage } from "../../../storage/engine/index";
 import { rowsBelow } from "../group-rows";
 
-/** Shards from before the level of management lack them. */
+/** Shards from before cluster level 4 lack them. */
 export interface ShardFacts {
   /** ASCII. */
   readonly name?: string;

@@ -30,7 +30,7 @@ export function existSharedRows(source: SharedRowsSource): boolean {
 
 export function* copySharedRows(session: Session, source: SharedRowsSource): Steps {
   for (const prefix of USER_ROWS.inEveryGroup) {
-    // Nodes of the first release do not wait for the copy.
+    // The first release may have written such rows before the copy.
     yield* eachPage(session, prefix, prefixEnd(prefix)!, PAGE, ({ keys }) => {
       for (const key of keys) session.delete(key);
     });

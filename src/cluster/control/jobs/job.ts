@@ -23,7 +23,7 @@ export type JobRequest =
   | { readonly kind: "remove"; readonly shard: number }
   /** A new group takes all keys of group 1. */
   | { readonly kind: "evacuate" }
-  /** `count` new groups take all keys of group 1, and from the others their slots beyond an equal share. It needs level 5. */
+  /** `count` new groups take all keys of group 1, and from the others their slots beyond an equal share. */
   | { readonly kind: "spread"; readonly count: number }
   /** New groups, one for each name, take equal shares of a group's keys. With `at`, they take those from this slot or ordered key on. */
   | ({

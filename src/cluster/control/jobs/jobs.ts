@@ -1,5 +1,4 @@
 // Takes jobs and steers them, on the leader of group 1. They begin in their order, each as soon as no running job uses its groups.
-import { Level } from "../../../base/primitives/index";
 import type { Answer } from "../../peers/index";
 import { KeySet } from "../../../database/routing/index";
 import { refused } from "../administration/refusals";
@@ -102,14 +101,9 @@ export class Jobs {
     origin: JobOrigin,
     bytesPerSecond = DEFAULT_BYTES_PER_SECOND,
   ): Promise<Answer<Job>> {
-    const { level, clock, logger } = this.options;
+    const { clock, logger } = this.options;
     return this.asLeader(async (leading) => {
       const { table } = leading;
-      if (!level.use(Level.moves))
-        return refused(
-          "FAILED_PRECONDITION",
-          "Keys can move only when all nodes run this release. Run `basalt upgrade finish`.",
-        );
       if (isRestoring(this.options.storage))
         return refused("FAILED_PRECONDITION", "No keys can move while a backup is being restored.");
       if (this.options.isRecovering?.() === true)

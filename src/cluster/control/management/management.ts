@@ -2,7 +2,6 @@
 //
 // It reads from the node's own copies, so it can say what is wrong while group 1 has no leader. A change goes to that leader, and is answered when
 // all connected nodes have applied it.
-import { Level } from "../../../base/primitives/index";
 import type { LeaderWaits, Reached } from "../../../database/dispatch/index";
 import type { Answer } from "../../peers/index";
 import { FIRST_GROUP, KeySet } from "../../../database/routing/index";
@@ -12,7 +11,7 @@ import { perform } from "../administration/operation";
 import type { AdminOperation } from "../administration/operation";
 import { OPERATIONS } from "../administration/operations";
 import type { ManagedName, OperationMethods } from "../administration/operations";
-import { BELOW_LEVEL, refused } from "../administration/refusals";
+import { refused } from "../administration/refusals";
 import type { Balancing } from "../balancer/balancing";
 import { readShardFacts } from "../catalog/shard-facts";
 import type { ShardFacts } from "../catalog/shard-facts";
@@ -72,10 +71,9 @@ export class Management implements ManagedCluster {
   }
 
   /** Shows every change that this node has applied. */
-  async state(): Promise<Managed<ClusterState>> {
+  async state(): Promise<{ readonly value: ClusterState } | "noLeader"> {
     const { self, catalog, reports, directory, readOnly, scheduler, clock, level } = this.options;
     if (!level.isKnown || this.calls.isStopped) return "noLeader";
-    if (!level.use(Level.management)) return BELOW_LEVEL;
     const isCurrent = (): boolean =>
       catalog.isCurrent && reports.nodes.has(self) && directory.nodes.has(self);
     await eventually(scheduler, CATCH_UP_MS, () => this.calls.isStopped || isCurrent());
@@ -103,16 +101,14 @@ export class Management implements ManagedCluster {
     input: OperationMethods[Name]["request"],
   ): Promise<Managed<OperationMethods[Name]["response"]>>;
   async perform(name: ManagedName, input: never): Promise<Managed<unknown>> {
-    const { administered, level, spread } = this.options;
+    const { administered, spread } = this.options;
     const operation: AdminOperation = OPERATIONS[name];
     const isRead = operation.audit === undefined;
     // A standby's own state can be read during a step, too.
     if (operation.runsOn === "anyNode")
       return isRead ? operation.run!(administered, input) : perform(operation, administered, input);
-    if (!isRead && level.isKnown && !level.use(Level.management)) return BELOW_LEVEL;
     const isPrompt = isRead && operation.runsOn === "currentLeader";
-    const state = isPrompt ? await this.state() : undefined;
-    if (state === "noLeader" || (state !== undefined && "refusal" in state)) return state;
+    if (isPrompt && (await this.state()) === "noLeader") return "noLeader";
     const reached = await (isPrompt
       ? this.read(name, input)
       : this.calls.askLeader(FIRST_GROUP, name, input, CHANGE_MS));
@@ -125,16 +121,14 @@ export class Management implements ManagedCluster {
 
   /** Returns the shards whose time was far ahead. If there are none, nothing changes. */
   async resetTime(): Promise<Managed<readonly number[]>> {
-    const { balancing, level, scheduler } = this.options;
+    const { balancing, scheduler } = this.options;
     const ahead = (): number[] =>
       (balancing.picture()?.shards ?? [])
         .filter(({ refusal }) => refusal === "timeAhead")
         .map(({ shard }) => shard);
-    const state = await this.state();
-    if (state === "noLeader" || "refusal" in state) return state;
+    if ((await this.state()) === "noLeader") return "noLeader";
     // Leaders report once a second.
     if (!(await eventually(scheduler, CATCH_UP_MS, () => ahead().length > 0))) return { value: [] };
-    if (!level.use(Level.eras)) return BELOW_LEVEL;
     const shards = ahead();
     const answer = await this.perform("resetTime", {});
     if (answer === "noLeader" || "refusal" in answer) return answer;
@@ -208,13 +202,8 @@ export class Management implements ManagedCluster {
 
   /** Copies the other nodes' latest samples, so that the charts still show what a node did before it failed. Call it every few seconds. */
   keepTraffic(series: TrafficSeries): void {
-    const { directory, level } = this.options;
-    if (
-      level.current >= Level.management &&
-      !this.calls.isStopped &&
-      directory.nodes.size <= MAX_COPYING_NODES
-    )
-      void this.gatherTraffic(series);
+    const { directory } = this.options;
+    if (!this.calls.isStopped && directory.nodes.size <= MAX_COPYING_NODES) void this.gatherTraffic(series);
   }
 
   private gatherTraffic(series: TrafficSeries): Promise<unknown> {

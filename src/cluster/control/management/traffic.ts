@@ -1,21 +1,20 @@
 // Requests, latency and disk space: by the second for ten minutes, and by the minute for twelve hours. Each node keeps its own in memory.
 
-/** Nodes of earlier releases leave out the optional fields. */
 export interface TrafficSample {
   /** Since the epoch. It is the end of the time that the sample covers. */
   readonly second: number;
   /** Both are per second. */
   readonly requests: number;
-  readonly errors?: number;
+  readonly errors: number;
   /** Both are 0 if no request has ended. */
   readonly p50Us: number;
   readonly p99Us: number;
   /** Of the requests that have not ended. */
-  readonly waitMs?: number;
-  readonly busyPercent?: number;
-  readonly memoryBytes?: number;
+  readonly waitMs: number;
+  readonly busyPercent: number;
+  readonly memoryBytes: number;
   /** Nodes on the same file system name the same. */
-  readonly disk?: string;
+  readonly disk: string;
   readonly diskBytes: number;
   readonly usedBytes: number;
   readonly dataBytes: number;
@@ -34,14 +33,14 @@ export type SummedSample = ReturnType<typeof sumOfSamples>;
 
 /** Percentiles cannot be added. The median is weighted by the requests, and the 99th is that of the slowest node. */
 export function sumOfSamples(samples: readonly TrafficSample[]) {
-  const sum = (all: readonly TrafficSample[], of: (sample: TrafficSample) => number | undefined): number =>
-    all.reduce((total, each) => total + (of(each) ?? 0), 0);
-  const most = (of: (sample: TrafficSample) => number | undefined): number =>
-    Math.max(...samples.map((each) => of(each) ?? 0));
+  const sum = (all: readonly TrafficSample[], of: (sample: TrafficSample) => number): number =>
+    all.reduce((total, each) => total + of(each), 0);
+  const most = (of: (sample: TrafficSample) => number): number =>
+    Math.max(...samples.map((each) => of(each)));
   const timed = samples.filter(({ p99Us }) => p99Us > 0);
   // A leader may have timed only the requests of other nodes.
   const weightOf = ({ requests }: TrafficSample): number => requests || Number.EPSILON;
-  const disks = [...new Map(samples.map((each, at) => [each.disk ?? at, each])).values()];
+  const disks = [...new Map(samples.map((each) => [each.disk, each])).values()];
   return {
     second: samples[0]!.second,
     requests: sum(samples, (each) => each.requests),

@@ -81,7 +81,7 @@ export type UntilAnswered = <Answer>(
 export type Envelope = {
   [Name in CallName]: { readonly group: number; readonly name: Name; readonly request: RequestOf<Name> };
 }[CallName] & {
-  /** Of the group that asks. Earlier releases leave it out. */
+  /** Of the group that asks. */
   readonly clock?: HlcTime | undefined;
 };
 

@@ -30,7 +30,7 @@ import type { CacheState } from "./wiper";
 
 type MoveCall = { readonly head: Envelope; readonly body: Buffer };
 
-/** `clock` is that of the answering group. Earlier releases leave it out. */
+/** `clock` is that of the answering group. */
 type MoveReply = { readonly answer: unknown; readonly clock?: HlcTime | undefined };
 
 const CLOCK = Layout.of({ ms: Layout.u48, counter: Layout.u16 });

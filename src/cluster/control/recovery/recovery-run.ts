@@ -178,7 +178,7 @@ export class RecoveryRun {
   private async mendSharedRows(leaders: readonly Copy[]): Promise<boolean> {
     const { ask } = this.options;
     const { attempt } = this;
-    // Nodes of earlier releases tell no digests.
+    // A release of level 9 tells no digests.
     const differ = (digest: "tablesDigest" | "sharedDigest"): boolean =>
       leaders.every((each) => each[digest] !== "") &&
       leaders.some((each) => each[digest] !== leaders[0]![digest]);

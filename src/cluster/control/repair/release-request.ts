@@ -30,7 +30,6 @@ export interface ReleaseRequest {
 export async function askForRelease(request: ReleaseRequest): Promise<ReleaseAnswer> {
   const { record, processNumber, introduce, willAsk } = request;
   const { node, incarnation, clusterId, addresses, damage } = record;
-  // Without `nodes`, an earlier release cannot take the request for that of a new node.
   const own = { node, incarnation, clusterId, isFounded: true, shards: 1, members: [], nodes: [] };
   const introduction = { ...own, highestLevel: HIGHEST_LEVEL, clusterLevel: 0 };
   const start = { number: processNumber, count: 0, marks: [] };

@@ -1,7 +1,6 @@
 // Keeps the replica sets in line with the nodes and the replication factor, on the leader of group 1. It also retires the leaving
 // replicas of groups that have confirmed their members.
-import { Level, Periodic, generationOfReplica } from "../../../base/primitives/index";
-import type { ClusterLevel } from "../../../base/primitives/index";
+import { Periodic, generationOfReplica } from "../../../base/primitives/index";
 import {
   FIRST_GROUP,
   changedSet,
@@ -24,7 +23,6 @@ export interface PlacementUpkeepOptions
   readonly control: ReplicaControl;
   readonly catalog: Pick<ShardCatalog, "routes" | "writer">;
   readonly directory: Pick<NodeDirectory, "nodes" | "reaches">;
-  readonly level: ClusterLevel;
   /** The factor of a new cluster. undefined unless this node has founded it. */
   readonly firstFactor: () => number | undefined;
   readonly drainingNodes: () => readonly number[];
@@ -101,8 +99,8 @@ export class PlacementUpkeep extends Periodic {
   }
 
   protected async poll(): Promise<void> {
-    const { control, catalog, level, firstFactor, isUsable, drainingNodes } = this.options;
-    if (level.current < Level.placement || !this.knowsAllNodes) return;
+    const { control, catalog, firstFactor, isUsable, drainingNodes } = this.options;
+    if (!this.knowsAllNodes) return;
     const { factor, votingNodes, learningNodes } = control;
     if (factor === undefined) {
       const first = firstFactor();

@@ -35,12 +35,6 @@ export class ReplicaAdministration {
     if (sites[0]!.evaluator?.available !== true) return notLeading();
     const outcome = await control.setFactor(factor);
     if (outcome === "unknown") return UNKNOWN;
-    if (outcome === "belowLevel") {
-      return refused(
-        "FAILED_PRECONDITION",
-        "Every node keeps every shard until the cluster is upgraded. Run: basalt upgrade finish",
-      );
-    }
     logger.info({ replicas: factor }, "the number of copies of each shard was changed");
     return this.getPlacement();
   }

@@ -1,7 +1,7 @@
 // Decides, on the leader of group 1, which nodes should have the replicas of a group. It only changes the catalog. The group's own
 // leader then changes the members (member-changes.ts).
-import { Level, MAX_PLACED_NODE, machineCount } from "../../../base/primitives/index";
-import type { ClusterLevel, Scheduler } from "../../../base/primitives/index";
+import { MAX_PLACED_NODE, machineCount } from "../../../base/primitives/index";
+import type { Scheduler } from "../../../base/primitives/index";
 import { changedSet, groupOf, wantedNodesOf, withReplicas } from "../../../database/routing/index";
 import type { Catalog, ReplicaSet, WantedNodes } from "../../../database/routing/index";
 import type { Storage } from "../../../storage/engine/index";
@@ -18,7 +18,6 @@ export interface ReplicaControlOptions {
   readonly first: Replica;
   readonly catalog: Pick<ShardCatalog, "routes" | "writer">;
   readonly directory: Pick<NodeDirectory, "nodes">;
-  readonly level: ClusterLevel;
   readonly storage: Pick<Storage, "get">;
   readonly scheduler: Scheduler;
 }
@@ -105,10 +104,9 @@ export class ReplicaControl {
     return nodes.length > Math.min(factor, machineCount(nodes));
   }
 
-  /** `belowLevel`: the cluster has to be upgraded first. `unknown`: this node does not lead group 1, or has stopped to. */
-  async setFactor(factor: number): Promise<"changed" | "belowLevel" | "unknown"> {
-    const { level, first, scheduler } = this.options;
-    if (!level.use(Level.placement)) return "belowLevel";
+  /** `unknown`: this node does not lead group 1, or has stopped to. */
+  async setFactor(factor: number): Promise<"changed" | "unknown"> {
+    const { first, scheduler } = this.options;
     if (!(await FACTOR_ROW.write(first.evaluator, factor))) return "unknown";
     const isHalted = (): boolean => this.isStopped || first.raft.failed;
     await eventually(scheduler, APPLY_TIMEOUT_MS, () => isHalted() || this.factor === factor);

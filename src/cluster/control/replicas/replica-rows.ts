@@ -1,5 +1,5 @@
 // The rows and records with which groups remember how they are replicated. README.md describes the formats.
-import { Layout, Level } from "../../../base/primitives/index";
+import { Layout } from "../../../base/primitives/index";
 import type { ServerConfig } from "../../../base/config/index";
 import { MetaField, metaKey } from "../../../storage/engine/index";
 import type { Storage } from "../../../storage/engine/index";
@@ -21,14 +21,13 @@ type Config = Pick<ServerConfig, "replicas">;
 const RECORD = "first replication factor";
 const LEAST_DEFAULT = 3;
 
-/** This node founds a cluster that begins at `level`. */
+/** This node founds a cluster. */
 export function noteFirstFactor(
   { replicas }: Config,
   storage: Pick<Storage, "writeMetadata">,
-  { founders, level }: { readonly founders: number; readonly level: number },
+  founders: number,
 ): void {
-  if (level >= Level.placement)
-    storage.writeMetadata(RECORD, FACTOR_ROW.encode(replicas ?? Math.max(founders, LEAST_DEFAULT)));
+  storage.writeMetadata(RECORD, FACTOR_ROW.encode(replicas ?? Math.max(founders, LEAST_DEFAULT)));
 }
 
 /** A node that has been alone so far may get --replicas at a later start. */

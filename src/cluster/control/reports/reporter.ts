@@ -1,6 +1,5 @@
 // Broadcasts this node's report every second, and right after it has won an election.
-import { Level, Periodic } from "../../../base/primitives/index";
-import type { ClusterLevel } from "../../../base/primitives/index";
+import { Periodic } from "../../../base/primitives/index";
 import type { Needs } from "../cluster-scope";
 import type { Trouble } from "../health/troubles";
 import type { Arrivals } from "./arrivals";
@@ -33,7 +32,6 @@ export interface ReporterOptions extends MeterOptions, Needs<"reports" | "clock"
   readonly arrivals: Pick<Arrivals, "take" | "mapsShown">;
   readonly troubles: () => readonly Trouble[];
   readonly diskDelays: () => DiskDelays | undefined;
-  readonly level: Pick<ClusterLevel, "current">;
   /** Sends a message to the other nodes. */
   readonly tell: (message: Buffer) => void;
 }
@@ -72,7 +70,7 @@ export class Reporter extends Periodic {
 
   /** The other nodes should hear at once, for example that this one has begun to lead a group. */
   soon(): void {
-    if (!this.isStarted || this.isStopped || !this.isUnderstood) return;
+    if (!this.isStarted || this.isStopped) return;
     this.cancelExtra ??= this.options.scheduler.after(GATHER_MS, () => {
       this.cancelExtra = undefined;
       this.followLeadership();
@@ -92,21 +90,14 @@ export class Reporter extends Periodic {
     this.soon();
   }
 
-  private get isUnderstood(): boolean {
-    return this.options.level.current >= Level.reports;
-  }
-
   protected poll(): void {
-    if (!this.isUnderstood) return;
     const before = this.totals;
     const now = this.measure();
     this.shares = {
       busyPercent: percent(now.busyMs - before.busyMs, now.atMs - before.atMs),
       multiKeyPercent: percent(now.multiKey - before.multiKey, now.all - before.all),
     };
-    const arrivals = this.options.arrivals.take(now.atMs - before.atMs);
-    // The balancer of an older node would spread the leaders that a newer one gathers.
-    this.arrivals = this.options.level.current >= Level.arrivals ? arrivals : undefined;
+    this.arrivals = this.options.arrivals.take(now.atMs - before.atMs);
     this.followLeadership();
     for (const meter of this.meters.values()) meter.sample(now.atMs);
     this.send();

@@ -22,7 +22,7 @@ export type Need = (typeof NEEDS)[number] | "noAnswer";
 
 export const QUESTION = Layout.of({ asked: Layout.u32, emptied: Layout.u32 }).format(1);
 type Question = LaidOut<typeof QUESTION>;
-/** In place of the asked group: the question is about the node's own requests. Earlier releases do not answer it. */
+/** In place of the asked group: the question is about the node's own requests. */
 const THE_NODE = 0;
 const ANSWER_TIMEOUT_MS = 2000;
 

@@ -1,5 +1,4 @@
 // Adds and removes groups for administrators, on the leader of group 1.
-import { Level } from "../../../base/primitives/index";
 import type { Clock } from "../../../base/primitives/index";
 import type { Refused } from "../administration/refusals";
 import type { CatalogOutcome } from "../catalog/catalog-writer";
@@ -9,9 +8,8 @@ import type { Job, NewGroups } from "../jobs/job";
 import type { Jobs } from "../jobs/jobs";
 import type { PeerCalls } from "../../../database/dispatch/index";
 import type { Answer } from "../../peers/index";
-import { takesPart } from "../../../database/transactions/index";
 import type { NodeDirectory } from "../nodes/node-directory";
-import type { SlotOffers } from "../catalog/slot-offers";
+import type { SharedRowCopies } from "../catalog/shared-row-copies";
 import type { PlacementUpkeep } from "../replicas/placement-upkeep";
 import {
   addGroup,
@@ -21,7 +19,6 @@ import {
   slotsOnRing,
 } from "../../../database/routing/index";
 import type { Catalog } from "../../../database/routing/index";
-import type { Storage } from "../../../storage/engine/index";
 import type { Need, RemovalChecks } from "./removal-checks";
 import type { Replica } from "./shard-groups";
 import { eventually } from "../membership/membership-change";
@@ -34,14 +31,12 @@ export interface ShardAdministrationOptions extends Needs<
   readonly directory: Pick<NodeDirectory, "nodes" | "reaches">;
   /** The number of groups with which the cluster has begun. */
   readonly shards: number;
-  readonly offers: Pick<SlotOffers, "areSettled">;
+  readonly rowCopies: Pick<SharedRowCopies, "areSettled">;
   readonly jobs: Pick<Jobs, "submit" | "list" | "uses">;
   readonly placement: Pick<PlacementUpkeep, "choice">;
   readonly removal: Pick<RemovalChecks, "needOf">;
   /** `hasAllSoFar` resolves with true when the archive has all logs so far, or if it is off. */
   readonly archive: { isOn(): boolean; hasAllSoFar(): Promise<boolean> };
-  readonly level: { readonly promised: number; readonly current: number };
-  readonly storage: Pick<Storage, "scan">;
   readonly clock: Pick<Clock, "monotonicMs">;
 }
 
@@ -72,9 +67,9 @@ export class ShardAdministration {
     return { catalogVersion: catalog.version, shards: shardsOf(catalog) };
   }
 
-  /** Whether the first groups have their slots, and no slot is between two owners below the level of moves. */
+  /** Whether the first groups have their slots, and new groups have their shared rows. */
   get isSettled(): boolean {
-    return this.isDistributed && this.options.offers.areSettled;
+    return this.isDistributed && this.options.rowCopies.areSettled;
   }
 
   /** Before that, a new group would take the id of one of the first groups, and those would never get their slots. */
@@ -84,13 +79,11 @@ export class ShardAdministration {
 
   /** Adds a group that takes over empty slots only. If the caller `isPatient`, the wait lasts while moves go on ending. */
   async add(wishes: NewGroups = {}, isPatient = false): Promise<Answer<ShardMessage>> {
-    const { scheduler, level } = this.options;
+    const { scheduler } = this.options;
     if (!this.isDistributed && !(await eventually(scheduler, READ_TIMEOUT_MS, () => this.isDistributed))) {
       return refused("ABORTED", "The first shards have not got their slots yet. Are enough nodes up?");
     }
-    const outcome = await (level.promised < Level.moves
-      ? this.addByOffers()
-      : this.addByJob(wishes, isPatient));
+    const outcome = await this.addByJob(wishes, isPatient);
     if ("refusal" in outcome) return outcome;
     const added = this.list().shards.find(({ groupId }) => groupId === outcome.value);
     return added === undefined
@@ -122,20 +115,6 @@ export class ShardAdministration {
     return refused(
       "UNKNOWN",
       `Job ${id} is still adding the shard. Do not add it again: \`basalt reshard status\` shows when it has ended.`,
-    );
-  }
-
-  private async addByOffers(): Promise<Answer<number>> {
-    const { calls, replicas, offers, scheduler } = this.options;
-    const founded = await this.found();
-    if ("refusal" in founded) return founded;
-    const id = founded.value;
-    const hasLeader = (): boolean => replicas.some(({ group, leader }) => group === id && leader !== 0);
-    const isLed = await calls.changes.until(hasLeader, SETTLE_TIMEOUT_MS);
-    if (isLed && (await eventually(scheduler, SETTLE_TIMEOUT_MS, () => offers.areSettled))) return founded;
-    return refused(
-      "UNKNOWN",
-      `Shard ${id} was added, but has not got all its slots yet. Do not add it again: \`basalt shards list\` shows when it has.`,
     );
   }
 
@@ -199,10 +178,10 @@ export class ShardAdministration {
 
   /** Transactions end within moments, so this waits for them. */
   private async lastingNeedOf(id: number): Promise<Need> {
-    const { calls, clock, scheduler, sites } = this.options;
+    const { calls, clock, removal, scheduler, sites } = this.options;
     const endMs = clock.monotonicMs() + FINISH_TIMEOUT_MS;
     for (;;) {
-      const need = await this.needOf(id);
+      const need = await removal.needOf(id);
       if (need === "none" || need === "receipts" || clock.monotonicMs() >= endMs) return need;
       const areLed = (): boolean => sites.every(({ leader }) => leader !== 0);
       if (areLed()) await new Promise<void>((resolve) => void scheduler.after(ASK_AGAIN_MS, resolve));
@@ -213,14 +192,6 @@ export class ShardAdministration {
         );
       if (this.first.failed) return "noAnswer";
     }
-  }
-
-  private async needOf(id: number): Promise<Need> {
-    const { storage, replicas, level, removal } = this.options;
-    if (level.current >= Level.placement) return removal.needOf(id);
-    // Nodes of earlier releases answer no such question. But with them, this node has every group.
-    const groups = replicas.map(({ group }) => group);
-    return takesPart(storage, groups, id) ? "transaction" : "none";
   }
 
   private get first(): Replica["raft"] {

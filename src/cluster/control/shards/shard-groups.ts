@@ -113,7 +113,7 @@ export class ShardGroups {
         const lastIndex = open.get(group)?.raft.status.lastIndex ?? 0;
         return { group, lastIndex, generation: held.lowestGeneration(group) };
       });
-    // A node that was down may still have a removed group, and must not miss its log here. Earlier releases know no generations.
+    // A node that was down may still have a removed group, and must not miss its log here.
     const gone = { lastIndex: Number.MAX_SAFE_INTEGER, generation: MAX_GENERATION + 1 };
     return [...logs, ...[...removed].slice(-TOLD_REMOVALS).map((group) => ({ group, ...gone }))];
   }

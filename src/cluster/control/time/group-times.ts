@@ -1,6 +1,6 @@
 // Watches the times of a node's groups, and resets a time that is far ahead. README.md in this folder has the rules.
-import { ERA_MS, LAST_ERA, Layout, Level, Periodic, eraOf, timeInEra } from "../../../base/primitives/index";
-import type { ClusterLevel, Eras } from "../../../base/primitives/index";
+import { ERA_MS, LAST_ERA, Layout, Periodic, eraOf, timeInEra } from "../../../base/primitives/index";
+import type { Eras } from "../../../base/primitives/index";
 import type { Evaluator } from "../../../database/kv/index";
 import type { Logger } from "../../../base/observability/index";
 import type { Answer } from "../../peers/index";
@@ -13,7 +13,6 @@ import type { Surroundings } from "../surroundings";
 export interface GroupTimesOptions extends Surroundings {
   /** All groups of this node. Group 1 comes first. */
   readonly groups: () => readonly { readonly group: number; readonly evaluator: Evaluator }[];
-  readonly level: ClusterLevel;
   /** Whether all nodes of the cluster run on this machine. Its clock is then the only one. */
   readonly isOneMachine: () => boolean;
   /** Whether another node has reported groups in `groupsAhead`. */
@@ -92,11 +91,11 @@ export class GroupTimes extends Periodic implements Eras {
     );
   }
 
-  /** Whether an era may begin without the operator. This raises the level of a node that is alone. */
+  /** Whether an era may begin without the operator. */
   private mayBegin(era: number): boolean {
-    const { clock, isOneMachine, level } = this.options;
+    const { clock, isOneMachine } = this.options;
     if (era > LAST_AUTOMATIC_ERA || clock.wallMs() < EARLIEST_CLOCK_MS) return false;
-    return isOneMachine() && level.use(Level.eras);
+    return isOneMachine();
   }
 
   /** Takes group 1 into the era that groups on other cores have begun. All remaining groups follow its row. */
@@ -114,13 +113,8 @@ export class GroupTimes extends Periodic implements Eras {
 
   /** Begins the next era. Only for the leader of group 1. */
   async reset(): Promise<Answer<undefined>> {
-    const { level, logger } = this.options;
+    const { logger } = this.options;
     const era = eraOf(this.first.hlc.ms) + 1;
-    if (!level.use(Level.eras))
-      return refused(
-        "FAILED_PRECONDITION",
-        "A reset of the time needs cluster level 5. Run: basalt upgrade finish",
-      );
     if (era > LAST_ERA)
       return refused("FAILED_PRECONDITION", `The time was reset ${LAST_ERA} times, which is the limit.`);
     this.catchUp(this.first, era);
@@ -159,7 +153,7 @@ export class GroupTimes extends Periodic implements Eras {
   }
 
   protected poll(): void {
-    const { groups, level, logger, storage } = this.options;
+    const { groups, logger, storage } = this.options;
     const { beginnings } = this;
     const era = beginnings.length;
     for (const { evaluator } of groups()) this.catchUp(evaluator, era);
@@ -167,8 +161,7 @@ export class GroupTimes extends Periodic implements Eras {
     // A restored backup brings its era along. If the write fails, the next poll repeats it.
     const firstEra = eraOf(this.first.hlc.ms);
     const hasMoved = era > 0 && beginnings.at(-1)! > (ERAS.read(storage)?.at(-1) ?? Infinity);
-    if ((firstEra > era || hasMoved) && this.first.available && level.use(Level.eras))
-      void this.storeEra(firstEra);
+    if ((firstEra > era || hasMoved) && this.first.available) void this.storeEra(firstEra);
     const shards = groups()
       .filter(({ evaluator }) => evaluator.available && evaluator.hlc.isFarAhead)
       .map(({ group }) => group);

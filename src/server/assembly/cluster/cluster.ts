@@ -1,5 +1,4 @@
 // The parts of a node that only a cluster needs. A node that has always been alone, and whose gRPC port is closed, has none.
-import { Level } from "../../../base/primitives/index";
 import type { ByteString, Tracer } from "../../../base/primitives/index";
 import {
   ARCHIVE_SERVICE,
@@ -58,7 +57,7 @@ import type {
   ReplicaControl,
   ReportedDisk,
   ReporterOptions,
-  SlotOffers,
+  SharedRowCopies,
   StoreUserOptions,
 } from "../../../cluster/control/index";
 import { ownsKeys } from "../../../database/routing/index";
@@ -93,7 +92,7 @@ export interface ClusterOptions
   readonly balancerTuning?: BalancerTuning | undefined;
   readonly leaderWaits: LeaderWaits;
   readonly tracer: Tracer | undefined;
-  readonly offers: Pick<SlotOffers, "areSettled">;
+  readonly rowCopies: Pick<SharedRowCopies, "areSettled">;
   /** About this much of a job goes in one move. */
   readonly moveBytes: number | undefined;
 }
@@ -373,10 +372,9 @@ export class Cluster {
 
   /** Waits a moment for this node's row and its first report. A control plane that was built just now has neither. */
   async listsItself(): Promise<void> {
-    const { config, level, reports, scheduler } = this.options;
+    const { config, reports, scheduler } = this.options;
     const isListed = (): boolean =>
-      this.directory.nodes.has(config.nodeId) &&
-      (level.current < Level.reports || reports.nodes.has(config.nodeId));
+      this.directory.nodes.has(config.nodeId) && reports.nodes.has(config.nodeId);
     await eventually(scheduler, FIRST_REPORT_MS, isListed);
   }
 

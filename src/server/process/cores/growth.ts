@@ -1,5 +1,4 @@
 // The two ends of a directory's growth. Between them, the cores join as any node does, and the balancer gives them shards.
-import { BasaltError, Level } from "../../../base/primitives/index";
 import { isFinished } from "../../../cluster/control/index";
 import type { Node } from "../../assembly/index";
 import { FIRST_GROUP, ownsKeys } from "../../../database/routing/index";
@@ -7,20 +6,11 @@ import { FIRST_GROUP, ownsKeys } from "../../../database/routing/index";
 /** As in a new cluster. Further machines then get copies. */
 const DEFAULT_COPIES = 3;
 
-/**
- * Prepares the cluster for further cores on this node's machine. Resolves with false if it has to be called again. Throws a BasaltError if
- * the operator has to act.
- */
+/** Prepares the cluster for further cores on this node's machine. Resolves with false if it has to be called again. */
 export async function admitCores(node: Node): Promise<boolean> {
   const { replicaControl, balancing } = node.cluster!;
   const { config, disk } = node.options;
   if (node.whyNotReady() !== undefined) return false;
-  // From this level on, older releases refuse the directory. They would open only the part of core 1.
-  if (!disk.level.use(Level.cores))
-    throw new BasaltError(
-      "BAD_OPTION",
-      "--cores needs this release on all nodes. Start without it, and run: basalt upgrade finish",
-    );
   if (disk.start.kind !== "member" || !disk.start.isAlone) return true;
   if (replicaControl.factor === undefined) await replicaControl.setFactor(config.replicas ?? DEFAULT_COPIES);
   return (await balancing.turnOnUnlessDecided()) && replicaControl.factor !== undefined;

@@ -1,5 +1,4 @@
 // The metrics of `--manager-metrics-port`. They describe the whole cluster, so it is enough to scrape one node, or two.
-import { Level } from "../../../base/primitives/index";
 import type { Node } from "../../assembly/index";
 import { Metrics } from "../../../base/observability/index";
 import type { CallStatistics, Series } from "../../../base/observability/index";
@@ -8,9 +7,7 @@ import { addBalancerMetrics, jobsByState } from "./cluster-metrics";
 export function managerMetrics(node: Node, calls: CallStatistics): Metrics {
   const metrics = new Metrics();
   const { reports, placement, catalog } = node.shards;
-  // A scrape must not raise the level of a node that is alone.
-  const control = () => (node.options.disk.level.current >= Level.management ? node.control : undefined);
-  addBalancerMetrics(metrics, () => control()?.balancing);
+  addBalancerMetrics(metrics, () => node.control?.balancing);
   const ofShards = (read: (shard: number) => number | boolean | undefined) => (): Series =>
     placement.all.map(({ group }) => [{ shard: String(group) }, read(group) ?? 0]);
   const lagSecondsOf = (shard: number): number =>
@@ -31,7 +28,7 @@ export function managerMetrics(node: Node, calls: CallStatistics): Metrics {
   const { audit } = node.access;
   metrics.add("basalt_manager_", {
     catalog_version: ["Version of this node's catalog", () => catalog.routes.catalog.version],
-    jobs: ["Jobs that the cluster keeps, by their state", () => jobsByState(control()?.jobs.list() ?? [])],
+    jobs: ["Jobs that the cluster keeps, by their state", () => jobsByState(node.control?.jobs.list() ?? [])],
     calls_total: ["Calls on this node's --manager-port, by method and error code", () => calls.totals()],
     audit_events_total: [
       "Changes, refusals and logins that this node has recorded",

@@ -35,7 +35,7 @@ function machine(leadsMs: readonly number[], given: Partial<GroupTimesOptions> =
     isAheadElsewhere: () => false,
     storage: { get: () => state.row, readApplied: (id: number) => ({ hlcMs: START_MS + leadsMs[id - 1]! }) },
     logger: { warn: () => state.warnings++, error: jest.fn() },
-    level: { use: () => true },
+    level: { isKnown: true },
     ...given,
   } as unknown as GroupTimesOptions);
   const pass = (seconds: number): number[] => {

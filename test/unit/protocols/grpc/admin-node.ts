@@ -1,6 +1,5 @@
 // A gRPC port with the services of administration. The node behind them is a fake that records what it is asked. This file is
 // shared by the tests of this folder and holds no test.
-import { HIGHEST_LEVEL } from "../../../../src/base/primitives/index";
 import { RaftState } from "../../../../src/base/primitives/terms/raft-state";
 import type { AdministeredNode } from "../../../../src/cluster/control/administration/administered-node";
 import type {
@@ -19,7 +18,6 @@ import type { ShardAdministrationOptions } from "../../../../src/cluster/control
 import type { Answer, NodeLinksOptions } from "../../../../src/cluster/peers/index";
 import { adminServices } from "../../../../src/protocols/grpc/index";
 import { ShardCatalog } from "../../../../src/cluster/control/index";
-import { fixedLevel } from "../../../support/fixed-level";
 import { GROUP, KvNode } from "../../database/kv/kv-node";
 import { startNode } from "../../cluster/peers/linked-node";
 import type { LinkedNode } from "../../cluster/peers/linked-node";
@@ -118,15 +116,11 @@ export class FakeReplicas implements Replicas {
 }
 
 /** The catalog of a node that leads group 1, unless the test ends that. */
-export function distributionOf(
-  { storage, scheduler, evaluator }: KvNode,
-  level = fixedLevel(HIGHEST_LEVEL),
-): Distribution {
+export function distributionOf({ storage, scheduler, evaluator }: KvNode): Distribution {
   const catalog = new ShardCatalog({ storage, scheduler, evaluator, group: GROUP });
   void catalog.start();
   return {
     catalog,
-    level,
     notLeading: () => refused("FAILED_PRECONDITION", "Node 2 leads the group."),
   };
 }

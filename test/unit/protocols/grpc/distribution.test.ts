@@ -2,12 +2,10 @@
 import { Client, credentials } from "@grpc/grpc-js";
 import { CatalogStream } from "../../../../src/protocols/grpc/catalog-stream";
 import { KeySpace } from "../../../../src/cluster/control/index";
-import { Level } from "../../../../src/base/primitives/index";
 import { AdminClient } from "../../../../src/tools/admin-client/index";
 import { CLIENT_OPTIONS } from "../../../../src/cluster/peers/transport/peer-service";
 import { definitionOf, readSchema } from "../../../../src/cluster/peers/admin/schema-file";
 import { split } from "../../../../src/database/routing/index";
-import { fixedLevel } from "../../../support/fixed-level";
 import { KvNode } from "../../database/kv/kv-node";
 import { stopNodes } from "../../cluster/peers/linked-node";
 import { FakeAdministration, FakeReplicas, distributionOf, startAdminNode } from "./admin-node";
@@ -15,7 +13,6 @@ import { FakeAdministration, FakeReplicas, distributionOf, startAdminNode } from
 const TIMEOUT_MS = 10_000;
 const client = new AdminClient({ secret: "", tls: undefined });
 const ends: (() => void)[] = [() => client.close()];
-let isUpgraded = false;
 let node: KvNode;
 let address: string;
 let distribution: ReturnType<typeof distributionOf>;
@@ -24,7 +21,7 @@ const slot = (number: number): Buffer => Buffer.from([number >> 8, number & 0xff
 
 beforeAll(async () => {
   node = new KvNode();
-  distribution = distributionOf(node, { ...fixedLevel(Level.orderedKeys), use: () => isUpgraded });
+  distribution = distributionOf(node);
   ({ address } = await startAdminNode(new FakeAdministration(), "", {}, new FakeReplicas(), distribution));
   // Time passes for the node.
   const timer = setInterval(() => {
@@ -142,11 +139,7 @@ describe("routes of ordered keys", () => {
   const [none, m] = [Buffer.alloc(0), Buffer.from("m")];
   const request = { expectedCatalogVersion: 3, routeId: 2 ** 48, splitKey: m };
 
-  test("one route has all keys, and it cannot be split below their level", async () => {
-    await expect(client.call(address, "splitRange", request, TIMEOUT_MS)).rejects.toMatchObject({
-      code: "FAILED_PRECONDITION",
-      message: expect.stringContaining("basalt upgrade finish") as string,
-    });
+  test("one route has all keys", async () => {
     expect(await client.call(address, "listRoutes", ordered, TIMEOUT_MS)).toMatchObject({
       catalogVersion: 3,
       routes: [{ routeId: 2 ** 48, start: none, end: none, raftGroupId: 1, state: 1, keySpace: 2 }],
@@ -154,7 +147,6 @@ describe("routes of ordered keys", () => {
   });
 
   test("a split changes them, and clients of the slots see only a new version", async () => {
-    isUpgraded = true;
     const slots = await client.call(address, "listRoutes", {}, TIMEOUT_MS);
     expect(await client.call(address, "splitRange", request, TIMEOUT_MS)).toMatchObject({
       catalogVersion: 4,

@@ -1,4 +1,4 @@
-// The operations behind `basalt archive`, for the leader of group 1. They need cluster level 5.
+// The operations behind `basalt archive`, for the leader of group 1.
 import { SETTING, STATUS } from "../../archive/archive-administration";
 import { route } from "../manager/route";
 import { Message, NOTHING, repeated } from "../message";

@@ -1,4 +1,4 @@
-// The operations behind `basalt backup` and `basalt restore`. They need cluster level 4. ABORTED means: try again.
+// The operations behind `basalt backup` and `basalt restore`. ABORTED means: try again.
 // ../../backups/README.md explains the steps and the formats.
 import { Message, field, repeated } from "../message";
 import { operation, service } from "../operation";

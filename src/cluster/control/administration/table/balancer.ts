@@ -1,4 +1,4 @@
-// The operations behind `basalt nodes` and `basalt balancer`. They need cluster level 4.
+// The operations behind `basalt nodes` and `basalt balancer`.
 // Any node shows nodes and health, from the reports that it has received. The other operations need the leader of group 1.
 import { stateOf } from "../manager/manager";
 import { route } from "../manager/route";
@@ -140,7 +140,7 @@ export const BALANCER = service("balancer.proto", "basalt.balancer.v1.Balancer",
     manage: (_, { isOn }, send) => send(isOn),
     run: ({ balancer }, { isOn }) => balancer.setBalancer(isOn),
   }),
-  /** Needs cluster level 6. The zone "" ends the pin. */
+  /** The zone "" ends the pin. */
   pinLeaders: operation({
     input: { zone: field(1, "string").inJson({ required: { minLength: 1, maxLength: 64 } }) },
     output: STATUS,

@@ -1,4 +1,4 @@
-// The operations behind `basalt feed`. They need cluster level 6, and send the Redis commands that do the work, with all rights.
+// The operations behind `basalt feed`. They send the Redis commands that do the work, with all rights.
 import type { FeedFailure, FeedReport, Feeds } from "../../../../database/facade/index";
 import type { Answer } from "../../../peers/index";
 import { route } from "../manager/route";

@@ -1,4 +1,4 @@
-// The operations behind `basalt replicas`. Changes need cluster level 4 and the leader of group 1, and are answered when they have begun.
+// The operations behind `basalt replicas`. Changes need the leader of group 1, and are answered when they have begun.
 import { Message, field, repeated } from "../message";
 import { operation, service } from "../operation";
 

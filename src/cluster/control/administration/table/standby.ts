@@ -31,7 +31,7 @@ export const STANDBY = service("standby.proto", "basalt.standby.v1.Standby", {
     runsOnStandby: true,
     run: ({ standby }, request) => standby()?.promote(request) ?? IS_PRIMARY,
   }),
-  /** On the primary's leader of group 1, from cluster level 6. After an error, writes may stay stopped. */
+  /** On the primary's leader of group 1. After an error, writes may stay stopped. */
   stopWrites: operation({
     input: new Message("StopRequest", {
       cluster: field(1, "string", "Another cluster refuses the call."),
@@ -59,7 +59,7 @@ export const STANDBY = service("standby.proto", "basalt.standby.v1.Standby", {
     runsOnStandby: true,
     run: ({ standby }, request) => standby()?.prepareSwitch(request) ?? IS_PRIMARY,
   }),
-  /** On the primary's leader of group 1, from cluster level 7. */
+  /** On the primary's leader of group 1. */
   handOver: operation({
     input: new Message("HandOverRequest", { attempt: field(1, "uint64"), ticket: field(2, "string") }),
     output: NOTHING,

@@ -1,5 +1,4 @@
 // The decisions of the leader of group 1 about the factor and the replica sets.
-import { Level } from "../../../../../src/base/primitives/index";
 import { CatalogCluster } from "../../../../../src/cluster/control/balancer/catalog-cluster";
 import type { CatalogClusterOptions } from "../../../../../src/cluster/control/balancer/catalog-cluster";
 import { PlacementUpkeep } from "../../../../../src/cluster/control/replicas/placement-upkeep";
@@ -34,7 +33,6 @@ function leaderOf(voters: readonly number[], replicas?: ReplicaSet) {
     first: { ...raft, raft, evaluator },
     catalog: { routes: { catalog } },
     directory: { nodes: new Map(voters.map((node) => [node, { node, incarnation: 7 }])) },
-    level: { use: (level: number) => level <= Level.placement },
     storage: { get: jest.fn(() => FACTOR_ROW.encode(3)) },
     scheduler: new ManualTime(),
     jobs: { list: () => [], balancerGroups: [] },

@@ -54,7 +54,7 @@ test("the highest term leads, until its node gives the group up or falls silent"
   expect(reports.receive(Buffer.of(2, 0))).toBe(false);
 });
 
-function leader(level: number) {
+function leader() {
   const time = new ManualTime();
   const status = { leading: false, term: 3, commitIndex: 10 };
   const progress = new Map(
@@ -86,7 +86,6 @@ function leader(level: number) {
     commandCounts: () => ({ all: time.monotonicMs(), multiKey: time.monotonicMs() / 10 }),
     isConnected: () => true,
     reports: new ClusterReports(time),
-    level: { current: level },
     tell: (message) => sent.push(decodeReport(message)!),
     clock: time,
     scheduler: time,
@@ -95,15 +94,12 @@ function leader(level: number) {
   return { time, status, progress, evaluator, sent, reporter, arrivals };
 }
 
-test("from level 6 on, a report has the arrivals of the last second, with the busiest groups by name", () => {
-  const [older, newer] = [leader(5), leader(6)];
-  for (const { arrivals, time } of [older, newer]) {
-    for (let group = 0; group <= 70; group++) for (let sent = 0; sent <= group; sent++) arrivals.add(group);
-    arrivals.addSpanning();
-    time.pass(1000);
-  }
-  expect(older.sent.at(-1)).not.toHaveProperty("arrivals");
-  const { groups, ...rates } = newer.sent.at(-1)!.arrivals!;
+test("a report has the arrivals of the last second, with the busiest groups by name", () => {
+  const { arrivals, time, sent } = leader();
+  for (let group = 0; group <= 70; group++) for (let count = 0; count <= group; count++) arrivals.add(group);
+  arrivals.addSpanning();
+  time.pass(1000);
+  const { groups, ...rates } = sent.at(-1)!.arrivals!;
   expect(rates).toEqual({
     perSecond: 71 * 36,
     spanningPerSecond: 1,
@@ -111,12 +107,12 @@ test("from level 6 on, a report has the arrivals of the last second, with the bu
     unlistedPerSecond: 5,
   });
   expect([groups.length, groups[0]]).toEqual([64, { group: 70, perSecond: 71 }]);
-  newer.time.pass(1000);
-  expect(newer.sent.at(-1)).not.toHaveProperty("arrivals");
+  time.pass(1000);
+  expect(sent.at(-1)).not.toHaveProperty("arrivals");
 });
 
 test("a leader reports right after its election, and then with size, load and lag", () => {
-  const { time, status, progress, evaluator, sent, reporter } = leader(4);
+  const { time, status, progress, evaluator, sent, reporter } = leader();
   time.pass(1000);
   status.leading = true;
   reporter.soon();
@@ -139,11 +135,4 @@ test("a leader reports right after its election, and then with size, load and la
     multiKeyPercent: 10,
     groups,
   });
-});
-
-test("below level 4, no report is sent", () => {
-  const { time, sent, reporter } = leader(3);
-  reporter.soon();
-  time.pass(5000);
-  expect(sent).toEqual([]);
 });

@@ -1,5 +1,4 @@
 // Calls about shards that are waiting when the storage fails.
-import { Level } from "../../../../../src/base/primitives/index";
 import { ShardAdministration } from "../../../../../src/cluster/control/shards/shard-administration";
 import type { ShardAdministrationOptions } from "../../../../../src/cluster/control/shards/shard-administration";
 import { FIRST_CATALOG } from "../../../../../src/database/routing/index";
@@ -18,7 +17,6 @@ test.each([
     replicas: [{ raft, evaluator: { locks: {} } }],
     sites: [{ leader: 1 }],
     catalog: { routes: { catalog: { ...FIRST_CATALOG, groups } } },
-    level: { promised: Level.placement, current: Level.placement },
     jobs: { submit: () => Promise.resolve({ value: job }), list: () => (read(), [job]) },
     removal: { needOf: () => (read(), Promise.resolve("transaction")) },
     clock: time,

@@ -1,5 +1,5 @@
 // A group may be added between the locks of a transaction and its prepare. Then the prepare is the first request that this group gets.
-import { SlotOffers } from "../../../../../src/cluster/control/catalog/slot-offers";
+import { SharedRowCopies } from "../../../../../src/cluster/control/catalog/shared-row-copies";
 import { LoneRegions, valueOf } from "../../../../sim/standby/lone-regions";
 
 test("a new group prepares a change of scripts only after its copy, which would overwrite that change", () =>
@@ -9,8 +9,8 @@ test("a new group prepares a change of scripts only after its copy, which would 
     const requests = jest.spyOn(router, "request");
     await primary.send("SCRIPT", "LOAD", "return 1");
     const sent = requests.mock.calls.map((call) => call[2]).find((each) => each.kind === "prepare")!;
-    const offers = SlotOffers.prototype as unknown as { haveSharedRows(): boolean };
-    const copy = jest.spyOn(offers, "haveSharedRows").mockReturnValue(false);
+    const copies = SharedRowCopies.prototype as unknown as { haveSharedRows(): boolean };
+    const copy = jest.spyOn(copies, "haveSharedRows").mockReturnValue(false);
     const id = valueOf(await regions.administer(({ shards }) => shards.found()));
     const prepare = async () => {
       await regions.pause(5000);

@@ -20,7 +20,7 @@ function newNode() {
       for (let promises = 0; promises < 10; promises++) await Promise.resolve();
     }
   };
-  return { storage, scheduler, evaluator, catalog, pass };
+  return { scheduler, evaluator, catalog, pass };
 }
 
 test("a node that hears of further groups while it waits does not distribute the slots again", async () => {
@@ -43,7 +43,7 @@ test("a node that hears of further groups while it waits does not distribute the
 });
 
 test("no group is added before the first groups have their slots", async () => {
-  const { storage, scheduler, catalog, pass } = newNode();
+  const { scheduler, catalog, pass } = newNode();
   const answer = new ShardAdministration({
     replicas: [],
     sites: [],
@@ -52,17 +52,15 @@ test("no group is added before the first groups have their slots", async () => {
     removal: { needOf: () => Promise.resolve("none") },
     clock: { monotonicMs: () => 0 },
     placement: { choice: () => undefined },
-    level: { promised: 1, current: 1 },
     jobs: {
-      submit: () => Promise.reject(new Error("no job below their level")),
+      submit: () => Promise.reject(new Error("no job is expected")),
       list: () => [],
       uses: () => false,
     },
     directory: { nodes: new Map(), reaches: () => true },
-    offers: { areSettled: true },
+    rowCopies: { areSettled: true },
     logger: createLogger("silent"),
     shards: 3,
-    storage,
     scheduler,
     catalog,
   }).add();

@@ -1,5 +1,4 @@
 // A new shard needs a move from each other one, so no fixed time is enough for a busy cluster.
-import { Level } from "../../../../../src/base/primitives/index";
 import { ShardAdministration } from "../../../../../src/cluster/control/shards/shard-administration";
 import type { ShardAdministrationOptions } from "../../../../../src/cluster/control/shards/shard-administration";
 import { FIRST_CATALOG } from "../../../../../src/database/routing/index";
@@ -15,7 +14,6 @@ test.each([
   const options = {
     replicas: [{ raft: { failed: false } }],
     catalog: { routes: { catalog: { ...FIRST_CATALOG, groups } } },
-    level: { promised: Level.placement },
     jobs: { submit: () => Promise.resolve({ value: job }), list: () => [job] },
     scheduler: time,
   };

@@ -1,17 +1,22 @@
 // How a new group gets empty slots and the rows that every group has, while clients use the others.
 import { slotOfString } from "../../../../../src/base/primitives/index";
 import { PLAIN_DATABASE, PLAIN_PHYSICAL, Watcher } from "../../../../../src/database/kv/index";
-import { RoutePlacement, ShardCatalog, SlotOffers } from "../../../../../src/cluster/control/index";
-import { addGroup, slotsOnRing } from "../../../../../src/database/routing/index";
+import {
+  AbandonedSlots,
+  RoutePlacement,
+  ShardCatalog,
+  SharedRowCopies,
+} from "../../../../../src/cluster/control/index";
+import { emptySlots } from "../../../../../src/cluster/control/catalog/empty-slots";
+import { OWNERSHIP_KEY } from "../../../../../src/cluster/control/catalog/released-slots";
+import { addGroup } from "../../../../../src/database/routing/index";
 import {
   MetaField,
   ValueEncoding,
   ValueType,
-  headerKey,
   metaKey,
   u16String,
 } from "../../../../../src/storage/engine/index";
-import { endlessLongWrites } from "../../../database/kv/endless-long-writes";
 import { KvNode } from "../../../database/kv/kv-node";
 
 const LIBRARIES = metaKey(MetaField.library);
@@ -28,32 +33,25 @@ class GrowingNode {
   }));
   readonly catalog: ShardCatalog;
   readonly placement: RoutePlacement;
-  readonly offers: SlotOffers;
+  readonly copies: SharedRowCopies;
 
   constructor() {
     const [{ storage: first, scheduler, evaluator }, { storage: second }] = this.groups;
     const storageOf = (group: number): typeof first => (group === 1 ? first : second);
-    const storage: Pick<typeof first, "get" | "scan" | "sampleSlots"> = {
+    const storage: Pick<typeof first, "get" | "scan" | "readApplied"> = {
       get: (group, key, tier) => storageOf(group).get(group, key, tier),
       scan: (group, request, tier) => storageOf(group).scan(group, request, tier),
-      sampleSlots: (group, request, done) => storageOf(group).sampleSlots(group, request, done),
+      readApplied: (group) => storageOf(group).readApplied(group),
     };
     this.catalog = new ShardCatalog({ storage: first, scheduler, evaluator, group: 1 });
     void this.catalog.start();
-    const { routes, writer } = this.catalog;
+    const { routes } = this.catalog;
     this.placement = new RoutePlacement(routes, this.sites, storage, this.catalog, scheduler);
     const refresh = (): void => this.placement.refresh();
     routes.watch({ changed: refresh, replaced: refresh });
-    this.offers = new SlotOffers({
-      sites: this.sites,
-      level: { promised: 1 },
-      routes,
-      writer,
-      storage,
-      scheduler,
-      released: ({ group }, slots) => this.placement.release(group, slots),
-    });
-    this.offers.start();
+    this.copies = new SharedRowCopies({ sites: this.sites, routes, storage, scheduler });
+    this.copies.start();
+    new AbandonedSlots({ sites: this.sites, catalog: this.catalog, evaluator, storage, scheduler }).start();
   }
 
   async pass(): Promise<void> {
@@ -65,6 +63,22 @@ class GrowingNode {
     for (let promises = 0; promises < 10; promises++) await Promise.resolve();
   }
 
+  async emptyAmong(slots: readonly number[]): Promise<readonly number[]> {
+    const [{ evaluator }] = this.groups;
+    const empty: number[] = [];
+    evaluator.longWrites.run(function* (session) {
+      empty.push(
+        ...(yield* emptySlots(
+          evaluator,
+          session,
+          slots.toSorted((a, b) => a - b),
+        )),
+      );
+    }, jest.fn());
+    for (let time = 0; time < 30; time++) await this.pass();
+    return empty;
+  }
+
   put(key: string): void {
     const session = this.groups[0].evaluator.beginLatest();
     const header = { type: ValueType.string, encoding: ValueEncoding.inline, expiryMs: 0 } as const;
@@ -73,14 +87,10 @@ class GrowingNode {
   }
 }
 
-test("a new group gets its share of the slots, except those with keys or with watched keys", async () => {
+test("a new group gets the shared rows, and may have the slots without keys and watched keys", async () => {
   const node = new GrowingNode();
   const [{ evaluator }, second] = node.groups;
-  const ring = slotsOnRing([1, 2], node.catalog.routes.catalog.ring);
-  const wanted = Array.from({ length: 300 }, (_, at) => `key${at}`).filter(
-    (key) => ring[slotOfString(key)] === 2,
-  );
-  const [stored, watched, free] = wanted as [string, string, string];
+  const [stored, watched, free] = ["stored", "watched", "free"];
   node.put(stored);
   const session = evaluator.beginLatest();
   session.put(LIBRARIES, "version 1");
@@ -92,16 +102,9 @@ test("a new group gets its share of the slots, except those with keys or with wa
 
   const { version } = node.catalog.routes.catalog;
   void node.catalog.writer.change(version, (catalog) => addGroup(catalog, [1]));
-  let released = false;
-  for (let time = 0; time < 30; time++) {
-    await node.pass();
-    const isServed = [1, 2].some((group) => node.placement.serves(group, headerKey(0, free)));
-    released ||= node.catalog.routes.catalog.groups.length === 2 && !isServed;
-  }
-  expect(node.offers.areSettled).toBe(true);
-  const groupOf = (key: string): number => node.placement.siteOf(slotOfString(key)).group;
-  expect([stored, watched, free].map(groupOf)).toEqual([1, 1, 2]);
-  expect(released).toBe(true);
+  const slots = [stored, watched, free].map((key) => slotOfString(key));
+  expect(await node.emptyAmong(slots)).toEqual([slotOfString(free)]);
+  expect(node.copies.areSettled).toBe(true);
   const copied = [LIBRARIES, `${LIBRARIES}lib`, SCRIPT].map((key) => second.storage.get(2, key, "anywhere"));
   expect(copied).toEqual(["version 1", "code", "script"]);
 });
@@ -109,8 +112,7 @@ test("a new group gets its share of the slots, except those with keys or with wa
 test("a slot stays in its group if it has only plain rows, or a transaction watches one", async () => {
   const node = new GrowingNode();
   const [{ evaluator }] = node.groups;
-  const ring = slotsOnRing([1, 2], node.catalog.routes.catalog.ring);
-  const slots = [...ring.keys()].filter((slot) => ring[slot] === 2).slice(0, 7);
+  const slots = [1, 2, 3, 4, 5, 6, 7];
   const [crowded, item, indexed, streamed, state, watched] = slots.map(u16String);
   const session = evaluator.beginLatest();
   for (let at = 0; at < 250; at++) {
@@ -129,21 +131,20 @@ test("a slot stays in its group if it has only plain rows, or a transaction watc
   evaluator.watches.watch(new Watcher(true), key);
   evaluator.finish();
   await node.pass();
-  void node.catalog.writer.change(node.catalog.routes.catalog.version, (catalog) => addGroup(catalog, [1]));
-  for (let time = 0; time < 30; time++) await node.pass();
-  expect(slots.map((slot) => node.placement.siteOf(slot).group)).toEqual([1, 1, 1, 1, 1, 1, 2]);
+  expect(await node.emptyAmong(slots)).toEqual([7]);
 });
 
-test("a group that runs one long write after another still gives its empty slots away", async () => {
+test("an old release of slots is also undone if the replica applies it late", async () => {
   const node = new GrowingNode();
+  const [{ evaluator, scheduler }] = node.groups;
+  evaluator.beginLatest().put(OWNERSHIP_KEY, `\x01${"\0".repeat(7)}\x02\0\0\0\x02\x80${"\0".repeat(2047)}`);
+  evaluator.finish();
+  node.sites[0]!.term++;
+  for (let time = 0; time < 5; time++) scheduler.pass(200);
   await node.pass();
-  void node.catalog.writer.change(node.catalog.routes.catalog.version, (catalog) => addGroup(catalog, [1]));
-  const nextWrite = endlessLongWrites(node.groups[0].evaluator);
-  for (let time = 0; time < 30; time++) {
-    await node.pass();
-    nextWrite();
-  }
-  expect(node.catalog.routes.catalog.routes.some(({ group }) => group === 2)).toBe(true);
+  node.sites[0]!.term--;
+  for (let time = 0; time < 10; time++) await node.pass();
+  expect(node.catalog.routes.catalog.routes).toMatchObject([{ id: 2, start: 0, end: 16384, group: 1 }]);
 });
 
 test("a new group counts as one of all groups from the evaluation of its creation on, and has no libraries before its copy", async () => {
