@@ -20,7 +20,7 @@ export const STATUS = subcommand({
   epilogue: epilogueOf("passwordFile", ", or if anything is degraded, unhealthy or not known"),
   options: clusterOptions,
   switches: JSON_SWITCH,
-  run: (call) => withCluster(call, BALANCER_CALLS, showStatus),
+  run: (call) => withCluster(call, showStatus, BALANCER_CALLS),
 });
 
 async function showStatus(cluster: ClusterClient): Promise<boolean> {

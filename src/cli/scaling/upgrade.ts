@@ -12,8 +12,6 @@ export const UPGRADE = clusterCommand({
   description: `To upgrade a cluster, restart its nodes one by one with the new release. They keep to the features of the old release,
 so you can still go back. Then finish the upgrade, which turns the new features on. Any node will do.`,
   options: clusterOptions,
-  ifOlder: (address) =>
-    `An older release still runs on the node at ${address}. Upgrade all nodes first. Nothing was changed.`,
   actions: {
     status: {
       meaning: "show the level of the cluster, and the highest level that each node can run",

@@ -127,10 +127,7 @@ export function withReplicas(catalog: Catalog, sets: ReadonlyMap<number, Replica
   return { ...unchanged(catalog), groups };
 }
 
-/**
- * Gives slots to groups. Only for slots that their owners have released (cluster/control/catalog/released-slots.ts). A slot may also go back to its
- * owner. In any case, its route gets a new id.
- */
+/** Gives slots to groups. A slot may also stay with its owner. In any case, its route gets a new id. */
 export function reassign(
   catalog: Catalog,
   owners: ReadonlyMap<number, number>,

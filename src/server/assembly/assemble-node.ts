@@ -251,7 +251,7 @@ function newCluster(
   above: Above,
 ): Cluster | undefined {
   if (network === undefined) return undefined;
-  const { host, groups, placement, catalog, offers, moves, calls, reports, times } = shards;
+  const { host, groups, placement, catalog, rowCopies, moves, calls, reports, times } = shards;
   return new Cluster({
     config,
     logger,
@@ -263,7 +263,7 @@ function newCluster(
     ...network,
     host,
     catalog,
-    offers,
+    rowCopies,
     moves,
     calls,
     reports,

@@ -199,15 +199,9 @@ export const SHARD_CANARIES: readonly ProcessCanary[] = [
   {
     name: "a new group gets slots without a copy of the libraries and scripts",
     needs: ["new-groups"],
-    sabotage: ({ offers }) => {
-      offers["haveSharedRows"] = (): boolean => true;
-    },
-  },
-  {
-    name: "a group goes on serving slots that it has released",
-    needs: ["new-groups"],
-    sabotage: ({ placement }) => {
-      placement.release = (): void => undefined;
+    sabotage: ({ rowCopies, placement }) => {
+      placement.hasSharedRows = (): boolean => true;
+      rowCopies["haveSharedRows"] = (): boolean => true;
     },
   },
   inProcess("a node keeps its scripts after SCRIPT FLUSH", ({ node, server }) => {

@@ -163,11 +163,11 @@ export class ShardEnding {
     const { processes, nodes } = this.world;
     if (processes.length < nodes.length || processes.some(({ isIdle }) => !isIdle)) return false;
     const [first] = processes;
-    const isSettled = ({ replicas, shards, offers, placement }: ClusterProcess): boolean =>
+    const isSettled = ({ replicas, shards, rowCopies, placement }: ClusterProcess): boolean =>
       placement.all.length === first!.placement.all.length &&
       placement.all.every(({ leader }) => leader !== 0) &&
       shards.isCurrent &&
-      offers.areSettled &&
+      rowCopies.areSettled &&
       placement.owners.isSettled &&
       replicas.every(({ evaluator }) => evaluator.ownership.row?.garbage.isEmpty !== false);
     if (!processes.every(isSettled) || this.world.replicaOperator?.isSettled === false) return false;

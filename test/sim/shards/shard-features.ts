@@ -55,7 +55,7 @@ export const TRANSACTION_FEATURES = {
   bank: { chance: 0.3, excludes: ["crowds"] },
   exports: { chance: 0.15 },
   subscribers: { chance: 0.2 },
-  /** New groups only get empty slots, as below the cluster level of moves. */
+  /** New groups only get empty slots, as with `basalt shards add`. */
   "new-groups": { chance: 0.2 },
 } satisfies Features;
 

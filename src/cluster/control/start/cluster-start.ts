@@ -137,7 +137,7 @@ async function decideStart(config: ServerConfig, surroundings: StartSurroundings
   if (!isUsed && record === undefined) {
     surroundings.level.begin(HIGHEST_LEVEL);
     noteFoundedLevel(storage, HIGHEST_LEVEL);
-    noteFirstFactor(config, storage, { founders: 1, level: HIGHEST_LEVEL });
+    noteFirstFactor(config, storage, 1);
   }
   const isRestoring = record?.isFounded === true && !isAlone;
   const alone = new Founding({

@@ -53,7 +53,7 @@ export class FirstMeeting {
         if (record.isFounded) {
           level.begin(Math.min(level.highest, ...others));
           noteFoundedLevel(storage, level.current);
-          noteFirstFactor(config, storage, { founders: record.founders.size, level: level.current });
+          noteFirstFactor(config, storage, record.founders.size);
         }
         syncRecord(storage, record);
       },

@@ -23,7 +23,6 @@ const administer = (node: BasaltProcess, ...words: string[]): Promise<Ran> =>
 function clientOf(defaults: string[]): EntranceClient {
   return new EntranceClient(
     loadOptions(clusterOptions, { flags: [], environment: {} }, () => undefined),
-    undefined,
     defaults,
   );
 }

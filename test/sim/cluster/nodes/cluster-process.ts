@@ -13,7 +13,7 @@ import type {
   OpenGroup,
   RoutePlacement,
   ShardCatalog,
-  SlotOffers,
+  SharedRowCopies,
   TransactionGroups,
 } from "../../../../src/cluster/control/index";
 import type { Evaluator } from "../../../../src/database/kv/index";
@@ -90,7 +90,7 @@ export class ClusterProcess {
   readonly transactions: TransactionGroups;
   readonly shards: ShardCatalog;
   readonly placement: RoutePlacement;
-  readonly offers: SlotOffers;
+  readonly rowCopies: SharedRowCopies;
   readonly server: RedisServer;
   readonly cluster: Cluster;
   /** The connections to the other nodes. */
@@ -166,7 +166,7 @@ export class ClusterProcess {
     this.transactions = shards.transactions;
     this.shards = shards.catalog;
     this.placement = shards.placement;
-    this.offers = shards.offers;
+    this.rowCopies = shards.rowCopies;
     surroundings.path.forwarded.watch(this);
     this.noteGivingUp();
     surroundings.sabotage?.(this);
