@@ -30,8 +30,6 @@ export const CATEGORIES: readonly string[] = [
 export interface CommandModule {
   /** Their own ACL category. */
   readonly category: string;
-  /** From this cluster level on, all nodes know the commands and their category. */
-  readonly level: number;
 }
 
 /** A command or subcommand of the command table. */
@@ -63,13 +61,11 @@ export class CommandCatalog {
   private readonly byName = new Map<string, RuledCommand>();
   private readonly byCategory = new Map<string, RuledCommand[]>();
   readonly moduleCategories: readonly string[];
-  readonly moduleLevels = new Map<string, number>();
 
   constructor(table: readonly TableCommand[]) {
     this.moduleCategories = moduleCategoriesOf(table);
     for (const category of CATEGORIES.concat(this.moduleCategories)) this.byCategory.set(category, []);
     for (const command of table) {
-      if (command.spec.module !== undefined) this.noteLevels(command.name, command.spec.module);
       this.add(command.name, command.spec.categories);
       for (const { name, spec } of command.subcommands) this.add(name, spec.categories);
     }
@@ -79,17 +75,11 @@ export class CommandCatalog {
     for (const { name, categories } of absent) if (name.includes("|")) this.add(name, categories);
   }
 
-  /** A category is as old as its oldest command. */
-  private noteLevels(name: string, { category, level }: CommandModule): void {
-    const rule = `@${category}`;
-    this.moduleLevels.set(name, level).set(rule, Math.min(level, this.moduleLevels.get(rule) ?? level));
-  }
-
   private add(name: string, categories: readonly string[]): void {
     const container = name.includes("|") ? this.byName.get(name.slice(0, name.indexOf("|"))) : undefined;
     const index = this.byName.size;
     const isSubcommand = container !== undefined;
-    const isShared = !LATER_COMMANDS.test(name) && !this.moduleLevels.has(container?.name ?? name);
+    const isShared = !LATER_COMMANDS.test(name);
     const command = { name, index, isSubcommand, isShared, subcommands: [] };
     (container?.subcommands ?? this.commands).push(command);
     this.byName.set(name, command);

@@ -44,5 +44,5 @@ export { textOfUtf8, utf8Of } from "./json-rows";
 export { LoginThrottle } from "./login-throttle";
 export { addSigningKey, readSigningKeys } from "./tokens/signing-keys";
 export { Tokens } from "./tokens/tokens";
-export { changeUser, rowOfChanged, ruleAboveLevel } from "./user-changes";
+export { changeUser, rowOfChanged } from "./user-changes";
 export type { UserChange } from "./user-changes";

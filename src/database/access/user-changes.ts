@@ -1,6 +1,5 @@
 // Creates, changes and deletes a user for the manager, on the leader of group 1.
-import { HIGHEST_LEVEL, Level } from "../../base/primitives/index";
-import type { ByteString, ClusterLevel } from "../../base/primitives/index";
+import type { ByteString } from "../../base/primitives/index";
 import type { Session, Steps } from "../kv/index";
 import { versionBytes } from "../../storage/engine/index";
 import type { Role } from "./roles";
@@ -8,7 +7,6 @@ import { encodeUser, storeUsers, storedUser } from "./user-rows";
 import type { UserChanges } from "./user-rows";
 import type { RefusedRule, UserRules } from "./user-rules";
 import type { Users } from "./users";
-import { rulesOfLevel } from "./absent-commands";
 
 export interface UserChange {
   readonly kind: "create" | "update" | "delete";
@@ -20,35 +18,19 @@ export interface UserChange {
 
 export type UserRefusal = "exists" | "absent" | RefusedRule;
 
-/** The first rule that names a command which some node of the cluster may not know. */
-export function ruleAboveLevel(
-  rules: readonly ByteString[],
-  level: Pick<ClusterLevel, "use">,
-  { moduleLevels }: Pick<Users, "moduleLevels">,
-): RefusedRule | undefined {
-  for (let needed = HIGHEST_LEVEL; needed >= Level.currentCommands; needed--) {
-    const [below, at] = [rulesOfLevel(needed - 1, moduleLevels), rulesOfLevel(needed, moduleLevels)];
-    const rule = rules.find((each) => below(each) !== at(each));
-    if (rule !== undefined && !level.use(needed))
-      return { rule, reason: `This command needs cluster level ${needed} to be named in a rule` };
-  }
-  return undefined;
-}
-
 export function* changeUser(
   session: Session,
   users: Users,
-  level: Pick<ClusterLevel, "current" | "use">,
   { kind, name, rules, roles }: UserChange,
 ): Steps<UserChanges | UserRefusal> {
   const row = yield* storedUser(session, name, users.unstored);
   if ((row === undefined) !== (kind === "create")) return row === undefined ? "absent" : "exists";
-  if (kind === "delete") return yield* storeUsers(session, level, new Map([[name, undefined]]), users);
+  if (kind === "delete") return yield* storeUsers(session, new Map([[name, undefined]]), users.unstored);
   const after = users.rulesOf(name, row).copy(users.defaults);
-  const refused = ruleAboveLevel(rules, level, users) ?? after.applyAll(rules);
+  const refused = after.applyAll(rules);
   if (refused !== undefined) return refused;
-  const changed = yield* rowOfChanged(session, users, level, name, after, roles);
-  return yield* storeUsers(session, level, new Map([[name, changed]]), users);
+  const changed = yield* rowOfChanged(session, users, name, after, roles);
+  return yield* storeUsers(session, new Map([[name, changed]]), users.unstored);
 }
 
 /**
@@ -58,12 +40,10 @@ export function* changeUser(
 export function* rowOfChanged(
   session: Session,
   users: Users,
-  level: Pick<ClusterLevel, "current">,
   name: ByteString,
   rules: UserRules,
   roles?: readonly Role[],
 ): Steps<ByteString> {
-  if (level.current < Level.management) return encodeUser(rules);
   const row = yield* storedUser(session, name, users.unstored);
   const before = users.rulesOf(name, row);
   const after = rules.copy();

@@ -6,7 +6,7 @@
 //
 // README.md in src/storage/engine describes the formats.
 import { BasaltError, assert, prefixEnd } from "../../base/primitives/index";
-import type { ByteString, ClusterLevel } from "../../base/primitives/index";
+import type { ByteString } from "../../base/primitives/index";
 import { allReady, eachPage, loaded } from "../kv/index";
 import type { Session, Steps } from "../kv/index";
 import { MetaField, metaKey, notInMemory, versionBytes } from "../../storage/engine/index";
@@ -16,8 +16,6 @@ import type { CommandCatalog } from "./command-catalog";
 import { ROLES } from "./roles";
 import { RULE_UNKNOWN } from "./selector";
 import { UserRules, joinSelectors, wordsOf } from "./user-rules";
-import { rulesOfLevel } from "./absent-commands";
-import type { ModuleLevels } from "./absent-commands";
 
 export const USERS_VERSION = metaKey(MetaField.user);
 /** The user's name follows. */
@@ -156,9 +154,8 @@ function* deletedOrNew(
 /** Stores changed users. A user without a row is deleted, with its access keys. */
 export function* storeUsers(
   session: Session,
-  level: Pick<ClusterLevel, "current">,
   changed: UserChanges["rows"],
-  { unstored, moduleLevels }: { readonly unstored: UnstoredUsers; readonly moduleLevels: ModuleLevels },
+  unstored: UnstoredUsers,
 ): Steps<UserChanges> {
   const previous = (yield* loaded(() => session.get(USERS_VERSION))) ?? "";
   const keyRows = yield* accessKeyRowsOf(session, yield* deletedOrNew(session, changed, unstored));
@@ -166,9 +163,6 @@ export function* storeUsers(
   yield* loaded(() => allReady(keyRows.map((row) => session.get(row))));
   for (const row of keyRows) session.delete(row);
   const rows = new Map(previous === "" ? [...unstored(), ...changed] : changed);
-  // The description of rules may name commands that nobody has asked for.
-  const known = rulesOfLevel(level.current, moduleLevels);
-  for (const [name, row] of rows) rows.set(name, row && known(row));
   for (const [name, row] of rows) {
     if (row === undefined) session.delete(USER_PREFIX + name);
     else session.put(USER_PREFIX + name, row);

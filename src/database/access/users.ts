@@ -1,7 +1,6 @@
 // The users that this node knows, by name. A node has a copy of the stored ones in memory, because every command of a
 // restricted user looks at it.
 import type { ByteString } from "../../base/primitives/index";
-import type { ModuleLevels } from "./absent-commands";
 import { CommandCatalog } from "./command-catalog";
 import type { TableCommand } from "./command-catalog";
 import { decodeUser, encodeUser } from "./user-rows";
@@ -43,10 +42,6 @@ export class Users {
 
   private rulesOfDefaultUser(): UserRules {
     return UserRules.ofDefaultUser(this.catalog, this.settings.password);
-  }
-
-  get moduleLevels(): ModuleLevels {
-    return this.catalog.moduleLevels;
   }
 
   /** The rules of a new user. */

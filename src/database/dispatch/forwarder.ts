@@ -9,7 +9,6 @@
 //                   └─ no leader for 10 s ─────────────────────────▶ unknown
 //
 // So the forwarder never sends a request twice. Its caller repeats what has not run, as a new request, wherever the keys are by then.
-import { Level } from "../../base/primitives/index";
 import type { Span } from "../../base/primitives/index";
 import type { Site } from "../kv/index";
 import type { PeerCalls } from "./calls/peer-calls";
@@ -56,15 +55,6 @@ export class Forwarder {
     this.changes.watch(() => this.inquireOfNewLeaders());
   }
 
-  /** Whether the cluster's level lets requests have tickets. */
-  get hasReceipts(): boolean {
-    return this.level >= Level.receipts;
-  }
-
-  get level(): number {
-    return this.options.leaderWaits.options.level.current;
-  }
-
   /** True if this node's clients wait for answers to very many bytes. */
   get isBusy(): boolean {
     return this.unansweredBytes >= MAX_UNANSWERED_BYTES;
@@ -102,7 +92,6 @@ export class Forwarder {
         request,
         done,
       );
-    if (!this.hasReceipts) return this.sendWithoutTicket(node, request, done);
     const pending = this.expect(site, request.client, (answer) => done(outcomeOf(answer)), oldest);
     request.ticket = pending.ticket;
     // A pipeline keeps its term, which may be over already.

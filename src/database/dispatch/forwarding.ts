@@ -55,7 +55,7 @@ export interface Ticket {
 }
 
 export interface ForwardedRequest {
-  /** Set by the forwarder. Absent in questions that change nothing, and below the cluster level of receipts. */
+  /** Set by the forwarder. Absent in questions that change nothing. */
   ticket?: Ticket | undefined;
   /** Set by the forwarder, if the request writes further groups. Each ticket has an inquiry of its own. */
   furtherTickets?: Ticket[] | undefined;

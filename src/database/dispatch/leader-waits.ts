@@ -4,14 +4,12 @@
 //                  └─ 10 s have passed ─▶ they are refused, and so are later ones at once, until a leader is found
 //
 // A connection has at most one wait, so the number of clients limits the number of waiting requests.
-import { Level } from "../../base/primitives/index";
-import type { Clock, ClusterLevel } from "../../base/primitives/index";
+import type { Clock } from "../../base/primitives/index";
 import type { Placement, Site } from "../kv/index";
 import type { LeaderChanges } from "./leader-changes";
 
 /** An election takes about a second, and several in a row are possible. */
 const TIMEOUT_MS = 10_000;
-const TIMEOUT_WITHOUT_RECEIPTS_MS = 2000;
 /** If no request has missed a leader for this long, the next one that does may wait again. */
 const FORGET_MS = 100;
 
@@ -22,7 +20,6 @@ export interface LeaderWaitsOptions {
   readonly nodeId: number;
   readonly clock: Clock;
   readonly changes: LeaderChanges;
-  readonly level: Pick<ClusterLevel, "current">;
   /** A group that has left this placement never gets a leader, so nothing waits for it. */
   readonly placement?: Pick<Placement, "all" | "standby">;
 }
@@ -76,9 +73,7 @@ class LeaderWait {
   };
 
   private get remainingMs(): number {
-    const { clock, level } = this.options;
-    const timeoutMs = level.current >= Level.receipts ? TIMEOUT_MS : TIMEOUT_WITHOUT_RECEIPTS_MS;
-    return this.sinceMs + timeoutMs - clock.monotonicMs();
+    return this.sinceMs + TIMEOUT_MS - this.options.clock.monotonicMs();
   }
 
   private get hasLeader(): boolean {

@@ -113,7 +113,7 @@ export class Database {
   private cancelTick: (() => void) | undefined;
 
   constructor(readonly options: DatabaseOptions) {
-    const { nodeId, clock, scheduler, level, settings, evaluator, transactions } = options;
+    const { nodeId, clock, scheduler, settings, evaluator, transactions } = options;
     const { protocols } = this;
     this.knownFeeds = new KnownFeeds(options, this);
     const shared = redisParameters(settings, {
@@ -126,9 +126,9 @@ export class Database {
       [...shared, ...(options.parameters ?? [])],
       options.rewriteConfig,
     );
-    const broadcasts = new Broadcasts(options.network?.forwarder.calls, level, scheduler);
+    const broadcasts = new Broadcasts(options.network?.forwarder.calls, scheduler);
     this.broadcasts = broadcasts;
-    this.confirmations = new Confirmations(nodeId, broadcasts, scheduler, level, new CatchUp(options, this));
+    this.confirmations = new Confirmations(nodeId, broadcasts, scheduler, new CatchUp(options, this));
     const missedChanges = new MissedChanges(clock, this);
     this.sharedSettings = new SharedSettings({
       ...options,

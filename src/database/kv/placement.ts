@@ -61,7 +61,7 @@ export function hasUsableReplica(placement: Placement, { evaluator, group }: Sit
 }
 
 /**
- * Whether one node leads both groups, and their voters are on the same nodes, as far as this node knows. From `Level.rounds` on, that leader can commit
+ * Whether one node leads both groups, and their voters are on the same nodes, as far as this node knows. That leader can commit
  * their batches together. It has the last word (`Evaluator.mayJoin`).
  */
 export function areTogether(placement: Placement, one: Site, other: Site): boolean {

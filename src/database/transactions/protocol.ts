@@ -94,22 +94,22 @@ export interface PrepareRequest {
   readonly hasRead: boolean;
   /** The time at which the command has judged expiry. */
   readonly judgedMs: number;
-  /** The home is to remember a commit until the coordinator has confirmed it. From cluster level 3 on. */
+  /** Coordinators always set this. Without it, a home with the release of level 9 would forget a commit before it is confirmed. */
   readonly isRemembered?: boolean;
   /** The command has read nothing, in any group. So it may wait a moment for a lock, although it is younger. */
   readonly isBlind?: boolean;
 }
 
 /**
- * When every group has prepared. To the home, it also confirms that the coordinator knows the outcome. The others get it from cluster level 4 on,
- * and end early. The answer is `done` when that is logged.
+ * When every group has prepared. To the home, it also confirms that the coordinator knows the outcome. The others end early.
+ * The answer is `done` when that is logged.
  */
 export interface CommitRequest {
   readonly kind: "commit";
   readonly attempt: Attempt;
   /** The commit time. Only if the transaction stamps rows. */
   readonly time?: HlcTime | undefined;
-  /** Not below the log entry of any prepare. Earlier releases leave it out. */
+  /** Not below the log entry of any prepare. */
   readonly clock?: HlcTime;
 }
 
@@ -126,7 +126,7 @@ export interface FinishRequest {
   readonly isCommitted: boolean;
   /** The commit time. Only if the transaction stamps rows. */
   readonly time?: HlcTime | undefined;
-  /** Not below the log entry of the home's decision. Earlier releases leave it out. */
+  /** Not below the log entry of the home's decision. */
   readonly clock?: HlcTime;
 }
 
@@ -140,7 +140,7 @@ export interface StateRequest {
 export interface OutcomeRequest {
   readonly kind: "outcome";
   readonly attempt: Attempt;
-  /** The coordinator asks, and its prepares had this flag. So a commit would still be remembered. */
+  /** The coordinator asks, and not a group. It has confirmed nothing, so a commit would still be remembered. */
   readonly isRemembered?: boolean;
 }
 

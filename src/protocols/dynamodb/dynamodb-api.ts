@@ -1,5 +1,5 @@
 // The DynamoDB API without its transport: an action and its JSON go in, a reply or an error comes out.
-import { AssertionFailure, Level } from "../../base/primitives/index";
+import { AssertionFailure } from "../../base/primitives/index";
 import type { NamedAction } from "./actions/all-actions";
 import { Call, StaleTable } from "./actions/call";
 import type { CallScope, Caller } from "./actions/call";
@@ -7,7 +7,7 @@ import { Sizes } from "./actions/sizes";
 import { slotOfStatement } from "./actions/statements/key-plans";
 import { statementsIn } from "./actions/statements/statements";
 import type { Json } from "./requests/shapes";
-import { DynamoError, belowLevel, outcomeUnknown, unavailable } from "./store/index";
+import { DynamoError, outcomeUnknown } from "./store/index";
 import type { Flow, TaskScope } from "./store/index";
 
 export class DynamoDbApi {
@@ -56,9 +56,6 @@ export class DynamoDbApi {
 }
 
 function* perform(call: Call, action: NamedAction, request: Json): Flow<Json> {
-  const { level } = call.scope;
-  if (!level.understands(Level.tables))
-    throw level.isKnown ? belowLevel() : unavailable("The cluster is starting.");
   for (;;) {
     try {
       const reply = action.run(call, request);

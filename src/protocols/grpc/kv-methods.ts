@@ -28,7 +28,6 @@ const REFUSALS: Readonly<Record<RefusalReason, StatusName>> = {
   tooLarge: "RESOURCE_EXHAUSTED",
   forbidden: "PERMISSION_DENIED",
   alreadyCommitted: "FAILED_PRECONDITION",
-  belowLevel: "FAILED_PRECONDITION",
 };
 
 const NOT_RUN: Readonly<Record<NotRunReason, readonly [StatusName, string]>> = {

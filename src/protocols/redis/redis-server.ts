@@ -400,7 +400,7 @@ export class RedisServer implements PathServer, Protocol {
   }
 
   get repeatsCommands(): boolean {
-    return this.forwarder?.nodes.hasReceipts === true && !this.database.isStopped;
+    return this.forwarder !== undefined && !this.database.isStopped;
   }
 
   newRepetition(...given: Parameters<ClientList["newRepetition"]>): Runner {

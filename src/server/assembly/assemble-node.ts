@@ -227,7 +227,7 @@ function newDispatch(
 ): Dispatch {
   const { nodeId } = config;
   return {
-    leaderWaits: new LeaderWaits({ nodeId, clock, changes, level: disk.level, placement }),
+    leaderWaits: new LeaderWaits({ nodeId, clock, changes, placement }),
     receiver: new Receiver(new NodeReceipts({ placement, storage: disk.storage, scheduler }), tracer),
   };
 }

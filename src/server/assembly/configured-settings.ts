@@ -112,14 +112,19 @@ export function parametersOf(config: ServerConfig, logger: Logger): readonly Par
   ];
 }
 
+/** These parameters have become options. Existing files may still state their defaults in the table `[redis]`. */
+const TOLERATED_DEFAULTS: ReadonlyMap<string, string> = new Map([
+  ["maxmemory", "0"],
+  ["maxmemory-policy", "noeviction"],
+]);
+
 /** Applies the table `[redis]` of the configuration file. Throws BasaltError BAD_OPTION. */
 export function loadRedisTable(config: ServerConfig, database: Database): void {
   for (const [name, text] of config.redisParameters ?? []) {
     const place = `redis.${name} in ${config.configFile ?? "the file"}`;
     const parameter = database.parameters.find(name);
     if (parameter?.option !== undefined) {
-      // Files for earlier releases may state the default here.
-      if (parameter.fixedBelow?.value === text.toLowerCase()) continue;
+      if (TOLERATED_DEFAULTS.get(parameter.name) === text.toLowerCase()) continue;
       throw new BasaltError(
         "BAD_OPTION",
         `${place} is an option of Basalt. Set ${parameter.option} at the top level of the file.`,

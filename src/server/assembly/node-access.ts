@@ -17,10 +17,10 @@ export function newAccess(
   options: NodeOptions,
 ): NodeAccess {
   const { config, clock, scheduler, logger } = options;
-  const { storage, level } = options.disk;
+  const { storage } = options.disk;
   const { access } = database;
   const first = database.options.evaluator;
-  const shared = { runner, level, clock, storage };
+  const shared = { runner, clock, storage };
   runner.register(readSigningKeys);
   runner.register(addSigningKey);
   const tokens = new Tokens({ ...shared, users: access.users, first, lifeSeconds: config.tokenLifetime });

@@ -20,7 +20,7 @@ export async function storeUser(options: StoreUserOptions, change: UserChange): 
   const tenure = new Tenure(options.evaluator, options.scheduler);
   const name = textOfUtf8(change.name);
   const storing = tenure.evaluate((session): Answer<undefined> | typeof notReady => {
-    const steps = changeUser(session, access.users, options.level, change);
+    const steps = changeUser(session, access.users, change);
     let step = steps.next();
     while (step.done !== true && step.value === "pause") step = steps.next();
     if (step.done !== true) return notReady;

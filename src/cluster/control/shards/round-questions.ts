@@ -1,6 +1,5 @@
 // Lets this node's groups take part in rounds (kv/rounds/), and carries the one question that their recovery needs: has a group logged its part?
-import { Layout, Level, assert } from "../../../base/primitives/index";
-import type { ClusterLevel } from "../../../base/primitives/index";
+import { Layout } from "../../../base/primitives/index";
 import type { CallHandler, PeerCalls, PeerService } from "../../../database/dispatch/index";
 import { FIRST_TIME, PART_NAME } from "../../../database/kv/index";
 import type { PartAnswer, PartName, RoundServices, Site } from "../../../database/kv/index";
@@ -27,7 +26,6 @@ export const ROUND_SERVICE: PeerService<PartName | undefined, PartAnswer | undef
 };
 
 export interface RoundQuestionsOptions extends Pick<Surroundings, "logger" | "scheduler"> {
-  readonly level: ClusterLevel;
   readonly calls: PeerCalls;
   readonly siteOf: (group: number) => Site | undefined;
   readonly isRemoved: (group: number) => boolean;
@@ -43,8 +41,6 @@ export class RoundQuestions {
       get voters() {
         return raft.voterNodes;
       },
-      mayUse: () => this.options.level.understands(Level.rounds),
-      use: () => assert(this.options.level.use(Level.rounds), "a round begins at its level"),
       renewTerm: () => raft.renewTerm(),
       ask: (part, done) => this.ask(raft.id, part, done),
     };

@@ -1,5 +1,4 @@
 // Lets this node's groups take part in transactions over several groups, and carries the messages of transactions.
-import type { ClusterLevel } from "../../../base/primitives/index";
 import { transactionCalls } from "../../../database/dispatch/index";
 import type { PeerCalls } from "../../../database/dispatch/index";
 import { Participant, TransactionRouter, isSharedRow, rowOfKey } from "../../../database/transactions/index";
@@ -13,7 +12,6 @@ import type { Surroundings } from "../surroundings";
 
 export interface TransactionGroupsOptions extends Omit<Surroundings, "logger"> {
   readonly node: number;
-  readonly level: Pick<ClusterLevel, "current">;
   readonly calls: PeerCalls;
   /** Undefined while the node starts. */
   readonly placement: () =>
@@ -30,7 +28,7 @@ export class TransactionGroups {
   private readonly participants = new Map<number, Participant>();
 
   constructor(private readonly options: TransactionGroupsOptions) {
-    const network = transactionCalls(options.calls, options.level, (group) => this.siteOf(group));
+    const network = transactionCalls(options.calls, (group) => this.siteOf(group));
     this.router = new TransactionRouter({ ...options, network });
   }
 
@@ -53,7 +51,6 @@ export class TransactionGroups {
         storage.get(FIRST_GROUP, FEED_LIST_ROW, "anywhere") !== null);
     const participant = new Participant(evaluator, {
       group: raft.id,
-      level: this.options.level,
       storage,
       clock,
       scheduler,

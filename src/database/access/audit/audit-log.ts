@@ -2,8 +2,8 @@
 //
 // A change is sent at once, and its caller is answered when it is durable: in group 1, or else on this node.
 // Refusals and logins come from anybody, so they are collected for a second, equal ones share an entry, and beyond a budget they are only counted.
-import { Level, ONE_ERA, errorText } from "../../../base/primitives/index";
-import type { Clock, ClusterLevel, Eras, Scheduler } from "../../../base/primitives/index";
+import { ONE_ERA, errorText } from "../../../base/primitives/index";
+import type { Clock, Eras, Scheduler } from "../../../base/primitives/index";
 import { outcomeOf } from "../../dispatch/index";
 import type { Operation, OperationRunner, Outcome } from "../../dispatch/index";
 import type { Logger } from "../../../base/observability/index";
@@ -34,7 +34,6 @@ export type Audit = (event: AuditEvent) => Promise<void>;
 export interface AuditLogOptions {
   readonly node: number;
   readonly runner: OperationRunner & { register<In, Out>(operation: Operation<In, Out>): void };
-  readonly level: Pick<ClusterLevel, "current">;
   readonly leadsFirstGroup: () => boolean;
   readonly storage: EntryStorage;
   readonly retentionMs: number;
@@ -113,7 +112,7 @@ export class AuditLog {
 
   /** Returns true for a change that waits to be sent. Then call `whenDurable`. */
   enter(event: AuditEvent): boolean {
-    const lane = laneOf(event, this.options.level.current);
+    const lane = laneOf(event);
     const entry = this.entryOf(event);
     this.statistics.recordedTotal++;
     if (DURABLE.includes(lane)) return this.enqueue({ lane, entry });
@@ -147,8 +146,8 @@ export class AuditLog {
   }
 
   private keep(): void {
-    const { level, logger } = this.options;
-    if (this.isStopped || level.current < Level.management) return;
+    const { logger } = this.options;
+    if (this.isStopped) return;
     const changes = this.waiting.filter(({ lane }) => DURABLE.includes(lane));
     try {
       this.kept.replace(changes.map(({ lane, entry }) => [lane, entry]));
@@ -161,14 +160,10 @@ export class AuditLog {
 
   /** Newest first. undefined if group 1 does not answer. */
   async read(given: Omit<AuditFilter, "sinceMs"> & Partial<AuditFilter>): Promise<StoredEntry[] | undefined> {
-    const { clock, level, retentionMs } = this.options;
+    const { clock, retentionMs } = this.options;
     await this.flush();
     const filter = { ...given, sinceMs: Math.max(given.sinceMs ?? 0, clock.wallMs() - retentionMs) };
-    const lanes = await Promise.all(
-      LANES.filter((lane) => lane !== "data" || level.current >= Level.dataAudit).map((lane) =>
-        this.readLane(lane, filter),
-      ),
-    );
+    const lanes = await Promise.all(LANES.map((lane) => this.readLane(lane, filter)));
     if (!lanes.every((entries) => entries !== undefined)) return undefined;
     return lanes
       .flat()
@@ -251,8 +246,8 @@ export class AuditLog {
   /** A batch whose outcome is unknown is sent again: a double entry does less harm than a missing one. */
   private send(): void {
     if (this.isSending) return;
-    const { clock, level, retentionMs, runner, scheduler } = this.options;
-    if (this.isStopped || level.current < Level.management) return this.endSending();
+    const { clock, retentionMs, runner, scheduler } = this.options;
+    if (this.isStopped) return this.endSending();
     this.isSending = true;
     this.open.clear();
     const entries = this.waiting.slice(0, BATCH_ENTRIES).map(({ lane, entry }) => [lane, entry] as const);
@@ -279,10 +274,10 @@ export class AuditLog {
   }
 }
 
-function laneOf({ via, action, error, mayHaveRun, isStranger }: AuditEvent, level: number): Lane {
+function laneOf({ via, action, error, mayHaveRun, isStranger }: AuditEvent): Lane {
   if (isStranger === true) return "strangers";
   if (error !== undefined && mayHaveRun !== true) return "refusals";
-  if (OF_DATA.test(action) && level >= Level.dataAudit) return "data";
+  if (OF_DATA.test(action)) return "data";
   return action === "auth.login" ? "logins" : via === "balancer" ? "balancer" : "changes";
 }
 

@@ -4,8 +4,7 @@
 //
 // A node reads the keys from its own replica, so tokens work while group 1 has no leader.
 import { createHmac, randomBytes } from "node:crypto";
-import { Level } from "../../../base/primitives/index";
-import type { ByteString, Clock, ClusterLevel } from "../../../base/primitives/index";
+import type { ByteString, Clock } from "../../../base/primitives/index";
 import { outcomeOf } from "../../dispatch/index";
 import type { OperationRunner, Outcome } from "../../dispatch/index";
 import { FIRST_GROUP } from "../../routing/index";
@@ -22,7 +21,6 @@ export interface TokensOptions {
   /** This node's replica of group 1. */
   readonly first: { readonly appliedIndex: number };
   readonly runner: OperationRunner;
-  readonly level: Pick<ClusterLevel, "use" | "current">;
   readonly clock: Clock;
   readonly lifeSeconds: number;
 }
@@ -59,10 +57,10 @@ export class Tokens {
   }
 
   /** Call this in the turn in which the user's password was checked. */
-  async issue({ name, rules }: User): Promise<{ readonly token: string } | "noKeys" | "belowLevel"> {
+  async issue({ name, rules }: User): Promise<{ readonly token: string } | "noKeys"> {
     const { clock, lifeSeconds } = this.options;
     const passwords = passwordsOf(name, rules);
-    if (this.keys.length === 0 && (await this.addKey("ensure")) === "belowLevel") return "belowLevel";
+    if (this.keys.length === 0) await this.addKey("ensure");
     const [key] = this.keys;
     if (key === undefined) return "noKeys";
     const iat = Math.ceil(clock.wallMs() / 1000);
@@ -80,12 +78,12 @@ export class Tokens {
   }
 
   private async verify(token: string): Promise<CheckedToken | TokenFailure> {
-    const { users, clock, level } = this.options;
+    const { users, clock } = this.options;
     const jwt = await loadJwt();
     const keyId = jwt.keyIdOf(token);
     if (keyId === undefined) return "invalid";
     // This node may not have applied the newest key yet.
-    const mayLag = keyId > (this.keys[0]?.id ?? 0) && level.current >= Level.management;
+    const mayLag = keyId > (this.keys[0]?.id ?? 0);
     if (mayLag && !(await this.askLeader())) return "noKeys";
     const key = this.keys.find(({ id }) => id === keyId);
     const claims = key === undefined ? "invalid" : await jwt.verify(token, key, clock.wallMs());
@@ -104,8 +102,7 @@ export class Tokens {
     return this.options.clock.wallMs() < expiresMs && keyId >= keys[keys.length - 1]!.id ? user : undefined;
   }
 
-  async addKey(mode: NewKey["mode"]): Promise<Outcome<SigningKeys> | "belowLevel"> {
-    if (!this.options.level.use(Level.management)) return "belowLevel";
+  async addKey(mode: NewKey["mode"]): Promise<Outcome<SigningKeys>> {
     const secret = randomBytes(32).toString("base64");
     const outcome = await outcomeOf(this.options, addSigningKey, { secret, mode });
     if (outcome.kind === "done") this.take(outcome.value);

@@ -1,6 +1,4 @@
 // The messages of transactions as calls. Each may end as `unanswered` at any time, so it is safe to give up on a leader that was replaced.
-import { Level } from "../../../base/primitives/index";
-import type { ClusterLevel } from "../../../base/primitives/index";
 import type { TransactionOutcome, TransactionRequest, TransactionTransport } from "../../transactions/index";
 import type { CallLimits, PeerCalls } from "./peer-calls";
 import type { FramedService } from "./service";
@@ -15,13 +13,11 @@ const TRANSACTIONS: FramedService<
 
 export function transactionCalls(
   calls: PeerCalls,
-  level: Pick<ClusterLevel, "current">,
   siteOf: (group: number) => CallLimits["whileLeading"],
 ): TransactionTransport {
   return {
     request(node, group, request, done) {
-      // Below this level, a missing answer would turn into an error for the client.
-      const whileLeading = level.current >= Level.rememberedOutcomes ? siteOf(group) : undefined;
+      const whileLeading = siteOf(group);
       calls.send(node, { service: TRANSACTIONS, input: { group, request }, whileLeading }, (reached) =>
         done(typeof reached === "string" ? { kind: "unanswered" } : reached.output),
       );

@@ -59,27 +59,25 @@ export function serveOperation<In, Out>(
   done: (answer: ForwardAnswer) => void,
 ): void {
   const { codec, isIdempotent } = operationRequest.operation;
+  if (ticket === undefined) return done({ kind: "notSent" });
+  const receipts = nodeReceipts.of(ticket.group);
+  if (receipts?.evaluator !== place.evaluator) return done({ kind: "notSent" });
+  const sender = receipts.heard(client, ticket, place.evaluator.clock.monotonicMs());
   let reply: Buffer | undefined;
-  let hooks: RunHooks<Out> | undefined;
-  if (ticket !== undefined) {
-    const receipts = nodeReceipts.of(ticket.group);
-    if (receipts?.evaluator !== place.evaluator) return done({ kind: "notSent" });
-    const sender = receipts.heard(client, ticket, place.evaluator.clock.monotonicMs());
-    hooks = {
-      mayRun: () => receipts.mayRun(sender, ticket),
-      wrote: (output) => {
-        if (isIdempotent === true) return;
-        reply = replyOf("done", codec.encodeOutput(output));
-        const kept = reply.length <= MAX_RECEIPT_BYTES ? reply : replyOf("unknown");
-        receipts.add(sender, {
-          id: ticket.id,
-          position: 0,
-          database: 0,
-          reply: textOf(kept, 0, kept.length),
-        });
-      },
-    };
-  }
+  const hooks: RunHooks<Out> = {
+    mayRun: () => receipts.mayRun(sender, ticket),
+    wrote: (output) => {
+      if (isIdempotent === true) return;
+      reply = replyOf("done", codec.encodeOutput(output));
+      const kept = reply.length <= MAX_RECEIPT_BYTES ? reply : replyOf("unknown");
+      receipts.add(sender, {
+        id: ticket.id,
+        position: 0,
+        database: 0,
+        reply: textOf(kept, 0, kept.length),
+      });
+    },
+  };
   const answered = (bytes: Buffer, index?: number): void =>
     done({ kind: "answered", reply: bytes, replies: 1, database: 0, index });
   const ended = (outcome: LocalOutcome<Out>): void => {

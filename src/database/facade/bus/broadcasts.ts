@@ -1,8 +1,7 @@
 // Sends this server's messages to the other members when they are true: when the batch on which they depend is committed.
 // The batches of a round are released one group after the other, so their messages are put back into their order.
 // Memory is limited. Messages beyond the limits reach only the clients of this node, and are counted.
-import { Level } from "../../../base/primitives/index";
-import type { ClusterLevel, Scheduler } from "../../../base/primitives/index";
+import type { Scheduler } from "../../../base/primitives/index";
 import type { Notices } from "../../dispatch/index";
 import { awaitVerdict, isReleased } from "../../kv/index";
 import type { AwaitedBatch } from "../../kv/index";
@@ -24,7 +23,6 @@ export class Broadcasts {
 
   constructor(
     private readonly bus: Notices | undefined,
-    private readonly level: ClusterLevel,
     private readonly scheduler: Scheduler,
   ) {}
 
@@ -33,13 +31,9 @@ export class Broadcasts {
     return this.bus !== undefined;
   }
 
-  get connectedNodes(): readonly number[] {
-    return this.bus?.connectedNodes ?? [];
-  }
-
-  /** The connected members with which this node shares its state. There are none below that level. */
+  /** The connected members. */
   get peers(): readonly number[] {
-    return this.level.current >= Level.sharedState ? this.connectedNodes : [];
+    return this.bus?.connectedNodes ?? [];
   }
 
   /** Sends a message to one member at once. Returns false if it is lost. */

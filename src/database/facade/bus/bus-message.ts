@@ -9,8 +9,6 @@
 //     monitor     format (u8) ‖ 7 (u8): for the next three seconds, the sender wants to see all commands
 //     scripts     format (u8) ‖ 8 (u8): SCRIPT FLUSH, so every server forgets the scripts that it remembers
 //
-// From level 2 on:
-//
 //     script          format (u8) ‖ 9 (u8) ‖ the code of a script that EVAL has sent
 //     confirm         format (u8) ‖ 10 (u8) ‖ sender (u64) ‖ round (u64): asks for the next message
 //     confirmed       format (u8) ‖ 11 (u8) ‖ sender (u64) ‖ round (u64)
@@ -20,16 +18,13 @@
 //     resubscribe     format (u8) ‖ 13 (u8) ‖ sender (u64) ‖ 0 (u64): asks for all subscriptions
 //     sharedSettings  format (u8) ‖ 14 (u8) ‖ committed settings, in the format of their row
 //     ownSettings     format (u8) ‖ 15 (u8) ‖ packed strings: names and values that a client of the receiver sets for that node
-//
-// From level 3 on:
-//
 //     catchUp         format (u8) ‖ 16 (u8) ‖ sender (u64) ‖ index (u64): confirm nothing before this entry of group 1 is applied
 //
-// Only with a size limit, which needs level 5 or the option. Earlier releases ignore it:
+// Only with a size limit:
 //
 //     groupSizes      format (u8) ‖ 17 (u8) ‖ for groups that the sender leads: group (u32) ‖ bytes (u64) ‖ 1 if it can evict (u8)
 //     groupRanks      format (u8) ‖ 18 (u8) ‖ for groups that the sender leads: group (u32) ‖ keys that may be evicted (u64) ‖
-//                     number of points (u8) ‖ for each: rank (u64) ‖ keys (u64). Releases below level 6 ignore it
+//                     number of points (u8) ‖ for each: rank (u64) ‖ keys (u64)
 import { ByteReader, Layout, bytesOf } from "../../../base/primitives/index";
 import type { ByteString } from "../../../base/primitives/index";
 import type { GroupRanks, GroupSize } from "../../kv/index";

@@ -7,8 +7,8 @@
 // Messages to a node arrive in order, so its answer covers everything that was sent before. All commands of a turn share a round. A node
 // without a connection is not waited for. Neither is one that has stayed silent for a second, until it answers again. It is asked
 // every second, because its question may have been lost.
-import { Level, TurnBatch } from "../../../base/primitives/index";
-import type { ClusterLevel, Scheduler } from "../../../base/primitives/index";
+import { TurnBatch } from "../../../base/primitives/index";
+import type { Scheduler } from "../../../base/primitives/index";
 import { awaitVerdict, isReleased } from "../../kv/index";
 import type { AwaitedBatch, ReleaseSource, ReleaseWaiter } from "../../kv/index";
 import type { Broadcasts } from "./broadcasts";
@@ -39,7 +39,6 @@ export class Confirmations {
     private readonly self: number,
     private readonly broadcasts: Broadcasts,
     private readonly scheduler: Scheduler,
-    private readonly level: Pick<ClusterLevel, "current">,
     readonly catchUp: CatchUp,
   ) {
     // Other messages of the turn leave in the earlier phases.
@@ -75,10 +74,9 @@ export class Confirmations {
   }
 
   private askToCatchUp(index: number, done: () => void): void {
-    const { broadcasts, catchUp, level, self } = this;
-    if (level.current >= Level.receipts)
-      for (const node of broadcasts.peers)
-        broadcasts.tell(node, { kind: "catchUp", node: self, number: index });
+    const { broadcasts, catchUp, self } = this;
+    for (const node of broadcasts.peers)
+      broadcasts.tell(node, { kind: "catchUp", node: self, number: index });
     catchUp.to(index);
     this.next.add(() => catchUp.whenDone(done));
   }

@@ -25,8 +25,6 @@ export interface Parameter {
   readonly isShared?: boolean;
   /** Releases below this level accept only this value, or lack the parameter. */
   readonly fixedBelow?: { readonly level: number; readonly value: ByteString };
-  /** The level that a value needs, if that is higher. */
-  levelOf?(text: ByteString): number | undefined;
   get(): ByteString;
   /** For a value that names only a part of the setting: a value that names all of it. */
   complete?(text: ByteString): ByteString;

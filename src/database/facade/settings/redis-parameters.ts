@@ -1,7 +1,7 @@
 // Redis's own parameters, as far as they have a meaning in Basalt. CONFIG SET changes some of them. The others show the
 // value that describes Basalt's behaviour. Parameters of the process, such as addresses and directories, are added by
 // src/server/assembly.
-import { EVICTION_POLICIES, Level, bytesOf } from "../../../base/primitives/index";
+import { EVICTION_POLICIES, bytesOf } from "../../../base/primitives/index";
 import { parseKeyspaceEvents, showKeyspaceEvents } from "./keyspace-events";
 import { DEFAULT_CLIENT_MEMORY_PERCENT } from "./live-settings";
 import type { LiveSettings } from "./live-settings";
@@ -130,7 +130,7 @@ function connectionParameters(settings: LiveSettings, listener: ParameterListene
         },
       ),
     },
-    { ...clientMemoryParameter(settings, changed), fixedBelow: { level: Level.clientMemory, value: "0" } },
+    clientMemoryParameter(settings, changed),
     memoryParameter(settings, "output-limit-bytes", "outputLimitBytes", 64 * 1024, 16 * 1024 * MiB, {
       option: "output-limit-bytes",
     }),
@@ -196,7 +196,7 @@ function searchParameters(settings: LiveSettings): readonly Parameter[] {
   return [
     integerParameter(settings, "search-timeout", "searchTimeoutMs", 0, INT32_MAX),
     integerParameter(settings, "search-default-dialect", "searchDialect", 1, 4),
-  ].map((parameter) => ({ ...parameter, fixedBelow: { level: Level.search, value: parameter.get() } }));
+  ];
 }
 
 function observationParameters(settings: LiveSettings, listener: ParameterListener): readonly Parameter[] {
@@ -269,21 +269,10 @@ function dataLimitParameters(
     { option: "maxmemory-policy", changed },
   );
   return [
-    { ...size, isShared: true, fixedBelow: { level: Level.dataLimit, value: "0" } },
-    {
-      ...policy,
-      isShared: true,
-      fixedBelow: { level: Level.dataLimit, value: "noeviction" },
-      levelOf: (text) => (/-lfu$/i.test(text) ? Level.frequencies : undefined),
-    },
-    {
-      ...integerParameter(settings, "lfu-log-factor", "lfuLogFactor", 0, 2 ** 31 - 1),
-      fixedBelow: { level: Level.frequencies, value: "10" },
-    },
-    {
-      ...integerParameter(settings, "lfu-decay-time", "lfuDecayMinutes", 0, 2 ** 31 - 1),
-      fixedBelow: { level: Level.frequencies, value: "1" },
-    },
+    { ...size, isShared: true },
+    { ...policy, isShared: true },
+    integerParameter(settings, "lfu-log-factor", "lfuLogFactor", 0, 2 ** 31 - 1),
+    integerParameter(settings, "lfu-decay-time", "lfuDecayMinutes", 0, 2 ** 31 - 1),
   ];
 }
 

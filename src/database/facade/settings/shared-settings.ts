@@ -10,8 +10,8 @@
 // node, until the next CONFIG SET of the parameter. So a rolling restart with a new --requirepass works. An empty option never wins,
 // and a node that starts with a password is not opened by a change from before its start.
 import { createHash } from "node:crypto";
-import { Level, assert } from "../../../base/primitives/index";
-import type { ByteString, ClusterLevel } from "../../../base/primitives/index";
+import { assert } from "../../../base/primitives/index";
+import type { ByteString } from "../../../base/primitives/index";
 import { isReleased } from "../../kv/index";
 import type { AwaitedBatch } from "../../kv/index";
 import type { Storage } from "../../../storage/engine/index";
@@ -28,7 +28,6 @@ export interface SharedSettingsOptions {
   readonly parameters: ParameterRegistry;
   readonly storage: Pick<Storage, "get" | "readMetadata" | "writeMetadata">;
   readonly broadcasts: Broadcasts;
-  readonly level: ClusterLevel;
   readonly missedChanges: Pick<MissedChanges, "includes" | "taking">;
 }
 
@@ -46,10 +45,7 @@ export class SharedSettings {
 
   /** Whether CONFIG SET stores its values. A node without a port for others keeps them in memory, as Redis does. */
   get areStored(): boolean {
-    const { broadcasts, level } = this.options;
-    // Until the first members have met, the command waits for a leader, which knows the level.
-    const mayShare = !level.isKnown || level.understands(Level.sharedState);
-    return (broadcasts.areWanted || this.committed.size > 0) && mayShare;
+    return this.options.broadcasts.areWanted || this.committed.size > 0;
   }
 
   /** The committed values. */

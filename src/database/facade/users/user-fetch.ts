@@ -6,8 +6,7 @@
 //   the answer has come       outdated logins end (missed-changes.ts), and the requests are judged
 //
 // Its own copy of group 1 would tell the same, but a snapshot of that may take hours.
-import { Level } from "../../../base/primitives/index";
-import type { ByteString, Clock, ClusterLevel } from "../../../base/primitives/index";
+import type { ByteString, Clock } from "../../../base/primitives/index";
 import { jsonCodec } from "../../dispatch/index";
 import type { LeaderWaits, PeerCalls, PeerService, Wait } from "../../dispatch/index";
 import type { Evaluator, Placement, Site } from "../../kv/index";
@@ -29,7 +28,6 @@ const ANSWER_MS = 1000;
 
 export interface UserFetchScope {
   readonly clock: Clock;
-  readonly level: ClusterLevel;
   /** Of group 1. */
   readonly evaluator: Evaluator;
   readonly placement: Placement;
@@ -51,10 +49,8 @@ export class UserFetch {
 
   start(): void {
     const { calls, first, scope } = this;
-    const { evaluator, level } = scope;
     if (this.isStopped) return;
-    const isLeaderTooOld = first.leader !== 0 && level.isKnown && !level.understands(Level.fetchedUsers);
-    if (evaluator.available || isLeaderTooOld || this.hasWaitedForFirstGroup()) return this.done(undefined);
+    if (scope.evaluator.available || this.hasWaitedForFirstGroup()) return this.done(undefined);
     const pause = (): void => {
       const hasLeader = this.knowsLeader;
       this.cancelPause = calls.changes.beforeRetry(hasLeader ? undefined : first, () => this.start());

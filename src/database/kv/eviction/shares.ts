@@ -1,5 +1,4 @@
-// Divides the size limit of a database among its groups, while the ranks of some group are unknown (ranks.ts): its leader is silent, or
-// runs an earlier release, which knows only this rule.
+// Divides the size limit of a database among its groups, while the ranks of some group are unknown (ranks.ts), because its leader is silent.
 //
 // Each group is entitled to a share by its slots. The room that small groups leave goes to the others. Example: the limit is 90, and
 // three groups with equal slots have 10, 45 and 60. The first keeps its 10, and the others may have 40 each.

@@ -80,10 +80,7 @@ export class GroupRounds implements RoundMember {
     const { open } = this.parts.overlay;
     const theirs = other.parts.overlay.open;
     if (other === this || (open.round !== undefined && open.round === theirs.round)) return;
-    if (open.round === undefined) {
-      this.owner.options.rounds!.use();
-      new Round(this.parts.scheduler).add(this, open);
-    }
+    if (open.round === undefined) new Round(this.parts.scheduler).add(this, open);
     open.round!.add(other, theirs);
     this.batches.timing.schedule();
   }

@@ -12,10 +12,6 @@ export interface PartAnswer {
 export interface RoundServices {
   /** Equal for groups whose voters are on the same nodes. */
   readonly voters: string;
-  /** Whether the cluster's level allows rounds. */
-  mayUse(): boolean;
-  /** A round begins. A node that is alone raises its level now, so mere reads leave its directory to the earlier release. */
-  use(): void;
   /** Gets this node elected for a new term, if it leads the group. */
   renewTerm(): void;
   /** Asks the leader of the part's group until it answers, on a later turn. Returns a function that cancels this. */

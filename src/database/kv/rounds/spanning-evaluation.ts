@@ -36,7 +36,7 @@ export function mayJoin(one: SpanningGroup, other: SpanningGroup): boolean {
   if (rounds === undefined || rounds.voters !== other.options.rounds?.voters) return false;
   // The groups of a round share their clocks, and a wrong time must not spread.
   const areNear = !one.hlc.wouldLeap(other.hlc.ms) && !other.hlc.wouldLeap(one.hlc.ms);
-  return areNear && one.hlc.eraMs === other.hlc.eraMs && rounds.mayUse();
+  return areNear && one.hlc.eraMs === other.hlc.eraMs;
 }
 
 /** Begins the other group's evaluation, in the view and at the time of the host's. Returns false if it cannot take part now. */

@@ -1,6 +1,6 @@
 // FT.SEARCH and FT.AGGREGATE on the client's node. It asks all shards, and joins their answers.
 
-import { Level, bytesOf } from "../../../base/primitives/index";
+import { bytesOf } from "../../../base/primitives/index";
 import type { ByteString } from "../../../base/primitives/index";
 import { atOneStep } from "../../kv/index";
 import type { Steps } from "../../kv/index";
@@ -150,8 +150,8 @@ export class Aggregation implements FurtherRows {
   /** Without a cursor, these are all. */
   *first(): Steps<Uint8Array> {
     const { cursor, steps, timeoutMs } = this.request;
-    const { clock, level, placement } = this.asking.search.options;
-    const paging = level.understands(Level.searchPages) ? pagingOf(steps) : undefined;
+    const { clock, placement } = this.asking.search.options;
+    const paging = pagingOf(steps);
     const endMs = clock.monotonicMs() + timeoutMs;
     if (paging !== undefined && cursor !== undefined) {
       const lines = yield* this.next(cursor.count, PAGE.bytes);

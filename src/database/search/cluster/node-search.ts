@@ -1,7 +1,7 @@
 // Search on one node: it answers for the shards that it leads, and asks all shards for its own clients.
 
-import { BasaltError, Level } from "../../../base/primitives/index";
-import type { ByteString, ClusterLevel, SeededRandom } from "../../../base/primitives/index";
+import { BasaltError } from "../../../base/primitives/index";
+import type { ByteString, SeededRandom } from "../../../base/primitives/index";
 import { LONGEST_PAUSE_MS } from "../../dispatch/index";
 import type { LeaderWaits, PeerCalls } from "../../dispatch/index";
 import { answerOf, answersOf, atOneStep } from "../../kv/index";
@@ -22,7 +22,6 @@ import type { AnswerSurroundings } from "./shard-answers";
 const RETRY_MS = { first: 5, most: 200 };
 
 export interface NodeSearchOptions extends NodeIndexesOptions, Pick<AnswerSurroundings, "pointAt"> {
-  readonly level: ClusterLevel;
   readonly nodeId: number;
   readonly leaderWaits: LeaderWaits;
   readonly random: SeededRandom;
@@ -165,9 +164,7 @@ export class NodeSearch {
     hasStep = false,
   ): Steps<readonly Answer[]> {
     const { kind, readable, isProfiled, wantsDefinition, knowsLists, page } = question;
-    const { placement, clock, level, leaderWaits, isStopped } = this.options;
-    // Older nodes would not answer.
-    if (level.isKnown && level.current < Level.search) throw noSuchIndex();
+    const { placement, clock, leaderWaits, isStopped } = this.options;
     // A very short limit is for the work of the shards. They need a moment to say that it is over.
     const endMs = clock.monotonicMs() + question.timeoutMs;
     for (let pauseMs = RETRY_MS.first; ; pauseMs = Math.min(2 * pauseMs, RETRY_MS.most)) {

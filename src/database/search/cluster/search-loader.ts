@@ -1,6 +1,5 @@
 // Starts search with the first index or the first search command. Until then, a node only looks at one row of group 1 from time to time.
 
-import { Level } from "../../../base/primitives/index";
 import type { CallHandler } from "../../dispatch/index";
 import type { Evaluator } from "../../kv/index";
 import { INDEX_LIST_ROW } from "../replicas/index-list";
@@ -35,10 +34,10 @@ export class SearchLoader {
   readonly serve: CallHandler<Question, Answer> = (question, done) => this.loaded.serve(question, done);
 
   tick(): void {
-    const { evaluator, level, storage, isStopped } = this.options;
+    const { evaluator, storage, isStopped } = this.options;
     if (this.isStopped || isStopped()) return;
     if (this.search !== undefined) return this.search.indexes.tick();
-    if (level.current < Level.search || this.readIndex === evaluator.appliedIndex) return;
+    if (this.readIndex === evaluator.appliedIndex) return;
     this.readIndex = evaluator.appliedIndex;
     if (storage.get(evaluator.group, INDEX_LIST_ROW, "anywhere") !== null) this.loaded.indexes.tick();
   }

@@ -1,4 +1,4 @@
-// The calls with which a node asks the leader of a shard. They need cluster level 5. README.md describes their bytes.
+// The calls with which a node asks the leader of a shard. README.md describes their bytes.
 
 import type { ByteString } from "../../../base/primitives/index";
 import { streamService } from "../../dispatch/index";
@@ -22,7 +22,7 @@ export interface ShardQuestion {
   readonly isOnly: boolean;
   /** Only for `aggregate`. The node knows ROW_SHOWN (results/pipeline.ts). */
   readonly knowsLists?: boolean | undefined;
-  /** Only for `aggregate`, from level 6 on: a PageRequest (results/paging.ts), as the text of `encodeJson`. */
+  /** Only for `aggregate`: a PageRequest (results/paging.ts), as the text of `encodeJson`. */
   readonly page?: ByteString | undefined;
 }
 

@@ -46,16 +46,15 @@ export interface AnswerSurroundings extends SearchSurroundings, TurnSurroundings
   readonly counts: Record<"resultBytes" | "queriesTotal" | "failedQueriesTotal" | "timeoutsTotal", number>;
 }
 
-/** A node of level 5 sends no memory, vectors or pause. */
 export interface ShardInfo extends Pick<
   StoreStatus,
   "documents" | "words" | "lastId" | "indexedTotal" | "failuresTotal"
 > {
   readonly bytes: number;
-  readonly memoryBytes?: number;
-  readonly vectorBytes?: number;
+  readonly memoryBytes: number;
+  readonly vectorBytes: number;
   readonly builtShare: number;
-  readonly isPaused?: boolean;
+  readonly isPaused: boolean;
   readonly lastFailure?: readonly [key: ByteString, problem: ByteString] | undefined;
 }
 

@@ -3,8 +3,8 @@
 // A transaction consists of attempts (transaction-attempt.ts). A refused one has had no effect, and the next one begins at
 // once. Its start lies above the floors that the refusals have named. It keeps the age of the first attempt, so it wins
 // against younger transactions in the end. After two refusals, it locks its keys before it reads them.
-import { Level, rarely, reached } from "../../../base/primitives/index";
-import type { ByteString, Clock, ClusterLevel, Scheduler, Span } from "../../../base/primitives/index";
+import { rarely, reached } from "../../../base/primitives/index";
+import type { ByteString, Clock, Scheduler, Span } from "../../../base/primitives/index";
 import { FIRST_TIME, isLater, laterTime, nextTime } from "../../kv/index";
 import { FeedList } from "../../kv/index";
 import type { EvaluatorStatistics, KeyEvents, Placement, Site } from "../../kv/index";
@@ -23,7 +23,6 @@ export interface CoordinatorOptions {
   /** A number that differs between successive processes of this node. */
   readonly processNumber: number;
   readonly placement: Placement;
-  readonly level: Pick<ClusterLevel, "current">;
   readonly transport: TransactionTransport;
   /** The waits that all requests share (dispatch/leader-waits.ts). Undefined if others have waited for this group in vain. */
   readonly leaderWaits: {
@@ -68,7 +67,7 @@ export class Coordinator {
   private lastStart = FIRST_TIME;
 
   constructor(private readonly options: CoordinatorOptions) {
-    const { clock, scheduler, statistics, events, placement, level, transport } = options;
+    const { clock, scheduler, statistics, events, placement, transport } = options;
     const { changes } = options.leaderWaits;
     const siteOf = (group: number): Site | undefined => placement.all.find((site) => site.group === group);
     this.optimisticReads = new OptimisticReads(placement, transport);
@@ -84,9 +83,6 @@ export class Coordinator {
       memory: { readBytes: 0 },
       // Groups come and go.
       allGroups: () => placement.all.map(({ group }) => group),
-      remembersOutcomes: () => level.current >= Level.rememberedOutcomes,
-      queuesLocks: () => level.current >= Level.revokedLocks,
-      endsEarly: () => level.current >= Level.earlyEnds,
       areWritesStopped: () => placement.readOnly?.isAll === true,
       changes,
       siteOf,
@@ -121,7 +117,7 @@ export class Coordinator {
       const attempt = this.newAttempt(undefined, FIRST_TIME);
       return new TransactionAttempt(this.attemptScope, attempt, "nothing", (end) => {
         // The watches are gone with their leader. EXEC answers as if a key had changed, and the client tries again.
-        const isLost = end.kind === "leaderless" && this.attemptScope.remembersOutcomes();
+        const isLost = end.kind === "leaderless";
         ended(isLost ? { kind: "refused", floor: FIRST_TIME } : end);
       });
     });

@@ -23,10 +23,6 @@ export interface DecisionScope {
   readonly clock: Clock;
   readonly changes: LeaderEvents;
   readonly routes: RowRoutes;
-  /** Whether homes can remember outcomes for coordinators. They can from cluster level 3 on. */
-  remembersOutcomes(): boolean;
-  /** Whether other groups than the home can be told of a commit. They can from cluster level 4 on. */
-  endsEarly(): boolean;
   siteOf(group: number): Site | undefined;
   send(group: number, request: TransactionRequest, done: (outcome: TransactionOutcome) => void): void;
 }
@@ -56,7 +52,6 @@ const LONGEST_WAIT_MS = 1000;
 export class Decision {
   private readonly participants: readonly number[];
   private readonly home: number;
-  private readonly isRemembered: boolean;
   private phase: "preparing" | "askingHome" | "decided" = "preparing";
   private unanswered: number;
   /** The latest time in the answers. When all have come, it is the commit time. */
@@ -76,17 +71,23 @@ export class Decision {
     this.participants = [...groups].sort((one, other) => one - other);
     this.home = this.participants[0]!;
     this.unanswered = groups.size;
-    this.isRemembered = scope.remembersOutcomes();
   }
 
   prepare(partOf: (group: number) => Part): void {
-    const { attempt, participants, isRemembered, scope } = this;
+    const { attempt, participants, scope } = this;
     for (const group of participants) {
       const part = partOf(group);
       const effects = encodeEffects(part.effects);
       const locksAll = part.effects.some(locksAllKeys);
       this.locksAll ||= locksAll;
-      const request = { kind: "prepare", attempt, participants, ...part, effects, isRemembered } as const;
+      const request = {
+        kind: "prepare",
+        attempt,
+        participants,
+        ...part,
+        effects,
+        isRemembered: true,
+      } as const;
       scope.send(group, request, (outcome) => this.answered(group, locksAll, outcome));
     }
   }
@@ -124,8 +125,8 @@ export class Decision {
 
   /** A group may have prepared or not. The home finds out. */
   private askHome(): void {
-    const { attempt, isRemembered, scope } = this;
-    scope.send(this.home, { kind: "outcome", attempt, isRemembered }, (answer) => {
+    const { attempt, scope } = this;
+    scope.send(this.home, { kind: "outcome", attempt, isRemembered: true }, (answer) => {
       if (this.phase === "decided") return;
       if (answer.kind === "outcome" && answer.outcome === "committed") {
         reached("a coordinator learns of a commit by asking the home");
@@ -137,7 +138,7 @@ export class Decision {
       const outcome = answer.kind === "outcome" ? answer.outcome : undefined;
       const areLed = this.participants.every((group) => (scope.siteOf(group)?.leader ?? 0) !== 0);
       // While all groups have leaders, the decision will come. A long write may delay it.
-      if (isRemembered && outcome === "undecided" && areLed) this.waitedMs = 0;
+      if (outcome === "undecided" && areLed) this.waitedMs = 0;
       if (outcome === "aborted" || outcome === "unknown" || this.waitedMs >= TIMEOUT_MS) {
         this.phase = "decided";
         return outcome === "aborted" ? this.listener.aborted() : this.listener.unknown();
@@ -154,7 +155,7 @@ export class Decision {
     this.listener.committed(this.index);
     this.waitedMs = 0;
     const { attempt, scope, time, clock, participants } = this;
-    const endsEarly = participants.length > 1 && !this.locksAll && scope.endsEarly();
+    const endsEarly = participants.length > 1 && !this.locksAll;
     const skipsHome = endsEarly && rarely("only the other groups hear of a commit");
     if (!skipsHome) this.tellHome();
     if (!endsEarly || (!skipsHome && rarely("only the home hears of a commit"))) return;
@@ -167,7 +168,7 @@ export class Decision {
   private tellHome(): void {
     const { attempt, scope, time, clock } = this;
     scope.send(this.home, { kind: "commit", attempt, time, clock }, ({ kind }) => {
-      if (kind === "done" || !this.isRemembered || this.waitedMs >= TIMEOUT_MS) return;
+      if (kind === "done" || this.waitedMs >= TIMEOUT_MS) return;
       scope.changes.beforeRetry(
         scope.siteOf(this.home),
         this.afterWait(() => this.tellHome()),

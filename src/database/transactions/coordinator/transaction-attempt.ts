@@ -8,7 +8,7 @@
 // prepare, only the home knows the outcome (decision.ts).
 import { assert } from "../../../base/primitives/index";
 import type { ByteString } from "../../../base/primitives/index";
-import { FIRST_GROUP, ownerOfRow } from "../../routing/index";
+import { FIRST_GROUP } from "../../routing/index";
 import { laterTime } from "../../kv/index";
 import type { KeyWaiter } from "../../kv/index";
 import type { ValueHeader } from "../../../storage/engine/index";
@@ -42,8 +42,6 @@ export type AttemptEnd =
 export interface AttemptScope extends EvaluationSurroundings, DecisionScope {
   /** The size of the rows that all present attempts have read. */
   readonly memory: { readBytes: number };
-  /** Reads that lock their keys wait by age (group/lock-queue.ts), so all groups can be asked at once. */
-  queuesLocks(): boolean;
   areWritesStopped(): boolean;
 }
 
@@ -130,18 +128,8 @@ export class TransactionAttempt {
     if (this.isWatched) return this.check(() => this.rows.fetch(headers, () => this.evaluate()));
     if (this.firstLocks === "allKeys") return this.lockAllKeys();
     if (headers.length === 0) return this.readClock();
-    if (this.firstLocks === "nothing" || this.scope.queuesLocks())
-      return this.rows.fetch(headers, () => this.evaluate());
-    const byGroup = new Map<number, ByteString[]>();
-    for (const header of headers) {
-      const group = ownerOfRow(header, this.scope.routes);
-      byGroup.set(group, [...(byGroup.get(group) ?? []), header]);
-    }
-    lockInOrder(
-      byGroup.keys(),
-      (group, next) => this.rows.fetch(byGroup.get(group)!, next),
-      () => this.evaluate(),
-    );
+    // Reads that lock their keys wait by age (group/lock-queue.ts), so all groups can be asked at once.
+    this.rows.fetch(headers, () => this.evaluate());
   }
 
   /** The command reads the keys of whole databases, or changes rows that belong to no key. It runs, or runs again, when all keys are locked in all groups. */

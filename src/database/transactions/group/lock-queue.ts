@@ -10,7 +10,7 @@
 // | a younger lock that is not         | revokes it                 | revokes it |
 //
 // So reads follow *wound-wait*, and prepares *wait-die*. Whoever has prepared waits only for younger ones that have prepared, too. A lock of all
-// keys is never revoked, and its transaction follows wait-die throughout. So do all transactions below cluster level 6.
+// keys is never revoked, and its transaction follows wait-die throughout.
 //
 // Most blind writes meet by accident, on one key, and then the older one needs nothing from the younger. So a younger one is *patient*: it
 // waits for a moment before it is refused. Keys on which that was in vain are remembered, and nobody is patient for them.
@@ -32,8 +32,6 @@ export type Purpose = "read" | "prepare" | "blindWrite";
 
 /** The locks that reads have taken. */
 export interface ReadLocks {
-  /** False while other leaders may follow wait-die. */
-  mayRevoke(): boolean;
   has(lock: KeyLock): boolean;
   /** Ends the attempt's locks in this group. It will be refused. */
   revoke(attempt: Attempt): void;
@@ -161,7 +159,7 @@ export class LockQueue {
   }
 
   private isRevocable(lock: KeyLock): boolean {
-    return lock.request.locksAll === false && this.readLocks.mayRevoke() && this.readLocks.has(lock);
+    return lock.request.locksAll === false && this.readLocks.has(lock);
   }
 
   private waitFor(obstacle: KeyLock | Claim, claim: Claim): void {
@@ -175,7 +173,7 @@ export class LockQueue {
 
   private waitsForOlder(obstacle: KeyLock | Claim, claim: Claim): boolean {
     const { contended, locks } = this;
-    if (claim.purpose === "read") return obstacle.request.locksAll === false && this.readLocks.mayRevoke();
+    if (claim.purpose === "read") return obstacle.request.locksAll === false;
     if (claim.purpose === "prepare") return false;
     const isTaken = ({ database, userKey }: LockedKey): boolean =>
       obstacle instanceof Claim || locks.on(database, userKey, false, true) !== undefined;

@@ -8,8 +8,8 @@
 //   state, outcome            questions after a silence (recovery.ts asks them)
 //
 // An answer waits until everything on which it rests is committed. A leader that has proposed something never denies it.
-import { Level, rarely, reached } from "../../../base/primitives/index";
-import type { Clock, ClusterLevel } from "../../../base/primitives/index";
+import { rarely, reached } from "../../../base/primitives/index";
+import type { Clock } from "../../../base/primitives/index";
 import type { Storage } from "../../../storage/engine/index";
 import { isLater, laterIfAny } from "../../kv/index";
 import type { Evaluator, GroupTransactions, HlcTime } from "../../kv/index";
@@ -39,7 +39,6 @@ import type { RecoveryOptions } from "./recovery";
 
 export interface ParticipantOptions extends RecoveryOptions {
   readonly storage: Storage;
-  readonly level: Pick<ClusterLevel, "current">;
   /** Whether the group owns a key now. Default: it owns all. */
   readonly owns?: (key: TransactionKey) => boolean;
   /** Whether a transaction that locks all keys names all groups. Group 1 knows that, and a new group whether it is ready for these effects. Default: yes. */
@@ -73,7 +72,6 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     this.writes = new GroupWrites(evaluator, scheduler, () => this.recovery.watch());
     this.records = new GroupRecords(evaluator, this.writes, storage, clock, group);
     const readLocks: ReadLocks = {
-      mayRevoke: () => options.level.current >= Level.revokedLocks,
       has: (lock) => this.reads.hasLock(lock),
       revoke: (attempt) => this.reads.revoke(attempt),
     };
@@ -170,7 +168,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
 
   private prepare(request: PrepareRequest, done: Answer): void {
     const { evaluator, records, reads } = this;
-    const { attempt, clock, effects, participants, isRemembered = false } = request;
+    const { attempt, clock, effects, participants } = request;
     const again = (): void => this.serve(request, done);
     // Another group's time is far ahead. Here it would delete keys, so the client hears that this group is unavailable.
     if (evaluator.hlc.wouldLeap(clock.ms)) {
@@ -203,7 +201,15 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     const changed = new Set(seen.keys.length === 0 ? [] : changes.keys.map(keyName));
     const read = seen.keys.filter((key) => !changed.has(keyName(key)));
     const time = changes.stamps ? this.freshTime() : undefined;
-    const record = { attempt, participants, read, expiresMs: seen.expiresMs, effects, time, isRemembered };
+    const record = {
+      attempt,
+      participants,
+      read,
+      expiresMs: seen.expiresMs,
+      effects,
+      time,
+      isRemembered: true,
+    };
     const locked = records.lockOf(record, changes);
     if (!this.queue.passes(locked, request.isBlind ? "blindWrite" : "prepare", again, refuse)) return;
     reads.end(attempt);

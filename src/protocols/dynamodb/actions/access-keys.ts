@@ -1,9 +1,8 @@
 // Basalt's own actions, which `basalt access-keys` calls. At AWS, this is the work of IAM.
 import { KEY_DELETION_WAIT_MS, newAccessKey } from "../../../database/access/index";
-import { Level } from "../../../base/primitives/index";
 import { checked, required, struct, text } from "../requests/shapes";
 import type { Json } from "../requests/shapes";
-import { DynamoError, belowLevel, notFound } from "../store/index";
+import { DynamoError, notFound } from "../store/index";
 import type { Flow } from "../store/index";
 import { audited } from "./call";
 import type { Call, Note } from "./call";
@@ -20,7 +19,6 @@ function* create(call: Call, body: Json, note: Note): Flow<Json> {
   note.detail = `for ${user}`;
   call.authorize("administer");
   if (call.caller.hasUser?.(user) !== true) throw notFound(`User: ${user}. Create it with ACL SETUSER.`);
-  if (!call.scope.level.use(Level.tables)) throw belowLevel();
   const key = newAccessKey(user, call.scope.clock.wallMs());
   note.resourceId = key.id;
   if (!(yield* call.run(call.operations.addAccessKey, key)))

@@ -3,7 +3,7 @@
 // Storage's tallies have exact figures for a table, and the entries of its indexes. The bytes of an index or a partition need a read of the items.
 // A range that fits into one page for each group is counted at once, and exactly. A larger one is counted in the background. Until then, the
 // answer is the last count, or else the part that was seen. DynamoDB's figures are up to six hours old, too.
-import { Level, prefixEnd } from "../../../base/primitives/index";
+import { prefixEnd } from "../../../base/primitives/index";
 import type { ByteString } from "../../../base/primitives/index";
 import { DynamoError, NO_VERSION, STALE, Task, sourcePrefix, tallyOf } from "../store/index";
 import type { Flow, Index, MeasuredPage, PageRequest, Table, TaskScope } from "../store/index";
@@ -104,8 +104,7 @@ export class Sizes {
 
 /** undefined if a group cannot answer. */
 function* readTallies(task: Task, sources: readonly (Table | Index)[]): Flow<readonly Size[] | undefined> {
-  const { level, owners } = task.scope;
-  if (!level.understands(Level.itemTallies)) return undefined;
+  const { owners } = task.scope;
   const tallies = sources.map(tallyOf);
   for (let tries = 0; tries < MAX_TRIES; tries++) {
     const { groups, version } = owners();

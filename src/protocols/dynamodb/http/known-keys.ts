@@ -2,10 +2,9 @@
 // is acknowledged only after that time. So a deleted key works on no node, and a busy key costs about one read per second.
 // A key is also read again when the users have changed, because it may have been deleted with its user, whose name a new user has taken.
 import type { AccessKey } from "../../../database/access/index";
-import { Level } from "../../../base/primitives/index";
 import type { ByteString } from "../../../base/primitives/index";
 import { KEY_LEASE_MS } from "../../../database/access/index";
-import { belowLevel, unavailable, utf8Bytes } from "../store/index";
+import { utf8Bytes } from "../store/index";
 import type { Flow, Task } from "../store/index";
 import { isAuthentic, signingKeyOf } from "./signatures";
 import type { Signature } from "./signatures";
@@ -40,12 +39,10 @@ export class KnownKeys {
   }
 
   private *find(task: Task, id: string, usersVersion: ByteString): Flow<KnownKey | undefined> {
-    const { clock, level } = task.scope;
+    const { clock } = task.scope;
     const nowMs = clock.monotonicMs();
     const known = this.keys.get(id);
     if (known?.usersVersion === usersVersion && nowMs < known.expiresMs) return known;
-    if (!level.understands(Level.tables))
-      throw level.isKnown ? belowLevel() : unavailable("The cluster is starting.");
     const key = yield* task.run(task.operations.readAccessKey, id);
     this.keys.delete(id);
     if (key === null) return undefined;

@@ -1,5 +1,5 @@
 // The door of protocols/dynamodb/store/: tables and items, without their protocol.
-export { belowLevel, changeTable } from "./task";
+export { changeTable } from "./task";
 export {
   DynamoError,
   OUTCOME_UNKNOWN,

@@ -19,8 +19,7 @@ import { isValidTableRow } from "./rows/table-rows";
 import { isValidItemRow } from "./rows/valid-rows";
 import type { SlotOwners, TaskScope } from "./task";
 
-export interface TableStoreOptions
-  extends JobsOptions, Pick<TaskScope, "level" | "clock" | "scheduler" | "archive"> {
+export interface TableStoreOptions extends JobsOptions, Pick<TaskScope, "clock" | "scheduler" | "archive"> {
   readonly runner: OperationRunner & { register(operation: Operation<unknown, unknown>): void };
   readonly catalog: () => Catalog;
   /** False while the node's copy of the catalog is older than the cluster's first shards, as after a loss of power. */
@@ -39,8 +38,8 @@ export class TableStore implements Protocol {
 
   /** Registers the operations with the runner. */
   constructor(options: TableStoreOptions) {
-    const { runner, catalog, level, clock, isTimeConfirmed, scheduler, archive, eras = ONE_ERA } = options;
-    const operations = tableOperations(routesVersionBy(catalog, options.hasRoutes), eras, level);
+    const { runner, catalog, clock, isTimeConfirmed, scheduler, archive, eras = ONE_ERA } = options;
+    const operations = tableOperations(routesVersionBy(catalog, options.hasRoutes), eras);
     for (const operation of Object.values(operations)) runner.register(operation);
     let known: SlotOwners | undefined;
     const owners = (): SlotOwners => {
@@ -55,7 +54,7 @@ export class TableStore implements Protocol {
       };
       return known;
     };
-    this.scope = { runner, operations, owners, level, clock, isTimeConfirmed, scheduler, eras, archive };
+    this.scope = { runner, operations, owners, clock, isTimeConfirmed, scheduler, eras, archive };
     this.jobs = new Jobs(JOBS, this.scope, options);
   }
 

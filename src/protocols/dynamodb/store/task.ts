@@ -1,10 +1,9 @@
 // A task is the work for one request or one background job: a generator that runs operations, and waits for their outcomes.
 // Operations use no promises, so a request that needs no waiting is answered within its call, and a simulator can replay it.
-import { Level } from "../../../base/primitives/index";
-import type { Clock, ClusterLevel, Eras, Scheduler, Span } from "../../../base/primitives/index";
+import type { Clock, Eras, Scheduler, Span } from "../../../base/primitives/index";
 import { REFUSAL_PAUSE_MS } from "../../../database/dispatch/index";
 import type { Operation, OperationRunner, Outcome } from "../../../database/dispatch/index";
-import { DynamoError, errorOfOutcome, invalid, unavailable } from "./errors";
+import { DynamoError, errorOfOutcome, unavailable } from "./errors";
 import type { TableOperations } from "./operations/all-operations";
 import { MAX_TABLES } from "./operations/tables";
 import type { Table } from "./rows/table";
@@ -42,7 +41,6 @@ export interface TaskScope {
   readonly runner: OperationRunner;
   readonly operations: TableOperations;
   readonly owners: () => SlotOwners;
-  readonly level: ClusterLevel;
   readonly clock: Clock;
   /** False from the start until a majority has vouched for the node's time. Until then, `clock` may be wrong by years. */
   readonly isTimeConfirmed: () => boolean;
@@ -186,12 +184,6 @@ function outputOf<Out>(outcome: Outcome<Out>): Out {
   return outcome.value;
 }
 
-export function belowLevel(): DynamoError {
-  return invalid(
-    `Tables need cluster level ${Level.tables}. Upgrade all nodes, then run \`basalt upgrade finish\`.`,
-  );
-}
-
 /**
  * Replaces a definition by the result of `change`. null stands for no table. If another change comes between, `change` is asked again.
  * It may throw a DynamoError, or return its argument to change nothing. Returns the definitions before and after.
@@ -206,7 +198,6 @@ export function* changeTable(
     const before = yield* task.run(readTable, name);
     const table = change(before);
     if (table === before) return { before, after: before };
-    if (!task.scope.level.use(Level.tables)) throw belowLevel();
     const request = { name, revision: before?.revision ?? 0, table };
     const changed = yield* task.run(table === null ? deleteTable : writeTable, request);
     if (changed === "tooMany")

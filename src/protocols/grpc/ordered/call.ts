@@ -14,8 +14,7 @@ export type RefusalReason =
   | "tooLarge"
   /** The transaction belongs to another user. */
   | "forbidden"
-  | "alreadyCommitted"
-  | "belowLevel";
+  | "alreadyCommitted";
 
 export interface Refusal {
   readonly kind: "refused";

@@ -1,6 +1,5 @@
 // Deletes the garbage of ordered keys in the groups that this node leads. A pass visits each group's older versions and the states
 // of its transactions. Passes are a quarter of the retention apart, so a version is examined about five times in its life.
-import { Level } from "../../../base/primitives/index";
 import type { Clock } from "../../../base/primitives/index";
 import { Call } from "./call";
 import type { Cancellable } from "./call";
@@ -41,9 +40,7 @@ export class Collector {
   }
 
   private beginPass(): void {
-    const { level, ledGroups } = this.options;
-    const groups = level.current < Level.orderedKeys ? [] : ledGroups();
-    this.tasks = groups.flatMap((group): GarbagePlace[] => [
+    this.tasks = this.options.ledGroups().flatMap((group): GarbagePlace[] => [
       { group, kind: "transactions" },
       { group, kind: "versions" },
     ]);

@@ -2,8 +2,7 @@
 //
 // Each method checks its request, and calls `done` exactly once unless it is cancelled. It may do so before it returns. Keys and
 // values are byte strings, and timestamps have all their 64 bits. The caller checks rights.
-import { Level } from "../../../base/primitives/index";
-import type { ByteString, ClusterLevel } from "../../../base/primitives/index";
+import type { ByteString } from "../../../base/primitives/index";
 import type { OperationRunner } from "../../../database/dispatch/index";
 import { Call, refusal } from "./call";
 import type { Cancellable, Done, Refusal } from "./call";
@@ -13,7 +12,6 @@ import type { Verdict } from "./operations/client-transactions";
 import type { Entry } from "./operations/scan-page";
 import type { Mutation } from "./operations/single-keys";
 import {
-  BELOW_LEVEL,
   LOCKED,
   NO_MUTATIONS,
   NO_START,
@@ -33,7 +31,6 @@ import { ZERO_TIME, numberOf, timestampOf } from "./timestamps";
 
 export interface OrderedKeysOptions extends ScanSurroundings {
   readonly runner: OperationRunner;
-  readonly level: ClusterLevel;
 }
 
 export interface GetRequest {
@@ -70,7 +67,7 @@ export class OrderedKeys {
   /** Sets a key, or deletes it. */
   write(mutation: Mutation, deadlineMs: number, done: Done<undefined>): Cancellable {
     const { operations } = this.options;
-    const call = this.begin(deadlineMs, done, badMutation(mutation), "writes");
+    const call = this.begin(deadlineMs, done, badMutation(mutation));
     call.run(mutation.value === null ? operations.delete : operations.put, mutation, (written, index) => {
       if (written === "locked") call.fail(LOCKED);
       else call.answer(undefined, index);
@@ -84,7 +81,7 @@ export class OrderedKeys {
     deadlineMs: number,
     done: Done<ByteString | null>,
   ): Cancellable {
-    const call = this.begin(deadlineMs, done, badKey(key) ?? badGroup(group, this.groups), "reads");
+    const call = this.begin(deadlineMs, done, badKey(key) ?? badGroup(group, this.groups));
     const input = { key, group, at: timestampOf(at), isClients: true };
     call.run(this.options.operations.get, input, ({ status, value }) => {
       if (status === "read") call.answer(value);
@@ -98,7 +95,7 @@ export class OrderedKeys {
    * not before any acknowledged write.
    */
   latestCommit(key: ByteString, deadlineMs: number, done: Done<bigint | null>): Cancellable {
-    const call = this.begin(deadlineMs, done, key === "" ? undefined : badKey(key), "reads");
+    const call = this.begin(deadlineMs, done, key === "" ? undefined : badKey(key));
     const answer = (time: ByteString): void => call.answer(time === ZERO_TIME ? null : numberOf(time));
     if (key === "") latestClock(call, this.options, answer);
     else call.run(this.options.operations.latestCommit, key, answer);
@@ -108,14 +105,14 @@ export class OrderedKeys {
   /** Fewer entries than the limit mean that the range has no more. */
   scan(request: ScanRequest, deadlineMs: number, done: Done<readonly Entry[]>): Cancellable {
     const problem = badScan(request, request.limit) ?? badGroup(request.group ?? 0, this.groups);
-    const call = this.begin(deadlineMs, done, problem, "reads");
+    const call = this.begin(deadlineMs, done, problem);
     if (!call.isOver) new Scan(this.options, request, call).begin();
     return call;
   }
 
   /** A time after all acknowledged writes and before all later ones. No two calls get the same. */
   timestamp(deadlineMs: number, done: Done<bigint>): Cancellable {
-    const call = this.begin(deadlineMs, done, undefined, "writes");
+    const call = this.begin(deadlineMs, done, undefined);
     uniqueTimestamp(call, this.options, (time) => call.answer(numberOf(time)));
     return call;
   }
@@ -127,7 +124,7 @@ export class OrderedKeys {
     const problem =
       badTransaction(start, [...byKey.keys()]) ??
       (byKey.size === 0 ? NO_MUTATIONS : request.mutations.map(badMutation).find(Boolean));
-    const call = this.begin(deadlineMs, done, problem, "writes");
+    const call = this.begin(deadlineMs, done, problem);
     const mutations = [...byKey.values()];
     const { preWrite, preDelete } = this.options.operations;
     const ttlMs = Math.min(lockTtlMs === 0 ? DEFAULT_LOCK_TTL_MS : lockTtlMs, TRANSACTION_LIFE_MS);
@@ -146,7 +143,7 @@ export class OrderedKeys {
     done: Done<readonly KeyError[]>,
   ): Cancellable {
     const unique = [...new Set(keys)];
-    const call = this.begin(deadlineMs, done, badTransaction(start, unique), "writes");
+    const call = this.begin(deadlineMs, done, badTransaction(start, unique));
     call.run(
       this.options.operations.commit,
       { start: timestampOf(start), user, keys: unique },
@@ -157,7 +154,7 @@ export class OrderedKeys {
 
   /** When it is done, the transaction can never commit. It may be repeated. */
   rollback({ start, user = "" }: TransactionName, deadlineMs: number, done: Done<undefined>): Cancellable {
-    const call = this.begin(deadlineMs, done, badTransaction(start, []), "writes");
+    const call = this.begin(deadlineMs, done, badTransaction(start, []));
     call.run(this.options.operations.rollback, { start: timestampOf(start), user }, (verdict, index) => {
       const errors = errorsOf(verdict);
       if ("kind" in errors) call.fail(errors);
@@ -170,19 +167,9 @@ export class OrderedKeys {
   private readonly groups = (): readonly number[] => this.options.routes().groups;
 
   /** If the request must not run, the call is over already, and runs nothing. */
-  private begin<V>(
-    deadlineMs: number,
-    done: Done<V>,
-    problem: Refusal | undefined,
-    access: "reads" | "writes",
-  ): Call<V> {
-    const { runner, level } = this.options;
-    const call = new Call(runner, deadlineMs, done);
+  private begin<V>(deadlineMs: number, done: Done<V>, problem: Refusal | undefined): Call<V> {
+    const call = new Call(this.options.runner, deadlineMs, done);
     if (problem !== undefined) call.fail(problem);
-    // A read must not raise the level of a node that is alone: that would end its way back to the earlier release.
-    else if (!(access === "reads" ? level.understands(Level.orderedKeys) : level.use(Level.orderedKeys))) {
-      call.fail(level.isKnown ? BELOW_LEVEL : { kind: "notRun", reason: "noLeader" });
-    }
     return call;
   }
 }

@@ -15,10 +15,6 @@ import type { Mutation } from "./operations/single-keys";
 import type { ReadStatus } from "./operations/versions";
 import type { KeyRange } from "./ranges";
 
-export const BELOW_LEVEL = refusal(
-  "belowLevel",
-  "Ordered keys need cluster level 3. Upgrade all nodes, then run `basalt upgrade finish`.",
-);
 export const LOCKED = refusal("locked", "A transaction has locked the key. Try again when it has ended.");
 export const SCAN_TOO_LARGE = refusal(
   "tooLarge",

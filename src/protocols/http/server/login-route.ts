@@ -2,7 +2,7 @@
 import { Type } from "@sinclair/typebox";
 import { ROLES, utf8Of } from "../../../database/access/index";
 import type { ApiLogin, Tokens } from "../../../database/access/index";
-import { conflict, unavailable } from "./http-error";
+import { unavailable } from "./http-error";
 import { errorOfLogin } from "./http-server";
 import { route } from "./route";
 import type { Route } from "./route";
@@ -32,10 +32,6 @@ export function loginRoute(tokens: Tokens, path: string): Route {
       const issued = await tokens.issue(user);
       if (issued === "noKeys")
         throw unavailable("Shard 1 has no leader that could store a signing key. Try again.");
-      if (issued === "belowLevel")
-        throw conflict(
-          "There are no tokens until `basalt upgrade finish`. Send the password as `Authorization: Basic`.",
-        );
       void login.audit(user, { via: "http", action: "auth.login" }, request.headers);
       response.setHeader("cache-control", "no-store");
       return { ...issued, username, roles: [...user.roles], expires_in: tokens.lifeSeconds };

@@ -1,7 +1,6 @@
 // Runs commands over all keys on a server with several groups. They read pinned views that show everything that clients had been told
 // when the command arrived (read-points.ts), and that have each slot exactly once (coverage.ts).
-import { Level } from "../../../base/primitives/index";
-import type { Clock, ClusterLevel } from "../../../base/primitives/index";
+import type { Clock } from "../../../base/primitives/index";
 import { coverAllSlots } from "../../../database/routing/index";
 import { AllKeysLock } from "../../../database/transactions/index";
 import { answerOf, answersOf, atOneStep, hasUsableReplica } from "../../../database/kv/index";
@@ -23,7 +22,7 @@ const APPLIED_TIMEOUT_MS = 500;
 
 /**
  * - `led`: only the groups that this node leads. `replicas`: only those of which it has a replica.
- * - `oneMoment`: all groups as they were at one moment, which stops their writes for a few round trips. Below its level, and for a client
+ * - `oneMoment`: all groups as they were at one moment, which stops their writes for a few round trips. For a client
  *   that accepts stale reads, that is the same as `all`.
  * - `applied`: all groups, and this node's replicas as it has applied them. Such a read waits for no election. `ledApplied`: the same for the
  *   groups that this node leads.
@@ -42,7 +41,6 @@ export interface GroupReadsOptions extends GroupPinsOptions {
   readonly clock: Clock;
   readonly leaderWaits: LeaderWaits;
   readonly coordinator: Coordinator | undefined;
-  readonly level: ClusterLevel;
 }
 
 /** The client of a command over all keys. */
@@ -182,13 +180,11 @@ export class GroupReads {
   }
 
   private *pinTogether(client: ReadingClient): Steps<readonly PinnedGroup[] | undefined> {
-    const { coordinator, level, placement } = this.options;
+    const { coordinator, placement } = this.options;
     for (let tries = 0; tries < LOCKED_TRIES; tries++) {
       // The copies catch up first, so that the writes wait for little.
       const apart = yield* this.pin(client, "all");
-      // A node of a new cluster knows the level only when there are leaders.
-      const locks =
-        placement.only === undefined && !client.acceptsStaleReads && level.understands(Level.commonMoment);
+      const locks = placement.only === undefined && !client.acceptsStaleReads;
       if (apart === undefined || !locks || coordinator === undefined) return apart;
       release(apart);
       const together = yield* this.pinLocked(client, new AllKeysLock(coordinator));

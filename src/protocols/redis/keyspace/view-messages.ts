@@ -1,4 +1,4 @@
-// The messages with which a node reads a group of which it has no replica. They need cluster level 4, as such groups do.
+// The messages with which a node reads a group of which it has no replica.
 // ../README.md describes their bytes.
 import { streamService } from "../../../database/dispatch/index";
 import type { ScanLimits, SlotRange } from "../../../database/kv/index";

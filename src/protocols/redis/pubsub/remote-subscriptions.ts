@@ -65,7 +65,7 @@ export class RemoteSubscriptions {
 
   /** Call this ten times a second. Messages do not reach the subscribers of a node without a connection, so they do not count. */
   refresh(): void {
-    const connected = this.broadcasts.connectedNodes;
+    const connected = this.broadcasts.peers;
     for (const [node, { hasGap }] of this.tables) {
       if (!connected.includes(node)) this.forget(node);
       else if (hasGap) this.broadcasts.tell(node, { kind: "resubscribe", node: this.self, number: 0 });

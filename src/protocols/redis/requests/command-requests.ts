@@ -1,7 +1,6 @@
 // Runs commands for callers that have no connection, such as those of the HTTP router. Each request borrows an ordinary client, so
 // rights, forwarding, transactions and "exactly once" are those of the Redis port. While it runs, it is a client like any other: it
 // counts against `maxclients`, CLIENT LIST shows it, and CLIENT KILL ends it.
-import { Level } from "../../../base/primitives/index";
 import { ERR_MAX_CLIENTS, ERR_NOT_PROPOSED } from "../dispatch-errors";
 import { ERR_SELECT_IN_CLUSTER } from "../errors";
 import type { ClientList } from "../client-list";
@@ -14,7 +13,7 @@ import type { CommandRequest, RequestScope } from "./request-runner";
 
 const MAX_IDLE_RUNNERS = 256;
 
-interface RequestServer extends Pick<DataServer, "level" | "settings"> {
+interface RequestServer extends Pick<DataServer, "settings"> {
   readonly clientList: ClientList;
   readonly database: { readonly isStopped: boolean };
   readonly parserLimitsVersion: number;
@@ -67,8 +66,6 @@ export class CommandRequests {
     if (!isDatabase(database)) return failure("invalid", "ERR DB index is out of range");
     if (database !== 0 && server.settings.clusterMode) return failure("invalid", ERR_SELECT_IN_CLUSTER);
     if (server.database.isStopped) return failure("notRun", ERR_NOT_PROPOSED);
-    if (isTransaction && !server.level.understands(Level.allOrNothing))
-      return failure("notRun", "Transactions over HTTP need cluster level 4. See `basalt upgrade`.");
     return server.clientList.freePlaces > 0 ? undefined : failure("overloaded", ERR_MAX_CLIENTS);
   }
 }

@@ -147,7 +147,7 @@ export function inGroup<Context>(
 /** A command that Redis has in a module. */
 export type ModuleCommand<Context> = CommandSpec<Context> & { readonly module: CommandModule };
 
-/** Like `inGroup`, for commands with an ACL category and a cluster level of their own. */
+/** Like `inGroup`, for commands with an ACL category of their own. */
 export function inModule<Context>(
   { group, ...module }: CommandModule & { readonly group: string },
   rows: readonly Row<Context>[],

@@ -7,7 +7,7 @@ import type { CallHandler, StreamPart } from "../../../database/dispatch/index";
 import { OpenStreams, streamService } from "../../../database/dispatch/index";
 import type { Evaluator, KeyChangeListener, Placement } from "../../../database/kv/index";
 
-/** The requests need cluster level 4. ../README.md describes their bytes. */
+/** ../README.md describes the bytes of the requests. */
 export const CHANGE_SERVICE = streamService<ChangesRequest, ChangesAnswer>("changes");
 export const HEARTBEAT_MS = 500;
 const EXPIRY_MS = 10 * HEARTBEAT_MS;

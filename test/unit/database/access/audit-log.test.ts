@@ -14,7 +14,6 @@ const STRANGER: AuditEvent = { ...CHANGE, user: "", error: "No.", isStranger: tr
 
 function newLogs(limits = LIMITS) {
   const cluster = new OperationCluster();
-  const level = { current: 4 };
   const warn = jest.fn();
   const logOf = (node: number): AuditLog => {
     const { clock, scheduler, storage } = cluster.redis.node(node).host;
@@ -25,7 +24,7 @@ function newLogs(limits = LIMITS) {
       leadsFirstGroup: () => node === 1,
       logger: { warn },
     };
-    return new AuditLog({ ...own, level, clock, scheduler, retentionMs: RETENTION_MS, limits });
+    return new AuditLog({ ...own, clock, scheduler, retentionMs: RETENTION_MS, limits });
   };
   const [first, second] = [1, 2].map(logOf);
   const pass = async (ms: number): Promise<void> => {
@@ -44,7 +43,7 @@ function newLogs(limits = LIMITS) {
     const page = cluster.redis.node(3).host.storage.scan(1, range, "anywhere");
     return page === notInMemory ? { keys: [], values: [] } : page;
   };
-  return { log: second!, level, warn, pass, read, stored };
+  return { log: second!, warn, pass, read, stored };
 }
 
 test("an entry of any node is replicated, in the frozen format", async () => {
@@ -91,15 +90,8 @@ test("a full lane loses its oldest entries, and all lanes lose those beyond the 
   expect(stored().keys).toHaveLength(2);
 });
 
-test("entries wait for the upgrade, and go to the server's log if the node stops first", async () => {
-  const { log, level, warn, pass, read, stored } = newLogs();
-  level.current = 3;
-  void log.record(CHANGE);
-  await pass(2000);
-  expect(stored().keys).toEqual([]);
-  level.current = 4;
-  await pass(2000);
-  expect(await read()).toHaveLength(1);
+test("an entry goes to the server's log if the node stops before it is stored", () => {
+  const { log, warn } = newLogs();
   void log.record({ ...CHANGE, user: "late" });
   log.stop();
   expect(warn.mock.calls).toMatchObject([
@@ -107,9 +99,8 @@ test("entries wait for the upgrade, and go to the server's log if the node stops
   ]);
 });
 
-test("at level 5, flushes have a lane of their own, and push no other change out", async () => {
-  const { log, level, pass, read, stored } = newLogs();
-  level.current = 5;
+test("flushes have a lane of their own, and push no other change out", async () => {
+  const { log, pass, read, stored } = newLogs();
   void log.record(CHANGE);
   for (let at = 0; at < 20; at++) {
     void log.record({ ...CHANGE, action: "database.flush" });
@@ -130,7 +121,6 @@ test("an entry that shard 1 does not take is on the node's disk before its calle
     clock,
     scheduler,
     storage,
-    level: { current: 5 },
     leadsFirstGroup: () => false,
     retentionMs: 1e6,
     logger: { warn: jest.fn() },

@@ -1,8 +1,6 @@
 // A node checks a token whose signing key it has not applied yet.
 import { addSigningKey, readSigningKeys } from "../../../../src/database/access/tokens/signing-keys";
 import { Tokens } from "../../../../src/database/access/tokens/tokens";
-import { HIGHEST_LEVEL } from "../../../../src/base/primitives/index";
-import { fixedLevel } from "../../../support/fixed-level";
 import { OperationCluster } from "../dispatch/operations/operation-cluster";
 import { TICK_MS } from "../../raft/host/host-cluster";
 
@@ -19,7 +17,6 @@ test("it asks the leader, and does not call the token invalid while there is non
       users,
       runner,
       clock,
-      level: fixedLevel(HIGHEST_LEVEL),
       lifeSeconds: 1e6,
     });
   });

@@ -54,22 +54,16 @@ test("a call to a leader is given up when another node leads", () => {
   expect(jest.getTimerCount()).toBe(0);
 });
 
-test.each([
-  [2, []],
-  [3, [[{ kind: "unanswered" }]]],
-])(
-  "a transaction gives up on a replaced leader only if its home remembers outcomes: level %i",
-  (level, ends) => {
-    const { calls, done } = setUp();
-    const site = { leader: 2 };
-    const request = { kind: "optimisticRead", keys: [], since: { term: 0, sequence: 0 } } as const;
-    transactionCalls(calls, { current: level }, () => site).request(2, 1, request, done);
-    site.leader = 3;
-    calls.changes.changed();
-    jest.advanceTimersByTime(200);
-    expect(done.mock.calls).toEqual(ends);
-  },
-);
+test("a transaction gives up on a replaced leader", () => {
+  const { calls, done } = setUp();
+  const site = { leader: 2 };
+  const request = { kind: "optimisticRead", keys: [], since: { term: 0, sequence: 0 } } as const;
+  transactionCalls(calls, () => site).request(2, 1, request, done);
+  site.leader = 3;
+  calls.changes.changed();
+  jest.advanceTimersByTime(200);
+  expect(done.mock.calls).toEqual([[{ kind: "unanswered" }]]);
+});
 
 test("one refusal ends all calls of a stream, and later ones are not sent", () => {
   const { calls, answer, waiting, done } = setUp();

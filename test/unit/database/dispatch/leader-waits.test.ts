@@ -1,14 +1,13 @@
 // A request without a leader waits for an event, and for ten seconds at most.
 import { LeaderChanges, LeaderWaits } from "../../../../src/database/dispatch/index";
 import { EventLoopScheduler } from "../../../../src/server/process/event-loop";
-import { fixedLevel } from "../../../support/fixed-level";
 
 function setUp(leader: number) {
   const scheduler = new EventLoopScheduler();
   const after = jest.spyOn(scheduler, "after");
   const changes = new LeaderChanges(scheduler);
   const clock = { wallMs: () => Date.now(), monotonicMs: () => Date.now() };
-  const waits = new LeaderWaits({ nodeId: 1, clock, changes, level: fixedLevel(6) });
+  const waits = new LeaderWaits({ nodeId: 1, clock, changes });
   const site = { group: 1, leader, term: 1, evaluator: undefined };
   const resume = jest.fn();
   waits.of(site)!(resume);

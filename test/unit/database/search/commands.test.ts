@@ -1,6 +1,5 @@
 // The search commands on one node.
 import type { Reply } from "../../../../src/formats/resp/index";
-import { fixedLevel } from "../../../support/fixed-level";
 import { FixedPacer } from "../../../support/fixed-pacer";
 import { RedisNode } from "../../protocols/redis/redis-node";
 import type { CommandClient } from "../../protocols/redis/redis-node";
@@ -558,12 +557,6 @@ test.each([0, 2000])("suggestions among %d others", (others) => {
     [],
   ]);
   expect(run("FT.SUGADD b:1 a 1")).toMatch(/^WRONGTYPE/);
-});
-
-test("an index needs cluster level 5", () => {
-  const client = new RedisNode({ level: fixedLevel(4) }).connect();
-  expect(client.call("FT.CREATE", "i", "SCHEMA", "a", "TAG")).toContain("level 5");
-  expect(client.call("FT.SEARCH", "i", "*")).toContain("Unknown index name");
 });
 
 test("FT.DROP keeps the documents only with KEEPDOCS, also in a transaction", () => {

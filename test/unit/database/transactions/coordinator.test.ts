@@ -52,14 +52,11 @@ class Groups {
   /** Answers a request in place of the usual answer. */
   answer: (request: TransactionRequest, group: number) => TransactionOutcome | undefined = () => undefined;
   ended: TransactionEnd | undefined;
-  readonly level = { current: 2 };
   readonly coordinator = new Coordinator({
     node: 1,
     processNumber: 9,
-    level: this.level,
     leaderWaits: new LeaderWaits({
       nodeId: 9,
-      level: this.level,
       clock: this.clock,
       changes: new LeaderChanges(this.scheduler),
     }),
@@ -145,7 +142,7 @@ const setBoth = commandOf([A, B], (session) => {
   set(session, B, "2");
 });
 
-test("a transaction reads its keys, prepares all groups, and tells the home", () => {
+test("a transaction reads its keys, prepares all groups, and tells them of the commit", () => {
   const groups = new Groups();
   groups.run(setBoth);
   expect(groups.ended).toBe("committed");
@@ -155,6 +152,7 @@ test("a transaction reads its keys, prepares all groups, and tells the home", ()
     "prepare 1",
     "prepare 2",
     "commit 1",
+    "commit 2",
   ]);
   const [one, two] = groups.of("prepare");
   expect(one).toMatchObject({ participants: [1, 2], hasRead: true, judgedMs: 5000 });
@@ -275,11 +273,10 @@ describe("when the answer to a prepare is lost, only the home knows the outcome"
   });
 });
 
-describe("from cluster level 3 on", () => {
+describe("the home remembers the outcome", () => {
   /** The answer of group 2 to its prepare is lost. The home cannot decide for `undecidedMs`. */
   function run(undecidedMs: number, leader: number): Groups {
     const groups = new Groups();
-    groups.level.current = 3;
     groups.sites[1] = { ...groups.sites[1]!, leader };
     groups.answer = ({ kind }, group) => {
       if (kind === "outcome")
@@ -296,24 +293,20 @@ describe("from cluster level 3 on", () => {
     expect(
       [...groups.of("prepare"), ...groups.of("outcome")].every(({ isRemembered }) => isRemembered === true),
     ).toBe(true);
-    expect(groups.of("commit").map(({ group }) => group)).toEqual([1]);
+    expect(groups.of("commit").map(({ group }) => group)).toEqual([1, 2]);
   });
 
   test("the outcome is unknown after ten seconds without a leader", () => {
     expect([run(9000, 0).ended, run(11_000, 0).ended]).toEqual(["committed", "unknown"]);
   });
 
-  test.each([
-    [3, 3],
-    [2, 1],
-  ])("at level %i, a commit that fails twice is sent %i times", (level, times) => {
+  test("a commit that fails is sent again, but only to the home", () => {
     const groups = new Groups();
-    groups.level.current = level;
     groups.answer = ({ kind }) =>
-      kind === "commit" && groups.of("commit").length < 3 ? { kind: "notLeader" } : undefined;
+      kind === "commit" && groups.of("commit").length < 4 ? { kind: "notLeader" } : undefined;
     groups.run(setBoth);
     for (let turns = 0; turns < 20; turns++) groups.scheduler.pass(STEP_MS);
-    expect(groups.of("commit")).toHaveLength(times);
+    expect(groups.of("commit").map(({ group }) => group)).toEqual([1, 2, 1, 1]);
   });
 });
 

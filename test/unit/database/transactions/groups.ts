@@ -1,6 +1,5 @@
 // Several groups, each with one evaluator and its participant in transactions. The test is the coordinator: it writes the messages
 // by hand. Messages between the groups wait until the test delivers them, or loses them. This file holds no test.
-import { HIGHEST_LEVEL } from "../../../../src/base/primitives/index";
 import type { ByteString } from "../../../../src/base/primitives/index";
 import type { Session } from "../../../../src/database/kv/index";
 import { notReady } from "../../../../src/database/kv/index";
@@ -40,7 +39,6 @@ export class Groups {
   readonly removed = new Set<number>();
   /** Messages between the groups that are under way. */
   messages: Message[] = [];
-  readonly level = { current: HIGHEST_LEVEL };
 
   constructor(
     count: number,
@@ -58,7 +56,6 @@ export class Groups {
       const { evaluator, storage, clock, scheduler } = node;
       const participant = new Participant(evaluator, {
         group,
-        level: this.level,
         storage,
         clock,
         scheduler,

@@ -207,6 +207,8 @@ test("a FLUSHALL that began while a group was being removed ends without that gr
   groups.removed.add(OTHER);
   talk(groups);
   expect(groups.read(HOME, "a")).toBe(null);
+  // No coordinator confirms the commit, so the home keeps it for a minute.
+  talk(groups, 60);
   expect(groups.participants.get(HOME)!["records"].isEmpty).toBe(true);
 });
 

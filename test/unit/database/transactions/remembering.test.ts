@@ -1,5 +1,7 @@
 // The home remembers a commit for a coordinator that has lost an answer.
 import type { Attempt } from "../../../../src/database/kv/index";
+import { encodeEffects } from "../../../../src/database/transactions/effects";
+import { preparedRows } from "../../../../src/database/transactions/group/records";
 import { Groups, attemptOf, preparing, putting } from "./groups";
 
 const HOME = 1;
@@ -14,8 +16,7 @@ function pass(groups: Groups, seconds: number): void {
 }
 
 function prepare(groups: Groups, participants: readonly number[], where = participants): void {
-  for (const group of where)
-    groups.answerTo(group, preparing(attempt, participants, [putting("a", "1")], { isRemembered: true }));
+  for (const group of where) groups.answerTo(group, preparing(attempt, participants, [putting("a", "1")]));
 }
 
 function outcomeOf(groups: Groups, asked: Attempt = attempt): unknown {
@@ -23,8 +24,8 @@ function outcomeOf(groups: Groups, asked: Attempt = attempt): unknown {
   return answer.kind === "outcome" ? answer.outcome : answer;
 }
 
-function remembers(groups: Groups): boolean {
-  return !groups.participants.get(HOME)!["records"].isEmpty;
+function remembers(groups: Groups, group = HOME): boolean {
+  return !groups.participants.get(group)!["records"].isEmpty;
 }
 
 describe.each([[[1, 2]], [[1]]])("the groups %j commit without the coordinator", (participants) => {
@@ -57,6 +58,29 @@ describe.each([[[1, 2]], [[1]]])("the groups %j commit without the coordinator",
   });
 });
 
+test.each([
+  [[1, 2], "1"],
+  [[1], null],
+  [[2], null],
+])(
+  "a transaction of the first release that was left prepared in %j ends, and is forgotten",
+  (where, value) => {
+    const groups = new Groups(2);
+    const effects = encodeEffects([putting("a", "1")]);
+    const [key, row] = preparedRows({ attempt, participants: [1, 2], read: [], expiresMs: 0, effects })[0]!;
+    expect(Buffer.from(row)[0]).toBe(1);
+    for (const group of where) {
+      groups.participants.get(group)!["writes"].write((session) => session.put(key, row));
+      groups.settle();
+      groups.replaceLeader(group);
+      expect(remembers(groups, group)).toBe(true);
+    }
+    pass(groups, 4);
+    for (const group of [1, 2])
+      expect([groups.read(group, "a"), remembers(groups, group)]).toEqual([value, false]);
+  },
+);
+
 test("a commit that the coordinator has sent is forgotten as soon as all groups have finished", () => {
   const groups = new Groups(2);
   prepare(groups, [1, 2]);
@@ -68,10 +92,10 @@ test("a commit that the coordinator has sent is forgotten as soon as all groups 
 test("an attempt that the home does not know is aborted, and its late prepare is refused", () => {
   const groups = new Groups(2);
   expect(outcomeOf(groups)).toBe("aborted");
-  expect(groups.answerTo(HOME, preparing(attempt, [1, 2], [], { isRemembered: true })).kind).toBe("refused");
+  expect(groups.answerTo(HOME, preparing(attempt, [1, 2], [])).kind).toBe("refused");
 });
 
-test("a coordinator whose prepares did not ask to be remembered hears unknown", () => {
+test("a group that asks about an attempt which the home does not know hears unknown", () => {
   const groups = new Groups(2);
   expect(groups.answerTo(HOME, { kind: "outcome", attempt })).toMatchObject({
     kind: "outcome",

@@ -42,7 +42,6 @@ class Node {
       const raft = this.host.openGroup(group, [1]);
       const evaluator = new Evaluator(raft, { storage, clock, scheduler, memory });
       const participant = new Participant(evaluator, {
-        level: { current: 6 },
         group,
         storage,
         clock,

@@ -205,18 +205,6 @@ describe("an attempt that locks its keys before it reads them", () => {
     expect(asked.map(({ answer }) => answer?.kind)).toEqual(["rows", "refused", "refused"]);
   });
 
-  test("below level 6, is refused if an older one has locked them, and waits for a younger one", () => {
-    const groups = new Groups(1);
-    groups.level.current = 5;
-    groups.answerTo(HOME, locking(2));
-    expect(groups.answerTo(HOME, locking(3))).toMatchObject({ kind: "refused" });
-    const older = groups.ask(HOME, locking(1));
-    groups.settle();
-    expect(older.answer).toBeUndefined();
-    groups.answerTo(HOME, { kind: "abort", attempt: attemptOf(2) });
-    expect(older.answer).toMatchObject({ kind: "rows" });
-  });
-
   test("gets an answer although one of its keys has expired", () => {
     const groups = new Groups(1);
     groups.set(HOME, "hot", "1", START_MS + 100);

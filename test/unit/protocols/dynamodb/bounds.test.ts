@@ -2,11 +2,9 @@
 import { entryRow, itemRow } from "../../../../src/protocols/dynamodb/store/index";
 import type { Item } from "../../../../src/protocols/dynamodb/store/index";
 import { cursorPrefix } from "../../../../src/protocols/dynamodb/store/operations/backfill";
-import { Level } from "../../../../src/base/primitives/index";
 import { KeyLock, PLAIN_PHYSICAL } from "../../../../src/database/kv/index";
 import { ownerOfRow } from "../../../../src/database/routing/index";
 import { Space, u32String } from "../../../../src/storage/engine/index";
-import { fixedLevel } from "../../../support/fixed-level";
 import { TICK_MS } from "../../raft/host/host-cluster";
 import {
   GROUPS,
@@ -297,33 +295,9 @@ test("a leader with an old catalog delays its backfill", () => {
   expect(cluster.all("Scan", { TableName, IndexName: "byX" })).toEqual([Item]);
 });
 
-test("the search for expired items in a large table does not delay a small table", () => {
-  // Each page of 200 items that stay costs two seconds.
-  const cluster = new TableCluster({ rowsPerSecond: 1000, level: fixedLevel(Level.itemTallies - 1) });
-  for (const name of ["large", "small"]) {
-    cluster.ok("CreateTable", tableRequest(name));
-    if (name === "large")
-      cluster.putAll(
-        name,
-        Array.from({ length: 3600 }, (_, at) => ({ pk: S(`key${at}`) })),
-      );
-  }
-  for (const name of ["large", "small"])
-    cluster.ok("UpdateTimeToLive", {
-      TableName: name,
-      TimeToLiveSpecification: { Enabled: true, AttributeName: "until" },
-    });
-  const Key = cluster.keyIn(2, "small");
-  const until = N(Math.floor(cluster.redis.node(1).host.clock.wallMs() / 1000) - 1);
-  for (let round = 0; round < 3; round++) {
-    cluster.ok("PutItem", { TableName: "small", Item: { ...Key, until } });
-    cluster.redis.pass(5000);
-    expect(cluster.ok("GetItem", { TableName: "small", Key })).toEqual({});
-  }
-});
-
+// Each page of 200 items that stay costs two seconds. The item has no hint, so only a search finds it.
 test("a table gets a time to live while the search in a large table is under way", () => {
-  const cluster = new TableCluster({ rowsPerSecond: 1000, level: fixedLevel(Level.itemTallies - 1) });
+  const cluster = new TableCluster({ rowsPerSecond: 1000 });
   const enable = (name: string) =>
     cluster.ok("UpdateTimeToLive", {
       TableName: name,

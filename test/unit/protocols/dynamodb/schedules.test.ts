@@ -4,7 +4,6 @@ import { SLOT_COUNT, SeededRandom } from "../../../../src/base/primitives/index"
 import type { Operation, Outcome } from "../../../../src/database/dispatch/index";
 import { FIRST_CATALOG, KeySet } from "../../../../src/database/routing/index";
 import { Space } from "../../../../src/storage/engine/index";
-import { fixedLevel } from "../../../support/fixed-level";
 import { ELECTION_MS, TICK_MS } from "../../raft/host/host-cluster";
 import { setOwnership } from "../redis/redis-cluster";
 import {
@@ -358,16 +357,6 @@ test("while a leader's disk is short, a batch returns that shard's items as unpr
   );
   cluster.ok("DeleteItem", { TableName, Key: puts[1]!.PutRequest.Item });
   cluster.ok("DeleteTable", { TableName }, 2);
-});
-
-test("below cluster level 3, requests are refused with advice, and nothing is written", () => {
-  const cluster = new TableCluster({ level: fixedLevel(2) });
-  for (const [action, request] of [
-    ["CreateTable", tableRequest(TableName)],
-    ["ListTables", {}],
-  ] as const)
-    expect(cluster.call(action, request).error).toMatch(/level 3.*basalt upgrade/);
-  expect(cluster.definition(TableName)).toBeUndefined();
 });
 
 test("a transaction over several shards deletes a user's access keys, and no others", () => {

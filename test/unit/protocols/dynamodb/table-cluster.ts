@@ -7,12 +7,11 @@ import type { Json } from "../../../../src/protocols/dynamodb/requests/shapes";
 import { DynamoError, TableStore, itemRow } from "../../../../src/protocols/dynamodb/store/index";
 import type { Item, Table, TableArchive } from "../../../../src/protocols/dynamodb/store/index";
 import { decodeTable, definitionRow } from "../../../../src/protocols/dynamodb/store/rows/table-rows";
-import { HIGHEST_LEVEL, assert, bytesOf } from "../../../../src/base/primitives/index";
-import type { ByteString, ClusterLevel } from "../../../../src/base/primitives/index";
+import { assert, bytesOf } from "../../../../src/base/primitives/index";
+import type { ByteString } from "../../../../src/base/primitives/index";
 import { FIRST_CATALOG, ownerOfRow } from "../../../../src/database/routing/index";
 import type { Catalog } from "../../../../src/database/routing/index";
 import { notInMemory } from "../../../../src/storage/engine/index";
-import { fixedLevel } from "../../../support/fixed-level";
 import { OperationCluster } from "../../database/dispatch/operations/operation-cluster";
 import { TICK_MS } from "../../raft/host/host-cluster";
 
@@ -48,11 +47,7 @@ export class TableCluster extends OperationCluster {
   /** Each node's copy of the catalog. Only its version and the groups of its routes count. */
   readonly catalogs = new Map<number, Catalog>();
 
-  constructor({
-    level = fixedLevel(HIGHEST_LEVEL),
-    rowsPerSecond = 1e6,
-    archive,
-  }: { level?: ClusterLevel; rowsPerSecond?: number; archive?: TableArchive } = {}) {
+  constructor({ rowsPerSecond = 1e6, archive }: { rowsPerSecond?: number; archive?: TableArchive } = {}) {
     super();
     for (const [id, { host }] of this.redis.nodes) {
       const { clock, scheduler, storage } = host;
@@ -64,7 +59,6 @@ export class TableCluster extends OperationCluster {
         clock,
         scheduler,
         storage,
-        level,
         rowsPerSecond,
         archive,
         runner: this.runners.get(id)!,

@@ -1,14 +1,12 @@
 // Items are found by their expiry and counted by storage's tallies, once every node knows how.
-import { HIGHEST_LEVEL, Level } from "../../../../src/base/primitives/index";
 import { Space } from "../../../../src/storage/engine/index";
-import { fixedLevel } from "../../../support/fixed-level";
 import { GROUPS, N, S, TableCluster, tableRequest } from "./table-cluster";
 
 const TableName = "things";
 const ITEMS = 900;
 
-function newTable(level: number, rowsPerSecond: number) {
-  const cluster = new TableCluster({ level: fixedLevel(level), rowsPerSecond });
+function newTable(rowsPerSecond: number) {
+  const cluster = new TableCluster({ rowsPerSecond });
   cluster.ok("CreateTable", tableRequest(TableName));
   const put = (name: string, count: number, seconds: number): void => {
     const until = N(cluster.redis.node(1).host.clock.wallMs() / 1000 + seconds);
@@ -33,7 +31,7 @@ function newTable(level: number, rowsPerSecond: number) {
 }
 
 test("items go within a second of their time, however slow the search of the table is", () => {
-  const { cluster, put, enable, count } = newTable(HIGHEST_LEVEL, 0.1);
+  const { cluster, put, enable, count } = newTable(0.1);
   enable();
   put("long", 100, 86_400);
   put("short", ITEMS, 3);
@@ -46,7 +44,7 @@ test("items go within a second of their time, however slow the search of the tab
 });
 
 test("older items enter the index, and stay alive when another attribute has the time", () => {
-  const { cluster, put, enable, count, indexed } = newTable(HIGHEST_LEVEL, 1e6);
+  const { cluster, put, enable, count, indexed } = newTable(1e6);
   put("old", 50, 3);
   expect(indexed()).toBe(0);
   enable();
@@ -60,11 +58,18 @@ test("older items enter the index, and stay alive when another attribute has the
   expect([count(), indexed()]).toEqual([50, 0]);
 });
 
-test("beside an older release, rows keep their format, and a large table is counted in the background", () => {
-  const { cluster, put, enable, count, indexed } = newTable(Level.itemTallies - 1, 1e6);
-  enable();
-  put("long", ITEMS, 86_400);
-  expect(count()).toBe(600);
+test("the bytes of a large index are counted in the background", () => {
+  const cluster = new TableCluster();
+  cluster.ok("CreateTable", tableRequest(TableName, "pk:S", { global: ["x:S", "KEYS_ONLY"] }));
+  const keys = Array.from({ length: ITEMS }, (_, at) => S(String(10_000 + at)));
+  cluster.putAll(
+    TableName,
+    keys.map((key) => ({ pk: key, x: key })),
+  );
+  const counted = (items: number) => ({
+    Table: { GlobalSecondaryIndexes: [{ IndexSizeBytes: 13 * items }] },
+  });
+  expect(cluster.ok("DescribeTable", { TableName })).not.toMatchObject(counted(ITEMS));
   cluster.redis.pass(1500);
-  expect([count(), indexed()]).toEqual([ITEMS, 0]);
+  expect(cluster.ok("DescribeTable", { TableName })).toMatchObject(counted(ITEMS));
 });

@@ -3,7 +3,7 @@
 // so. This file is shared by tests and holds no test.
 import type { StandIns } from "../../../../src/protocols/redis/path/stand-ins/stand-ins";
 import type { RedisServer } from "../../../../src/protocols/redis/redis-server";
-import { HIGHEST_LEVEL, SeededRandom, assert, slotOfString } from "../../../../src/base/primitives/index";
+import { SeededRandom, assert, slotOfString } from "../../../../src/base/primitives/index";
 import type { ByteString } from "../../../../src/base/primitives/index";
 import type { ClusterMember, ClusterView, LedGroup } from "../../../../src/database/facade/cluster-view";
 import { settingsWith } from "../../../../src/database/facade/settings/live-settings";
@@ -208,7 +208,7 @@ export class ClusterNode {
     const changes = new LeaderChanges(scheduler);
     const calls = new PeerCalls({ node: nodeId, process: 1, connection: 0 }, changes, links);
     const groupOf = (id: number): RaftGroup | undefined => host.groups.find((each) => each.id === id);
-    const network = transactionCalls(calls, fixedLevel(level ?? HIGHEST_LEVEL), groupOf);
+    const network = transactionCalls(calls, groupOf);
     const transport = new TransactionRouter({ node: nodeId, scheduler, network });
     this.transactions = transport;
     const leaderOf = (id: number): number => groupOf(id)?.leader ?? 0;
@@ -217,17 +217,12 @@ export class ClusterNode {
         get voters() {
           return each.voterNodes;
         },
-        mayUse: () => true,
-        use: () => undefined,
         renewTerm: () => each.renewTerm(),
         ask,
       };
       const evaluator = new Evaluator(each, { storage, clock, scheduler, memory, ...(rounds && { rounds }) });
       const scope = { group: each.id, storage, clock, scheduler, transport, leaderOf };
-      this.transactions.add(
-        each.id,
-        new Participant(evaluator, { ...scope, level: { current: level ?? HIGHEST_LEVEL } }),
-      );
+      this.transactions.add(each.id, new Participant(evaluator, scope));
       each.listen(evaluator.leadership);
       return evaluator;
     });
@@ -238,7 +233,6 @@ export class ClusterNode {
       nodeId,
       clock,
       changes,
-      level: fixedLevel(level ?? HIGHEST_LEVEL),
     });
     this.forwarder = new Forwarder({ calls, leaderWaits });
     this.view = new GroupView(host);

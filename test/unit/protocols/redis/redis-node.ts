@@ -3,7 +3,7 @@
 // file is shared by tests and holds no test.
 import type { RedisServer } from "../../../../src/protocols/redis/redis-server";
 import { SeededRandom } from "../../../../src/base/primitives/index";
-import type { ByteString, ClusterLevel } from "../../../../src/base/primitives/index";
+import type { ByteString } from "../../../../src/base/primitives/index";
 import type { SocketHandler } from "../../../../src/protocols/redis/sockets/socket-layer";
 import type { ShutdownRequest } from "../../../../src/protocols/redis/program";
 import type { UserFile } from "../../../../src/database/access/index";
@@ -88,7 +88,6 @@ export interface RedisNodeOptions extends KvNodeOptions {
   readonly rewriteConfig?: ConfigRewriter;
   readonly limits?: Partial<LiveSettings>;
   readonly userFile?: UserFile;
-  readonly level?: ClusterLevel;
 }
 
 export class RedisNode {
@@ -135,7 +134,6 @@ export class RedisNode {
       setActiveExpiry: (active) => void this.activeExpiry.push(active),
       rewriteConfig: options.rewriteConfig,
       userFile: options.userFile,
-      ...(options.level !== undefined && { level: options.level }),
       version: "0.0.0",
       nodeId: 1,
       dataDirectory: "/data",

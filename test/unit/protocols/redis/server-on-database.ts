@@ -27,7 +27,7 @@ export function serverOnDatabase(options: Options): RedisServer {
       return network?.view.term ?? evaluator.leadershipTerm;
     },
   });
-  const leaderWaits = new LeaderWaits({ nodeId, clock, changes: new LeaderChanges(scheduler), level });
+  const leaderWaits = new LeaderWaits({ nodeId, clock, changes: new LeaderChanges(scheduler) });
   const database = new Database({
     level,
     placement,

@@ -1,7 +1,6 @@
 // The operations on signing keys, access keys and the audit log.
 import { KEY_DELETION_WAIT_MS, newAccessKey, utf8Of } from "../../../../database/access/index";
 import type { AccessKey, AuditFilter, StoredEntry } from "../../../../database/access/index";
-import { Level } from "../../../../base/primitives/index";
 import { outcomeOf } from "../../../../database/dispatch/index";
 import { ID, TIME, flag, integer, list, named } from "../manager/forms";
 import { numeral, object, optional, renamed, shown, text } from "../manager/forms";
@@ -9,7 +8,6 @@ import { conflict, doneOf, invalid, notFound, stateOf, valueOf } from "../manage
 import type { KeyPage } from "../manager/manager";
 import { route } from "../manager/route";
 import { operation } from "../operation";
-import { BELOW_LEVEL } from "../refusals";
 
 const DEFAULT_ENTRIES = 100;
 const GIVEN_TIME = text({
@@ -50,7 +48,7 @@ export const ACCESS = {
     ],
     manage: async ({ tokens, spread }, { revoke = false }: { revoke: boolean | undefined }) => {
       const outcome = await tokens.addKey(revoke ? "revoke" : "rotate");
-      const { value, index } = outcome === "belowLevel" ? valueOf<never>(BELOW_LEVEL) : doneOf(outcome);
+      const { value, index } = doneOf(outcome);
       await spread(index);
       return { keyId: value[0]!.id, revoked: revoke };
     },
@@ -62,7 +60,7 @@ export const ACCESS = {
     ],
     manage: async ({ tables }) => {
       const keys: KeyPage["keys"][number][] = [];
-      for (let from: string | null = tables.level.current < Level.tables ? null : ""; from !== null;) {
+      for (let from: string | null = ""; from !== null;) {
         const page: KeyPage = doneOf(await outcomeOf(tables, tables.operations.listAccessKeys, from)).value;
         keys.push(...page.keys);
         from = page.next;
@@ -77,9 +75,8 @@ export const ACCESS = {
       route("POST /access-keys", "Make a key with the rights of a user. Its secret is shown only once", {
         status: 201,
         takes: { username: text({ minLength: 1, maxLength: 1024 }) },
-        input: ({ username }, { tables, users, clock }) => {
+        input: ({ username }, { users, clock }) => {
           if (users.get(utf8Of(username)) === undefined) throw notFound(`There is no user ${username}.`);
-          if (!tables.level.use(Level.tables)) valueOf(BELOW_LEVEL);
           return newAccessKey(username, clock.wallMs());
         },
         reply: object({ ...KEY, secret: text() }),
@@ -101,7 +98,6 @@ export const ACCESS = {
       }),
     ],
     manage: async ({ tables }, { id }: { id: string }) => {
-      if (!tables.level.use(Level.tables)) valueOf(BELOW_LEVEL);
       const wasThere = doneOf(await outcomeOf(tables, tables.operations.deleteAccessKey, id)).value;
       // An earlier call without a reply may have deleted it a moment ago.
       await new Promise<void>((resolve) => tables.scheduler.after(KEY_DELETION_WAIT_MS, resolve));

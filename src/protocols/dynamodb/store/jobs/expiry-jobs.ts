@@ -1,5 +1,4 @@
 // Deletes items whose time to live has passed, and old records of streams.
-import { Level } from "../../../../base/primitives/index";
 import type { ByteString } from "../../../../base/primitives/index";
 import { FIRST_GROUP } from "../../../../database/routing/index";
 import { Space } from "../../../../storage/engine/index";
@@ -66,7 +65,7 @@ export const expiryJob: Job = {
   intervalMs: INTERVAL_MS,
   *run(run) {
     const { task, group } = run;
-    const { clock, level } = task.scope;
+    const { clock } = task.scope;
     const searches = new Map<number, Search>();
     // The job ends when every table was searched once. Until then, a small table does not wait for a large one, even if it is new.
     for (let isDone = false; !isDone;) {
@@ -81,7 +80,7 @@ export const expiryJob: Job = {
         search.from = page.next;
         const { outdated: keys = [] } = page;
         // A short disk refuses this, and the search must go on then. The next one finds these items again.
-        if (keys.length > 0 && level.current >= Level.itemTallies)
+        if (keys.length > 0)
           yield* task.outcomes(task.operations.hintExpiries, [{ group, table: request.table, keys }]);
         if (page.next === null) search.dueMs = clock.monotonicMs() + INTERVAL_MS;
         if (search.dueMs === 0) isDone = false;

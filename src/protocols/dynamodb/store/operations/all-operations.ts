@@ -1,5 +1,5 @@
 // The operations on tables and items. Every node registers all of them.
-import type { ClusterLevel, Eras } from "../../../../base/primitives/index";
+import type { Eras } from "../../../../base/primitives/index";
 import { jsonCodec } from "../../../../database/dispatch/index";
 import type { Operation, Rows } from "../../../../database/dispatch/index";
 import type { Steps } from "../../../../database/kv/index";
@@ -28,8 +28,8 @@ const namedGroup = ({ group }: { readonly group: number }) => [{ group }];
 const ofPage: Targets<PageRequest> = ({ group, lower }) => [group === null ? { row: lower } : { group }];
 const ofWrites: Targets<Writes> = ({ writes, token }) => (token === undefined ? writes : [...writes, token]);
 
-export function tableOperations(routesVersion: RoutesVersion, eras: Eras, level: ClusterLevel) {
-  const scope = { definitions: new Definitions(), routesVersion, eras, level };
+export function tableOperations(routesVersion: RoutesVersion, eras: Eras) {
+  const scope = { definitions: new Definitions(), routesVersion, eras };
   const define = <In, Out>(
     name: string,
     kind: Operation<In, Out>["kind"],

@@ -37,14 +37,11 @@ export function needsOldImage(table: Table): boolean {
   return table.indexes.length > 0 || openStreamOf(table) !== undefined;
 }
 
-/**
- * The caller has checked the new image. This function cannot fail. Each change of an operation has another `ordinal`. `hintsExpiry` needs
- * the level `itemTallies` (expiry.ts).
- */
-export function changeItem(rows: Rows, change: ItemChange, ordinal: number, hintsExpiry = false): void {
+/** The caller has checked the new image. This function cannot fail. Each change of an operation has another `ordinal`. */
+export function changeItem(rows: Rows, change: ItemChange, ordinal: number): void {
   const { table, row, before, after } = change;
   if (after === null) rows.delete(row);
-  else rows.put(row, hintsExpiry ? after.valueWithExpiry(expiryOf(table, after, rows.nowMs)) : after.value);
+  else rows.put(row, after.valueWithExpiry(expiryOf(table, after, rows.nowMs)));
   for (const index of table.indexes) {
     const oldEntry = before === null ? undefined : entryRow(table, index, before.item);
     const newEntry = after === null ? undefined : entryRow(table, index, after.item);

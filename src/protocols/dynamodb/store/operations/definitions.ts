@@ -1,6 +1,6 @@
 // Finds the definitions of tables within an operation. Every operation on items does that first, in its own group's copy. So it waits for
 // a change of the table that is under way, and never relies on what the client's node believes.
-import type { ByteString, ClusterLevel, Eras } from "../../../../base/primitives/index";
+import type { ByteString, Eras } from "../../../../base/primitives/index";
 import type { Rows } from "../../../../database/dispatch/index";
 import { allReady, notReady } from "../../../../database/kv/index";
 import type { NotReady } from "../../../../database/kv/index";
@@ -18,7 +18,6 @@ export interface OperationScope {
   readonly definitions: Definitions;
   readonly routesVersion: RoutesVersion;
   readonly eras: Eras;
-  readonly level: ClusterLevel;
 }
 
 const MAX_DECODED = 4096;

@@ -2,7 +2,7 @@
 // an ordinary one, with index entries and a stream record.
 //
 // Storage finds an item by the expiry in front of its row. That is only a hint: the attribute decides. A search of the whole table
-// corrects the hints of items that are older than the table's time to live, or than the cluster's level.
+// corrects the hints of items that are older than the table's time to live, and adds them to old rows that have none.
 import { prefixEnd } from "../../../../base/primitives/index";
 import type { ByteString } from "../../../../base/primitives/index";
 import type { Rows } from "../../../../database/dispatch/index";
@@ -26,7 +26,7 @@ export interface ExpiryPage {
   /** null at the end. */
   readonly next: ByteString | null;
   readonly keptRows: number;
-  /** Rows with a wrong hint. Releases without hints leave this out. */
+  /** Rows with a wrong hint. Absent if nothing was searched. */
   readonly outdated?: readonly ByteString[];
 }
 

@@ -1,5 +1,4 @@
 // Writes one item, or several atomically. First every write is judged against its item. Only if all of them pass, the items change.
-import { Level } from "../../../../base/primitives/index";
 import type { ByteString } from "../../../../base/primitives/index";
 import type { Rows } from "../../../../database/dispatch/index";
 import { allReady, loaded } from "../../../../database/kv/index";
@@ -71,7 +70,6 @@ export type WritesResult =
   | { readonly kind: "mismatch" };
 
 export function* writeItems(rows: Rows, input: Writes, scope: OperationScope): Steps<WritesResult | Stale> {
-  const hintsExpiry = scope.level.current >= Level.itemTallies;
   const { writes, token, countsUnits } = input;
   const tables = yield* loaded(() => scope.definitions.ofAll(rows, writes));
   if (tables === null || (writes[0]?.edit.kind === "restore" && !isRestoring(tables[0]!))) return STALE;
@@ -99,7 +97,7 @@ export function* writeItems(rows: Rows, input: Writes, scope: OperationScope): S
   const results = judged.map((change, at): Written => {
     const write = writes[at]!;
     const isUnread = write.edit.kind === "delete" && !isRead(write, at);
-    if (change.before !== change.after || isUnread) changeItem(rows, change, at, hintsExpiry);
+    if (change.before !== change.after || isUnread) changeItem(rows, change, at);
     return {
       before: write.returnsOld === true ? change.before?.value : undefined,
       after: write.returnsNew === true ? change.after?.value : undefined,

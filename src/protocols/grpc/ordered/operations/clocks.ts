@@ -13,7 +13,7 @@ import { codecOf, integer, text } from "./payloads";
 /** `close` is the time to close first, or `ZERO_TIME`. */
 const CLOCK_INPUT = Layout.of({ group: integer, close: text });
 
-/** A time, followed by the group's ordered keys as packed borders, if it has ever taken part in a move. That needs cluster level 4. */
+/** A time, followed by the group's ordered keys as packed borders, if it has ever taken part in a move. */
 export type Reading = ByteString;
 
 /** It stands before the borders, of which there may be none. */

@@ -10,7 +10,6 @@ import {
   lineOfUser,
   readUsers,
   rowOfChanged,
-  ruleAboveLevel,
   storeUsers,
   storedNames,
   storedUser,
@@ -44,7 +43,7 @@ export type AclContext = AllCoresContext &
 
 /** Stores changed users. All nodes learn of them when that is committed, and this one immediately. */
 function* store({ connection, server, session }: AclContext, changed: UserChanges["rows"]): Steps {
-  const changes = yield* storeUsers(session, server.level, changed, server.access.users);
+  const changes = yield* storeUsers(session, changed, server.access.users.unstored);
   session.announce((awaited) => {
     server.access.changed(changes, awaited);
     connection.awaitsAllNodes = true;
@@ -61,9 +60,9 @@ export function* setuser(context: AclContext): Steps {
   if (!Array.isArray(rules)) return reply.error(unclosedSelector(rules.unclosed));
   yield* beforeUnkeyedChange(context);
   const user = users.rulesOf(name, yield* storedUser(session, name, users.unstored)).copy(users.defaults);
-  const refused = ruleAboveLevel(rules, server.level, users) ?? user.applyAll(rules);
+  const refused = user.applyAll(rules);
   if (refused !== undefined) return reply.error(refusedRule(refused.rule, refused.reason));
-  yield* store(context, new Map([[name, yield* rowOfChanged(session, users, server.level, name, user)]]));
+  yield* store(context, new Map([[name, yield* rowOfChanged(session, users, name, user)]]));
   reply.ok();
 }
 
@@ -103,7 +102,7 @@ export function* load(context: AclContext): Steps {
   // A file has no roles, so the users that stay keep theirs.
   for (const [name, row] of changed) {
     if (row === undefined) continue;
-    changed.set(name, yield* rowOfChanged(session, users, server.level, name, users.rulesOf(name, row)));
+    changed.set(name, yield* rowOfChanged(session, users, name, users.rulesOf(name, row)));
   }
   yield* store(context, changed);
   reply.ok();

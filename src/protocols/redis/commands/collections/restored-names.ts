@@ -11,6 +11,7 @@ import { STEP_BYTES } from "../pace";
 import type { RestoreTarget, RestoredValue } from "../types/type-definition";
 import { ResultSize } from "../sorted-sets/result-size";
 import { NamedBuilder } from "./named-builder";
+import { nameRefusal } from "./long-names";
 
 /** The share of `maxResultBytes` for the names that are remembered. */
 const NAMES_SHARE = 1 / 4;
@@ -18,7 +19,7 @@ const ROWS_A_PAGE = { maxRows: 10_000, maxBytes: STEP_BYTES, valuePrefixBytes: 0
 
 /** A hash or a set. */
 export function* restoredNames(
-  { session, prefix, maxResultBytes, nameRefusal }: RestoreTarget,
+  { session, prefix, maxResultBytes }: RestoreTarget,
   type: number,
   input: RdbInput,
   rdbType: number,

@@ -1,5 +1,4 @@
 // FEED CREATE, DELETE, MARK and LIST. Each of the first three is one transaction over all shards, so every leader obeys it from its reply on.
-import { Level } from "../../../../base/primitives/index";
 import type { ByteString } from "../../../../base/primitives/index";
 import type { FeedReport } from "../../../../database/facade/index";
 import {
@@ -20,7 +19,6 @@ import type { ContextWith } from "../../table/context";
 import { Flags, NO_KEYS, evaluated, inGroup, local } from "../../table/rows";
 import type { Row } from "../../table/rows";
 import { container } from "../introspection/containers";
-import { levelRefusal } from "../level";
 import { writeReply } from "../nested-replies";
 import { patternOf } from "../patterns";
 import { StreamEditor } from "../streams/stream-editor";
@@ -117,8 +115,6 @@ function* create(context: FeedContext): Steps {
   const database = session.database(0);
   if ((yield* loaded(() => session.header(database, stream))) !== null)
     return reply.error(`ERR the key ${stream} exists already`);
-  const refusal = levelRefusal(context, Level.feeds, "A feed");
-  if (refusal !== undefined) return reply.error(refusal);
   new StreamEditor(session, database, stream, null).save();
   store(session, [...list.definitions, { ...settings, id: newVersion(session), restores: 0 }]);
   reply.ok();

@@ -1,11 +1,9 @@
 // HEXPIRE, HTTL and their variants, and HPERSIST. Each replies with a number for each field. A time in the past deletes the field.
-import { Level } from "../../../../base/primitives/index";
 import type { ByteString } from "../../../../base/primitives/index";
 import { expiriesOf, loaded } from "../../../../database/kv/index";
 import type { FieldEditor, Steps } from "../../../../database/kv/index";
 import type { DataContext, DataFunction } from "../../table/data-context";
 import { permitted } from "../keys/expiry-time";
-import { belowLevel } from "../level";
 import type { TimeUnit } from "../keys/expiry-time";
 import { expireOptions, fieldTime, onlyFields } from "./field-arguments";
 import type { FieldList } from "./field-arguments";
@@ -19,20 +17,6 @@ import {
 } from "./hash-access";
 
 const Answer = { noField: -2, noTime: -1, notPermitted: 0, changed: 1, deleted: 2 } as const;
-
-/** The error if the cluster cannot store the times of fields yet. Call it only if one will be stored (level.ts). */
-export function fieldTimeRefusal({ server }: DataContext): string | undefined {
-  return server.level.use(Level.fieldExpiry)
-    ? undefined
-    : belowLevel(Level.fieldExpiry, "A field that expires");
-}
-
-/** Returns true after replying that this time cannot be stored. One that has passed is not stored. */
-export function refusesFieldTime(context: DataContext, expiryMs: number): boolean {
-  const error = expiryMs > context.session.nowMs ? fieldTimeRefusal(context) : undefined;
-  if (error !== undefined) context.reply.error(error);
-  return error !== undefined;
-}
 
 /** Replies with the answer of `edit` for each field, and publishes the events. */
 function* answerEach(
@@ -61,7 +45,6 @@ export function setsTime(unit: TimeUnit): DataFunction {
     if (typeof expiryMs === "string") return reply.error(expiryMs);
     const options = expireOptions(args);
     if (typeof options === "string") return reply.error(options);
-    if (header !== null && refusesFieldTime(context, expiryMs)) return;
     yield* answerEach(context, options.fields, "hexpire", (editor, name) => {
       const field = editor.get(name);
       if (field === undefined) return Answer.noField;

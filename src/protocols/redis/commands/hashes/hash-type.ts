@@ -20,6 +20,7 @@ import { namedRows } from "../types/row-kinds";
 import { HASH_COMMANDS } from "./table";
 import { HASH_DOCUMENTATION } from "./documentation";
 import { hashEncoding } from "./hash-contents";
+import { nameRefusal } from "../collections/long-names";
 
 export const HASH_TYPE: TypeDefinition = {
   name: "hash",
@@ -67,14 +68,14 @@ function* restoredFields(
   input: RdbInput,
   rdbType: number,
 ): Steps<RestoredValue | string> {
-  const { session, prefix, maxResultBytes, nameRefusal, timeRefusal } = target;
+  const { session, prefix, maxResultBytes } = target;
   const builder = new HashBuilder(session, prefix);
   const names = new DistinctNames(maxResultBytes);
   for (const { strings, expiries } of elementPages(input, rdbType)) {
     if (builder.length > 0) yield "stage";
     for (const [at, expiryMs] of expiries.entries()) {
       const name = strings[2 * at]!;
-      const refusal = nameRefusal(name.length) ?? (expiryMs === 0 ? undefined : timeRefusal());
+      const refusal = nameRefusal(name.length);
       if (refusal !== undefined) return refusal;
       if (!names.add(name)) return ERR_BAD_DATA;
       builder.add(name, { value: strings[2 * at + 1]!, expiryMs });

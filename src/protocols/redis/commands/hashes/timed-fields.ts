@@ -7,7 +7,6 @@ import type { DataContext } from "../../table/data-context";
 import { nameRefusal } from "../collections/long-names";
 import { onlyFields, timedOptions } from "./field-arguments";
 import type { FieldList } from "./field-arguments";
-import { refusesFieldTime } from "./field-expiry";
 import { editFields, headerOfHash, tellChange, tellRemoval } from "./hash-access";
 
 /** The time with which HGETDEL removes its fields. */
@@ -41,7 +40,6 @@ export function* hgetex(context: DataContext): Steps {
   if (header === undefined) return;
   const options = timedOptions(args, "hgetex", session.nowMs);
   if (typeof options === "string") return reply.error(options);
-  if (header !== null && refusesFieldTime(context, options.expiryMs ?? 0)) return;
   yield* getAndExpire(context, options.fields, options.expiryMs);
 }
 
@@ -53,14 +51,13 @@ export function* hgetdel(context: DataContext): Steps {
 }
 
 /** The error for a field or a value that is too long; undefined if all may be stored. */
-function sizeRefusal(context: DataContext, { first, count }: FieldList): string | undefined {
-  const { args } = context;
+function sizeRefusal({ args }: DataContext, { first, count }: FieldList): string | undefined {
   let longest = 0;
   for (let at = first; at < first + 2 * count; at += 2) {
     if (args.length(at + 1) > ELEMENT_MAX_BYTES) return ERR_TOO_LARGE;
     longest = Math.max(longest, args.length(at));
   }
-  return nameRefusal(context, longest);
+  return nameRefusal(longest);
 }
 
 function* areAll(context: DataContext, fields: FieldList, present: boolean): Steps<boolean> {
@@ -84,7 +81,6 @@ export function* hsetex(context: DataContext): Steps {
   if (keyMustExist === (header === null)) return reply.integer(0);
   if (fieldsMustExist !== undefined && !(yield* areAll(context, fields, fieldsMustExist)))
     return reply.integer(0);
-  if (refusesFieldTime(context, expiryMs ?? 0)) return;
   const put = (editor: FieldEditor, name: ByteString, at: number): void =>
     editor.set(name, { value: args.string(at + 1), expiryMs: expiryMs ?? editor.get(name)?.expiryMs ?? 0 });
   const exists = yield* editFields(context, fields, put, () => undefined);

@@ -57,7 +57,7 @@ function* change<Result>(
       "reply",
     );
     yield* document.setRoot(root);
-    if (!(yield* save(context, [document], context.args.string(0).toLowerCase()))) return undefined;
+    yield* save(context, [document], context.args.string(0).toLowerCase());
   }
   return path.isLegacy ? [last] : results;
 }

@@ -2,7 +2,6 @@
 //
 // With a JSONPath, the reply is an array with an element for each match, which is null if the command does not apply to that value.
 // With a legacy path it is one such element, and an error if there is none.
-import { Level } from "../../../../base/primitives/index";
 import { JsonError, checkHeldBytes, kindOfJson, parseJson, parsePath } from "../../../../database/json/index";
 import type { JsonPath, Match, ParsedJson, Work } from "../../../../database/json/index";
 import { loaded } from "../../../../database/kv/index";
@@ -13,7 +12,6 @@ import { shown } from "../../dispatch-errors";
 import type { DataContext } from "../../table/data-context";
 import { integerWithin } from "../integer-arguments";
 import { NotificationClass, notify } from "../key-events";
-import { levelRefusal } from "../level";
 import { isWrongType, lookUp, placeOfKey } from "../lookup";
 import { isPauseDue } from "../many-arguments";
 import { STEP_BYTES } from "../pace";
@@ -81,25 +79,11 @@ export function* announceRead(matches: readonly Match[], bytesBefore = 0): Steps
   return bytes;
 }
 
-/** The error for a new document; undefined if the cluster can store one. */
-export function documentRefusal(context: DataContext): string | undefined {
-  return levelRefusal(context, Level.documents, "A JSON document");
-}
-
-/** Writes changed documents together. Returns false after replying that they cannot be stored. */
-export function* save(
-  context: DataContext,
-  documents: readonly StoredDocument[],
-  event: string,
-): Steps<boolean> {
+/** Writes changed documents together. */
+export function* save(context: DataContext, documents: readonly StoredDocument[], event: string): Steps {
   const copied = documents.filter(({ changeSizes }) => isWorthCopying(context, ...changeSizes));
   yield* beforeWriting(context);
-  const { reply, session } = context;
-  const refusal = documents.some(({ place }) => place.header === null) ? documentRefusal(context) : undefined;
-  if (refusal !== undefined) {
-    reply.error(refusal);
-    return false;
-  }
+  const { session } = context;
   for (const document of copied) yield* document.copyUnchanged(session);
   for (const document of documents) if (document.hasNewRows) yield* document.putRows(session);
   for (const [at, document] of documents.entries()) {
@@ -108,5 +92,4 @@ export function* save(
     notify(context, NotificationClass.module, event, document.place.key);
     if (isPauseDue(at)) yield "pause";
   }
-  return true;
 }

@@ -1,6 +1,6 @@
 // The definition of JSON documents, for the commands that work on all types. A serialized document is its text, as the modules of Redis
 // and Valkey write it.
-import { Level, bytesOf } from "../../../../base/primitives/index";
+import { bytesOf } from "../../../../base/primitives/index";
 import type { ByteString } from "../../../../base/primitives/index";
 import {
   JsonError,
@@ -78,7 +78,7 @@ function isCanonical(text: ByteString): boolean {
 }
 
 function* restoredDocument(
-  { session, prefix, levelRefusal }: RestoreTarget,
+  { session, prefix }: RestoreTarget,
   input: RdbInput,
 ): Steps<RestoredValue | string> {
   const { bytes, start, end } = yield* unpacked(yield* jsonModuleText(input, MAX_DOCUMENT_BYTES));
@@ -88,7 +88,6 @@ function* restoredDocument(
   } catch (error) {
     return replyOfRefusal(error);
   }
-  const refusal = levelRefusal(Level.documents, "A JSON document");
-  if (refusal === undefined) yield* document.putRows(session, prefix);
-  return refusal ?? document.head;
+  yield* document.putRows(session, prefix);
+  return document.head;
 }

@@ -1,5 +1,4 @@
 // The table of commands for JSON documents.
-import { Level } from "../../../../base/primitives/index";
 import type { Steps } from "../../../../database/kv/index";
 import type { Evaluation } from "../../table/command";
 import type { DataContext } from "../../table/data-context";
@@ -35,7 +34,7 @@ function writing(run: (context: DataContext) => Steps): Evaluation<DataContext> 
   return { run: withRefusals(run), preparesWrite: true };
 }
 
-const MODULE = { group: "json", category: "json", level: Level.documents };
+const MODULE = { group: "json", category: "json" };
 
 export const JSON_COMMANDS = inModule<DataContext>(MODULE, [
   evaluated("json.get", -2, Flags.read, READ, { run: withRefusals(getTexts), short: getShortDocument }),

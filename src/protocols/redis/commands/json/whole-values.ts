@@ -31,15 +31,7 @@ import { beforeWriting } from "../prepared-write";
 import { checkArity } from "../refusals";
 import { PAIR_BYTES } from "../strings/strings";
 import { nextHeader } from "../types/stored-value";
-import {
-  documentRefusal,
-  documentToChange,
-  jsonAt,
-  noSuchKey,
-  noSuchPath,
-  pathAt,
-  save,
-} from "./document-command";
+import { documentToChange, jsonAt, noSuchKey, noSuchPath, pathAt, save } from "./document-command";
 import { PACKED_DOCUMENT_BYTES, textBytesOf } from "./references";
 import type { StoredDocument } from "./stored-document";
 
@@ -59,7 +51,6 @@ export function setShortDocument(context: DataContext): void | NotReady | UseSte
     if (error instanceof JsonError) return useSteps;
     throw error;
   }
-  if (old === null && documentRefusal(context) !== undefined) return useSteps;
   session.putHeader(
     database,
     key,
@@ -84,8 +75,9 @@ export function* setValue(context: DataContext): Steps {
   const [path, value] = [pathAt(args, 2), yield* jsonAt(args, 3)];
   const document = yield* documentToChange(context);
   if (document === undefined) return;
-  if (!(yield* assign(document, path, value, condition))) reply.null();
-  else if (yield* save(context, [document], "json.set")) reply.ok();
+  if (!(yield* assign(document, path, value, condition))) return reply.null();
+  yield* save(context, [document], "json.set");
+  reply.ok();
 }
 
 /** JSON.MSET key path value [key path value …]: sets all values, or none. */
@@ -106,7 +98,8 @@ export function* setValues(context: DataContext): Steps {
     checkHeldBytes(heldBytes, "changes");
     if (work.isSpent(PAIR_BYTES + 32 * args.length(at + 1) + args.length(at + 2))) yield "pause";
   }
-  if (yield* save(context, [...documents.values()], "json.mset")) reply.ok();
+  yield* save(context, [...documents.values()], "json.mset");
+  reply.ok();
 }
 
 /** JSON.MERGE key path patch. As in Redis, a patch that meets no value is stored as it is, with its nulls. */
@@ -116,8 +109,9 @@ export function* mergeValue(context: DataContext): Steps {
   const document = yield* documentToChange(context);
   if (document === undefined) return;
   if (!(yield* assign(document, path, patch, undefined, (old) => merged(document, old, patch.text))))
-    reply.null();
-  else if (yield* save(context, [document], "json.merge")) reply.ok();
+    return reply.null();
+  yield* save(context, [document], "json.merge");
+  reply.ok();
 }
 
 /**
@@ -203,7 +197,8 @@ export function* deleteValues(context: DataContext): Steps {
     return reply.integer(1);
   }
   const count = yield* applyEdit(document, yield* selectMatches(document, document.root, path), deletion);
-  if (count === 0 || (yield* save(context, [document], "json.del"))) reply.integer(count);
+  if (count > 0) yield* save(context, [document], "json.del");
+  reply.integer(count);
 }
 
 const clear: Edit<true> = function* (old) {
@@ -222,5 +217,6 @@ export function* clearValues(context: DataContext): Steps {
   if (document === undefined) return;
   if (document.root === "") throw noSuchKey();
   const count = yield* applyEdit(document, yield* selectMatches(document, document.root, path), clear);
-  if (count === 0 || (yield* save(context, [document], "json.clear"))) reply.integer(count);
+  if (count > 0) yield* save(context, [document], "json.clear");
+  reply.integer(count);
 }

@@ -1,5 +1,4 @@
 // BF.*: a Bloom filter tells whether an item may have been added. bloom-layers.ts has its structure.
-import { Level } from "../../../../base/primitives/index";
 import type { BasaltError } from "../../../../base/primitives/index";
 import type { Steps } from "../../../../database/kv/index";
 import type { Arguments } from "../../../../formats/resp/index";
@@ -219,7 +218,7 @@ function* describeLayers(context: DataContext): Steps {
   writeReply(context.reply, [`size:${totalOf(value, "items")}`, ...lines]);
 }
 
-const MODULE = { group: "bf", category: "bloom", level: Level.documents };
+const MODULE = { group: "bf", category: "bloom" };
 
 export const BLOOM_COMMANDS = inModule<DataContext>(MODULE, [
   sketchRow("bf.reserve", -4, Flags.fastAdd, reserveFilter),

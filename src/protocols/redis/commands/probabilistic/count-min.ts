@@ -1,6 +1,5 @@
 // CMS.*: a count-min sketch (Cormode and Muthukrishnan) has `depth` rows of `width` counters. An item adds to one counter in each row. The
 // lowest of them is its estimate, which is never too low.
-import { Level } from "../../../../base/primitives/index";
 import type { BasaltError, ByteString } from "../../../../base/primitives/index";
 import type { Steps } from "../../../../database/kv/index";
 import { ValueType, changedHeader, u32String } from "../../../../storage/engine/index";
@@ -202,7 +201,7 @@ function* describe(context: DataContext): Steps {
   writeReply(context.reply, { width, depth, count });
 }
 
-const MODULE = { group: "cms", category: "cms", level: Level.documents };
+const MODULE = { group: "cms", category: "cms" };
 
 export const COUNT_MIN_COMMANDS = inModule<DataContext>(MODULE, [
   sketchRow("cms.initbydim", 4, Flags.fastAdd, createByDimensions),

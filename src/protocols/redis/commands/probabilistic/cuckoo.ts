@@ -3,7 +3,6 @@
 //
 // If no room is found, a further table follows. Its number of buckets is a multiple of the last one's. So two items that look alike in a
 // newer table also do in all older ones. That is why a deletion may take the first fingerprint that it finds, beginning with the newest.
-import { Level } from "../../../../base/primitives/index";
 import type { SeededRandom } from "../../../../base/primitives/index";
 import type { Steps } from "../../../../database/kv/index";
 import { ValueType } from "../../../../storage/engine/index";
@@ -340,7 +339,7 @@ function* describe(context: DataContext): Steps {
   });
 }
 
-const MODULE = { group: "cf", category: "cuckoo", level: Level.documents };
+const MODULE = { group: "cf", category: "cuckoo" };
 
 export const CUCKOO_COMMANDS = inModule<DataContext>(MODULE, [
   sketchRow("cf.reserve", -3, Flags.fastAdd, reserveFilter),

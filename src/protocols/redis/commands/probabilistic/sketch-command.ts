@@ -1,5 +1,5 @@
 // Helpers for the commands on filters and sketches. These throw a `refusal` for bad input, which is safe until they call `saveSketch`.
-import { BasaltError, Level } from "../../../../base/primitives/index";
+import { BasaltError } from "../../../../base/primitives/index";
 import type { ByteString } from "../../../../base/primitives/index";
 import { loaded } from "../../../../database/kv/index";
 import type { Steps } from "../../../../database/kv/index";
@@ -10,7 +10,6 @@ import type { DataContext } from "../../table/data-context";
 import { Access, evaluated, key } from "../../table/rows";
 import type { Keys, Row } from "../../table/rows";
 import { NotificationClass, notify } from "../key-events";
-import { levelRefusal } from "../level";
 import { countLookup, placeOfKey } from "../lookup";
 import { eachInSteps, isPauseDue } from "../many-arguments";
 import { writeReply } from "../nested-replies";
@@ -126,9 +125,6 @@ export function* saveSketch<Name extends string>(
     context.reader !== context.session &&
     isWorthCopying(context, ...(yield* value.encodeChanges()), value.bytes);
   yield* beforeWriting(context);
-  const error =
-    value.place.header === null ? levelRefusal(context, Level.documents, "A filter or sketch") : undefined;
-  if (error !== undefined) throw refusal(error.slice("ERR ".length));
   yield* isCopied ? value.saveAsCopy(context.session) : value.save(context.session, version);
   notify(context, NotificationClass.module, context.args.string(0).toLowerCase(), value.place.key);
 }

@@ -1,5 +1,4 @@
 // The definitions of filters and sketches, for the commands that work on all types. A serialized one has its facts, and then its chunks.
-import { Level } from "../../../../base/primitives/index";
 import type { ByteString } from "../../../../base/primitives/index";
 import {
   SKETCH_MODULE_PREFIX,
@@ -67,13 +66,11 @@ function typeOf<Name extends string>(
         );
       }),
 
-    *restore({ session, prefix, levelRefusal }, input) {
+    *restore({ session, prefix }, input) {
       const { version } = readModuleType(input);
       const facts =
         version === SERIALIZED_VERSION ? checkedFacts(kind, nextModuleString(input) ?? "") : undefined;
       if (facts === undefined) return ERR_BAD_DATA;
-      const error = levelRefusal(Level.documents, "A filter or sketch");
-      if (error !== undefined) return error;
       const pace = new Pace();
       for (let chunk = nextModuleString(input); chunk !== undefined; chunk = nextModuleString(input)) {
         const rows = rowsOfChunk(kind, facts, chunk);

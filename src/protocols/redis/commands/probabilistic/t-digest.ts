@@ -2,7 +2,6 @@
 //
 // The array has nodes of two doubles, a mean and a weight. New observations follow the compressed ones, so an addition writes one page.
 // When the array is full, all nodes are compressed.
-import { Level } from "../../../../base/primitives/index";
 import type { Steps } from "../../../../database/kv/index";
 import type { Arguments } from "../../../../formats/resp/index";
 import { ValueType } from "../../../../storage/engine/index";
@@ -255,7 +254,7 @@ function* describe(context: DataContext): Steps {
   });
 }
 
-const MODULE = { group: "tdigest", category: "tdigest", level: Level.documents };
+const MODULE = { group: "tdigest", category: "tdigest" };
 
 export const T_DIGEST_COMMANDS = inModule<DataContext>(MODULE, [
   sketchRow("tdigest.create", -2, Flags.fastAdd, create),

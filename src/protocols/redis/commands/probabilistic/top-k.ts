@@ -5,7 +5,6 @@
 // The k items with the highest counts form a binary heap, whose root has the lowest. The array begins with it:
 //
 //   k × (count u32 ‖ hash of the item u64 ‖ number of its text + 1 u32)  ‖  depth × width × (fingerprint u32 ‖ count u32)
-import { Level } from "../../../../base/primitives/index";
 import type { ByteString, SeededRandom } from "../../../../base/primitives/index";
 import { allReady, loaded } from "../../../../database/kv/index";
 import type { Steps } from "../../../../database/kv/index";
@@ -232,7 +231,7 @@ function* describe(context: DataContext): Steps {
   writeReply(context.reply, { k, width, depth, decay: double(decay) });
 }
 
-const MODULE = { group: "topk", category: "topk", level: Level.documents };
+const MODULE = { group: "topk", category: "topk" };
 
 export const TOP_K_COMMANDS = inModule<DataContext>(MODULE, [
   sketchRow("topk.reserve", -3, Flags.fastAdd, reserveList),

@@ -55,7 +55,7 @@ export const RUNNING_FUNCTION_COMMAND = unlisted(
 export const FUNCTION_STATS: Evaluation<LibraryContext & KillContext & StatsContext> = {
   withoutLeader: answerIfRunning,
   askFirst(context, answered): void {
-    // Nodes of earlier releases answer with an error.
+    // A node that runs no function answers OK.
     const isStats = (answer: ByteString | undefined): boolean => /^[*%]/.test(answer ?? "");
     askOtherNodes(context, encodeCommand([RUNNING_FUNCTION]), (answers) => answered(answers.find(isStats)));
   },

@@ -1,6 +1,6 @@
 // The commands that change and list the definitions of indexes. A change is one transaction over all shards.
 
-import { Level, bytesOf } from "../../../../base/primitives/index";
+import { bytesOf } from "../../../../base/primitives/index";
 import type { ByteString } from "../../../../base/primitives/index";
 import { loaded } from "../../../../database/kv/index";
 import type { Steps } from "../../../../database/kv/index";
@@ -17,7 +17,6 @@ import {
 } from "../../../../database/search/index";
 import type { ListedIndex } from "../../../../database/search/index";
 import { versionBytes } from "../../../../storage/engine/index";
-import { belowLevel } from "../level";
 import { writeReply } from "../nested-replies";
 import { beforeSharedChange } from "../unkeyed-rows";
 import { deleteAtOnce, deletesDocuments } from "./document-deletion";
@@ -80,18 +79,12 @@ function defined(
 }
 
 export function* create(context: SearchContext): Steps {
-  const { args, connection, reply, server } = context;
+  const { args, connection, reply } = context;
   if (connection.database !== 0) throw refusal("Cannot create index on db != 0");
   const indexes = yield* listToChange(context);
   const name = args.string(1);
   if (indexNamed(indexes, name) !== undefined) return reply.error(ERR_INDEX_EXISTS);
   const index = { ...defined(context, wordsFrom(args, 2)), name, aliases: [], synonyms: [] };
-  if (!server.level.use(Level.search)) return reply.error(belowLevel(Level.search, "A search index"));
-  if (
-    parseDefinition(index.words).options.includes("SKIPINITIALSCAN") &&
-    !server.level.use(Level.searchPages)
-  )
-    return reply.error(belowLevel(Level.searchPages, "SKIPINITIALSCAN"));
   store(context, [...indexes, index]);
 }
 

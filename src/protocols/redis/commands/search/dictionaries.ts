@@ -1,6 +1,5 @@
 // The dictionaries of FT.SPELLCHECK. Every shard has a copy.
 
-import { Level } from "../../../../base/primitives/index";
 import type { ByteString } from "../../../../base/primitives/index";
 import { loaded } from "../../../../database/kv/index";
 import type { Steps } from "../../../../database/kv/index";
@@ -10,7 +9,6 @@ import {
   encodeDictionaries,
   refusal,
 } from "../../../../database/search/index";
-import { belowLevel } from "../level";
 import { setOf, writeReply } from "../nested-replies";
 import { beforeSharedChange } from "../unkeyed-rows";
 import { wordsFrom } from "./search-context";
@@ -25,7 +23,7 @@ function* dictionariesOf({ reader }: SearchContext): Steps<Map<ByteString, reado
 /** Replies with the number of added or deleted words. */
 function changing(method: "add" | "delete"): (context: SearchContext) => Steps {
   return function* (context) {
-    const { args, reply, server, session } = context;
+    const { args, reply, session } = context;
     yield* beforeSharedChange(context);
     const [name, all] = [args.string(1), yield* dictionariesOf(context)];
     const words = new Set(all.get(name));
@@ -36,7 +34,6 @@ function changing(method: "add" | "delete"): (context: SearchContext) => Steps {
     else all.set(name, [...words].sort());
     const row = encodeDictionaries([...all]);
     if (row.length > MAX_BYTES) throw refusal(`All dictionaries together have at most ${MAX_BYTES} bytes`);
-    if (!server.level.use(Level.search)) return reply.error(belowLevel(Level.search, "A dictionary"));
     if (all.size === 0) session.delete(DICTIONARIES_ROW);
     else session.put(DICTIONARIES_ROW, row);
     reply.integer(Math.abs(words.size - before));

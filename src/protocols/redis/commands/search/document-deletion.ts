@@ -4,7 +4,7 @@
 // way, the index is still there, and the command can be repeated. Within MULTI, it is one long write that reads all keys.
 
 import { User } from "../../../../database/access/index";
-import { BasaltError, Level, slotOfString } from "../../../../base/primitives/index";
+import { BasaltError, slotOfString } from "../../../../base/primitives/index";
 import type { ByteString } from "../../../../base/primitives/index";
 import { answerOf, answersOf, loaded } from "../../../../database/kv/index";
 import type { Page, Site, Steps } from "../../../../database/kv/index";
@@ -87,10 +87,10 @@ export function* deleteAtOnce(context: SearchContext, index: ListedIndex): Steps
 }
 
 /** Whether `deleteInBatches` runs the command. Otherwise it is evaluated, which also reports its mistakes. */
-export function isDeletedInBatches({ args, connection, server }: SearchContext): boolean {
+export function isDeletedInBatches({ args, connection }: SearchContext): boolean {
   const options = wordsFrom(args, 2).join("").toUpperCase();
   const deletes = options === (args.string(0).toUpperCase() === "FT.DROP" ? "" : "DD");
-  return deletes && connection.homeNode === undefined && server.level.understands(Level.search);
+  return deletes && connection.homeNode === undefined;
 }
 
 export function* deleteInBatches(context: SearchContext): Steps {

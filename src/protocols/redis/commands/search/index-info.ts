@@ -55,7 +55,7 @@ export function infoOf(
 ): NestedReply {
   const definition = parseDefinition(words);
   const sum = (figure: Exclude<keyof ShardInfo, "lastFailure" | "isPaused">): number =>
-    shards.reduce((all, shard) => all + (shard[figure] ?? 0), 0);
+    shards.reduce((all, shard) => all + shard[figure], 0);
   const [failedKey = "N/A", problem = "N/A"] =
     shards.find(({ lastFailure }) => lastFailure !== undefined)?.lastFailure ?? [];
   return {
@@ -86,13 +86,13 @@ export function infoOf(
     hash_indexing_failures: sum("failuresTotal"),
     indexing: Number(shards.some(({ builtShare }) => builtShare < 1)),
     percent_indexed: double(sum("builtShare") / shards.length),
-    indexing_paused: Number(shards.some(({ isPaused }) => isPaused === true)),
+    indexing_paused: Number(shards.some(({ isPaused }) => isPaused)),
     stopwords_list: definition.givenStopwords,
     "Index Errors": {
       "indexing failures": sum("failuresTotal"),
       "last indexing error": problem,
       "last indexing error key": failedKey,
-      "background indexing status": shards.some(({ isPaused }) => isPaused === true)
+      "background indexing status": shards.some(({ isPaused }) => isPaused)
         ? "paused: the disk is short of space"
         : "OK",
     },

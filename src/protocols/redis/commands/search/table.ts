@@ -1,6 +1,6 @@
 // The rows of the search commands.
 
-import { Level, BasaltError } from "../../../../base/primitives/index";
+import { BasaltError } from "../../../../base/primitives/index";
 import type { Steps } from "../../../../database/kv/index";
 import { isSearchError } from "../../../../database/search/index";
 import type { DataContext } from "../../table/data-context";
@@ -74,7 +74,7 @@ function query(name: string, arity: number, run: Run): Row<SearchContext> {
   });
 }
 
-const MODULE = { group: "search", category: "search", level: Level.search };
+const MODULE = { group: "search", category: "search" };
 
 export const SEARCH_COMMANDS = inModule<SearchContext & ConfigContext & DataContext>(MODULE, [
   change("ft.create", -2, definitions.create),

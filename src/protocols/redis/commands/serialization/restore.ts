@@ -25,11 +25,8 @@ import {
   resultTooLarge,
 } from "../../errors";
 import type { DataContext } from "../../table/data-context";
-import { nameRefusal } from "../collections/long-names";
-import { fieldTimeRefusal } from "../hashes/field-expiry";
 import { NotificationClass, notify, tellsEvents } from "../key-events";
 import { expiryTime } from "../keys/expiry-time";
-import { levelRefusal } from "../level";
 import { STEP_BYTES } from "../pace";
 import { elementsOf } from "../strings/string-values";
 import type { RestoreTarget, RestoredValue } from "../types/type-definition";
@@ -104,9 +101,6 @@ export function* restore(context: DataContext): Steps {
     session,
     prefix: elementsOf(database, key, version),
     maxResultBytes: server.settings.maxResultBytes,
-    nameRefusal: (bytes: number) => nameRefusal(context, bytes),
-    levelRefusal: (level: number, feature: string) => levelRefusal(context, level, feature),
-    timeRefusal: () => fieldTimeRefusal(context),
   };
   const value = yield* restored(target, args);
   // Some rows may have been written. The sweeper will find them.

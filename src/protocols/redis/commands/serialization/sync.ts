@@ -2,7 +2,6 @@
 // that they do not want to follow later changes. Real replicas are refused, because Raft replicates the data.
 //
 //   $EOF:<40 characters>\r\n  the file  <the same 40 characters>
-import { Level } from "../../../../base/primitives/index";
 import { loaded } from "../../../../database/kv/index";
 import type { Steps } from "../../../../database/kv/index";
 import { Space, TABLE_DEFINITIONS, spaceRange } from "../../../../storage/engine/index";
@@ -10,7 +9,6 @@ import type { RowRange } from "../../../../storage/engine/index";
 import { ERR_NOT_PROPOSED } from "../../dispatch-errors";
 import { ERR_NO_REPLICAS, ERR_SYNTAX, unrecognizedReplconf, unsupportedDumpPart } from "../../errors";
 import type { ContextWith } from "../../table/context";
-import { belowLevel } from "../level";
 import { readAllGroups, readOneMoment } from "../read-steps";
 import { writeDumpFile } from "./dump-file";
 import type { ReadContext } from "../read-steps";
@@ -29,7 +27,7 @@ const FOR_REDIS = "7.0.0";
 const FUNCTIONS = "functions";
 
 /** The facts that replicas send about themselves. Only rdb-only and rdb-filter-only have a meaning here. With one-moment, `basalt export` asks
- * whether the file will be of one moment. With ordered-keys and tables, it asks whether there are any, because the file lacks them.
+ * whether the file will be of one moment, which it always is. With ordered-keys and tables, it asks whether there are any, because the file lacks them.
  * With all-shards, it asks a node in cluster mode to forward commands, and to show all shards and databases. */
 const OPTIONS = new Set([
   "listening-port",
@@ -47,7 +45,7 @@ const OPTIONS = new Set([
 
 /** REPLCONF option value … */
 export function* replconf(context: SyncContext): Steps {
-  const { args, connection, reply, server } = context;
+  const { args, connection, reply } = context;
   if (args.count % 2 === 0) return reply.error(ERR_SYNTAX);
   for (let at = 1; at < args.count; at += 2) {
     const option = args.string(at);
@@ -60,13 +58,6 @@ export function* replconf(context: SyncContext): Steps {
       const unknown = parts.find((part) => part.toLowerCase() !== FUNCTIONS);
       if (unknown !== undefined) return reply.error(unsupportedDumpPart(unknown));
       connection.dumpFileParts = new Set(parts.map((part) => part.toLowerCase()));
-    }
-    if (
-      args.isWord(at, "ONE-MOMENT") &&
-      server.placement.only === undefined &&
-      !server.level.understands(Level.commonMoment)
-    ) {
-      return reply.error(belowLevel(Level.commonMoment, "A dump of one moment of several shards"));
     }
     if (args.isWord(at, "ORDERED-KEYS")) return yield* tellOfRows(context, spaceRange(Space.ordered));
     if (args.isWord(at, "TABLES")) return yield* tellOfRows(context, TABLE_DEFINITIONS);

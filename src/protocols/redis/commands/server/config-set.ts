@@ -1,6 +1,6 @@
 // CONFIG SET name value [name value …]: sets all parameters or none. In a cluster, the leader of group 1 stores those that all nodes
 // share (database/facade/settings/shared-settings.ts). The others belong to the node to which the client is connected.
-import { Level, machineOf } from "../../../../base/primitives/index";
+import { machineOf } from "../../../../base/primitives/index";
 import type { ByteString } from "../../../../base/primitives/index";
 import { SETTINGS_KEY, decodeSettings, encodeSettings } from "../../../../database/facade/index";
 import type { SetFailure } from "../../../../database/facade/index";
@@ -41,10 +41,9 @@ function isStored({ server }: ConfigContext, [name, value]: Pair): boolean {
 function levelFailure(context: ConfigContext, pairs: readonly Pair[]): SetFailure | undefined {
   const { database, level } = context.server;
   const { parameters } = database;
-  for (const [name, value] of pairs.filter((pair) => isStored(context, pair))) {
-    const parameter = parameters.find(name);
-    const needed = parameter?.levelOf?.(value) ?? parameter?.fixedBelow?.level ?? Level.first;
-    if (!level.use(needed))
+  for (const [name] of pairs.filter((pair) => isStored(context, pair))) {
+    const needed = parameters.find(name)?.fixedBelow?.level;
+    if (needed !== undefined && !level.use(needed))
       return { name, problem: `this value needs cluster level ${needed}. Upgrade all nodes first` };
   }
   return undefined;
@@ -74,7 +73,6 @@ function* store(context: ConfigContext, pairs: readonly Pair[]): Steps {
   if (server.placement.readOnly?.isAll === true) return reply.error(ERR_READ_ONLY_REPLICA);
   const failure = levelFailure(context, pairs);
   if (failure !== undefined) return reply.error(errorOf(failure));
-  server.level.use(Level.sharedState);
   yield* beforeUnkeyedChange(context);
   const before = decodeSettings(yield* loaded(() => session.get(SETTINGS_KEY)));
   const changed = pairs

@@ -22,6 +22,7 @@ import { ResultSize } from "./result-size";
 import { SortedSetBuilder, staged } from "./sorted-set-builder";
 import { convertSortedSet } from "./sorted-set-editor";
 import { eachSorted } from "./result-order";
+import { nameRefusal } from "../collections/long-names";
 
 /** Few, because each may have 16 MiB. */
 const ELEMENTS_A_SLICE = 16;
@@ -88,7 +89,7 @@ function* restoredSortedSet(
   input: RdbInput,
   rdbType: number,
 ): Steps<RestoredValue | string> {
-  const { session, prefix, maxResultBytes, nameRefusal } = target;
+  const { session, prefix, maxResultBytes } = target;
   const members: ScoredMember[] = [];
   const names = new DistinctNames(maxResultBytes);
   const size = new ResultSize(maxResultBytes);

@@ -1,5 +1,4 @@
 // XADD, and the ids of new entries.
-import { Level } from "../../../../base/primitives/index";
 import type { ByteString } from "../../../../base/primitives/index";
 import { loaded, notReady } from "../../../../database/kv/index";
 import type { NotReady, Steps } from "../../../../database/kv/index";
@@ -10,7 +9,6 @@ import { wrongArity } from "../../dispatch-errors";
 import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { ITEMS_A_STEP, MAX_ARGUMENTS_AT_ONCE } from "../many-arguments";
-import { levelRefusal } from "../level";
 import { storedStream } from "./groups/group-editor";
 import { contentIdOf, idempotenceAt } from "./idempotence";
 import type { Idempotence } from "./idempotence";
@@ -150,8 +148,6 @@ function* addOnce(
   const stream = (yield* loaded(() => openStream(context)))!;
   const added = newId(addition, stream.lastId, session.nowMs);
   if ("error" in added) return reply.error(added.error);
-  const refusal = levelRefusal(context, Level.extendedStreams, "An idempotent XADD");
-  if (refusal !== undefined) return reply.error(refusal);
   yield* loaded(() => stream.append(added.id, fields));
   const removed = yield* addition.trimming.run(context, stream);
   stream.note({ isExtended: true });

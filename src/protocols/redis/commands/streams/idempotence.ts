@@ -1,6 +1,5 @@
 // The options IDMP and IDMPAUTO of XADD, and XCFGSET, which sets their limits.
 import { createHash } from "node:crypto";
-import { Level } from "../../../../base/primitives/index";
 import type { ByteString } from "../../../../base/primitives/index";
 import { loaded } from "../../../../database/kv/index";
 import type { Steps } from "../../../../database/kv/index";
@@ -8,7 +7,6 @@ import type { Arguments } from "../../../../formats/resp/index";
 import { ERR_NOT_INTEGER, ERR_NO_SUCH_KEY, ERR_SYNTAX } from "../../errors";
 import type { DataContext } from "../../table/data-context";
 import { integerWithin } from "../integer-arguments";
-import { levelRefusal } from "../level";
 import { Pace, STEP_BYTES } from "../pace";
 import type { StoredValue } from "../types/stored-value";
 import { storedStream } from "./groups/group-editor";
@@ -91,8 +89,6 @@ export function* xcfgset(context: DataContext): Steps {
   }
   const producers = yield* openProducers(session, stream);
   const facts = { ...producers.facts, ...limits };
-  const refusal = levelRefusal(context, Level.extendedStreams, "XCFGSET");
-  if (refusal !== undefined) return reply.error(refusal);
   if (LIMITS.some(({ name }) => facts[name] !== producers.facts[name])) yield* producers.clear();
   producers.facts = facts;
   producers.save();

@@ -1,5 +1,4 @@
 // Serializes and restores a stream with its consumer groups. Unlike other types, streams have only one encoding, which is packed.
-import { Level } from "../../../../base/primitives/index";
 import { loaded } from "../../../../database/kv/index";
 import type { LiveHash, Steps } from "../../../../database/kv/index";
 import {
@@ -135,11 +134,6 @@ export function* restoredStream(
 ): Steps<RestoredValue | string> {
   const { session, prefix, maxResultBytes } = target;
   let isExtended = false;
-  // Below the level, released entries get a consumer with the empty name, and the ids of producers are left out.
-  const mayExtend = (): boolean => {
-    isExtended ||= target.levelRefusal(Level.extendedStreams, "A stream") === undefined;
-    return isExtended;
-  };
   const reader = new StreamReader(input, type);
   const builder = new StreamBuilder(session, prefix);
   let [firstId, newestId] = [LOWEST_ID, LOWEST_ID];
@@ -168,29 +162,34 @@ export function* restoredStream(
     }
     // Before Redis 7, nobody counted these entries.
     const entriesRead = type === RdbType.stream ? entriesUpTo(extent, group.lastId) : group.entriesRead;
-    const released = group.released.length > 0 && mayExtend() ? group.released : [];
-    const consumers = released.length > 0 ? group.consumers.slice(0, group.ownConsumers) : group.consumers;
-    yield* builder.addGroup({ ...group, entriesRead, consumers, released });
+    isExtended ||= group.released.length > 0;
+    yield* builder.addGroup({
+      ...group,
+      entriesRead,
+      consumers: group.consumers.slice(0, group.ownConsumers),
+    });
   }
-  if (!(yield* restoreProducers(target, reader, mayExtend))) return ERR_BAD_DATA;
+  const producers = yield* restoreProducers(target, reader);
+  if (producers === "invalid") return ERR_BAD_DATA;
+  isExtended ||= producers === "stored";
   return { type: ValueType.stream, length, ...builder.finish({ ...facts, isExtended }) };
 }
 
-/** Returns false if they exceed the limits. A stream that has never had producers gets no rows for them. */
+/** They are invalid if they exceed the limits. A stream that has never had producers gets no rows for them. */
 function* restoreProducers(
   { session, prefix }: RestoreTarget,
   reader: StreamReader,
-  mayExtend: () => boolean,
-): Steps<boolean> {
+): Steps<"none" | "stored" | "invalid"> {
   const reading = reader.producers(MAX_NAME_BYTES);
   let next = reading.next();
   for (; next.done !== true; next = reading.next()) yield "stage";
-  if (next.value === undefined) return true;
+  if (next.value === undefined) return "none";
   const { facts, ids } = next.value;
   const limits = ["durationSeconds", "maxIds"] as const;
-  if (limits.some((name) => facts[name] < 1 || facts[name] > HIGHEST_LIMITS[name])) return false;
+  if (limits.some((name) => facts[name] < 1 || facts[name] > HIGHEST_LIMITS[name])) return "invalid";
   const isNeeded =
     ids.length > 0 || facts.added > 0n || limits.some((name) => facts[name] !== DEFAULT_PRODUCER_FACTS[name]);
-  if (isNeeded && mayExtend()) yield* buildProducers(session, prefix, facts, ids);
-  return true;
+  if (!isNeeded) return "none";
+  yield* buildProducers(session, prefix, facts, ids);
+  return "stored";
 }

@@ -21,7 +21,7 @@ export interface StreamFacts {
   readonly entriesAdded: bigint;
   /** The number of the next consumer group. */
   readonly nextGroup: number;
-  /** The stream may have producers or released entries. It has rows of its own, and needs `Level.extendedStreams`. */
+  /** The stream may have producers or released entries. It has rows of its own. */
   readonly isExtended?: boolean;
 }
 

@@ -5,12 +5,10 @@
 //
 // With changes of c bytes and a limit of p bytes, a change writes p/2 bytes of patches on average, and c/p of a chunk. The sum is least for
 // p = √(2 × c × chunk). Example: the patch of a SETBIT has 4 bytes. A full chunk is folded at 724, and a bit costs as many.
-import { Level } from "../../../../base/primitives/index";
 import { notReady } from "../../../../database/kv/index";
 import type { NotReady } from "../../../../database/kv/index";
 import {
   CHUNK_BYTES,
-  INLINE_STRING_MAX_BYTES,
   ValueEncoding,
   ValueType,
   changedHeader,
@@ -52,13 +50,6 @@ const NO_ROWS: ChunkRows = { chunk: NO_BYTES, patches: NO_BYTES };
 /** Room for the row that is being written. */
 const row = Buffer.allocUnsafeSlow(CHUNK_BYTES);
 
-/** Below this level, strings of up to a chunk stay inline, and every change is folded. */
-function mayPatch({ server }: DataContext, header: ValueHeader | null): boolean {
-  if (server.level.current >= Level.stringPatches) return true;
-  // An earlier leader may have learnt of the level before this one.
-  return header?.encoding === ValueEncoding.patched;
-}
-
 /** Feeds may report the value of a string with one chunk, and cannot wait for its rows. So every change of it reads them first. */
 function readForFeeds({ session }: DataContext, string: ValuePlace): void | NotReady {
   const { header } = string;
@@ -80,9 +71,8 @@ export function editString(
   const { database, key, header } = string;
   let length = Math.max(minLength, header === null ? 0 : header.length);
   for (const { offset, bytes } of edits) length = Math.max(length, offset + bytes.length);
-  const hasPatches = mayPatch(context, header);
   const wasInline = header === null || header.encoding === ValueEncoding.inline;
-  if (wasInline && length <= (hasPatches ? CHANGED_INLINE_MAX_BYTES : INLINE_STRING_MAX_BYTES)) {
+  if (wasInline && length <= CHANGED_INLINE_MAX_BYTES) {
     fold({ chunk: header === null ? NO_BYTES : inlineBytes(header), patches: NO_BYTES }, edits, length);
     const text = row.toString("latin1", 0, length);
     const next = nextHeader(session, header, ValueType.string, ValueEncoding.inline, length, text);
@@ -94,7 +84,7 @@ export function editString(
   let isReady = readForFeeds(context, string) !== notReady;
   let isPatched = header?.encoding === ValueEncoding.patched;
   for (const change of changes) {
-    if (prepare(context, string, change, hasPatches ? length : 0) === notReady) isReady = false;
+    if (prepare(context, string, change, length) === notReady) isReady = false;
     if (!change.isFolded) isPatched = true;
   }
   if (!isReady) return notReady;
@@ -140,7 +130,7 @@ function changesOf(edits: readonly Edit[], leavesHeader: boolean): ChunkChange[]
   return changes;
 }
 
-/** Decides between a patch and a fold, and reads what that needs. Only the first `length` bytes of the string may get patches. */
+/** Decides between a patch and a fold, and reads what that needs. `length` is that of the changed string. */
 function prepare(
   { session }: DataContext,
   string: ValuePlace,
@@ -151,7 +141,7 @@ function prepare(
   const start = number * CHUNK_BYTES;
   let added = 0;
   for (const { bytes } of edits) added += patchBytes(bytes.length);
-  const chunkBytes = Math.max(0, Math.min(CHUNK_BYTES, length - start));
+  const chunkBytes = Math.min(CHUNK_BYTES, length - start);
   const room = Math.min(PATCHES_MAX_BYTES, Math.sqrt(2 * added * chunkBytes), chunkBytes) - added;
   if (!change.isFolded && room >= 0) {
     const patches = patchesOf(session, string, number);
@@ -183,8 +173,7 @@ export function putExpiry(context: DataContext, value: StoredValue, expiryMs: nu
   if (readForFeeds(context, value) === notReady) return notReady;
   const isInline = header.type === ValueType.string && header.encoding === ValueEncoding.inline;
   const isRenewed = isInline && header.expiryMs !== 0 && header.length > CHANGED_INLINE_MAX_BYTES;
-  if (!isRenewed || !mayPatch(context, header))
-    return session.putHeader(database, key, withKeyExpiry(header, expiryMs));
+  if (!isRenewed) return session.putHeader(database, key, withKeyExpiry(header, expiryMs));
   const next = changedHeader(header, { encoding: ValueEncoding.chunked, expiryMs, rest: "" });
   session.put(chunkKey(elementsOf(database, key, header), 0), inlineBytes(header));
   session.putHeader(database, key, next);

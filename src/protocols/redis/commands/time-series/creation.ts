@@ -1,5 +1,4 @@
 // Creates series. The parameters `ts-*` give them the settings that their command leaves out, and the rules of the compaction policy.
-import { Level } from "../../../../base/primitives/index";
 import type { ByteString } from "../../../../base/primitives/index";
 import type { Compaction, LiveSettings } from "../../../../database/facade/index";
 import { loaded } from "../../../../database/kv/index";
@@ -7,8 +6,6 @@ import type { Steps } from "../../../../database/kv/index";
 import { MAX_KEY_BYTES, packStrings } from "../../../../storage/engine/index";
 import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
-import { levelRefusal } from "../level";
-import { refusal } from "../refusals";
 import { MAX_TIME_MS } from "./chunk-cursor";
 import { labelsOf, otherSeries, putLabels, seriesError } from "./lookups";
 import { MAX_LABELS, MAX_LABEL_BYTES } from "./options";
@@ -18,8 +15,6 @@ import type { Rule, Settings } from "./series";
 
 /** A series for argument 1. It exists when it is saved. */
 export function newSeries(context: DataContext, { labels = "", settings }: Options): Series {
-  const error = levelRefusal(context, Level.timeSeries, "A time series");
-  if (error !== undefined) throw refusal(error.slice("ERR ".length));
   return seriesWith(context, context.args.string(1), labels, settings);
 }
 

@@ -1,5 +1,5 @@
 // The commands on time series, and their definition for the commands that work on all types.
-import { BasaltError, ByteReader, Level, bytesOf } from "../../../../base/primitives/index";
+import { BasaltError, ByteReader, bytesOf } from "../../../../base/primitives/index";
 import type { ByteString } from "../../../../base/primitives/index";
 import type { Steps } from "../../../../database/kv/index";
 import {
@@ -46,29 +46,26 @@ function row(
   return evaluated(name, arity, flags, keys, { run: withRefusals(run), usesUnnamedKeys: true, ...further });
 }
 
-const COMMANDS = inModule<DataContext>(
-  { group: "timeseries", category: "timeseries", level: Level.timeSeries },
-  [
-    row("ts.create", -2, Flags.fastAdd, key(Access.insert), create),
-    row("ts.alter", -2, Flags.add, key(Access.update), alter),
-    row("ts.add", -4, Flags.fastAdd, key(Access.update), add, { short: addShort }),
-    row("ts.madd", -4, Flags.add, keyRange(Access.update, 1, -1, 3), madd),
-    row("ts.incrby", -3, Flags.fastAdd, key(Access.modify), incrementing("ts.incrby", 1)),
-    row("ts.decrby", -3, Flags.fastAdd, key(Access.modify), incrementing("ts.decrby", -1)),
-    row("ts.del", 4, Flags.write, key(Access.delete), del),
-    // A rule lets its destination show what its source has.
-    row("ts.createrule", -6, Flags.fastAdd, twoKeys(Access.modify, Access.update), createRule),
-    row("ts.deleterule", 3, Flags.fastWrite, twoKeys(Access.update, Access.update), deleteRule),
-    row("ts.get", -2, Flags.fastRead, key(Access.read), get),
-    row("ts.range", -4, Flags.read, key(Access.read), ranging(false)),
-    row("ts.revrange", -4, Flags.read, key(Access.read), ranging(true)),
-    row("ts.info", -2, Flags.fastRead, key(Access.read), info),
-    evaluated("ts.mget", -3, Flags.read, NO_KEYS, mget),
-    evaluated("ts.mrange", -5, Flags.read, NO_KEYS, mranging("ts.mrange", false)),
-    evaluated("ts.mrevrange", -5, Flags.read, NO_KEYS, mranging("ts.mrevrange", true)),
-    evaluated("ts.queryindex", -2, Flags.read, NO_KEYS, queryIndex),
-  ],
-);
+const COMMANDS = inModule<DataContext>({ group: "timeseries", category: "timeseries" }, [
+  row("ts.create", -2, Flags.fastAdd, key(Access.insert), create),
+  row("ts.alter", -2, Flags.add, key(Access.update), alter),
+  row("ts.add", -4, Flags.fastAdd, key(Access.update), add, { short: addShort }),
+  row("ts.madd", -4, Flags.add, keyRange(Access.update, 1, -1, 3), madd),
+  row("ts.incrby", -3, Flags.fastAdd, key(Access.modify), incrementing("ts.incrby", 1)),
+  row("ts.decrby", -3, Flags.fastAdd, key(Access.modify), incrementing("ts.decrby", -1)),
+  row("ts.del", 4, Flags.write, key(Access.delete), del),
+  // A rule lets its destination show what its source has.
+  row("ts.createrule", -6, Flags.fastAdd, twoKeys(Access.modify, Access.update), createRule),
+  row("ts.deleterule", 3, Flags.fastWrite, twoKeys(Access.update, Access.update), deleteRule),
+  row("ts.get", -2, Flags.fastRead, key(Access.read), get),
+  row("ts.range", -4, Flags.read, key(Access.read), ranging(false)),
+  row("ts.revrange", -4, Flags.read, key(Access.read), ranging(true)),
+  row("ts.info", -2, Flags.fastRead, key(Access.read), info),
+  evaluated("ts.mget", -3, Flags.read, NO_KEYS, mget),
+  evaluated("ts.mrange", -5, Flags.read, NO_KEYS, mranging("ts.mrange", false)),
+  evaluated("ts.mrevrange", -5, Flags.read, NO_KEYS, mranging("ts.mrevrange", true)),
+  evaluated("ts.queryindex", -2, Flags.read, NO_KEYS, queryIndex),
+]);
 
 export const TIME_SERIES_TYPE: ModuleTypeDefinition = {
   name: "TSDB-TYPE",
@@ -146,18 +143,13 @@ export const TIME_SERIES_TYPE: ModuleTypeDefinition = {
 };
 
 /** Each chunk is decoded and encoded again, so that no command has to distrust its summary. */
-function* restoredSeries(
-  { levelRefusal, prefix, session }: RestoreTarget,
-  input: RdbInput,
-): Steps<RestoredValue | string> {
+function* restoredSeries({ prefix, session }: RestoreTarget, input: RdbInput): Steps<RestoredValue | string> {
   if (readModuleType(input).version !== SERIALIZED.version) return ERR_BAD_DATA;
   const [encoded, packed] = [nextModuleString(input), nextModuleString(input)];
   if (encoded === undefined || packed === undefined) return ERR_BAD_DATA;
   const reader = new ByteReader(bytesOf(encoded));
   const settings = readSettings(reader, encoded);
   if (reader.failed || reader.remaining > 0 || !areValidLabels(packed)) return ERR_BAD_DATA;
-  const error = levelRefusal(Level.timeSeries, "A time series");
-  if (error !== undefined) return error;
   putLabels(session, prefix, packed);
   const content = { settings, count: 0, chunkCount: 0, chunkBytes: 0 };
   let newest: Samples = { times: [], values: [] };

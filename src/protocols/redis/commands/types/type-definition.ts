@@ -62,7 +62,7 @@ export interface TypeDefinition {
  * and export find its end without knowing the type.
  */
 export interface ModuleTypeDefinition extends Omit<TypeDefinition, "rdbType" | "canRestore"> {
-  /** `inModule` gives them their ACL category and their cluster level. */
+  /** `inModule` gives them their ACL category. */
   readonly commands: readonly ModuleCommand<DataContext>[];
   /** For MODULE LIST, HELLO and INFO. Several types may share a module. The version 20609 means 2.6.9. */
   readonly module: { readonly name: string; readonly version: number };
@@ -100,12 +100,6 @@ export interface RestoreTarget {
   readonly prefix: ByteString;
   /** The most memory for parts of a value that have to be sorted. */
   readonly maxResultBytes: number;
-  /** The error for a field or member of this length; undefined if it may be stored. */
-  readonly nameRefusal: (bytes: number) => string | undefined;
-  /** The error if the cluster has not reached the level that a feature needs. */
-  readonly levelRefusal: (level: number, feature: string) => string | undefined;
-  /** The error for a field that expires; undefined if it may be stored. */
-  readonly timeRefusal: () => string | undefined;
 }
 
 /** The parts of a header that depend on the value. */

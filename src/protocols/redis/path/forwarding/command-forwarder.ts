@@ -6,7 +6,6 @@
 // - a command that waits there, for a lock, the disk or further turns;
 // - a run that is not answered when the next one leaves;
 // - the client's trace, its mark in the log, or rights that limit its scripts.
-import { Level } from "../../../../base/primitives/index";
 import type { ByteString, Span } from "../../../../base/primitives/index";
 import { encodeCommand, roomFor, writeArguments } from "../../../../formats/resp/index";
 import type { Arguments } from "../../../../formats/resp/index";
@@ -99,7 +98,7 @@ export class CommandForwarder {
     private readonly placement: Placement,
   ) {
     this.sharedRequests = new SharedRequests(nodes);
-    this.together = new Together(nodes, placement);
+    this.together = new Together(nodes.changes, placement);
     nodes.changes.watch(() => this.turnToNewLeaders());
   }
 
@@ -125,7 +124,7 @@ export class CommandForwarder {
   }
 
   private mayShare(client: SendingClient, { commands, isBehind, length, queued, watched }: Run): boolean {
-    if (isBehind || watched !== "dropped" || this.nodes.level < Level.sharedByGroups) return false;
+    if (isBehind || watched !== "dropped") return false;
     if (client.standInRequests > 0) {
       client.standInRequests--;
       return false;

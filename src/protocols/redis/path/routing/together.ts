@@ -1,7 +1,6 @@
 // Which groups can share one forwarded command or pipeline, because their leader commits them together (kv/rounds/README.md). This is only
 // the view of the client's node. A leader that disagrees refuses the command, or hands it back.
-import { Level } from "../../../../base/primitives/index";
-import type { Forwarder } from "../../../../database/dispatch/index";
+import type { LeaderChanges } from "../../../../database/dispatch/index";
 import { areTogether } from "../../../../database/kv/index";
 import type { Placement, Site } from "../../../../database/kv/index";
 
@@ -10,17 +9,16 @@ export class Together {
   private wereAll: boolean | undefined;
 
   constructor(
-    private readonly nodes: Pick<Forwarder, "changes" | "level">,
+    changes: LeaderChanges,
     private readonly placement: Placement,
   ) {
-    nodes.changes.watch(() => {
+    changes.watch(() => {
       this.wereAll = undefined;
     });
   }
 
   get areAll(): boolean {
     const { placement } = this;
-    if (this.nodes.level < Level.rounds) return false;
     this.wereAll ??= placement.all.every((site) => areTogether(placement, site, placement.all[0]!));
     return this.wereAll;
   }
@@ -28,7 +26,7 @@ export class Together {
   are(one: Site, other: Site): boolean {
     if (one === other) return true;
     if (one.leader === 0 || one.leader !== other.leader) return false;
-    return this.areAll || (this.nodes.level >= Level.rounds && areTogether(this.placement, one, other));
+    return this.areAll || areTogether(this.placement, one, other);
   }
 
   /** Whether a command for `sites` can run with a ticket for `host`. Undefined stands for a command that concerns all groups. */

@@ -18,7 +18,6 @@ import type { ClientLoop } from "../client-loop";
 import { isDatabase } from "../../commands/integer-arguments";
 import { CONTEXT_BYTES, FORMAT, MAX_RUNS, NO_TICKET } from "../forwarding/shared-messages";
 import type { Message } from "../forwarding/shared-messages";
-import { currentBytesOf } from "./older-levels";
 import { RunEvaluation } from "./run-evaluation";
 import type { Writes } from "./run-evaluation";
 
@@ -34,8 +33,7 @@ export class SharedService implements RequestServer {
   ) {}
 
   serve(request: ForwardedRequest, done: (answer: ForwardAnswer) => void): void {
-    const { client, count, furtherTickets = [], ticket } = request;
-    const bytes = currentBytesOf(request);
+    const { client, command: bytes, count, furtherTickets = [], ticket } = request;
     if (bytes[0] !== FORMAT || count > MAX_RUNS || bytes.length <= count * CONTEXT_BYTES)
       return done({ kind: "notSent" });
     const tickets = ticket === undefined ? [] : [ticket, ...furtherTickets];

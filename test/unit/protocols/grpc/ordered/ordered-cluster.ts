@@ -9,12 +9,11 @@ import type {
 } from "../../../../../src/protocols/grpc/ordered/index";
 import type { OrderedRoutes } from "../../../../../src/protocols/grpc/ordered/ranges";
 import type { Result } from "../../../../../src/protocols/grpc/ordered/call";
-import { HIGHEST_LEVEL, assert } from "../../../../../src/base/primitives/index";
-import type { ByteString, ClusterLevel } from "../../../../../src/base/primitives/index";
+import { assert } from "../../../../../src/base/primitives/index";
+import type { ByteString } from "../../../../../src/base/primitives/index";
 import type { OperationRunner, Operations } from "../../../../../src/database/dispatch/index";
 import { onlyGroupOf } from "../../../../../src/database/dispatch/operations/targets";
 import { notInMemory } from "../../../../../src/storage/engine/index";
-import { fixedLevel } from "../../../../support/fixed-level";
 import { OperationCluster } from "../../../database/dispatch/operations/operation-cluster";
 import { TICK_MS } from "../../../raft/host/host-cluster";
 
@@ -38,7 +37,7 @@ export class OrderedCluster extends OperationCluster {
   /** The names of all operations that were run. */
   readonly ran: string[] = [];
 
-  constructor(private readonly level: ClusterLevel = fixedLevel(HIGHEST_LEVEL)) {
+  constructor() {
     super();
     for (const { server } of this.redis.nodes.values()) {
       server.placement.groupOfOrderedKey = (key) =>
@@ -48,13 +47,11 @@ export class OrderedCluster extends OperationCluster {
   }
 
   newStore(retentionMs: number): OrderedStore {
-    const { level } = this;
     const { clock, scheduler, storage } = this.redis.node(1).host;
     return new OrderedStore({
       clock,
       scheduler,
       storage,
-      level,
       runner: {
         run: this.runOnLeader,
         register: this.register,

@@ -1,6 +1,5 @@
 // Writes, reads at a time, and scans over several groups.
 import { SeededRandom } from "../../../../../src/base/primitives/index";
-import { fixedLevel } from "../../../../support/fixed-level";
 import { keepPrepared } from "../../redis/several-groups/prepared-transactions";
 import { OrderedCluster, RETENTION_MS } from "./ordered-cluster";
 
@@ -189,29 +188,6 @@ test("times in the future and beyond the retention are refused", () => {
   expect(cluster.get("a", at + (5000n << 16n))).toBe("refused: invalid");
   cluster.jump(RETENTION_MS + 1000);
   expect([cluster.get("a", at), cluster.scan({ at })]).toEqual(["refused: compacted", "refused: compacted"]);
-});
-
-test("below cluster level 3 nothing runs, not even the collector", () => {
-  const cluster = new OrderedCluster(fixedLevel(2));
-  const answers = [
-    cluster.write("a", "v"),
-    cluster.get("a"),
-    cluster.scan(),
-    cluster.latestCommit(""),
-    cluster.rollback(1n),
-  ];
-  expect(new Set(answers)).toEqual(new Set(["refused: belowLevel"]));
-  cluster.collect();
-  expect(cluster.ran).toEqual([]);
-});
-
-test("a read does not raise the level of a node that is alone", () => {
-  const use = jest.fn(() => true);
-  const cluster = new OrderedCluster({ current: 1, isKnown: true, understands: () => true, use });
-  expect([cluster.get("a"), cluster.scan()]).toEqual([null, []]);
-  expect(use).not.toHaveBeenCalled();
-  cluster.write("a", "v");
-  expect(use).toHaveBeenCalledWith(3);
 });
 
 test("a scan without a timestamp that meets a lock takes a time, so that later transactions cannot starve it", () => {

@@ -2,7 +2,6 @@
 import { decodeBusMessage, encodeBusMessage } from "../../../../../src/database/facade/bus/bus-message";
 import { Broadcasts } from "../../../../../src/database/facade/bus/broadcasts";
 import type { AwaitedBatch } from "../../../../../src/database/kv/index";
-import { fixedLevel } from "../../../../support/fixed-level";
 import { KvNode } from "../../../database/kv/kv-node";
 import { RedisCluster } from "../redis-cluster";
 
@@ -108,7 +107,6 @@ test("messages that wait for a commit take limited memory, and are dropped if th
   const sent: Buffer[] = [];
   const broadcasts = new Broadcasts(
     { broadcast: (message) => sent.push(message) && 0, tell: () => true, connectedNodes: [] },
-    fixedLevel(2),
     node.evaluator.scheduler,
   );
   const write = (): AwaitedBatch => {

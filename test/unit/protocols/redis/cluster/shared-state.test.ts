@@ -11,6 +11,7 @@ import { decodeCopy, encodeCopy } from "../../../../../src/database/facade/setti
 import { AccessControl } from "../../../../../src/database/facade/users/access-control";
 import { CommandParser } from "../../../../../src/formats/resp/index";
 import { versionBytes } from "../../../../../src/storage/engine/index";
+import { Level } from "../../../../../src/base/primitives/index";
 import { fixedLevel } from "../../../../support/fixed-level";
 import { TestScheduler } from "../../../database/kv/kv-node";
 import { ELECTION_MS, TICK_MS } from "../../../raft/host/host-cluster";
@@ -200,28 +201,19 @@ describe("CONFIG SET", () => {
   });
 
   test("goes to the leader through a node that does not know the level of a new cluster yet", () => {
-    const cluster = newCluster({ level: 2 });
-    Object.assign(cluster.node(2).server.level, fixedLevel(1), { isKnown: false });
-    expect(cluster.connect(2).call("CONFIG", "SET", "timeout", 5)).toBe("OK");
-    expect(valuesOf(cluster, "timeout")).toEqual(["5", "5", "5"]);
+    const cluster = newCluster();
+    Object.assign(cluster.node(2).server.level, fixedLevel(Level.seriesDefaults - 1), { isKnown: false });
+    expect(cluster.connect(2).call("CONFIG", "SET", "ts-duplicate-policy", "last")).toBe("OK");
+    expect(valuesOf(cluster, "ts-duplicate-policy")).toEqual(["last", "last", "last"]);
   });
 
-  test("stores no size limit that an earlier release would refuse", () => {
-    const cluster = newCluster({ level: 4 });
+  test("stores nothing if an earlier release would refuse one of the values", () => {
+    const cluster = newCluster({ level: Level.seriesDefaults - 1 });
     const client = cluster.connect(2);
-    expect(client.call("CONFIG", "SET", "timeout", 5, "maxmemory", "1gb")).toBe(
-      "ERR CONFIG SET failed (possibly related to argument 'maxmemory') - this value needs cluster level 5. Upgrade all nodes first",
+    expect(client.call("CONFIG", "SET", "timeout", 5, "ts-duplicate-policy", "last")).toBe(
+      "ERR CONFIG SET failed (possibly related to argument 'ts-duplicate-policy') - this value needs cluster level 10. Upgrade all nodes first",
     );
-    expect(client.call("CONFIG", "SET", "maxmemory-policy", "allkeys-lru")).toMatch(/needs cluster level 5/);
-    expect(client.call("CONFIG", "SET", "maxmemory", 0, "maxmemory-policy", "noeviction")).toBe("OK");
     expect(valuesOf(cluster, "timeout")).toEqual(["0", "0", "0"]);
-  });
-
-  test("changes one node below the level, as the first release does", () => {
-    const cluster = newCluster({ level: 1 });
-    expect(cluster.connect(2).call("CONFIG", "SET", "timeout", 5)).toBe("OK");
-    cluster.pass(ELECTION_MS);
-    expect(valuesOf(cluster, "timeout")).toEqual(["0", "5", "0"]);
   });
 });
 
@@ -281,14 +273,12 @@ describe("a node that starts again, and has not replayed its log,", () => {
       writeMetadata: disk.writeMetadata.bind(disk),
     };
     const settings = settingsWith({ password });
-    const level = fixedLevel(2);
     const broadcasts = new Broadcasts(
       { broadcast: () => 0, tell: () => true, connectedNodes: [] },
-      level,
       new TestScheduler(),
     );
     const missedChanges = { includes: () => true, taking: (_: string, take: () => void) => take() };
-    return { storage, settings, level, broadcasts, missedChanges };
+    return { storage, settings, broadcasts, missedChanges };
   }
 
   function startedWith(cluster: RedisCluster, password: string) {
@@ -487,8 +477,8 @@ describe("PUBLISH and PUBSUB", () => {
     expect(cluster.connect(1).call("PUBSUB", "CHANNELS")).toHaveLength(80);
   });
 
-  test.each([{ level: 1 }, { settings: { clusterMode: true } }])("count one node with %j", (options) => {
-    const cluster = newCluster(options);
+  test("count one node in cluster mode", () => {
+    const cluster = newCluster({ settings: { clusterMode: true } });
     for (const node of NODES) cluster.connect(node).call("SUBSCRIBE", "all");
     cluster.pass(ELECTION_MS);
     expect(cluster.connect(1).call("PUBLISH", "all", "x")).toBe(1);

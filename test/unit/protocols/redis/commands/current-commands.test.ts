@@ -1,10 +1,6 @@
 // The commands and options that are newer than Debian's redis-server, apart from those for fields that expire.
 // test/long/current-servers.test.ts compares them with Redis 8 and Valkey 9.
-import { rulesOfLevel } from "../../../../../src/database/access/absent-commands";
-import { Level } from "../../../../../src/base/primitives/index";
 import type { Reply } from "../../../../../src/formats/resp/index";
-import { MetaField, metaKey } from "../../../../../src/storage/engine/index";
-import { fixedLevel } from "../../../../support/fixed-level";
 import { RedisNode } from "../redis-node";
 import type { CommandClient } from "../redis-node";
 
@@ -69,27 +65,4 @@ test("CLUSTER SLOT-STATS counts live keys", () => {
     [slot(12_182, 2), slot(5061, 1), slot(0, 0)],
     [slot(5060, 0), slot(5061, 1)],
   ]);
-});
-
-test("below its level, a cluster stores no rule that older nodes cannot read", () => {
-  const commands =
-    "hdel hexists hget hgetall hincrby hincrbyfloat hkeys hlen hmget hmset hrandfield hscan hset hsetnx hstrlen hvals";
-  const rowsAt = (level: number, rules: string): [Reply, string] => {
-    const node = new RedisNode({ level: fixedLevel(level) });
-    const [reply] = ask(node.connect(), `ACL SETUSER u ${rules}`);
-    return [reply!, node.page(metaKey(MetaField.user)).values.join()];
-  };
-  // These are described as +@hash without the newer commands.
-  const oneByOne = commands.replace(/\w+/g, "+$&");
-  expect(rowsAt(Level.currentCommands, oneByOne)).toEqual(["OK", expect.stringContaining("-hexpire")]);
-  expect(rowsAt(Level.currentCommands - 1, oneByOne)).toEqual([
-    "OK",
-    expect.not.stringMatching(/hp?expire|ttl|etex/),
-  ]);
-  expect(rowsAt(Level.currentCommands - 1, "+@all -HSETEX")).toEqual([
-    expect.stringContaining("needs cluster level 4"),
-    "",
-  ]);
-  expect(rulesOfLevel(5, new Map())("+get -xdelex +cf.add -cf.compact")).toBe("+get +cf.add");
-  expect(rulesOfLevel(3, new Map())("~-httl +hget -httl (~a +msetex) +hexpire|k")).toBe("~-httl +hget (~a)");
 });

@@ -1,10 +1,7 @@
 // The commands that only Redis 8 has. test/long/current-servers.test.ts compares them with that server.
-import { rulesOfLevel } from "../../../../../src/database/access/absent-commands";
-import { Level } from "../../../../../src/base/primitives/index";
 import { RdbType, payloadOf, withoutProducers } from "../../../../../src/formats/rdb/index";
 import type { Reply } from "../../../../../src/formats/resp/index";
 import { elementPrefix, headerKey } from "../../../../../src/storage/engine/index";
-import { fixedLevel } from "../../../../support/fixed-level";
 import { RedisNode } from "../redis-node";
 import type { CommandClient } from "../redis-node";
 
@@ -159,23 +156,14 @@ test("XREADGROUP with CLAIM takes released entries, then idle ones, and waits fo
   expect(idsIn(ask(client, "XREADGROUP GROUP g a CLAIM 0 STREAMS x >"))).toEqual(["2-0", "1-0", "4-0"]);
 });
 
-test("older servers, and clusters below the level, get streams without producers", () => {
+test("older servers get streams without producers", () => {
   const client = new RedisNode().connect();
   ask(client, "XADD x 1 f v; XADD x IDMP p i * f v; XGROUP CREATE x g 0; XNACK x g FAIL IDS 1 1 FORCE");
   const payload = client.call("DUMP", "x") as string;
   const older = withoutProducers(payloadOf([Buffer.from(payload.slice(0, -10), "latin1")], 14));
   expect(older.type).toBe(RdbType.stream2);
-  const below = new RedisNode({ level: fixedLevel(Level.extendedStreams - 1) }).connect();
-  for (const each of [payload, older.payload.toString("latin1")]) {
-    expect(below.call("RESTORE", "x", 0, each, "REPLACE")).toBe("OK");
-    expect(ask(below, "XLEN x; XPENDING x g")).toEqual([2, [1, "1-0", "1-0", [["", "1"]]]]);
-  }
-  const refused = ask(
-    below,
-    "XADD x IDMP p i * f v; XNACK x g FAIL IDS 1 1; XCFGSET x IDMP-MAXSIZE 1; ACL SETUSER u +delex",
-  );
-  expect(refused).toEqual(Array(4).fill(expect.stringContaining("needs cluster level 9")));
-  expect(rulesOfLevel(8, new Map())("+get -increx +hotkeys|get")).toBe("+get");
+  expect(client.call("RESTORE", "x", 0, older.payload.toString("latin1"), "REPLACE")).toBe("OK");
+  expect(ask(client, "XLEN x; XPENDING x g")).toEqual([2, [1, "1-0", "1-0", [["", "1"]]]]);
 });
 
 test("HOTKEYS finds a busy key among many others, also a late one, and stops by itself", () => {

@@ -116,30 +116,22 @@ test("when the leader has refused a command, it refuses all later ones until tha
   expect(follower.call("GET", "x")).toBe("2");
 });
 
-test.each([
-  [2, 4],
-  [3, 12],
-])(
-  "at level %i, replies that are longer than the leader sends at once arrive complete",
-  (level, requests) => {
-    const cluster = new RedisCluster({ level, settings: { outputLimitBytes: 500_000 } });
-    cluster.lead(1);
-    const follower = cluster.connect(2);
-    const value = "v".repeat(400_000);
-    follower.call("SET", "long", value);
-    const { statistics } = cluster.node(2).server;
-    const before = statistics.commandsTotal;
-    follower.sendAll(
-      ...Array.from({ length: 20 }, (_, i) => (i % 2 === 0 ? ["GET", "long"] : ["INCR", "n"])),
-    );
-    const [replies] = later(cluster, follower);
-    expect(replies).toHaveLength(20);
-    replies!.forEach((reply, i) => expect(reply === (i % 2 === 0 ? value : (i + 1) / 2)).toBe(true));
-    expect(statistics.commandsTotal - before).toBe(20);
-    // Without receipts: the SET, and three requests with at most four of the long replies each. With them, no write follows a long reply.
-    expect(cluster.node(2).forwarder.statistics.answered).toBe(requests);
-  },
-);
+test("replies that are longer than the leader sends at once arrive complete", () => {
+  const cluster = new RedisCluster({ settings: { outputLimitBytes: 500_000 } });
+  cluster.lead(1);
+  const follower = cluster.connect(2);
+  const value = "v".repeat(400_000);
+  follower.call("SET", "long", value);
+  const { statistics } = cluster.node(2).server;
+  const before = statistics.commandsTotal;
+  follower.sendAll(...Array.from({ length: 20 }, (_, i) => (i % 2 === 0 ? ["GET", "long"] : ["INCR", "n"])));
+  const [replies] = later(cluster, follower);
+  expect(replies).toHaveLength(20);
+  replies!.forEach((reply, i) => expect(reply === (i % 2 === 0 ? value : (i + 1) / 2)).toBe(true));
+  expect(statistics.commandsTotal - before).toBe(20);
+  // No write follows a long reply.
+  expect(cluster.node(2).forwarder.statistics.answered).toBe(12);
+});
 
 test("a leader answers about a MiB at a time, so a client that does not read cannot fill its own node", () => {
   const cluster = new RedisCluster();
@@ -155,23 +147,13 @@ test("a leader answers about a MiB at a time, so a client that does not read can
   expect(statistics.answered).toBe(10);
 });
 
-test("below level 3, commands that have left without an answer are unknown, and are not sent again", () => {
-  const cluster = new RedisCluster({ level: 2 });
-  cluster.lead(1);
-  const follower = cluster.connect(2);
-  follower.sendAll(["INCR", "n"], ["INCR", "n"]);
-  follower.send("INCR", "n");
-  cluster.forwarding.detach(1);
-  expect(later(cluster, follower)).toEqual([[ERR_LEADER_LOST, ERR_LEADER_LOST, ERR_LEADER_LOST]]);
-});
-
-test("below level 3, without a leader, a whole pipeline is refused as not run", () => {
-  const cluster = new RedisCluster({ level: 2 });
+test("without a leader, a whole pipeline is refused as not run", () => {
+  const cluster = new RedisCluster();
   cluster.lead(1);
   const follower = cluster.connect(2);
   cluster.forwarding.detach(1);
   follower.sendAll(["INCR", "n"], ["INCR", "n"], ["PING"]);
-  cluster.pass(3000);
+  cluster.pass(11_000);
   expect(follower.taken()).toEqual([ERR_NOT_PROPOSED, ERR_NOT_PROPOSED, "PONG"]);
 });
 

@@ -1,7 +1,7 @@
 // Tests commands that a client sends to a node that does not lead. They run once, on the leader, and the replies come
 // back. Also tests transactions, watched keys, answers that never arrive, and the conditions under which a leader may
 // answer reads.
-import { ERR_NOT_PROPOSED, ERR_UNKNOWN_OUTCOME } from "../../../../../src/protocols/redis/dispatch-errors";
+import { ERR_NOT_PROPOSED } from "../../../../../src/protocols/redis/dispatch-errors";
 import { ELECTION_MS, TICK_MS } from "../../../raft/host/host-cluster";
 import { RedisCluster } from "../redis-cluster";
 
@@ -53,11 +53,13 @@ describe("a node that does not lead", () => {
     expect(cluster.connect(2).call("SET", "key", 1)).toBe("OK");
   });
 
-  test("below level 3, if no node is elected, a command is refused as not run, and the next ones are refused at once", () => {
-    const cluster = new RedisCluster({ level: 2 });
+  test("if no node is elected, a command is refused as not run, and the next ones are refused at once", () => {
+    const cluster = new RedisCluster();
     for (const id of cluster.nodes.keys()) cluster.hosts.isolate(id);
     const client = cluster.connect(2);
-    expect(client.call("SET", "key", 1)).toBe(ERR_NOT_PROPOSED);
+    client.send("SET", "key", 1);
+    cluster.pass(10_000 + TICK_MS);
+    expect(client.taken()).toEqual([ERR_NOT_PROPOSED]);
     client.send("INCR", "key");
     client.send("GET", "key");
     cluster.settle();
@@ -76,22 +78,15 @@ describe("a node that does not lead", () => {
     expect(cluster.node(3).evaluator.available).toBe(true);
   });
 
-  test("below level 3, a command that cannot reach the leader is refused as not run", () => {
-    const cluster = new RedisCluster({ level: 2 });
-    cluster.lead(1);
-    cluster.forwarding.detach(1);
-    expect(cluster.connect(2).call("SET", "key", 1)).toBe(ERR_NOT_PROPOSED);
-  });
-
-  test("below level 3, a command whose answer never arrives is not sent again, and its outcome is reported as unknown", () => {
-    const cluster = new RedisCluster({ level: 2 });
+  test("a command whose answer never arrives is not sent again, and its outcome is reported as unknown", () => {
+    const cluster = new RedisCluster();
     cluster.lead(1);
     const follower = cluster.connect(2);
     follower.call("SET", "n", 1);
     follower.send("INCR", "n");
     cluster.hosts.settle();
     cluster.forwarding.detach(1);
-    cluster.settle();
+    cluster.pass(11_000);
     expect(follower.taken()).toEqual([
       "UNKNOWN outcome unknown: the command was forwarded to the leader, but no answer came. It may or may not take effect, so check the data before you send it again",
     ]);
@@ -99,18 +94,6 @@ describe("a node that does not lead", () => {
     expect({ answered, unknown }).toEqual({ answered: 1, unknown: 1 });
     cluster.settle();
     expect(cluster.connect(1).call("GET", "n")).toBe("1");
-  });
-
-  test("below level 3, if the leader loses its leadership meanwhile, the outcome is reported as unknown", () => {
-    const cluster = new RedisCluster({ level: 2 });
-    cluster.lead(1);
-    const follower = cluster.connect(2);
-    follower.call("SET", "n", 1);
-    cluster.hosts.isolate(1);
-    follower.send("INCR", "n");
-    cluster.pass(3 * ELECTION_MS);
-    expect(follower.taken()).toEqual([ERR_UNKNOWN_OUTCOME]);
-    expect(follower.call("GET", "n")).toBe("1");
   });
 });
 

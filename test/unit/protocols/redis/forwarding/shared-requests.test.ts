@@ -22,8 +22,8 @@ function tap(cluster: RedisCluster): Intercepted[] {
 const kindsOf = (messages: readonly Intercepted[]): string[] =>
   messages.filter(({ answer }) => answer === undefined).map(({ request }) => request.operation ?? "usual");
 
-function ledByOne(level?: number) {
-  const cluster = new RedisCluster(level === undefined ? {} : { level });
+function ledByOne() {
+  const cluster = new RedisCluster();
   cluster.lead(1);
   const leader = cluster.connect(1);
   leader.call("SET", "key", "value");
@@ -46,13 +46,7 @@ function repliesOf(cluster: RedisCluster, clients: readonly ClusterClient[]): un
 const vectors = JSON.parse(readFileSync(join(vectorsFolder(), "shared-requests.json"), "utf8")) as {
   commands: string[][];
 } & Record<
-  | "request"
-  | "requestOfFormat2"
-  | "requestWithRuns"
-  | "answer"
-  | "earlyAnswer"
-  | "answerToRun"
-  | "answerToInquiry",
+  "requestOfFormat2" | "requestWithRuns" | "answer" | "earlyAnswer" | "answerToRun" | "answerToInquiry",
   string
 >;
 const VECTOR_REPLIES = ["OK", 0, "v".repeat(300), 1];
@@ -83,16 +77,6 @@ test("the writes of a turn share a request, with the bytes of the vectors", () =
   expect(messages[0]!.request.command.toString("hex")).toBe(vectors.requestOfFormat2);
   expect(messages[1]!.answer).toMatchObject({ reply: Buffer.from(vectors.answer, "hex") });
   expect(cluster.node(2).forwarder.statistics.answered).toBe(vectors.commands.length);
-});
-
-test("a leader answers the shared request of a node of level 5", () => {
-  const { cluster } = ledByOne();
-  cluster.forwarding.intercept = (message) => {
-    if (message.answer === undefined)
-      Object.assign(message.request, { command: Buffer.from(vectors.request, "hex") });
-    message.pass();
-  };
-  expect(repliesOf(cluster, sendEach(cluster, vectors.commands))).toEqual(VECTOR_REPLIES);
 });
 
 test.each(["the same leader", "the next leader"])(
@@ -158,14 +142,12 @@ test("a shared write wakes a client that waits for it", () => {
 test("nothing runs of a request that is damaged, of another format, or a write without a ticket", () => {
   const { cluster, messages } = ledByOne();
   const { receiver, forwarder } = cluster.node(1);
-  const serve = (text: string, service = SHARED_SERVICE): unknown => {
+  const serve = (text: string): unknown => {
     const done = jest.fn();
-    receiver.serve(plainRequest(forwarder.clientOf(0), Buffer.from(text), service), done);
+    receiver.serve(plainRequest(forwarder.clientOf(0), Buffer.from(text), SHARED_SERVICE), done);
     return done.mock.calls;
   };
   for (const text of ["", "\x02\0", "\x03GET key\r\n"]) expect(serve(text)).toEqual([[{ kind: "notSent" }]]);
-  // Releases of level 4 ask this service for GETs. After a refusal, they forward them as usual.
-  expect(serve("\x01\0\0\x03key", "reads")).toEqual([[{ kind: "notSent" }]]);
   for (const text of [
     "*2\r\n$3\r\nGET\r\n$90\r\n",
     "*2\r\n",
@@ -174,7 +156,7 @@ test("nothing runs of a request that is damaged, of another format, or a write w
     "SET key new\r\n",
     "FLUSHALL\r\n",
   ]) {
-    expect(serve(`\x01${text}`)).toMatchObject([[{ reply: Buffer.alloc(0) }]]);
+    expect(serve(`\x02${text}\0\0\x02\0\x01`)).toMatchObject([[{ reply: Buffer.alloc(0) }]]);
     expect(cluster.connect(2).call("GET", "key")).toBe("value");
   }
   expect(kindsOf(messages)).not.toContain("usual");
@@ -307,12 +289,6 @@ test("the client's node checks the rights of its user", () => {
   expect([ann.call("AUTH", "ann", "secret"), ann.call("GET", "key")]).toEqual(["OK", "value"]);
   expect(ann.call("GET", "other")).toMatch(/^NOPERM/);
   expect(kindsOf(messages)).toEqual([SHARED_SERVICE]);
-});
-
-test("below level 6, all commands go to stand-ins", () => {
-  const { cluster, messages } = ledByOne(5);
-  expect(cluster.connect(2).call("GET", "key")).toBe("value");
-  expect(kindsOf(messages)).toEqual(["usual"]);
 });
 
 describe("runs", () => {

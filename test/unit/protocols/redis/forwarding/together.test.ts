@@ -1,7 +1,7 @@
 // A client's node forwards to another node that leads several groups.
 import { SHARED_SERVICE } from "../../../../../src/protocols/redis/path/forwarding/shared-messages";
 import type { Script } from "../../../../../src/protocols/redis/scripting/script-engine";
-import { Level, slotOfString } from "../../../../../src/base/primitives/index";
+import { slotOfString } from "../../../../../src/base/primitives/index";
 import { ELECTION_MS, TICK_MS } from "../../../raft/host/host-cluster";
 import type { Intercepted } from "../in-process-forwarding";
 import { gatherLeaders, moveSlot, newShardedCluster } from "../redis-cluster";
@@ -14,8 +14,8 @@ const KEYS = [0, 1, 2].map((rest) =>
 const [A, B, C] = KEYS as [string, string, string];
 
 /** Node 1 leads all groups. The first message of the given kind is held back. */
-function ledByOne(held?: "request" | "answer", level = 6) {
-  const cluster = newShardedCluster({ level, hasRounds: level >= Level.rounds });
+function ledByOne(held?: "request" | "answer") {
+  const cluster = newShardedCluster({ hasRounds: true });
   gatherLeaders(cluster, 1);
   const requests: Intercepted[] = [];
   const answers: Intercepted[] = [];
@@ -36,13 +36,10 @@ function countEach(cluster: RedisCluster): () => unknown[] {
 }
 
 describe("the writes of several clients", () => {
-  test.each([
-    [6, 1],
-    [5, 3],
-  ])("at level %i, they need %i requests and answers", (level, count) => {
-    const { cluster, requests, answers } = ledByOne(undefined, level);
+  test("they need one request and one answer", () => {
+    const { cluster, requests, answers } = ledByOne();
     expect(countEach(cluster)()).toEqual([1, 2, 3]);
-    expect([requests.length, answers.length]).toEqual([count, count]);
+    expect([requests.length, answers.length]).toEqual([1, 1]);
   });
 
   test.each(["request", "answer"] as const)("run once if the %s is lost with its leader", (held) => {
@@ -178,14 +175,6 @@ describe.each(CASES)("%s over several groups, through %s", (_, way, commands, re
     cluster.pass(ELECTION_MS);
     expect(client.taken()).toEqual(replies);
     expect(client.call("MGET", ...KEYS)).toEqual(values);
-  });
-
-  test("has the same replies below level 6", () => {
-    const { cluster } = ledByOne(undefined, 5);
-    const client = connect(cluster, way);
-    client.sendAll(...commands);
-    cluster.pass(ELECTION_MS);
-    expect(client.taken()).toEqual(replies);
   });
 });
 

@@ -59,14 +59,10 @@ function killAt(
 }
 
 /** For each moment of the death: the last reply to the commands, and the values of the keys afterwards. */
-function resultsOf(
-  level: number,
-  victim: Victim,
-  commands: readonly (readonly (string | number)[])[],
-): Reply[][] {
+function resultsOf(victim: Victim, commands: readonly (readonly (string | number)[])[]): Reply[][] {
   const results: Reply[][] = [];
   for (let moment = 0; ; moment++) {
-    const cluster = newShardedCluster({ level });
+    const cluster = newShardedCluster();
     const isDead = killAt(cluster, victim, moment);
     const client = cluster.connect(3);
     const reply = commands.map((words) => client.call(...words)).at(-1)!;
@@ -96,11 +92,11 @@ describe.each([
     ["MSET", [["MSET", ...KEYS.flatMap((key) => [key, 1])]], "OK"],
     ["EXEC", exec, [1, 1]],
   ])("%s runs once, and its client sees no error", (_command, commands, reply) => {
-    expect(distinct(resultsOf(3, victim, commands))).toEqual([[reply, ["1", "1"]]]);
+    expect(distinct(resultsOf(victim, commands))).toEqual([[reply, ["1", "1"]]]);
   });
 
   test("EXEC after WATCH runs once, or answers as if a key had changed", () => {
-    expect(distinct(resultsOf(3, victim, [["WATCH", ...KEYS], ...exec]))).toEqual([
+    expect(distinct(resultsOf(victim, [["WATCH", ...KEYS], ...exec]))).toEqual([
       [
         [1, 1],
         ["1", "1"],
@@ -108,9 +104,4 @@ describe.each([
       [null, [null, null]],
     ]);
   });
-});
-
-test("below cluster level 3, the client may hear UNKNOWN", () => {
-  const replies = resultsOf(2, { node: 1 }, [["EVAL", SCRIPT, 2, ...KEYS]]).map(([reply]) => reply);
-  expect(replies).toContainEqual(expect.stringMatching(/^UNKNOWN/));
 });

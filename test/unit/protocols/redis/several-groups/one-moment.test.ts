@@ -93,15 +93,8 @@ test("with one group, a follower exports all acknowledged writes, or its own dat
   expect(exported(cluster, beginExport(cluster, 3))).toEqual(["round-1;"]);
 });
 
-test("below the level, a client can find out that the file will not be of one moment", () => {
+test("a client can find out that the file will be of one moment", () => {
   expect(newShardedCluster().connect(1).call("REPLCONF", "one-moment", 1)).toBe("OK");
-  const cluster = newShardedCluster({ level: 1 });
-  const client = cluster.connect(1);
-  expect(client.call("REPLCONF", "one-moment", 1)).toBe(
-    "ERR A dump of one moment of several shards needs cluster level 2. Upgrade all nodes, then run 'basalt upgrade finish'",
-  );
-  client.call("MSET", A, "round-0;", B, "round-0;");
-  expect(exported(cluster, beginExport(cluster, 2))).toEqual(["round-0;", "round-0;"]);
 });
 
 test("an export pins no view on a node that has stopped, because its storage may have failed", () => {

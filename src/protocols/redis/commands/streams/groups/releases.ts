@@ -1,5 +1,4 @@
 // XNACK takes pending entries from their consumers, so that others can claim them at once.
-import { Level } from "../../../../../base/primitives/index";
 import { loaded } from "../../../../../database/kv/index";
 import type { Steps } from "../../../../../database/kv/index";
 import { HIGHEST_DELIVERIES, storedDeliveries } from "../../../../../formats/rdb/index";
@@ -7,7 +6,6 @@ import type { Arguments } from "../../../../../formats/resp/index";
 import { ERR_NOT_INTEGER, ERR_STREAM_ID, unknownReleaseOption } from "../../../errors";
 import type { DataContext } from "../../../table/data-context";
 import { integerWithin } from "../../integer-arguments";
-import { levelRefusal } from "../../level";
 import { ELEMENTS_A_TURN, LookupPace } from "../../pace";
 import { extend } from "../idempotence";
 import { leadingIds } from "../removals";
@@ -64,8 +62,6 @@ export function* xnack(context: DataContext): Steps {
   if (options.count > ELEMENTS_A_TURN) yield "long";
   const ids = yield* leadingIds(args, options.idsAt);
   if (ids.length < options.count) return reply.error(ERR_STREAM_ID);
-  const refusal = levelRefusal(context, Level.extendedStreams, "XNACK");
-  if (refusal !== undefined) return reply.error(refusal);
   const { pending } = group;
   const stream = new StreamView(session, group.stream);
   const pace = new LookupPace(context.reader);

@@ -1,10 +1,9 @@
 // Fields of hashes that expire. The clock moves only when a test moves it. test/long/current-servers.test.ts compares the replies with those of
 // Redis and Valkey.
-import { Level, SeededRandom } from "../../../../../../src/base/primitives/index";
+import { SeededRandom } from "../../../../../../src/base/primitives/index";
 import { Sweeper } from "../../../../../../src/database/kv/index";
 import type { Reply } from "../../../../../../src/formats/resp/index";
 import { Space } from "../../../../../../src/storage/engine/index";
-import { fixedLevel } from "../../../../../support/fixed-level";
 import { RedisNode } from "../../redis-node";
 import type { CommandClient, RedisNodeOptions } from "../../redis-node";
 
@@ -193,20 +192,6 @@ test("NX and XX of HSETEX concern the key", () => {
   const hashes = new Hashes();
   const lines = ["XX", "NX", "NX", "XX", "NX XX"].map((option) => `HSETEX h ${option} FIELDS 1 a 1`);
   expect(lines.map((line) => hashes.ask(line))).toEqual([0, 1, 0, 1, "ERR syntax error"]);
-});
-
-test("below its level, a cluster stores no time of a field", () => {
-  const payload = String(new Hashes().fill(1).ask("DUMP h"));
-  const hashes = new Hashes({ level: fixedLevel(Level.fieldExpiry - 1) });
-  const refusal =
-    "ERR A field that expires needs cluster level 4. Upgrade all nodes, then run 'basalt upgrade finish'";
-  expect(hashes.ask("HSETEX h FIELDS 2 a 1 b 2")).toBe(1);
-  for (const line of ["HEXPIRE h 9 FIELDS 1 a", "HGETEX h EX 9 FIELDS 1 a", "HSETEX h EX 9 FIELDS 1 c 3"])
-    expect(hashes.ask(line)).toBe(refusal);
-  expect(hashes.client.call("RESTORE", "g", 0, payload)).toBe(refusal);
-  expect(["HEXPIRE h 0 FIELDS 1 a", "HTTL h FIELDS 2 b c", "DBSIZE"].map((line) => hashes.ask(line))).toEqual(
-    [[2], [-1, -2], 1],
-  );
 });
 
 test.each([1, 2, 3, 4])("random changes agree with a map of fields, seed %d", (seed) => {

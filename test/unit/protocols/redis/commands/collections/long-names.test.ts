@@ -1,9 +1,7 @@
 // Fields and members of more than 64 KiB. Most tests run a list of commands twice, with short names and with long ones, and
 // expect the same replies.
-import { Level } from "../../../../../../src/base/primitives/index";
 import type { Reply } from "../../../../../../src/formats/resp/index";
 import { Space, nameSubKey } from "../../../../../../src/storage/engine/index";
-import { fixedLevel } from "../../../../../support/fixed-level";
 import { RedisNode } from "../../redis-node";
 import type { CommandClient, RedisNodeOptions } from "../../redis-node";
 
@@ -127,27 +125,4 @@ test("a group or a consumer whose name does not fit into a row is refused withou
   );
   expect(replies).toEqual(Array(3).fill(expect.stringMatching(/^ERR .*Nothing was changed/)));
   expect([digestOf(client, "x"), client.call("XLEN", "x")]).toEqual([digest, 1]);
-});
-
-test("below their level, long names are refused before the command has any effect", () => {
-  const upgraded = new RedisNode().connect();
-  upgraded.pipeline(["HSET", "h", PADDING, 1], ["SADD", "s", PADDING], ["ZADD", "z", 1, PADDING]);
-  const client = new RedisNode({ level: fixedLevel(Level.first) }).connect();
-  const commands = [
-    ["HSET", "k", "a", 1, PADDING, 1],
-    ["HMSET", "k", PADDING, 1],
-    ["HSETNX", "k", PADDING, 1],
-    ["HINCRBY", "k", PADDING, 1],
-    ["HINCRBYFLOAT", "k", PADDING, 1],
-    ["SADD", "k", "a", PADDING],
-    ["ZADD", "k", 1, "a", 1, PADDING],
-    ["ZINCRBY", "k", 1, PADDING],
-    ["GEOADD", "k", 1, 1, PADDING],
-    ...["h", "s", "z"].map((key) => ["RESTORE", "k", 0, String(upgraded.call("DUMP", key))]),
-  ];
-  const refusal =
-    "ERR A field or member of more than 64 KiB needs cluster level 2. Upgrade all nodes, then run 'basalt upgrade finish'";
-  for (const words of commands) expect(client.call(...words)).toBe(refusal);
-  expect(client.call("DBSIZE")).toBe(0);
-  expect(client.call("HSET", "k", "f".repeat(64 * 1024), PADDING)).toBe(1);
 });

@@ -2,10 +2,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isReadableRow } from "../../../../../../src/protocols/redis/readable-rows";
-import { Level } from "../../../../../../src/base/primitives/index";
 import { Crc64, PAYLOAD_END_BYTES, payloadEnd } from "../../../../../../src/formats/rdb/index";
 import { Space } from "../../../../../../src/storage/engine/index";
-import { fixedLevel } from "../../../../../support/fixed-level";
 import { textOf, vectorsFolder } from "../../../../vectors";
 import { RedisNode } from "../../redis-node";
 import { ask, damagedPayloads, storedRows } from "./stored-rows";
@@ -68,11 +66,10 @@ const TYPES = [
     create: "TS.CREATE k LABELS room hall",
     change: "TS.INCRBY k 2 TIMESTAMP 5",
     read: "TS.RANGE k - + AGGREGATION twa,max 10",
-    level: Level.timeSeries,
   },
 ];
 
-describe.each(TYPES)("$name", ({ name, category, create, change, read, level = Level.documents }) => {
+describe.each(TYPES)("$name", ({ name, category, create, change, read }) => {
   test("is copied, renamed, moved and restored, and expires", () => {
     const node = new RedisNode();
     node.isInMemory = () => false;
@@ -145,18 +142,6 @@ describe.each(TYPES)("$name", ({ name, category, create, change, read, level = L
       false,
     ]);
     expect([change, read].map((line) => mayRun("reader", line))).toEqual([false, true]);
-  });
-
-  test("is not stored while older nodes may be in the cluster", () => {
-    const source = new RedisNode().connect();
-    ask(source, create);
-    const client = new RedisNode({ level: fixedLevel(level - 1) }).connect();
-    const replies = [
-      ...ask(client, create),
-      client.call("RESTORE", "k", 0, source.call("DUMP", "k") as string),
-    ];
-    for (const reply of replies) expect(reply).toContain(`level ${level}`);
-    expect(client.call("DBSIZE")).toBe(0);
   });
 
   test("a damaged payload is refused, or gives a value on which commands work", () => {

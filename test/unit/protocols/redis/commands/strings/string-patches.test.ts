@@ -1,13 +1,8 @@
-// Small changes of long strings: they write little, every reader sees them, and older nodes never meet their rows.
+// Small changes of long strings: they write little, and every reader sees them.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { Level, SeededRandom } from "../../../../../../src/base/primitives/index";
-import {
-  Space,
-  ValueEncoding,
-  decodeValueHeader,
-  elementPrefixLength,
-} from "../../../../../../src/storage/engine/index";
+import { SeededRandom } from "../../../../../../src/base/primitives/index";
+import { Space, decodeValueHeader, elementPrefixLength } from "../../../../../../src/storage/engine/index";
 import { RedisNode } from "../../redis-node";
 import type { CommandClient } from "../../redis-node";
 
@@ -16,11 +11,6 @@ const HEADERS = String.fromCharCode(Space.header);
 const ELEMENTS = String.fromCharCode(Space.element);
 const seed = Number(process.env["BASALT_TEST_SEED"] ?? Date.now() % 1_000_000);
 process.stdout.write(`string patches: seed ${seed} (BASALT_TEST_SEED)\n`);
-
-function nodeAtLevel(current: number, options: ConstructorParameters<typeof RedisNode>[0] = {}): RedisNode {
-  const has = (level: number): boolean => level <= current;
-  return new RedisNode({ ...options, level: { current, isKnown: true, understands: has, use: has } });
-}
 
 function encodingOf(node: RedisNode): number {
   return decodeValueHeader(node.page(HEADERS).values[0]!).encoding;
@@ -115,24 +105,9 @@ test.each([
   expect(node.rows(ELEMENTS)).toEqual([]);
 });
 
-test("below their level there are neither patches nor short strings in chunks", () => {
-  const node = nodeAtLevel(Level.stringPatches - 1);
-  const client = node.connect();
-  client.pipeline(["SET", "k", "v".repeat(60_000), "EX", 9], ["EXPIRE", "k", 99], ["SETBIT", "k", 0, 1]);
-  expect(encodingOf(node)).toBe(ValueEncoding.inline);
-  client.pipeline(["SETBIT", "k", 800_000, 1], ["SETBIT", "k", 0, 0]);
-  expect(encodingOf(node)).toBe(ValueEncoding.chunked);
-  expect(node.rows(ELEMENTS)).toHaveLength(2);
-});
-
-test.each([
-  [10 * KIB, Level.stringPatches],
-  [140 * KIB, Level.stringPatches],
-  [140 * KIB, Level.stringPatches - 1],
-  [1200 * KIB, Level.stringPatches],
-])("all commands agree with a model on up to %i bytes at level %i", (size, level) => {
+test.each([10 * KIB, 140 * KIB, 1200 * KIB])("all commands agree with a model on up to %i bytes", (size) => {
   const random = new SeededRandom(seed + size);
-  let node = nodeAtLevel(level, { seed, hotRowsBytes: random.pick([0, 100 * KIB, 16 * KIB * KIB]) });
+  let node = new RedisNode({ seed, hotRowsBytes: random.pick([0, 100 * KIB, 16 * KIB * KIB]) });
   node.isInMemory = () => random.chance(0.8);
   let client = node.connect();
   let model = Buffer.from("a");
