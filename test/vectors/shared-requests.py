@@ -28,7 +28,6 @@ def records(only_effects):
 
 print(json.dumps({
     "commands": [words for words, _, _ in COMMANDS],
-    "request": (b"\x01" + b"".join(command(words) for words, _, _ in COMMANDS)).hex(),
     "requestOfFormat2": (b"\x02" + b"".join(command(words) for words, _, _ in COMMANDS) + bytes([1, 0, 2, 0, 1]) * len(COMMANDS)).hex(),
     "requestWithRuns": (b"\x02" + command(["GET", "absent"]) + b"".join(command(words) for words, _, _ in COMMANDS) + bytes([0, 0, 2, 0, 1]) + bytes([1, 0, 2, 0, len(COMMANDS)])).hex(),
     "earlyAnswer": (struct.pack(">BI", 0, 5) + b"$-1\r\n").hex(),

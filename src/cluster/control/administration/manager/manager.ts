@@ -1,7 +1,7 @@
 // The manager of the node that was asked, as the entries of the table see it. Its calls refuse by throwing a `ManagerError`.
 import type { AccessKey, AuditLog, Tokens, User, Users } from "../../../../database/access/index";
 import { BasaltError } from "../../../../base/primitives/index";
-import type { Clock, ClusterLevel, Scheduler } from "../../../../base/primitives/index";
+import type { Clock, Scheduler } from "../../../../base/primitives/index";
 import type { Operation, OperationRunner, Outcome } from "../../../../database/dispatch/index";
 import type { Answer, Refusal } from "../../../peers/index";
 import type { Catalog } from "../../../../database/routing/index";
@@ -40,7 +40,6 @@ interface AccessKeyStore {
   readonly runner: OperationRunner;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
-  readonly level: ClusterLevel;
   readonly operations: {
     readonly listAccessKeys: Operation<string, KeyPage>;
     readonly addAccessKey: Operation<AccessKey, boolean>;
