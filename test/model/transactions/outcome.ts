@@ -34,28 +34,22 @@ export const OUTCOME_RULES = {
   onlyHomeDecides: true,
   /** If the home knows nothing of the attempt, the coordinator does not take this for an abort. */
   ignoranceIsNoOutcome: true,
-};
-export type OutcomeRules = typeof OUTCOME_RULES;
 
-/** From cluster level 3 on, the coordinator learns the outcome in spite of lost answers. These rules make that safe. */
-export const MEMORY_RULES = {
+  // The coordinator learns the outcome in spite of lost answers. These rules make that safe.
   /** The home keeps a commit until the coordinator has confirmed it, or for a minute. */
   awaitsConfirmation: true,
   /** A home that forgets an unconfirmed commit raises its forgotten floor. Below it, the answer is "unknown". */
   forgottenFloor: true,
   /** Before the home tells the coordinator that an unknown attempt is aborted, it raises its floor. */
   abortIsFinal: true,
-};
-export type MemoryRules = typeof MEMORY_RULES;
 
-/** From cluster level 4 on, the other groups end on the coordinator's word. These rules make that safe. */
-export const EARLY_RULES = {
+  // The other groups end on the coordinator's word. These rules make that safe.
   /** Such a group logs an outcome, from which it answers that it has prepared. */
   earlyEndIsLogged: true,
   /** It forgets this outcome only when the home has decided. */
   earlyEndAwaitsHome: true,
 };
-export type EarlyRules = typeof EARLY_RULES;
+export type OutcomeRules = typeof OUTCOME_RULES;
 
 interface Participant {
   readonly record: "none" | "prepared" | "committed";
@@ -79,13 +73,7 @@ export interface OutcomeState {
 
 const HOME = 0;
 
-/** Without `memory`, the cluster is below level 3. Without `early`, it is below level 4. */
-export function outcomeModel(
-  groupCount: number,
-  rules: OutcomeRules,
-  memory?: MemoryRules,
-  early?: EarlyRules,
-): Model<OutcomeState> {
+export function outcomeModel(groupCount: number, rules: OutcomeRules): Model<OutcomeState> {
   const ids = Array.from({ length: groupCount }, (_, id) => id);
   return {
     initial: {
@@ -100,12 +88,12 @@ export function outcomeModel(
       ...coordinatorSteps(state, rules),
       ...ids.flatMap((id) => prepareSteps(state, id, rules)),
       ...homeSteps(state, rules),
-      ...(memory === undefined ? forgetfulSteps(state, rules) : memorySteps(state, rules, memory)),
+      ...memorySteps(state, rules),
       ...ids.slice(1).flatMap((id) => participantSteps(state, id, rules)),
-      ...(early === undefined ? [] : ids.slice(1).flatMap((id) => earlySteps(state, id, early))),
+      ...ids.slice(1).flatMap((id) => earlySteps(state, id, rules)),
     ],
     wrong: (state) => {
-      const isNeedless = memory !== undefined && state.reply === "unknown" && !state.hasPaused;
+      const isNeedless = state.reply === "unknown" && !state.hasPaused;
       return (
         wrong(state) ?? (isNeedless ? "the client heard unknown, although nobody has paused" : undefined)
       );
@@ -235,34 +223,20 @@ function haveFinished(state: OutcomeState): boolean {
   return others(state).every((id) => state.sent.includes(`finished ${id}`));
 }
 
-/** Below level 3, the home forgets a commit as soon as the other groups have finished. */
-function forgetfulSteps(state: OutcomeState, rules: OutcomeRules): Step<OutcomeState>[] {
-  const { record } = state.groups[HOME]!;
-  if (record === "committed" && (haveFinished(state) || !rules.homeRemembers))
-    return [{ name: "the home forgets", next: change(state, HOME, { record: "none" }) }];
-  if (record !== "none" || !state.sent.includes("outcome?")) return [];
-  return [
-    {
-      name: "the home does not know the coordinator's attempt",
-      next: send(state, "outcome: not known here"),
-    },
-  ];
-}
-
 /** The coordinator's "all prepared" is also its confirmation. */
-function memorySteps(state: OutcomeState, rules: OutcomeRules, memory: MemoryRules): Step<OutcomeState>[] {
+function memorySteps(state: OutcomeState, rules: OutcomeRules): Step<OutcomeState>[] {
   const { record } = state.groups[HOME]!;
   const steps: Step<OutcomeState>[] = [];
   const step = (name: string, next: OutcomeState): void => void steps.push({ name, next });
-  if (record === "committed" && haveFinished(state)) {
+  if (record === "committed" && (haveFinished(state) || !rules.homeRemembers)) {
     const forgotten = change(state, HOME, { record: "none" });
-    const unconfirmed = { ...forgotten, mayBeForgotten: memory.forgottenFloor };
+    const unconfirmed = { ...forgotten, mayBeForgotten: rules.forgottenFloor };
     if (state.sent.includes("all prepared")) step("the home forgets a confirmed commit", forgotten);
     step("after a minute, the home forgets", { ...unconfirmed, hasPaused: true });
-    if (!memory.awaitsConfirmation) step("the home forgets at once", unconfirmed);
+    if (!rules.awaitsConfirmation) step("the home forgets at once", unconfirmed);
   }
   if (record === "none" && state.sent.includes("outcome?")) {
-    const denied = memory.abortIsFinal ? deny(state, HOME, rules) : state;
+    const denied = rules.abortIsFinal ? deny(state, HOME, rules) : state;
     const answer = state.mayBeForgotten ? "outcome: not known here" : "outcome: aborted";
     step("the home does not know the coordinator's attempt", send(denied, answer));
   }
@@ -310,7 +284,7 @@ function participantSteps(state: OutcomeState, id: number, rules: OutcomeRules):
   return steps;
 }
 
-function earlySteps(state: OutcomeState, id: number, rules: EarlyRules): Step<OutcomeState>[] {
+function earlySteps(state: OutcomeState, id: number, rules: OutcomeRules): Step<OutcomeState>[] {
   const { record } = state.groups[id]!;
   const { sent } = state;
   if (record === "prepared" && sent.includes("all prepared")) {
