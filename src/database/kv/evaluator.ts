@@ -48,6 +48,7 @@ import type { SlotOwners } from "./rounds/spanning-session";
 import { Loads } from "./rows/loads";
 import { MarkerRuns } from "./rows/marker-runs";
 import { Overlay } from "./rows/overlay";
+import { changedRows } from "./rows/overlay/changed-rows";
 import { RowCache } from "./rows/row-cache";
 import { GroupSession } from "./session";
 import type { KeyEvents, Session } from "./session";
@@ -118,7 +119,9 @@ export class Evaluator {
   readonly markerRuns: MarkerRuns = new MarkerRuns(
     (lower, upper) =>
       !this.busy &&
-      this.overlay.rowsIn(lower, upper, false).every(({ sequence }) => sequence <= this.releasedSequence),
+      changedRows(this.overlay, lower, upper, false).every(
+        ({ sequence }) => sequence <= this.releasedSequence,
+      ),
   );
   readonly streamRescue: StreamRescue = new StreamRescue(this);
   readonly endings: Endings;

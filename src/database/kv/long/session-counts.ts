@@ -16,6 +16,7 @@ import { hiddenKeysOf } from "../ownership/ownership-row";
 import { eachPage } from "../reader";
 import type { Reader } from "../reader";
 import type { Overlay } from "../rows/overlay";
+import { changedRows } from "../rows/overlay/changed-rows";
 import { answerOf, loaded } from "../steps";
 import type { Steps } from "../steps";
 
@@ -62,10 +63,11 @@ export function* countByTallies(
   // This waits for the locks in the whole database. A small one needs no further turn.
   const first = yield* loaded(() => reader.scan(lower, upper, PAGE));
   if (first.next === undefined) return countAmong(first.values, which, nowMs);
-  const changed = overlay.rowsIn(lower, upper, false).filter(({ key }) => !ownership.hides(key));
+  const changed = changedRows(overlay, lower, upper, false).filter(({ key }) => !ownership.hides(key));
   const { row } = ownership;
   // A range deletion may be wiping keys that the ownership row no longer lists.
-  const hidden = row !== undefined && overlay.hasRanges ? KeySet.ALL.without(row.owned) : hiddenKeysOf(row);
+  const hidden =
+    row !== undefined && !overlay.ranges.isEmpty ? KeySet.ALL.without(row.owned) : hiddenKeysOf(row);
   const keys = changed.map(({ key }) => key);
   const unchanged = yield* answerOf<number>((done) => {
     let [sum, open] = [0, 2];

@@ -67,7 +67,7 @@ export class DeferredLoads {
     if (start >= 0) misses.found();
     if (isHeader) {
       misses.headerLoaded();
-      if (!overlay.hasRanges || !overlay.knows(keys.text(index)))
+      if (overlay.ranges.isEmpty || !overlay.knows(keys.text(index)))
         headers.keepLoaded(keys, index, bytes, start, end);
     } else {
       const key = keys.text(index);

@@ -6,6 +6,7 @@
 import type { ByteString } from "../../../base/primitives/index";
 import type { ScanPage, ScanRequest } from "../../../storage/engine/index";
 import type { Overlay } from "./overlay";
+import { changedRows, earlyEnd } from "./overlay/changed-rows";
 
 /** `maxRows` counts the rows of storage. The overlay can make the result somewhat longer or shorter. */
 export type ScanLimits = Omit<ScanRequest, "lower" | "upper" | "snapshot">;
@@ -42,7 +43,7 @@ export function mergeScan(
     if (reverse) from = last;
     else to = last + "\0";
   }
-  const end = reverse ? undefined : overlay.earlyEnd(from, to);
+  const end = reverse ? undefined : earlyEnd(overlay, from, to);
   if (end !== undefined) {
     const keys = page.keys.filter((key) => key < end);
     const shorter = { keys, values: page.values.slice(0, keys.length), done: true };
@@ -50,15 +51,15 @@ export function mergeScan(
   }
   const next = page.done || last === undefined ? undefined : reverse ? from : to;
 
-  const overlaid = overlay.rowsIn(from, to, committed);
-  if (overlaid.length === 0 && !overlay.hasRanges) {
+  const overlaid = changedRows(overlay, from, to, committed);
+  if (overlaid.length === 0 && overlay.ranges.isEmpty) {
     return { keys: page.keys, values: page.values, next, observedSequence: 0 };
   }
   if (reverse) overlaid.reverse();
   const before = (a: ByteString, b: ByteString): boolean => (reverse ? a > b : a < b);
   const keys: ByteString[] = [];
   const values: ByteString[] = [];
-  let observedSequence = overlay.rangesSequence;
+  let observedSequence = overlay.ranges.newestSequence;
   let row = 0;
   const take = (key: ByteString, value: ByteString | null): void => {
     if (value === null) return;
@@ -68,13 +69,13 @@ export function mergeScan(
   for (const { key, value, sequence } of overlaid) {
     if (sequence > observedSequence) observedSequence = sequence;
     for (; row < page.keys.length && before(page.keys[row]!, key); row++) {
-      if (!overlay.hides(page.keys[row]!, committed)) take(page.keys[row]!, page.values[row]!);
+      if (!overlay.ranges.hides(page.keys[row]!, committed)) take(page.keys[row]!, page.values[row]!);
     }
     if (row < page.keys.length && page.keys[row] === key) row++;
     take(key, value);
   }
   for (; row < page.keys.length; row++) {
-    if (!overlay.hides(page.keys[row]!, committed)) take(page.keys[row]!, page.values[row]!);
+    if (!overlay.ranges.hides(page.keys[row]!, committed)) take(page.keys[row]!, page.values[row]!);
   }
   return { keys, values, next, observedSequence };
 }

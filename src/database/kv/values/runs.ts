@@ -5,6 +5,7 @@ import { hasLongName } from "../../../storage/engine/index";
 import type { Page } from "../steps";
 import type { CollectionRuns, Mark, Section } from "./collection-runs";
 import type { Overlay } from "../rows/overlay";
+import { changedRows } from "../rows/overlay/changed-rows";
 import { Run, WHOLE_GAP } from "./run";
 import type { Gap, NamedRows } from "./run";
 
@@ -63,7 +64,7 @@ export function findRun(overlay: Overlay, view: RunView, rows: NamedRows, from: 
       !cache.runs.isFull &&
       cache.bytes < cache.allowedBytes &&
       (view.kind !== "pinned" || sequence <= view.shown) &&
-      !overlay.deletesRangeOf(rows.prefix);
+      !overlay.ranges.mayCover(rows.prefix);
     return isWanted ? new Wanted(collection, from, next) : { next };
   }
   if (sequence > view.shown) return { next };
@@ -134,8 +135,7 @@ export function keepRuns(overlay: Overlay, view: RunView, wanted: Wanted, page: 
   const marks =
     view.kind === "pinned"
       ? gap.marks.filter(({ key }) => key >= lower && key < upper)
-      : overlay
-          .rowsIn(lower, upper, false)
+      : changedRows(overlay, lower, upper, false)
           .filter(({ sequence }) => sequence > committedSequence)
           .map(({ key }) => ({ key, sequence: committedSequence + 1 }));
   const sequence = view.kind === "pinned" && marks.length === 0 ? gap.sequence : view.mayShow;
