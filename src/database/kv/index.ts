@@ -2,7 +2,8 @@
 export { Evaluator } from "./evaluator";
 export type { EvaluatorLimits, GroupTransactions } from "./evaluator-options";
 export { EvaluatorStatistics } from "./evaluator-statistics";
-export { ELEMENT_MAX_BYTES, GroupSession } from "./session";
+export { ELEMENT_MAX_BYTES } from "./session/row-writes";
+export { GroupSession } from "./session";
 export { PART_NAME, lastLogged, readPendingOperations, readPendingPart } from "./rounds/round-rows";
 export type { PartName } from "./rounds/round-rows";
 export type { PartAnswer, RoundServices } from "./rounds/round-services";

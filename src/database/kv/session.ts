@@ -9,26 +9,11 @@
 // - *committed* shows only committed effects, and cannot write. The reply waits for nothing.
 //
 // Headers of Redis keys are addressed by database and user key, all other rows by their logical key. This file has the calls of commands, and
-// rounds/spanning-session.ts has the same calls for several groups. The parts in session/ keep the state of an evaluation.
-import { assert, keyHash, keyHashOfString, textOf } from "../../base/primitives/index";
+// rounds/spanning-session.ts has the same calls for several groups. The parts in session/ keep the state of an evaluation, and do most
+// of the work. Headers are read here, because nearly every command does that, and one more call would slow it down.
+import { assert, keyHashOfString, textOf } from "../../base/primitives/index";
 import type { ByteString } from "../../base/primitives/index";
-import {
-  MAX_KEY_BYTES,
-  Space,
-  ValueType,
-  collectionTombstoneKey,
-  companionOf,
-  elementPrefix,
-  hasElementRows,
-  hasFieldTimes,
-  isPlainRow,
-  mayBeRowKey,
-  nodeKey,
-  rowBound,
-  stringRowKeys,
-  tombstoneValue,
-  versionBytes,
-} from "../../storage/engine/index";
+import { hasElementRows, nodeKey } from "../../storage/engine/index";
 import type { ReadTier, SlotSample, ValueHeader } from "../../storage/engine/index";
 import type { Splice } from "./batches/batch";
 import { PLAIN_PHYSICAL } from "./databases";
@@ -49,26 +34,19 @@ import { BulkChanges } from "./session/bulk-changes";
 import type { BulkScope } from "./session/bulk-changes";
 import { Effects } from "./session/effects";
 import type { EffectScope, Savepoint } from "./session/effects";
+import { HeaderWrites } from "./session/header-writes";
 import { KeyLifecycle } from "./session/key-lifecycle";
 import type { LifecycleEvents } from "./session/key-lifecycle";
 import { KeyUses } from "./session/key-uses";
 import type { CommandUses, UseScope } from "./session/key-uses";
 import { RowReads } from "./session/row-reads";
 import type { ReadScope } from "./session/row-reads";
+import { RowWrites } from "./session/row-writes";
 import { SessionView } from "./session/view";
 import type { Rewrites } from "./values/rewrites";
 import type { Gap, NamedRows, Run } from "./values/run";
 import { notReady } from "./steps";
 import type { NotReady, Page, Steps } from "./steps";
-import { NODE_MAX_BYTES } from "./values/node-table";
-
-/** The largest value of one element. It must fit into a Raft entry. */
-export const ELEMENT_MAX_BYTES = 16 * 1024 * 1024;
-
-/** A plain row has room for a value of that size, and for the fields around it. */
-const PLAIN_ROW_MAX_BYTES = ELEMENT_MAX_BYTES + 1024;
-
-const DELETED_STRING_MAX_BYTES = 1024 * 1024;
 
 /** The parts of the evaluator that a session uses. The evaluator owns them. */
 interface SessionScope extends ReadScope, EffectScope, BulkScope, UseScope {
@@ -105,6 +83,8 @@ export class GroupSession implements Reader {
   readonly uses: KeyUses;
   readonly lifecycle: KeyLifecycle<Session>;
   readonly bulk: BulkChanges;
+  private readonly headerWrites: HeaderWrites;
+  private readonly rowWrites: RowWrites;
   private readonly overlay: Overlay;
   private readonly locks: KeyLocks;
   private readonly hlc: HybridClock;
@@ -121,6 +101,8 @@ export class GroupSession implements Reader {
     this.uses = new KeyUses(scope, this.view);
     this.lifecycle = new KeyLifecycle<Session>(scope, this, this.view, this.effects);
     this.bulk = new BulkChanges(scope, this, this.view, this.effects);
+    this.headerWrites = new HeaderWrites(scope, this.effects, this.uses, this.lifecycle);
+    this.rowWrites = new RowWrites(scope.overlay, this.effects);
   }
 
   // ── The evaluation ────────────────────────────────────────────────────────────────────────────────────────────────
@@ -355,31 +337,7 @@ export class GroupSession implements Reader {
     valueEnd: number,
     expiryMs: number,
   ): void {
-    const { hlc } = this;
-    const { batch } = this.effects;
-    if (keyEnd - keyStart > MAX_KEY_BYTES) return this.effects.refuseAsTooLarge();
-    if (this.scope.events?.wantsCreated === true) {
-      this.lifecycle.tellCreated(database, source.toString("latin1", keyStart, keyEnd));
-    }
-    // The new version tells the time of this use.
-    if (this.scope.usage.counting !== undefined)
-      this.uses.note(database, keyHash(source, keyStart, keyEnd), true);
-    if (this.effects.held !== undefined)
-      this.effects.releaseHeader(database, textOf(source, keyStart, keyEnd));
-    hlc.advance();
-    batch.putInlineString(
-      database,
-      source,
-      keyStart,
-      keyEnd,
-      valueSource,
-      valueStart,
-      valueEnd,
-      expiryMs,
-      hlc.ms,
-      hlc.counter,
-    );
-    this.effects.captured?.string(
+    this.headerWrites.putInlineString(
       database,
       source,
       keyStart,
@@ -389,25 +347,18 @@ export class GroupSession implements Reader {
       valueEnd,
       expiryMs,
     );
-    this.effects.wrote();
   }
 
   /**
    * Puts a header row. A new incarnation takes its version from `newVersion`. Otherwise keep the version that was read.
    */
   putHeader(database: number, userKey: ByteString, header: ValueHeader): void {
-    if (userKey.length > MAX_KEY_BYTES) return this.effects.refuseAsTooLarge();
-    if (this.scope.events?.wantsCreated === true) this.lifecycle.tellCreated(database, userKey);
-    if (this.scope.usage.counting !== undefined) this.uses.note(database, keyHashOfString(userKey), true);
-    this.effects.writeHeader(database, userKey, header);
-    this.effects.wrote();
+    this.headerWrites.put(database, userKey, header);
   }
 
   /** Changes the header that `headerOf` has just returned. Ask `maySplice` before that call. */
   putSpliced(row: HeaderRow, splice: Splice): void {
-    this.effects.batch.putSpliced(row, splice);
-    this.effects.captured?.touched(row.database, row.userKey);
-    this.effects.wrote();
+    this.headerWrites.putSpliced(row, splice);
   }
 
   /** A small change is about to write a long header again. Returns true if that has happened often, so that its elements should move to rows. */
@@ -456,26 +407,12 @@ export class GroupSession implements Reader {
    * collection.
    */
   removeHeader(database: number, userKey: ByteString, header: ValueHeader): void {
-    this.effects.writeHeader(database, userKey, null);
-    this.abandonElements(database, userKey, header);
-    this.uses.forget(database, userKey);
-    this.effects.wrote();
+    this.headerWrites.remove(database, userKey, header);
   }
 
   /** Leaves the elements of a replaced header to the sweeper, by a tombstone. The few rows of a string are cheaper to delete at once. */
   abandonElements(database: number, userKey: ByteString, header: ValueHeader): void {
-    if (!hasElementRows(header)) return;
-    const version = versionBytes(header.versionMs, header.versionCounter);
-    const prefix = elementPrefix(database, userKey, version);
-    if (header.type === ValueType.string && header.length <= DELETED_STRING_MAX_BYTES) {
-      for (const key of stringRowKeys(prefix, header)) this.effects.batch.delete(key);
-      return this.effects.wrote();
-    }
-    this.hlc.advance();
-    const tombstone = tombstoneValue(this.hlc.ms, this.hlc.counter);
-    this.effects.batch.put(collectionTombstoneKey(prefix), tombstone);
-    if (hasFieldTimes(header)) this.effects.batch.put(collectionTombstoneKey(companionOf(prefix)), tombstone);
-    this.effects.wrote();
+    this.headerWrites.abandonElements(database, userKey, header);
   }
 
   expireFields(hash: StoredHash, maxFields = FIELDS_EXPIRED_BY_COMMAND): ValueHeader | NotReady {
@@ -486,26 +423,12 @@ export class GroupSession implements Reader {
    * Puts any other row. If the value or the key exceeds its limit, the whole evaluation ends as too large.
    */
   put(key: ByteString, value: ByteString | Uint8Array): void {
-    const maxBytes = isPlainRow(key) ? PLAIN_ROW_MAX_BYTES : ELEMENT_MAX_BYTES;
-    if (value.length > maxBytes || !mayBeRowKey(key)) return this.effects.refuseAsTooLarge();
-    this.effects.beforeRow(key);
-    if (typeof value === "string") this.effects.batch.put(key, value);
-    else this.effects.batch.putBytes(key, value);
-    this.effects.captureRow(key, value);
-    this.effects.wrote();
+    this.rowWrites.put(key, value);
   }
 
   /** Puts a row of a counted tree, or deletes it with null. The evaluation must also write another row of the same key. */
   putNode(prefix: ByteString, number: number, value: ByteString | null): void {
-    const held = this.effects.holding === "nothing" ? undefined : this.effects.beginHolding();
-    if (held !== undefined && !held.isFull && (value === null || value.length <= NODE_MAX_BYTES)) {
-      held.changeNode(prefix, number, value);
-      return this.effects.wrote();
-    }
-    held?.changeNode(prefix, number, undefined);
-    this.overlay.cache.nodes.replace(prefix, number, undefined);
-    if (value === null) this.delete(nodeKey(prefix, number));
-    else this.put(nodeKey(prefix, number), value);
+    this.rowWrites.putNode(prefix, number, value);
   }
 
   /**
@@ -517,19 +440,12 @@ export class GroupSession implements Reader {
   }
 
   delete(key: ByteString): void {
-    this.effects.beforeRow(key);
-    if (mayBeRowKey(key)) this.effects.batch.delete(key);
-    this.effects.captureRow(key, null);
-    this.effects.wrote();
+    this.rowWrites.delete(key);
   }
 
   /** Deletes the rows in [lower, upper). The range lies in one space. */
   deleteRange(lower: ByteString, upper: ByteString): void {
-    this.effects.beforeRange(lower, upper);
-    if (this.effects.batch.garbage?.has(lower) !== true && lower.charCodeAt(0) === Space.element)
-      this.overlay.cache.nodes.clear();
-    this.effects.batch.deleteRange(rowBound(lower), rowBound(upper));
-    this.effects.wrote();
+    this.rowWrites.deleteRange(lower, upper);
   }
 
   /**
@@ -537,9 +453,7 @@ export class GroupSession implements Reader {
    * names. Their copies may stay in memory, which saves a search among the hot rows.
    */
   deleteGarbage(lower: ByteString, upper: ByteString): void {
-    this.effects.batch.garbage ??= new Set();
-    this.effects.batch.garbage.add(lower);
-    this.deleteRange(lower, upper);
+    this.rowWrites.deleteGarbage(lower, upper);
   }
 
   /**

@@ -57,7 +57,7 @@ test("the rows and tombstones of flushed databases are removed", () => {
 
 test("after FLUSHALL, only the ranges that have rows are deleted", () => {
   const node = new SweptNode();
-  const deletions = jest.spyOn(node.evaluator.session, "deleteRange");
+  const deletions = jest.spyOn(node.evaluator.session, "deleteGarbage");
   for (let round = 0; round < 10; round++) {
     node.ask("SET a 1", "FLUSHALL");
     node.sweep(3);
