@@ -3,6 +3,5 @@
 import type { ClusterLevel } from "../../src/base/primitives/index";
 
 export function fixedLevel(current: number): ClusterLevel {
-  const isReached = (level: number): boolean => level <= current;
-  return { current, isKnown: true, understands: isReached, use: isReached };
+  return { current, isKnown: true, use: (level) => level <= current };
 }

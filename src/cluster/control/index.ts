@@ -15,7 +15,7 @@ export { OPERATIONS } from "./administration/operations";
 export type { BackupOperation, OperationMethods } from "./administration/operations";
 export { protoFiles } from "./administration/proto-files";
 export { GroupAdministration } from "./administration/raft-administration";
-export { BELOW_LEVEL, NO_LEADER_NOW, notLeading, refused } from "./administration/refusals";
+export { NO_LEADER_NOW, notLeading, refused } from "./administration/refusals";
 export type { Refused } from "./administration/refusals";
 export { ReplicaDigests } from "./administration/replica-digests";
 export { ArchiveAdministration } from "./archive/archive-administration";

@@ -6,7 +6,7 @@
 //   long     inverted hash of the rest u32 ‖ 01 ‖ SHA-256 ‖ first 64 bytes    the other bytes as a packed string ‖ content
 //
 // The hash of a short name always matches the bytes behind it, and that of a long one never does. So no short name can be
-// mistaken for a long one, whatever its bytes. Rows with long names need `Level.longMembers`.
+// mistaken for a long one, whatever its bytes.
 import { createHash } from "node:crypto";
 import { keyHashOfString } from "../../base/primitives/index";
 import type { ByteString } from "../../base/primitives/index";

@@ -20,10 +20,6 @@ export function mapped<From, To>(answer: Answer<From>, map: (value: From) => To)
 
 export const STALE_CATALOG = refused("ABORTED", "The catalog was changed at the same moment. Try again.");
 
-export const BELOW_LEVEL = refused(
-  "FAILED_PRECONDITION",
-  "The upgrade of this cluster is not finished. When all nodes run this release, run: basalt upgrade finish",
-);
 
 /** gRPC carries no code of a refusal, so the command line knows this one by its text. */
 export const NO_LEADER_NOW = "The shard has no leader at the moment. Try again in a few seconds.";

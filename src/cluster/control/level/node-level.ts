@@ -72,10 +72,6 @@ export class NodeLevel implements ClusterLevel {
     return this.levels.promised;
   }
 
-  understands(level: number): boolean {
-    return level <= this.current || this.isAlone();
-  }
-
   use(level: number): boolean {
     if (level > this.current && this.isAlone()) this.raise(level);
     return level <= this.current;

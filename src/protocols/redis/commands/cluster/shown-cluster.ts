@@ -2,9 +2,11 @@
 //
 // - Some take any answer to CLUSTER SLOTS or NODES for a Redis Cluster, and then refuse commands with keys of several slots.
 // - Cluster clients send SCAN, KEYS and DBSIZE to every master and join the replies. With three masters, they would see each key three times.
-import { Level } from "../../../../base/primitives/index";
 import type { ByteString } from "../../../../base/primitives/index";
 import type { ClusterView, LiveSettings } from "../../../../database/facade/index";
+
+/** Go's clients may rely on being cluster clients in a cluster that has begun below this level. */
+const NEW_FROM_LEVEL = 6;
 
 /** `leaders`: the leader of each shard is a master. `oneMaster`: the leader of shard 1 has all slots. */
 export type ShownCluster = "leaders" | "oneMaster" | "none";
@@ -33,7 +35,7 @@ export function clusterShownTo({ connection, server: { settings, topology } }: A
   if (library === undefined) return "leaders";
   const isMeant = (name: string): boolean =>
     name.endsWith("*") ? library.startsWith(name.slice(0, -1)) : library === name;
-  const isNew = (): boolean => (topology.view.firstLevel ?? Infinity) >= Level.standaloneClients;
+  const isNew = (): boolean => (topology.view.firstLevel ?? Infinity) >= NEW_FROM_LEVEL;
   const isStandalone =
     settings.standaloneClients?.some(isMeant) ??
     (DOTNET_LIBRARIES.some(isMeant) || (GO_LIBRARIES.some(isMeant) && isNew()));

@@ -137,7 +137,7 @@ test("a hello brings the level, and nodes whose release cannot run it are refuse
 test("a node that is alone raises its level only for a row", () => {
   const { level, storage } = newCluster().first;
   level.isAlone = () => true;
-  expect([level.understands(10), level.current]).toEqual([true, 9]);
+  expect(level.current).toBe(9);
   expect([level.use(10), level.current]).toEqual([true, 10]);
   storage.writeMetadata("level", LEVELS.encode({ promised: 11, current: 2 }));
   expect(() => new NodeLevel(storage, SILENT)).toThrow(/has level 11, but this release can run level 10/);
