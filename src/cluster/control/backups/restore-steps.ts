@@ -15,6 +15,8 @@ import type { RestoreRow } from "./restore-row";
 
 export interface RestoreOptions extends ClusterScope {
   readonly jobs: Pick<Jobs, "list" | "reserveMove">;
+  /** Resolves when all connected nodes have taken the users and settings up to this entry of group 1. */
+  readonly spread: (index: number) => Promise<void>;
 }
 
 export interface BegunRestore extends OfAttempt {
@@ -24,8 +26,6 @@ export interface BegunRestore extends OfAttempt {
 }
 
 const SILENCE_MS = 10_000;
-/** Nodes poll for new users and settings ten times a second. These must apply before the keys can be read. */
-const SPREAD_MS = 500;
 
 const NOT_EMPTY = refused(
   "ALREADY_EXISTS",
@@ -98,7 +98,8 @@ export class RestoreSteps {
         return SUPERSEDED;
       if (stored.phase === "done") return { value: {} };
       await this.write(tenure, { ...stored, phase: "opening" });
-      await tenure.sleep(SPREAD_MS);
+      // The restored passwords must apply before the keys can be read.
+      await this.options.spread(tenure.evaluator.committedIndex);
       const request = { ...restore, clock, facts, count: tables.count, checksum: tables.checksum };
       await this.inAllGroups(tenure, (group) => ask(group, "open", request, tables.operations));
       await this.write(tenure, { ...stored, phase: "done" });

@@ -11,6 +11,7 @@ import { chunkOfRows } from "../../../../src/cluster/control/moves/chunk";
 import { SETTINGS_KEY, encodeSettings } from "../../../../src/database/facade/settings/stored-settings";
 import { MetaField, Space, metaKey } from "../../../../src/storage/engine/index";
 import { textOf, vectorsFolder } from "../../../unit/vectors";
+import { basalt } from "../../../support/processes/archive-commands";
 import { BasaltProcess, temporaryDirectory } from "../../../support/processes/basalt-process";
 import { freePorts } from "../../../support/processes/free-ports";
 import { RedisClient } from "../../../support/processes/redis-client";
@@ -161,6 +162,27 @@ test("the backup of the vectors is restored into an empty cluster only, and a ba
   for (const name of ["shard-1.rows", "shared.rows"])
     expect(readFileSync(join(again, name), "hex")).toBe(VECTORS.files[name]);
   expect(await run(runRestore, again, "--check")).toMatch(/^0 .* is complete and intact/);
+});
+
+test("on a node without a port for other nodes, the restored users, password and settings apply at once", async () => {
+  const folder = join(directory.path, "with users");
+  await redis.send("ACL", "SETUSER", "ada", "on", ">secret", "+@all");
+  await redis.send("CONFIG", "SET", "slowlog-max-len", "77", "requirepass", "word");
+  expect(await run(runBackup, folder)).toMatch(/^0 /);
+  const lone = await BasaltProcess.start({
+    directory: join(directory.path, "lone"),
+    flags: ["--admin-port", "0"],
+  });
+  try {
+    expect(await basalt("restore", folder, "--address", `127.0.0.1:${lone.ports["admin"]}`)).toMatch(/^0 /);
+    const client = await RedisClient.connect(lone.redisPort);
+    expect(await client.send("DBSIZE")).toMatchObject({ message: expect.stringMatching(/^NOAUTH/) });
+    expect(await client.send("AUTH", "ada", "secret")).toBe("OK");
+    expect(await client.send("CONFIG", "GET", "slowlog-max-len")).toEqual(["slowlog-max-len", "77"]);
+    await client.close();
+  } finally {
+    await lone.kill();
+  }
 });
 
 test("the row of a restore is as in its vector", () => {
