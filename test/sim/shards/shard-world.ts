@@ -366,12 +366,11 @@ export class ShardWorld extends SimulatedCluster {
       this.compareEvery(COMPARE_MS);
       await this.runFor(mainMs);
       if (isShort) await this.awaitMoves(LONGEST_SHORT_MS * (swarm.has("many-moves") ? 2 : 1) - mainMs);
-      // Each export locks all keys. On a slow network they would pile up, and leave no time for a write.
-      this.exporter?.calm();
       if (swarm.has("broken-machine"))
         await this.serveBesideBrokenMachine(
           isSharded ? STRINGS : ["s0"],
           this.history["limits"].maxEffectsBytes > 2 * PACKET_BYTES ? PACKET_BYTES : 0,
+          this.exporter,
         );
       const ending = new ShardEnding(this);
       await ending.run();
