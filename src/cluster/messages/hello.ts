@@ -103,11 +103,12 @@ const INTRODUCTION = new MessageFormat({
   start: maybe(20, PROCESS_START),
   objection: maybe(22, OBJECTION),
   nextGroup: integer(23),
+  isCallerUnknown: flag(24),
 });
 
 export type IntroductionMessage = WithOptional<
   Decoded<typeof INTRODUCTION>,
-  "start" | "repair" | "objection" | "nextGroup"
+  "start" | "repair" | "objection" | "nextGroup" | "isCallerUnknown"
 >;
 
 export function encodeIntroduction(message: Omit<IntroductionMessage, "formatVersion">): Buffer {

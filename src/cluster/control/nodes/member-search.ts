@@ -11,7 +11,9 @@ import type { Introduction } from "../../peers/index";
 import type { Needs } from "../cluster-scope";
 import type { NodeRow } from "./node-row";
 
-export interface MemberSearchOptions extends Needs<"config" | "directory" | "isConnected" | "scheduler"> {
+export interface MemberSearchOptions extends Needs<
+  "config" | "directory" | "group" | "isConnected" | "scheduler"
+> {
   /** "" until this node belongs to a cluster. */
   readonly clusterId: () => string;
   /** Introduces this node. Rejects with a BasaltError. */
@@ -74,6 +76,15 @@ export class MemberSearch extends Periodic {
       .filter((each) => !each.endsWith(":0"));
   }
 
+  /**
+   * A member has missed this node's joining, so it refuses this node. Only the leader of group 1 can send it the log with that news.
+   * So a node to which that member is connected has to lead.
+   */
+  private yieldTo(accepted: readonly KnownNode[]): void {
+    const { group, isConnected } = this.options;
+    for (const { node } of accepted) if (isConnected(node) && group.transferLeadership(node)) return;
+  }
+
   private async ask(address: string): Promise<void> {
     const { meet, clusterId, directory, removed } = this.options;
     this.asked.add(address);
@@ -82,6 +93,8 @@ export class MemberSearch extends Periodic {
       const row = directory.nodes.get(answer.node);
       if (this.isStopped || answer.clusterId !== clusterId()) return;
       this.hear(answer.nodes);
+      if (answer.isCallerUnknown === true && row?.incarnation === answer.incarnation)
+        this.yieldTo(answer.nodes);
       // This address is known to work. But that of --join may lead to another node each time.
       if (row !== undefined && this.addressesOf(row).includes(address))
         this.hear([{ ...row, incarnation: answer.incarnation, address }]);

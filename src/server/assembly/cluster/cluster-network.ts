@@ -257,7 +257,8 @@ export class ClusterNetwork {
     if (outdated !== undefined) throw new BasaltError("OLD_COPY", outdated);
     this.refuseSecondProcess(other);
     this.search.hear(other.nodes);
-    return { ...this.meeting.hear(other), nodes: [this.row, ...this.search.connected] };
+    const isCallerUnknown = (row?.incarnation ?? this.founders.get(other.node)) !== other.incarnation;
+    return { ...this.meeting.hear(other), nodes: [this.row, ...this.search.connected], isCallerUnknown };
   }
 
   /** The leader decides, because this node's row may be the outdated one. Without its answer, the caller asks again. */

@@ -13,6 +13,7 @@ const INTRODUCTION = {
   highestLevel: 0,
   clusterLevel: 0,
   nextGroup: 0,
+  isCallerUnknown: false,
   members: [
     { node: 1, incarnation: 7, address: "", redisAddress: "" },
     { node: 2, incarnation: 300, address: "", redisAddress: "" },
