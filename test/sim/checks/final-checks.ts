@@ -29,13 +29,9 @@ const FAMILIES: readonly (readonly [ByteString, ByteString])[] = [
 
 /** The prefixes of rows that belong to no value, and may stay. */
 const OF_THE_CLUSTER: readonly ByteString[] = [
-  ...[MetaField.applied, MetaField.databases, MetaField.logEnds, MetaField.node, MetaField.departure].map(
-    (field) => metaKey(field),
-  ),
-  ...[MetaField.replicationFactor, MetaField.replicaEpoch, MetaField.failovers].map((field) =>
-    metaKey(field),
-  ),
-  ...[MetaField.shardFacts, MetaField.readOnlyGroups].map((field) => metaKey(field)),
+  ...[MetaField.applied, MetaField.databases, MetaField.logEnds, MetaField.node].map(metaKey),
+  ...[MetaField.replicationFactor, MetaField.replicaEpoch, MetaField.failovers].map(metaKey),
+  ...[MetaField.shardFacts, MetaField.readOnlyGroups, MetaField.departure, MetaField.level].map(metaKey),
   String.fromCharCode(Space.receipt),
   groupRowKey(1, "audit"),
 ];

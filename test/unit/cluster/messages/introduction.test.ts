@@ -39,6 +39,7 @@ test("golden bytes", () => {
 
 const NEWS = {
   nextGroup: 4,
+  isCallerUnknown: true,
   objection: {
     incarnation: 7,
     group: 2,
@@ -50,7 +51,7 @@ const NEWS = {
 
 test("an objection, and the next group", () => {
   const bytes = encodeIntroduction({ ...INTRODUCTION, ...NEWS });
-  expect(bytes.toString("hex")).toMatch(/b2011508071002180120ac022a0a08021206080110011801b80104$/);
+  expect(bytes.toString("hex")).toMatch(/b2011508071002180120ac022a0a08021206080110011801b80104c00101$/);
   expect(decodeIntroduction(bytes)).toMatchObject(NEWS);
 });
 
