@@ -1,11 +1,11 @@
 // `basalt config from-redis`. Each file that it writes is read by the code that starts a server.
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { passwordHash } from "../../../src/database/access/index";
-import { CONFIG } from "../../../src/cli/config-command";
-import type { ServerConfig } from "../../../src/base/config/index";
-import { temporaryDirectory } from "../../support/processes/basalt-process";
-import { configOf, runnerOf } from "./runner";
+import { passwordHash } from "../../../../src/database/access/index";
+import { CONFIG } from "../../../../src/cli/config-command";
+import type { ServerConfig } from "../../../../src/base/config/index";
+import { temporaryDirectory } from "../../../support/processes/basalt-process";
+import { configOf, runnerOf } from "../../cli/runner";
 
 const runConfig = runnerOf("config", CONFIG);
 

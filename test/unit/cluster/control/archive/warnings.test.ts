@@ -1,5 +1,5 @@
-import { ProblemWatch } from "../../../../src/cluster/control/archive/archive-problems";
-import type { Logger } from "../../../../src/base/observability/index";
+import { ProblemWatch } from "../../../../../src/cluster/control/archive/archive-problems";
+import type { Logger } from "../../../../../src/base/observability/index";
 
 test("a warning about the store is logged once, and again if it comes back", () => {
   const logged: string[] = [];
