@@ -1,6 +1,5 @@
 // Reads the golden vectors of the stored formats, which were computed without Basalt's own code. They are in
-// test/vectors/formats.json, with bytes in hex. This file is shared by the tests of base/ and storage/ and holds no
-// test.
+// test/vectors/formats.json, with bytes in hex. The tests of several rooms share this file.
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { assert } from "../../src/base/primitives/index";

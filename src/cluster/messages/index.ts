@@ -1,4 +1,4 @@
-// The public interface of cluster/messages/: the messages between nodes. peer.proto describes them.
+// The public interface of cluster/messages/: the messages between nodes. src/proto/peer.proto describes them.
 export { lengthOf } from "./command-event";
 export type { CommandEvent } from "./command-event";
 export {

@@ -2,7 +2,7 @@
 import { readFileSync, readdirSync, readlinkSync } from "node:fs";
 import { isIPv4 } from "node:net";
 
-const PROGRAM = /\/src\/(?:cli\/main|server\/cores\/core-main)\.js/;
+const PROGRAM = /\/src\/(?:cli\/main|server\/(?:process\/)?cores\/core-main)\.js/;
 const LISTENING = "0A";
 
 /** Returns sentences about the other Basalt that listens on some of these ports, or undefined if there is none. */

@@ -12,7 +12,7 @@ const BUILD = join(REPOSITORY, "build", "arm64");
 /** Arguments for Jest. */
 const TESTS =
   process.env["BASALT_LONG_TESTS"] ??
-  "native-storage native-reads native-faults strings/bitmaps strings/hyperloglog redis/scripting disks/kill";
+  "native-storage native-reads native-faults strings/bitmaps strings/hyperloglog redis/scripting engine/kill";
 
 const directory = temporaryDirectory("arm64");
 const bin = join(directory.path, "bin");

@@ -1,4 +1,4 @@
-// Reads a schema from src/cluster/messages/. The compiler does not copy schemas to build/, so they are read from the sources.
+// Reads a schema from src/proto/. The compiler does not copy schemas to build/, so they are read from the sources.
 import type { MethodDefinition, ServiceDefinition, UntypedServiceImplementation } from "@grpc/grpc-js";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

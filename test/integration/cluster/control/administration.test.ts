@@ -9,7 +9,7 @@ import { RedisClient } from "../../../support/processes/redis-client";
 test("parameters saved by CONFIG REWRITE survive a restart, and the server refuses to start with a wrong one in its file", async () => {
   const directory = temporaryDirectory("config");
   const file = join(directory.path, "basalt.toml");
-  writeFileSync(file, "# ours\nmax-clients = 100\n\n[redis]\nslowlog-max-len = 5\n");
+  writeFileSync(file, "# ours\nmax-clients = 100\n\n[redis]\nmaxmemory = 0\nslowlog-max-len = 5\n");
   const start = (): Promise<BasaltProcess> =>
     BasaltProcess.start({ directory: join(directory.path, "data"), flags: ["--config", file] });
   let server = await start();
@@ -25,7 +25,7 @@ test("parameters saved by CONFIG REWRITE survive a restart, and the server refus
   );
   expect(await client.send("CONFIG", "REWRITE")).toBe("OK");
   expect(readFileSync(file, "utf8")).toBe(
-    '# ours\nmax-clients = "90"\n\n[redis]\nslowlog-max-len = 5\ntimeout = "77"\nloglevel = "warning"\n',
+    '# ours\nmax-clients = "90"\n\n[redis]\nmaxmemory = 0\nslowlog-max-len = 5\ntimeout = "77"\nloglevel = "warning"\n',
   );
   await client.close();
   expect((await server.stop()).code).toBe(0);

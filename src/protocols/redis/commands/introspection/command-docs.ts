@@ -1,4 +1,4 @@
-// COMMAND DOCS: describes the commands that Basalt has. The texts are in src/protocols/redis/documentation.
+// COMMAND DOCS: describes the commands that Basalt has. src/protocols/redis/documentation/ collects their texts.
 import type { Steps } from "../../../../database/kv/index";
 import type { Command } from "../../table/context";
 import type { DocumentedArgument, DocumentedCommand } from "../../documentation/documented-command";
