@@ -45,6 +45,17 @@ export function adminServices(node: AdministeredNode, secrets: ClusterSecrets): 
   return [...schemas.flatMap(({ methods }) => methods.map(serviceOf)), ...reflectionServices(schemas)];
 }
 
+/** The same for a node that cannot serve yet. It answers each unary call with the reason. */
+export function refusingServices(reason: string, secrets: ClusterSecrets): readonly PortService[] {
+  const refuse: handleUnaryCall<Fields, unknown> = ({ metadata }, done) =>
+    done(
+      errorOf(isAuthorized(metadata, secrets) ? { status: "FAILED_PRECONDITION", reason } : SECRET_NEEDED),
+    );
+  return adminSchemas(protoFiles())
+    .flatMap(({ methods }) => methods.filter(({ responseStreams }) => !responseStreams))
+    .map((method) => portServiceOf(method, refuse));
+}
+
 function unary(
   node: AdministeredNode,
   secrets: ClusterSecrets,

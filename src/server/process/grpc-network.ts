@@ -50,7 +50,7 @@ export function checkProtection({ host, clusterSecret, previousClusterSecret, tl
   );
 }
 
-/** Opens the port for nodes for the time of a migration. It refuses every connection but those of introductions. */
+/** Opens the port for nodes for the time of a migration. It refuses everything but introductions. */
 export function meetingPortOf(
   config: ServerConfig,
   surroundings: { readonly clock: Clock; readonly scheduler: Scheduler; readonly logger: Logger },
@@ -61,12 +61,15 @@ export function meetingPortOf(
     if (port === "off") throw closedPort();
     checkProtection(config);
     const { NodeLinks } = await import("../../cluster/peers/index.js");
+    const { refusingServices } = await import("../../protocols/grpc/index.js");
+    const secrets = clusterSecretsOf(config);
     const noLane = (): never => {
       throw new TypeError("a node that waits for its migration has no lanes");
     };
     const links = new NodeLinks({
       ...surroundings,
-      ...clusterSecretsOf(config),
+      ...secrets,
+      services: refusingServices(MIGRATION_WAITS, secrets),
       tls: readTlsFiles(config, surroundings.clock.wallMs()),
       nodeId,
       host,

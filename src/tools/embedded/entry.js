@@ -70,9 +70,7 @@ async function load(options) {
   const script = join(root, "scripts", "build-for-program");
   // A release has no means to build.
   if (!existsSync(script)) return require(join(root, "build/src/tools/embedded/index.js"));
-  return require(
-    join(await build(script, reporterOf(options)), "build/src/tools/node_modules/embedded.js"),
-  );
+  return require(join(await build(script, reporterOf(options)), "build/src/tools/node_modules/embedded.js"));
 }
 
 function loadOnce(options) {

@@ -20,7 +20,6 @@ export function mapped<From, To>(answer: Answer<From>, map: (value: From) => To)
 
 export const STALE_CATALOG = refused("ABORTED", "The catalog was changed at the same moment. Try again.");
 
-
 /** gRPC carries no code of a refusal, so the command line knows this one by its text. */
 export const NO_LEADER_NOW = "The shard has no leader at the moment. Try again in a few seconds.";
 

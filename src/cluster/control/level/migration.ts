@@ -46,14 +46,14 @@ export interface MigrationOptions extends Surroundings, Needs<"config" | "level"
 const AGAIN_MS = 200;
 const LOG_EVERY_MS = 10_000;
 const IF_LOST =
-  "Start them with this release. If one is lost for good, start the others with the old release, and remove it first (basalt raft remove).";
+  "Start them with this release. If one of them or its data is lost for good, start the others with the old release, and remove it first (basalt raft remove).";
 
 export class Migration {
   /** The other machines. */
   private readonly members: readonly number[];
   /** By node. A member that has moved tells its new address when it asks. */
   private readonly addresses = new Map<number, string>();
-  /** Why addresses have not answered in the latest round. */
+  /** Why addresses have shown no member in the latest round. */
   private readonly reasons = new Set<string>();
 
   constructor(private readonly options: MigrationOptions) {
@@ -131,14 +131,17 @@ export class Migration {
     this.reasons.clear();
     const asked = [...new Set([...hints, config.join])].map(async (address) => {
       try {
-        return address === undefined ? [] : [await port.introduce(address, "meet", question)];
+        if (address === undefined) return [];
+        const answer = await port.introduce(address, "meet", question);
+        if (answer.clusterId === record.clusterId) return [answer];
+        this.reasons.add(`The node at ${address} does not have this cluster's data.`);
       } catch (error) {
         if (!(error instanceof BasaltError) || error.code === "NODE_REMOVED") throw error;
         this.reasons.add(error.message);
-        return [];
       }
+      return [];
     });
-    return (await Promise.all(asked)).flat().filter(({ clusterId }) => clusterId === record.clusterId);
+    return (await Promise.all(asked)).flat();
   }
 
   private answer(other: Introduction, purpose: "meet" | "join"): Introduction {

@@ -7,10 +7,10 @@ import { toldLevels } from "./peer-levels";
 
 const BOTH_WAYS =
   "Either stop all nodes, and then start them all with the new release. " +
-  "Or upgrade node by node to commit dbb9d3d1 first, and run its `basalt upgrade finish`.";
+  "Or first bring all nodes to commit dbb9d3d1, one by one, and run its `basalt upgrade finish`.";
 
-/** For a node that connects or wants to join. */
-export const MIGRATION_WAITS = `The data is from an old release, and the new one waits for all members. ${BOTH_WAYS}`;
+/** For a node that connects or wants to join, and for the command line. */
+export const MIGRATION_WAITS = `The cluster has data of an old release, and waits for all members to migrate it. The logs name the missing ones. ${BOTH_WAYS}`;
 
 /** Commit dbb9d3d1 counts, too, while its cluster has a lower level. A later release does not run such a cluster: it waits to migrate it. */
 export function runsOldRelease({ isFounded, highestLevel, clusterLevel }: Introduction): boolean {
@@ -20,9 +20,13 @@ export function runsOldRelease({ isFounded, highestLevel, clusterLevel }: Introd
 export function oldRelease({ node, isFounded, highestLevel, clusterLevel }: Introduction): BasaltError {
   // The first release tells no levels.
   const level = Math.max(1, isFounded ? clusterLevel : highestLevel);
+  const ways =
+    highestLevel < LOWEST_LEVEL
+      ? BOTH_WAYS
+      : "Its upgrade is not finished. Start this node with commit dbb9d3d1 again, and run its `basalt upgrade finish`. Or stop all nodes, and then start them all with the new release.";
   return new BasaltError(
     "OLD_RELEASE",
-    `Node ${node} runs an old release at cluster level ${level}, and this one runs only beside level ${LOWEST_LEVEL} or higher. ${BOTH_WAYS} Nothing was changed.`,
+    `Node ${node} runs an old release at cluster level ${level}, and this one runs only beside level ${LOWEST_LEVEL} or higher. ${ways} Nothing was changed.`,
   );
 }
 

@@ -1,5 +1,6 @@
 // Administration of a node that was started without --grpc-port.
 import { execFileSync } from "node:child_process";
+import { runningBasaltOn } from "../../../../src/protocols/listeners/index";
 import { EntranceClient } from "../../../../src/tools/admin-client/index";
 import { clusterOptions, loadOptions } from "../../../../src/base/config/index";
 import { freePort } from "../../../support/cluster/free-ports";
@@ -156,4 +157,9 @@ test("without --address, a closed first default leads to the second; taken ports
   expect(await runBasalt("cluster", "--nodes", 1, "--data-dir", servers.pathOf("3"), ...ports)).toEqual(
     ran(1, running),
   );
+});
+
+test("a port that a core has opened is traced to Basalt, too", async () => {
+  const { ports } = await start("with cores", 2);
+  expect(runningBasaltOn("127.0.0.1", [ports["admin"]])).toContain("Basalt is already running");
 });

@@ -44,7 +44,10 @@ function levelFailure(context: ConfigContext, pairs: readonly Pair[]): SetFailur
   for (const [name] of pairs.filter((pair) => isStored(context, pair))) {
     const needed = parameters.find(name)?.fixedBelow?.level;
     if (needed !== undefined && !level.use(needed))
-      return { name, problem: `this value needs cluster level ${needed}. Upgrade all nodes first` };
+      return {
+        name,
+        problem: `this value needs cluster level ${needed}. Upgrade all nodes, then run: basalt upgrade finish`,
+      };
   }
   return undefined;
 }

@@ -4,6 +4,7 @@ import { LEVELS } from "../../../../../src/cluster/control/level/node-level";
 import { openNativeStorage } from "../../../../../src/storage/engine/index";
 import { eventually } from "../../../../support/cluster/deadlines";
 import { withCluster } from "../../../../support/cluster/process-cluster";
+import { basalt } from "../../../../support/processes/archive-commands";
 
 test("members wait for each other, can be stopped meanwhile, and pass their old default on to a node that joins", () =>
   withCluster({}, async (cluster) => {
@@ -22,6 +23,7 @@ test("members wait for each other, can be stopped meanwhile, and pass their old 
       "node 2 does not wait",
       () => /"missing":\[(1,)?3\]/.exec(cluster.logOf(2)) ?? undefined,
     );
+    expect(await basalt("status", "--address", cluster.addressOf(2))).toMatch(/^1 .*waits for all members/);
     await expect(cluster.stop(2)).rejects.toThrow("did not stop cleanly: 1");
     expect(await second).toContain("stopped before all members had met. Nothing was changed.");
     expect(cluster.endpoint(1)).toBeUndefined();
