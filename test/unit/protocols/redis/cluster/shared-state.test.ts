@@ -211,7 +211,7 @@ describe("CONFIG SET", () => {
     const cluster = newCluster({ level: Level.seriesDefaults - 1 });
     const client = cluster.connect(2);
     expect(client.call("CONFIG", "SET", "timeout", 5, "ts-duplicate-policy", "last")).toBe(
-      "ERR CONFIG SET failed (possibly related to argument 'ts-duplicate-policy') - this value needs cluster level 10. Upgrade all nodes first",
+      "ERR CONFIG SET failed (possibly related to argument 'ts-duplicate-policy') - this value needs cluster level 10. Upgrade all nodes, then run: basalt upgrade finish",
     );
     expect(valuesOf(cluster, "timeout")).toEqual(["0", "0", "0"]);
   });
