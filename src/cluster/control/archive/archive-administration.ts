@@ -133,13 +133,16 @@ export class ArchiveAdministration {
       const isBehind = !(await this.hasAllSoFar(STORE_WAIT_MS.stop, SLOW_STORE_MS));
       const last = await this.status();
       if ("refusal" in last || !last.value.isOn) return last;
-      const { setting } = this.archiving;
+      const { setting, stopped } = this.archiving;
+      const final = { ...last.value, isOn: false, isBehind };
+      if (setting !== undefined && stopped.unmarked !== undefined)
+        return this.stopSecond(setting, stopped.unmarked, final);
       if (!(await UNMARKED_ROW.write(this.options.evaluator, setting))) return NOT_CONFIRMED;
       const stored = await this.store(undefined);
       if ("refusal" in stored) return stored;
       const isMarked = await this.awaitMark(isBehind ? WAIT_MS / 5 : STORE_WAIT_MS.start);
       const notes = isMarked ? last.value.notes : [...last.value.notes, UNMARKED];
-      return { value: { ...last.value, isOn: false, isBehind, notes } };
+      return { value: { ...final, notes } };
     });
   }
 
@@ -154,6 +157,26 @@ export class ArchiveAdministration {
     const { archiving } = this;
     archiving.poll();
     return archiving.setting === undefined || (await archiving.keeper?.passesNow(heldUpMs, limitMs)) === true;
+  }
+
+  /** The cluster can remember only one archive that lacks its mark, and that is `first`. */
+  private async stopSecond(
+    setting: ArchiveSetting,
+    first: ArchiveSetting,
+    final: ArchiveStatus,
+  ): Promise<Answer<ArchiveStatus>> {
+    const { archiving } = this;
+    archiving.keeper?.tenure.end();
+    const outcome = await archiving.stopped.markAndStop(setting, STORE_WAIT_MS.start);
+    if (outcome === undefined) return NOT_CONFIRMED;
+    archiving.poll();
+    if (outcome === "unmarked")
+      return refused(
+        "FAILED_PRECONDITION",
+        `Neither ${setting.target} nor the earlier ${first.target} can be marked as stopped, so their standbys could be promoted. The archive stays on. Try again when one of these stores works.`,
+      );
+    this.options.logger.info({}, "the archive is off");
+    return { value: { ...final, notes: [...final.notes, `${first.target}: ${UNMARKED}`] } };
   }
 
   private async awaitMark(limitMs: number): Promise<boolean> {

@@ -4,6 +4,7 @@ import { existingWindow, writeWindow } from "../../../storage/archive-files/inde
 import type { OpenArchive } from "../../../storage/archive-files/index";
 import { BasaltError } from "../../../base/primitives/index";
 import type { Needs } from "../cluster-scope";
+import { eventually } from "../membership/membership-change";
 import { Tenure } from "../moves/tenure";
 import { SETTING_ROW, UNMARKED_ROW } from "./archive-rows";
 import type { ArchiveSetting } from "./archive-rows";
@@ -22,6 +23,7 @@ export class StoppedArchive {
   /** Why the last try has failed. Empty if none has. */
   problem = "";
   private work: { readonly startedMs: number; readonly tenure: Tenure } | undefined;
+  private directStop: Tenure | undefined;
 
   constructor(
     private readonly options: StoppedArchiveOptions,
@@ -34,6 +36,39 @@ export class StoppedArchive {
     const setting = UNMARKED_ROW.read(storage);
     // A stop writes this row before it deletes the setting.
     return setting?.startedMs === SETTING_ROW.read(storage)?.startedMs ? undefined : setting;
+  }
+
+  /** A keeper would remove the mark that `markAndStop` writes. */
+  get forbidsKeeper(): boolean {
+    return this.directStop?.isOver === false;
+  }
+
+  /**
+   * Stops an archive while an earlier one occupies the row. Nothing would remember this one, so its mark comes first.
+   * End the keeper before the call. Resolves with undefined if the leadership is lost.
+   */
+  markAndStop(setting: ArchiveSetting, limitMs: number): Promise<"stopped" | "unmarked" | undefined> {
+    const { evaluator, scheduler } = this.options;
+    const tenure = new Tenure(evaluator, scheduler);
+    this.directStop = tenure;
+    let state = "marking" as "marking" | "marked" | "failed";
+    const mark = async (): Promise<void> => {
+      try {
+        while (state === "marking") if (await this.mark(setting, tenure)) state = "marked";
+      } catch (error) {
+        if (!(error instanceof BasaltError)) throw error;
+        state = "failed";
+      }
+    };
+    const stop = async (): Promise<"stopped" | "unmarked"> => {
+      await eventually(scheduler, limitMs, () => state !== "marking" || tenure.isOver);
+      tenure.check();
+      if (state !== "marked") return "unmarked";
+      await tenure.evaluate((session) => session.delete(SETTING_ROW.key));
+      return tenure.viewing(() => Promise.resolve("stopped"));
+    };
+    void tenure.settle(mark());
+    return tenure.settle(stop()).finally(() => tenure.end());
   }
 
   poll(): void {

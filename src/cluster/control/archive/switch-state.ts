@@ -22,7 +22,8 @@ import type { Storage } from "../../../storage/engine/index";
 import type { Needs } from "../cluster-scope";
 import { GroupRow } from "../group-rows";
 import type { Tenure } from "../moves/tenure";
-import { watchedArchiveOf } from "./archive-rows";
+import { SETTING_ROW, UNMARKED_ROW } from "./archive-rows";
+import type { ArchiveSetting } from "./archive-rows";
 
 const SWITCH = Layout.of({
   phase: Layout.u8.choice(["serving", "stopped", "handedOver"] as const),
@@ -135,8 +136,12 @@ export interface StartingNode extends Needs<"storage" | "readOnly" | "scheduler"
 
 /** A standby may have been promoted while this node was down, or its directory may be from before a switch. Call this before clients connect. */
 export async function holdWritesIfReplaced(node: StartingNode): Promise<void> {
+  await Promise.all([SETTING_ROW, UNMARKED_ROW].map((row) => holdIfSucceeded(node, row.read(node.storage))));
+}
+
+async function holdIfSucceeded(node: StartingNode, setting: ArchiveSetting | undefined): Promise<void> {
   const { storage, readOnly, scheduler, logger, clusterId } = node;
-  const [setting, known] = [watchedArchiveOf(storage), SWITCH_ROW.read(storage)?.successor];
+  const known = SWITCH_ROW.read(storage)?.successor;
   if (setting?.cluster !== clusterId || readOnly.isAll) return;
   try {
     const files = await node.openArchive(setting);
