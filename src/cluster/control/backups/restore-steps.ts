@@ -117,19 +117,18 @@ export class RestoreSteps {
     const row = isUnderWay(stored) ? stored : await this.announce(tenure, backup);
     if ("refusal" in row || row.phase === "loading") return row;
     const { move } = row;
-    // Since the row was applied, no job begins. One may have begun before. No group is closed until this has been checked.
-    if (!this.options.jobs.list().every(isFinished)) {
-      await this.write(tenure, { ...row, phase: "refused" });
-      return MOVING;
-    }
+    // Since the row was applied, no job begins. One may have been submitted before, and may appear only in a later run.
+    const isMoving = !this.options.jobs.list().every(isFinished);
     if (
+      !isMoving &&
       !(await this.inAllGroups(tenure, (group, keys) => ask(group, "close", { move, keys }))).includes(false)
     )
       return row;
-    // A client has written since the first look.
+    // A job or a client's write has come since the first check. This run or an earlier one may have closed groups.
+    // A job's moves have higher numbers, so a group that has joined one ignores this.
     await this.inAllGroups(tenure, (group, keys) => ask(group, "reopen", { move, keys }));
     await this.write(tenure, { ...row, phase: "refused" });
-    return NOT_EMPTY;
+    return isMoving ? MOVING : NOT_EMPTY;
   }
 
   /** Writes the row, if the cluster looks empty and no keys move. */

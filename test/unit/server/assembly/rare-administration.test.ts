@@ -59,6 +59,28 @@ describe("a restore", () => {
       await expect(ask(address, "sumRows", { move, attempt, shard: 2 })).rejects.toThrow("has taken over");
     }));
 
+  test("that is repeated and meets a late job opens all shards again", () =>
+    inCluster({}, async (cluster, leader) => {
+      const { jobs } = leader.node!.cluster!;
+      let isHeld = true;
+      around(jobs, "planNow", async (plan, ...given) => {
+        await cluster.until("the first run has failed", () => !isHeld);
+        return plan(...given);
+      });
+      around(leader.node!.shards.moves, "answer", (answer, envelope, body) =>
+        envelope.name === "close" && envelope.group === 2
+          ? Promise.resolve({ answer: null })
+          : answer(envelope, body),
+      );
+      const submitted = leader.inProcess(() => jobs.submit({ kind: "split", shard: 2 }, "operator"));
+      await expect(cluster.ask(leader.address, "beginRestore", BACKUP)).rejects.toThrow("does not answer");
+      isHeld = false;
+      await submitted;
+      await expect(cluster.ask(leader.address, "beginRestore", BACKUP)).rejects.toThrow("A job is moving");
+      await cluster.until("the job is done", () => jobs.list().at(-1)!.state === "done");
+      expect(await cluster.send(leader, MSET)).toBe("OK");
+    }));
+
   test("takes a chunk in pieces, and keeps the settings that the backup lacks", () =>
     inCluster({}, async (cluster, leader) => {
       const [{ ask }, { address }] = [cluster, leader];
