@@ -53,6 +53,8 @@ export function keptIn(kept: SpillQueue, pieces: Pieces): Pieces {
   return async (wantedBytes) => {
     const piece = await pieces(wantedBytes);
     if (piece !== undefined) kept.push(piece);
+    // The second reading would fail only after the old data are deleted.
+    kept.check();
     return piece;
   };
 }

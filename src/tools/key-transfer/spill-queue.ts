@@ -5,6 +5,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { BasaltError, errorText } from "../../base/primitives/index";
 
 export interface SpillLimits {
   /** Up to this size, nothing goes to files. */
@@ -31,13 +32,14 @@ export class SpillQueue {
   private filesWritten = 0;
   /** All bytes that wait. */
   bytes = 0;
+  private failure: BasaltError | undefined;
   private wake: (() => void) | undefined;
 
   constructor(private readonly limits = LIMITS) {}
 
-  /** The bytes must not change afterwards. */
+  /** The bytes must not change afterwards. Handlers of sockets call this, so a failed file is reported by `check` and `take`. */
   push(bytes: Buffer): void {
-    if (bytes.length === 0) return;
+    if (bytes.length === 0 || this.failure !== undefined) return;
     this.bytes += bytes.length;
     if (this.files.length === 0 && this.tailBytes === 0 && this.headBytes < this.limits.memoryBytes) {
       this.head.push(bytes);
@@ -50,8 +52,14 @@ export class SpillQueue {
     this.wakeUp();
   }
 
+  /** Throws BasaltError SPILL_FAILED if bytes were lost. */
+  check(): void {
+    if (this.failure !== undefined) throw this.failure;
+  }
+
   /** Everything that can be read without a file, or undefined if nothing waits. */
   take(): Buffer | undefined {
+    this.check();
     if (this.headBytes === 0) this.refill();
     if (this.headBytes === 0) return undefined;
     const bytes = this.head.length === 1 ? this.head[0]! : Buffer.concat(this.head);
@@ -82,15 +90,21 @@ export class SpillQueue {
     this.tailBytes = 0;
     this.bytes = 0;
     this.files.length = 0;
+    this.failure = undefined;
     if (this.directory !== undefined) rmSync(this.directory, { recursive: true, force: true });
     this.directory = undefined;
   }
 
   private writeFile(): void {
-    this.directory ??= mkdtempSync(join(tmpdir(), "basalt-import-"));
-    const path = join(this.directory, String(this.filesWritten++));
-    writeFileSync(path, Buffer.concat(this.tail), { mode: 0o600 });
-    this.files.push({ path, bytes: this.tailBytes });
+    try {
+      this.directory ??= mkdtempSync(join(tmpdir(), "basalt-import-"));
+      const path = join(this.directory, String(this.filesWritten++));
+      writeFileSync(path, Buffer.concat(this.tail), { mode: 0o600 });
+      this.files.push({ path, bytes: this.tailBytes });
+    } catch (cause) {
+      const message = `A temporary file cannot be written: ${errorText(cause)}. Set TMPDIR to a folder with enough room.`;
+      this.failure = new BasaltError("SPILL_FAILED", message, { cause });
+    }
     this.tail = [];
     this.tailBytes = 0;
   }

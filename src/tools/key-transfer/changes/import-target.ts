@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError } from "../../../base/primitives/index";
 import { ReplyError } from "../../../formats/resp/index";
 import type { TargetOptions } from "../key-loader";
-import { databasesOf, keyCount } from "../key-scan";
+import { databasesOf, keyCount, keyPages } from "../key-scan";
 import { otherWriter } from "../other-writer";
 import { count } from "../../terminal/index";
 import type { ProgressLine } from "../../terminal/index";
@@ -16,6 +16,8 @@ import type { ImportCheckpoint } from "./marker";
 import type { StreamApplier } from "./stream-applier";
 
 const RETRY_MS = 250;
+/** Compaction or eviction may make room. After this time without progress, the user has to. */
+const FULL_TIMEOUT_MS = 60_000;
 
 export interface ReplacingOptions extends TargetOptions {
   /** The user has agreed that data from elsewhere are deleted. */
@@ -41,6 +43,7 @@ export class ImportTarget {
 
   /** Applies what was pushed to the applier. Waits for Basalt if it is away. */
   async apply(applier: StreamApplier): Promise<void> {
+    let full: { readonly place: ImportCheckpoint; readonly sinceMs: number } | undefined;
     for (let hasComplained = false; ; hasComplained = true) {
       try {
         this.connection ??= await this.connect();
@@ -48,6 +51,12 @@ export class ImportTarget {
       } catch (error) {
         this.close();
         if (!isPassing(error)) throw error;
+        if (error.code !== "TARGET_FULL") full = undefined;
+        else if (full?.place !== applier.applied) full = { place: applier.applied, sinceMs: Date.now() };
+        else if (Date.now() - full.sinceMs >= FULL_TIMEOUT_MS)
+          throw new BasaltError(error.code, `${error.message} Make room, and start the import again.`, {
+            cause: error,
+          });
         if (!hasComplained) this.progress.say(`${error.message} Trying again.`);
       }
       await sleep(RETRY_MS);
@@ -123,7 +132,7 @@ export class ImportTarget {
   }
 }
 
-/** Unlike INFO, DBSIZE fails if a shard has no leader. An import does not need the right to run it. */
+/** Unlike INFO, DBSIZE and SCAN fail if a shard has no leader. An import needs the right to only one of them. */
 async function confirmedKeyCount(connection: RedisConnection): Promise<number> {
   let keys = 0;
   for (const { database } of await databasesOf(connection)) {
@@ -131,6 +140,7 @@ async function confirmedKeyCount(connection: RedisConnection): Promise<number> {
     const reply = await connection.call("DBSIZE");
     if (!(reply instanceof ReplyError)) keys += Number(reply);
     else if (reply.code !== "NOPERM") throw connection.refusalOf(["DBSIZE"], reply);
+    else for await (const names of keyPages(connection)) keys += names.length;
   }
   return keys;
 }

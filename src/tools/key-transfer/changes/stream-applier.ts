@@ -98,6 +98,9 @@ export class StreamApplier {
         `The key ${MARKER}, which notes how far Basalt has followed Redis, was changed by somebody else.`,
       );
     }
+    this.options.warn(
+      "Warning: some changes have run, but their replies were lost, so a failure among them is not counted. Compare both sides with --check.",
+    );
     this.finishGroup({ ...marker, streams: next.streams });
   }
 
@@ -222,5 +225,6 @@ function offsetsOf({ streams }: ImportCheckpoint): string {
 }
 
 function passing(reason: string): BasaltError {
-  return new BasaltError("REFUSED", `Basalt refuses the commands: ${reason}.`, { retryable: true });
+  const code = reason.startsWith("OOM") ? "TARGET_FULL" : "REFUSED";
+  return new BasaltError(code, `Basalt refuses the commands: ${reason}.`, { retryable: true });
 }

@@ -76,6 +76,7 @@ export async function receiveDumps(
   progress.postpone();
   while (links.some((link) => link.isReceivingFile)) {
     checkCancelled();
+    for (const { queue } of upstreams) queue.check();
     const reason = links.find((link) => link.isReceivingFile && link.lostBecause !== undefined)?.lostBecause;
     if (reason !== undefined)
       throw new BasaltError("UNREACHABLE", `Redis has ended the connection too early: ${reason}.`, {

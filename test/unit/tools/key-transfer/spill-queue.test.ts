@@ -3,6 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import os from "node:os";
 import { join } from "node:path";
 import { SeededRandom } from "../../../../src/base/primitives/index";
+import { keptIn } from "../../../../src/tools/key-transfer/dump-reading";
 import { SpillQueue } from "../../../../src/tools/key-transfer/spill-queue";
 
 // Imports of other tests use the shared folder at the same time.
@@ -39,4 +40,14 @@ test("a reader that waits is woken by new bytes", async () => {
   queue.push(Buffer.from("a"));
   await waiting;
   expect(queue.take()?.toString()).toBe("a");
+});
+
+test("a file that cannot be written fails the reader, and not the socket's handler that pushes", async () => {
+  jest.spyOn(os, "tmpdir").mockReturnValueOnce(join(folder, "missing"));
+  const queue = new SpillQueue({ memoryBytes: 1, fileBytes: 1 });
+  for (const text of "abc") queue.push(Buffer.from(text));
+  expect(() => queue.take()).toThrow(/ENOENT.*TMPDIR/);
+  await expect(keptIn(queue, () => Promise.resolve(Buffer.from("d")))(0)).rejects.toThrow("TMPDIR");
+  queue.clear();
+  expect(queue.take()).toBeUndefined();
 });

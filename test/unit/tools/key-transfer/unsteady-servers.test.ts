@@ -143,6 +143,18 @@ describe("if INFO shows no keys because a shard has no leader", () => {
     expect(commands).not.toContain("FLUSHALL");
   });
 
+  test.each([
+    ["*2\r\n+0\r\n*1\r\n+k", "already has 1 keys"],
+    ["-CLUSTERDOWN no leader", "no leader"],
+  ])(
+    "an import without the right to DBSIZE deletes nothing either (SCAN answers %j)",
+    async (reply, message) => {
+      const { target, commands } = await targetWith({ DBSIZE: "-NOPERM no\r\n", SCAN: `${reply}\r\n` });
+      await expect(target.clear()).rejects.toThrow(message);
+      expect(commands).not.toContain("FLUSHALL");
+    },
+  );
+
   test("the keys still get their real times to live", async () => {
     const { target, commands } = await targetWith({
       SCAN: "*2\r\n+0\r\n*1\r\n+k\r\n",
@@ -192,6 +204,37 @@ test.each([
   replies = { GETEX, EXEC: `*2\r\n:1\r\n${OK}` };
   await apply();
   expect(applier).toMatchObject({ commandsApplied: 1, refusals: 0 });
+});
+
+describe("an import of one change", () => {
+  async function applyWith(answer: (name: string) => string | undefined, isRun: boolean, warn = jest.fn()) {
+    const streams = [{ history: "file", offset: 0, database: 0 }];
+    const place = { streams, refusals: 0, defersFields: false, layout: "file" };
+    let marker = markerText(place);
+    const address = await serve(([name = "", , value = ""]) => {
+      if (name === "SET" && isRun) marker = value;
+      return name === "GETEX" ? `+${marker}\r\n` : answer(name);
+    });
+    const applier = new StreamApplier(place, { databases, warn });
+    applier.push(0, encodeCommand(["INCR", "k"]));
+    const target = new ImportTarget({ address, connections: 1, databases, mayDelete: false }, progress);
+    await target.apply(applier).finally(() => target.close());
+  }
+
+  test("ends if Basalt stays full for a minute", async () => {
+    let tries = 0;
+    jest.spyOn(Date, "now").mockImplementation(() => tries * 31_000);
+    const replies: Record<string, string> = { INCR: "-OOM full\r\n", EXEC: "-EXECABORT discarded\r\n" };
+    const answer = (name: string) => (name === "EXEC" && ++tries > 3 ? "*0\r\n" : (replies[name] ?? OK));
+    await expect(applyWith(answer, false)).rejects.toThrow("OOM full. Make room");
+    expect(tries).toBe(3);
+  });
+
+  test("warns if the reply to EXEC was lost, with any errors in it", async () => {
+    const warn = jest.fn();
+    await applyWith((name) => (name === "EXEC" ? undefined : OK), true, warn);
+    expect(warn.mock.calls).toEqual([[expect.stringContaining("--check")]]);
+  });
 });
 
 test("a server that never answers ends the wait", async () => {
