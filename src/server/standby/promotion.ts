@@ -73,6 +73,8 @@ function needsForce(reason: string): Refusal {
 
 export class Promotion {
   private own: Ticket | undefined;
+  /** The tickets of claims whose writes have failed. Such a write may still arrive when `own` is a newer ticket. */
+  private readonly ticketsInDoubt = new Set<string>();
 
   constructor(
     private readonly options: PromotionOptions,
@@ -96,7 +98,7 @@ export class Promotion {
   }
 
   isChosenBy({ successor }: ArchiveWindow): boolean {
-    return successor !== undefined && successor === this.own?.ticket;
+    return successor !== undefined && (successor === this.own?.ticket || this.ticketsInDoubt.has(successor));
   }
 
   /** Each attempt gets a new ticket, so an earlier copy of this directory does not have it. */
@@ -222,7 +224,7 @@ export class Promotion {
 
   /** Resolves with undefined if the window names this standby, and with "changed" if somebody else has written it since this reading. */
   private async claim({ window, version, text }: Reading): Promise<Refusal | "changed" | undefined> {
-    // An earlier claim has arrived. With a new ticket, the standby would take that one for a rival's.
+    // An earlier claim has arrived.
     if (this.isChosenBy(window)) return undefined;
     const successor = this.store({ attempt: 0, stoppedMs: this.own?.stoppedMs ?? 0 });
     // A store that ignores conditions still shows most changes here.
@@ -230,6 +232,7 @@ export class Promotion {
     if (!(before instanceof BasaltError) && before.text !== text) return "changed";
     const isWritten = await this.ask(writeWindow(this.options.files, { ...window, successor }, version));
     if (isWritten === true) return undefined;
+    if (isWritten !== false) this.ticketsInDoubt.add(successor);
     // The answer may have been lost.
     const after = await this.ask(this.follower.watch.read());
     if (!(after instanceof BasaltError) && this.isChosenBy(after.window)) return undefined;

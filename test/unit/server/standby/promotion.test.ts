@@ -1,3 +1,5 @@
+import { around } from "../../../sim/hooks";
+import type { Standby } from "../../../../src/server/standby/standby";
 import { LoneRegions } from "../../../sim/standby/lone-regions";
 
 test("a repeated promotion keeps the ticket that the first one has written into the window", () =>
@@ -14,4 +16,19 @@ test("a repeated promotion keeps the ticket that the first one has written into 
     await regions.pause(100);
     standby.link.mood = "readOnly";
     expect(await second).toBe("promoted");
+  }));
+
+test("a standby knows its first claim if that arrives during the second one", () =>
+  LoneRegions.run(1, async (regions) => {
+    const standby = await regions.addStandby();
+    regions.primary.losePower();
+    const { files } = (standby.running!.standby as Standby)["promotion"]["options"];
+    let late: (() => Promise<boolean>) | undefined;
+    around(files["store"], "replace", (replace, ...given) => {
+      if (late !== undefined) return late().then(() => replace(...given));
+      late = () => replace(...given);
+      return Promise.reject(new Error("timed out"));
+    });
+    expect(await regions.promote(standby)).toMatch(/cannot record its promotion/);
+    expect(await regions.promote(standby)).toBe("promoted");
   }));
