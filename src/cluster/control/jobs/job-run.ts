@@ -36,6 +36,8 @@ export interface JobRunScope extends ClusterScope {
 
 /** Neither the progress of a move nor the catalog's is an event. */
 const POLL_MS = 25;
+/** A cancelled job tries for this long to remove an empty group. An archive or a feed can need it for ever. */
+const CANCELLED_REMOVAL_MS = 10_000;
 const MOVE_BYTES = 256 * 1024 * 1024;
 /** Each move reads all global indexes and streams of its source. So a large group takes larger moves, and not ever more of them. */
 const MAX_MOVES_PER_GROUP = 32;
@@ -107,15 +109,11 @@ export class JobRun {
     const isComplete = this.job.legs.length === 0;
     // A group that was added in vain goes, too.
     const unwanted = isComplete ? removedGroups(this.job) : addedGroups(this.job);
-    for (const removes of unwanted.filter((group) => KeySet.ofGroup(this.catalog, group).isEmpty)) {
-      this.enter("remove shard", { "basalt.shard": removes });
-      await this.until(
-        () => !presentGroups(this.catalog).includes(removes),
-        () => scope.shards.remove(removes),
-      );
-    }
+    const areRemoved = await this.remove(
+      unwanted.filter((group) => KeySet.ofGroup(this.catalog, group).isEmpty),
+    );
     const { state, failure, movedBytes } = await table.update(id, (job, { balancerGroups }) => ({
-      state: isComplete ? "done" : job.failure === undefined ? "cancelled" : "failed",
+      state: isComplete && areRemoved ? "done" : job.failure === undefined ? "cancelled" : "failed",
       endedMs: scope.clock.wallMs(),
       head: { balancerGroups: balancerGroups.filter((group) => presentGroups(this.catalog).includes(group)) },
     }));
@@ -124,6 +122,20 @@ export class JobRun {
       "a resharding job has ended",
     );
     return failure;
+  }
+
+  /** Resolves with false if the job was cancelled, and one of the groups stays. */
+  private async remove(groups: readonly number[]): Promise<boolean> {
+    const { clock, shards } = this.scope;
+    const isGone = (group: number): boolean => !presentGroups(this.catalog).includes(group);
+    for (const group of groups) {
+      this.enter("remove shard", { "basalt.shard": group });
+      const attempt = (): Promise<unknown> => shards.remove(group);
+      await this.until(() => isGone(group) || this.job.wish === "cancel", attempt);
+      const endMs = clock.monotonicMs() + CANCELLED_REMOVAL_MS;
+      await this.until(() => isGone(group) || clock.monotonicMs() >= endMs, attempt);
+    }
+    return groups.every(isGone);
   }
 
   private get goesOn(): boolean {
