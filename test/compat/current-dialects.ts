@@ -74,6 +74,15 @@ export const REDIS_7_4: Dialect = {
       if (!drawn.words.some((word) => /^(HSETEX|HGETEX|HGETDEL|MSETEX|IFEQ)$/i.test(word))) return drawn;
     }
   },
+  // The difference "bit-arguments-first".
+  malformed: [
+    ...REDIS_8.malformed,
+    ["BITCOUNT", "b:0", "-1", "-2", "FOO"],
+    ["BITCOUNT", "h:0", "x"],
+    ["BITCOUNT", "nosuchkey", "x", "y"],
+    ["BITPOS", "nosuchkey", "0", "x"],
+    ["BITPOS", "nosuchkey", "1", "x"],
+  ],
   isSame: isSameToday,
 };
 

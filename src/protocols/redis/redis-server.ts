@@ -171,6 +171,7 @@ export class RedisServer implements PathServer, Protocol {
   readonly ports: Ports;
   readonly clientList: ClientList;
   readonly clients: ReadonlyMap<number, ClientLoop>;
+  readonly fittingClients: number;
   readonly strangers: Strangers;
   /** Grows when CONFIG SET changes the limits. Connections that are no clients at that moment keep the old ones. */
   parserLimitsVersion = 0;
@@ -198,6 +199,7 @@ export class RedisServer implements PathServer, Protocol {
     const { memoryBytes = Infinity, log } = options;
     const { clients, statistics } = this;
     const cores = options.cores?.count ?? 1;
+    this.fittingClients = cores * (options.fittingClients ?? Infinity);
     this.clientMemory = new ClientMemory({
       settings,
       clients: this.clientList.connected,

@@ -32,6 +32,8 @@ export const MALFORMED_GROUP_COMMANDS: readonly (readonly ByteString[])[] = comm
   XGROUP SETID m:x nog x
   XGROUP SETID m:x nog 0
   XGROUP SETID m:x g 0 ENTRIESREAD 5
+  XGROUP SETID m:x g 0 ENTRIESREAD 5 ENTRIESREAD 5
+  XGROUP CREATE m:x h 0 ENTRIESREAD 5 ENTRIESREAD 5
   XGROUP SETID m:x g 0 MKSTREAM
   XGROUP SETID nosuchkey g 0
   XGROUP SETID s:0 g 0
@@ -80,6 +82,7 @@ export const MALFORMED_GROUP_COMMANDS: readonly (readonly ByteString[])[] = comm
   XPENDING m:x g - + 10 c
   XPENDING m:x g - + 10 nobody
   XPENDING m:x g - + 10 c d
+  XPENDING m:x g - + 10 c d e f
   XPENDING m:x g IDLE 0 - + 10
   XPENDING m:x g IDLE x - + 10
   XPENDING m:x g IDLE -5 - + 10

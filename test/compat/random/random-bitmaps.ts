@@ -82,7 +82,6 @@ function bound(make: CommandMaker): string {
   return String(random.chance(0.5) ? place : -place);
 }
 
-/** The key usually exists. If it does not, Redis 7.0.15 answers before it checks the arguments, and so does Basalt. */
 function bitcount(make: CommandMaker): RandomCommand {
   const { random } = make;
   const target = key(make);

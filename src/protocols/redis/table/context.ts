@@ -89,6 +89,8 @@ export interface ServerServices extends DataServer, NodeServices, ClusterService
   readonly feeds: Feeds;
   readonly keySampler: KeySampler;
   readonly clients: ReadonlyMap<number, OtherClient>;
+  /** The most clients that fit into the limits on open files of all cores. */
+  readonly fittingClients: number;
   readonly pause: ClientPause;
   readonly preparations: Set<Preparation>;
   /** Runs a command, or several as a transaction, in database 0 and on a connection of their own. */

@@ -9,7 +9,11 @@ test("CONFIG SET maxclients cannot give the files of the storage to clients", as
   const server = await BasaltProcess.start({ directory: directory.path, launcher });
   try {
     const client = await RedisClient.connect(server.redisPort);
-    expect(await client.send("CONFIG", "SET", "maxclients", "10000")).toBe("OK");
+    for (const name of ["maxclients", "MAX-CLIENTS"])
+      expect(await RawConnection.exchange(server.redisPort, `CONFIG SET ${name} 101\r\nQUIT\r\n`)).toContain(
+        "not able to handle the specified number of clients, try with 100",
+      );
+    for (const value of [50, 100]) expect(await client.send("CONFIG", "SET", "maxclients", value)).toBe("OK");
     // Clients get a quarter of so low a limit.
     for (let clients = 1; clients < 100; clients++)
       expect(await (await RedisClient.connect(server.redisPort)).send("PING")).toBe("PONG");

@@ -80,7 +80,11 @@ interface BitRange {
   readonly to: number;
 }
 
+/** The arguments are checked before the key is read, so their range still depends on the length of the string, in bytes. */
+type RangeIn = (length: number) => BitRange;
+
 const NO_BITS: BitRange = { from: 0, to: 0 };
+const ALL_BITS: RangeIn = (length) => ({ from: 0, to: length * 8 });
 
 /**
  * Converts the bounds of a command to a range of bits. Both bounds are inclusive, and count bytes or bits. Negative
@@ -100,21 +104,22 @@ function countsBits(args: Arguments, index: number): boolean | undefined {
   return args.isWord(index, "BYTE") ? false : undefined;
 }
 
-/** The bits that BITCOUNT counts in a string of `length` bytes, or the error to reply with. */
-function countedRange(args: Arguments, length: number): BitRange | string {
-  if (args.count === 2) return { from: 0, to: length * 8 };
+/** The bits that BITCOUNT counts, or the error to reply with. */
+function countedRange(args: Arguments): RangeIn | string {
+  if (args.count === 2) return ALL_BITS;
   if (args.count !== 4 && args.count !== 5) return ERR_SYNTAX;
   const start = integerWithin(args, 2);
   const end = integerWithin(args, 3);
   if (start === undefined || end === undefined) return ERR_NOT_INTEGER;
-  if (start < 0 && end < 0 && isAbove(args, 2, 3)) return NO_BITS;
   const isBits = args.count === 5 ? countsBits(args, 4) : false;
-  return isBits === undefined ? ERR_SYNTAX : bitRange(start, end, length, isBits);
+  if (isBits === undefined) return ERR_SYNTAX;
+  if (start < 0 && end < 0 && isAbove(args, 2, 3)) return () => NO_BITS;
+  return (length) => bitRange(start, end, length, isBits);
 }
 
-/** The bits that BITPOS searches in a string of `length` bytes, or the error to reply with. */
-function searchedRange(args: Arguments, length: number): BitRange | string {
-  if (args.count === 3) return { from: 0, to: length * 8 };
+/** The bits that BITPOS searches, or the error to reply with. */
+function searchedRange(args: Arguments): RangeIn | string {
+  if (args.count === 3) return ALL_BITS;
   if (args.count > 6) return ERR_SYNTAX;
   const start = integerWithin(args, 3);
   if (start === undefined) return ERR_NOT_INTEGER;
@@ -122,7 +127,7 @@ function searchedRange(args: Arguments, length: number): BitRange | string {
   if (isBits === undefined) return ERR_SYNTAX;
   const end = args.count >= 5 ? integerWithin(args, 4) : Infinity;
   if (end === undefined) return ERR_NOT_INTEGER;
-  return bitRange(start, end, length, isBits);
+  return (length) => bitRange(start, end, length, isBits);
 }
 
 /** The reply of BITPOS if no bit of the range matches. */
@@ -134,11 +139,11 @@ function notFound(args: Arguments, bit: number, length: number, range: BitRange)
 
 export function* bitcount(context: DataContext): Steps {
   const { args, reader, reply } = context;
+  const rangeIn = countedRange(args);
+  if (typeof rangeIn === "string") return reply.error(rangeIn);
   const string = yield* loaded(() => lookUpOr(context, ValueType.string, (to) => to.integer(0)));
   if (string === undefined) return;
-  const range = countedRange(args, string.header.length);
-  if (typeof range === "string") return reply.error(range);
-  const { from, to } = range;
+  const { from, to } = rangeIn(string.header.length);
   let count = 0;
   const add = (part: Buffer, start: number): void => {
     count += countBits(part, Math.max(0, from - start * 8), Math.min(part.length * 8, to - start * 8));
@@ -152,13 +157,14 @@ export function* bitpos(context: DataContext): Steps {
   const bit = integerWithin(args, 2);
   if (bit === undefined) return reply.error(ERR_NOT_INTEGER);
   if (bit !== 0 && bit !== 1) return reply.error(ERR_BIT_ARGUMENT);
+  const rangeIn = searchedRange(args);
+  if (typeof rangeIn === "string") return reply.error(rangeIn);
   const string = yield* loaded(() =>
     lookUpOr(context, ValueType.string, (to) => to.integer(bit === 1 ? -1 : 0)),
   );
   if (string === undefined) return;
   const { header } = string;
-  const range = searchedRange(args, header.length);
-  if (typeof range === "string") return reply.error(range);
+  const range = rangeIn(header.length);
 
   let found = -1;
   const look = (part: Buffer, start: number): boolean => {

@@ -17,7 +17,7 @@ import type { SharedChangeContext } from "../unkeyed-rows";
 
 export type ConfigContext = AllCoresContext &
   SharedChangeContext &
-  ContextWith<"awaitsAllNodes" | "homeNode", "broadcasts" | "database" | "nodeId">;
+  ContextWith<"awaitsAllNodes" | "homeNode", "broadcasts" | "database" | "fittingClients" | "nodeId">;
 
 type Pair = readonly [name: ByteString, value: ByteString];
 /** Finds the name of a parameter for the client's word. */
@@ -52,6 +52,21 @@ function levelFailure(context: ConfigContext, pairs: readonly Pair[]): SetFailur
   return undefined;
 }
 
+/** Only the client's own node knows its limit on open files. */
+function openFilesFailure(
+  { connection, server }: ConfigContext,
+  pairs: readonly Pair[],
+): SetFailure | undefined {
+  const { database, fittingClients, nodeId } = server;
+  const { parameters } = database;
+  if (machineOf(connection.homeNode ?? nodeId) !== machineOf(nodeId)) return undefined;
+  const pair = pairs.find(([name]) => parameters.find(name)?.name === "maxclients");
+  if (pair === undefined || Number(pair[1]) <= Math.max(fittingClients, parameters.settings.maxClients))
+    return undefined;
+  const problem = `The operating system is not able to handle the specified number of clients, try with ${fittingClients}`;
+  return { name: pair[0], problem };
+}
+
 function errorOf({ name, problem }: SetFailure): string {
   return problem === undefined ? unknownParameter(name) : refusedParameter(name, problem);
 }
@@ -59,7 +74,10 @@ function errorOf({ name, problem }: SetFailure): string {
 /** Runs the command unless it stores a value. Errors need no leader either. */
 function withoutLeader(context: ConfigContext, pairs: readonly Pair[]): boolean {
   const { args, reply, server } = context;
-  const failure = args.count % 2 === 1 ? undefined : server.database.parameters.check(pairs);
+  const failure =
+    args.count % 2 === 1
+      ? undefined
+      : (server.database.parameters.check(pairs) ?? openFilesFailure(context, pairs));
   if (args.count % 2 === 1) reply.error(ERR_SYNTAX);
   else if (failure !== undefined) reply.error(errorOf(failure));
   else if (pairs.some((pair) => isStored(context, pair))) return false;

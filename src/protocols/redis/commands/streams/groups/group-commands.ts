@@ -66,6 +66,7 @@ function create(context: DataContext): void | NotReady {
   if (stream === undefined) return;
   const { exists, facts, key } = stream;
   if (!exists && !options.mayCreate) return reply.error(ERR_GROUP_NEEDS_STREAM);
+  if (args.count > 8) return reply.error(wrongSubcommandWords("XGROUP", args.string(1)));
   const name = args.string(3);
   const lastId = startOf(args.string(4), facts.lastId);
   if (lastId === undefined) return reply.error(ERR_STREAM_ID);
@@ -109,6 +110,7 @@ function setid(context: DataContext): void | NotReady {
   const group = findGroup(context, true);
   if (group === notReady) return notReady;
   if (!group) return;
+  if (args.count > 7) return reply.error(wrongSubcommandWords("XGROUP", args.string(1)));
   const id = args.string(4);
   // Unlike XGROUP CREATE, this command also takes the ends of all ids.
   const lastId =

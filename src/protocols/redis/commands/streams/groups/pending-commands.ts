@@ -74,7 +74,8 @@ export function* xpending(context: DataContext): Steps {
   if (args.count === 3) return yield* summary(context);
   const isIdle = args.isWord(3, "IDLE");
   const rangeAt = isIdle ? 5 : 3;
-  if (args.count < rangeAt + 3) return reply.error(ERR_SYNTAX);
+  // Redis ignores surplus words up to the length of the longest form.
+  if (args.count < rangeAt + 3 || args.count > 9) return reply.error(ERR_SYNTAX);
   const idleMs = isIdle ? integerWithin(args, 4) : 0;
   const count = integerWithin(args, rangeAt + 2);
   if (idleMs === undefined || count === undefined) return reply.error(ERR_NOT_INTEGER);

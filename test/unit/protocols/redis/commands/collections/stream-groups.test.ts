@@ -334,3 +334,14 @@ test("XGROUP SETID takes - and +, and XGROUP CREATE does not", () => {
   client.call("XADD", "s", "2-1", "f", "v");
   expect(read()).toBeNull();
 });
+
+test.each([
+  ["XPENDING x g - + 10 c d e f", "syntax error"],
+  ["XPENDING x g IDLE 0 - + 10 c d", "syntax error"],
+  ["XGROUP CREATE x h 0 ENTRIESREAD 1 ENTRIESREAD 1", "wrong number of arguments"],
+  ["XGROUP SETID x g 0 ENTRIESREAD 1 ENTRIESREAD 1", "wrong number of arguments"],
+])("%s has too many words", (command, error) => {
+  const client = new RedisNode().connect();
+  client.call("XGROUP", "CREATE", "x", "g", 0, "MKSTREAM");
+  expect(client.call(...command.split(" "))).toContain(error);
+});

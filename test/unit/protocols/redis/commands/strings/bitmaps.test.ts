@@ -184,3 +184,15 @@ test("BITFIELD takes thousands of operations, and BITOP many keys of different l
   expect(client.call("BITOP", "AND", "and", "long", ...keys)).toBe(3 * MIB + 3);
   expect(client.call("BITCOUNT", "and")).toBe(0);
 });
+
+test.each(["missing", "hash", "string"])(
+  "BITCOUNT and BITPOS check their arguments before the key (%s)",
+  (key) => {
+    const client = new RedisNode().connect();
+    client.pipeline(["HSET", "hash", "f", 1], ["SET", "string", 1]);
+    expect(client.call("BITCOUNT", key, 0)).toBe("ERR syntax error");
+    expect(client.call("BITCOUNT", key, -1, -2, "FOO")).toBe("ERR syntax error");
+    expect(client.call("BITCOUNT", key, "x", 1)).toMatch(/not an integer/);
+    expect(client.call("BITPOS", key, 0, "x")).toMatch(/not an integer/);
+  },
+);
