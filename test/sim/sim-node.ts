@@ -26,7 +26,8 @@ import type { NodeLimits } from "./node-limits";
 import { logicalDatabase, noteCommits, noteLeading, noteLosses, noteSweeps } from "./checks/process-notes";
 import { Proposals } from "./checks/proposals";
 import type { Proposal } from "./checks/proposals";
-import { SimClock, SimScheduler, WorkingClock, promisesSettled } from "./sim-time";
+import { WorkClock } from "./cluster/nodes/work-clock";
+import { SimClock, SimScheduler, promisesSettled } from "./sim-time";
 import type { WorldTime } from "./sim-time";
 import { MemoryDisk } from "./storage/memory-disk";
 import { MemoryStorage } from "./storage/memory-storage";
@@ -121,7 +122,7 @@ export class SimProcess {
           host: { compaction: { keepEntries: limits.keepEntries }, maxLogBytes: limits.maxLogBytes },
           evaluator: (nodeTime) => ({
             ...evaluatorLimits(limits),
-            clock: new WorkingClock(nodeTime, time, random.fork(), limits.slowSteps),
+            clock: new WorkClock(nodeTime, random.fork(), limits.slowSteps, time),
           }),
           opened: (group) => this.watch(group, random.fork()),
         },

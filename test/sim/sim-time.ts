@@ -1,7 +1,7 @@
 // Simulated time and event-loop turns. The world has one true time. A process sees it through its node's clock, which
 // may be wrong and may jump. A turn ends and a timer runs only when the world says so. A dead process runs nothing.
 import { TurnEndTasks } from "../../src/base/primitives/index";
-import type { Clock, Scheduler, SeededRandom, TurnPhase } from "../../src/base/primitives/index";
+import type { Clock, Scheduler, TurnPhase } from "../../src/base/primitives/index";
 import { EPOCH_MS } from "./cluster/nodes/node-clock";
 
 export class WorldTime {
@@ -21,28 +21,6 @@ export class SimClock implements Clock {
 
   monotonicMs(): number {
     return this.time.nowMs;
-  }
-}
-
-/**
- * The clock by which a command measures how long it has been running. Sometimes a few milliseconds pass between two
- * looks.
- */
-export class WorkingClock implements Clock {
-  constructor(
-    private readonly clock: Clock,
-    private readonly time: WorldTime,
-    private readonly random: SeededRandom,
-    private readonly slowness: number,
-  ) {}
-
-  wallMs(): number {
-    return this.clock.wallMs();
-  }
-
-  monotonicMs(): number {
-    if (this.random.chance(this.slowness)) this.time.nowMs += this.random.between(1, 3);
-    return this.clock.monotonicMs();
   }
 }
 

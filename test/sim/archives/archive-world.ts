@@ -97,19 +97,10 @@ export class ArchiveWorld {
   }
 
   async run(): Promise<Figures> {
-    let isDone = false;
     const tick = (): void => this.agenda.after(1000, tick);
     tick();
-    this.agenda.begin(() =>
-      this.script().then(() => {
-        isDone = true;
-      }),
-    );
     try {
-      await this.agenda.repeat(
-        () => assert(this.agenda.advance() && this.agenda.nowMs < 3_600_000, "the run ends"),
-        () => isDone,
-      );
+      await this.agenda.run("the run ends", 3_600_000, () => this.script());
       if (this.standby === undefined) await this.checkWindow();
     } catch (error) {
       throw new SimulationFailure(

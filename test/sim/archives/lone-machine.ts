@@ -2,7 +2,7 @@
 import { restoreDirectory, clusterStart } from "../../../src/cluster/control/index";
 import type { ArchiveLimits } from "../../../src/cluster/control/index";
 import type { Destination, OpenArchive } from "../../../src/storage/archive-files/index";
-import { SeededRandom, assert } from "../../../src/base/primitives/index";
+import { SeededRandom } from "../../../src/base/primitives/index";
 import type { Scheduler } from "../../../src/base/primitives/index";
 import type { StandbyState } from "../../../src/database/kv/index";
 import { assembleNode } from "../../../src/server/assembly/index";
@@ -178,19 +178,13 @@ export async function inRestored<T>(
   const agenda = new Agenda();
   const machine = new LoneMachine(agenda, new SeededRandom(destination.moment.ms));
   machine.clock.offsetMs = offsetMs;
-  const results: T[] = [];
-  agenda.begin(async () => {
+  const tick = (): void => agenda.after(50, tick);
+  tick();
+  return agenda.run("a restored node serves all its keys", RECOVERY_MS, async () => {
     const { storage } = machine.open();
     await restoreDirectory({ ...destination, storage, isScratch: false, read: () => undefined });
     machine.losePower();
     await machine.start();
-    results.push(await read(machine, agenda));
+    return read(machine, agenda);
   });
-  const tick = (): void => agenda.after(50, tick);
-  tick();
-  await agenda.repeat(
-    () => assert(agenda.advance() && agenda.nowMs < RECOVERY_MS, "a restored node serves all its keys"),
-    () => results.length > 0,
-  );
-  return results[0]!;
 }

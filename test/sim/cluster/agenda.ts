@@ -5,6 +5,7 @@
 // Some production code uses promises. Everything that goes on after one belongs to the event that has resolved it, so
 // `repeat` awaits it before the next event.
 import { promiseHooks } from "node:v8";
+import { assert } from "../../../src/base/primitives/index";
 import { promisesSettled } from "../sim-time";
 
 interface Item {
@@ -57,6 +58,15 @@ export class Agenda {
     work().catch((error: unknown) => {
       this.failure ??= { error };
     });
+  }
+
+  /** Lets time pass until `script` has ended. `claim` fails if that takes until `endMs`. */
+  async run<T>(claim: string, endMs: number, script: () => Promise<T>): Promise<T> {
+    const results: T[] = [];
+    this.begin(async () => void results.push(await script()));
+    const step = (): void => assert(this.advance() && this.nowMs < endMs, claim);
+    await this.repeat(step, () => results.length > 0);
+    return results[0]!;
   }
 
   /** Calls `step` until `isDone`. Only the few steps that have used promises wait for their continuations. */

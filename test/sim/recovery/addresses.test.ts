@@ -37,10 +37,8 @@ test.each<[string, Record<number, string>, OptionsOf]>([
   ["the lowest id moves without any option", { 1: "a" }, NAMING_NONE],
   ["the highest id moves without any option", { 3: "c" }, NAMING_NONE],
   ["a majority moves without any option", { 1: "a", 2: "b" }, NAMING_NONE],
-])("the cluster serves, and logs the new addresses, if %s", (_, hosts, optionsOf) => {
-  const cluster = new BareCluster({ config: { shards: 2 } });
-  return cluster.run(async () => {
-    await cluster.found();
+])("the cluster serves, and logs the new addresses, if %s", (_, hosts, optionsOf) =>
+  BareCluster.founded({ config: { shards: 2 } }, async (cluster) => {
     await cluster.send(cluster.member(1), "SET count 0");
     await move(cluster, hosts, optionsOf);
     await cluster.untilHealthy();
@@ -55,13 +53,11 @@ test.each<[string, Record<number, string>, OptionsOf]>([
       expect(new Map(rows.map(({ node, address }) => [node, address]))).toEqual(cluster.addresses);
       expect(await cluster.send(member, "INCR count")).toBe(member.nodeId);
     }
-  });
-});
+  }),
+);
 
-test("survivors at new addresses can be recovered", () => {
-  const cluster = new BareCluster({ nodes: 5 });
-  return cluster.run(async () => {
-    await cluster.found();
+test("survivors at new addresses can be recovered", () =>
+  BareCluster.founded({ nodes: 5 }, async (cluster) => {
     await cluster.send(cluster.member(1), "SET count 0");
     await cluster.sleep(500);
     for (const node of [3, 4, 5]) cluster.member(node).end("kill");
@@ -71,5 +67,4 @@ test("survivors at new addresses can be recovered", () => {
       "b:7379",
     ]);
     expect(await cluster.send(cluster.member(1), "INCR count")).toBe(1);
-  });
-});
+  }));

@@ -1,7 +1,7 @@
 // A simulated cluster without the permanent checks of Raft, which a recovery breaks on purpose. Its nodes use the real lanes, and find
 // each other by addresses that can change.
 import type { OpenArchive } from "../../../src/storage/archive-files/index";
-import { BasaltError, SeededRandom, assert } from "../../../src/base/primitives/index";
+import { BasaltError, SeededRandom } from "../../../src/base/primitives/index";
 import type { Scheduler } from "../../../src/base/primitives/index";
 import { OPERATIONS, clusterStart, perform, problemsOf } from "../../../src/cluster/control/index";
 import type { AskNode } from "../../../src/cluster/control/index";
@@ -211,6 +211,12 @@ export class BareCluster {
     this.members = Array.from({ length: nodes }, (_, at) => new Member(at + 1, this));
   }
 
+  /** Runs a script on a new cluster, once that is healthy. */
+  static founded(options: BareOptions, script: (cluster: BareCluster) => Promise<void>): Promise<void> {
+    const cluster = new BareCluster(options);
+    return cluster.run(() => cluster.found().then(() => script(cluster)));
+  }
+
   /** The value of --cluster for the present addresses. */
   get addresses(): ReadonlyMap<number, string> {
     return new Map(this.members.map(({ nodeId, address }) => [nodeId, address]));
@@ -237,16 +243,8 @@ export class BareCluster {
   }
 
   /** Lets time pass until the operator's `script` has ended. */
-  async run<T>(script: () => Promise<T>, limitMs = LONGEST_MS): Promise<T> {
-    const { agenda } = this;
-    const results: T[] = [];
-    const endMs = agenda.nowMs + limitMs;
-    agenda.after(0, () => agenda.begin(async () => void results.push(await script())));
-    await agenda.repeat(
-      () => assert(agenda.advance() && agenda.nowMs < endMs, "the script ends"),
-      () => results.length > 0,
-    );
-    return results[0]!;
+  run<T>(script: () => Promise<T>, limitMs = LONGEST_MS): Promise<T> {
+    return this.agenda.run("the script ends", this.agenda.nowMs + limitMs, () => this.sleep(0).then(script));
   }
 
   /** Starts all nodes, and waits until each shard has its copies. */

@@ -52,9 +52,7 @@ async function expectKeysWithout(cluster: BareCluster, lost: Member): Promise<vo
 }
 
 function twoNewNodesElectNobody(group: number): Promise<void> {
-  const cluster = new BareCluster({ config: { shards: 2 } });
-  return cluster.run(async () => {
-    await cluster.found();
+  return BareCluster.founded({ config: { shards: 2 } }, async (cluster) => {
     const [survivor, ...others] = cluster.members as [Member, ...Member[]];
     const leader = cluster.leaderOf(1)!;
     await leader.inProcess((node) => node.cluster!.jobs.submit({ kind: "add" }, "operator"));
@@ -224,10 +222,8 @@ test("a long log of an earlier term gets no vote, but a short one after a recove
 
 test.each(["admissions", "new replicas"])(
   "a new node whose disk fails while it syncs %s stops, and goes on later",
-  (name) => {
-    const cluster = new BareCluster({ config: { shards: 2 } });
-    return cluster.run(async () => {
-      await cluster.found();
+  (name) =>
+    BareCluster.founded({ config: { shards: 2 } }, async (cluster) => {
       const [replaced, other] = cluster.members as [Member, Member];
       await write(cluster, other);
       replaced.end("kill");
@@ -257,6 +253,5 @@ test.each(["admissions", "new replicas"])(
       replaced.boot();
       await untilAllVote(cluster);
       await expectKeysWithout(cluster, other);
-    });
-  },
+    }),
 );

@@ -14,7 +14,7 @@ import {
 import { around } from "../hooks";
 import { TableClients } from "../shards/table-clients";
 import { BareCluster } from "./bare-cluster";
-import type { Member } from "./bare-cluster";
+import type { BareOptions, Member } from "./bare-cluster";
 import { start } from "./forgotten-writes";
 import { recover } from "./recovery-world";
 
@@ -39,9 +39,7 @@ function freeze({ node }: Member, group: number): void {
 function withCluster(
   script: (cluster: BareCluster, survivor: Member, other: Member) => Promise<void>,
 ): Promise<void> {
-  const cluster = new BareCluster({ config: { shards: 3 } });
-  return cluster.run(async () => {
-    await cluster.found();
+  return BareCluster.founded({ config: { shards: 3 } }, async (cluster) => {
     const leadsAll = async (): Promise<boolean> => {
       for (const group of [1, 2, 3])
         await cluster
@@ -207,10 +205,8 @@ test.each([1, 2])("a global index is whole if shard %d has missed its creation",
   }),
 );
 
-test("a shard without a copy begins again while shard 1 waits for it with all keys locked", () => {
-  const cluster = new BareCluster({ config: { shards: 4, replicas: 1 } });
-  return cluster.run(async () => {
-    await cluster.found();
+test("a shard without a copy begins again while shard 1 waits for it with all keys locked", () =>
+  BareCluster.founded({ config: { shards: 4, replicas: 1 } }, async (cluster) => {
     const survivor = cluster.leaderOf(1)!;
     const records = survivor.node!.shards.transactions["participants"].get(1)!["records"];
     void cluster.send(survivor, "FLUSHALL");
@@ -219,8 +215,7 @@ test("a shard without a copy begins again while shard 1 waits for it with all ke
     await cluster.sleep(2000);
     expect((await recover(cluster, survivor)).shards.map(({ fate }) => fate)).toContain("empty");
     expect(await cluster.send(survivor, `MSET ${NAMES.join(" ")}`)).toBe("OK");
-  });
-});
+  }));
 
 test.each([1, 3])(
   "all shards have the libraries and feeds of shard 1 if shard %d has missed their changes",
@@ -291,9 +286,8 @@ test.each([
 
 test("a lost majority that reaches no survivor learns of the recovery from the archive, and leaves that alone", () => {
   const store = new Store();
-  const cluster = new BareCluster({ archiveFor: (life) => () => Promise.resolve(store.filesFor(life)) });
-  return cluster.run(async () => {
-    await cluster.found();
+  const options: BareOptions = { archiveFor: (life) => () => Promise.resolve(store.filesFor(life)) };
+  return BareCluster.founded(options, async (cluster) => {
     const place = {
       target: "/archive",
       endpoint: "",

@@ -47,9 +47,7 @@ test.each<[string, Course]>([
   ["has several shards", { writes: 60, shards: 3 }],
 ])("the holder keeps its copy if the second history %s", (_, course: Course) => {
   const { writes, restarts, tuning = {}, elections = 0, shards = 1 } = course;
-  const cluster = new BareCluster({ config: { shards }, tuning });
-  return cluster.run(async () => {
-    await cluster.found();
+  return BareCluster.founded({ config: { shards }, tuning }, async (cluster) => {
     const { holder, away, restored } = await forgetWrites(cluster, elections);
     await start(cluster, away, restored);
     for (let count = 1; count <= writes; count++)
@@ -70,10 +68,8 @@ test.each<[string, Course]>([
 
 test.each(["leader", "follower"])(
   "a holder that is connected to the next %s already keeps its copy",
-  (role) => {
-    const cluster = new BareCluster();
-    return cluster.run(async () => {
-      await cluster.found();
+  (role) =>
+    BareCluster.founded({}, async (cluster) => {
       const { holder, away, restored } = await forgetWrites(cluster);
       cluster.network.cut(holder.nodeId, restored.nodeId);
       await start(cluster, holder);
@@ -88,14 +84,11 @@ test.each(["leader", "follower"])(
       expect(await cluster.send(away, "INCR balance")).toBe(1);
       cluster.network.healAll();
       await expectDispute(cluster, holder, "1");
-    });
-  },
+    }),
 );
 
-test("a holder that judges an old hello does not end a node of the second history", () => {
-  const cluster = new BareCluster();
-  return cluster.run(async () => {
-    await cluster.found();
+test("a holder that judges an old hello does not end a node of the second history", () =>
+  BareCluster.founded({}, async (cluster) => {
     const { holder, away, restored } = await forgetWrites(cluster);
     await start(cluster, restored);
     const hello = { ...restored.port!.options.place(), from: restored.nodeId } as Hello;
@@ -110,13 +103,10 @@ test("a holder that judges an old hello does not end a node of the second histor
     expect([restored.exit, opponentsOf(restored)]).toEqual([undefined, [holder.nodeId]]);
     heard.mockRestore();
     await expectDispute(cluster, holder, "1");
-  });
-});
+  }));
 
-test("an old copy that meets the holder first ends, and nothing is lost", () => {
-  const cluster = new BareCluster();
-  return cluster.run(async () => {
-    await cluster.found();
+test("an old copy that meets the holder first ends, and nothing is lost", () =>
+  BareCluster.founded({}, async (cluster) => {
     const { holder, away, restored } = await forgetWrites(cluster);
     for (const member of cluster.members) member.boot();
     await cluster.until("the old copy has ended", () => restored.exit?.code === "OLD_COPY");
@@ -124,13 +114,10 @@ test("an old copy that meets the holder first ends, and nothing is lost", () => 
     await cluster.remove(restored.nodeId);
     restored.join(holder);
     await cluster.untilHealthy();
-  });
-});
+  }));
 
-test("an operator can keep the holder's history", () => {
-  const cluster = new BareCluster({ config: { shards: 3 } });
-  return cluster.run(async () => {
-    await cluster.found();
+test("an operator can keep the holder's history", () =>
+  BareCluster.founded({ config: { shards: 3 } }, async (cluster) => {
     const { holder, away, restored } = await forgetWrites(cluster);
     await start(cluster, away, restored);
     await cluster.send(away, "INCR balance");
@@ -143,8 +130,7 @@ test("an operator can keep the holder's history", () => {
     for (const member of [away, restored]) member.join(holder);
     await cluster.untilHealthy();
     expect(await cluster.send(away, "GET balance")).toBe("100");
-  });
-});
+  }));
 
 test("the record of the milestones", () => {
   const groups = [

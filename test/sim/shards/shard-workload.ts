@@ -5,7 +5,7 @@ import { COUNT_INTO, LIBRARY_NAME, digestOf, libraryCode, scriptCode } from "../
 import { pickWeighted } from "../swarm";
 import { fieldGenerators } from "../workload/field-workload";
 import { streamGenerators } from "../workload/stream-workload";
-import { DATABASES, timeout } from "../workload/workload";
+import { DATABASES, timeToLive, timeout } from "../workload/workload";
 import type { CounterKey, Workload } from "../workload/workload";
 import { collectionScript, someCollections } from "./collection-scripts";
 import {
@@ -42,11 +42,6 @@ const set = (random: SeededRandom): string => key(random, SETS);
 const sortedSet = (random: SeededRandom): string => key(random, SORTED_SETS);
 const hash = (random: SeededRandom): string => key(random, HASHES);
 const side = (random: SeededRandom): string => random.pick(["LEFT", "RIGHT"]);
-
-/** In milliseconds: either a few, or longer than most faults last. */
-function timeToLive(random: SeededRandom): string {
-  return String(random.chance(0.5) ? random.between(1, 60) : random.between(1, 1500));
-}
 
 const ON_ONE_KEY: Generators = [
   [8, (random, value) => ["SET", string(random), value()]],

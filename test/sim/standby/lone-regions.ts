@@ -43,19 +43,13 @@ export class LoneRegions {
   static async run(shards: number, script: (regions: LoneRegions) => Promise<void>): Promise<void> {
     const regions = new LoneRegions(shards);
     const { agenda } = regions;
-    let isDone = false;
-    agenda.begin(async () => {
+    const tick = (): void => agenda.after(1000, tick);
+    tick();
+    await agenda.run("the script ends", RUN_MS, async () => {
       await regions.startPrimary();
       await regions.startArchive();
       await script(regions);
-      isDone = true;
     });
-    const tick = (): void => agenda.after(1000, tick);
-    tick();
-    await agenda.repeat(
-      () => assert(agenda.advance() && agenda.nowMs < RUN_MS, "the script ends"),
-      () => isDone,
-    );
   }
 
   async startPrimary(): Promise<void> {

@@ -262,19 +262,13 @@ export class ShardStandby {
       origin,
     );
     watched.machine.lone.clock.offsetMs = random.pick([0, world.agenda.nowMs + 3 * MAX_CLOCK_ERROR_MS]);
-    let isDone = false;
     world.trace.step = origin.last?.step ?? 0;
-    agenda.begin(async () => {
+    await agenda.run("a standby without a store is promoted", CATCH_UP_MS, async () => {
       watched.machine.start();
       await watched.until(() => watched.machine.running !== undefined);
       for (let left = VISITS_OF_COPY; left > 0; left--) await watched.visit();
       await watched.checkPromoted(await this.promote(watched, { ...AS_IT_IS, staysPut: random.chance(0.8) }));
-      isDone = true;
     });
-    await agenda.repeat(
-      () => assert(agenda.advance() && agenda.nowMs < CATCH_UP_MS, "a standby without a store is promoted"),
-      () => isDone,
-    );
     return watched;
   }
 

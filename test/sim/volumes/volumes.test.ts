@@ -164,10 +164,8 @@ test("a node may stop unless that costs a shard its majority", () =>
     expect(neededNodes(one)).toEqual([]);
   }));
 
-test("a cluster that has shrunk below its copies is healthy, except with two nodes", () => {
-  const cluster = new BareCluster({ nodes: 5, config: { replicas: 5 } });
-  return cluster.run(async () => {
-    await cluster.found();
+test("a cluster that has shrunk below its copies is healthy, except with two nodes", () =>
+  BareCluster.founded({ nodes: 5, config: { replicas: 5 } }, async (cluster) => {
     const problems: string[][] = [];
     while (cluster.running.length > 1) {
       const leaving = cluster.running.find((member) => member !== cluster.leaderOf(1))!;
@@ -177,8 +175,7 @@ test("a cluster that has shrunk below its copies is healthy, except with two nod
       problems.push(cluster.problems().map(({ text }) => text));
     }
     expect(problems).toEqual([[], [], ["the cluster has nodes for only 2 of 3 copies"], []]);
-  });
-});
+  }));
 
 test("the note of a known cluster keeps its format", () => {
   expect(Buffer.from(KNOWN_CLUSTER.encode("a:7379"), "latin1").toString("hex")).toBe("010006613a37333739");

@@ -137,7 +137,7 @@ const GENERATORS: Generators = [
 ];
 
 /** In milliseconds: either a few, or up to more than a restart usually takes. */
-function timeToLive(random: SeededRandom): string {
+export function timeToLive(random: SeededRandom): string {
   return String(random.chance(0.5) ? random.between(1, 60) : random.between(1, 1500));
 }
 

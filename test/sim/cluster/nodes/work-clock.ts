@@ -2,12 +2,14 @@
 import type { Clock, SeededRandom } from "../../../../src/base/primitives/index";
 
 export class WorkClock implements Clock {
-  private workedMs = 0;
+  private readonly ahead = { nowMs: 0 };
 
   constructor(
     private readonly clock: Clock,
     private readonly random: SeededRandom,
     private readonly slowness: number,
+    /** The time that passes. Without it, only this clock runs ahead. */
+    private readonly time?: { nowMs: number },
   ) {}
 
   wallMs(): number {
@@ -15,7 +17,7 @@ export class WorkClock implements Clock {
   }
 
   monotonicMs(): number {
-    if (this.random.chance(this.slowness)) this.workedMs += this.random.between(1, 3);
-    return this.clock.monotonicMs() + this.workedMs;
+    if (this.random.chance(this.slowness)) (this.time ?? this.ahead).nowMs += this.random.between(1, 3);
+    return this.clock.monotonicMs() + this.ahead.nowMs;
   }
 }
