@@ -8,7 +8,7 @@ import { loadAddon } from "../../storage/addon/index";
 import { SeededRandom, coreOf } from "../../base/primitives/index";
 import type { Clock, Scheduler, Tracer } from "../../base/primitives/index";
 import { NodeLevel, addressOf, clusterStart, routesPage, grpcPortOf } from "../../cluster/control/index";
-import type { Introduce, NodeActivity } from "../../cluster/control/index";
+import type { NodeActivity } from "../../cluster/control/index";
 import { mirrorUrlOf, VERSION } from "../../base/config/index";
 import type { ServerConfig } from "../../base/config/index";
 import { assembleNode } from "../assembly/index";
@@ -32,7 +32,7 @@ import { Repair } from "./disks/repair";
 import { TableScrubber } from "./disks/table-scrubber";
 import { EventLoopScheduler, SystemClock } from "./event-loop";
 import { loadIntroduce, loadNetwork, meetingPortOf } from "./grpc-network";
-import { checkBeforeJoining } from "./join-check";
+import { checkStart } from "./start-check";
 import { defaultMemory, feedShare, inFlightShare, memoryShares, searchShare } from "./memory/memory-budget";
 import { governorOf } from "./memory/process-memory";
 import { startMetricsServer } from "./metrics/metrics-server";
@@ -361,17 +361,22 @@ async function diskOf(
 ): Promise<NodeDisk> {
   const { config, logger, clock } = surroundings;
   const level = new NodeLevel(storage, logger);
-  const checkAndLoad = async (): Promise<Introduce> => {
-    // Core 1 has started with the same settings.
-    if (coreOf(config.nodeId) === 1)
-      await checkBeforeJoining(config, (alone) =>
+  const start = await clusterStart(config, {
+    ...surroundings,
+    storage,
+    level,
+    returnsTo: repair.returnsTo,
+    isStopping: repair.isStopping,
+    loadIntroduce: () => loadIntroduce(config, clock),
+    openMeetingPort: meetingPortOf(config, surroundings),
+    async checkStart(isAlone) {
+      // Core 1 has started with the same settings.
+      if (coreOf(config.nodeId) > 1) return;
+      await checkStart(config, isAlone, (alone) =>
         startServer(alone, logger.child({}, { level: "silent" }), openStorage),
       );
-    return loadIntroduce(config, clock);
-  };
-  const joining = { loadIntroduce: checkAndLoad, returnsTo: repair.returnsTo, isStopping: repair.isStopping };
-  const openMeetingPort = meetingPortOf(config, surroundings);
-  const start = await clusterStart(config, { ...surroundings, storage, level, openMeetingPort, ...joining });
+    },
+  });
   const readSpace = (): Promise<DiskReading> => readDisk(config.dataDir);
   const keepReserve = (reading: DiskReading): void => reserve.adjust(reading, storage.memory().memtableBytes);
   return { storage, level, start, readSpace, keepReserve, damage: () => repair.state };

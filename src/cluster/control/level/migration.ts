@@ -46,12 +46,12 @@ export interface MigrationOptions extends Surroundings, Needs<"config" | "level"
 const AGAIN_MS = 200;
 const LOG_EVERY_MS = 10_000;
 const IF_LOST =
-  "Start them with this release. If one of them or its data is lost for good, start the others with the old release, and remove it first (basalt raft remove).";
+  "Start them with this release. If one of them or its data is lost for good, start the others with the old release, and remove it first (basalt raft remove). If most are lost, use `basalt recover` of commit dbb9d3d1.";
 
 export class Migration {
   /** The other machines. */
   private readonly members: readonly number[];
-  /** By node. A member that has moved tells its new address when it asks. */
+  /** By node. A member that has moved, or has joined while this node was down, tells its address when it asks. */
   private readonly addresses = new Map<number, string>();
   /** Why addresses have shown no member in the latest round. */
   private readonly reasons = new Set<string>();
@@ -62,13 +62,14 @@ export class Migration {
     // The founders have no rows at first. A node that has joined was told all members.
     const isFounder = record.founders.get(config.nodeId) === storage.incarnation;
     const members = new Set(isFounder ? record.founders.keys() : []);
-    for (const row of storedNodes(storage)) {
+    const rows = storedNodes(storage);
+    for (const row of rows) {
       const hasLeft = row.isRemoved || row.isLeaving || row.incarnation === NOT_STARTED || bans.has(row);
       if (hasLeft) members.delete(row.node);
       else members.add(row.node);
-      this.addresses.set(row.node, row.address);
     }
     this.members = [...members].filter((node) => node !== config.nodeId && coreOf(node) === 1);
+    for (const { node, address } of rows) if (this.members.includes(node)) this.addresses.set(node, address);
   }
 
   /** Rejects with a BasaltError. The directory is unchanged then. */
@@ -127,7 +128,7 @@ export class Migration {
       redisAddress: "",
     };
     const question = { ...strangersQuestion(this.options), nodes: [own] };
-    const hints = this.members.flatMap((node) => [this.addresses.get(node), config.cluster?.get(node)]);
+    const hints = [...this.addresses.values(), ...this.members.map((node) => config.cluster?.get(node))];
     this.reasons.clear();
     const asked = [...new Set([...hints, config.join])].map(async (address) => {
       try {
@@ -148,7 +149,8 @@ export class Migration {
     const { record, level } = this.options;
     if (purpose === "join") throw new BasaltError("NO_LEADER", MIGRATION_WAITS);
     for (const { node, address } of other.nodes)
-      if (this.members.includes(node)) this.addresses.set(node, address);
+      if (other.clusterId === record.clusterId || this.members.includes(node))
+        this.addresses.set(node, address);
     const { clusterId, shards } = record;
     return {
       ...strangersQuestion(this.options),

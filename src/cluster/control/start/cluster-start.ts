@@ -50,6 +50,8 @@ export interface StartSurroundings extends Surroundings {
   readonly level: NodeLevel;
   /** Called only if the node may join a cluster. */
   readonly loadIntroduce: () => Promise<Introduce>;
+  /** Called before a joining or a migration. Rejects if the options would make the start fail afterwards. */
+  readonly checkStart?: (isAlone: boolean) => Promise<void>;
   /** Needed only to migrate the directory of a cluster's member. */
   readonly openMeetingPort?: OpenMeetingPort;
   /** The other nodes, if a repair has emptied the directory. The node then joins again, whatever its options say. */
@@ -69,6 +71,7 @@ export async function clusterStart(
   const { level, openMeetingPort, isStopping = () => false } = surroundings;
   const start = await decideStart(config, surroundings);
   if (start.kind === "founding" || level.stored >= LOWEST_LEVEL) return start;
+  await surroundings.checkStart?.(start.isAlone);
   if (start.isAlone || start.isRestoring === true) {
     level.raise(level.highest);
   } else {
@@ -168,6 +171,7 @@ async function joiningOptions(
 ): Promise<JoiningOptions> {
   const port = grpcPortOf(config, false);
   if (port === "off") throw closedPort();
+  if (surroundings.checkStart !== undefined) await surroundings.checkStart(false);
   return { ...surroundings, config, port, introduce: await surroundings.loadIntroduce() };
 }
 

@@ -1,9 +1,15 @@
 // Opens a data directory that the first release wrote (write-directory.ts).
 import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { createServer } from "node:net";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
+import { openNativeStorage } from "../../../../../src/storage/engine/index";
 import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../../../../support/processes/basalt-process";
 import { RedisClient } from "../../../../support/processes/redis-client";
 import { readSample, writeSample } from "./sample-data";
+
+const RELEASED = join(REPOSITORY, "test/vectors/released-directory.tar.gz");
 
 async function withServer<T>(
   archive: string | undefined,
@@ -28,8 +34,25 @@ test("a directory of the first release opens whole, and is migrated", async () =
     expect(await client.send("INFO", "server")).toContain("basalt_level:10");
     return readSample(client);
   });
-  await withServer(join(REPOSITORY, "test", "vectors", "released-directory.tar.gz"), async (client) => {
+  await withServer(RELEASED, async (client) => {
     expect(await readSample(client)).toEqual(expected);
     expect(await client.send("INFO", "server")).toContain("basalt_level:10");
   });
+});
+
+test("a start that fails at a taken port leaves the directory to the old release", async () => {
+  const { path: directory, remove } = temporaryDirectory("released");
+  execFileSync("tar", ["-xzf", RELEASED, "-C", directory]);
+  const other = createServer().listen(0, "127.0.0.1");
+  await once(other, "listening");
+  const { code } = await BasaltProcess.startRefused({
+    directory,
+    redisPort: String((other.address() as AddressInfo).port),
+  });
+  other.close();
+  const storage = openNativeStorage({ directory, nodeId: 1 });
+  const marks = ["format-version", "level"].map((name) => storage.readMetadata(name));
+  await storage.close();
+  remove();
+  expect([code, ...marks]).toEqual([1, "\0\0\0\x01", undefined]);
 });

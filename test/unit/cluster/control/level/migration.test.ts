@@ -156,6 +156,14 @@ test("a node that has missed the end of an upgrade takes the level of the others
   expect(await first.start()).toBe(9);
 });
 
+test("a node follows a member that has joined while it was down", async () => {
+  const { first, runs, introduce } = oldCluster();
+  runs(4, HIGHEST_LEVEL, HIGHEST_LEVEL);
+  const starting = first.start();
+  await introduce("host1", "meet", { clusterId: "ours", nodes: [rowOf(4)] } as unknown as Introduction);
+  expect(await starting).toBe(HIGHEST_LEVEL);
+});
+
 test("nobody waits for further cores, for nodes that have left or never started, or at an outdated address", async () => {
   const { nodes } = oldCluster([
     rowOf(4, { isRemoved: true }),

@@ -1,4 +1,5 @@
-// Finds out whether a node can start, before it asks a cluster to add it. A node that failed later would stay behind as a member.
+// Finds out whether a node can start, before a step that cannot be taken back. A node that failed after its joining would stay behind as a member.
+// One that failed after a migration could not return to its old release.
 import { once } from "node:events";
 import { rm } from "node:fs/promises";
 import { createServer } from "node:net";
@@ -23,9 +24,13 @@ const PORTS = [
 ] as const;
 
 /** Rejects with the BasaltError that the start would end with. */
-export async function checkBeforeJoining(config: ServerConfig, startAlone: StartAlone): Promise<void> {
-  checkProtection(config);
-  const ports = { ...config, grpcPort: grpcPortOf(config, false) };
+export async function checkStart(
+  config: ServerConfig,
+  isAlone: boolean,
+  startAlone: StartAlone,
+): Promise<void> {
+  const ports = { ...config, grpcPort: grpcPortOf(config, isAlone) };
+  if (ports.grpcPort !== "off") checkProtection(config);
   // The supervisor of several cores has opened these already.
   const isShared = (key: string): boolean =>
     config.core !== undefined && /^(?:redis|kv|dynamodb|routerPort)/.test(key);
@@ -46,7 +51,7 @@ async function checkPort(host: string, port: number, flag: string): Promise<void
   const error = await whyTaken(host, port);
   if (error === undefined) return;
   const why = error.code === "EADDRINUSE" ? "another process listens there" : errorText(error);
-  const sentence = `Cannot listen on ${host}:${port} (${flag}): ${why}. This node has not joined the cluster.`;
+  const sentence = `Cannot listen on ${host}:${port} (${flag}): ${why}. Nothing was changed.`;
   throw new BasaltError("LISTEN_FAILED", sentence, { cause: error });
 }
 
