@@ -24,6 +24,7 @@ export function tablesProtocol(readItems?: ReadArchivedItems): ProtocolMaker<Tab
         catalog: () => shards.catalog.routes.catalog,
         hasRoutes: () => shards.placement.hasRoutes,
         isTimeConfirmed: () => shards.host.time.isKnown,
+        isRecovering: () => shards.bans.isUnfinished,
         ledGroups: shards.ledGroups,
         rowsPerSecond: options.config.sweepRate,
         archive: readItems && archiveOf(node, readItems),

@@ -60,11 +60,11 @@ function load(member: Member, name: string, result: number): Promise<unknown> {
   return client.send("FUNCTION", "LOAD", "REPLACE", code).finally(client.close);
 }
 
-async function loseOthers(cluster: BareCluster): Promise<void> {
+async function loseOthers(cluster: BareCluster, ask = cluster.ask): Promise<void> {
   await cluster.sleep(500);
   for (const node of [2, 3]) cluster.member(node).end("powerLoss");
   await cluster.sleep(2000);
-  await recover(cluster, cluster.member(1));
+  await recover(cluster, cluster.member(1), ask);
 }
 
 test.each<[number, CallName | undefined]>([
@@ -204,6 +204,25 @@ test.each([1, 2])("a global index is whole if shard %d has missed its creation",
     expect(await indexed()).toHaveLength(NAMES.length);
   }),
 );
+
+test("a table that is created during a recovery does not replace one that shard 1 has missed", () =>
+  withCluster(async (cluster, survivor) => {
+    const tables = new TableClients(cluster.stage, cluster.random);
+    const create = (name: string) => tables.persist("CreateTable", tableRequest(name, "pk:S"), /InUse/);
+    const count = async (TableName: string) => (await tables.persist("Scan", { TableName })).Items!.length;
+    await create("known");
+    await cluster.sleep(1000);
+    freeze(survivor, 1);
+    await create("missed");
+    for (const name of NAMES) await tables.persist("PutItem", { TableName: "missed", Item: { pk: S(name) } });
+    const interrupted = loseOthers(cluster, (address, name, request) =>
+      name === "surveyTables" ? Promise.reject(new Error("Ctrl-C")) : cluster.ask(address, name, request),
+    );
+    await expect(interrupted).rejects.toThrow("Ctrl-C");
+    await Promise.all([create("early"), cluster.sleep(5000).then(() => recover(cluster, survivor))]);
+    expect(await count("early")).toBe(0);
+    expect(await count("missed")).toBeGreaterThan(0);
+  }));
 
 test("a shard without a copy begins again while shard 1 waits for it with all keys locked", () =>
   BareCluster.founded({ config: { shards: 4, replicas: 1 } }, async (cluster) => {

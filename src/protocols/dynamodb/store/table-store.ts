@@ -25,6 +25,8 @@ export interface TableStoreOptions extends JobsOptions, Pick<TaskScope, "clock" 
   /** False while the node's copy of the catalog is older than the cluster's first shards, as after a loss of power. */
   readonly hasRoutes: () => boolean;
   readonly isTimeConfirmed: TaskScope["isTimeConfirmed"];
+  /** `basalt recover` has begun, and has not ended. */
+  readonly isRecovering: () => boolean;
   readonly eras?: Eras;
 }
 
@@ -39,7 +41,11 @@ export class TableStore implements Protocol {
   /** Registers the operations with the runner. */
   constructor(options: TableStoreOptions) {
     const { runner, catalog, clock, isTimeConfirmed, scheduler, archive, eras = ONE_ERA } = options;
-    const operations = tableOperations(routesVersionBy(catalog, options.hasRoutes), eras);
+    const operations = tableOperations(
+      routesVersionBy(catalog, options.hasRoutes),
+      eras,
+      options.isRecovering,
+    );
     for (const operation of Object.values(operations)) runner.register(operation);
     let known: SlotOwners | undefined;
     const owners = (): SlotOwners => {

@@ -203,6 +203,6 @@ export function* changeTable(
     if (changed === "tooMany")
       throw new DynamoError("LimitExceededException", `A cluster can have ${MAX_TABLES} tables.`);
     if (changed !== "conflict") return { before, after: changed.table };
-    yield* task.pauseBeforeRetry("Others keep changing the table.");
+    yield* task.pauseBeforeRetry("Others keep changing the table, or `basalt recover` has not finished.");
   }
 }

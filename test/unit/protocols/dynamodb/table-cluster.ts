@@ -55,6 +55,7 @@ export class TableCluster extends OperationCluster {
       this.catalogs.set(id, { ...FIRST_CATALOG, routes });
       const store = new TableStore({
         hasRoutes: () => true,
+        isRecovering: () => false,
         isTimeConfirmed: () => true,
         clock,
         scheduler,

@@ -28,8 +28,8 @@ const namedGroup = ({ group }: { readonly group: number }) => [{ group }];
 const ofPage: Targets<PageRequest> = ({ group, lower }) => [group === null ? { row: lower } : { group }];
 const ofWrites: Targets<Writes> = ({ writes, token }) => (token === undefined ? writes : [...writes, token]);
 
-export function tableOperations(routesVersion: RoutesVersion, eras: Eras) {
-  const scope = { definitions: new Definitions(), routesVersion, eras };
+export function tableOperations(routesVersion: RoutesVersion, eras: Eras, isRecovering: () => boolean) {
+  const scope = { definitions: new Definitions(), routesVersion, eras, isRecovering };
   const define = <In, Out>(
     name: string,
     kind: Operation<In, Out>["kind"],

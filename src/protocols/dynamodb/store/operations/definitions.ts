@@ -18,6 +18,7 @@ export interface OperationScope {
   readonly definitions: Definitions;
   readonly routesVersion: RoutesVersion;
   readonly eras: Eras;
+  readonly isRecovering: () => boolean;
 }
 
 const MAX_DECODED = 4096;

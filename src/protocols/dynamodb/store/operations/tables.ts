@@ -50,13 +50,15 @@ export interface TableChange {
   readonly table: Table | null;
 }
 
-/** `conflict`: the table has another revision. */
+/** `conflict`: the table has another revision, or a recovery is under way. */
 export type TableChanged = { readonly table: Table | null } | "conflict" | "tooMany";
 
 /** Replaces a definition in all groups at once. */
-export function* writeTable(rows: Rows, change: TableChange): Steps<TableChanged> {
+export function* writeTable(rows: Rows, change: TableChange, scope: OperationScope): Steps<TableChanged> {
   const row = definitionRow(change.name);
   const [headValue = null, value = null] = yield* loaded(() => allReady([rows.get(HEAD_ROW), rows.get(row)]));
+  // The copies of the groups may differ. A common revision would hide which is complete, and the items of a lost definition are garbage.
+  if (scope.isRecovering()) return "conflict";
   const before = value === null ? null : decodeTable(value);
   if ((before?.revision ?? 0) !== change.revision) return "conflict";
   const head = decodeHead(headValue);
