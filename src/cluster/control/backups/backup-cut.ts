@@ -7,7 +7,7 @@ import type { AllKeysLock, LockEvent } from "../../../database/transactions/inde
 import type { Needs } from "../cluster-scope";
 import type { Pinned } from "./backup-calls";
 
-export interface CutOptions extends Needs<"catalog" | "ask" | "scheduler"> {
+export interface CutOptions extends Needs<"self" | "catalog" | "ask" | "clock" | "scheduler"> {
   readonly newLock: () => AllKeysLock;
 }
 
@@ -26,7 +26,8 @@ const PAUSE_MS = 250;
 /** Resolves with undefined if some group has no leader, or if keys keep moving. */
 export async function cutAllGroups(id: string, options: CutOptions): Promise<Cut | undefined> {
   for (let tries = 0; tries < MAX_TRIES; tries++) {
-    const backup = `${id}/${tries}`;
+    // A caller may use an id again, but each cut needs a name of its own.
+    const backup = `${id}/${options.self}/${options.clock.monotonicMs()}`;
     const lock = options.newLock();
     try {
       const before = presentGroups(options.catalog.routes.catalog).join();

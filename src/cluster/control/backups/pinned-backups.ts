@@ -109,6 +109,8 @@ export class PinnedBackups {
       files: new Map(),
       cancelTimeout: () => undefined,
     };
+    // A repeated request may arrive after the cut. Its view would have later writes than those of the other groups.
+    if (backup.files.has(group)) return view.release();
     this.backups.set(id, backup);
     this.renew(id, backup);
     backup.views.push(view);

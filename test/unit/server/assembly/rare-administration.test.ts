@@ -27,6 +27,28 @@ function inCluster(
   });
 }
 
+test("a request to pin that comes again after the cut leaves the backup at its moment", () =>
+  inCluster({}, async (cluster, leader) => {
+    const repeats: (() => unknown)[] = [];
+    around(leader.node!.shards.moves, "answer", (answer, envelope, body) => {
+      if (envelope.name === "pin") repeats.push(() => answer(envelope, body));
+      return answer(envelope, body);
+    });
+    const write = (value: string) => cluster.send(leader, MSET.replaceAll("1", value));
+    const textOf = async ({ views }: { views: string }) =>
+      Buffer.from(
+        (await cluster.ask(leader.address, "readBackup", { views, shard: 2, offset: 0 })).piece,
+      ).toString();
+    await write("before");
+    const begun = await cluster.ask(leader.address, "beginBackup", { id: "backup" });
+    await write("after");
+    await leader.inProcess(() => Promise.all(repeats.map((repeat) => repeat())));
+    expect(await textOf(begun)).toContain("before");
+    expect(await textOf(await cluster.ask(leader.address, "beginBackup", { id: "backup" }))).toContain(
+      "after",
+    );
+  }));
+
 describe("a restore", () => {
   test("that meets a late write keeps it, and opens all shards again", () =>
     inCluster({}, async (cluster, leader) => {
