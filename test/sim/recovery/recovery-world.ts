@@ -53,7 +53,7 @@ export class RecoveryWorld extends ScriptedWorld<BareCluster> {
     { readonly keys: readonly string[]; readonly before: number }
   >();
   /** The latest values that survivors had applied when the recovery began. */
-  private readonly applied = new Map(KEYS.map((key) => [key, 1]));
+  private readonly applied = new Map(KEYS.map((key) => [key, 0]));
   private readonly busy = new Set<string>();
   private isCalm = false;
 
@@ -295,7 +295,8 @@ export class RecoveryWorld extends ScriptedWorld<BareCluster> {
     KEYS.forEach((key, at) => {
       const value = Number(values[at] ?? 0);
       const fate = fateOf(key);
-      const { keys = [], before = 1 } = this.lastWrites.get(key) ?? {};
+      // The first write of all keys may still be in doubt, too.
+      const { keys = KEYS, before = 0 } = this.lastWrites.get(key) ?? {};
       // The operator has accepted only the loss that the plan names.
       const isNamed = fate === "whole" && lossOf(plan, stateOf(key)!).includes("transactions");
       const whole =
