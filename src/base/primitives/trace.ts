@@ -1,4 +1,4 @@
-// What the rooms need of traces. server/process/traces/ implements it with OpenTelemetry. Without `--otlp-endpoint` there is no tracer, and no span.
+// The interface for traces. server/process/traces/ implements it with OpenTelemetry. Without `--otlp-endpoint` there is no tracer, and no span.
 
 export type SpanFacts = Readonly<Record<string, string | number>>;
 

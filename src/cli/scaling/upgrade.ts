@@ -10,7 +10,8 @@ const NAMED_NODES = 16;
 
 export const UPGRADE = clusterCommand({
   description: `To upgrade a cluster, restart its nodes one by one with the new release. They keep to the features of the old release,
-so you can still go back. Then finish the upgrade, which turns the new features on. Any node will do.`,
+so you can still go back. Then finish the upgrade, which turns the new features on. Any node will do.
+A cluster below level 9 must stop all nodes instead: see docs/upgrading.md.`,
   options: clusterOptions,
   actions: {
     status: {
