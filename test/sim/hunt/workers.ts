@@ -2,6 +2,7 @@
 import { fork } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import * as path from "node:path";
+import { killIfHung } from "../../support/processes/hang-watch";
 import type { Choice, Figures } from "../swarm";
 
 export interface Job extends Choice {
@@ -48,9 +49,9 @@ class Worker {
     const child = this.child;
     return new Promise((resolve) => {
       const begunMs = performance.now();
-      const timer = setTimeout(() => child.kill("SIGKILL"), TIMEOUT_MS);
+      const endWatch = killIfHung(child, TIMEOUT_MS);
       const end = (outcome: Outcome): void => {
-        clearTimeout(timer);
+        endWatch();
         child.off("message", end).off("exit", exited);
         resolve(outcome);
       };
