@@ -171,7 +171,7 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
     this.leadership.tick(clockIsOff || this.candidacy.standsBack);
     if (clockIsOff) this.candidacy.probeClocks();
     if (this.hasReady || clockIsOff) this.wake();
-    const mayRest = this.node.isLeader && !this.isSlow && this.rest.begin();
+    const mayRest = this.node.isLeader && !this.isSlow && !this.candidacy.isLastResort && this.rest.begin();
     return mayRest && this.leadership.isQuiet && this.outgoing.isIdle && !this.hasReady;
   }
 

@@ -12,10 +12,10 @@ import type { GroupSurroundings } from "../group-interfaces";
 import type { Newcomer } from "./newcomer";
 import { VotePromise } from "./promise";
 
-/** If no other node was elected for this many election timeouts, perhaps none can be. For example, only the slow one has the whole log. */
-const TIMEOUTS_BEFORE_SLOW_LEADER = 6;
-/** Its disk is then disregarded for this many. */
-const TIMEOUTS_OF_SLOW_LEADER = 20;
+/** If no other node was elected for this many election timeouts, perhaps none can be. For example, only this one has the whole log. */
+const TIMEOUTS_BEFORE_UNFIT_LEADER = 6;
+/** Its slow disk or wrong clock is then disregarded for this many. */
+const TIMEOUTS_OF_UNFIT_LEADER = 20;
 /** If it leads but serves nobody, as with stuck files of data, that time passes faster. By then the others have its log. */
 const IDLE_LEADER_PACE = 5;
 
@@ -56,13 +56,17 @@ export class Candidacy {
     this.update(!isKnown);
   }
 
-  /** Called before the core's tick. Returns true if this node's wall clock is wrong. `serves`: it evaluates commands. */
+  /** Called before the core's tick. Returns true if this node should not lead because of its wall clock. `serves`: it evaluates commands. */
   tick(serves: boolean): boolean {
     this.promise.tick();
-    const { time, clocks } = this.surroundings;
-    const isOff = !time.isKnown || clocks.isOff(this.configuration);
+    const { time, clocks, slowDisks } = this.surroundings;
     if (this.newcomer?.isAdmittedAt(this.applyWork.appliedIndex) === true) this.admit();
-    this.judgeDisk(serves);
+    this.countLeaderless(serves);
+    const mayStandBack = !this.isLastResort;
+    this.isSlow = slowDisks.isSlow(this.node.id);
+    this.standsBack = mayStandBack && slowDisks.shouldNotLead(this.node.id, this.configuration);
+    // A known time does not follow a wrong clock, so such a leader is better than none.
+    const isOff = !time.isKnown || (mayStandBack && clocks.isOff(this.configuration));
     this.update(isOff);
     return isOff;
   }
@@ -80,20 +84,19 @@ export class Candidacy {
     this.surroundings.reconfigured();
   }
 
-  private judgeDisk(serves: boolean): void {
+  private countLeaderless(serves: boolean): void {
     const { node } = this;
-    const { slowDisks, timing } = this.surroundings;
-    this.isSlow = slowDisks.isSlow(node.id);
-    const isLeaderless = this.standsBack && !node.isLeader && !this.promise.isHeld;
+    const { slowDisks, time, timing } = this.surroundings;
+    const isUnfit = this.standsBack || (this.clockIsOff && time.isKnown);
+    const isLeaderless = isUnfit && !node.isLeader && !this.promise.isHeld;
     this.leaderlessTicks = isLeaderless ? this.leaderlessTicks + 1 : 0;
-    if (this.leaderlessTicks > TIMEOUTS_BEFORE_SLOW_LEADER * timing.electionTicks)
-      this.disregardedTicks = TIMEOUTS_OF_SLOW_LEADER * timing.electionTicks;
+    if (this.leaderlessTicks > TIMEOUTS_BEFORE_UNFIT_LEADER * timing.electionTicks)
+      this.disregardedTicks = TIMEOUTS_OF_UNFIT_LEADER * timing.electionTicks;
     else if (this.disregardedTicks > 0) {
       // With slow syncs, a new leader needs long for its first entry.
       const isIdle = node.isLeader && !serves && slowDisks.electionStretch === 1;
       this.disregardedTicks = Math.max(0, this.disregardedTicks - (isIdle ? IDLE_LEADER_PACE : 1));
     }
-    this.standsBack = this.disregardedTicks === 0 && slowDisks.shouldNotLead(node.id, this.configuration);
   }
 
   /** The core's tick, in which a follower may begin an election. */
@@ -118,9 +121,14 @@ export class Candidacy {
     return this.promise.isRestarting || this.clockIsOff || this.standsBack || this.newcomer !== undefined;
   }
 
+  /** No other node was elected, so this one may lead for some ticks although it is unfit. */
+  get isLastResort(): boolean {
+    return this.disregardedTicks > 0;
+  }
+
   /** Only ticks would notice that this node may campaign again, or should not lead any more. */
   get needsTicks(): boolean {
-    return this.isHeldBack || this.isSlow;
+    return this.isHeldBack || this.isSlow || this.isLastResort;
   }
 
   /** The leader's heartbeat was accepted. */

@@ -294,6 +294,26 @@ describe("a node whose wall clock is wrong", () => {
     cluster.lead(1);
   });
 
+  test("it leads after all, by the majority's time, if no other survivor has the whole log", () => {
+    const cluster = new HostCluster();
+    const [leader, wrong] = [cluster.lead(1), cluster.node(3)];
+    wrong.clock.wall += 60_000;
+    cluster.pass(2 * ELECTION_MS);
+    cluster.cut(1, 2);
+    const index = leader.propose();
+    cluster.pass(4 * TICK_MS);
+    cluster.isolate(1);
+    cluster.pass(5 * ELECTION_MS);
+    expect(cluster.leaders).toEqual([]);
+    cluster.pass(5 * ELECTION_MS);
+    expect(wrong.group.status.leading).toBe(true);
+    expect(cluster.node(2).group.status.commitIndex).toBeGreaterThan(index);
+    expect(wrong.host.clockErrorMs).toBeGreaterThan(59_000);
+    cluster.heal();
+    cluster.pass(22 * ELECTION_MS);
+    expect([wrong.group.status.leading, cluster.leaders.length]).toEqual([false, 1]);
+  });
+
   test("of two nodes with different clocks, the leader stays and keeps its time", () => {
     const cluster = new HostCluster([1, 2]);
     const leader = cluster.lead(1);
