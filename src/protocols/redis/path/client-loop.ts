@@ -155,7 +155,7 @@ export class ClientLoop extends ClientState implements Client {
         if (server.tracer !== undefined) traceCommand(this, server.tracer);
         this.caller.take();
       } else if (this.refuseUnparsed(this.parser.error)) this.isClosing = true;
-      replies.settle();
+      this.settleReply();
     }
     server.accounting.settle(this);
     if (this.forwardedCount > 0) this.router.pipeline.send();
@@ -164,6 +164,12 @@ export class ClientLoop extends ClientState implements Client {
     replies.held = false;
     // If a command was timed in this run, the clock was read when the last one had its reply.
     this.flush(this.commandStartedMs === startedMs ? undefined : this.commandStartedMs);
+  }
+
+  private settleReply(): void {
+    this.replies.settle();
+    // A command can close its own client: its batch may reveal that the leadership is lost. A long one drops its reply when it ends.
+    if (this.isClosed && this.phase !== "long") this.reply.discard();
   }
 
   private hasRoom(): boolean {
@@ -209,7 +215,7 @@ export class ClientLoop extends ClientState implements Client {
     this.replies.held = true;
     this.replies.beginReply();
     step();
-    this.replies.settle();
+    this.settleReply();
     this.isRunning = false;
     // A client that is served by the command of another one continues later. Otherwise they could go on for ever.
     if (!this.evaluator.keyWaits.isServing) return this.run();

@@ -2,6 +2,7 @@
 // replies in parts, and values that arrive in parts.
 import { effectsNotProposed } from "../../../../../src/database/kv/index";
 import { encodeCommand } from "../../../../../src/formats/resp/index";
+import { before } from "../../../../sim/hooks";
 import { ConnectionNode, heldCommand } from "../connection-node";
 
 describe("a connection is paused", () => {
@@ -283,3 +284,21 @@ test("the socket learns how much of a large value is still to come, and then exp
   ]);
   expect(client.replies()).toEqual([value]);
 });
+
+test.each([true, false])(
+  "a client that is closed within a command gives its block back (row in memory: %s)",
+  (isInMemory) => {
+    const memory = { holds: true };
+    const node = new ConnectionNode({ hotRowsBytes: 0, isInMemory: () => memory.holds });
+    for (const key of ["a", "x", "y", "z"]) node.ask(`SET ${key} 1`, `GET ${key}`);
+    memory.holds = isInMemory;
+    const client = node.client();
+    const close = jest.fn().mockImplementationOnce(() => client.close());
+    before(node.evaluator, "finish", close);
+    client.send("INCR a");
+    node.settle();
+    node.loadAll();
+    expect(close).toHaveBeenCalled();
+    expect(node.pool.lentBytes).toBe(0);
+  },
+);
