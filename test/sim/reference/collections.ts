@@ -52,7 +52,7 @@ function unite(draft: Draft, type: "set" | "zset", to: string, keys: readonly st
   for (const source of sources) {
     for (const [member, score] of fieldsOf(source)) {
       const sum = Number(fields.get(member) ?? 0) + Number(source?.type === "set" ? 1 : score);
-      fields.set(member, type === "set" ? "" : String(sum));
+      fields.set(member, type === "set" ? "" : scoreText(sum));
     }
   }
   store(draft, to, { type, fields, expiryMs: 0 });
@@ -98,6 +98,13 @@ function move(draft: Draft, [, from, to, member]: readonly string[]): string {
 
 // ── Sorted sets ─────────────────────────────────────────────────────────────────────────────────────────────────────────
 
+/** Repeated unions make huge scores. Redis 7.4 writes all digits up to 2^62, and above that at most seven trailing zeros. */
+function scoreText(score: number): string {
+  if (Math.abs(score) <= 2 ** 62) return String(BigInt(score));
+  const rounded = score.toLocaleString("en", { useGrouping: false });
+  return /0{8}$/.test(rounded) ? score.toExponential() : rounded;
+}
+
 /** All members with their scores, in order. */
 function ranked(fields: ReadonlyMap<string, string>): [member: string, score: string][] {
   return [...fields].sort(([one, a], [other, b]) => Number(a) - Number(b) || (one < other ? -1 : 1));
@@ -110,7 +117,7 @@ function runOnSortedSet(fields: Fields, words: readonly string[]): string {
     case "ZADD":
       return add(fields, rest);
     case "ZINCRBY": {
-      const score = String(Number(fields.get(second) ?? 0) + Number(first));
+      const score = scoreText(Number(fields.get(second) ?? 0) + Number(first));
       fields.set(second, score);
       return score;
     }

@@ -10,6 +10,8 @@ import {
   ReplyParser,
 } from "../../../../src/formats/resp/index";
 import { LiveRedis } from "./live-redis";
+import { applyCommand } from "../../../sim/reference/model";
+import { EMPTY_STATE } from "../../../sim/reference/state";
 import { DOUBLE_TEXTS } from "./double-texts";
 
 const READ: [string, number | undefined][] = [
@@ -153,3 +155,8 @@ function randomFloatText(random: SeededRandom): string {
       );
   }
 }
+
+test.each(DOUBLE_TEXTS.filter((text) => Number.isInteger(Number(text)) && text !== "-0"))(
+  "the simulator's model writes the score %s as Redis does, too",
+  (text) => expect(applyCommand(EMPTY_STATE, ["ZINCRBY", "z0", text, "m"], 0, 0).reply).toBe(text),
+);
