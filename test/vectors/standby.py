@@ -33,6 +33,7 @@ print(json.dumps({
     "roles": [role(0, "following", 0, "5f1c0a77d2e3b409"), role(1, "promoting", 1798550060500, ""), role(2, "promoted", 1798550060500, "00")],
     "earlierDatabases": {"key": "003a01", "value": (b"\x01\x04name" + struct.pack(">H", 3) + b"row").hex(), "transaction": "name", "row": "row"},
     "ticket": {"value": (b"\x01" + u48(1798550060000) + u48(1798550060123) + b"\x04c0de").hex(), "attempt": 1798550060000, "stoppedMs": 1798550060123, "ticket": "c0de"},
+    "claims": {"value": b"\x01\x04c0de\x02ab".hex(), "tickets": ["c0de", "ab"]},
     "switches": [switch(0, "serving", ""), switch(1, "stopped", ""), switch(2, "handedOver", "c0de")],
     "stoppedWrites": {"value": (b"\x01" + struct.pack(">II", 3, 0)).hex(), "groups": [3, 0]},
 }, indent=2))

@@ -16,7 +16,7 @@ import type { Answer } from "../../cluster/peers/index";
 import type { Storage } from "../../storage/engine/index";
 import { POLL_MS } from "./archive-watch";
 import type { ArchiveWatch, Reading } from "./archive-watch";
-import { readTicket, writeTicket } from "./standby-rows";
+import { readClaims, readTicket, writeClaims, writeTicket } from "./standby-rows";
 import type { Ticket } from "./standby-rows";
 
 export interface PromotionOptions {
@@ -48,6 +48,7 @@ type Refusal = Extract<Answer<never>, { refusal: unknown }>;
 const LAST_CHANCE_MS = 2000;
 /** A primary whose writes are stopped goes on writing the window. */
 const CLAIM_TRIES = 20;
+const KEPT_CLAIMS = 100;
 const STILL = "The node is still a standby.";
 const FORCE = "To promote it although there may then be two primaries, add --force.";
 export const ARCHIVE_STOPPED =
@@ -73,14 +74,15 @@ function needsForce(reason: string): Refusal {
 
 export class Promotion {
   private own: Ticket | undefined;
-  /** The tickets of claims whose writes have failed. Such a write may still arrive when `own` is a newer ticket. */
-  private readonly ticketsInDoubt = new Set<string>();
+  /** The tickets of the latest claims. Their writes may arrive when `own` is a newer ticket, also after a restart. */
+  private claims: readonly string[];
 
   constructor(
     private readonly options: PromotionOptions,
     private readonly follower: Follower,
   ) {
     this.own = readTicket(options.storage);
+    this.claims = readClaims(options.storage);
   }
 
   get isArchiveStopped(): boolean {
@@ -98,7 +100,7 @@ export class Promotion {
   }
 
   isChosenBy({ successor }: ArchiveWindow): boolean {
-    return successor !== undefined && (successor === this.own?.ticket || this.ticketsInDoubt.has(successor));
+    return successor !== undefined && (successor === this.own?.ticket || this.claims.includes(successor));
   }
 
   /** Each attempt gets a new ticket, so an earlier copy of this directory does not have it. */
@@ -227,12 +229,13 @@ export class Promotion {
     // An earlier claim has arrived.
     if (this.isChosenBy(window)) return undefined;
     const successor = this.store({ attempt: 0, stoppedMs: this.own?.stoppedMs ?? 0 });
+    this.claims = [...this.claims, successor].slice(-KEPT_CLAIMS);
+    writeClaims(this.options.storage, this.claims);
     // A store that ignores conditions still shows most changes here.
     const before = await this.ask(this.follower.watch.read());
     if (!(before instanceof BasaltError) && before.text !== text) return "changed";
     const isWritten = await this.ask(writeWindow(this.options.files, { ...window, successor }, version));
     if (isWritten === true) return undefined;
-    if (isWritten !== false) this.ticketsInDoubt.add(successor);
     // The answer may have been lost.
     const after = await this.ask(this.follower.watch.read());
     if (!(after instanceof BasaltError) && this.isChosenBy(after.window)) return undefined;

@@ -75,3 +75,20 @@ export function readTicket(storage: Pick<Storage, "readMetadata">): Ticket | und
 export function writeTicket(storage: Pick<Storage, "writeMetadata">, ticket: Ticket): void {
   storage.writeMetadata(TICKET_NAME, TICKET.encode(ticket));
 }
+
+const CLAIMS_NAME = "standby-claims";
+/** The tickets that this standby has tried to write into the window. */
+export const CLAIMS = new StoredFormat(
+  Layout.text(Layout.u8).list().format(1),
+  "The list of a standby's claims",
+  "CORRUPT_METADATA",
+);
+
+export function readClaims(storage: Pick<Storage, "readMetadata">): readonly string[] {
+  const stored = storage.readMetadata(CLAIMS_NAME);
+  return stored === undefined ? [] : CLAIMS.decode(stored);
+}
+
+export function writeClaims(storage: Pick<Storage, "writeMetadata">, tickets: readonly string[]): void {
+  storage.writeMetadata(CLAIMS_NAME, CLAIMS.encode(tickets));
+}

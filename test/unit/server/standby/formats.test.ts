@@ -5,17 +5,24 @@ import type { SwitchRow } from "../../../../src/cluster/control/archive/switch-s
 import { ROLE } from "../../../../src/cluster/control/start/standby-role";
 import type { StandbyRole } from "../../../../src/cluster/control/start/standby-role";
 import { decodeReadOnly, encodeReadOnly } from "../../../../src/database/kv/index";
-import { EARLIER_DATABASES, IDLE_TIMES, POSITION, TICKET } from "../../../../src/server/standby/standby-rows";
+import {
+  CLAIMS,
+  EARLIER_DATABASES,
+  IDLE_TIMES,
+  POSITION,
+  TICKET,
+} from "../../../../src/server/standby/standby-rows";
 import type { Position, Ticket } from "../../../../src/server/standby/standby-rows";
 import { textOf, vectorsFolder } from "../../vectors";
 
-const { positions, idleTimes, roles, earlierDatabases, stoppedWrites, ticket, switches } = JSON.parse(
+const { positions, idleTimes, roles, earlierDatabases, stoppedWrites, ticket, claims, switches } = JSON.parse(
   readFileSync(join(vectorsFolder(), "standby.json"), "utf8"),
 ) as {
   positions: { key: string; value: string; position: Position }[];
   idleTimes: { value: string; momentMs: number; closedMs: number };
   roles: { value: string; role: StandbyRole }[];
   earlierDatabases: { key: string; value: string; transaction: string; row: string };
+  claims: { value: string; tickets: string[] };
   ticket: Ticket & { value: string };
   switches: { key: string; value: string; row: SwitchRow }[];
   stoppedWrites: { value: string; groups: number[] };
@@ -48,6 +55,11 @@ test("so are the earlier databases, and the stop of all writes", () => {
 test.each(switches)("so is a switch in the phase $row.phase", ({ key, value, row }) => {
   expect([SWITCH_ROW.key, SWITCH_ROW.encode(row)]).toEqual([textOf(key), textOf(value)]);
   expect(SWITCH_ROW.decode(textOf(value))).toEqual(row);
+});
+
+test("so is the list of claims", () => {
+  const { value, tickets } = claims;
+  expect([CLAIMS.encode(tickets), CLAIMS.decode(textOf(value))]).toEqual([textOf(value), tickets]);
 });
 
 test("so is a ticket", () => {

@@ -1,6 +1,6 @@
 import { around } from "../../../sim/hooks";
 import type { Standby } from "../../../../src/server/standby/standby";
-import { LoneRegions } from "../../../sim/standby/lone-regions";
+import { LoneRegions, isPromoted, takesWrites } from "../../../sim/standby/lone-regions";
 
 test("a repeated promotion keeps the ticket that the first one has written into the window", () =>
   LoneRegions.run(1, async (regions) => {
@@ -31,4 +31,23 @@ test("a standby knows its first claim if that arrives during the second one", ()
     });
     expect(await regions.promote(standby)).toMatch(/cannot record its promotion/);
     expect(await regions.promote(standby)).toBe("promoted");
+  }));
+
+test("a standby knows its first claim if that arrives after a second one and a restart", () =>
+  LoneRegions.run(1, async (regions) => {
+    const standby = await regions.addStandby();
+    regions.primary.losePower();
+    const { files } = (standby.running!.standby as Standby)["promotion"]["options"];
+    const claims: Buffer[] = [];
+    around(files["store"], "replace", (_replace, _name, bytes) => {
+      claims.push(Buffer.from(bytes));
+      return Promise.reject(new Error("timed out"));
+    });
+    expect(await regions.promote(standby)).toMatch(/cannot record its promotion/);
+    expect(await regions.promote(standby)).toMatch(/cannot record its promotion/);
+    standby.crash();
+    regions.objects.set("window", claims[0]!);
+    standby.start();
+    await regions.until(() => isPromoted(standby));
+    expect(await takesWrites(standby.lone)).toBe(true);
   }));
