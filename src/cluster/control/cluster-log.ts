@@ -152,7 +152,8 @@ export class ClusterLog {
     if (missing.length > 0 && 2 * missing.length >= voters.length) {
       return {
         reason: `It reaches ${voters.length - missing.length} of ${voters.length} voters, which is no majority. Unreachable nodes: ${missing.join(", ")}.`,
-        advice: "Start these nodes, or repair the network. If they are lost for good, run: basalt recover",
+        advice:
+          "Start these nodes, or repair the network. If they were replaced while this node was down, replace it, too (docs/cluster.md). If they are lost for good and no other node serves, run: basalt recover",
       };
     }
     if (leader !== 0) {

@@ -71,7 +71,12 @@ test("a connection that returns at once is not logged, and a second loss is", ()
 });
 
 test.each([
-  [[2, 3], 0, /reaches 1 of 3 voters.*nodes: 2, 3/, /Start these nodes/],
+  [
+    [2, 3],
+    0,
+    /reaches 1 of 3 voters.*nodes: 2, 3/,
+    /Start these nodes.*were replaced.*no other node serves, run: basalt recover/,
+  ],
   [[3], 3, /no connection to the leader, node 3/, /network/],
   [[], 0, /knows no leader/, /raft status/],
 ])(
