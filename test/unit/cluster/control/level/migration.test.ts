@@ -175,3 +175,11 @@ test("nobody waits for further cores, for nodes that have left or never started,
   nodes[2]!.address = "new3";
   expect(await Promise.all(nodes.map((node) => node.start()))).toEqual(IDS.map(() => HIGHEST_LEVEL));
 });
+
+test("a flipped bit in the level's format stops the start, and nothing is migrated", async () => {
+  const { first } = oldCluster();
+  const damaged = "\x03\0\0\0\x05\0\0\0\x05";
+  first.storage.writeMetadata("level", damaged);
+  await expect(first.start()).rejects.toMatchObject({ code: "CORRUPT_METADATA" });
+  expect([first.written(), first.storage.readMetadata("level")]).toEqual([["level"], damaged]);
+});
