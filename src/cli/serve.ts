@@ -99,6 +99,10 @@ export async function run(
   try {
     server = await start();
   } catch (error) {
+    if (error instanceof BasaltError && error.code === "START_STOPPED") {
+      logger.info({ reason: error.message }, "stopped");
+      return ExitCode.stopped;
+    }
     if (!(error instanceof BasaltError)) logger.fatal({ err: error }, "cannot start");
     process.complain(`Basalt cannot start: ${sentenceOf(error)}`);
     return ExitCode.cannotStart;

@@ -158,7 +158,7 @@ export { TransactionGroups } from "./shards/transaction-groups";
 export { snapshotLog } from "./snapshot-log";
 export { eventually } from "./membership/membership-change";
 export { closedPort, clusterStart, grpcPortOf } from "./start/cluster-start";
-export type { ClusterStart, StartSurroundings } from "./start/cluster-start";
+export type { ClusterStart, StartSurroundings, WhileWaiting } from "./start/cluster-start";
 export { FirstMeeting, messageOf } from "./start/first-meeting";
 export { completeRestoring, refuseIncompleteCheckpoint, warnOfHalfTransactions } from "./start/restoring";
 export { GroupTimes, timeLog } from "./time/group-times";

@@ -8,7 +8,7 @@ import { loadAddon } from "../../storage/addon/index";
 import { SeededRandom, coreOf } from "../../base/primitives/index";
 import type { Clock, Scheduler, Tracer } from "../../base/primitives/index";
 import { NodeLevel, addressOf, clusterStart, routesPage, grpcPortOf } from "../../cluster/control/index";
-import type { NodeActivity } from "../../cluster/control/index";
+import type { NodeActivity, WhileWaiting } from "../../cluster/control/index";
 import { mirrorUrlOf, VERSION } from "../../base/config/index";
 import type { ServerConfig } from "../../base/config/index";
 import { assembleNode } from "../assembly/index";
@@ -39,6 +39,7 @@ import { startMetricsServer } from "./metrics/metrics-server";
 import type { MetricsServer, MetricsServerOptions } from "./metrics/metrics-server";
 import { nodeMetrics } from "./metrics/node-metrics";
 import { TrafficSampler } from "./metrics/traffic-sampler";
+import { waitingProbes } from "./metrics/waiting-probes";
 import { warnOfMisplacedCheckpoints } from "./misplaced-checkpoints";
 import { apisUseTls, redisCertificates } from "./redis-tls";
 import { configuredUsers, warnOfUnusedAccess } from "./redis-users";
@@ -100,6 +101,7 @@ interface Surroundings {
   readonly tuning: NodeTuning;
   readonly mayFollow: boolean;
   readonly expiry: CertificateExpiry;
+  readonly whileWaiting: WhileWaiting;
 }
 
 /** Tests pass `openStorage` to replace RocksDB. */
@@ -115,6 +117,7 @@ export async function startServer(
   const tracer = await loadTracer(config, logger);
   const clock = new SystemClock();
   const expiry = new CertificateExpiry(config.certificateWarning, clock, logger);
+  const certificates = redisCertificates(config, { clock, logger, expiry });
   const surroundings = {
     config,
     logger,
@@ -125,8 +128,8 @@ export async function startServer(
     clock,
     expiry,
     scheduler: new EventLoopScheduler(),
+    whileWaiting: waitingProbes(config, certificates, logger),
   };
-  const certificates = redisCertificates(config, surroundings);
   let requestStop = (): void => undefined;
   const stopRequested = new Promise<void>((resolve) => {
     requestStop = resolve;
@@ -370,6 +373,8 @@ async function diskOf(
     loadIntroduce: () => loadIntroduce(config, clock),
     openMeetingPort: meetingPortOf(config, surroundings),
     async checkStart(isAlone) {
+      // A wait for other nodes follows. A signal during the check must end it, too.
+      if (!isAlone) repair.watchSignals();
       // Core 1 has started with the same settings.
       if (coreOf(config.nodeId) > 1) return;
       await checkStart(config, isAlone, (alone) =>

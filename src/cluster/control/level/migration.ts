@@ -102,7 +102,7 @@ export class Migration {
       await port.close();
     }
     throw new BasaltError(
-      "MIGRATION_STOPPED",
+      "START_STOPPED",
       "The node was stopped before all members had met. Nothing was changed.",
     );
   }

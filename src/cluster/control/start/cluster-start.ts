@@ -14,6 +14,7 @@ import type { PortSetting, ServerConfig } from "../../../base/config/index";
 import { Migration } from "../level/migration";
 import type { OpenMeetingPort } from "../level/migration";
 import { noteFoundedLevel } from "../level/node-level";
+import { MIGRATION_WAITS } from "../level/old-releases";
 import { storeNodes, storedNodes } from "../nodes/node-directory";
 import type { Logger } from "../../../base/observability/index";
 import { Founding, decodeClusterRecord, encodeClusterRecord } from "../../../raft/host/index";
@@ -27,7 +28,7 @@ import type { Introduce } from "../repair/release-request";
 import { NewReplicas } from "../replicas/new-replicas";
 import { joinCluster } from "./joining";
 import type { Joined, JoiningOptions } from "./joining";
-import { Rejoining } from "./rejoining";
+import { Rejoining, stoppedBeforeJoining } from "./rejoining";
 
 const RECORD = "cluster";
 
@@ -46,6 +47,12 @@ export type ClusterStart =
     }
   | { readonly kind: "founding"; readonly addresses: Addresses; readonly stored: ClusterRecord | undefined };
 
+/** Runs a step that waits for other nodes without a timeout. The process can show the reason meanwhile. */
+export type WhileWaiting = <T>(reason: string, step: () => Promise<T>) => Promise<T>;
+
+const SILENTLY: WhileWaiting = (_, step) => step();
+const JOINING_WAITS = "This node waits until its cluster can add it.";
+
 export interface StartSurroundings extends Surroundings {
   readonly level: NodeLevel;
   /** Called only if the node may join a cluster. */
@@ -58,6 +65,7 @@ export interface StartSurroundings extends Surroundings {
   readonly returnsTo?: readonly string[] | undefined;
   /** Whether the operator wants the process to end. A wait without a timeout asks this. */
   readonly isStopping?: () => boolean;
+  readonly whileWaiting?: WhileWaiting;
 }
 
 /**
@@ -68,7 +76,7 @@ export async function clusterStart(
   config: ServerConfig,
   surroundings: StartSurroundings,
 ): Promise<ClusterStart> {
-  const { level, openMeetingPort, isStopping = () => false } = surroundings;
+  const { level, openMeetingPort, isStopping = () => false, whileWaiting = SILENTLY } = surroundings;
   const start = await decideStart(config, surroundings);
   if (start.kind === "founding" || level.stored >= LOWEST_LEVEL) return start;
   await surroundings.checkStart?.(start.isAlone);
@@ -76,7 +84,14 @@ export async function clusterStart(
     level.raise(level.highest);
   } else {
     assert(openMeetingPort !== undefined, "the members of an old cluster can meet");
-    await new Migration({ ...surroundings, config, record: start.record, openMeetingPort, isStopping }).run();
+    const migration = new Migration({
+      ...surroundings,
+      config,
+      record: start.record,
+      openMeetingPort,
+      isStopping,
+    });
+    await whileWaiting(MIGRATION_WAITS, () => migration.run());
   }
   return start;
 }
@@ -95,14 +110,17 @@ async function decideStart(config: ServerConfig, surroundings: StartSurroundings
     else tellOtherShards(config, record, surroundings.logger);
     return { kind: "member", record, isAlone };
   }
-  const { returnsTo, isStopping = () => false } = surroundings;
+  const { returnsTo, isStopping = () => false, whileWaiting = SILENTLY } = surroundings;
   if (returnsTo !== undefined && !isUsed) {
     const options = {
       ...(await joiningOptions(config, surroundings)),
       isReturning: true,
-      givesUp: isStopping,
+      givesUp() {
+        if (isStopping()) throw stoppedBeforeJoining();
+        return false;
+      },
     };
-    return memberOf(await joinCluster(returnsTo, options), storage);
+    return memberOf(await whileWaiting(JOINING_WAITS, () => joinCluster(returnsTo, options)), storage);
   }
   if (cluster !== undefined && join !== undefined) {
     throw badOption(
@@ -112,7 +130,7 @@ async function decideStart(config: ServerConfig, surroundings: StartSurroundings
   if (config.rejoin === "yes" && !isUsed) {
     const addresses = otherAddressesOf(config);
     const options = { ...(await joiningOptions(config, surroundings)), isStopping };
-    const joined = await new Rejoining(options).run(addresses);
+    const joined = await whileWaiting(JOINING_WAITS, () => new Rejoining(options).run(addresses));
     if (joined !== undefined) return memberOf(joined, storage);
   }
   if (record?.isFounded === false) refuseOtherFounders(config, record);

@@ -36,7 +36,7 @@ export class Rejoining {
     const isFirstMember = config.cluster?.has(config.nodeId) === true;
     for (;;) {
       for (const address of new Set([...addresses, knownMember(storage) || addresses[0]!])) {
-        if (isStopping()) throw new BasaltError("JOIN_STOPPED", "The node was stopped before it had joined.");
+        if (isStopping()) throw stoppedBeforeJoining();
         try {
           const answer = await askAboutCluster(address, this.options);
           if (!answer.isFounded) throw new BasaltError("NO_LEADER", "That node belongs to no cluster yet.");
@@ -82,4 +82,8 @@ export class Rejoining {
       "this node has an empty directory, and waits until its cluster can add it",
     );
   }
+}
+
+export function stoppedBeforeJoining(): BasaltError {
+  return new BasaltError("START_STOPPED", "The node was stopped before it had joined.");
 }

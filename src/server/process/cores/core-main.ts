@@ -98,9 +98,9 @@ class Core {
   private readonly fail = async (error: unknown): Promise<never> => {
     if (!(error instanceof BasaltError)) this.logger.fatal({ err: error }, "unexpected error");
     await this.supervisor.call("failing", errorText(error));
-    return this.exit(
-      error instanceof BasaltError && error.code === "NODE_REMOVED" ? CoreExit.removed : CoreExit.failed,
-    );
+    const code = error instanceof BasaltError ? error.code : undefined;
+    if (code === "START_STOPPED") return this.exit(CoreExit.stopped);
+    return this.exit(code === "NODE_REMOVED" ? CoreExit.removed : CoreExit.failed);
   };
 
   private async exit(code: number): Promise<never> {

@@ -37,7 +37,7 @@ export async function startCores(config: ServerConfig, logger: Logger): Promise<
   const signalled = ["SIGTERM", "SIGINT"].map(async (signal) => {
     await once(process, signal);
     if (config.rejoin !== "yes") await sleep(DRAIN_MS, undefined, { ref: false });
-    return new BasaltError("JOIN_STOPPED", "The node was stopped before it had joined.");
+    return new BasaltError("START_STOPPED", "The node was stopped before it had joined.");
   });
   const started = await Promise.race([
     supervisor.start().catch((error: Error) => error),
@@ -163,6 +163,9 @@ class Supervisor {
     const error = new BasaltError("CORE_FAILED", `Core ${core}: ${reason}`);
     if (this.stopping !== undefined) {
       if (hasStarted && end !== CoreExit.stopped) this.failure ??= error;
+    } else if (end === CoreExit.stopped && failure !== undefined) {
+      // The signal has reached all processes, and this core was waiting for its cluster.
+      this.fail(new BasaltError("START_STOPPED", failure));
     } else if (end === CoreExit.removed && core > 1) {
       const directory = directoryOf(this.config.dataDir, core);
       this.logger.warn({ core, directory }, "a core was removed from the cluster: delete its directory");

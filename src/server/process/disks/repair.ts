@@ -9,6 +9,7 @@ import type {
   MemberRecord,
   ReleaseAnswer,
   RepairStage,
+  WhileWaiting,
 } from "../../../cluster/control/index";
 import type { ServerConfig } from "../../../base/config/index";
 import type { DamageState, Node } from "../../assembly/index";
@@ -24,6 +25,7 @@ export interface RepairOptions {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly loadIntroduce: () => Promise<Introduce>;
+  readonly whileWaiting: WhileWaiting;
 }
 
 const POLL_MS = 1000;
@@ -31,6 +33,7 @@ const POLL_MS = 1000;
 const FIRST_WAIT_MS = 2000;
 const LONGEST_WAIT_MS = 60_000;
 const KEPT_FILES = "The node keeps its files as they are.";
+const RELEASE_WAITS = "Files are damaged. This node waits until its cluster releases it for a repair.";
 const RESTORE = "restore a backup (basalt restore) or a checkpoint";
 
 export class Repair {
@@ -71,11 +74,12 @@ export class Repair {
     return this.stage === "joining" ? this.record!.addresses : undefined;
   }
 
-  /** Whether a signal has come since the first call. */
-  readonly isStopping = (): boolean => {
+  watchSignals(): void {
     this.restart.watchSignals();
-    return this.restart.isStopping;
-  };
+  }
+
+  /** Whether a signal has come since `watchSignals`. */
+  readonly isStopping = (): boolean => this.restart.isStopping;
 
   /** Opens the storage. If it is damaged, this waits until the cluster has released the node, and opens an empty one. */
   async open(openStorage: () => Storage): Promise<Storage> {
@@ -112,7 +116,9 @@ export class Repair {
         if (!isDamage(error)) throw error;
       });
     }
-    await this.emptyIf(() => this.awaitRelease(storage !== undefined));
+    await this.emptyIf(() =>
+      this.options.whileWaiting(RELEASE_WAITS, () => this.awaitRelease(storage !== undefined)),
+    );
     // A compaction may meet the damage at once.
     if (this.mayAsk) this.isOpening = false;
     return openStorage();
@@ -136,7 +142,7 @@ export class Repair {
       else if (clock.monotonicMs() >= endMs) return false;
       await new Promise<void>((resolve) => void scheduler.after(POLL_MS / 4, resolve));
     }
-    throw new BasaltError("REPAIR_STOPPED", `The node was stopped during a repair. ${KEPT_FILES}`);
+    throw new BasaltError("START_STOPPED", `The node was stopped during a repair. ${KEPT_FILES}`);
   }
 
   private async ask(processNumber: number): Promise<ReleaseAnswer> {

@@ -53,7 +53,7 @@ export class StandbyFolder {
     const read = (more: number): void => {
       bytes += more;
       if (!isWanted())
-        throw new BasaltError("STANDBY_STOPPED", "The standby was stopped before it had its data.");
+        throw new BasaltError("START_STOPPED", "The standby was stopped before it had its data.");
       if (bytes - checkedBytes < CHECK_EVERY_BYTES) return;
       checkedBytes = bytes;
       this.checkRoom();

@@ -113,7 +113,7 @@ class StandbyServer implements RunningServer {
       if (isFirst) this.logger.info("the standby waits until the archive has its first moment");
       await sleep(WINDOW_POLL_MS);
     }
-    throw new BasaltError("STANDBY_STOPPED", "The standby was stopped before it had its data.");
+    throw new BasaltError("START_STOPPED", "The standby was stopped before it had its data.");
   }
 
   private async startNode(): Promise<void> {

@@ -1,4 +1,5 @@
 // Real servers with --rejoin. test/sim/volumes/ has the dangerous schedules.
+import { childrenOf } from "../../../../bench/measure/process-usage";
 import { eventually } from "../../../support/cluster/deadlines";
 import { withCluster } from "../../../support/cluster/process-cluster";
 import { BasaltProcess, temporaryDirectory } from "../../../support/processes/basalt-process";
@@ -39,21 +40,34 @@ test("a server with two cores comes back empty while the others are down, and re
   });
 });
 
-test.each(["1", "2"])("a server with %s cores that waits for its cluster ends at a signal", async (cores) => {
-  const directory = temporaryDirectory("rejoining");
-  const join = ["--join", `127.0.0.1:${await freePort()}`, "--grpc-port", String(await freePort())];
-  let server: BasaltProcess | undefined;
-  const starting = BasaltProcess.start({
-    directory: directory.path,
-    flags: ["--rejoin", "yes", "--cores", cores, ...join],
-    spawned: (spawned) => {
-      server = spawned;
-    },
-  }).catch(String);
-  await eventually(LIMIT_MS, "it does not wait", () =>
-    Promise.resolve(server?.output.includes("waits until its cluster can add it") || undefined),
-  );
-  server!.signal("SIGTERM");
-  expect(await starting).toContain("stopped before it had joined");
-  directory.remove();
-});
+test.each([
+  ["1", "it"],
+  ["2", "it"],
+  ["2", "a core"],
+])(
+  "a server with %s cores that waits for its cluster is healthy, and ends cleanly when %s gets a signal",
+  async (cores, whom) => {
+    const metricsPort = String(await freePort());
+    const directory = temporaryDirectory("rejoining");
+    const join = ["--join", `127.0.0.1:${await freePort()}`, "--grpc-port", String(await freePort())];
+    let server: BasaltProcess | undefined;
+    const starting = BasaltProcess.start({
+      directory: directory.path,
+      metricsPort,
+      flags: ["--rejoin", "yes", "--cores", cores, ...join],
+      spawned: (spawned) => {
+        server = spawned;
+      },
+    }).catch(String);
+    await eventually(LIMIT_MS, "it does not wait", () =>
+      Promise.resolve(server?.output.includes("waits until its cluster can add it") || undefined),
+    );
+    const answers = await Promise.all(
+      ["health", "ready"].map((path) => fetch(`http://127.0.0.1:${metricsPort}/${path}`)),
+    );
+    expect(answers.map(({ status }) => status)).toEqual([200, 503]);
+    process.kill(whom === "it" ? server!.pid : childrenOf(server!.pid)[0]!, "SIGTERM");
+    expect(await starting).toMatch(/exited \(0\)[^]*stopped before it had joined/);
+    directory.remove();
+  },
+);
