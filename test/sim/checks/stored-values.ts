@@ -17,6 +17,7 @@ import type { ValueHeader } from "../../../src/storage/engine/index";
 import { hashedSubKey } from "../../../src/storage/engine/keys";
 import { LABELS_SUB_KEY, labelKeys } from "../../../src/storage/engine/label-rows";
 import { storedSeries } from "./stored-series";
+import { scoreText } from "../reference/collections";
 import { documentValue } from "../reference/documents";
 import { endOf } from "../reference/state";
 import type { Value } from "../reference/state";
@@ -204,11 +205,11 @@ function hashWithTimes(
 
 // ── Sorted sets ─────────────────────────────────────────────────────────────────────────────────────────────────────────
 
-function scoreText(element: ByteString): string {
+function scoreOf(element: ByteString): string {
   const bytes = Buffer.from(element.slice(0, SCORE_BYTES), "latin1");
   if ((bytes[0]! & 0x80) === 0) for (let at = 0; at < SCORE_BYTES; at++) bytes[at]! ^= 0xff;
   else bytes[0]! ^= 0x80;
-  return String(bytes.readDoubleBE());
+  return scoreText(bytes.readDoubleBE());
 }
 
 function scores(elements: readonly ByteString[]): Map<string, string> {
@@ -216,7 +217,7 @@ function scores(elements: readonly ByteString[]): Map<string, string> {
     elements.every((element, at) => at === 0 || elements[at - 1]! < element),
     "the elements of a sorted set are in order",
   );
-  return new Map(elements.map((element) => [element.slice(SCORE_BYTES), scoreText(element)]));
+  return new Map(elements.map((element) => [element.slice(SCORE_BYTES), scoreOf(element)]));
 }
 
 /** Appends the further parts of each node to its first one. A part that belongs to no node stays, as a row too many. */

@@ -99,7 +99,7 @@ function move(draft: Draft, [, from, to, member]: readonly string[]): string {
 // ── Sorted sets ─────────────────────────────────────────────────────────────────────────────────────────────────────────
 
 /** Repeated unions make huge scores. Redis 7.4 writes all digits up to 2^62, and above that at most seven trailing zeros. */
-function scoreText(score: number): string {
+export function scoreText(score: number): string {
   if (Math.abs(score) <= 2 ** 62) return String(BigInt(score));
   const rounded = score.toLocaleString("en", { useGrouping: false });
   return /0{8}$/.test(rounded) ? score.toExponential() : rounded;

@@ -13,6 +13,7 @@ import {
   readModuleType,
 } from "../../../src/formats/rdb/index";
 import type { KeyRecord } from "../../../src/formats/rdb/index";
+import { scoreText } from "../reference/collections";
 import type { SimulatedCluster } from "../cluster/simulated-cluster";
 import { dumpText } from "../reference/dump";
 import type { DumpedKey } from "../reference/dump";
@@ -86,7 +87,7 @@ function elementsOf({ type, payload }: KeyRecord): readonly string[] {
       return strings.flatMap((field, at) =>
         at % 2 === 0 && (expiries[at / 2] ?? 0) === 0 ? [`${field}:${strings[at + 1]}`] : [],
       );
-    return strings.map((member, at) => `${member}:${scores[at] ?? ""}`);
+    return strings.map((member, at) => `${member}:${at in scores ? scoreText(scores[at]!) : ""}`);
   });
   return kind === "list" ? elements : elements.sort();
 }
