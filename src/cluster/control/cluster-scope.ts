@@ -40,6 +40,8 @@ export interface ClusterScope extends Surroundings {
   readonly groups: () => readonly RaftGroup[];
   /** Whether the catalog has the first groups, and new groups have their shared rows. */
   readonly isSettled: () => boolean;
+  /** `basalt recover` has begun on this node, and has not ended. */
+  readonly isRecovering: () => boolean;
   readonly ask: Ask;
   readonly untilAnswered: UntilAnswered;
   /** A call that may be for this node needs `here`, or it is encoded. */

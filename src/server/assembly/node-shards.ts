@@ -173,6 +173,7 @@ export class NodeShards {
     this.abandonedSlots = new AbandonedSlots({ ...shared, sites, catalog, evaluator });
     const follow = (): void => this.follow();
     routes.watch({ changed: follow, replaced: follow });
+    this.bans.onFinish = follow;
     if (hasJoined) this.joinPoint = new JoinPoint({ storage, catalog, scheduler, reached: follow });
   }
 
@@ -191,7 +192,11 @@ export class NodeShards {
 
   private follow(): void {
     if (this.isStopped) return;
-    this.groups.follow(this.catalog.routes.catalog.groups, this.joinPoint?.isReached ?? true);
+    const { groups, version } = this.catalog.routes.catalog;
+    this.groups.follow(groups, {
+      mayOpen: this.joinPoint?.isReached ?? true,
+      mayRetire: this.bans.mayRetireBy(version),
+    });
     this.updateSites();
     this.placement.refresh();
   }

@@ -28,7 +28,6 @@ export interface JobRunScope extends ClusterScope {
   readonly isShort: (group: number) => boolean;
   /** An estimate of the keys in these legs. */
   readonly keysIn: (legs: readonly Leg[]) => Promise<number>;
-  readonly isRecovering?: () => boolean;
   readonly tracer?: Tracer | undefined;
   /** About this much goes in one move. */
   readonly moveBytes?: number | undefined;
@@ -150,7 +149,7 @@ export class JobRun {
     tenure.check();
     for (let tries = 0; !(this.scope.catalog.isCurrent && isDone()); tries++) {
       if (tries > 0) await tenure.sleep(POLL_MS);
-      if (this.scope.catalog.isCurrent && !isDone()) await attempt();
+      if (this.scope.catalog.isCurrent && !isDone() && !this.scope.isRecovering()) await attempt();
       tenure.check();
     }
   }
@@ -253,7 +252,9 @@ export class JobRun {
     return this.until(
       () => KeySet.ofGroup(this.catalog, target).covers(keys),
       () =>
-        writer.change<never>(this.catalog.version, (catalog, now) => moveRoutes(catalog, keys, target, now)),
+        writer.change(this.catalog.version, (catalog, now) =>
+          this.scope.isRecovering() ? "recovering" : moveRoutes(catalog, keys, target, now),
+        ),
     );
   }
 }

@@ -106,7 +106,7 @@ export class Jobs {
       const { table } = leading;
       if (isRestoring(this.options.storage))
         return refused("FAILED_PRECONDITION", "No keys can move while a backup is being restored.");
-      if (this.options.isRecovering?.() === true)
+      if (this.options.isRecovering())
         return refused(
           "FAILED_PRECONDITION",
           "No keys can move until the recovery is finished. Run: basalt recover",

@@ -14,6 +14,13 @@ export const RECOVERY_RECORD = new StoredFormat(
   "CORRUPT_METADATA",
 );
 
+const CATALOG_NAME = "recovered catalog";
+export const RECOVERED_CATALOG = new StoredFormat(
+  Layout.u64.format(1),
+  "The version of the recovered catalog",
+  "CORRUPT_METADATA",
+);
+
 export function isSameDirectory(one: Ban, other: Ban): boolean {
   return one.node === other.node && one.incarnation === other.incarnation;
 }
@@ -25,7 +32,10 @@ export function banOf(node: number): string {
 export class Bans {
   /** Groups that the running recovery begins again. They have logged no part of a round, and group 1 may be waiting for that answer. */
   emptyGroups: readonly number[] = [];
+  onFinish: (() => void) | undefined;
   private record: LaidOut<typeof RECORD>;
+  /** At the end of the last recovery. */
+  private catalogVersion: number;
 
   /** Throws BasaltError CORRUPT_METADATA. */
   constructor(private readonly storage: Pick<Storage, "readMetadata" | "writeMetadata">) {
@@ -34,6 +44,8 @@ export class Bans {
       stored === undefined
         ? { isUnfinished: false, finishedMs: 0, bans: [] }
         : RECOVERY_RECORD.decode(stored);
+    const version = storage.readMetadata(CATALOG_NAME);
+    this.catalogVersion = version === undefined ? 0 : RECOVERED_CATALOG.decode(version);
   }
 
   get all(): readonly Ban[] {
@@ -50,6 +62,11 @@ export class Bans {
     return this.record.finishedMs;
   }
 
+  /** A recovery may list a retired replica again. After a restart, the node replays the catalog that had retired it. */
+  mayRetireBy(catalogVersion: number): boolean {
+    return !this.isUnfinished && catalogVersion >= this.catalogVersion;
+  }
+
   has(directory: Ban): boolean {
     return this.all.some((ban) => isSameDirectory(ban, directory));
   }
@@ -59,9 +76,12 @@ export class Bans {
     this.write({ ...this.record, isUnfinished: true, bans });
   }
 
-  finish(nowMs: number): void {
+  finish(nowMs: number, catalogVersion: number): void {
+    this.storage.writeMetadata(CATALOG_NAME, RECOVERED_CATALOG.encode(catalogVersion));
+    this.catalogVersion = catalogVersion;
     this.emptyGroups = [];
     this.write({ ...this.record, isUnfinished: false, finishedMs: Math.ceil(nowMs) });
+    this.onFinish?.();
   }
 
   private write(record: LaidOut<typeof RECORD>): void {

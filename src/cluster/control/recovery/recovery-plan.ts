@@ -131,9 +131,12 @@ export function shardsOf(surveys: readonly Survey[]): ShardState[] {
   const byShard = new Map<number, Copy[]>();
   for (const copy of surveys.flatMap(({ copies }) => copies))
     byShard.set(copy.shard, [...(byShard.get(copy.shard) ?? []), copy]);
+  const keeping = new Set(surveys.filter(({ isUnfinished }) => isUnfinished).map(({ node }) => node));
   return places.map((place) => {
-    // A retired copy is deleted as soon as its node has this catalog.
-    const copies = (byShard.get(place.shard) ?? []).filter(({ replica }) => !isRetired(place, replica));
+    // A retired copy is deleted as soon as its node has this catalog, unless a recovery has begun there.
+    const copies = (byShard.get(place.shard) ?? []).filter(
+      (copy) => keeping.has(nodeOfCopy(copy)) || !isRetired(place, copy.replica),
+    );
     if (canElect(copies))
       return {
         place,

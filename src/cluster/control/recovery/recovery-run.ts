@@ -8,6 +8,7 @@ import {
   replicaIdOf,
 } from "../../../base/primitives/index";
 import type { Clock, SeededRandom } from "../../../base/primitives/index";
+import { isRetired } from "../../../database/routing/index";
 import { isSameDirectory } from "./bans";
 import { endOf } from "./copy-choice";
 import type { Copy, ShardReplicas } from "./recovery-messages";
@@ -232,21 +233,29 @@ export class RecoveryRun {
   }
 }
 
-/** A replica set on which the shard can act, or undefined if it has one. A shard without a copy gets an empty one. */
+/**
+ * A replica set on which the shard can act, or undefined if it has one. A shard without a copy gets an empty one. A retired copy may be the
+ * best one, so it is listed again. It replaces any later replica on its node, which cannot have been opened.
+ */
 export function mendedPlace(
   { place, copies, kept }: ShardState,
   survivors: readonly number[],
 ): ShardReplicas | undefined {
-  const { shard, settledEpoch, voters, learners, leaving } = place;
+  const { shard, settledEpoch } = place;
+  const held = copies.map(({ replica }) => replica);
+  const retired = held.filter((id) => isRetired(place, id));
+  const isOpenable = (id: number): boolean => !sharesNode(id, retired);
+  const voters = place.voters.filter(isOpenable);
+  const learners = place.learners.filter(isOpenable);
+  const leaving = [...place.leaving.filter(isOpenable), ...retired];
   const actedOn = kept?.epoch ?? 0;
   const staying = voters.filter((id) => survivors.includes(nodeOfReplica(id)));
   const isUsable = place.epoch === 0 || (kept !== undefined && staying.length > 0);
-  if (isUsable && actedOn <= place.epoch) return undefined;
-  const held = copies.map(({ replica }) => replica);
+  if (isUsable && actedOn <= place.epoch && retired.length === 0) return undefined;
   const epoch = Math.max(place.epoch, actedOn, ...held.map(generationOfReplica)) + 1;
   const fresh = replicaIdOf(survivors[shard % survivors.length]!, epoch);
   const wanted = kept === undefined ? [fresh] : staying.length > 0 ? staying : held;
-  const isOther = (id: number): boolean => !wanted.some((each) => nodeOfReplica(each) === nodeOfReplica(id));
+  const isOther = (id: number): boolean => !sharesNode(id, wanted);
   return {
     shard,
     epoch,
@@ -255,6 +264,10 @@ export function mendedPlace(
     learners: learners.filter(isOther),
     leaving: [...voters, ...leaving].filter(isOther),
   };
+}
+
+function sharesNode(id: number, others: readonly number[]): boolean {
+  return others.some((each) => nodeOfReplica(each) === nodeOfReplica(id));
 }
 
 function stopped(sentence: string): BasaltError {

@@ -8,6 +8,7 @@ import type { Refused } from "../administration/refusals";
 import { eventually } from "../membership/membership-change";
 import { NEW_MEMBER } from "../nodes/node-row";
 import type { NodeRow } from "../nodes/node-row";
+import type { PlacementUpkeep } from "../replicas/placement-upkeep";
 import { forcedChange } from "./copy-choice";
 import { AGAIN, Mending } from "./mending";
 import type { MendingScope } from "./mending";
@@ -17,6 +18,7 @@ import type { Archived, BEGIN, FINISH, FORCE, Survey } from "./recovery-messages
 
 export interface SurvivorOptions extends SurveyScope, MendingScope {
   readonly disconnect: (node: number) => void;
+  readonly placement: Pick<PlacementUpkeep, "forgetConfirmations">;
 }
 
 type Done = Answer<object>;
@@ -51,7 +53,8 @@ export class Survivor {
   }
 
   begin({ attempt, cluster, lost, emptyShards }: ValueOf<typeof BEGIN>): Done {
-    const { self, storage, bans, clusterId, directory, disconnect, logger } = this.options;
+    const { self, storage, bans, clusterId, directory, disconnect, logger, placement, reports } =
+      this.options;
     if (this.isStopped) return STOPPED;
     if (attempt === "" || cluster === "" || cluster !== clusterId())
       return refused("INVALID_ARGUMENT", `A recovery names its attempt, and the cluster of node ${self}.`);
@@ -61,6 +64,8 @@ export class Survivor {
     bans.begin(lost);
     bans.emptyGroups = emptyShards;
     this.attempt = attempt;
+    placement.forgetConfirmations();
+    reports.allowLowerTerms();
     for (const { node, incarnation } of fresh)
       if ((directory.nodes.get(node)?.incarnation ?? incarnation) === incarnation) disconnect(node);
     if (fresh.length > 0)
@@ -94,10 +99,10 @@ export class Survivor {
   }
 
   async finish({ dismisses }: ValueOf<typeof FINISH>): Promise<Done> {
-    const { bans, clock, logger } = this.options;
+    const { bans, catalog, clock, logger } = this.options;
     if (dismisses && !(await this.dismissLost())) return AGAIN;
     if (this.isStopped) return STOPPED;
-    bans.finish(clock.wallMs());
+    bans.finish(clock.wallMs(), catalog.routes.catalog.version);
     logger.info("the recovery is finished: the shards now rebuild their copies");
     return { value: {} };
   }

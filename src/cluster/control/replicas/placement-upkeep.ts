@@ -1,6 +1,6 @@
 // Keeps the replica sets in line with the nodes and the replication factor, on the leader of group 1. It also retires the leaving
 // replicas of groups that have confirmed their members.
-import { Periodic, generationOfReplica } from "../../../base/primitives/index";
+import { Periodic, generationOfReplica, nodeOfReplica } from "../../../base/primitives/index";
 import {
   FIRST_GROUP,
   changedSet,
@@ -19,12 +19,16 @@ import type { ChoiceFacts } from "./replica-choice";
 import type { ReplicaControl } from "./replica-control";
 
 export interface PlacementUpkeepOptions
-  extends Pick<ChoiceFacts, "isUsable" | "zoneOf">, Needs<"replicas" | "scheduler" | "logger"> {
+  extends
+    Pick<ChoiceFacts, "isUsable" | "zoneOf">,
+    Needs<"replicas" | "scheduler" | "logger" | "reports" | "isRecovering"> {
   readonly control: ReplicaControl;
   readonly catalog: Pick<ShardCatalog, "routes" | "writer">;
   readonly directory: Pick<NodeDirectory, "nodes" | "reaches">;
   /** The factor of a new cluster. undefined unless this node has founded it. */
   readonly firstFactor: () => number | undefined;
+  /** The node has not answered for a long time. */
+  readonly isSilent: (node: number) => boolean;
   readonly drainingNodes: () => readonly number[];
 }
 
@@ -47,6 +51,11 @@ export class PlacementUpkeep extends Periodic {
   confirm(group: number, epoch: number): void {
     if (epoch > (this.confirmed.get(group) ?? 0)) this.confirmed.set(group, epoch);
     this.restingFacts = "";
+  }
+
+  /** A recovery may take a group back to its earlier members. Any other group repeats its confirmation. */
+  forgetConfirmations(): void {
+    this.confirmed.clear();
   }
 
   /** undefined while every node keeps every group. */
@@ -92,15 +101,28 @@ export class PlacementUpkeep extends Periodic {
     if (isChanging(set) && this.confirmed.get(id) === set.epoch) return settledSet(set);
     const current = wantedNodesOf(set);
     // If a further voter failed before it had caught up, a first set could neither settle nor get a replacement.
-    const wanted = set.settledEpoch === 0 ? choice.trimmed(current) : choice.mended(current);
+    const wanted =
+      set.settledEpoch === 0 ? choice.trimmed(current) : choice.mended(this.withoutStalled(id, set));
     if (wanted.voters.length === 0 || areSame(wanted, current)) return undefined;
     const next = changedSet(set, wanted);
     return typeof next === "string" ? undefined : next;
   }
 
+  /** A node can leave the cluster only when the set has settled. That must not wait for a copy to a silent node. */
+  private withoutStalled(group: number, set: ReplicaSet): WantedNodes {
+    const { directory, reports, isSilent } = this.options;
+    const wanted = wantedNodesOf(set);
+    if (!set.leaving.some((id) => directory.nodes.get(nodeOfReplica(id))?.isLeaving === true)) return wanted;
+    const reported = reports.groupOf(group);
+    if (reported === undefined || reported.leader === 0) return wanted;
+    const votes = (node: number): boolean =>
+      reported.replicas.some((each) => each.node === node && each.isVoter);
+    return { ...wanted, voters: wanted.voters.filter((node) => votes(node) || !isSilent(node)) };
+  }
+
   protected async poll(): Promise<void> {
-    const { control, catalog, firstFactor, isUsable, drainingNodes } = this.options;
-    if (!this.knowsAllNodes) return;
+    const { control, catalog, firstFactor, isUsable, isSilent, isRecovering, drainingNodes } = this.options;
+    if (!this.knowsAllNodes || isRecovering()) return;
     const { factor, votingNodes, learningNodes } = control;
     if (factor === undefined) {
       const first = firstFactor();
@@ -116,7 +138,10 @@ export class PlacementUpkeep extends Periodic {
       drainingNodes(),
       this.options.replicas.length,
     ].join(";");
-    if (facts === this.restingFacts) return;
+    // Only the reports of leaders show which copies have stalled.
+    const mayStall =
+      votingNodes.some(isSilent) && before.groups.some(({ replicas }) => replicas && isChanging(replicas));
+    if (facts === this.restingFacts && !mayStall) return;
     if (this.plan(before).size === 0) {
       this.restingFacts = facts;
       return;
@@ -125,7 +150,7 @@ export class PlacementUpkeep extends Periodic {
     // The change may wait for a lock, and nodes may leave meanwhile.
     const outcome = await catalog.writer.change(before.version, (current) => {
       sets = this.plan(current);
-      return sets.size === 0 ? "needless" : withReplicas(current, sets);
+      return sets.size === 0 || isRecovering() ? "needless" : withReplicas(current, sets);
     });
     if (outcome === "changed") for (const [group, set] of sets) this.log(group, set);
   }

@@ -41,6 +41,7 @@ export class Replication {
       isUsable: (node) =>
         (node === config.nodeId || isConnected(node)) && reports.nodes.get(node)?.isShort !== true,
       zoneOf: this.zoneOf,
+      isSilent: this.isSilent,
     });
     this.changes = new MemberChanges({
       ...options,
@@ -87,6 +88,12 @@ export class Replication {
     return groupOf(this.options.catalog.routes.catalog, group)?.replicas;
   }
 
+  private readonly isSilent = (node: number): boolean => {
+    const { clock, group } = this.options;
+    const { term, atMs } = this.heard;
+    return term === group.term && clock.monotonicMs() - (atMs.get(node) ?? Infinity) > SILENT_MS;
+  };
+
   private readonly zoneOf = (node: number): string => this.options.reports.nodes.get(node)?.zone ?? "";
 
   // ── For the membership of the cluster ─────────────────────────────────────────────────────────────────────────────
@@ -127,7 +134,7 @@ export class Replication {
       node === leader || (isConnected(node) && progress.get(node)?.isAnswering === true);
     for (const node of votingNodes) if (answers(node) || !atMs.has(node)) atMs.set(node, nowMs);
     const voters = votingNodes.filter((node) => configuration.voters.includes(node));
-    const silent = voters.filter((node) => nowMs - atMs.get(node)! > SILENT_MS);
+    const silent = voters.filter(this.isSilent);
     const candidates = caughtUp.filter((node) => votingNodes.includes(node) && answers(node));
     const { voters: configured } = configuration;
     const { zoneOf } = this;

@@ -27,6 +27,8 @@ export interface ReportedGroup extends LedGroup {
 export class ClusterReports {
   private readonly byNode = new Map<number, HeardReport>();
   private readonly byGroup = new Map<number, ReportedGroup>();
+  /** The next report of these groups counts, whatever its term. */
+  private readonly rewound = new Set<number>();
   private readonly watchers: ((groups: readonly number[]) => void)[] = [];
 
   constructor(private readonly clock: Clock) {}
@@ -69,7 +71,8 @@ export class ClusterReports {
     const changed: number[] = [];
     for (const led of report.groups) {
       const known = this.byGroup.get(led.group);
-      if (known !== undefined && known.term > led.term) continue;
+      const isRewound = this.rewound.delete(led.group);
+      if (known !== undefined && known.term > led.term && !isRewound) continue;
       if (known?.leader !== node || known.term !== led.term) changed.push(led.group);
       const predecessor = known?.term === led.term ? known.predecessor : (known?.reporter ?? 0);
       // A spread is much slower, and this runs for every group of the cluster, every second.
@@ -97,6 +100,11 @@ export class ClusterReports {
     for (const { node, groups, heardMs } of this.byNode.values()) {
       if (heardMs < oldestMs) this.tell(this.depose(node, groups));
     }
+  }
+
+  /** After a recovery, a group may have a lower term than a lost node has reported. So may a new group that gets a forgotten id. */
+  allowLowerTerms(): void {
+    for (const group of this.byGroup.keys()) this.rewound.add(group);
   }
 
   /** The node has left the cluster. */

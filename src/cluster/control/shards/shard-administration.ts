@@ -25,7 +25,7 @@ import { eventually } from "../membership/membership-change";
 import { STALE_CATALOG, notLeading, refused } from "../administration/refusals";
 
 export interface ShardAdministrationOptions extends Needs<
-  "replicas" | "sites" | "catalog" | "scheduler" | "logger"
+  "replicas" | "sites" | "catalog" | "scheduler" | "logger" | "isRecovering"
 > {
   readonly calls: Pick<PeerCalls, "changes">;
   readonly directory: Pick<NodeDirectory, "nodes" | "reaches">;
@@ -130,7 +130,7 @@ export class ShardAdministration {
     const { version } = catalog.routes.catalog;
     const outcome = await catalog.writer.change(version, (present) => {
       id = present.nextGroup;
-      if (id !== (wanted ?? id)) return "stale";
+      if (id !== (wanted ?? id) || this.options.isRecovering()) return "stale";
       const nodes = this.options.placement.choice(present)?.forNewGroup();
       const isFit = (node: number): boolean => this.first.configuration.voters.includes(node);
       if (nodes !== undefined) return addPlacedGroup(present, chosen?.every(isFit) === true ? chosen : nodes);
@@ -165,9 +165,11 @@ export class ShardAdministration {
         `The archive lacks the end of shard ${id}'s log. See: basalt archive status`,
       );
     const { version } = catalog.routes.catalog;
-    const outcome = await catalog.writer.change(version, (present) =>
-      isNeeded() ? "needed" : isPossible && isOvertaken() ? "overtaken" : removeGroup(present, id),
-    );
+    const outcome = await catalog.writer.change(version, (present) => {
+      if (this.options.isRecovering()) return "recovering";
+      if (isNeeded()) return "needed";
+      return isPossible && isOvertaken() ? "overtaken" : removeGroup(present, id);
+    });
     if (outcome === "unknownGroup") return refused("NOT_FOUND", `There is no shard ${id}.`);
     if (outcome === "stale" || outcome === "notLeading" || outcome === "unknown")
       return this.refusalOf(outcome);
@@ -209,6 +211,7 @@ export class ShardAdministration {
 function obstaclesToRemoval(id: number) {
   const advice = "`basalt reshard merge` moves them to another shard, and removes this one.";
   return {
+    recovering: `Shard ${id} may get keys back until the recovery is finished. Run: basalt recover`,
     needed: `A job moves keys from or to shard ${id}. \`basalt reshard status\` shows it.`,
     overtaken: `A command for all shards, such as a flush, has just changed shard ${id}. The archive needs that first. Try again.`,
     firstGroup: "Shard 1 stores the catalog, so it cannot be removed.",

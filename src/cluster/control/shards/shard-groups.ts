@@ -140,11 +140,14 @@ export class ShardGroups {
     }
   }
 
-  /** The catalog has changed: deletes removed groups and retired replicas, and opens new replicas if `mayOpen`. */
-  follow(groups: readonly ShardGroup[], mayOpen: boolean): void {
+  /** The catalog has changed: deletes removed groups and retired replicas, and opens new replicas. */
+  follow(
+    groups: readonly ShardGroup[],
+    { mayOpen, mayRetire }: Record<"mayOpen" | "mayRetire", boolean>,
+  ): void {
     for (const { id, isRemoved } of groups) if (isRemoved && !this.removed.has(id)) this.remove(id);
     const existing = groups.filter(({ id }) => !this.removed.has(id));
-    this.retire(existing);
+    if (mayRetire) this.retire(existing);
     if (mayOpen) this.openWanted(existing);
   }
 

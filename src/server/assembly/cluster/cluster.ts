@@ -73,7 +73,7 @@ import { ServerClusterView } from "./cluster-view";
 
 /** A cluster builds these itself. */
 type OwnScope = "self" | "group" | "evaluator" | "directory" | "isConnected" | "addressOf" | "notLeading";
-type OwnCalls = "groups" | "isSettled" | "ask" | "untilAnswered";
+type OwnCalls = "groups" | "isSettled" | "isRecovering" | "ask" | "untilAnswered";
 type OwnParts = "memberLogs" | "membership" | "release" | "administered" | "peerLevels" | "listeners";
 
 export interface ClusterOptions
@@ -152,6 +152,7 @@ export class Cluster {
       untilAnswered: options.moves.untilAnswered,
       addressOf: (node: number): string => membership.addressOf(node),
       notLeading: (): Refused => notLeading(group.report(), shared.addressOf),
+      isRecovering: (): boolean => options.bans.isUnfinished,
       isSettled: (): boolean => shards.isSettled,
       groups: (): readonly RaftGroup[] => replicas.map(({ raft }) => raft),
     };
@@ -175,7 +176,6 @@ export class Cluster {
     const jobs = new Jobs({
       ...shared,
       bytesOf,
-      isRecovering: () => options.bans.isUnfinished,
       keysIn: (legs) => this.management.keysIn(legs),
       isShort: (id) => {
         const set = catalog.routes.catalog.groups.find((each) => each.id === id)?.replicas;
@@ -246,6 +246,7 @@ export class Cluster {
         ...archiveScope,
         jobs,
         state: options.moves.options.state,
+        placement: placed.upkeep,
         founders: () => this.network.founders,
         disconnect: (node) => this.network.links.removeNode(node),
       }),

@@ -2,7 +2,7 @@ import { deflateSync, inflateSync } from "node:zlib";
 import { TABLE_COPIES } from "../../../../src/protocols/dynamodb/store/rows/table-copies";
 import { packTables, unpackTables } from "../../../../src/cluster/control/recovery/shared-copies";
 import { replicaIdOf } from "../../../../src/base/primitives/index";
-import { RECOVERY_RECORD } from "../../../../src/cluster/control/recovery/bans";
+import { RECOVERED_CATALOG, RECOVERY_RECORD } from "../../../../src/cluster/control/recovery/bans";
 import { canElect, forcedChange, keptCopy } from "../../../../src/cluster/control/recovery/copy-choice";
 import type { Copy } from "../../../../src/cluster/control/recovery/recovery-messages";
 import { mendedPlace } from "../../../../src/cluster/control/recovery/recovery-run";
@@ -45,6 +45,7 @@ test("the record of recoveries has its format", () => {
   expect(RECOVERY_RECORD.encode(record)).toBe(bytes);
   expect(RECOVERY_RECORD.decode(bytes)).toEqual(record);
   expect(() => RECOVERY_RECORD.decode(bytes.slice(0, -1))).toThrow("The record of recoveries");
+  expect(RECOVERED_CATALOG.encode(0x0102)).toBe("\x01\0\0\0\0\0\0\x01\x02");
 });
 
 test("the newest log is kept, unless it lacks an entry that another copy knows as committed", () => {
@@ -90,6 +91,23 @@ test("a replica set gets an epoch above the shard's, and a surviving voter", () 
   });
   expect(mended([1], copy(1, 7, [[2, 7]]))).toMatchObject({ epoch: 3, voters: [1], leaving: [3, 4] });
   expect(mended([5])).toMatchObject({ epoch: 3, voters: [replicaIdOf(5, 3)], leaving: [3, 4, 1] });
+});
+
+test("a retired copy is listed again, in place of a later replica on its node", () => {
+  const place = {
+    shard: 2,
+    epoch: 3,
+    settledEpoch: 2,
+    voters: [2, replicaIdOf(1, 3)],
+    learners: [],
+    leaving: [],
+  };
+  const copies = [copy(1, 7, [[2, 7]]), copy(2, 5, [[2, 5]])];
+  expect(mendedPlace({ place, copies, kept: copies[0], fate: "rewound" }, [1, 2])).toMatchObject({
+    epoch: 4,
+    voters: [2],
+    leaving: [1],
+  });
 });
 
 test("the definitions of tables travel in their format, and nothing else does", () => {

@@ -45,6 +45,7 @@ test("a node that hears of further groups while it waits does not distribute the
 test("no group is added before the first groups have their slots", async () => {
   const { scheduler, catalog, pass } = newNode();
   const answer = new ShardAdministration({
+    isRecovering: () => false,
     replicas: [],
     sites: [],
     calls: { changes: new LeaderChanges(scheduler) },
