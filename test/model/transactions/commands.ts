@@ -58,6 +58,10 @@ export const setUnless = (from: Key, to: Key, value: number): Command =>
     seen[from] === 0 ? value : seen[to]!,
   );
 
+/** Like MULTI with an INCR of each key. Each leader evaluates its part, watches its key, and keeps the effects until the prepare. */
+export const increment = (...keys: Key[]): Command =>
+  command(`INCR ${keys.join(" ")}`, "joined", keys, keys, (key, seen) => seen[key]! + 10);
+
 export interface HistoryEntry {
   readonly command: Command;
   readonly seen: Partial<Values>;

@@ -1,5 +1,17 @@
 // Clients for the order model: one scenario for each rule, and all combinations of typical clients.
-import { copy, expire, flushall, get, keys, mget, mgetInTwoRounds, mset, set, setUnless } from "./commands";
+import {
+  copy,
+  expire,
+  flushall,
+  get,
+  increment,
+  keys,
+  mget,
+  mgetInTwoRounds,
+  mset,
+  set,
+  setUnless,
+} from "./commands";
 import type { Command } from "./commands";
 import type { OrderRules, Scenario } from "./order";
 
@@ -29,6 +41,12 @@ export const RULE_SCENARIOS: readonly RuleScenario[] = [
     rule: "lostLeaderTouches",
     title: "a new leader does not know that a watched key has changed",
     clients: [[mgetInTwoRounds("a", "b")], [set("a", 1), set("b", 1)]],
+    lostLeaders: 1,
+  },
+  {
+    rule: "lostLeaderTouches",
+    title: "effects that a leader has evaluated outlast its term, and overwrite a SET",
+    clients: [[increment("a", "b")], [set("a", 1)]],
     lostLeaders: 1,
   },
   {
@@ -70,6 +88,7 @@ const CLIENTS: readonly (readonly Command[])[] = [
   [mget("a", "b")],
   [mgetInTwoRounds("a", "b")],
   [copy("a", "b")],
+  [increment("a", "b")],
   [setUnless("a", "b", 3)],
   [setUnless("b", "a", 4)],
   [flushall("a", "b")],
