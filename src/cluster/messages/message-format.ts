@@ -41,19 +41,21 @@ export class MessageFormat<T extends object> {
   private readonly names: readonly (keyof T)[];
   private readonly byTag: ReadonlyMap<number, keyof T>;
   /** The message without any field. */
-  private readonly empty: Partial<T> = {};
+  private readonly empty: Partial<T>;
 
   constructor(private readonly fields: Fields<T>) {
     this.names = Object.keys(fields) as (keyof T)[];
     this.byTag = new Map(this.names.map((name) => [fields[name].tag, name]));
-    for (const name of this.names) this.empty[name] = fields[name].absent;
+    // After many assignments, V8 would keep it as a hash table, which is slow to copy.
+    this.empty = Object.fromEntries(this.names.map((name) => [name, fields[name].absent])) as Partial<T>;
   }
 
   write(writer: Writer, message: Partial<T>): void {
     for (const name of this.names) {
       const value = message[name];
+      if (value === undefined) continue;
       const field = this.fields[name];
-      if (value !== undefined && !field.isAbsent(value)) field.write(writer, value);
+      if (!field.isAbsent(value)) field.write(writer, value);
     }
   }
 

@@ -23,7 +23,7 @@ import type { RoundQuestions } from "./round-questions";
 import type { TransactionGroups } from "./transaction-groups";
 
 /** The ends of transactions wait this long for the next write (perf-reports/replication.md). */
-const LINGER_MS = 5;
+const LINGER_MS = 15;
 
 /** This node's copy of a group. */
 export interface Replica extends Site {

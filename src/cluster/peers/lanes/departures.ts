@@ -8,6 +8,7 @@ import type { Timers } from "../transport/wires";
 /** With more unanswered requests than this, further ones wait. */
 export const FEW_UNANSWERED = 8;
 const GATHERING_MS = 1;
+const UNHURRIED_MS = 50;
 
 export class Departures {
   /** Each sends everything that waits in one lane. */
@@ -15,6 +16,7 @@ export class Departures {
   private isScheduled = false;
   /** Set while requests wait for the answers to the last frame. */
   private cancelGathering: (() => void) | undefined;
+  private hasUnhurried = false;
 
   constructor(readonly timers: Timers) {}
 
@@ -34,6 +36,16 @@ export class Departures {
     this.isScheduled = true;
     this.timers.atTurnEnd("evaluate", () => {
       this.isScheduled = false;
+      this.now();
+    });
+  }
+
+  /** For an event that nobody waits for. It usually leaves with the next ones. */
+  later(): void {
+    if (this.hasUnhurried) return;
+    this.hasUnhurried = true;
+    this.timers.after(UNHURRIED_MS, () => {
+      this.hasUnhurried = false;
       this.now();
     });
   }

@@ -88,8 +88,9 @@ export abstract class RequestLane<
     return this.lastId;
   }
 
-  protected push(event: Event): void {
+  protected push(event: Event, isAwaited = true): void {
     this.queue.push(event);
+    if (!isAwaited) return this.departures.later();
     const mayWait = event.kind === "request" && this.awaitedId !== 0 && this.unanswered.size > FEW_UNANSWERED;
     if (mayWait) this.departures.gather();
     else this.departures.soon();

@@ -38,11 +38,13 @@ const LONGEST_SILENCE_MS = 3000;
 const SLOW_COMMIT_SHARE = 1 / 8;
 /** How long the home remembers a commit that the coordinator has not confirmed. */
 const REMEMBER_MS = 60_000;
+const LINGERS_BEFORE_TELLING = 8;
 
 export class Recovery {
   /** Simulations shorten this time. */
   rememberMs = REMEMBER_MS;
   private cancelPoll: (() => void) | undefined;
+  private readonly untold: CommittedTransaction[] = [];
   private isStopped = false;
   /**
    * The time in which records were committed lately. On a busy cluster, questions after a fixed time would do harm: a group that has not
@@ -113,8 +115,23 @@ export class Recovery {
     const sequence = records.end(transaction, true, others);
     reached("the home logs a commit");
     const committed = records.committed.get(nameOf(attempt));
-    if (committed !== undefined) writes.whenCommitted(sequence, () => this.tellOthers(committed));
+    // The coordinator has told the others, too, unless all keys are locked.
+    const haveEnded = !transaction.isRemembered && !transaction.changes.locksAll;
+    if (committed !== undefined)
+      writes.whenCommitted(sequence, () =>
+        haveEnded ? this.tellLater(committed) : this.tellOthers(committed),
+      );
     return sequence;
+  }
+
+  /** The others only have to forget the transaction. So they hear of several together, and their own ends are committed by then. */
+  private tellLater(transaction: CommittedTransaction): void {
+    const { lingerMs } = this.writes.evaluator.limits;
+    if (lingerMs === 0) return this.tellOthers(transaction);
+    if (this.untold.push(transaction) > 1) return;
+    this.options.scheduler.after(LINGERS_BEFORE_TELLING * lingerMs, () => {
+      if (!this.isStopped) for (const each of this.untold.splice(0)) this.tellOthers(each);
+    });
   }
 
   private tellOthers(transaction: CommittedTransaction): void {
