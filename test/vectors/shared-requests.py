@@ -32,6 +32,8 @@ print(json.dumps({
     "requestWithRuns": (b"\x02" + command(["GET", "absent"]) + b"".join(command(words) for words, _, _ in COMMANDS) + bytes([0, 0, 2, 0, 1]) + bytes([1, 0, 2, 0, len(COMMANDS)])).hex(),
     "earlyAnswer": (struct.pack(">BI", 0, 5) + b"$-1\r\n").hex(),
     "answerToRun": b"".join(struct.pack(">BI", 1, len(reply)) + reply.encode("latin1") for _, reply, _ in COMMANDS).hex(),
+    "partOfTransaction": (bytes([1, 0, 2]) + b"".join(command(words) for words, _, _ in COMMANDS)).hex(),
+    "repliesToPart": b"".join(struct.pack(">BI", 0, len(reply)) + reply.encode("latin1") for _, reply, _ in COMMANDS).hex(),
     "answer": records(False),
     "answerToInquiry": records(True),
 }, indent=2))

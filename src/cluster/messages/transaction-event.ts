@@ -45,6 +45,7 @@ const REQUESTS = [
   "state",
   "await",
   "optimisticRead",
+  "find",
 ] as const;
 const ANSWERS = ["unanswered", "rows", "done", "refused", "outcome", "notLeader", "headers"] as const;
 const OUTCOMES = ["unknown", "committed", "aborted", "undecided"] as const;
@@ -101,6 +102,8 @@ const REQUEST = new MessageFormat<TransactionRequestFields>({
   isRemembered: flag(19),
   time: maybe(20, HLC_TIME),
   isBlind: flag(21),
+  commands: binary(22),
+  isPop: flag(23),
 });
 const ROW = new MessageFormat({ value: optional(text(1)) });
 const PAGE = new MessageFormat<Page>({ keys: repeated(text(1)), values: repeated(text(2)), isDone: flag(3) });
@@ -117,6 +120,9 @@ const ANSWER = new MessageFormat<TransactionAnswerFields>({
   isTentative: flag(10),
   time: maybe(11, HLC_TIME),
   index: integer(12),
+  replies: binary(13),
+  hasEffects: flag(14),
+  validUntilMs: integer(15),
 });
 
 /** A row that may be missing. */

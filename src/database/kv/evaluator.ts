@@ -19,6 +19,7 @@ import type { Doubt } from "./batches/doubt";
 import type { RowWriter } from "./batches/held-changes";
 import type { Holding } from "./batches/held-changes";
 import type { ReleaseWaiter } from "./batches/release";
+import type { CarriedCommands } from "./carried-commands";
 import { Databases } from "./databases";
 import { limitsOf } from "./evaluator-options";
 import type { EvaluatorLimits, EvaluatorOptions, GroupTransactions } from "./evaluator-options";
@@ -104,6 +105,8 @@ export class Evaluator {
   busy = false;
   /** Set by an adapter that publishes events about keys. */
   events: KeyEvents | undefined;
+  /** Set by the adapter whose commands travel with transactions. Returns undefined if it cannot read them. */
+  decodeCommands: ((encoded: Buffer) => CarriedCommands | undefined) | undefined;
   /** Receives the time from sealing to commit for every batch. */
   onCommit: ((ms: number) => void) | undefined;
   /** Adds the receipts of forwarded commands to a batch. */

@@ -89,3 +89,4 @@ export type { OutboxRecord } from "./feeds/outbox-rows";
 export { HeaderRow } from "./rows/header-row";
 export { appliedKeyCounts } from "./long/key-counts";
 export type { KeyCount } from "./long/key-counts";
+export type { CarriedCommands } from "./carried-commands";

@@ -125,6 +125,7 @@ export class GroupSession implements Reader {
 
   /** The time at which this evaluation judges expiry. */
   get nowMs(): number {
+    this.view.hasToldTime = true;
     return this.view.nowMs;
   }
 

@@ -35,6 +35,19 @@ export interface ReadRequest {
   readonly isTentative: boolean;
   /** A client watches the keys, and its command has not begun. So the attempt has read no library and no script. */
   readonly isWatch: boolean;
+  /** Evaluate these commands, and keep their effects for the prepare. Their keys take the place of `keys`. */
+  readonly commands?: Buffer;
+  /** Evaluate them again, at this time. The attempt has their keys already. */
+  readonly time?: HlcTime | undefined;
+}
+
+/** The part of an answer that tells of the request's commands. */
+export interface Evaluated {
+  /** Empty or absent if they have not run. */
+  readonly replies?: Buffer;
+  readonly hasEffects?: boolean;
+  /** From these milliseconds of a clock on, the results would be different. 0 if they do not depend on the time. */
+  readonly validUntilMs?: number;
 }
 
 /** A leader's last committed batch. */
@@ -43,9 +56,11 @@ export interface CommitMark {
   readonly sequence: number;
 }
 
-/** Asks for committed headers, if they have not changed since a mark. The leader keeps nothing (coordinator/optimistic-reads.ts). */
+/** Runs commands that only read on committed data, if their keys have not changed since a mark. The leader keeps nothing (coordinator/optimistic-reads.ts). */
 export interface OptimisticReadRequest {
   readonly kind: "optimisticRead";
+  readonly commands?: Buffer;
+  /** A coordinator of level 9 asks for the headers of keys instead. */
   readonly keys: readonly TransactionKey[];
   readonly since: CommitMark;
 }
@@ -73,6 +88,16 @@ export interface AwaitRequest {
   readonly valueType: number;
   /** The clients of a consumer group share the entries of a stream. */
   readonly consumerGroup: ByteString | null;
+  /** The attempt has read nothing, and only names the place. The command will take its data without a transaction. */
+  readonly isPop?: boolean;
+}
+
+/** Asks for the first of these keys that exists. `done` has it as `readyKey`. The leader keeps nothing. */
+export interface FindRequest {
+  readonly kind: "find";
+  readonly keys: readonly TransactionKey[];
+  /** Values of other types do not count. 0: all count. */
+  readonly valueType: number;
 }
 
 /** Are all keys that were read still untouched? Ends the attempt in this group. Only for attempts without effects. */
@@ -88,7 +113,7 @@ export interface PrepareRequest {
   readonly participants: readonly number[];
   /** Above all versions in `effects`. */
   readonly clock: HlcTime;
-  /** The changes to make if the transaction is committed. Empty if the group was only read. */
+  /** The changes to make if the transaction is committed. Empty if the group was only read, or has evaluated the commands itself. */
   readonly effects: Buffer;
   /** The attempt has read keys of this group. Then the leader refuses unless it still watches them. */
   readonly hasRead: boolean;
@@ -146,6 +171,7 @@ export interface OutcomeRequest {
 
 export type TransactionRequest =
   | OptimisticReadRequest
+  | FindRequest
   | ReadRequest
   | AwaitRequest
   | ConfirmRequest
@@ -158,7 +184,7 @@ export type TransactionRequest =
 
 export type TransactionAnswer =
   /** To `read`. `headers` has the rows of `keys`. Then the values of `rows` and the pages of `ranges`, in their order. */
-  | {
+  | (Evaluated & {
       readonly kind: "rows";
       /** The group's clock. Expiry is judged by the highest clock of all groups. */
       readonly clock: HlcTime;
@@ -171,19 +197,19 @@ export type TransactionAnswer =
         readonly values: readonly ByteString[];
         readonly isDone: boolean;
       }[];
-    }
-  /** To `optimisticRead`. There are no headers if one of the keys may have changed. */
-  | {
+    })
+  /** To `optimisticRead`. There are neither replies nor headers if one of the keys may have changed. */
+  | (Evaluated & {
       readonly kind: "headers";
       readonly clock: HlcTime;
       readonly mark: CommitMark;
       readonly headers: readonly (ByteString | null)[];
-    }
+    })
   /** Yes. To `confirm`: untouched. To `prepare` and `state`: the record is committed. To the others: it is logged. */
   | {
       readonly kind: "done";
       readonly clock: HlcTime;
-      /** To `await`: the key that has data, if that is certain. */
+      /** To `await` and `find`: the key that has data, if that is certain. */
       readonly readyKey?: ByteString | null;
       /** To `prepare` and `state`, if the group stamps rows: the time in its record. The latest of these is the commit time. */
       readonly time?: HlcTime | undefined;

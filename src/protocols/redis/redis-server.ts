@@ -40,6 +40,8 @@ import { SwitchMessages } from "./cluster/switch-messages";
 import { Topology } from "./cluster/topology";
 import { NodeFeeds } from "./feeds/node-feeds";
 import { VALUE_TEXTS } from "./feeds/value-texts";
+import { SharedTransactions } from "./path/spanning/shared-transactions";
+import { CarriedParts } from "./path/stand-ins/carried-parts";
 import { StandIns } from "./path/stand-ins/stand-ins";
 import { isReadableRow } from "./readable-rows";
 import type { User } from "../../database/access/index";
@@ -47,7 +49,6 @@ import { SEARCH_SERVICE } from "../../database/search/index";
 import type { SearchLoader } from "../../database/search/index";
 import { searchOf } from "./commands/search/search-host";
 import type { CommandTable } from "./table/command-table";
-import { HotKeys } from "./path/spanning/hot-keys";
 import type { ClientLoop } from "./path/client-loop";
 import type { PathServer, Runner } from "./path/client";
 import type { CommandContext, Subscriber, Preparation } from "./table/context";
@@ -142,7 +143,8 @@ export class RedisServer implements PathServer, Protocol {
   readonly coordinator: Coordinator | undefined;
   readonly leaderWaits: LeaderWaits;
   private standIns: StandIns | undefined;
-  readonly hotKeys: HotKeys;
+  readonly sharedTransactions: SharedTransactions;
+  private readonly carriedParts: CarriedParts;
   readonly clientMemory: ClientMemory;
   readonly longReadQueue: LongReadQueue;
   readonly replyBacklog: ReplyBacklog;
@@ -256,7 +258,10 @@ export class RedisServer implements PathServer, Protocol {
     this.tracer = options.tracer;
     this.leaderWaits = options.leaderWaits;
     this.coordinator = database.coordinator;
-    this.hotKeys = new HotKeys(scheduler);
+    this.sharedTransactions = new SharedTransactions(clock, scheduler);
+    this.carriedParts = new CarriedParts(() =>
+      this.clientList.sharedStandIn({ node: nodeId, process: 0, connection: 0 }),
+    );
     this.changeFeeds = new ChangeFeeds(this.placement, scheduler);
     this.remoteChanges =
       forwarder &&
@@ -310,6 +315,7 @@ export class RedisServer implements PathServer, Protocol {
   /** Clients can use this group of the node. Groups that are added while the server runs have to be announced, too. */
   serve(evaluator: Evaluator): void {
     evaluator.events = this.notifications;
+    evaluator.decodeCommands = (encoded) => this.carriedParts.decode(evaluator, encoded);
     this.feeds.serve(evaluator);
     evaluator.onCommit = (ms) => this.accounting.noteLatency("aof-fsync-always", ms);
     if (this.tracking.clientCount > 0) this.changeFeeds.listen(evaluator, this.tracking, true);

@@ -1,6 +1,6 @@
 // Several clients that send to one node at the same moment, so that they share transactions. Ordinary clients are too few for that.
 //
-// A crowd sends either MSETs of the same keys, or scripts with the same first key. Most crowds of a run use the same node, database and
+// A crowd sends MSETs of the same keys, pipelines or transactions on them, or scripts with the same first key. Most crowds of a run use the same node, database and
 // collections. So that node learns the habits of their script.
 //
 // In a third kind of crowd, one client pipelines writes to all groups. The others look for a later write without an earlier one.
@@ -53,8 +53,8 @@ export class Crowds extends RoamingClients<ShardWorld> {
     if (kind !== "shared" && random.chance(0.5)) world.faults.hiccup(random);
     if (kind === "pipeline") return this.sendPipeline(node);
     if (kind === "race") return this.sendRacers();
-    for (const words of random.chance(0.7) ? this.scripts() : this.writes())
-      world.clients.visit(node, this.database, [words]);
+    if (random.chance(0.5)) return this.sendWriters(node);
+    for (const words of this.scripts()) world.clients.visit(node, this.database, [words]);
   }
 
   private sendRacers(): void {
@@ -106,13 +106,28 @@ export class Crowds extends RoamingClients<ShardWorld> {
     );
   }
 
-  /** Two get transactions of their own, and the others share one. */
-  private writes(): string[][] {
-    const { world, random } = this;
+  private sendWriters(node: ClusterNode): void {
+    const {
+      world: { clients },
+      random,
+      database,
+    } = this;
     const keys = random.shuffle([...STRINGS]).slice(0, random.between(2, 3));
-    return Array.from({ length: 4 }, () => [
-      "MSET",
-      ...keys.flatMap((key) => [key, world.clients.newValue()]),
-    ]);
+    const isBlind = random.chance(0.4);
+    for (let left = 4; left > 0; left--) {
+      const writes = keys.map((key) =>
+        random.pick([
+          ["APPEND", key, clients.newValue()],
+          ["PEXPIRE", key, "300"],
+        ]),
+      );
+      if (isBlind)
+        clients.visit(node, database, [["MSET", ...keys.flatMap((key) => [key, clients.newValue()])]]);
+      else if (random.chance(0.5)) clients.visit(node, database, writes);
+      else
+        clients.converse(node, database, (_, transactions) =>
+          [writes, writes.slice(1)].forEach((each) => transactions.sendQueued(each)),
+        );
+    }
   }
 }

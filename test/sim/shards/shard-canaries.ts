@@ -70,6 +70,9 @@ export const SHARD_CANARIES: readonly ProcessCanary[] = [
   inGroups("a new leader does not load the prepared records", ({ records }) => {
     records.load = (): void => undefined;
   }),
+  inGroups("a leader forgets the effects of the commands that it has evaluated", ({ participant }) => {
+    participant["reads"].effectsOf = () => undefined;
+  }),
   inProcess("a transaction is decided before every group has prepared", answerAhead),
   inGroups("the home forgets a transaction before all groups have finished it", ({ recovery }) => {
     recovery["tellOthers"] = (transaction): void => recovery["forget"](transaction);

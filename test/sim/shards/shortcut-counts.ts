@@ -1,6 +1,6 @@
 // Counts how often coordinators take their shortcuts (src/database/transactions/README.md). Tests check with these figures that runs reach them all.
 import { Space } from "../../../src/storage/engine/index";
-import { SharedWrites } from "../../../src/database/transactions/coordinator/blind-writes";
+import { Share } from "../../../src/protocols/redis/path/spanning/share";
 import type { ReadSet } from "../../../src/database/transactions/coordinator/read-set";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import { around, before } from "../hooks";
@@ -30,8 +30,9 @@ export class ShortcutCounts {
     "right guesses of members": 0,
     "wrong guesses of members": 0,
     "habits with elements": 0,
-    "transactions shared by MSETs": 0,
-    "transactions shared on a hot key": 0,
+    "shared transactions: blind": 0,
+    "shared transactions: leaders": 0,
+    "shared transactions: coordinator": 0,
   };
 
   watch(process: ClusterProcess): void {
@@ -64,14 +65,8 @@ export class ShortcutCounts {
 
   /** Only transactions of several clients count. */
   private countSharing({ server }: ClusterProcess): void {
-    const { hotKeys } = server;
-    const coordinator = server.coordinator!;
-    before(coordinator, "run", (command) => {
-      if (command instanceof SharedWrites && command.writes.length > 1)
-        this.figures["transactions shared by MSETs"]++;
-    });
-    before(hotKeys, "ended", (_name, _line, served) => {
-      if (served > 1) this.figures["transactions shared on a hot key"]++;
+    before(server.sharedTransactions, "begin", (_line, [, second]) => {
+      if (second instanceof Share) this.figures[`shared transactions: ${second.way}`]++;
     });
   }
 }

@@ -4,13 +4,12 @@ import { assert, slotOfString, timeInEra } from "../../../src/base/primitives/in
 import { AllKeysLock } from "../../../src/database/transactions/index";
 import { SpanningRun } from "../../../src/database/dispatch/operations/spanning-run";
 import { notReady } from "../../../src/database/kv/index";
-import type { ShortForm } from "../../../src/database/transactions/index";
 import type { Steps } from "../../../src/database/kv/index";
 import { Participant } from "../../../src/database/transactions/group/participant";
 import type { Attempt } from "../../../src/database/transactions/protocol";
 import { nameOf } from "../../../src/database/transactions/group/records";
 import type { TransactionCommand } from "../../../src/database/transactions/coordinator/transaction-command";
-import { SharedWrites } from "../../../src/database/transactions/coordinator/blind-writes";
+import type { Division } from "../../../src/protocols/redis/path/spanning/division";
 import type { WatchedKeys } from "../../../src/database/transactions/coordinator/watched-keys";
 import { headerKey } from "../../../src/storage/engine/index";
 import type { ClientLoop } from "../../../src/protocols/redis/path/client-loop";
@@ -22,7 +21,7 @@ import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import { isNested } from "../checks/evaluation-notes";
 import type { Operation, Order } from "../checks/history";
 import { around, before } from "../hooks";
-import { watchFollowers } from "./followers";
+import { watchSharers } from "./followers";
 import type { GlobalOrder } from "./global-order";
 
 const READ_HERE: ReadonlySet<string> = new Set(["MGET", "EXISTS"]);
@@ -33,15 +32,20 @@ interface OptimisticRead {
   readonly place: number;
   /** The latest time that a group has told. */
   nowMs: number;
+  /** The number of its commands that have no reply yet. */
+  left: number;
+  isQueuing?: boolean;
 }
+
+type NoteTimes = (times: ReadonlyMap<number, number>) => void;
 
 export class TransactionNotes {
   /** The number of transactions that were decided. */
   decided = 0;
   /** By the name of the attempt. */
   private readonly operations = new Map<string, Operation>();
-  /** The latest time that a group has told the transaction's present attempt. */
-  private readonly clocks = new Map<Operation, { ms: number }>();
+  /** For attempts that the coordinator does not evaluate, until their second round: the time of each group's evaluation. */
+  private readonly clocks = new Map<string, { times: Map<number, number>; noteTimes: NoteTimes }>();
   /** Attempts that the home has decided before its own record was committed. Record and decision may be lost together. */
   private readonly decidedEarly = new Set<string>();
   /** Commands that have joined the transaction of an earlier one. */
@@ -77,12 +81,16 @@ export class TransactionNotes {
     this.watchOptimisticReads(process);
     const { router } = process.transactions;
     around(router, "request", (request, node, group, message, done) => {
-      if (message.kind === "optimisticRead") return request(node, group, message, done);
+      if (!("attempt" in message)) return request(node, group, message, done);
+      const name = nameOf(message.attempt);
+      const clock = this.clocks.get(name);
+      if ((message.kind === "prepare" || message.kind === "confirm") && this.clocks.delete(name)) {
+        this.operations.get(name)!.order = { ...this.newOrder(0), wrote: message.kind === "prepare" };
+        clock!.noteTimes(clock!.times);
+      }
       if (message.kind === "commit" || message.kind === "confirm") this.decide(message.attempt);
-      const operation = this.operations.get(nameOf(message.attempt));
-      const clock = operation && this.clocks.get(operation);
       request(node, group, message, (outcome) => {
-        if (clock !== undefined && outcome.kind === "rows") clock.ms = Math.max(clock.ms, outcome.clock.ms);
+        if (outcome.kind === "rows" && outcome.replies?.length) clock?.times.set(group, outcome.clock.ms);
         done(outcome);
       });
     });
@@ -119,57 +127,55 @@ export class TransactionNotes {
         done(outcome);
       });
     });
-    around(optimisticReads, "read", (read, keys, done, round) => {
-      const current = { place: this.order.next(), nowMs: 0 };
+    around(optimisticReads, "read", (read, commands, done, round) => {
+      const current = {
+        place: this.order.next(),
+        nowMs: 0,
+        left: (commands as Division)["destinations"].length,
+      };
       beginning = current;
-      const ended: typeof done = (headers) => {
-        if (headers !== undefined) this.answering ??= current;
-        done(headers);
+      const ended: typeof done = (isRead) => {
+        if (isRead) this.answering ??= current;
+        done(isRead);
         this.answering = undefined;
       };
-      read(keys, ended, round);
+      read(commands, ended, round);
     });
   }
 
   private watchCoordinator(process: ClusterProcess): void {
     const { coordinator } = process.server;
     assert(coordinator !== undefined, "each node coordinates the transactions of its clients");
-    let starting: Operation | undefined;
+    let starting: { operation: Operation; noteTimes: NoteTimes | undefined } | undefined;
     around(coordinator, "newAttempt", (newAttempt, age, floor) => {
       const attempt = newAttempt(age, floor);
       if (starting !== undefined) {
-        this.operations.set(nameOf(attempt), starting);
-        this.clocks.set(starting, { ms: 0 });
+        this.operations.set(nameOf(attempt), starting.operation);
+        const { noteTimes } = starting;
+        if (noteTimes !== undefined) this.clocks.set(nameOf(attempt), { times: new Map(), noteTimes });
       }
       return attempt;
     });
-    // The client of a blind write may be gone when its transaction begins.
-    const blind = new WeakMap<TransactionCommand, readonly Operation[]>();
-    const followersOf = watchFollowers(process);
-    before(coordinator.blindWrites, "run", (command) =>
-      blind.set(command, [operationOf(process, command), ...followersOf(command)]),
-    );
+    const shared = watchSharers(process);
     const running = new Set<TransactionCommand>();
     this.running.set(process, running);
     around(coordinator, "run", (run, command, done, earlier) => {
       if (command instanceof AllKeysLock || command instanceof SpanningRun)
         return run(command, done, earlier);
-      const [operation, ...followers] =
-        command instanceof SharedWrites
-          ? command.writes.flatMap((write) => blind.get(write.command)!)
-          : [operationOf(process, command), ...followersOf(command)];
+      const [operation, ...followers] = shared.get(command) ?? [operationOf(process, command)];
       assert(operation !== undefined, "a transaction has a command");
-      starting = operation;
+      const noteTimes =
+        command instanceof SpanningCommand ? undefined : timesOf(command, [operation, ...followers]);
+      starting = { operation, noteTimes };
       followers.forEach((follower, at) => {
         this.followers.add(follower);
-        shareNotes(operation, follower, at + 1);
+        shareNotes(operation, follower, at + 1, noteTimes === undefined);
       });
-      if (command.short !== undefined) this.followShortForm(command.short, operation);
       running.add(command);
       const ended: typeof done = (end) => {
         running.delete(command);
         if (end === "waiting" || end === "leaderless") this.keepFirstWait(operation, end === "waiting");
-        if (end === "readOnly" || wasNotAdmitted(command)) {
+        if ((shared.has(command) && end !== "committed" && end !== "unknown") || wasNotAdmitted(command)) {
           for (const each of [operation, ...followers]) forgetNotes(each);
           for (const each of followers) this.followers.delete(each);
         }
@@ -177,7 +183,7 @@ export class TransactionNotes {
       };
       const transaction = run(command, ended, earlier);
       around(transaction, "begin", (begin) => {
-        starting = operation;
+        starting = { operation, noteTimes };
         begin();
         starting = undefined;
       });
@@ -199,28 +205,18 @@ export class TransactionNotes {
       this.firstWaits.set(operation, { nowMs: operation.nowMs, order: operation.order });
   }
 
-  /** Some commands need no evaluator: their effects follow from the headers of their keys. */
-  private followShortForm(short: ShortForm, operation: Operation): void {
-    around(short, "effectsOf", (effectsOf, headers) => {
-      const effects = effectsOf(headers);
-      if (effects !== undefined) {
-        operation.nowMs = timeInEra(this.clocks.get(operation)?.ms ?? 0);
-        operation.order = { ...this.newOrder(0), wrote: effects.length > 0 };
-      }
-      return effects;
-    });
-  }
-
   /** Notes a read without a transaction: an optimistic read, or the read of a node that leads all of its groups. */
   replying(process: ClusterProcess, operation: Operation): void {
+    const { answering } = this;
+    if (answering !== undefined && /^(MULTI|EXEC)$/.test(operation.words[0]!))
+      answering.isQueuing = operation.words[0] === "MULTI";
+    if (answering !== undefined && answering.left > 0 && !answering.isQueuing) {
+      operation.nowMs = answering.nowMs;
+      operation.order = this.newOrder(answering.place);
+      answering.left -= operation.transaction?.queued.length ?? 1;
+    }
     if (operation.nowMs !== undefined || !READ_HERE.has(operation.words[0]!)) return;
     if (this.followers.has(operation)) return;
-    if (this.answering !== undefined) {
-      operation.nowMs = this.answering.nowMs;
-      operation.order = this.newOrder(this.answering.place);
-      this.answering = undefined;
-      return;
-    }
     const times = new Map(
       process.replicas.map(({ group, evaluator }) => [group.id, evaluator.session.nowMs]),
     );
@@ -342,13 +338,27 @@ function wasNotAdmitted(command: TransactionCommand): boolean {
   );
 }
 
+/** Each operation has the latest time of all groups, or else that of its own. A blind write has none. */
+function timesOf(command: TransactionCommand, operations: readonly Operation[]): NoteTimes {
+  let division: Division | undefined;
+  around(command as { divide(): Division | undefined }, "divide", (divide) => (division = divide()));
+  return (times) => {
+    let at = 0;
+    for (const operation of operations) {
+      const own = division?.needsOneTime === false && times.get(division["destinations"][at]!.groups[0]!);
+      operation.nowMs = timeInEra(own || Math.max(0, ...times.values()));
+      at += operation.transaction?.queued.length ?? 1;
+    }
+  };
+}
+
 function forgetNotes(operation: Operation): void {
   const empty = { value: undefined, writable: true, enumerable: true, configurable: true };
   Object.defineProperties(operation, { nowMs: empty, order: empty });
 }
 
 /** A command that shares a transaction has the time and the fate of the first one, and comes `position` places behind it. */
-function shareNotes(first: Operation, follower: Operation, position: number): void {
+function shareNotes(first: Operation, follower: Operation, position: number, sharesTime: boolean): void {
   const orders = new WeakMap<Order, Order>();
   const behind = (order: Order): Order => {
     if (!orders.has(order)) orders.set(order, { ...order, count: order.count + position / MAX_SHARING });
@@ -356,7 +366,7 @@ function shareNotes(first: Operation, follower: Operation, position: number): vo
   };
   const set = (): void => assert(false, "a command that shares a transaction does not run by itself, too");
   Object.defineProperties(follower, {
-    nowMs: { get: () => first.nowMs, set, configurable: true },
+    ...(sharesTime && { nowMs: { get: () => first.nowMs, set, configurable: true } }),
     order: { get: () => first.order && behind(first.order), set, configurable: true },
   });
 }

@@ -7,6 +7,8 @@ export const Level = {
   probes: 10,
   /** The parameters `ts-*` among the shared settings. */
   seriesDefaults: 10,
+  /** Transactions send their commands to the leaders, and a pop waits in several groups without a transaction. */
+  carriedCommands: 10,
 } as const;
 
 /** No node runs below this level. An older directory is migrated at the start. */

@@ -47,9 +47,11 @@ export class TransactionLane extends RequestLane<SentTransactionEvent, Transacti
         this.answered(event.id, event.answer);
         continue;
       }
+      const { kind } = event.request;
       this.serve(event.group, event.request, (answer) => {
+        const isAwaited = answer.kind !== "done" || (kind !== "commit" && kind !== "abort");
         // The other node has given the request up if its stream has ended.
-        if (stream === this.stream) this.push({ kind: "answer", id: event.id, answer });
+        if (stream === this.stream) this.push({ kind: "answer", id: event.id, answer }, isAwaited);
         else this.statistics.dropped++;
       });
     }
@@ -57,11 +59,11 @@ export class TransactionLane extends RequestLane<SentTransactionEvent, Transacti
   }
 }
 
-/** The length of the rows and effects in an event. */
+/** The length of the rows, effects, commands and replies in an event. */
 function lengthOf(event: SentTransactionEvent): number {
-  if (event.kind === "request") return event.request.effects?.length ?? 0;
-  const { headers = [], rows = [], ranges = [] } = event.answer;
-  let bytes = 0;
+  if (event.kind === "request") return (event.request.effects ?? event.request.commands)?.length ?? 0;
+  const { headers = [], rows = [], ranges = [], replies } = event.answer;
+  let bytes = replies?.length ?? 0;
   for (const row of [...headers, ...rows]) bytes += row?.length ?? 0;
   for (const { keys, values } of ranges)
     keys.forEach((key, at) => {

@@ -19,7 +19,6 @@ import type { LocalOutcome, OperationRequest, Run } from "./local-run";
 const NO_DISKS = { refusesData: false } as const;
 
 export class SpanningRun<In, Out> implements Run, TransactionCommand {
-  readonly short = undefined;
   readonly mustWait = false;
   readonly mayWait = false;
   /** The rows that the targets name. They are read in one round, before the operation runs. */
@@ -81,7 +80,7 @@ export class SpanningRun<In, Out> implements Run, TransactionCommand {
     if (end === "unknown") return { kind: "unknown" };
     if (end === "leaderless") return { kind: "notRun", reason: "noLeader" };
     if (end === "contended") return { kind: "notRun", reason: "overloaded" };
-    if (end === "tooLarge" || end === "readOnly") return { kind: "notRun", reason: end };
+    if (end === "tooLarge") return { kind: "notRun", reason: end };
     const { outcome, transaction } = this;
     assert(
       outcome !== undefined && outcome.kind !== "spansGroups",

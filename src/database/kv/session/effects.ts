@@ -2,7 +2,7 @@
 // what is announced when they stay.
 import { assert } from "../../../base/primitives/index";
 import type { ByteString } from "../../../base/primitives/index";
-import { Space, ValueType, changedHeader } from "../../../storage/engine/index";
+import { OperationReader, Space, ValueType, changedHeader } from "../../../storage/engine/index";
 import type { ValueHeader } from "../../../storage/engine/index";
 import type { Batch, ChangeListener } from "../batches/batch";
 import { HELD_REST_MAX_BYTES, HeldChanges } from "../batches/held-changes";
@@ -174,6 +174,17 @@ export class Effects {
       (this.held !== undefined && this.held.mark > 0) ||
       this.hasTooLargeValue
     );
+  }
+
+  /** The operations of an evaluation that holds nothing, in `batch.bytes`. */
+  get operations(): OperationReader {
+    const { bytes, length, operationCount } = this.batch;
+    return new OperationReader(bytes, this.markLength, length, operationCount - this.markCount);
+  }
+
+  /** Subscribers or feeds would hear of this evaluation, so it has more effects than its operations. */
+  get isObserved(): boolean {
+    return this.announcements.length > 0 || (this.captured !== undefined && this.hasWritten);
   }
 
   /** False if this evaluation's operations are too large for a batch. */

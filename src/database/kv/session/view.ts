@@ -16,6 +16,8 @@ export class SessionView {
   passesReadLocks = false;
   /** The time at which this evaluation judges expiry. */
   nowMs = 0;
+  /** A command has asked for that time. Only a caller who wants to know this resets it. */
+  hasToldTime = false;
 
   constructor(private readonly locks: KeyLocks) {}
 

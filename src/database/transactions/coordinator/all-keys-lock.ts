@@ -11,7 +11,6 @@ import type { TransactionCommand } from "./transaction-command";
 export type LockEvent = "locked" | "held" | "failed";
 
 export class AllKeysLock implements TransactionCommand {
-  readonly short = undefined;
   readonly keys = [];
   readonly mustWait = false;
   readonly mayWait = false;

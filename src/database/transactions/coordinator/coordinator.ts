@@ -7,12 +7,12 @@ import { rarely, reached } from "../../../base/primitives/index";
 import type { ByteString, Clock, Scheduler, Span } from "../../../base/primitives/index";
 import { FIRST_TIME, isLater, laterTime, nextTime } from "../../kv/index";
 import { FeedList } from "../../kv/index";
-import type { EvaluatorStatistics, KeyEvents, Placement, Site } from "../../kv/index";
+import type { AwaitedKeys, EvaluatorStatistics, KeyEvents, Placement, Site } from "../../kv/index";
 import type { Attempt, HlcTime, TransactionTransport } from "../protocol";
-import { BlindWrites } from "./blind-writes";
 import type { LeaderEvents } from "./decision";
 import { OptimisticReads } from "./optimistic-reads";
 import { Habits } from "./habits";
+import { PopQuestions } from "./pop-questions";
 import { TransactionAttempt } from "./transaction-attempt";
 import type { AttemptEnd, AttemptScope } from "./transaction-attempt";
 import type { TransactionCommand, TransactionEnd } from "./transaction-command";
@@ -41,6 +41,8 @@ export interface CoordinatorOptions {
 }
 
 const REFUSALS_BEFORE_LOCKS = 2;
+/** Among the keys of many commands, one may expire during each attempt. */
+const REFUSALS_BEFORE_DECLINE = 8;
 /** Slow attempts that miss a leader let the shared wait begin anew each time. So a transaction also has a limit of its own. */
 const MAX_LEADERLESS_MS = 30_000;
 /** A transaction that is still refused this long after its first refusal, although it locks its keys, gives up. */
@@ -55,12 +57,11 @@ export class Coordinator {
     leaderless: 0,
     contended: 0,
     tooLarge: 0,
-    readOnly: 0,
     waiting: 0,
+    declined: 0,
     refused: 0,
   };
   readonly optimisticReads: OptimisticReads;
-  readonly blindWrites: BlindWrites;
   private readonly habits = new Habits();
   private readonly attemptScope: AttemptScope;
   private lastNumber = 0;
@@ -70,8 +71,6 @@ export class Coordinator {
     const { clock, scheduler, statistics, events, placement, transport } = options;
     const { changes } = options.leaderWaits;
     const siteOf = (group: number): Site | undefined => placement.all.find((site) => site.group === group);
-    this.optimisticReads = new OptimisticReads(placement, transport);
-    this.blindWrites = new BlindWrites(placement, scheduler, (command, done) => this.run(command, done));
     this.attemptScope = {
       clock,
       scheduler,
@@ -88,6 +87,7 @@ export class Coordinator {
       siteOf,
       send: (group, request, done) => transport.request(siteOf(group)?.leader ?? 0, group, request, done),
     };
+    this.optimisticReads = new OptimisticReads(this.attemptScope);
   }
 
   /**
@@ -121,6 +121,11 @@ export class Coordinator {
         ended(isLost ? { kind: "refused", floor: FIRST_TIME } : end);
       });
     });
+  }
+
+  /** For a blocking pop whose keys lie in several groups. */
+  popQuestions(awaited: Pick<AwaitedKeys, "database" | "keys" | "type">): PopQuestions {
+    return new PopQuestions(this.attemptScope, (age) => this.newAttempt(age, FIRST_TIME), awaited);
   }
 
   private newAttempt(age: HlcTime | undefined, floor: HlcTime): Attempt {
@@ -176,8 +181,8 @@ export class Transaction {
     if (this.isCancelled) return this.end("leaderless");
     const attempt = scope.newAttempt(this.age, this.floor);
     this.age = attempt.age;
-    const locks =
-      this.refusals >= REFUSALS_BEFORE_LOCKS || rarely("a first attempt locks its keys") ? "keys" : "nothing";
+    const expectsConflicts = command.locksFirst === true || this.refusals >= REFUSALS_BEFORE_LOCKS;
+    const locks = expectsConflicts || rarely("a first attempt locks its keys") ? "keys" : "nothing";
     const firstLocks = this.needsAllKeys ? "allKeys" : locks;
     const span = command.span?.child("transaction", {
       "basalt.refusals": this.refusals,
@@ -237,7 +242,7 @@ export class Transaction {
   private attemptEnded(end: AttemptEnd): void {
     const { clock, leaderWaits, placement, scheduler } = this.options;
     if (end.kind === "waiting") return this.scope.ended("waiting");
-    const { kind } = this.command;
+    const { kind, mayBeDeclined = false } = this.command;
     if (end.kind !== "committed") this.known = this.current?.known ?? [];
     else if (kind !== undefined) this.scope.habits.note(kind, this.current?.used ?? []);
     this.needsAllKeys ||= this.current?.needsAllKeys === true;
@@ -249,6 +254,7 @@ export class Transaction {
       this.refusals++;
       this.leaderlessSinceMs = undefined;
       this.firstRefusedMs ??= nowMs;
+      if (mayBeDeclined && this.refusals >= REFUSALS_BEFORE_DECLINE) return this.end("declined");
       if (this.refusals > REFUSALS_BEFORE_LOCKS && nowMs - this.firstRefusedMs >= MAX_REFUSED_MS)
         return this.end("contended");
       if (isLater(end.floor, this.floor)) this.floor = end.floor;
@@ -257,6 +263,7 @@ export class Transaction {
     if (this.followsHabit && (end.kind === "leaderless" || end.kind === "tooLarge"))
       return this.beginWithoutHabit();
     if (end.kind !== "leaderless" || this.isCancelled) return this.end(end.kind);
+    if (mayBeDeclined) return this.end("declined");
     this.leaderlessSinceMs ??= nowMs;
     if (nowMs - this.leaderlessSinceMs >= MAX_LEADERLESS_MS) return this.end("leaderless");
     const wait = leaderWaits.of(placement.all.find(({ group }) => group === end.group));

@@ -1,12 +1,11 @@
 // Asks the groups of awaited keys for data. The command of the attempt has found none.
+import { slotOfString } from "../../../base/primitives/index";
 import type { ByteString } from "../../../base/primitives/index";
 import type { AwaitedKeys } from "../../kv/index";
-import { ownerOfRow } from "../../routing/index";
 import type { RowRoutes } from "../../routing/index";
 import type { Attempt, TransactionKey, TransactionOutcome, TransactionRequest } from "../protocol";
-import { rowOfKey } from "../transaction-keys";
 
-interface QuestionScope {
+export interface QuestionScope {
   readonly routes: RowRoutes;
   send(group: number, request: TransactionRequest, done: (outcome: TransactionOutcome) => void): void;
 }
@@ -18,12 +17,7 @@ export function askForData(
   { database, keys: userKeys, type: valueType, consumerGroup }: AwaitedKeys,
   answered: (readyKey: ByteString | undefined) => void,
 ): ReadonlySet<number> {
-  const byGroup = new Map<number, TransactionKey[]>();
-  for (const userKey of userKeys) {
-    const key = { database, userKey };
-    const group = ownerOfRow(rowOfKey(key), scope.routes);
-    byGroup.set(group, [...(byGroup.get(group) ?? []), key]);
-  }
+  const byGroup = keysByGroup(scope.routes, database, userKeys);
   for (const [group, keys] of byGroup) {
     const request = {
       kind: "await",
@@ -37,4 +31,20 @@ export function askForData(
     );
   }
   return new Set(byGroup.keys());
+}
+
+/** The keys of each group keep their order. */
+export function keysByGroup(
+  routes: RowRoutes,
+  database: number,
+  userKeys: readonly ByteString[],
+): ReadonlyMap<number, readonly TransactionKey[]> {
+  const byGroup = new Map<number, TransactionKey[]>();
+  for (const userKey of userKeys) {
+    const { group } = routes.siteOf(slotOfString(userKey));
+    const others = byGroup.get(group);
+    if (others === undefined) byGroup.set(group, [{ database, userKey }]);
+    else others.push({ database, userKey });
+  }
+  return byGroup;
 }

@@ -42,17 +42,16 @@ import type {
   ScanPage,
   ScanRequest,
   Snapshot,
-  ValueHeader,
 } from "../../../storage/engine/index";
 import { FIRST_TIME, LOGICAL_DATABASES, laterTime, scanName } from "../../kv/index";
 import { ownerOfRow } from "../../routing/index";
 import type { RowRoutes } from "../../routing/index";
-import type { HlcTime, ReadRequest, RowRange, TransactionAnswer, TransactionKey } from "../protocol";
+import type { HlcTime, ReadRequest, RowRange, TransactionAnswer } from "../protocol";
 import { joinedPage } from "./joined-page";
-import { isKeyRow, keyOfRow, rowOfKey } from "../transaction-keys";
+import { isKeyRow, keyOfRow } from "../transaction-keys";
 
 /** The rows that are needed from one group. */
-export type WantedRows = Pick<ReadRequest, "keys" | "rows" | "ranges">;
+export type WantedRows = Pick<ReadRequest, "keys" | "rows" | "ranges" | "commands" | "time">;
 export type FoundRows = Extract<TransactionAnswer, { kind: "rows" }>;
 
 export interface ReadSetScope {
@@ -193,13 +192,6 @@ export class ReadSet implements RowStorage {
     this.hasEarlyRows = false;
     for (const key of this.rows.keys()) if (key.charCodeAt(0) === Space.meta) this.rows.delete(key);
     this.pages.clear();
-  }
-
-  /** The header of a key that was fetched. */
-  header(key: TransactionKey): ValueHeader | null {
-    const row = this.find(rowOfKey(key));
-    assert(row !== undefined, "the header was fetched");
-    return row.value === null ? null : decodeValueHeader(row.value);
   }
 
   // ── Storage ───────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -411,8 +403,8 @@ interface Wanted {
 }
 
 /** The size of the rows in an answer. Pages of headers do not count, because they are not kept. */
-export function sizeOf({ headers, rows, ranges }: FoundRows): number {
-  let bytes = 0;
+export function sizeOf({ headers, rows, ranges, replies }: FoundRows): number {
+  let bytes = replies?.length ?? 0;
   for (const row of headers) bytes += row?.length ?? 0;
   for (const row of rows) bytes += row?.length ?? 0;
   for (const { keys, values } of ranges) {

@@ -4,14 +4,15 @@
 //      of its keys          ▲      └─ effects ─────▶ prepare in all groups ──▶ committed: tell the home, release the reply
 //                           └── it needs further rows (evaluation.ts), or all keys must be locked
 //
+// If the leaders evaluate the command themselves (leader-evaluation.ts), that replaces the first two steps. A blind write needs neither.
+//
 // Any definite "no" ends the attempt in all groups, and the coordinator begins another one. After a lost answer to a
 // prepare, only the home knows the outcome (decision.ts).
 import { assert } from "../../../base/primitives/index";
 import type { ByteString } from "../../../base/primitives/index";
 import { FIRST_GROUP } from "../../routing/index";
-import { laterTime } from "../../kv/index";
+import { FIRST_TIME, laterTime } from "../../kv/index";
 import type { KeyWaiter } from "../../kv/index";
-import type { ValueHeader } from "../../../storage/engine/index";
 import type { Effect } from "../effects";
 import { askForData } from "./data-question";
 import { Decision } from "./decision";
@@ -20,9 +21,10 @@ import { Evaluation } from "./evaluation";
 import type { EvaluationSurroundings } from "./evaluation";
 import { LOCK_ALL_KEYS, effectsByGroup } from "./group-effects";
 import type { Attempt, HlcTime, TransactionAnswer, TransactionKey, TransactionOutcome } from "../protocol";
+import { evaluateOnLeaders } from "./leader-evaluation";
 import { ReadSet, sizeOf } from "./read-set";
 import type { WantedRows } from "./read-set";
-import type { ShortForm, TransactionCommand } from "./transaction-command";
+import type { DividedCommands, TransactionCommand } from "./transaction-command";
 import { rowOfKey } from "../transaction-keys";
 
 export type AttemptEnd =
@@ -33,8 +35,8 @@ export type AttemptEnd =
   | { readonly kind: "leaderless"; readonly group?: number }
   /** The same, because the command reads too much. */
   | { readonly kind: "tooLarge" }
-  /** The same, because a planned switch has stopped all writes since the command was admitted. */
-  | { readonly kind: "readOnly" }
+  /** The same, because the command has to run on this node after all. */
+  | { readonly kind: "declined" }
   | { readonly kind: "unknown" }
   /** The command has found nothing. The attempt still watches its keys, until `close`. */
   | { readonly kind: "waiting" };
@@ -57,7 +59,7 @@ export type FirstLocks = "nothing" | "keys" | "allKeys";
 export class TransactionAttempt {
   private readonly rows: ReadSet;
   private command: TransactionCommand | undefined;
-  /** Undefined until the command runs. Its short form needs none. */
+  /** Undefined unless the command runs on this node. */
   private evaluation: Evaluation | undefined;
   /** The groups that watch keys for this attempt. */
   private readonly watching = new Set<number>();
@@ -120,7 +122,8 @@ export class TransactionAttempt {
   /** `known`: what an earlier attempt has read. All of that is read in one round. */
   run(command: TransactionCommand, known: readonly ByteString[] = []): void {
     this.command = command;
-    if (command.short?.isBlind === true && this.evaluateShort(command.short, [])) return;
+    if (command.blindEffects !== undefined) return this.prepareAdmitted(FIRST_TIME, command.blindEffects);
+    if (command.divide !== undefined) return this.carry(command.divide());
     const headers = [...new Set([...command.keys.map(rowOfKey), ...known])];
     this.headers = headers;
     // Time has passed since WATCH.
@@ -180,11 +183,13 @@ export class TransactionAttempt {
   }
 
   private read(group: number, wanted: WantedRows, arrived: (found: Rows) => void, locksAll = false): void {
+    // The attempt was cancelled before the end of the turn. Nobody would end its locks.
+    if (this.hasEnded) return;
     const { attempt } = this;
     const locks = this.firstLocks === "keys";
     const hasRead = this.watching.has(group);
     // Without keys, the group watches nothing.
-    if (wanted.keys.length > 0 || locksAll) {
+    if (wanted.keys.length > 0 || wanted.commands !== undefined || locksAll) {
       this.watching.add(group);
       this.groups.add(group);
     }
@@ -217,10 +222,6 @@ export class TransactionAttempt {
       if (rows.claimAllKeys()) command.holdAllKeys(() => this.replied());
       return;
     }
-    if (command.short !== undefined && this.evaluation === undefined) {
-      const headers = command.keys.map((key) => rows.header(key));
-      if (this.evaluateShort(command.short, headers)) return;
-    }
     this.evaluation ??= new Evaluation(scope, rows, command, {
       hasAllKeys: () => this.hasAllKeys,
       gaveUp: () => this.fail({ kind: "refused", floor: this.attempt.started }),
@@ -230,15 +231,28 @@ export class TransactionAttempt {
     this.evaluation.run();
   }
 
-  /** Returns false if the command has to run. */
-  private evaluateShort(short: ShortForm, headers: readonly (ValueHeader | null)[]): boolean {
-    const effects = short.effectsOf(headers);
-    if (effects === undefined) return false;
-    if (effects.length === 0) this.replied();
-    // A command that runs is admitted again in each attempt. Its short form is not.
-    else if (this.scope.areWritesStopped()) this.fail({ kind: "readOnly" });
-    else this.prepare(this.rows.clock, effectsByGroup(effects, this.scope.routes));
-    return true;
+  private carry(commands: DividedCommands | undefined): void {
+    if (commands === undefined) return this.declineLater();
+    evaluateOnLeaders(commands, {
+      read: (group, wanted, arrived) => this.read(group, { ...NO_ROWS, ...wanted }, arrived),
+      declined: () => this.fail({ kind: "declined" }),
+      evaluated: (clock, hasEffects) => this.carried(clock, hasEffects),
+    });
+  }
+
+  private carried(clock: HlcTime, hasEffects: boolean): void {
+    if (hasEffects) this.prepareAdmitted(clock, []);
+    else this.replied();
+  }
+
+  /** A command that runs on this node is admitted again in each attempt. The others are not, and a planned switch may have begun. */
+  private prepareAdmitted(clock: HlcTime, effects: readonly Effect[]): void {
+    if (this.scope.areWritesStopped()) this.declineLater();
+    else this.prepare(clock, effectsByGroup(effects, this.scope.routes));
+  }
+
+  private declineLater(): void {
+    this.scope.scheduler.atTurnEnd("evaluate", () => this.fail({ kind: "declined" }));
   }
 
   /** The reply is complete. It is true if nothing that it rests on has changed. */
@@ -312,7 +326,7 @@ export class TransactionAttempt {
       clock,
       effects: [...locks, ...(byGroup.get(group) ?? [])],
       hasRead: this.watching.has(group),
-      isBlind: this.command?.short?.isBlind === true && this.watching.size === 0,
+      isBlind: this.command?.blindEffects !== undefined,
       judgedMs: this.rows.judgedMs,
     }));
   }

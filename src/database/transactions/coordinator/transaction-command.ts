@@ -1,6 +1,5 @@
 // A client's command, as the coordinator of its transaction runs it. `protocols/redis/` implements it.
 import type { Span } from "../../../base/primitives/index";
-import type { ValueHeader } from "../../../storage/engine/index";
 import type { Evaluator } from "../../kv/index";
 import type { Effect } from "../effects";
 import type { TransactionKey } from "../protocol";
@@ -12,19 +11,28 @@ export type TransactionEnd =
   | "leaderless"
   | "contended"
   | "tooLarge"
-  | "readOnly"
+  | "declined"
   | "waiting";
 
-/** A faster form of a command whose effects follow directly from the headers of its keys. */
-export interface ShortForm {
-  /** The command replaces its keys, whatever they hold. So nothing is read. */
-  readonly isBlind: boolean;
-  /** `headers` are those of the command's keys. undefined: the command has to run. */
-  effectsOf(headers: readonly (ValueHeader | null)[]): readonly Effect[] | undefined;
+/** Commands that pass no data from one group to another, divided among the groups. */
+export interface DividedCommands {
+  /** The encoded commands of each group. */
+  readonly parts: ReadonlyMap<number, Buffer>;
+  /** A command or a MULTI has keys in several groups. Otherwise each part may see the time of its own group. */
+  readonly needsOneTime: boolean;
+  /** Gets the replies of each group. They are true once the transaction is committed. */
+  readonly replies: Map<number, Buffer>;
 }
 
 export interface TransactionCommand {
-  readonly short: ShortForm | undefined;
+  /** Present if the command replaces its keys, whatever they hold. Then nothing is read or evaluated. */
+  readonly blindEffects?: readonly Effect[] | undefined;
+  /** If present, the leaders evaluate the command. Each attempt calls this. It returns undefined if the current routes do not allow that. */
+  readonly divide?: (() => DividedCommands | undefined) | undefined;
+  /** The command expects to meet others, so even its first attempt locks its keys. */
+  readonly locksFirst?: boolean;
+  /** The caller has a slower way. So the transaction is `declined` if a leader is missing, or after several refusals. */
+  readonly mayBeDeclined?: boolean;
   /** The keys that the command names. */
   readonly keys: readonly TransactionKey[];
   /**

@@ -6,6 +6,7 @@ import type { ByteString } from "../../../base/primitives/index";
 import { FIRST_TIME, laterIfAny } from "../../kv/index";
 import type { GroupSession, HlcTime } from "../../kv/index";
 import type { Storage } from "../../../storage/engine/index";
+import { decodeEffects } from "../effects";
 import { applyEffects, changesOf } from "./physical-rows";
 import { decodeRecords, nameOf, recordRows } from "./records";
 import type { OutcomeRecord, StoredRecords } from "./records";
@@ -66,7 +67,11 @@ export class CopiedRecords {
   ): readonly UnendedTransaction[] {
     const all = [...records.values()];
     if (outcome === undefined && !all[0]!.participants.every((group) => records.has(group))) return [];
-    const parts = [...records].map(([group, record]) => ({ group, record, ...changesOf(record.effects) }));
+    const parts = [...records].map(([group, record]) => ({
+      group,
+      record,
+      ...changesOf(decodeEffects(record.effects)),
+    }));
     // Nothing else happens while all keys are locked. So such a transaction may stay hidden until its first end.
     if (outcome === undefined && parts.some(({ locksAll }) => locksAll)) return [];
     const time = outcome?.time ?? latestTimeOf(all);

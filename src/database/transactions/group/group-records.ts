@@ -7,6 +7,7 @@
 import type { ByteString, Clock } from "../../../base/primitives/index";
 import type { Storage } from "../../../storage/engine/index";
 import type { Evaluator, LockRequest } from "../../kv/index";
+import { decodeEffects } from "../effects";
 import type { GroupWrites } from "./group-writes";
 import { FIRST_TIME, KeyLock, isLater, laterTime } from "../../kv/index";
 import { applyEffects, changesOf, lockedKeys } from "./physical-rows";
@@ -76,7 +77,7 @@ export class GroupRecords {
   load(): void {
     const { prepared, outcomes, floor, forgottenFloor } = readRecords(this.storage, this.group);
     for (const { rowKeys, ...record } of prepared) {
-      const changes = changesOf(record.effects);
+      const changes = changesOf(decodeEffects(record.effects));
       this.hold(record, changes, this.lockOf(record, changes), rowKeys, 0);
     }
     for (const outcome of outcomes) this.remember(outcome, 0);
@@ -163,8 +164,8 @@ export class GroupRecords {
     // Later writes of the keys must get later times.
     if (isCommitted && time !== undefined) evaluator.hlc.observe(time.ms, time.counter);
     lock.isEnding = true;
-    // Groups that have locked all keys do not end early, so they wait for this outcome.
-    const isCalm = lock.waiters.length === 0 && !changes.locksAll;
+    // Groups that have locked all keys do not end early, so they wait for this outcome. Anybody else who needs the commit hurries it.
+    const isCalm = !changes.locksAll;
     const sequence = writes.write((session) => {
       if (isCommitted) applyEffects(session, changes.effects, record, time ?? FIRST_TIME);
       for (const key of rowKeys) session.delete(key);

@@ -1,7 +1,8 @@
 // One group's side of transactions over several groups: it serves the messages of coordinators and of other groups, on the group's
 // leader. protocol.ts describes the messages, and README.md the rules.
 //
-//   optimisticRead            optimistic-read.ts: headers that have not changed lately
+//   optimisticRead            optimistic-read.ts: reads of keys that have not changed lately
+//   find, await               first-key.ts, data-waits.ts: data for a blocking command
 //   read, confirm             reads.ts: rows that are watched until the transaction has prepared
 //   prepare                   locks the keys and logs a record
 //   commit, abort, finish     end a transaction in this group
@@ -13,6 +14,8 @@ import type { Clock } from "../../../base/primitives/index";
 import type { Storage } from "../../../storage/engine/index";
 import { isLater, laterIfAny } from "../../kv/index";
 import type { Evaluator, GroupTransactions, HlcTime } from "../../kv/index";
+import { decodeEffects, encodeEffects } from "../effects";
+import { findFirstKey } from "./first-key";
 import { serveOptimisticRead } from "./optimistic-read";
 import { GroupRecords } from "./group-records";
 import { GroupWrites } from "./group-writes";
@@ -109,6 +112,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     const { writes } = this;
     const notLeader = (): void => done({ kind: "notLeader" });
     if (request.kind === "optimisticRead") return serveOptimisticRead(writes, this.owns, request, done);
+    if (request.kind === "find") return findFirstKey(writes, this.owns, request, done);
     const { attempt } = request;
     if (request.kind === "commit" || request.kind === "finish") this.evaluator.hlc.follow(request.clock);
     switch (request.kind) {
@@ -168,7 +172,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
 
   private prepare(request: PrepareRequest, done: Answer): void {
     const { evaluator, records, reads } = this;
-    const { attempt, clock, effects, participants } = request;
+    const { attempt, clock, participants } = request;
     const again = (): void => this.serve(request, done);
     // Another group's time is far ahead. Here it would delete keys, so the client hears that this group is unavailable.
     if (evaluator.hlc.wouldLeap(clock.ms)) {
@@ -185,7 +189,9 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     // Messages that end transactions pass this limit.
     if (evaluator.congested) return evaluator.whenRelieved(this.queue.join(attempt, again, refuse));
     if (rarely("a group refuses a prepare")) return refuse();
-    const changes = changesOf(effects);
+    const evaluated = reads.effectsOf(attempt);
+    const effects = evaluated === undefined ? request.effects : encodeEffects(evaluated);
+    const changes = changesOf(evaluated ?? decodeEffects(effects));
     // The group may have released slots while the request waited.
     if (!changes.keys.every(this.owns)) return refuse();
     // A new group would miss the change for good. The coordinator tries again until it has heard of the group.

@@ -15,7 +15,7 @@ import {
 } from "../../../storage/engine/index";
 import { NOTES_ROW, PLAIN_DATABASE, PLAIN_PHYSICAL, UNKNOWN_EVENT } from "../../kv/index";
 import type { GroupSession, LockedKey, HlcTime, Session } from "../../kv/index";
-import { databaseOfRow, decodeEffects, rowInDatabase } from "../effects";
+import { databaseOfRow, rowInDatabase } from "../effects";
 import type { Effect } from "../effects";
 import type { TransactionKey } from "../protocol";
 import { keyOfRow } from "../transaction-keys";
@@ -116,8 +116,7 @@ export interface Changes {
   readonly stamps: boolean;
 }
 
-export function changesOf(encoded: Buffer): Changes {
-  const effects = decodeEffects(encoded);
+export function changesOf(effects: readonly Effect[]): Changes {
   const keys = new Map<string, TransactionKey>();
   let locksAll = false;
   let changesDatabases = false;

@@ -3,8 +3,9 @@
 // All keys that an attempt has read are current as long as none of them was touched. So a transaction that only reads needs no
 // record: a second round asks all groups whether its keys are untouched.
 //
-// A command that was refused again and again locks its keys before it reads them. One that reads all keys of the databases, as KEYS
+// A command that expects conflicts, or was refused again and again, locks its keys before it reads them. One that reads all keys of the databases, as KEYS
 // does, locks all of them. These locks are only in the leader's memory. They let others read, but not write.
+import { rarely, reached, timeInEra } from "../../../base/primitives/index";
 import type { ByteString, Clock, Scheduler } from "../../../base/primitives/index";
 import {
   Space,
@@ -13,9 +14,19 @@ import {
   hasElementRows,
   hasFieldTimes,
 } from "../../../storage/engine/index";
-import { KeyLock, PLAIN_DATABASE, PLAIN_PHYSICAL, Watcher, nextExpiryOf, notReady } from "../../kv/index";
-import type { NotReady, Session } from "../../kv/index";
+import {
+  KeyLock,
+  PLAIN_DATABASE,
+  PLAIN_PHYSICAL,
+  Watcher,
+  isLater,
+  nextExpiryOf,
+  notReady,
+} from "../../kv/index";
+import type { CarriedCommands, NotReady, Session } from "../../kv/index";
 import { databaseOfRow, rowInDatabase } from "../effects";
+import type { Effect } from "../effects";
+import { evaluateCarried } from "./carried-evaluation";
 import type { Answer, GroupWrites } from "./group-writes";
 import { DataWaits } from "./data-waits";
 import type { LockQueue } from "./lock-queue";
@@ -34,6 +45,8 @@ import { nameOf } from "./records";
 const FORGET_MS = 60_000;
 /** The same if the attempt keeps others from writing. */
 const FORGET_LOCKS_MS = 5000;
+/** The same for a first attempt. Most of them lock, so a dead coordinator would otherwise stop its keys for longer than an election. */
+const FORGET_FIRST_LOCKS_MS = 500;
 /** A time at which every key counts as expired. */
 const ANY_TIME = 1;
 
@@ -48,6 +61,9 @@ interface AttemptReads {
   heardMs: number;
   /** The last batch on which a tentative answer rests. */
   sequence: number;
+  /** Those of the commands that this leader has evaluated for the attempt. */
+  effects: readonly Effect[] | undefined;
+  readonly isFirst: boolean;
 }
 
 /** A copy of a live header, or a plain row. */
@@ -59,6 +75,7 @@ interface SeenHeader {
 }
 
 type RowsAnswer = Extract<TransactionAnswer, { kind: "rows" }>;
+const NO_ROWS = { kind: "rows", headers: [], rows: [], ranges: [] } as const;
 
 /** The parts of the participant that reads need. */
 export interface ReadScope {
@@ -86,10 +103,21 @@ export class TransactionReads {
   read(request: ReadRequest, done: Answer, tries = 0): void {
     const { writes } = this.scope;
     const notLeader = (): void => done({ kind: "notLeader" });
-    writes.whenCurrent(() => this.readNow(request, done, tries), notLeader);
+    writes.whenCurrent(() => this.decode(request, done, tries), notLeader);
   }
 
-  private readNow(request: ReadRequest, done: Answer, tries: number): void {
+  private decode(request: ReadRequest, done: Answer, tries: number): void {
+    const { evaluator } = this.scope.writes;
+    const { commands: encoded, time } = request;
+    if (encoded === undefined || encoded.length === 0) return this.readNow(request, done, tries);
+    if (time !== undefined && evaluator.hlc.wouldLeap(time.ms)) return done({ kind: "notLeader" });
+    evaluator.hlc.follow(time);
+    const commands = evaluator.decodeCommands?.(encoded);
+    const keys = time === undefined ? (commands?.keys ?? []) : [];
+    this.readNow({ ...request, keys }, done, tries, commands);
+  }
+
+  private readNow(request: ReadRequest, done: Answer, tries: number, commands?: CarriedCommands): void {
     const { scope } = this;
     const { evaluator } = scope.writes;
     const { attempt, hasRead } = request;
@@ -107,8 +135,10 @@ export class TransactionReads {
     const session = evaluator.beginLatest(tries);
     session.view.passesReadLocks = true;
     evaluator.locks.reader = attempt;
-    const rows = this.rowsOf(request, session);
-    const sequence = rows === notReady ? 0 : evaluator.finish();
+    let rows = this.rowsOf(request, session, commands === undefined);
+    const sequence = rows === notReady ? 0 : evaluator.finishCalmly();
+    if (rows !== notReady && sequence >= 0 && commands !== undefined)
+      rows = this.evaluate(request, commands, tries);
     evaluator.locks.reader = undefined;
     if (rows === notReady) {
       const again = { ...request, locks: false, locksAll: false };
@@ -117,9 +147,43 @@ export class TransactionReads {
     const answer = (): RowsAnswer => ({ clock: evaluator.hlc.read(), ...rows });
     if (sequence < 0) return scope.writes.answerAfter(sequence, answer, done);
     const restsOn = Math.max(sequence, this.sequenceOf(attempt));
+    // A tentative answer is usually followed by a prepare, which can join the open batch.
+    if (!request.isTentative && restsOn === evaluator.overlay.open.sequence) evaluator.batches.hurry();
     if (!request.isTentative) return scope.writes.answerAfter(restsOn, answer, done);
     this.of(attempt).sequence = restsOn;
     done(restsOn > evaluator.releasedSequence ? { isTentative: true, ...answer() } : answer());
+  }
+
+  /** The keys of the commands have just been read, and are watched. */
+  private evaluate(
+    { attempt, time }: ReadRequest,
+    commands: CarriedCommands,
+    tries: number,
+  ): RowsAnswer | NotReady {
+    const { evaluator } = this.scope.writes;
+    const { session } = evaluator;
+    const reads = this.of(attempt);
+    const clock = time ?? { ms: session.stampMs, counter: 0 };
+    const { view } = evaluator.beginLatest(tries);
+    // No key has expired since that time, and nothing of this evaluation stays.
+    view.nowMs = timeInEra(clock.ms);
+    view.passesReadLocks = true;
+    let firstExpiryMs = 0;
+    for (const { seen } of reads.watcher.keys) firstExpiryMs = earlierOf(firstExpiryMs, seen?.expiryMs ?? 0);
+    const result = evaluateCarried(evaluator, commands, firstExpiryMs);
+    if (result === notReady) return notReady;
+    if (result === undefined || rarely("a leader declines the commands of a transaction"))
+      return { ...NO_ROWS, clock };
+    const { effects, sequence, ...evaluated } = result;
+    reads.effects = effects;
+    reads.sequence = Math.max(reads.sequence, sequence);
+    reached("a leader evaluates the commands of a transaction");
+    return { ...NO_ROWS, clock, ...evaluated };
+  }
+
+  /** Undefined unless this leader has evaluated the attempt's commands. */
+  effectsOf(attempt: Attempt): readonly Effect[] | undefined {
+    return this.attempts.get(nameOf(attempt))?.effects;
   }
 
   /**
@@ -172,7 +236,16 @@ export class TransactionReads {
     const name = nameOf(attempt);
     let reads = this.attempts.get(name);
     if (reads === undefined) {
-      reads = { watcher: new Watcher(true), locks: [], isWatch, watchEndsMs: 0, heardMs: 0, sequence: 0 };
+      reads = {
+        watcher: new Watcher(true),
+        locks: [],
+        isWatch,
+        watchEndsMs: 0,
+        heardMs: 0,
+        sequence: 0,
+        effects: undefined,
+        isFirst: !isLater(attempt.started, attempt.age),
+      };
       this.attempts.set(name, reads);
     }
     reads.heardMs = this.scope.clock.monotonicMs();
@@ -207,6 +280,7 @@ export class TransactionReads {
   /** Answers when there is data for the command of an attempt, which has found none. */
   awaitData(request: AwaitRequest, done: (readyKey: ByteString | undefined) => void): void {
     const { attempt } = request;
+    if (request.isPop === true && request.keys.every(this.scope.owns)) this.of(attempt);
     // Others must be able to write the keys.
     this.unlock(attempt);
     // Something may have changed since.
@@ -259,13 +333,20 @@ export class TransactionReads {
   /** Ends the attempts of coordinators that are gone. */
   forgetSilent(): void {
     const nowMs = this.scope.clock.monotonicMs();
-    for (const [name, { heardMs, locks }] of [...this.attempts])
-      if (nowMs - heardMs >= (locks.length > 0 ? FORGET_LOCKS_MS : FORGET_MS)) this.forget(name);
+    for (const [name, { heardMs, isFirst, locks }] of [...this.attempts]) {
+      const isBrief = isFirst && locks.every(({ request }) => request.locksAll === false);
+      const locksMs = isBrief ? FORGET_FIRST_LOCKS_MS : FORGET_LOCKS_MS;
+      if (nowMs - heardMs >= (locks.length > 0 ? locksMs : FORGET_MS)) this.forget(name);
+    }
   }
 
-  private rowsOf(request: ReadRequest, session: Session): Omit<RowsAnswer, "clock"> | NotReady {
+  private rowsOf(
+    request: ReadRequest,
+    session: Session,
+    wantsValues: boolean,
+  ): Omit<RowsAnswer, "clock"> | NotReady {
     // Ask for everything before giving up, so that all missing rows are loaded together.
-    const headers = request.keys.map((key) => headerOf(session, key, request.isWatch));
+    const headers = request.keys.map((key) => headerOf(session, key, request.isWatch, wantsValues));
     const rows = request.rows.map((key) => session.get(physicalRow(session, key)));
     const ranges = request.ranges.map((range) => pageOf(session, range));
     if (!areReady(headers) || !areReady(rows) || !areReady(ranges)) return notReady;
@@ -310,6 +391,7 @@ function headerOf(
   session: Session,
   { database, userKey }: TransactionKey,
   isWatch: boolean,
+  wantsValue: boolean,
 ): SeenHeader | null | NotReady {
   if (database === PLAIN_DATABASE) {
     const row = session.get(userKey);
@@ -320,7 +402,7 @@ function headerOf(
   if (header === notReady || header === null) return header;
   // Elements change without their header, and the client reads them from committed data. So WATCH waits for all earlier writes.
   if (isWatch && hasElementRows(header)) session.observeAll();
-  const value = encodeValueHeader(header);
+  const value = wantsValue ? encodeValueHeader(header) : "";
   const { expiryMs } = header;
   if (!hasFieldTimes(header)) return { value, expiryMs };
   const changesMs = nextExpiryOf(session, { database: physical, key: userKey, header });

@@ -121,11 +121,15 @@ export class BlockedCommand implements KeyWaiter {
   pollEvery(intervalMs: number): void {
     this.cancelPoll = this.client.server.scheduler.after(intervalMs, () => {
       this.pollEvery(intervalMs);
-      if (!this.isWaiting) return;
-      this.stopAsking?.();
-      this.stopAsking = undefined;
-      this.wake();
+      this.runAgain();
     });
+  }
+
+  private runAgain(): void {
+    if (!this.isWaiting) return;
+    this.stopAsking?.();
+    this.stopAsking = undefined;
+    this.wake();
   }
 
   keyIsReady(userKey: ByteString): void {
@@ -155,6 +159,8 @@ export class BlockedCommand implements KeyWaiter {
   private giveUp(reason: "timeout" | "error"): void {
     this.reason ??= reason;
     if (this.over !== undefined) this.wake();
+    // A pop over several groups has seen each key empty, but not all at one moment.
+    else if (this.stopAsking !== undefined) this.runAgain();
   }
 
   private wake(): void {

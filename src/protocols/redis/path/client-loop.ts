@@ -44,6 +44,8 @@ export interface ClientParts {
   readonly placement?: Placement | undefined;
 }
 
+const HELD_REPLY_BYTES = 16 * 1024;
+
 export class ClientLoop extends ClientState implements Client {
   readonly connection: ClientLoop = this;
   readonly server: PathServer;
@@ -140,6 +142,7 @@ export class ClientLoop extends ClientState implements Client {
     replies.held = true;
     if (this.phase === "ready") this.commandStartedMs = nowMs;
     const startedMs = this.commandStartedMs;
+    const hadNoReplies = this.reply.length === 0;
     life.isResumed = false;
     this.momentIsRead = false;
     while (this.phase === "ready" && !this.isClosing && this.recovery === undefined && this.hasRoom()) {
@@ -158,10 +161,12 @@ export class ClientLoop extends ClientState implements Client {
       this.settleReply();
     }
     server.accounting.settle(this);
-    if (this.forwardedCount > 0) this.router.pipeline.send();
+    const fansOut = this.forwardedCount > 0 && this.router.pipeline.send();
     this.trace?.check();
     this.isRunning = false;
     replies.held = false;
+    // The reads that this node has answered share one write with the rest of their pipeline.
+    if (fansOut && hadNoReplies && this.reply.length < HELD_REPLY_BYTES) return this.origin.flushed?.();
     // If a command was timed in this run, the clock was read when the last one had its reply.
     this.flush(this.commandStartedMs === startedMs ? undefined : this.commandStartedMs);
   }

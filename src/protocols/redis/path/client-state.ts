@@ -119,6 +119,8 @@ export class ClientState {
   awaited: KeyWait | undefined;
   /** The key that has data for a blocking command. */
   readyKey: ByteString | undefined;
+  /** Set while a blocking pop over several groups tries its `readyKey` alone. Call it if that key is empty. */
+  missedKey: (() => void) | undefined = undefined;
   /** The blocking command has found nothing before. */
   hasWaited = false;
   /** The keys of the present command lie in several groups. */

@@ -14,7 +14,7 @@ import type { ClientState, Peer } from "./client-state";
 import type { CommandForwarder } from "./forwarding/command-forwarder";
 import type { Loss } from "./replies/lost-replies";
 import type { KeptCommand } from "./replies/reply-gate";
-import type { HotKeys } from "./spanning/hot-keys";
+import type { SharedTransactions } from "./spanning/shared-transactions";
 
 export interface Client extends CommandContext, ClientServices, ClientState {
   readonly server: PathServer;
@@ -129,7 +129,7 @@ export interface PathServer extends ServerServices {
   standInRepliesTotal: number;
   readonly parserLimits: Partial<ParserLimits>;
   readonly forwarder: CommandForwarder | undefined;
-  readonly hotKeys: HotKeys;
+  readonly sharedTransactions: SharedTransactions;
   readonly longReadQueue: LongReadQueue;
   readonly replyBacklog: ReplyBacklog;
   readonly tracer: Tracer | undefined;

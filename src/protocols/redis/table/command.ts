@@ -20,6 +20,7 @@ import type { ByteString } from "../../../base/primitives/index";
 import { LatencyHistogram } from "../../../base/primitives/index";
 import type { NotReady, Steps } from "../../../database/kv/index";
 import type { Arguments } from "../../../formats/resp/index";
+import type { KeyWait } from "../blocking/key-wait";
 import type { GroupView } from "../keyspace/group-view";
 
 /** The short form of a command leaves the work to `run`. */
@@ -59,6 +60,10 @@ export interface Evaluation<Context> {
   readonly sharesGroup?: (args: Arguments) => Sharing | undefined;
   /** Where a command with `sharesGroup` writes, if that is not in the client's database. */
   readonly targetDatabase?: (args: Arguments) => number | undefined;
+  /** For a blocking command that waits only with certain arguments. */
+  readonly mayWait?: (args: Arguments) => boolean;
+  /** For a blocking command that uses only the first of its keys that exists: its wait. Undefined if the arguments are wrong. */
+  readonly popWait?: (args: Arguments) => KeyWait | undefined;
   /** Is tried first, on any node. Returns true if it has run the command, which then needs no evaluation. */
   readonly withoutLeader?: (context: Context) => boolean;
   /** Is tried first, on the client's node. If it gives a reply, the command needs no evaluation. */
@@ -280,6 +285,8 @@ const BLANK_FUNCTION = blank<EvaluatedFunction<never>>([
   "preparesWrite",
   "sharesGroup",
   "targetDatabase",
+  "mayWait",
+  "popWait",
   "withoutLeader",
   "askFirst",
   "inParts",
@@ -303,9 +310,10 @@ export class Command<Context = never> {
   readonly touchesKeys: boolean;
   /** Reads or writes the key in argument 1, and names no other. */
   readonly hasOneKey: boolean;
-  /** Its keys have no fixed positions. Some of these commands also use keys that they do not name. */
-  readonly hasMovableKeys: boolean;
+  /** Scripts, SORT and the rules of time series do. */
   readonly mayUseUnnamedKeys: boolean;
+  /** Uses nothing but the keys that it names, in its client's database. */
+  readonly usesOnlyItsKeys: boolean;
   /** Reads the keys of all groups. */
   readonly readsAllKeys: boolean;
   /** Usually reads the headers of its keys. */
@@ -371,9 +379,11 @@ export class Command<Context = never> {
     const isWrite = flags.includes("write");
     this.isRead = flags.includes("readonly");
     this.touchesKeys = this.isRead || isWrite;
-    this.hasMovableKeys = flags.includes("movablekeys");
+    const evaluation = spec.function.kind === "evaluated" ? spec.function : undefined;
     this.mayUseUnnamedKeys =
-      this.hasMovableKeys || (spec.function.kind === "evaluated" && spec.function.usesUnnamedKeys === true);
+      spec.group === "scripting" ||
+      spec.keySpecifications?.some(({ keys }) => keys === "unknown") === true ||
+      evaluation?.usesUnnamedKeys === true;
     this.hasOneKey = this.touchesKeys && spec.function.kind === "evaluated" && namesOneKey(spec);
     this.readsAllKeys = spec.function.kind === "evaluated" && spec.function.runOverGroups !== undefined;
     this.readsKeys = this.touchesKeys && spec.function.kind === "evaluated" && !BLIND_WRITES.has(name);
@@ -401,8 +411,24 @@ export class Command<Context = never> {
       !this.mayBlock &&
       !this.isAudited;
     this.hasFixedKeys =
-      this.isPipelined && spec.keys[0] === 1 && spec.findKeys === undefined && !this.hasMovableKeys;
+      this.isPipelined && spec.keys[0] === 1 && spec.findKeys === undefined && !flags.includes("movablekeys");
+    this.usesOnlyItsKeys =
+      this.touchesKeys &&
+      evaluation?.targetDatabase === undefined &&
+      !(this.mayUseUnnamedKeys || this.readsAllKeys || this.changesAllGroups);
     this.isUnlisted = isUnlisted;
+  }
+
+  /** `isPipelined` for one call. XREAD and XREADGROUP without BLOCK are ordinary commands. */
+  isPipelinedWith(args: Arguments): boolean {
+    const definition = this.spec.function;
+    return this.isPipelined || (definition.kind === "evaluated" && definition.mayWait?.(args) === false);
+  }
+
+  /** The wait of a blocking pop with valid arguments. Otherwise undefined. */
+  popWaitOf(args: Arguments): KeyWait | undefined {
+    const definition = this.spec.function;
+    return definition.kind === "evaluated" ? definition.popWait?.(args) : undefined;
   }
 
   resetFigures(): void {

@@ -121,7 +121,7 @@ interface NodeServices
     Pick<Database, "access"> {
   readonly database: Pick<
     Database,
-    "dataLimit" | "parameters" | "sharedSettings" | "startedAtMs" | "userFetch"
+    "dataLimit" | "knownFeeds" | "parameters" | "sharedSettings" | "startedAtMs" | "userFetch"
   >;
   readonly program: Program;
   readonly ports: Pick<Ports, "api" | "port" | "tlsPort">;

@@ -1,5 +1,6 @@
 // One Raft group on one process. It reports its commits, evaluations and changes of leadership to the records of the run.
 import type { CommandSpec } from "../../../../src/protocols/redis/index";
+import type { RedisServer } from "../../../../src/protocols/redis/redis-server";
 import type { ClientLoop } from "../../../../src/protocols/redis/path/client-loop";
 import type { CommandContext, EvaluatedFunction } from "../../../../src/protocols/redis/table/context";
 import type { SeededRandom } from "../../../../src/base/primitives/index";
@@ -96,7 +97,10 @@ export function observedBy(
   const { function: others } = spanning;
   if (others.kind === "local") return spec;
   const noted = new Map<Replica, EvaluatedFunction>();
-  const of = ({ connection }: CommandContext): EvaluatedFunction => {
+  const of = ({ connection, server }: CommandContext): EvaluatedFunction => {
+    // The coordinator notes commands that it has carried to their leaders.
+    if (connection === (server as RedisServer)["carriedParts"]["standIn"])
+      return spec.function as EvaluatedFunction;
     const group = groups.find(({ evaluator }) => evaluator === (connection as ClientLoop).evaluator);
     if (group === undefined) return others;
     if (!noted.has(group)) noted.set(group, group.notes.observed(spec).function as EvaluatedFunction);

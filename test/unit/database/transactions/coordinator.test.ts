@@ -115,7 +115,6 @@ function commandOf(
 ): TransactionCommand {
   const command: TransactionCommand = {
     keys: userKeys.map((userKey) => ({ database: 0, userKey })),
-    short: undefined,
     mustWait: false,
     mayWait: false,
     run(evaluator: Evaluator, replied: () => void): void {

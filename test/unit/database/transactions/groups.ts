@@ -1,7 +1,7 @@
 // Several groups, each with one evaluator and its participant in transactions. The test is the coordinator: it writes the messages
 // by hand. Messages between the groups wait until the test delivers them, or loses them. This file holds no test.
 import type { ByteString } from "../../../../src/base/primitives/index";
-import type { Session } from "../../../../src/database/kv/index";
+import type { CarriedCommands, Evaluator, Session } from "../../../../src/database/kv/index";
 import { notReady } from "../../../../src/database/kv/index";
 import { encodeEffects } from "../../../../src/database/transactions/effects";
 import type { Effect } from "../../../../src/database/transactions/effects";
@@ -29,6 +29,23 @@ export interface Message {
 /** The answers of a group so far. */
 export interface Asked {
   answer: TransactionAnswer | undefined;
+}
+
+/** A command of two words: "get k", "append k", which adds an x, or "time k". Each replies with the old value, the last one with the time. */
+function carried({ session }: Evaluator, text: string): CarriedCommands {
+  const [name, userKey] = text.split(" ") as [string, string];
+  return {
+    keys: keysOf(userKey),
+    run() {
+      const database = session.database(0);
+      const header = session.header(database, userKey);
+      if (header === notReady) return notReady;
+      const old = header?.rest ?? "-";
+      const [key, value] = [Buffer.from(userKey), Buffer.from(`${old}x`)];
+      if (name === "append") session.putInlineString(database, key, 0, key.length, value, 0, value.length, 0);
+      return Buffer.from(name === "time" ? String(session.nowMs) : old);
+    },
+  };
 }
 
 export class Groups {
@@ -66,6 +83,7 @@ export class Groups {
         owns: () => this.ownsSlots,
         isRemoved: (other) => this.removed.has(other),
       });
+      evaluator.decodeCommands = (encoded) => carried(evaluator, encoded.toString());
       this.nodes.set(group, node);
       this.participants.set(group, participant);
     };

@@ -1,5 +1,4 @@
 // Reads over several groups in one round. Key "a" is in group 1, key "b" in group 2.
-import { slotOfString } from "../../../../src/base/primitives/index";
 import { OptimisticReads } from "../../../../src/database/transactions/coordinator/optimistic-reads";
 import { Groups, attemptOf, keysOf, preparing, putting } from "./groups";
 
@@ -7,21 +6,12 @@ class Reading extends Groups {
   requests = 0;
   /** The result of the last read. */
   values: (string | null)[] | "needs a transaction" | undefined;
-  private readonly sites = [1, 2].map((group) => ({ group, leader: 1, term: 1, evaluator: undefined }));
-  private readonly optimisticReads = new OptimisticReads(
-    {
-      only: undefined,
-      all: this.sites,
-      groupOfOrderedKey: () => 1,
-      siteOf: (slot) => this.sites[slot === slotOfString("a") ? 0 : 1]!,
+  private readonly optimisticReads = new OptimisticReads({
+    send: (group, request, done) => {
+      this.requests++;
+      this.messages.push({ group, request, done });
     },
-    {
-      request: (_node, group, request, done) => {
-        this.requests++;
-        this.messages.push({ group, request, done });
-      },
-    },
-  );
+  });
 
   /** Both keys are 0, and the coordinator has marks. */
   constructor() {
@@ -35,8 +25,13 @@ class Reading extends Groups {
 
   begin(): void {
     this.values = undefined;
-    this.optimisticReads.read(keysOf("a", "b"), (headers) => {
-      this.values = headers?.map((header) => header?.rest ?? null) ?? "needs a transaction";
+    const parts = new Map([
+      [1, Buffer.from("get a")],
+      [2, Buffer.from("get b")],
+    ]);
+    const replies = new Map<number, Buffer>();
+    this.optimisticReads.read({ needsOneTime: true, parts, replies }, (isRead) => {
+      this.values = isRead ? [1, 2].map((group) => String(replies.get(group))) : "needs a transaction";
     });
   }
 
@@ -98,4 +93,11 @@ test.each([1, 2])("a key that has expired by the clock of group %i needs a trans
   groups.begin();
   groups.deliver();
   expect(groups.values).toBe("needs a transaction");
+});
+
+test("a coordinator of level 9 names keys instead of commands, and gets their headers", () => {
+  const groups = new Reading();
+  const { leadershipTerm: term, releasedSequence: sequence } = groups.node(1).evaluator;
+  const request = { kind: "optimisticRead", keys: keysOf("a", "none"), since: { term, sequence } } as const;
+  expect(groups.answerTo(1, request)).toMatchObject({ headers: [expect.stringMatching(/0$/), null] });
 });

@@ -189,7 +189,7 @@ test("a group that commits slowly waits longer before it asks others", () => {
   }
   groups.ask(HOME, preparing(attemptOf(99), BOTH, [putting("a", "1")]));
   const hasAsked = (): boolean =>
-    groups.messages.some(({ request }) => request.kind !== "optimisticRead" && request.attempt.number === 99);
+    groups.messages.some(({ request }) => "attempt" in request && request.attempt.number === 99);
   groups.pass(SILENCE_MS);
   groups.pass(SILENCE_MS);
   expect(hasAsked()).toBe(false);

@@ -3,7 +3,9 @@ import type { ByteString } from "../../../../base/primitives/index";
 import { loaded } from "../../../../database/kv/index";
 import type { NotReady, Steps } from "../../../../database/kv/index";
 import type { Arguments } from "../../../../formats/resp/index";
-import type { DataContext, DataFunction } from "../../table/data-context";
+import type { KeyWait } from "../../blocking/key-wait";
+import type { Evaluation } from "../../table/command";
+import type { DataContext } from "../../table/data-context";
 import { ERR_COUNT_ZERO, ERR_KEY_COUNT, ERR_SYNTAX } from "../../errors";
 import { awaitData, hasChangedType, isPassedOver, timeoutOf } from "../blocking";
 import { isPauseDue, wordsOf } from "../many-arguments";
@@ -39,14 +41,20 @@ interface Sources {
 export function blockingPop<Value extends Editor, End extends string>(
   kind: Poppable<Value, End>,
   end: End,
-): DataFunction {
-  return function* (context) {
-    const { args, reply } = context;
+): Evaluation<DataContext> {
+  const sourcesOf = (args: Arguments): Sources | string => {
     const to = args.count - 1;
     const timeoutMs = timeoutOf(args, to);
-    if (typeof timeoutMs === "string") return reply.error(timeoutMs);
-    const value = yield* firstValue(context, kind, { from: 1, to, timeoutMs });
-    if (value !== undefined) yield* loaded(() => kind.popOne(context, value, end));
+    return typeof timeoutMs === "string" ? timeoutMs : { from: 1, to, timeoutMs };
+  };
+  return {
+    *run(context) {
+      const sources = sourcesOf(context.args);
+      if (typeof sources === "string") return context.reply.error(sources);
+      const value = yield* firstValue(context, kind, sources);
+      if (value !== undefined) yield* loaded(() => kind.popOne(context, value, end));
+    },
+    popWait: (args) => waitOf(args, kind.type, sourcesOf(args)),
   };
 }
 
@@ -54,28 +62,39 @@ export function blockingPop<Value extends Editor, End extends string>(
 export function multiPop<Value extends Editor, End extends string>(
   kind: Poppable<Value, End>,
   waits: boolean,
-): DataFunction {
-  return function* (context) {
-    const { args, reply } = context;
+): Evaluation<DataContext> {
+  const optionsOf = (args: Arguments): (Sources & { end: End; count: number }) | string => {
     const from = waits ? 3 : 2;
     const keys = args.bigInteger(from - 1);
-    if (keys === undefined || keys < 1n) return reply.error(ERR_KEY_COUNT);
-    if (keys >= args.count - from) return reply.error(ERR_SYNTAX);
+    if (keys === undefined || keys < 1n) return ERR_KEY_COUNT;
+    if (keys >= args.count - from) return ERR_SYNTAX;
     const to = from + Number(keys);
     const end = kind.ends.find((each) => args.isWord(to, each.toUpperCase()));
-    if (end === undefined) return reply.error(ERR_SYNTAX);
+    if (end === undefined) return ERR_SYNTAX;
     const count = countOption(args, to + 1);
-    if (typeof count === "string") return reply.error(count);
+    if (typeof count === "string") return count;
     const timeoutMs = waits ? timeoutOf(args, 1) : undefined;
-    if (typeof timeoutMs === "string") return reply.error(timeoutMs);
-
-    const value = yield* firstValue(context, kind, { from, to, timeoutMs });
-    if (value === undefined) return;
-    if (Math.min(count, value.length) > ELEMENTS_A_TURN) yield "long";
-    reply.array(2);
-    reply.bulk(value.key);
-    yield* kind.popMany(context, value, end, count);
+    return typeof timeoutMs === "string" ? timeoutMs : { from, to, timeoutMs, end, count };
   };
+  return {
+    *run(context) {
+      const { args, reply } = context;
+      const options = optionsOf(args);
+      if (typeof options === "string") return reply.error(options);
+      const value = yield* firstValue(context, kind, options);
+      if (value === undefined) return;
+      if (Math.min(options.count, value.length) > ELEMENTS_A_TURN) yield "long";
+      reply.array(2);
+      reply.bulk(value.key);
+      yield* kind.popMany(context, value, options.end, options.count);
+    },
+    popWait: (args) => waitOf(args, kind.type, optionsOf(args)),
+  };
+}
+
+function waitOf(args: Arguments, type: number, sources: Sources | string): KeyWait | undefined {
+  if (typeof sources === "string" || sources.timeoutMs === undefined) return undefined;
+  return { type, keys: wordsOf(args, sources.from, sources.to), timeoutMs: sources.timeoutMs };
 }
 
 /** Parses "[COUNT count]", which ends the command. Returns the error if it is wrong. */
@@ -91,18 +110,16 @@ function countOption(args: Arguments, at: number): number | string {
 function* firstValue<Value extends Editor>(
   context: DataContext,
   kind: Pick<Poppable<Value, never>, "type" | "open">,
-  { from, to, timeoutMs }: Sources,
+  sources: Sources,
 ): Steps<Value | undefined> {
-  for (let at = from; at < to; at++) {
+  for (let at = sources.from; at < sources.to; at++) {
     if (isPassedOver(context, at)) continue;
     if (isPauseDue(at)) yield "pause";
     if (yield* loaded(() => hasChangedType(context, at, kind.type))) continue;
     const value = yield* loaded(() => kind.open(context, at));
     if (value === undefined || value.exists) return value;
   }
-  const waits =
-    timeoutMs !== undefined &&
-    awaitData(context, { type: kind.type, keys: wordsOf(context.args, from, to), timeoutMs });
-  if (!waits) context.reply.nullArray();
+  const wait = waitOf(context.args, kind.type, sources);
+  if (wait === undefined || !awaitData(context, wait)) context.reply.nullArray();
   return undefined;
 }

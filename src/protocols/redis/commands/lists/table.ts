@@ -39,7 +39,7 @@ export const LIST_COMMANDS: readonly DataCommand[] = inGroup("list", [
   evaluated("ltrim", 4, Flags.write, key(Access.delete), sharing(ltrim)),
   evaluated("lmove", 5, Flags.add, twoKeys(Access.take, Access.insert), lmove),
   evaluated("rpoplpush", 3, Flags.add, twoKeys(Access.take, Access.insert), rpoplpush),
-  evaluated("lmpop", -4, Flags.write, countedKeys(Access.take, 1), sharing(multiPop(LISTS, false))),
+  evaluated("lmpop", -4, Flags.write, countedKeys(Access.take, 1), sharing(multiPop(LISTS, false).run)),
   evaluated("blpop", -3, BLOCKING_POP, keyRange(Access.take, 1, -2), blockingPop(LISTS, "left")),
   evaluated("brpop", -3, BLOCKING_POP, keyRange(Access.take, 1, -2), blockingPop(LISTS, "right")),
   evaluated("blmpop", -5, ["write", "blocking"], countedKeys(Access.take, 2), multiPop(LISTS, true)),

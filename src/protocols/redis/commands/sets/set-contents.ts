@@ -6,7 +6,7 @@ import { bytesOf } from "../../../../base/primitives/index";
 import type { ByteString } from "../../../../base/primitives/index";
 import { bigIntegerOf } from "../../../../formats/resp/index";
 import type { LiveSettings } from "../../../../database/facade/index";
-import type { DataContext } from "../../table/data-context";
+import type { DataContext, DataFunction } from "../../table/data-context";
 import { scanCommand, wholeIfCompact } from "../collections/element-scan";
 import { smallElements } from "../collections/named-elements";
 import { replyWithElements } from "../collections/named-runs";
@@ -23,6 +23,11 @@ export function smembers(context: DataContext): void | NotReady | Steps {
   reply.set(length);
   if (encoding !== ValueEncoding.packed) return replyWithElements(reply, context.reader, set);
   replyWithPacked(reply, rest, length);
+}
+
+/** For SINTER and SUNION. A group often runs them for one key, as its part of a command over several groups. */
+export function orMembers(combine: DataFunction): DataFunction {
+  return (context) => (context.args.count === 2 ? smembers(context) : combine(context));
 }
 
 export const sscan = scanCommand({ type: ValueType.set, namedRows: "", whole: wholeIfCompact(setEncoding) });

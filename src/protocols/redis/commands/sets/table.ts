@@ -17,7 +17,7 @@ import {
 import { storingResult } from "../collections/stored-result";
 import { lengthCommand } from "../lookup";
 import { sadd, sismember, smismember, smove, srem } from "./sets";
-import { smembers, sscan } from "./set-contents";
+import { orMembers, smembers, sscan } from "./set-contents";
 import { showing, sintercard, storing } from "./set-operations";
 import { difference, intersection, union } from "./set-algebra";
 import { spop, spopShort, srandmember } from "./set-random";
@@ -31,8 +31,15 @@ export const SET_COMMANDS: readonly DataCommand[] = inGroup("set", [
   evaluated("scard", 2, Flags.fastRead, key(Access.inspect), lengthCommand(ValueType.set)),
   evaluated("smembers", 2, Flags.read, key(Access.read), smembers, Tips.unordered),
   evaluated("sscan", -3, Flags.read, key(Access.read), sscan, Tips.varying),
-  evaluated("sinter", -2, Flags.read, keyRange(Access.read), showing(intersection), Tips.unordered),
-  evaluated("sunion", -2, Flags.read, keyRange(Access.read), showing(union), Tips.unordered),
+  evaluated(
+    "sinter",
+    -2,
+    Flags.read,
+    keyRange(Access.read),
+    orMembers(showing(intersection)),
+    Tips.unordered,
+  ),
+  evaluated("sunion", -2, Flags.read, keyRange(Access.read), orMembers(showing(union)), Tips.unordered),
   evaluated("sdiff", -2, Flags.read, keyRange(Access.read), showing(difference), Tips.unordered),
   evaluated(
     "sinterstore",

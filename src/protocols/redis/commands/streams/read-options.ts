@@ -115,3 +115,8 @@ export function streamKeys(from: number): Keys {
   const keys = { keyword: "STREAMS", from, isHalf: true };
   return { ...NO_KEYS, findKeys: readKeys, keySpecifications: [{ keys, access: Access.read }] };
 }
+
+export function hasBlock(args: Arguments, isGroupRead: boolean): boolean {
+  const options = readOptionsOf(args, isGroupRead);
+  return typeof options !== "string" && options.timeoutMs !== undefined;
+}

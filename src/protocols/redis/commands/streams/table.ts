@@ -6,7 +6,7 @@ import { lengthCommand } from "../lookup";
 import { xadd } from "./additions";
 import { range } from "./ranges";
 import { xdel, xsetid, xtrim } from "./removals";
-import { claimPollMs, streamKeys } from "./read-options";
+import { claimPollMs, hasBlock, streamKeys } from "./read-options";
 import { xread } from "./reads";
 import { XGROUP } from "./groups/group-commands";
 import { xreadgroup, xreadgroupShort } from "./groups/deliveries";
@@ -30,7 +30,10 @@ export const STREAM_COMMANDS: readonly DataCommand[] = inGroup("stream", [
   evaluated("xackdel", -6, Flags.fastWrite, key(["RW", "update", "delete"]), deleting(true)),
   evaluated("xtrim", -4, Flags.write, key(Access.delete), sharing(xtrim), Tips.varying),
   evaluated("xsetid", -3, Flags.fastAdd, key(Access.update), xsetid),
-  evaluated("xread", -4, ["readonly", "blocking"], streamKeys(1), xread),
+  evaluated("xread", -4, ["readonly", "blocking"], streamKeys(1), {
+    run: xread,
+    mayWait: (args) => hasBlock(args, false),
+  }),
   XGROUP,
   evaluated(
     "xreadgroup",
@@ -40,6 +43,7 @@ export const STREAM_COMMANDS: readonly DataCommand[] = inGroup("stream", [
     {
       run: xreadgroup,
       short: xreadgroupShort,
+      mayWait: (args) => hasBlock(args, true),
     },
     { pollMs: claimPollMs },
   ),

@@ -20,6 +20,7 @@ export class DataWaits {
 
   /** The command has found nothing on this node, which leads. This is certain when batch `sequence` is committed. */
   beginHere(command: Command, wait: KeyWait, sequence: number): void {
+    if (this.client.missedKey !== undefined) return this.client.missedKey();
     const blocked = this.blockedBy(command, wait);
     blocked.foundNothing({ source: this.client.evaluator, sequence });
     this.suspend(command, (resume) => blocked.waitHere(wait, resume));
@@ -28,6 +29,7 @@ export class DataWaits {
   /** The command has found nothing on node `to`, which leads. */
   beginAt(to: number, command: Command, wait: RemoteWait): void {
     const { client } = this;
+    if (client.missedKey !== undefined) return client.missedKey();
     const forwarder = client.server.forwarder!;
     this.beginElsewhere(command, wait, (answered) => {
       forwarder.awaitData(to, client.site, client, answered);
@@ -37,9 +39,14 @@ export class DataWaits {
 
   /** The command has found nothing. `ask` tells when others may have data. */
   beginElsewhere(command: Command, wait: RemoteWait, ask: Ask): void {
-    const blocked = this.blockedBy(command, wait);
-    blocked.foundNothing();
-    this.suspend(command, (resume) => blocked.waitElsewhere(ask, resume));
+    this.blockedBy(command, wait).foundNothing();
+    this.ask(command, ask);
+  }
+
+  /** Lets the blocked command wait for the answer to `ask`. */
+  ask(command: Command, ask: Ask): void {
+    this.client.missedKey = undefined;
+    this.suspend(command, (resume) => this.blocked!.waitElsewhere(ask, resume));
   }
 
   /** No node leads. Returns false if the command has not begun to wait, or has no time left, so that it should end with an error. */
@@ -47,7 +54,7 @@ export class DataWaits {
     const { blocked, client } = this;
     if (blocked === undefined || (blocked.hasEnded && blocked.over === undefined)) return false;
     const { changes } = client.server.leaderWaits;
-    this.suspend(command, (resume) => blocked.waitElsewhere((answered) => changes.next(answered), resume));
+    this.ask(command, (answered) => changes.next(answered));
     return true;
   }
 
@@ -67,7 +74,8 @@ export class DataWaits {
     client.args = client.parser.args;
   }
 
-  private blockedBy(command: Command, { timeoutMs, lastWords = [] }: RemoteWait): BlockedCommand {
+  /** The first call for a command starts its timeout. */
+  blockedBy(command: Command, { timeoutMs, lastWords = [] }: RemoteWait): BlockedCommand {
     const { client } = this;
     if (this.blocked === undefined) {
       client.endWait?.();

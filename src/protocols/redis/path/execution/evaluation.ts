@@ -103,7 +103,8 @@ export class Evaluation {
     client.seed = undefined;
     if (earlierPreparation(client, command, evaluator) !== undefined) return false;
     const outcome = this.runOnce(command, evaluator, committed, 0, sites, false);
-    if (outcome === undefined && !client.needsOtherGroups) return true;
+    if (outcome === undefined && !client.needsOtherGroups && client.awaited === undefined) return true;
+    client.awaited = undefined;
     client.needsOtherGroups = false;
     evaluator.abandon();
     return false;

@@ -131,7 +131,7 @@ export class CommandForwarder {
     }
     const bytes = queued?.reduce((sum, { args }) => sum + roomFor(args), 0) ?? length;
     if (bytes > MAX_SHARED_BYTES || client.trace !== undefined || client.author !== undefined) return false;
-    if (client.user.allowsAll) return (queued?.map(({ command }) => command) ?? commands).every(isPipelined);
+    if (client.user.allowsAll) return (queued?.map(({ command }) => command) ?? commands).every(mayRunAtOnce);
     // This node has checked the rights for the keys that the commands name.
     return commands.every(({ hasFixedKeys }) => hasFixedKeys);
   }
@@ -219,7 +219,7 @@ export class CommandForwarder {
 }
 
 const isRead = (command: Command): boolean => command.isRead;
-const isPipelined = (command: Command): boolean => command.isPipelined;
+const mayRunAtOnce = (command: Command): boolean => command.isPipelined || command.mayBlock;
 
 function bulkOf(reply: Buffer): ByteString {
   return reply.toString("latin1", reply.indexOf("\n") + 1, reply.length - "\r\n".length);

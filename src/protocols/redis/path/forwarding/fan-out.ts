@@ -67,8 +67,9 @@ export class FanOut {
     return run;
   }
 
-  send(): void {
-    if (this.sentMs !== undefined) return;
+  /** Returns false if the runs have left before. */
+  send(): boolean {
+    if (this.sentMs !== undefined) return false;
     const { client, runs } = this;
     this.sentMs = client.server.clock.monotonicMs();
     // A stand-in expects the numbers of its requests without gaps.
@@ -77,6 +78,7 @@ export class FanOut {
       run.isBehind = runs.slice(0, at).some(({ node, isShared }) => node === run.node && !isShared);
       client.server.forwarder!.send(client, run);
     });
+    return true;
   }
 
   has(run: Run): boolean {

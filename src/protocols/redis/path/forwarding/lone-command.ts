@@ -42,7 +42,9 @@ export class LoneCommand {
     const { client, command, isExec, run } = this;
     const { transaction } = client;
     if (this.life.endsAtHome(command, run.node)) return;
-    if (!isExec && !this.isWatch) run.watched = "any";
+    // A blocking command that finds data at once needs no stand-in.
+    const isOrdinary = command.mayBlock && client.unblock === undefined && !transaction.hasWatched;
+    if (!isExec && !this.isWatch) run.watched = isOrdinary ? "dropped" : "any";
     else if (transaction.watchedAt === run.node) run.watched = "kept";
     if (isExec) run.queued = transaction.queued;
     run.add(command, client.args);
@@ -51,9 +53,11 @@ export class LoneCommand {
       client.server.forwarder!.send(client, run);
     };
     this.life.wait("forwarded", start, () => {
-      if (run.isShared && run.outcome !== "done") client.standInRequests = STAND_IN_REQUESTS;
       // A script may return the same error, but it never waits.
-      arrived(run, command.mayBlock ? waitOfReply(run.replies) : undefined);
+      const wait = command.mayBlock && !run.isShared ? waitOfReply(run.replies) : undefined;
+      if (run.isShared ? run.outcome !== "done" : wait !== undefined)
+        client.standInRequests = STAND_IN_REQUESTS;
+      arrived(run, wait);
     });
   }
 

@@ -60,7 +60,8 @@ export class Pipeline {
   /** Adds the client's current command, unless it has to wait for those that are under way. */
   follow(command: Command): boolean {
     const { client, forwarder } = this;
-    if (!command.isPipelined || this.bytes >= MAX_BYTES || forwarder.nodes.isBusy) return false;
+    if (!command.isPipelinedWith(client.args) || this.bytes >= MAX_BYTES || forwarder.nodes.isBusy)
+      return false;
     const last = this.open ?? this.sent.last();
     if (last !== undefined && this.fits(command, last)) {
       this.open ??= this.newRun(last.site, last.node);
@@ -101,18 +102,19 @@ export class Pipeline {
       this.hasWideCommand ||= !hasOneSlot(command, client.args);
   }
 
-  /** Sends the commands that were added in this turn. */
-  send(): void {
+  /** Sends the commands that were added in this turn. Returns true if they fan out. */
+  send(): boolean {
     const { client, open } = this;
-    if (open === undefined) return this.fanOut?.send();
+    if (open === undefined) return this.fanOut?.send() === true;
     const oldest = this.sent.peek();
     // Only a stand-in knows whether the run before this one has run.
     if (oldest !== undefined) client.standInRequests = STAND_IN_REQUESTS;
-    if (oldest?.isShared === true || this.sent.length >= MAX_RUNS) return;
+    if (oldest?.isShared === true || this.sent.length >= MAX_RUNS) return false;
     this.open = undefined;
     this.sent.push(open);
     open.isBehind = oldest !== undefined;
     this.forwarder.send(client, open, oldest?.ticket);
+    return false;
   }
 
   /** Runs no further command of the client until everything is answered. */

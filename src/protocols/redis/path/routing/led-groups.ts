@@ -34,7 +34,8 @@ export function ledSitesOf(client: Client, command: Command, required?: Site): S
 export function remoteHostOf(client: Client, command: Command): Site | undefined {
   const { args, caller, placement, server, spansGroups, transaction } = client;
   const { name } = command.spec;
-  if (!caller.mayForward || !spansGroups || command.mayBlock || name === "watch") return undefined;
+  if (!caller.mayForward || !spansGroups || name === "watch") return undefined;
+  if (command.mayBlock && !command.isPipelinedWith(args)) return undefined;
   const isExec = name === "exec";
   // After a lost answer, only a receipt in group 1 tells which entry all nodes must apply.
   if (isExec && transaction.queued.some((each) => each.command.changesFirstGroup)) return undefined;

@@ -17,7 +17,7 @@ import type { Retry, Routes } from "../execution/execution";
 import { LoneCommand } from "../forwarding/lone-command";
 import { Pipeline } from "../forwarding/pipeline";
 import { SpanningExecution } from "../spanning/spanning-execution";
-import { MixedWrites } from "./commands-ahead";
+import { CommandsAhead } from "./commands-ahead";
 import { afterEarlierCommands } from "./earlier-commands";
 import { ledSitesOf, remoteHostOf } from "./led-groups";
 import { ALL_GROUPS, enter, place } from "./sites";
@@ -29,7 +29,7 @@ export class Router implements Routes {
   // Most clients never need these.
   private ownPipeline: Pipeline | undefined;
   private ownSpanning: SpanningExecution | undefined;
-  private mixedWrites: MixedWrites | undefined;
+  private ownAhead: CommandsAhead | undefined;
 
   constructor(
     private readonly client: Client,
@@ -125,18 +125,21 @@ export class Router implements Routes {
   private mixesLeaders(command: Command): boolean {
     const { client } = this;
     if (!client.hasCommandsAhead || !client.caller.mayForward) return false;
-    this.mixedWrites ??= new MixedWrites(client);
-    const { mixedWrites } = this;
-    const commands = mixedWrites.from(command);
+    const commands = this.ahead.mixedWith(command);
     if (commands === undefined) return false;
     if (client.replies.firstAwaited !== undefined) this.awaitEarlier(command);
     else if (!client.server.settings.ordersPipelines) this.pipeline.add(command, client.site.leader);
-    else this.spanning.runTogether(commands, mixedWrites);
+    else this.spanning.share(commands);
     return true;
   }
 
+  private get ahead(): CommandsAhead {
+    this.ownAhead ??= new CommandsAhead(this.client);
+    return this.ownAhead;
+  }
+
   private get spanning(): SpanningExecution {
-    this.ownSpanning ??= new SpanningExecution(this.client, this.life, this.waits);
+    this.ownSpanning ??= new SpanningExecution(this.client, this.life, this.waits, this, this.ahead);
     return this.ownSpanning;
   }
 
@@ -158,7 +161,8 @@ export class Router implements Routes {
       return this.awaitEarlier(command);
     if (command === client.handedBack) return this.coordinate(command);
     if (site.leader === 0 || site.leader === server.nodeId) return this.awaitLeader(command);
-    if (command.isPipelined && !client.transaction.hasWatched) this.pipeline.add(command, site.leader);
+    if (command.isPipelinedWith(client.args) && !client.transaction.hasWatched)
+      this.pipeline.add(command, site.leader);
     else this.sendAlone(command, site);
   }
 

@@ -10,8 +10,9 @@ import type { Arguments } from "../../../../formats/resp/index";
 import { isDatabase } from "../../commands/integer-arguments";
 import { ERR_FOREIGN_KEY, ERR_SEVERAL_GROUPS } from "../../dispatch-errors";
 import { keyPositions } from "../../table/command-keys";
-import type { Command, ContextWith } from "../../table/context";
+import type { Command, CommandContext, ContextWith } from "../../table/context";
 import type { Client } from "../client";
+import type { QueuedCommand } from "../transaction-state";
 
 export const severalGroups: unique symbol = Symbol("several groups");
 type SeveralGroups = typeof severalGroups;
@@ -24,6 +25,8 @@ export function siteOf(client: Client, command: Command, args: Arguments): Site 
   const { placement, server, transaction } = client;
   if (command.hasOneKey) return placement.siteOf(slotOf(args.buffer, args.start(1), args.end(1)));
   if (command.readsAllKeys) return ALL_GROUPS;
+  if (client.readyKey !== undefined && triesOneKey(client, command, args))
+    return placement.siteOf(slotOfString(client.readyKey));
   const search = searchOf(client, command, args);
   const { name } = command.spec;
   if (name === "exec" || name === "watch") {
@@ -36,10 +39,25 @@ export function siteOf(client: Client, command: Command, args: Arguments): Site 
   return isLocal || server.coordinator === undefined ? ERR_SEVERAL_GROUPS : severalGroups;
 }
 
+/** Whether the command is a blocking pop that runs for its ready key alone, wherever its other keys are (spanning/spanning-pop.ts). */
+function triesOneKey({ homeNode, missedKey }: Client, command: Command, args: Arguments): boolean {
+  return missedKey !== undefined || (homeNode !== undefined && command.popWaitOf(args) !== undefined);
+}
+
 /** The groups of the keys that a command names. Undefined if it concerns all groups. */
 export function sitesOf(client: Client, command: Command, args: Arguments): Site[] | undefined {
   const { needsAll, sites } = searchOf(client, command, args);
   return needsAll ? undefined : sites;
+}
+
+/** Undefined if the commands concern several groups. */
+export function commonSiteOf(
+  placement: Placement,
+  commands: readonly QueuedCommand<CommandContext>[],
+): Site | undefined {
+  const search = new SiteSearch(placement);
+  for (const { command, args } of commands) search.add(command, args);
+  return search.spansGroups ? undefined : (search.sites[0] ?? placement.all[0]);
 }
 
 /** A move could divide other keys among groups. */

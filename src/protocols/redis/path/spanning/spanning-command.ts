@@ -19,11 +19,9 @@ import type { QueuedCommand } from "../transaction-state";
 import type { Command, CommandContext } from "../../table/context";
 import { keysOf, namedKeys } from "../routing/sites";
 import { encodeArguments, requestOf } from "../forwarding/command-forwarder";
-import { blindFormOf, shortFormOf } from "./short-forms";
-import type { ShortCommand } from "./short-forms";
 import type { Client, Runner } from "../client";
 
-type Reply = Extract<ForwardAnswer, { kind: "answered" }> | ShortCommand;
+type Reply = Extract<ForwardAnswer, { kind: "answered" }>;
 
 const EXEC = encodeCommand(["EXEC"]);
 
@@ -31,9 +29,9 @@ export class SpanningCommand implements TransactionCommand {
   readonly keys: readonly TransactionKey[];
   private standIn: Runner<ForwardedRequest> | undefined;
   private outcome: ForwardAnswer | undefined;
-  readonly short: ShortCommand | undefined;
-  /** The command has run, so its short form has given up. */
-  private hasRun = false;
+  readonly mayBeDeclined: boolean;
+  /** The commands that run between MULTI and EXEC. Undefined for a single one. */
+  readonly queued: readonly QueuedCommand<CommandContext>[] | undefined;
   private replay: Replay | undefined;
   /** That of the last run. Each attempt has its own. */
   private evaluator: Evaluator | undefined;
@@ -41,27 +39,21 @@ export class SpanningCommand implements TransactionCommand {
   constructor(
     private readonly client: Client,
     private readonly command: Command,
-    /** Several commands, `command` first, that run as if they stood between MULTI and EXEC. */
+    /** The commands of a shared transaction. `command` is the first of them, or their EXEC. */
     private readonly together?: readonly QueuedCommand<CommandContext>[],
+    readonly locksFirst = false,
   ) {
-    const { database } = client;
-    this.short = together === undefined ? shortFormOf(client, command) : blindFormOf(client, together);
-    if (together === undefined) this.keys = keysOf(client, command);
-    else if (this.short !== undefined) this.keys = [];
-    else this.keys = together.flatMap((each) => namedKeys(each.command, each.args, database));
-  }
-
-  /** Blind writes of several clients share a transaction, unless it is traced. */
-  get sharesTransaction(): boolean {
-    return this.short?.isBlind === true && this.span === undefined;
+    const { database, transaction } = client;
+    this.mayBeDeclined = together !== undefined;
+    this.keys =
+      together?.flatMap((each) => namedKeys(each.command, each.args, database)) ?? keysOf(client, command);
+    if (command.spec.name === "exec") this.queued = together ?? transaction.queued;
+    else this.queued = together?.length === 1 ? undefined : together;
   }
 
   run(evaluator: Evaluator, replied: () => void): void {
-    const { client, command, together } = this;
-    this.hasRun = true;
-    const { args, transaction } = client;
-    const queued = together ?? (command.spec.name === "exec" ? transaction.queued : undefined);
-    const words = together === undefined ? encodeArguments(args) : EXEC;
+    const { client, queued, together } = this;
+    const words = queued === undefined ? encodeArguments(together?.[0]!.args ?? client.args) : EXEC;
     const name = { node: client.server.nodeId, process: 0, connection: client.id };
     const request = requestOf(client, { queued, command: words, count: 1 }, name, 1);
     const { server } = client;
@@ -87,10 +79,13 @@ export class SpanningCommand implements TransactionCommand {
 
   /** A script is known by its first key, and by the number of its keys. */
   get kind(): string | undefined {
-    const { command, keys, short, together } = this;
+    const { command, keys, together } = this;
     const [key] = keys;
-    if (key === undefined || short !== undefined || this.mayWait) return undefined;
-    const count = together === undefined ? keys.length : keyPositions(command.spec, together[0]!.args).length;
+    if (key === undefined || this.mayWait) return undefined;
+    const count =
+      together === undefined
+        ? keys.length
+        : keyPositions(together[0]!.command.spec, together[0]!.args).length;
     return `${command.name} ${count} ${key.database} ${key.userKey}`;
   }
 
@@ -99,7 +94,7 @@ export class SpanningCommand implements TransactionCommand {
   }
 
   get mayWait(): boolean {
-    return this.command.mayBlock;
+    return this.command.mayBlock && this.together === undefined;
   }
 
   get mustWait(): boolean {
@@ -110,8 +105,6 @@ export class SpanningCommand implements TransactionCommand {
     const { replay, standIn } = this;
     this.standIn = undefined;
     this.outcome = undefined;
-    // The short form may serve the next attempt, although it has given up in this one.
-    this.hasRun = false;
     standIn?.close();
     if (replay !== undefined && replay.scripts.size > 0) this.client.server.scripts.interrupted.add(replay);
   }
@@ -124,9 +117,8 @@ export class SpanningCommand implements TransactionCommand {
     return answer;
   }
 
-  /** The reply of the last run, which is true now. If the command has not run, its short form has the reply. */
+  /** The reply of the last run, which is true now. */
   private takeReply(): Reply {
-    if (!this.hasRun && this.short !== undefined) return this.short;
     const { outcome } = this;
     this.drop();
     assert(outcome?.kind === "answered", "a transaction ends with the reply of its command");

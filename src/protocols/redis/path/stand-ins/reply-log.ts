@@ -82,7 +82,10 @@ export class ReplyLog implements ReceiptRules {
     if (ticket === undefined) return true;
     if (receipts === undefined || !receipts.mayRun(sender!, ticket)) return false;
     const host = receipts.evaluator;
-    if (host !== evaluator && !(command.isPipelined && host.mayJoin(evaluator) && !host.congested))
+    if (
+      host !== evaluator &&
+      !(command.isPipelinedWith(this.client.args) && host.mayJoin(evaluator) && !host.congested)
+    )
       return false;
     return command.isRead || this.droppedId < ticket.since;
   }

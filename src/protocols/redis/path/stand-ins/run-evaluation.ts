@@ -89,7 +89,12 @@ export class RunEvaluation {
   private admits(command: Command): boolean {
     const { client, reads, writes } = this;
     const { args, server, transaction } = client;
-    if (!command.isPipelined && command.spec.name !== (transaction.isOpen ? "exec" : "multi")) return false;
+    if (
+      !command.isPipelined &&
+      !command.mayBlock &&
+      command.spec.name !== (transaction.isOpen ? "exec" : "multi")
+    )
+      return false;
     if (
       !command.isRead &&
       (this.ticket === undefined || writes.length - this.unloggedAt > MAX_UNLOGGED_BYTES)

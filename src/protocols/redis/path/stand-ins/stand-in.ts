@@ -15,7 +15,7 @@ import { leaderRefusalOf } from "../admission/refusals";
 import type { Caller, Runner } from "../client";
 import type { ClientLoop, ClientParts } from "../client-loop";
 import { DetachedClient } from "../detached-client";
-import { place } from "../routing/sites";
+import { place, sitesOf } from "../routing/sites";
 import { ReplyLog } from "./reply-log";
 
 export class StandIn implements Caller, Runner<ForwardedRequest> {
@@ -127,6 +127,9 @@ export class StandIn implements Caller, Runner<ForwardedRequest> {
     const awaited = { database, keys, type, consumerGroup, sinceMs: evaluator.hlc.nowMs() };
     client.reply.error(foundNothing(wait));
     client.replies.answered(command, sequence, client.life.startedMs);
+    // It has tried one key. This group would not hear of data in the others.
+    if (client.readyKey !== undefined && (sitesOf(client, command, client.args)?.length ?? 0) > 1)
+      return client.endWait?.();
     if (this.invitation?.serves(evaluator, awaited) === true) this.invitation.renew();
     else {
       client.endWait?.();

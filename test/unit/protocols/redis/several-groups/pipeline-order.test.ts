@@ -73,7 +73,7 @@ test("a pipeline of SETs is one transaction that reads nothing", () => {
   expect(client.call("INFO", "commandstats")).toContain("cmdstat_set:calls=100,");
 });
 
-test("clients whose transactions meet go on without transactions", () => {
+test("the transactions of three nodes take turns on the same keys", () => {
   const cluster = newShardedCluster();
   const clients = [1, 2, 3].map((node) => cluster.connect(node));
   for (let round = 0; round < 10; round++) {
@@ -82,7 +82,7 @@ test("clients whose transactions meet go on without transactions", () => {
   }
   expect(cluster.connect(1).call("MGET", A, B, C)).toEqual(["30", "30", "30"]);
   const transactions = [1, 2, 3].map((node) => cluster.node(node).server.coordinator!.statistics.committed);
-  expect(Math.min(...transactions)).toBeLessThan(5);
+  expect(transactions).toEqual([10, 10, 10]);
 });
 
 test("with --ordered-pipelines no, a write does not wait for one of another node", () => {

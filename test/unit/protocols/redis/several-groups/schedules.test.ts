@@ -88,7 +88,7 @@ test("a coordinator whose clock is 10 s ahead does not take a live key for expir
   expect(client.call("EXISTS", A, B)).toBe(2);
 });
 
-test("RENAME gets its turn although another client changes its key after every read", () => {
+test("a script gets its turn although another client changes its key after every read", () => {
   const cluster = newShardedCluster();
   const [renamer, counter] = [cluster.connect(2), cluster.connect(1)];
   counter.call("SET", A, 0);
@@ -98,7 +98,7 @@ test("RENAME gets its turn although another client changes its key after every r
     if (request.kind === "prepare") counter.send("INCR", A);
     serve(group, request, done);
   };
-  expect(renamer.call("RENAME", A, B)).toBe("OK");
+  expect(renamer.call("EVAL", "return redis.call('RENAME', KEYS[1], KEYS[2])", 2, A, B)).toBe("OK");
   cluster.pass(ELECTION_MS);
   // Two attempts were refused. The third has locked the key, so the last INCR came behind it.
   expect(counter.taken()).toEqual([1, 2, 1]);

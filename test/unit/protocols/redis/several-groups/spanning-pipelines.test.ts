@@ -130,7 +130,7 @@ describe("clients of one node that change the same key", () => {
     clients[2]!.send("EVAL", "return redis.error_reply('OWN error')", 2, A, B);
     clients[3]!.send(...addJob(3));
     expect(finish()).toEqual([[1], [2, 3], ["OWN error"], [4]]);
-    expect(statistics).toMatchObject({ committed: 2, refused: 0 });
+    expect(statistics).toMatchObject({ committed: 1, refused: 0 });
   });
 
   test("keep their databases and their rights", () => {
@@ -206,7 +206,7 @@ test("a transaction that runs again publishes once, and does not hold up the sub
     expect(subscriber.taken().sort()).toEqual(["1", "2", "3"].map((count) => ["message", "news", count]));
 });
 
-test("blind writes of several clients for the same groups share a transaction, also if a client leaves", () => {
+test("blind writes of several clients share a transaction, also if a client leaves", () => {
   const cluster = newShardedCluster();
   const clients = Array.from({ length: 6 }, () => cluster.connect(1));
   const pairs = clients.map(
@@ -216,7 +216,7 @@ test("blind writes of several clients for the same groups share a transaction, a
   clients[0]!.close();
   cluster.pass(TICK_MS);
   expect(clients.slice(1).flatMap((client) => client.taken())).toEqual(Array(5).fill("OK"));
-  expect(cluster.node(1).server.coordinator!.statistics).toMatchObject({ committed: 2, refused: 0 });
+  expect(cluster.node(1).server.coordinator!.statistics).toMatchObject({ committed: 1, refused: 0 });
   expect(String(clients[1]!.call("MGET", ...pairs.flat()))).toBe("0,0,1,1,2,2,3,3,4,4,5,5");
 });
 
