@@ -202,8 +202,7 @@ export class Management implements ManagedCluster {
 
   /** Copies the other nodes' latest samples, so that the charts still show what a node did before it failed. Call it every few seconds. */
   keepTraffic(series: TrafficSeries): void {
-    const { directory } = this.options;
-    if (!this.calls.isStopped && directory.nodes.size <= MAX_COPYING_NODES) void this.gatherTraffic(series);
+    if (!this.calls.isStopped && this.members.length <= MAX_COPYING_NODES) void this.gatherTraffic(series);
   }
 
   private gatherTraffic(series: TrafficSeries): Promise<unknown> {
@@ -220,8 +219,8 @@ export class Management implements ManagedCluster {
 
   /** Runs an operation on every node, or on one. */
   async onNodes<Name extends ActivityName>(name: Name, input: object, only?: number) {
-    const { self, directory, isConnected } = this.options;
-    const nodes = [...directory.nodes.keys()].filter((node) => node === (only ?? node)).sort((a, b) => a - b);
+    const { self, isConnected } = this.options;
+    const nodes = this.members.filter((node) => node === (only ?? node)).sort((a, b) => a - b);
     const answers: { readonly node: number; readonly value: ActivityOutput<Name> }[] = [];
     await Promise.all(
       nodes.map(async (node) => {
@@ -242,6 +241,13 @@ export class Management implements ManagedCluster {
     return refused("UNKNOWN", `Node ${node} has not answered. The connection may or may not be closed.`);
   }
 
+  /** The directory also has the nodes that were removed. */
+  private get members(): readonly number[] {
+    return [...this.options.directory.nodes.values()].flatMap(({ node, isRemoved }) =>
+      isRemoved ? [] : [node],
+    );
+  }
+
   /** Asks the leader of group 1, and does not wait for one. */
   private read<Name extends keyof Handlers>(
     name: Name,
@@ -253,10 +259,10 @@ export class Management implements ManagedCluster {
 
   /** Asks all connected nodes, at most once a second however many consoles are open. It does not wait long for slow ones. */
   private gather(what: string, ask: (node: number) => Promise<void>): Promise<unknown> {
-    const { self, directory, isConnected, scheduler, clock } = this.options;
+    const { self, isConnected, scheduler, clock } = this.options;
     const latest = this.gatherings.get(what);
     if (latest !== undefined && clock.monotonicMs() < latest.untilMs) return latest.done;
-    const nodes = [...directory.nodes.keys()].filter((node) => node === self || isConnected(node));
+    const nodes = this.members.filter((node) => node === self || isConnected(node));
     const done = new Promise<unknown>((resolve) => {
       const cancel = scheduler.after(READ_MS / 2, () => resolve(undefined));
       void Promise.all(nodes.map(ask)).then(cancel).then(resolve);

@@ -54,7 +54,10 @@ export class RemovalChecks {
 
   private async isAwaited(emptied: number): Promise<boolean> {
     const { self, directory, isConnected } = this.options;
-    const nodes = [...directory.nodes.keys()];
+    // A removed node stays in the directory, but never connects again.
+    const nodes = [...directory.nodes.values()]
+      .filter(({ node, isRemoved }) => !isRemoved || isConnected(node))
+      .map(({ node }) => node);
     if (!nodes.every((node) => node === self || isConnected(node))) return true;
     const needs = await Promise.all(nodes.map((node) => this.askNode(node, THE_NODE, emptied)));
     return needs.some((need) => need !== "none");

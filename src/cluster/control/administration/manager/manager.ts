@@ -140,7 +140,7 @@ export async function stateOf(manager: Manager): Promise<ClusterState> {
 /** Waits until this node knows the cluster. Refuses an id that no node has. */
 export async function checkNode(manager: Manager, id: number | undefined): Promise<void> {
   const { nodeRows } = await stateOf(manager);
-  if (id !== undefined && !nodeRows.has(id)) throw notFound(`There is no node ${id}.`);
+  if (id !== undefined && nodeRows.get(id)?.isRemoved !== false) throw notFound(`There is no node ${id}.`);
 }
 
 /** For the reply to a change that has happened. UNAVAILABLE would say that it has not. */
