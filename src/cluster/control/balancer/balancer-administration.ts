@@ -68,15 +68,17 @@ export class BalancerAdministration {
     const picture = this.options.survey.picture();
     const member = picture.nodes.find((each) => each.node === node);
     if (member === undefined) return refused("NOT_FOUND", `There is no node ${node}.`);
-    const obstacle = undo ? undefined : whyNotDraining(node, picture);
-    if (obstacle !== undefined) return refused("FAILED_PRECONDITION", obstacle);
     const isOther = (drained: Settings["draining"][number]): boolean =>
       drained.node !== node && picture.nodes.some((each) => each.incarnation === drained.incarnation);
     const added = undo ? [] : [{ node, incarnation: member.incarnation }];
-    const failure = await this.change((settings) => ({
-      ...settings,
-      draining: [...settings.draining.filter(isOther), ...added],
-    }));
+    let obstacle: string | undefined;
+    // Changes follow one another, so this check sees a drain that was asked for at the same time.
+    const failure = await this.change((settings) => {
+      if (!undo) obstacle = whyNotDraining(node, this.options.survey.picture());
+      if (obstacle !== undefined) return settings;
+      return { ...settings, draining: [...settings.draining.filter(isOther), ...added] };
+    });
+    if (obstacle !== undefined) return refused("FAILED_PRECONDITION", obstacle);
     return failure ?? this.listNodes();
   }
 
