@@ -25,6 +25,22 @@ function lowerPriority(): void {
     setPriority(Number(thread), priority);
 }
 
+/** Why some of a command's output is missing, for example on a full disk. */
+let outputFailure: Error | undefined;
+
+function print(text: string): void {
+  process.stdout.write(text);
+  // Writes are synchronous, but their event `error` may come after the exit.
+  const error: NodeJS.ErrnoException | null = process.stdout.errored;
+  if (error !== null && error.code !== "EPIPE" && error.code !== "ECONNRESET") outputFailure ??= error;
+}
+
+function exit(code: number): never {
+  if (outputFailure === undefined) process.exit(code);
+  REAL_PROCESS.complain(`The output could not be written: ${outputFailure.message}.`);
+  process.exit(code || 1);
+}
+
 async function main(): Promise<number> {
   const hasSecrets = hideSecrets();
   const givenMask = keepFilesPrivate();
@@ -41,7 +57,7 @@ async function main(): Promise<number> {
       for await (const line of createInterface({ input: process.stdin })) return line;
       return undefined;
     },
-    print: (text) => process.stdout.write(text),
+    print,
     complain: (sentence) => REAL_PROCESS.complain(sentence),
     async serve(config, standby) {
       const logger = createLogger(config.logLevel);
@@ -75,12 +91,9 @@ async function main(): Promise<number> {
 // The reader of our output may exit first, as in `basalt help | head -1`. That is not an error.
 for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
 
-main().then(
-  (code) => process.exit(code),
-  (error: unknown) => {
-    REAL_PROCESS.complain(
-      `Basalt stopped because of an unexpected error: ${withoutLogins(String(error), process.argv)}`,
-    );
-    process.exit(ExitCode.failed);
-  },
-);
+main().then(exit, (error: unknown) => {
+  REAL_PROCESS.complain(
+    `Basalt stopped because of an unexpected error: ${withoutLogins(String(error), process.argv)}`,
+  );
+  process.exit(ExitCode.failed);
+});
