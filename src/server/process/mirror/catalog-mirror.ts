@@ -28,7 +28,7 @@ export class CatalogMirror {
   failuresTotal = 0;
   private store: MirrorStore | undefined;
   private readonly unpublished: Catalog[] = [];
-  private published = { json: "", atMs: 0 };
+  private published = { json: "", repeatedMs: 0 };
   private isFailing = false;
   private isBusy = false;
   private isStopped = false;
@@ -72,7 +72,7 @@ export class CatalogMirror {
     if (cluster === "" || (shards[0]?.leader ?? null) === null) return;
     this.store ??= await open();
     const store = this.store;
-    const isDue = performance.now() - this.published.atMs > REPEAT_MS;
+    const isDue = performance.now() - this.published.repeatedMs > REPEAT_MS;
     if (isDue && unpublished.length === 0) unpublished.push(engine.catalog);
     for (let catalog = unpublished[0]; catalog !== undefined && !this.isStopped; catalog = unpublished[0]) {
       await store.addVersion({
@@ -92,7 +92,7 @@ export class CatalogMirror {
     if (this.isStopped) return;
     if (isDue || this.isFailing || json !== this.published.json) {
       await store.setRoutes({ cluster, version, json });
-      this.published = { json, atMs: performance.now() };
+      this.published = { json, repeatedMs: isDue ? performance.now() : this.published.repeatedMs };
     }
     if (this.isFailing) logger.info({ mirror: name }, "the catalog mirror is current again");
     this.isFailing = false;
