@@ -13,6 +13,7 @@ export { PinnedView } from "./long/pinned-view";
 export { PinnedReader } from "./long/pinned-reader";
 export { eachPage, isLive, runFrom } from "./reader";
 export type { Announcement, Reader, SlotRange } from "./reader";
+export { NO_CLIENT } from "./long/long-reads";
 export type { LongReadClient } from "./long/long-reads";
 export { Sweeper } from "./sweeper/sweeper";
 export { SweeperStatistics, idlePause } from "./sweeper/sweeper-options";

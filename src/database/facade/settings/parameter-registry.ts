@@ -87,7 +87,7 @@ export class ParameterRegistry {
   }
 
   private judge(pairs: readonly Pair[]): SetFailure | readonly { parameter: Parameter; apply: () => void }[] {
-    const judged: { parameter: Parameter; apply: () => void }[] = [];
+    const parameters: Parameter[] = [];
     // Like Redis, this checks all names before the first value.
     for (const [name] of pairs) {
       const parameter = this.find(name);
@@ -95,17 +95,18 @@ export class ParameterRegistry {
       if (parameter.access === "immutable" || parameter.access === "protected") {
         return { name, problem: `can't set ${parameter.access} config` };
       }
-      if (judged.some((earlier) => earlier.parameter === parameter)) {
+      if (parameters.includes(parameter)) {
         return { name, problem: "duplicate parameter" };
       }
-      judged.push({ parameter, apply: () => undefined });
+      parameters.push(parameter);
     }
+    const judged: { parameter: Parameter; apply: () => void }[] = [];
     for (const [at, [name, value]] of pairs.entries()) {
-      const { parameter } = judged[at]!;
+      const parameter = parameters[at]!;
       const problem = parameter.whyFixedNow?.();
       const answer = problem === undefined ? parameter.judge(value) : { problem };
       if ("problem" in answer) return { name, problem: answer.problem };
-      judged[at]!.apply = answer.value;
+      judged.push({ parameter, apply: answer.value });
     }
     return judged;
   }

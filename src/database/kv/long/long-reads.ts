@@ -27,6 +27,13 @@ export interface LongReadClient {
   announce(announcement: Announcement): void;
 }
 
+/** For a read that writes no reply. */
+export const NO_CLIENT: LongReadClient = {
+  hasLeft: false,
+  sendPart: (next) => next(),
+  announce: () => undefined,
+};
+
 /** The part of the evaluator that long reads use. */
 export interface LongReadScope {
   readonly clock: Clock;

@@ -5,16 +5,14 @@
 import type { ByteString, Scheduler } from "../../../base/primitives/index";
 import type { CallHandler, StreamPart } from "../../../database/dispatch/index";
 import { OpenStreams } from "../../../database/dispatch/index";
-import { OwnedView } from "../../../database/kv/index";
-import type { Evaluator, LongReadClient, Placement, ReadView, Site } from "../../../database/kv/index";
+import { NO_CLIENT, OwnedView } from "../../../database/kv/index";
+import type { Evaluator, Placement, ReadView, Site } from "../../../database/kv/index";
 import { pointsHere } from "./read-points";
 import { VIEW_EXPIRY_MS } from "./view-messages";
 import type { ViewAnswer, ViewRead, ViewRequest } from "./view-messages";
 
 /** Beyond this, a view is refused. Its reader tries again, as if the group had no leader. */
 const MAX_VIEWS = 10_000;
-/** The read that finds a read point has no reply. */
-const NO_CLIENT: LongReadClient = { hasLeft: false, sendPart: (next) => next(), announce: () => undefined };
 
 type Answer = (head: ViewAnswer | null, strings?: readonly ByteString[]) => void;
 

@@ -2,6 +2,7 @@
 //
 // The flags of EVALSHA and FCALL are in rows of the database. A node that does not lead reads its own copy, which may lag.
 // That is safe, because the leader checks a forwarded command again.
+import { NO_CLIENT } from "../../../database/kv/index";
 import type { Reader, Steps } from "../../../database/kv/index";
 import type { Arguments } from "../../../formats/resp/index";
 import type { Command } from "../table/context";
@@ -43,9 +44,7 @@ export function findNoWritesFlags(
     for (const call of calls) if (!(yield* hasFlag(scripts, reader, call))) return;
     areFound = true;
   };
-  // The read writes no reply.
-  const silent = { hasLeft: false, sendPart: (next: () => void) => next(), announce: () => undefined };
-  evaluator.longReads.run(silent, look, end, !evaluator.available);
+  evaluator.longReads.run(NO_CLIENT, look, end, !evaluator.available);
 }
 
 function* hasFlag(scripts: ScriptEngine, reader: Reader, { command, args }: ScriptCall): Steps<boolean> {

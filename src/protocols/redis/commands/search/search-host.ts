@@ -2,13 +2,13 @@
 
 import type { Database } from "../../../../database/facade/index";
 import type { PeerCalls } from "../../../../database/dispatch/index";
-import type { LongReadClient, NodeMemory } from "../../../../database/kv/index";
+import { NO_CLIENT } from "../../../../database/kv/index";
+import type { NodeMemory } from "../../../../database/kv/index";
 import { SearchLoader } from "../../../../database/search/index";
 import type { SearchLog } from "../../../../database/search/index";
 import { pointsHere } from "../../keyspace/read-points";
 import { Documents } from "./documents";
 
-const NO_CLIENT: LongReadClient = { hasLeft: false, sendPart: (next) => next(), announce: () => undefined };
 const NO_LOG: SearchLog = { info: () => undefined, warn: () => undefined };
 const DEFAULT_BYTES = 256 * 1024 * 1024;
 
