@@ -61,3 +61,17 @@ test("a leader extends its log to an index without any writes", () => {
     expect(group.status).toMatchObject({ lastIndex: index, appliedIndex: index });
   }
 });
+
+test("entries that already wait behind a pause are applied after it is cancelled", () => {
+  const node = new HostNode().start();
+  const { lastIndex } = node.group.status;
+  const pause = pausedAt(node, lastIndex + 1);
+  const submit = jest.spyOn(node.storage, "submitApply").mockImplementationOnce(() => undefined);
+  node.propose();
+  node.propose();
+  node.settle();
+  pause.cancel!();
+  node.storage.submitApply(...submit.mock.calls[0]!);
+  node.settle();
+  expect([pause.shown, node.group.status.appliedIndex]).toEqual([0, lastIndex + 2]);
+});

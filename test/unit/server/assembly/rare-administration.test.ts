@@ -1,8 +1,8 @@
 // Restores, checkpoints and archives of whole simulated nodes, when something comes in between.
-import { ArchiveFiles, existingWindow } from "../../../../src/storage/archive-files/index";
-import { BasaltError } from "../../../../src/base/primitives/index";
+import { ArchiveFiles, existingWindow, latestOf } from "../../../../src/storage/archive-files/index";
+import { BasaltError, slotOfString } from "../../../../src/base/primitives/index";
 import type { Scheduler } from "../../../../src/base/primitives/index";
-import { routesPage } from "../../../../src/cluster/control/index";
+import { restoreDirectory, routesPage } from "../../../../src/cluster/control/index";
 import { chunkOfRows } from "../../../../src/cluster/control/moves/chunk";
 import { SETTINGS_KEY, encodeSettings } from "../../../../src/database/facade/settings/stored-settings";
 import { SHORT_LOG } from "../../../sim/cluster/nodes/replication-limits";
@@ -267,6 +267,53 @@ describe("an archive", () => {
     });
   });
 
+  test.each(["resumeWrites", "a checkpoint"])(
+    "has stopped writes for a switch, and %s takes them again",
+    (way) =>
+      inCluster({ archiveFor: newStore().archiveFor }, async (cluster, leader) => {
+        const [{ ask }, { address }] = [cluster, leader];
+        await ask(address, "startArchive", PLACE);
+        await cluster.sleep(3000);
+        const { cluster: id } = await ask(address, "surveyNode", {});
+        await ask(address, "stopWrites", { cluster: id, willHandOver: true });
+        expect(JSON.stringify(await cluster.send(leader, MSET))).toContain("READONLY");
+        if (way === "resumeWrites") await ask(address, "resumeWrites", {});
+        else {
+          expect(await cluster.send(leader, "SAVE")).toBe("OK");
+          leader.end("kill");
+          leader.disk = [...leader.disk.checkpoints.values()][0]!;
+          leader.boot();
+          await cluster.sleep(5000);
+        }
+        expect(await cluster.send(leader, MSET)).toBe("OK");
+      }),
+  );
+
+  test("is not restored onto a disk that fails, and the restore gives that reason", () => {
+    const { store, archiveFor } = newStore();
+    return inCluster({ archiveFor }, async (cluster, leader) => {
+      await cluster.ask(leader.address, "startArchive", PLACE);
+      await cluster.send(leader, MSET);
+      await cluster.sleep(5000);
+      const files = [...store.open][0]!;
+      const { window } = await existingWindow(files);
+      const { span, ms } = latestOf(window)!;
+      const target = new Member(1, cluster);
+      const { storage } = target.open();
+      target.disk.failing.add("dataFlush");
+      const restore = {
+        files,
+        window,
+        span,
+        moment: { ms, counter: 0 },
+        storage,
+        isScratch: false,
+        read: jest.fn(),
+      };
+      await expect(restoreDirectory(restore)).rejects.toMatchObject({ code: "STORAGE_FAILED" });
+    });
+  });
+
   test("that cannot be opened after a restart goes on when it can", () => {
     const { store, archiveFor } = newStore();
     return inCluster({ archiveFor }, async (cluster, leader) => {
@@ -280,5 +327,110 @@ describe("an archive", () => {
       store.state = "well";
       await cluster.until("the problem is gone", async () => (await problems()) === "");
     });
+  });
+});
+
+test("a node without a store refuses to start an archive", () =>
+  inCluster({}, async ({ ask }, { address }) => {
+    const place = {
+      target: "/archive",
+      endpoint: "",
+      keyFile: "",
+      keepMs: 3_600_000,
+      maxWaitingBytes: 1 << 30,
+    };
+    await expect(ask(address, "startArchive", place)).rejects.toThrow("can reach no archive");
+  }));
+
+test("a backup rests after each page while clients need the time", () =>
+  inCluster({}, async (cluster, leader) => {
+    await cluster.send(leader, MSET.replaceAll("1", "value"));
+    const { views } = await cluster.ask(leader.address, "beginBackup", { id: "backup" });
+    const rest = jest.spyOn(leader.node!.database.options.pacer!, "restMs").mockReturnValue(500);
+    const beganMs = cluster.agenda.nowMs;
+    const { piece } = await cluster.ask(leader.address, "readBackup", { views, shard: 2, offset: 0 });
+    rest.mockRestore();
+    expect(cluster.agenda.nowMs - beganMs).toBeGreaterThan(490);
+    expect(Buffer.from(piece).toString()).toContain("value");
+  }));
+
+test("a new shard leaves an empty slot where it is if a client waits for its key", () =>
+  inCluster({ config: { shards: 1 } }, async (cluster, leader) => {
+    const popped = cluster.send(leader, `BLPOP ${KEYS} 0`);
+    await cluster.sleep(100);
+    await leader.inProcess((node) => node.cluster!.administered.shards.add());
+    const { placement } = leader.node!.shards;
+    expect(placement.all).toHaveLength(2);
+    expect(KEYS.split(" ").map((key) => placement.siteOf(slotOfString(key)).group)).toEqual(Array(6).fill(1));
+    await cluster.send(leader, "RPUSH a 1");
+    expect(await popped).toEqual(["a", "1"]);
+  }));
+
+test("a node that starts again refuses a deleted user before it has applied the log", () =>
+  inCluster({ nodes: 3 }, async (cluster, leader) => {
+    const follower = cluster.members.find((member) => member !== leader)!;
+    await cluster.send(leader, "ACL SETUSER old on >secret");
+    await cluster.sleep(1000);
+    follower.stop();
+    await cluster.send(leader, "ACL DELUSER old");
+    await cluster.send(leader, "ACL SETUSER new on >secret");
+    follower.pace.applyMs = 1000;
+    follower.boot();
+    await cluster.until("it has asked the leader", () => follower.node?.database.lacksUsers === false);
+    expect(JSON.stringify(await cluster.send(follower, "AUTH old secret"))).toContain("WRONGPASS");
+    expect(await cluster.send(follower, "AUTH new secret")).toBe("OK");
+  }));
+
+test("a timestamp of the catalog waits for a congested leader, and is later than the one before", () =>
+  inCluster({}, (_, leader) =>
+    leader.inProcess(async ({ shards: { catalog, first } }) => {
+      const before = (await catalog.writer.timestamp())!;
+      jest.spyOn(first.evaluator, "congested", "get").mockReturnValueOnce(true);
+      const wait = jest
+        .spyOn(first.evaluator, "whenRelieved")
+        .mockImplementationOnce((resume) => void leader.life!.after(50, resume));
+      expect((await catalog.writer.timestamp())!.ms).toBeGreaterThan(before.ms + 40);
+      wait.mockRestore();
+    }),
+  ));
+
+test("keys that are only on disk are evicted, too", () =>
+  inCluster({ config: { shards: 1 } }, async (cluster, leader) => {
+    await cluster.send(
+      leader,
+      `MSET ${Array.from({ length: 200 }, (_, at) => `k${at} ${"v".repeat(100)}`).join(" ")}`,
+    );
+    leader.stop();
+    leader.inMemory = 0;
+    await cluster.found();
+    await cluster.send(leader, "CONFIG SET maxmemory 12000 maxmemory-policy allkeys-lru");
+    await cluster.sleep(5000);
+    const left = await cluster.send(leader, "DBSIZE");
+    expect(left).toBeGreaterThan(50);
+    expect(left).toBeLessThan(120);
+  }));
+
+test("a search finds each document once, during a split and after it", () =>
+  inCluster({ config: { shards: 1 } }, async (cluster, leader) => {
+    await cluster.send(leader, "FT.CREATE i SCHEMA t TAG");
+    for (let at = 0; at < 40; at++) await cluster.send(leader, `HSET k${at} t ${at % 10}`);
+    const { jobs } = leader.node!.cluster!;
+    await leader.inProcess(() => jobs.submit({ kind: "split", shard: 1 }, "operator"));
+    for (let isDone = false; !isDone; await cluster.sleep(3)) {
+      isDone = jobs.list().at(-1)!.state === "done";
+      expect(await cluster.send(leader, "FT.SEARCH i @t:{3} LIMIT 0 0")).toEqual([4]);
+    }
+  }));
+
+test("a node whose cluster has not met yet names the other founders in a survey", () => {
+  const cluster = new BareCluster();
+  return cluster.run(async () => {
+    const first = cluster.member(1);
+    first.config = { cluster: cluster.addresses };
+    first.boot();
+    await cluster.sleep(1000);
+    expect(JSON.stringify(await cluster.ask(first.address, "surveyNode", {}))).toContain(
+      cluster.member(3).address,
+    );
   });
 });

@@ -267,3 +267,7 @@ test("an archive does not open without its key file", async () => {
   const place = { target: directory.path, endpoint: "", keyFile: join(directory.path, "missing.key") };
   await expect(archiveOpener()(place)).rejects.toThrow(/missing\.key cannot be read/);
 });
+
+test("an empty bucket counts as emptied, unlike a mount point", async () => {
+  expect(await newStore("S3", "empty").wasEmptiedSince(Date.now())).toBe(true);
+});

@@ -95,3 +95,11 @@ describe("after a start with a wrong clock", () => {
     expect(after).toEqual([5000, 6600, -6000]);
   });
 });
+
+test("of two spans with the same time, the longer one is restored", () => {
+  const long = { ...FIRST[0]!, fromMs: 1000, toMs: 9000 };
+  const short = { ...long, fromMs: ERA_MS + 2000, toMs: ERA_MS + 3000 };
+  const longer = { ...short, toMs: ERA_MS + 20_000 };
+  expect(spanAt({ spans: [long, short] }, 2500)).toBe(long);
+  expect(spanAt({ spans: [long, longer] }, 2500)).toBe(longer);
+});
