@@ -1,4 +1,6 @@
 // The texts about jobs, drains, replicas and levels, for states that a real cluster passes too quickly.
+import { runJob } from "../../../src/cli/scaling/job-client";
+import { ProgressLine } from "../../../src/tools/terminal/index";
 import { ClusterClient } from "../../../src/cli/cluster-client";
 import { clusterStatus } from "../../../src/cli/raft/cluster-status";
 import { leaderIn } from "../../../src/cli/raft/raft-status";
@@ -7,7 +9,7 @@ import { NODES } from "../../../src/cli/scaling/nodes";
 import { nodesText } from "../../../src/cli/scaling/replicas";
 import { UPGRADE } from "../../../src/cli/scaling/upgrade";
 import type { Subcommand } from "../../../src/cli/subcommand";
-import { RaftState } from "../../../src/base/primitives/index";
+import { BasaltError, RaftState } from "../../../src/base/primitives/index";
 import type { JobMessage, PlacementMessage } from "../../../src/cluster/control/index";
 import { runnerOf } from "./runner";
 
@@ -93,4 +95,32 @@ test.each([
 ])("the advice for an upgrade from level 9, with nodes of %j", async (levels, expected) => {
   const nodes = levels.map((highestLevel, at) => ({ node: at + 1, highestLevel }));
   expect(await run(UPGRADE, "status", { level: 9, nodes })).toEqual([0, expect.stringMatching(expected)]);
+});
+
+test("a job is followed through another node when the first fails, and Ctrl-C leaves it running", async () => {
+  const job = { ...JOB, endedMs: 0 };
+  const [onInterrupt, show] = [jest.fn<void, [() => void]>(), jest.fn()];
+  const lines: string[] = [];
+  jest.spyOn(ProgressLine.prototype, "show").mockImplementation((_, text) => {
+    if (lines.push(text()) === 2) onInterrupt.mock.calls[0]![0]();
+  });
+  const call = (address: string) =>
+    address === "first"
+      ? Promise.reject(new BasaltError("UNAVAILABLE", "gone"))
+      : Promise.resolve({ jobs: [{ ...job, movedBytes: 9 }] });
+  const cluster = {
+    address: "first",
+    call: { switches: new Set(), options: {}, onInterrupt },
+    admin: { call },
+    group: (_: number, address: string) => ({
+      leader: () => address,
+      configuration: () => [{ address: "second" }],
+    }),
+    askLeader: () => job,
+    say: jest.fn(),
+    show,
+  };
+  expect(await runJob(cluster as never, {})).toBe(true);
+  expect(lines).toEqual(["copying, 5 B", "copying, 9 B"]);
+  expect(show.mock.calls).toMatchObject([[{ state: "running" }, expect.stringContaining("Job 1")]]);
 });

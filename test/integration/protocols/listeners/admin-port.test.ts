@@ -40,6 +40,7 @@ test("every kind of command takes the same address, and says when it changes not
     [["replicas", "set", "3"], 0, /Nothing was changed/],
     [["upgrade", "finish"], 0, /finished already\. Nothing was changed/],
     [["tokens", "rotate"], 0, /signs all new tokens/],
+    [["tokens", "revoke"], 0, /No node accepts an earlier one/],
     [["access-keys", "list"], 0, /no access keys/],
     [["export", dump], 0, /^\S+ has \d+ B/],
     [["import", dump], 0, /0 keys are stored/],

@@ -144,3 +144,16 @@ test("a late page of thousands of matches is in order", () => {
   const page = ["SORTBY", "n", "DESC", "LIMIT", 3000, 2, "NOCONTENT", "TIMEOUT", 60_000];
   expect(many.call("FT.SEARCH", "m", "*", ...page)).toEqual([4200, "k1199", "k1198"]);
 });
+
+test("RETURN knows the alias of an added field while the index is built again", () => {
+  const other = new RedisNode().connect();
+  other.call("FT.CREATE", "m", "SCHEMA", "n", "NUMERIC");
+  other.pipeline(...Array.from({ length: 600 }, (_, at) => ["HSET", `k${at}`, "n", at, "colour", "red"]));
+  other.call("FT.SEARCH", "m", "*");
+  expect(
+    other.pipeline(
+      ["FT.ALTER", "m", "SCHEMA", "ADD", "colour", "AS", "c", "TAG"],
+      ["FT.SEARCH", "m", "@n:[7 7]", "RETURN", 1, "c"],
+    ),
+  ).toEqual(["OK", [1, "k7", ["c", "red"]]]);
+});

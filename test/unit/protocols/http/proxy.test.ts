@@ -1,4 +1,5 @@
 // `basalt router` against fake nodes on loopback. Node n leads shard n, and both have both shards.
+import { once } from "node:events";
 import { createServer } from "node:http";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer as createNetServer } from "node:net";
@@ -68,6 +69,7 @@ async function start(options: Partial<ProxyOptions> = {}, remoteAddress = "127.0
       proxy.newLogin(remoteAddress, () => undefined),
     ),
   ).listen(0, "127.0.0.1");
+  await once(port, "listening");
   await proxy.routes.start();
   stop = async () => {
     port.close();
@@ -166,4 +168,15 @@ test("an idle pool is closed, but not one whose request still waits", async () =
   expect(await client.rows("SET 2")).toEqual(["late"]);
   expect(idle.dispatcher).toHaveProperty("destroyed", true);
   expect(await client.rows("SET 1")).toEqual(["1"]);
+});
+
+test("a router without seeds finds the nodes in its mirror, once that answers", async () => {
+  const readMirror = jest.fn(() => Promise.resolve(JSON.stringify(routesOf(7, ["1", "2"], ""))));
+  const { proxy } = await start({
+    seeds: [],
+    readMirror: readMirror.mockRejectedValueOnce(new Error("down")),
+  });
+  expect(proxy.routes.choose("2", false, [])).toBeUndefined();
+  await proxy.routes.start();
+  expect(proxy.routes.choose("2", false, [])).toBe(nodes[1].url);
 });

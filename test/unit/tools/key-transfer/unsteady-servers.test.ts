@@ -1,6 +1,12 @@
 // Transfers with servers that redirect, refuse, hang or close the connection.
+import { once } from "node:events";
 import { readdirSync } from "node:fs";
+import { createServer } from "node:net";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
+import { DryRun } from "../../../../src/tools/archive-restore/undo/dry-run";
+import { KeyFetcher } from "../../../../src/tools/key-transfer/key-scan";
+import { SourceServers } from "../../../../src/tools/key-transfer/servers/source-servers";
 import { ProgressLine } from "../../../../src/tools/terminal/index";
 import { deferred } from "../../../../src/tools/key-transfer/changes/deferred-expiry";
 import { ImportTarget } from "../../../../src/tools/key-transfer/changes/import-target";
@@ -254,4 +260,94 @@ test("the pings of a watch take no other reply, and find a server that has faile
   expect([await connection.call("TIME"), pings]).toEqual(["TIME", 2]);
   tick();
   expect(await lost).toMatchObject({ code: "UNREACHABLE" });
+});
+
+const list = (...words: (string | number)[]): string => encodeCommand(words).toString("latin1");
+const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;
+
+describe("a Sentinel", () => {
+  function sentinel(names: string[], masterPort: number, otherPort?: number) {
+    const replies: Record<string, string> = {
+      2: list("mode", "sentinel"),
+      MASTERS: `*${names.length}\r\n${names.map((name) => list("name", name)).join("")}`,
+      "GET-MASTER-ADDR-BY-NAME": list("127.0.0.1", masterPort),
+      SENTINELS: otherPort === undefined ? "*0\r\n" : `*1\r\n${list("ip", "127.0.0.1", "port", otherPort)}`,
+    };
+    return serve(([, word = ""]) => replies[word] ?? OK);
+  }
+
+  test("names its only master, and another one takes over when it is gone", async () => {
+    const other = await sentinel(["later", "main"], 7002);
+    const masterLogin = { user: "ada", password: "secret" };
+    const found = await SourceServers.find({
+      address: await sentinel(["main"], 7001, other.port),
+      masterName: undefined,
+      masterLogin,
+    });
+    expect(found.masters).toMatchObject([{ address: { port: 7001, ...masterLogin } }]);
+    await servers.pop()!.stop();
+    await found.refresh();
+    expect(found.name).toBe("the master main at 127.0.0.1:7002");
+  });
+
+  test.each([
+    [[], undefined, "watches no master."],
+    [["a", "b"], undefined, "these masters: a, b. Choose one"],
+    [["a"], "b", "these masters: a. Choose one"],
+  ])("with the masters %p is refused for the name %p", async (names, masterName, reason) => {
+    await expect(
+      SourceServers.find({ address: await sentinel(names, 7001), masterName, masterLogin: undefined }),
+    ).rejects.toThrow(reason);
+  });
+});
+
+test("a value that is too long to forward is fetched from its leader, or else both reasons are given", async () => {
+  let database = "0";
+  const replies: Record<string, string> = {
+    PEXPIRETIME: ":5000\r\n",
+    DUMP: "-ERR above the limit for forwarded commands\r\n",
+  };
+  const fetcher = await KeyFetcher.open(await serve(([name = ""]) => replies[name] ?? OK));
+  const payloadIn = (number: string): string => `\0\x01${number}\x09${"\0".repeat(9)}`;
+  const leader = await serve(([name, word = ""]) => {
+    if (name === "SELECT") database = word;
+    return name === "DUMP" ? bulk(payloadIn(database)) : OK;
+  });
+  replies["CLUSTER"] = bulk(`id 127.0.0.1:${leader.port}@0 master - 0 0 1 connected 0-16383\n`);
+  const fetched = [];
+  for await (const key of fetcher.fetch(3, ["k"])) fetched.push(key);
+  await servers.pop()!.stop();
+  for await (const key of fetcher.fetch(3, ["k"])) fetched.push(JSON.stringify(key));
+  fetcher.close();
+  expect(fetched).toMatchObject([
+    { database: 3, expiryMs: 5000, payload: Buffer.from(payloadIn("3")) },
+    expect.stringMatching(`forwarded commands. But .*${leader.port}`),
+  ]);
+});
+
+test("a dry run names the keys that it may not read, and fails", async () => {
+  const replies: Record<string, string> = { live: ":1\r\n", absent: ":0\r\n", secret: "-NOPERM no\r\n" };
+  const address = await serve(([, word = ""]) => replies[word] ?? OK);
+  const print = jest.fn();
+  const run = new DryRun({ address, connections: 1, databases }, new ProgressLine({ print }));
+  await run.connect();
+  for (const name of Object.keys(replies))
+    await run.add({
+      kind: "key",
+      key: { database: 2, name, expiryMs: 0, type: 0, payload: Buffer.alloc(0) },
+    });
+  expect(await run.finish().finally(() => run.close())).toBe(false);
+  expect(print.mock.calls.join("")).toMatch(
+    /Would fail: "secret" in database 2: NOPERM no\n.*replaced: 1\..*added: 1\./,
+  );
+});
+
+test("a connection that is reset gives that as the reason", async () => {
+  const server = createServer((socket) => socket.on("data", () => socket.resetAndDestroy())).listen(
+    0,
+    "127.0.0.1",
+  );
+  await once(server, "listening");
+  const address = redisAddress(`127.0.0.1:${(server.address() as AddressInfo).port}`);
+  await expect(RedisConnection.open(address).finally(() => server.close())).rejects.toThrow("ECONNRESET");
 });

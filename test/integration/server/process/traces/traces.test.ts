@@ -6,6 +6,7 @@ import { text } from "node:stream/consumers";
 import { eventually } from "../../../../support/cluster/deadlines";
 import { RouterClient } from "../../../protocols/http/router/router-client";
 import { BasaltProcess, temporaryDirectory } from "../../../../support/processes/basalt-process";
+import { KvClient } from "../../../../support/processes/kv-client";
 import { RedisClient } from "../../../../support/processes/redis-client";
 import { ReceivedSpans, traceIdOf, traceparentOf } from "./received-spans";
 
@@ -22,6 +23,7 @@ test("requests give spans without their data, and a receiver that fails disturbs
   const endpoint = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`;
   const directory = temporaryDirectory("traces");
   const flags = ["--otlp-endpoint", endpoint, "--trace-one-in", "1", "--shards", "2", "--router-port", "0"];
+  flags.push("--kv-port", "0", "--dynamodb-port", "0");
   const server = await BasaltProcess.start({ directory: directory.path, flags });
   try {
     const redis = await RedisClient.connect(server.redisPort);
@@ -33,7 +35,13 @@ test("requests give spans without their data, and a receiver that fails disturbs
     await router.with({ traceparent: traceparentOf(1) }).execute("SET secret 1");
     await router.with({ traceparent: traceparentOf(2, "00") }).execute("SET secret 2");
     await router.with({ traceparent: "nonsense" }).execute("NOSUCHCOMMAND");
+    const headers = { traceparent: traceparentOf(3), "x-amz-target": "DynamoDB_20120810.ListTables" };
+    await new RouterClient(server.ports["dynamodb"]!, headers).call("/", {});
+    const kv = new KvClient(server.ports["kv"]!, { traceparent: traceparentOf(4) });
+    await kv.call("RawKV/RawPut", { key: "secret", value: "secret" }).finally(() => kv.close());
     await spans.expect([
+      "caller > ListTables",
+      "caller > RawKV/RawPut > ordered.put > commit",
       "SET > commit",
       "MSET > commit",
       "FLUSHDB > transaction > prepare",

@@ -134,3 +134,26 @@ test("a client that stops reading a long reply is cut off after a minute", () =>
   for (let turn = 0; turn < 10; turn++) node.turn();
   expect(node.kv.storage.statistics()["pinnedSnapshots"]).toBe(0);
 });
+
+test("RANDOMKEY finds the keys of a slot that has filled since it was measured", () => {
+  const client = new RedisNode().connect();
+  const fill = (keys: string[]) => client.call("MSET", ...keys.flatMap((key) => [key, 1]));
+  fill(named("old", 2000));
+  client.call("RANDOMKEY");
+  fill(named("{a}", 100));
+  const drawn = Array.from({ length: 1000 }, () => String(client.call("RANDOMKEY")));
+  const share = drawn.filter((key) => key.startsWith("{a}")).length / drawn.length;
+  expect(share).toBeGreaterThan(0.02);
+  expect(share).toBeLessThan(0.08);
+});
+
+test.each([
+  ["FT.DROP", 0],
+  ["FT.DROPINDEX", 1],
+])("%s takes the empty word of redis-py, and leaves %i documents", (name, left) => {
+  const replies = ask(
+    new RedisNode().connect(),
+    `FT.CREATE i SCHEMA t TEXT; HSET k t x; ${name} i ; EXISTS k`,
+  );
+  expect(replies).toEqual(["OK", 1, "OK", left]);
+});
