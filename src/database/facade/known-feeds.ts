@@ -16,10 +16,11 @@ export class KnownFeeds {
   ) {}
 
   get list(): FeedList {
-    const { evaluator } = this.scope;
+    const { evaluator, storage } = this.scope;
     if (evaluator.leads) return evaluator.feeds.list;
-    // The storage of a node that stops may have failed.
-    if (evaluator.appliedIndex !== this.readIndex && !this.database.isStopped) this.read();
+    // Commands still run while a failure of the storage closes the groups, before the node stops.
+    const isReadable = !this.database.isStopped && storage.hasFailed !== true;
+    if (evaluator.appliedIndex !== this.readIndex && isReadable) this.read();
     return this.stored;
   }
 

@@ -1,6 +1,6 @@
 // Notes the evaluations of commands over several groups, and the moment at which each transaction is decided: when its coordinator
 // knows that all groups have prepared, or when its home finds out.
-import { assert, slotOfString, timeInEra } from "../../../src/base/primitives/index";
+import { assert, timeInEra } from "../../../src/base/primitives/index";
 import { AllKeysLock } from "../../../src/database/transactions/index";
 import { SpanningRun } from "../../../src/database/dispatch/operations/spanning-run";
 import { notReady } from "../../../src/database/kv/index";
@@ -24,7 +24,6 @@ import { around, before } from "../hooks";
 import { watchSharers } from "./followers";
 import type { GlobalOrder } from "./global-order";
 
-const READ_HERE: ReadonlySet<string> = new Set(["MGET", "EXISTS"]);
 /** More commands than ever share a transaction. */
 const MAX_SHARING = 1024;
 
@@ -48,8 +47,6 @@ export class TransactionNotes {
   private readonly clocks = new Map<string, { times: Map<number, number>; noteTimes: NoteTimes }>();
   /** Attempts that the home has decided before its own record was committed. Record and decision may be lost together. */
   private readonly decidedEarly = new Set<string>();
-  /** Commands that have joined the transaction of an earlier one. */
-  private readonly followers = new WeakSet<Operation>();
   private readonly firstWaits = new WeakMap<Operation, Pick<Operation, "nowMs" | "order">>();
   private readonly running = new WeakMap<ClusterProcess, Set<TransactionCommand>>();
   /** The read that is being answered. */
@@ -134,9 +131,9 @@ export class TransactionNotes {
         left: (commands as Division)["destinations"].length,
       };
       beginning = current;
-      const ended: typeof done = (isRead) => {
-        if (isRead) this.answering ??= current;
-        done(isRead);
+      const ended: typeof done = (end) => {
+        if (end === "read") this.answering ??= current;
+        done(end);
         this.answering = undefined;
       };
       read(commands, ended, round);
@@ -168,7 +165,6 @@ export class TransactionNotes {
         command instanceof SpanningCommand ? undefined : timesOf(command, [operation, ...followers]);
       starting = { operation, noteTimes };
       followers.forEach((follower, at) => {
-        this.followers.add(follower);
         shareNotes(operation, follower, at + 1, noteTimes === undefined);
       });
       running.add(command);
@@ -177,7 +173,6 @@ export class TransactionNotes {
         if (end === "waiting" || end === "leaderless") this.keepFirstWait(operation, end === "waiting");
         if ((shared.has(command) && end !== "committed" && end !== "unknown") || wasNotAdmitted(command)) {
           for (const each of [operation, ...followers]) forgetNotes(each);
-          for (const each of followers) this.followers.delete(each);
         }
         done(end);
       };
@@ -205,8 +200,8 @@ export class TransactionNotes {
       this.firstWaits.set(operation, { nowMs: operation.nowMs, order: operation.order });
   }
 
-  /** Notes a read without a transaction: an optimistic read, or the read of a node that leads all of its groups. */
-  replying(process: ClusterProcess, operation: Operation): void {
+  /** Notes an optimistic read. */
+  replying(operation: Operation): void {
     const { answering } = this;
     if (answering !== undefined && /^(MULTI|EXEC)$/.test(operation.words[0]!))
       answering.isQueuing = operation.words[0] === "MULTI";
@@ -215,18 +210,6 @@ export class TransactionNotes {
       operation.order = this.newOrder(answering.place);
       answering.left -= operation.transaction?.queued.length ?? 1;
     }
-    if (operation.nowMs !== undefined || !READ_HERE.has(operation.words[0]!)) return;
-    if (this.followers.has(operation)) return;
-    const times = new Map(
-      process.replicas.map(({ group, evaluator }) => [group.id, evaluator.session.nowMs]),
-    );
-    const { routes } = process.shards;
-    // The routes change when a group is added, so they must be read now.
-    const keys = operation.words.slice(1);
-    const ofKeys = new Map(keys.map((key) => [key, times.get(routes.groupOf(slotOfString(key)))!]));
-    operation.nowMs = Math.max(...times.values());
-    operation.nowMsOf = (key) => ofKeys.get(key)!;
-    operation.order = this.newOrder(this.order.next());
   }
 
   /** Notes a WATCH over several groups when it ends: from then on, no change of its keys may be missed. */

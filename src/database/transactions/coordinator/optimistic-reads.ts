@@ -23,8 +23,8 @@ export class OptimisticReads {
 
   constructor(private readonly scope: Pick<DecisionScope, "send">) {}
 
-  /** `done` is called on a later turn. It gets false if a transaction must run the commands. */
-  read(commands: DividedCommands, done: (isRead: boolean) => void, round = 1): void {
+  /** `done` is called on a later turn. Unless it hears "read", a transaction must run the commands. */
+  read(commands: DividedCommands, done: (end: "read" | "changed" | "refused") => void, round = 1): void {
     const { parts, replies } = commands;
     const answers: Evaluated[] = [];
     let unanswered = parts.size;
@@ -32,9 +32,10 @@ export class OptimisticReads {
     let hasFailed = false;
     const answered = (): void => {
       const hasChanged = answers.length < parts.size;
-      if (hasChanged && !hasFailed && round < ROUNDS) return this.read(commands, done, round + 1);
+      if (hasFailed) return done("refused");
+      if (hasChanged && round < ROUNDS) return this.read(commands, done, round + 1);
       // Expiry is judged by the latest clock of all groups. Only a transaction can log that time.
-      done(!hasChanged && answers.every((answer) => holdsAt(clock, answer)));
+      done(!hasChanged && answers.every((answer) => holdsAt(clock, answer)) ? "read" : "changed");
     };
     for (const [group, part] of parts) {
       const since = this.marks.get(group) ?? NO_MARK;

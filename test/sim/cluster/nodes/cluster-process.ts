@@ -313,7 +313,7 @@ export class ClusterProcess {
   }
 
   replying(operation: Operation): void {
-    this.surroundings.records.transactions.replying(this, operation);
+    this.surroundings.records.transactions.replying(operation);
   }
 
   /** Everything that began here has ended. */

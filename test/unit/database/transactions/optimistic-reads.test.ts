@@ -30,8 +30,9 @@ class Reading extends Groups {
       [2, Buffer.from("get b")],
     ]);
     const replies = new Map<number, Buffer>();
-    this.optimisticReads.read({ needsOneTime: true, parts, replies }, (isRead) => {
-      this.values = isRead ? [1, 2].map((group) => String(replies.get(group))) : "needs a transaction";
+    this.optimisticReads.read({ needsOneTime: true, parts, replies }, (end) => {
+      this.values =
+        end === "read" ? [1, 2].map((group) => String(replies.get(group))) : "needs a transaction";
     });
   }
 

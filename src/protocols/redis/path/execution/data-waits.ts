@@ -106,7 +106,9 @@ export class DataWaits {
       if (blocked.hasTimedOut) client.caller.keep?.(command, 0);
       life.answered(command, 0);
     };
-    if (this.blocked?.over !== undefined) goOn();
-    else life.wait("blocked", wait, goOn);
+    if (this.blocked?.over !== undefined) return goOn();
+    life.wait("blocked", wait, goOn);
+    // The client has closed its side while the command was under way. It must not take data that nobody may receive.
+    if (client.inputEnded && this.cancel()) client.closeAfterReply();
   }
 }

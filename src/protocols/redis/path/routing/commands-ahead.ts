@@ -7,10 +7,11 @@
 // Without it, the pipeline would wait for a commit at each change of leader, and each command over several groups would need a transaction of its own.
 import type { Site } from "../../../../database/kv/index";
 import { ParseStatus } from "../../../../formats/resp/index";
-import type { CommandParser } from "../../../../formats/resp/index";
+import type { Arguments, CommandParser } from "../../../../formats/resp/index";
 import type { Command, CommandContext } from "../../table/context";
 import { refusalOf } from "../admission/refusals";
 import type { Client } from "../client";
+import { isBlind } from "../spanning/blind-writes";
 import type { QueuedCommand } from "../transaction-state";
 import { commonSiteOf, countArrival } from "./sites";
 
@@ -18,6 +19,10 @@ import { commonSiteOf, countArrival } from "./sites";
 export const MAX_SHARED_COMMANDS = 128;
 /** Long values gain nothing from a transaction, which logs them twice. */
 export const MAX_SHARED_BYTES = 1024 * 1024;
+/** A leader runs its part in one turn. So a command or a MULTI with more words takes its own way, on which it can pause. */
+const MAX_WORDS = 4096;
+/** An MSET is not evaluated, but has to stay below the limit of a transaction's effects. */
+const MAX_BLIND_BYTES = 32 * 1024 * 1024;
 /** If this many commands in a row go to the same node, the search for others ends. */
 const ALIKE_COMMANDS = 8;
 /** A transaction costs about as much as waiting at this many changes of node. It costs less if other clients share it. */
@@ -45,7 +50,9 @@ export class CommandsAhead {
     if (replies.answeredCount < this.aloneUntil || !server.monitors.isEmpty || author !== undefined)
       return undefined;
     const first = this.current(command, undefined);
-    return this.mayShare(first) ? this.from(first) : undefined;
+    if (!this.mayShare(first)) return undefined;
+    const fits = isBlind(first) ? bytesOfWords(first.args) <= MAX_BLIND_BYTES : isSmall(first);
+    return fits ? this.from(first) : undefined;
   }
 
   /**
@@ -59,7 +66,7 @@ export class CommandsAhead {
     if (spansGroups || replies.answeredCount < this.usualUntil) return undefined;
     if ((isOrdered && server.forwarder!.together.areAll) || !this.mayLookAhead) return undefined;
     const first = this.current(command, site);
-    if (!this.mayJoin(first)) return undefined;
+    if (!this.mayJoin(first) || !isSmall(first)) return undefined;
     const commands = this.from(first);
     const changes = commands.filter(
       (each, at) => at > 0 && !this.follows(each.site, commands[at - 1]!.site),
@@ -103,7 +110,7 @@ export class CommandsAhead {
     let alike = 1;
     for (let count = first.queued?.length ?? 1; count < (fansOut ? ALIKE_COMMANDS : MAX_SHARED_COMMANDS);) {
       const next = this.nextOf(ahead);
-      if (next === undefined || pendingBytes - ahead.pendingBytes > MAX_SHARED_BYTES) break;
+      if (next === undefined || !isSmall(next) || pendingBytes - ahead.pendingBytes > MAX_SHARED_BYTES) break;
       if (next.site === undefined ? fansOut || !this.mayShare(next) : !this.mayJoin(next)) break;
       if (alike === commands.length && this.follows(next.site, first.site) && ++alike > ALIKE_COMMANDS) break;
       commands.push(next);
@@ -118,12 +125,14 @@ export class CommandsAhead {
   /** Undefined if the next command is refused or incomplete. After MULTI, that holds for all up to its EXEC. */
   private nextOf(ahead: CommandParser): CommandAhead | undefined {
     const { client } = this;
+    // The checks of an EXEC for space on disk look only at the client's own queue.
+    const mayQueue = !client.transaction.hasWatched && !client.server.diskSpace.isRefusedSomewhere;
     let queued: QueuedCommand<CommandContext>[] | undefined;
     while (ahead.next() === ParseStatus.command && (queued?.length ?? 0) <= MAX_SHARED_COMMANDS) {
       const command = client.server.table.resolve(ahead.args);
       if (command === undefined || refusalOf(client, command, ahead.args) !== undefined) return undefined;
       const args = ahead.args.copyOut();
-      if (queued === undefined && command.name === "multi" && !client.transaction.hasWatched) queued = [];
+      if (queued === undefined && command.name === "multi" && mayQueue) queued = [];
       else if (queued !== undefined && command.name !== "exec") queued.push({ command, args });
       else
         return { command, args, queued, site: commonSiteOf(client.placement, queued ?? [{ command, args }]) };
@@ -175,6 +184,19 @@ export class CommandsAhead {
     if (forwarder!.together.are(site, earlier)) return true;
     return !settings.ordersPipelines && site.leader === nodeId && earlier.leader === nodeId;
   }
+}
+
+function isSmall(ahead: CommandAhead): boolean {
+  let [words, bytes] = [0, 0];
+  for (const { args } of ahead.queued ?? [ahead]) {
+    words += args.count;
+    bytes += bytesOfWords(args);
+  }
+  return words <= MAX_WORDS && bytes <= MAX_SHARED_BYTES;
+}
+
+function bytesOfWords(args: Arguments): number {
+  return args.end(args.count - 1) - args.start(0);
 }
 
 /** The number of replies that they need. The MULTI of the first one has got its own already. */

@@ -33,7 +33,7 @@ const ASTERISK = 0x2a;
 export class Share implements Sharer {
   /** Those of `sent`, with its queue in the place of each EXEC. */
   readonly commands: readonly QueuedCommand<CommandContext>[];
-  readonly way: Way;
+  way: Way;
   readonly size: number;
   readonly onlyReads: boolean;
   keys: readonly ByteString[] = [];
@@ -78,9 +78,12 @@ export class Share implements Sharer {
     this.answered = answered;
     if (this.way !== "leaders" || !this.onlyReads) return this.standInLine();
     const division = Division.of(client, this.sent)!;
-    client.server.coordinator!.optimisticReads.read(division, (isRead) =>
-      isRead ? answered(division.write.bind(division)) : this.standInLine(),
-    );
+    client.server.coordinator!.optimisticReads.read(division, (end) => {
+      if (end === "read") return answered(division.write.bind(division));
+      // The leader would probably decline the transaction, too, and with it the commands of other clients.
+      if (end === "refused") this.way = "coordinator";
+      this.standInLine();
+    });
   }
 
   private standInLine(): void {

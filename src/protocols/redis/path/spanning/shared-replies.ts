@@ -34,7 +34,7 @@ export function replyToShare(
       answer(reply, position++);
       if (isAccounted) continue;
       accounting.watcher?.ran(command, args, database);
-      accounting.forwarded(reply, command, start, elapsedUs);
+      accounting.note(client, command, args, start, elapsedUs);
       if (accounting.tracksKeys) accounting.noteKeys(command, args, elapsedUs, reply.length - start);
     }
     if (queued === undefined || isAccounted) life.replied(each.command);

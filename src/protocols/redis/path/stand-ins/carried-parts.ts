@@ -18,6 +18,8 @@ import type { QueuedCommand } from "../transaction-state";
 
 /** A command pauses after about a millisecond of work. A clock would also count the time in which the process did not run. */
 const MAX_PAUSES = 16;
+/** The other sets of a SINTER may be tiny. Then it is cheaper to look their members up than to send more than this many. */
+const MAX_INTERSECTED_MEMBERS = 2048;
 
 export class CarriedParts {
   /** Created for the first part. */
@@ -48,7 +50,10 @@ export class CarriedParts {
       client.database = database;
       client.reply.protocol = part[2] === 3 ? 3 : 2;
       enter(client, site);
+      const { statistics } = client.server;
+      const { keyspaceHitsTotal, keyspaceMissesTotal } = statistics;
       const replies = runAll(client, commands);
+      if (!Buffer.isBuffer(replies)) Object.assign(statistics, { keyspaceHitsTotal, keyspaceMissesTotal });
       client.reply.discard();
       client.args = client.parser.args;
       return replies;
@@ -72,6 +77,7 @@ function runAll(
       earlierPreparation(client, command, evaluator) !== undefined
     )
       return undefined;
+    if (command.name === "sinter" && !hasSmallSet(client)) return undefined;
     reply.rollback(0);
     for (const step of client.runInner(command, false) ?? []) {
       if (step === "load") return notReady;
@@ -81,4 +87,12 @@ function runAll(
     records.appendRecord(0, reply.memory, reply.length);
   }
   return records.filled;
+}
+
+function hasSmallSet({ args, database, session }: ClientLoop): boolean {
+  for (let at = 1; at < args.count; at++) {
+    const header = session.header(session.database(database), args.string(at));
+    if (header === null || header === notReady || header.length <= MAX_INTERSECTED_MEMBERS) return true;
+  }
+  return false;
 }

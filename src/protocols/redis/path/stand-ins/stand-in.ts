@@ -81,6 +81,8 @@ export class StandIn implements Caller, Runner<ForwardedRequest> {
       client.reply.protocol = request.protocol;
       client.author = request.author;
       client.readyKey = request.readyKey;
+      // MONITOR has shown such a command when it began to wait.
+      client.runsAgain = request.readyKey !== undefined;
       client.hasWaited = request.hasWaited;
       client.user = server.access.userOfOtherNode(request.user);
     }

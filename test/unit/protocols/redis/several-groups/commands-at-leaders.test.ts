@@ -10,7 +10,8 @@ const [A, B, C] = [0, 1, 2].map((rest) =>
   Array.from({ length: 30 }, (_, at) => `key${at}`).find((key) => slotOfString(key) % 3 === rest),
 ) as [string, string, string];
 const KEYS: Record<string, string> = { A, B, C };
-const commandsOf = (text: string) => text.split("; ").map((each) => each.split(" ").map((word) => KEYS[word] ?? word));
+const commandsOf = (text: string) =>
+  text.split("; ").map((each) => each.split(" ").map((word) => KEYS[word] ?? word));
 const MANY = Array.from({ length: 600 }, (_, at) => `m${at}`).join(" ");
 
 /** A client of node 2, and what its node sends to the groups. */
@@ -25,7 +26,14 @@ function begin(options: RedisClusterOptions = {}) {
     return on.taken();
   };
   const sent = () => request.mock.calls.map((call) => call[2]);
-  return { cluster, client, run, sent, statistics: server.coordinator!.statistics, scratch: jest.spyOn(server, "standInOn") };
+  return {
+    cluster,
+    client,
+    run,
+    sent,
+    statistics: server.coordinator!.statistics,
+    scratch: jest.spyOn(server, "standInOn"),
+  };
 }
 
 describe.each([9, 10])("at level %i", (level) => {
@@ -73,22 +81,61 @@ test("if one client's part is too large for its leader, the commands of all run 
   expect([statistics.declined, ...run("GET B; GET C")]).toEqual([1, "3", "2"]);
 });
 
-test("a right that is lost after QUEUED stops its command", () => {
+test.each([
+  ["a long MULTI", `MULTI; ${"INCR A; ".repeat(2100)}INCR C; EXEC`],
+  ["a long value", `MSET A ${"x".repeat(1_100_000)} C 1`],
+])("%s is not carried to the leaders", (_, text) => {
+  const { run, sent } = begin();
+  expect(run(`${text}; GET C`).at(-1)).toBe("1");
+  expect(sent().filter((each) => "commands" in each)).toEqual([]);
+});
+
+test("SINTER looks the members of a small set up in a large one", () => {
+  const { run, scratch, statistics } = begin();
+  for (const prefix of "abcdm") run(`SADD A ${MANY.replaceAll("m", prefix)}`);
+  run("SADD C m1 x");
+  expect([run("SINTER A C"), statistics.declined]).toEqual([[["m1"]], 0]);
+  expect(scratch).toHaveBeenCalled();
+});
+
+test("a MULTI behind another command is refused while one of its leaders is short of space", () => {
+  const { cluster, run } = begin();
+  const diskSpace = { isRefusedSomewhere: true, isRefusedBy: (node: number) => node === 3 };
+  Object.assign(cluster.node(2).server, { diskSpace });
+  expect(run("MSET A 1 B 1; MULTI; SET A 2; SET C 2; EXEC").at(-1)).toMatch(/^EXECABORT.*OOM/);
+});
+
+test("the slow log has carried commands, and MONITOR shows a pop once", () => {
+  const { cluster, run } = begin({ settings: { slowlogSlowerThanUs: 0 } });
+  expect(String(run("RPUSH A 1; INCR B; DEL C; SLOWLOG GET"))).toContain("RPUSH");
+  const monitor = cluster.connect(2);
+  run("MONITOR", monitor);
+  run("BLPOP C A 0");
+  expect(monitor.taken()).toEqual([expect.stringContaining("BLPOP")]);
+});
+
+test("a right that is lost after QUEUED aborts the EXEC", () => {
   const { cluster, run } = begin();
   run("ACL SETUSER u on nopass +@all ~*; AUTH u any; MULTI; INCR A; DECR B");
   run("ACL SETUSER u -decr", cluster.connect(2));
-  expect(String(run("EXEC"))).toMatch(/NOPERM/);
+  expect(String(run("EXEC"))).toMatch(/^EXECABORT/);
   expect(run("GET B")).toEqual([null]);
 });
 
 test("a part and its replies have the bytes of the vectors", () => {
-  const vectors = JSON.parse(readFileSync("test/vectors/shared-requests.json", "utf8")) as Record<string, string>;
+  const vectors = JSON.parse(readFileSync("test/vectors/shared-requests.json", "utf8")) as Record<
+    string,
+    string
+  >;
   const { evaluator } = newShardedCluster().node(1);
   const part = Buffer.from(vectors["partOfTransaction"]!, "hex");
   const commands = evaluator.decodeCommands!(part)!;
   evaluator.beginLatest();
   expect((commands.run() as Buffer).toString("hex")).toBe(vectors["repliesToPart"]);
-  expect([part.subarray(0, -1), part.subarray(1)].map(evaluator.decodeCommands!)).toEqual([undefined, undefined]);
+  expect([part.subarray(0, -1), part.subarray(1)].map(evaluator.decodeCommands!)).toEqual([
+    undefined,
+    undefined,
+  ]);
 });
 
 describe("a blocking pop over several groups", () => {
@@ -99,7 +146,8 @@ describe("a blocking pop over several groups", () => {
     run("RPUSH A 2", cluster.connect(3));
     expect(client.taken()).toEqual([[A, "2"]]);
     expect(new Set(sent().map(({ kind }) => kind))).toEqual(new Set(["find", "await", "abort"]));
-    for (const node of [1, 2, 3]) expect(cluster.node(node).evaluators[node - 1]!.keyWaits.isEmpty).toBe(true);
+    for (const node of [1, 2, 3])
+      expect(cluster.node(node).evaluators[node - 1]!.keyWaits.isEmpty).toBe(true);
   });
 
   test.each(["A", "B"])("goes on waiting for all keys if another client takes the element of %s", (key) => {
@@ -110,6 +158,18 @@ describe("a blocking pop over several groups", () => {
     expect(client.taken()).toEqual([[C, "2"]]);
   });
 
+  test.each(["A C", "A"])(
+    "of %s takes nothing if its client closes its side before the wait begins",
+    (keys) => {
+      const { client, cluster, run } = begin();
+      client.sendAll(...commandsOf(`BLPOP ${keys} 0`));
+      client.endInput();
+      cluster.pass(4 * TICK_MS);
+      const other = cluster.connect(1);
+      expect([run("RPUSH A 1", other), run("LLEN A", other), client.hasEnded]).toEqual([[1], [1], true]);
+    },
+  );
+
   test("reports wrong arguments and types at once, and otherwise times out", () => {
     const { run } = begin();
     const replies = run("SET C 1; BLMPOP 0 2 A B UP; BLPOP A B -1; BZPOPMIN A C 0; BLPOP A B 0.01");
@@ -118,7 +178,9 @@ describe("a blocking pop over several groups", () => {
 
   test("that was invited for one key still waits for another one that has moved away", () => {
     const { client, cluster, run } = begin();
-    const near = Array.from({ length: 30 }, (_, at) => `near${at}`).find((key) => slotOfString(key) % 3 === 0)!;
+    const near = Array.from({ length: 30 }, (_, at) => `near${at}`).find(
+      (key) => slotOfString(key) % 3 === 0,
+    )!;
     run(`BLPOP A ${near} 0`);
     moveSlot(cluster, near, 3);
     run("RPUSH A 1; LPOP A", cluster.connect(1));
