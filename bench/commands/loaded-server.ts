@@ -1,4 +1,4 @@
-// A server with the data of the cases so far, and the connections that send it their requests.
+// A server or a cluster with the data of the cases so far, and the connections that send it their requests.
 import { once } from "node:events";
 import { connect } from "node:net";
 import type { Socket } from "node:net";
@@ -58,20 +58,24 @@ export class LoadedServer {
   private readonly loadedKeys = new Set<string>();
   private database = 0;
   private requestCount = 0;
+  private serialPipelines = 0;
 
   private constructor(
     readonly questions: Questions,
     private readonly connections: readonly LoadConnection[],
+    private readonly nodes: number,
   ) {}
 
-  static async connect(port: number): Promise<LoadedServer> {
-    const sockets = Array.from({ length: CONNECTIONS }, () =>
-      connect({ host: "127.0.0.1", port, noDelay: true }),
+  /** The connections take turns in choosing a port. */
+  static async connect(...ports: readonly number[]): Promise<LoadedServer> {
+    const sockets = Array.from({ length: CONNECTIONS }, (_, at) =>
+      connect({ host: "127.0.0.1", port: ports[at % ports.length]!, noDelay: true }),
     );
     await Promise.all(sockets.map((socket) => once(socket, "connect")));
     return new LoadedServer(
-      await Questions.connect(port),
+      await Questions.connect(ports[0]!),
       sockets.map((socket) => new LoadConnection(socket)),
+      ports.length,
     );
   }
 
@@ -118,7 +122,7 @@ export class LoadedServer {
     return async () => {
       const timer = setTimeout(() => this.close(), ANSWER_LIMIT_MS);
       const loops = this.connections.slice(0, isSerial ? 1 : CONNECTIONS).map(async (connection) => {
-        for (const pipeline of waiting) await connection.send(pipeline);
+        for (const pipeline of waiting) await (isSerial ? this.toNextNode() : connection).send(pipeline);
       });
       await Promise.all(loops).finally(() => clearTimeout(timer));
     };
@@ -127,6 +131,10 @@ export class LoadedServer {
   close(): void {
     this.questions.close();
     for (const { socket } of this.connections) socket.destroy();
+  }
+
+  private toNextNode(): LoadConnection {
+    return this.connections[this.serialPipelines++ % this.nodes]!;
   }
 
   private async select(database: number): Promise<void> {

@@ -1,22 +1,19 @@
-// Compares the CPU time of every command on data, and of requests of applications, with that of a Redis that syncs.
+// Compares the CPU time of every command on data, and of requests of applications, on two sides (sides.ts).
 import { BasaltError, Glob, errorText } from "../../src/base/primitives/index";
-import { installed, table, thousands, usage } from "../harness/index";
+import { table, thousands, usage } from "../harness/index";
 import type { Cell, OptionsOf, Report, Rig } from "../harness/index";
-import { ThreadClock } from "../measure/index";
-import { withNodeFlags } from "../servers/index";
-import type { ServerKind } from "../servers/index";
 import { APPLICATION, SIZES, allCases } from "./cases";
-import { COLLECTS_ON_MAIN_THREAD, costOf } from "./cost";
-import type { Cost, MeasuredServer } from "./cost";
-import { CONNECTIONS, DEPTH, LoadedServer } from "./loaded-server";
+import { costOf } from "./cost";
+import type { Cost } from "./cost";
+import { CONNECTIONS, DEPTH } from "./loaded-server";
 import type { Case } from "./requests";
+import { againstRedis, withLeadersApart } from "./sides";
+import type { Sides } from "./sides";
 
-/** The most that any command should cost, in times the CPU time of Redis. */
+/** The most that any command should cost, in times the CPU time of the base. */
 const FLOOR = 6;
 /** A case above the floor is measured again if a request costs less than this. The second figure counts. */
 const REPEATED_US = 10_000;
-/** Redis is steady from its first request on. */
-const REDIS_ROUND_SHARE = 1 / 3;
 /** These cases run first, for the code that all commands share. */
 const WARMING = ["get", "set", "hdel", "lpop"];
 const WARMING_ROUND_MS = 80;
@@ -24,6 +21,9 @@ const WARMING_ROUND_MS = 80;
 export const SUMMARY =
   "Measures the CPU time of every command on data, and of applications' requests, against a Redis that syncs.";
 export const OPTIONS = {
+  "leaders-apart": {
+    meaning: "instead, compare three shards with different leaders against one shard, on three nodes",
+  },
   only: {
     placeholder: "P[,P…]",
     meaning: `patterns for commands or families, such as hget, 'z*store', @sorted-set or @${APPLICATION}`,
@@ -31,16 +31,16 @@ export const OPTIONS = {
   size: { placeholder: "N[,N…]", meaning: "elements or bytes", fallback: SIZES.join() },
   "round-ms": {
     placeholder: "N",
-    meaning: "CPU time of a round; longer ones give steadier figures",
+    meaning: "CPU time of a round, for each node; longer ones give steadier figures",
     fallback: "15",
   },
 } as const;
 
 interface Row {
   readonly of: Case;
-  readonly basalt: Cost;
+  readonly measured: Cost;
   /** Undefined if Redis lacks a command of the case. */
-  readonly redis: Cost | undefined;
+  readonly base: Cost | undefined;
   readonly ratio: number | undefined;
 }
 
@@ -60,66 +60,71 @@ function chosenCases(options: OptionsOf<typeof OPTIONS>): Case[] {
 
 export async function run(options: OptionsOf<typeof OPTIONS>, rig: Rig, report: Report): Promise<void> {
   const [cases, roundMs] = [chosenCases(options), options.number("round-ms", 1, 10_000)];
-  const redisKind = installed(rig.kinds.redis);
-  const start = async (kind: ServerKind, needsWarmUp: boolean): Promise<MeasuredServer> => {
-    const { pid, port } = await rig.server(kind);
-    const loaded = await LoadedServer.connect(port);
-    return {
-      loaded,
-      clock: new ThreadClock(pid),
-      needsWarmUp,
-      roundMs: roundMs * (needsWarmUp ? 1 : REDIS_ROUND_SHARE),
-    };
-  };
-  const [basalt, redis] = [
-    await start(withNodeFlags(rig.basalt, COLLECTS_ON_MAIN_THREAD), true),
-    await start(redisKind, false),
-  ];
+  const sides = await (options.has("leaders-apart") ? withLeadersApart : againstRedis)(rig, roundMs);
+  const { base, measured, spread } = sides;
   const rows: Row[] = [];
   try {
-    for (const each of allCases().filter(({ name, size }) => WARMING.includes(name) && size === SIZES[0]))
-      await costOf(each, { ...basalt, roundMs: WARMING_ROUND_MS });
+    const warming = allCases().filter(({ name, size }) => WARMING.includes(name) && size === SIZES[0]);
+    for (const side of [measured, base].filter(({ needsWarmUp }) => needsWarmUp)) {
+      for (const each of warming) await costOf({ ...each, spread }, { ...side, roundMs: WARMING_ROUND_MS });
+    }
     for (const each of cases) {
-      let row = await rowOf(each, basalt, redis);
+      const measure = (): Promise<Row> => sides.withSteadyLeaders(() => rowOf({ ...each, spread }, sides));
+      let row = await measure();
       // A new path can make V8 discard shared code, and compile it again only later. A compaction of earlier cases' rows may count, too.
-      if ((row.ratio ?? 0) > FLOOR && row.basalt.cpuUs < REPEATED_US) row = await rowOf(each, basalt, redis);
+      if ((row.ratio ?? 0) > FLOOR && row.measured.cpuUs < REPEATED_US) row = await measure();
       rows.push(row);
       const ratio = row.ratio === undefined ? "" : `, ${row.ratio.toFixed(1)} ×`;
-      const figures = `${row.basalt.cpuUs.toFixed(1)} µs${ratio}`;
+      const figures = `${row.measured.cpuUs.toFixed(1)} µs${ratio}`;
       process.stderr.write(
         `${rows.length}/${cases.length} ${each.name} of ${thousands(each.size)}: ${figures}\n`,
       );
     }
   } finally {
-    for (const { loaded } of [basalt, redis]) loaded.close();
+    for (const { loaded } of [measured, base]) loaded.close();
   }
   report.add(
-    `The CPU time of all threads for a request, without V8's compiler, against Redis ${redisKind.version()} with \`appendfsync always\`. ` +
-      `${CONNECTIONS} connections sent ${DEPTH.usual} requests at once, in rounds of ${roundMs} ms of CPU time.`,
+    `The CPU time of all threads for a request, without V8's compiler, ${sides.description}. ` +
+      `${CONNECTIONS} connections sent ${DEPTH.usual} requests at once, in rounds of ${measured.roundMs} ms of CPU time.`,
   );
-  rows.sort((one, other) => (other.ratio ?? 0) - (one.ratio ?? 0) || other.basalt.cpuUs - one.basalt.cpuUs);
-  const head = ["case", "size", "ratio", "Basalt, µs", "Redis, µs", "reply, bytes", "request"];
-  report.add(table(head, rows.map(cellsOf)));
+  rows.sort(
+    (one, other) => (other.ratio ?? 0) - (one.ratio ?? 0) || other.measured.cpuUs - one.measured.cpuUs,
+  );
+  const head = [
+    "case",
+    "size",
+    "ratio",
+    `${measured.title}, µs`,
+    `${base.title}, µs`,
+    "reply, bytes",
+    "request",
+  ];
+  report.add(
+    table(
+      head,
+      rows.map((row) => cellsOf(row, base.title)),
+    ),
+  );
   report.add(summaryOf(rows));
 }
 
-async function rowOf(of: Case, ours: MeasuredServer, theirs: MeasuredServer): Promise<Row> {
+async function rowOf(of: Case, sides: Sides): Promise<Row> {
   try {
-    const basalt = await costOf(of, ours);
-    const redis = (await theirs.loaded.canRun(of)) ? await costOf(of, theirs) : undefined;
-    return { of, basalt, redis, ratio: redis && basalt.cpuUs / redis.cpuUs };
+    const measured = await costOf(of, sides.measured);
+    const base = (await sides.base.loaded.canRun(of)) ? await costOf(of, sides.base) : undefined;
+    return { of, measured, base, ratio: base && measured.cpuUs / base.cpuUs };
   } catch (error) {
     throw new BasaltError("CASE_FAILED", `The case ${of.name} of ${of.size} has failed. ${errorText(error)}`);
   }
 }
 
-function cellsOf({ of, basalt, redis, ratio }: Row): Cell[] {
-  const [ours, theirs] = [basalt.replyBytes, redis?.replyBytes ?? basalt.replyBytes];
+function cellsOf({ of, measured, base, ratio }: Row, baseTitle: string): Cell[] {
+  const [ours, theirs] = [measured.replyBytes, base?.replyBytes ?? measured.replyBytes];
   // The servers then do different work, as when a SCAN returns a small value whole.
   const differs = Math.max(ours, theirs) > 2 * Math.min(ours, theirs) + 16;
-  const bytes = differs ? `${thousands(ours)}; Redis ${thousands(theirs)}` : thousands(ours);
+  const bytes = differs ? `${thousands(ours)}; ${baseTitle} ${thousands(theirs)}` : thousands(ours);
   const request = `\`${of.request.replaceAll("\t", " ")}\``;
-  return [of.name.replace("|", " "), of.size, ratio, basalt.cpuUs, redis?.cpuUs, bytes, request];
+  return [of.name.replace("|", " "), of.size, ratio, measured.cpuUs, base?.cpuUs, bytes, request];
 }
 
 /** The rows must be sorted, the worst first. */

@@ -12,9 +12,15 @@ export interface Recipe {
   readonly after?: string;
   /** Is sent instead of `request` when a key has had as many requests as its size. It undoes their growth. */
   readonly renewal?: string;
-  /** Requests must not overtake one another, so they use one connection. */
+  /** Requests must not overtake one another, so they use one connection at a time. */
   readonly isSerial?: true;
   readonly maxSize?: number;
+}
+
+export interface Spread {
+  readonly shards: number;
+  /** From 0 on. */
+  shardOf(key: string): number;
 }
 
 export interface Case extends Recipe {
@@ -24,6 +30,8 @@ export interface Case extends Recipe {
   readonly fixture: FixtureName;
   /** In elements or bytes. */
   readonly size: number;
+  /** The keys take turns among these shards. So even the largest value exists once in each. */
+  readonly spread?: Spread | undefined;
 }
 
 interface Draw {
@@ -37,6 +45,7 @@ interface Draw {
   readonly answer: Words;
 }
 
+const ONE_SHARD: Spread = { shards: 1, shardOf: () => 0 };
 const FEW = 10;
 /** Above all ids and scores that fixtures have. */
 const LATE = 1_000_000;
@@ -83,8 +92,16 @@ export function databaseOf(each: Case): number {
 
 /** Small values come in numbers, so that no server gains from a single hot key. */
 export function keysOf(each: Case): string[] {
-  const count = fixtureOf(each).hasOneKey ? 1 : Math.max(1, Math.min(64, Math.floor(8000 / each.size)));
-  return numbers(count).map((at) => `${each.fixture}:${each.size}:${at}`);
+  const { fixture, size, spread = ONE_SHARD } = each;
+  const count = fixtureOf(each).hasOneKey
+    ? 1
+    : Math.max(spread.shards, Math.min(64, Math.floor(8000 / size)));
+  const keys: string[] = [];
+  for (let at = 0; keys.length < count; at++) {
+    const key = `${fixture}:${size}:${at}`;
+    if (spread.shardOf(key) === keys.length % spread.shards) keys.push(key);
+  }
+  return keys;
 }
 
 function otherKeyOf({ fixture, size }: Case): string {

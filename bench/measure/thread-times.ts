@@ -1,4 +1,4 @@
-// Reads the CPU time of a process to the microsecond, from the scheduler's figures. Threads that have ended do not count.
+// Reads the CPU time of processes to the microsecond, from the scheduler's figures. Threads that have ended do not count.
 import { readFileSync, readdirSync } from "node:fs";
 
 export interface ThreadTimes {
@@ -10,22 +10,28 @@ export interface ThreadTimes {
 
 export class ThreadClock {
   private readonly names = new Map<string, string>();
+  private readonly pids: readonly number[];
 
-  constructor(private readonly pid: number) {}
+  constructor(...pids: readonly number[]) {
+    this.pids = pids;
+  }
 
+  /** The sums over all processes. */
   read(): ThreadTimes {
-    const main = String(this.pid);
     let [workUs, helpersUs] = [0, 0];
-    for (const thread of readdirSync(`/proc/${main}/task`)) {
-      const us = Number.parseInt(threadFile(this.pid, thread, "schedstat") ?? "0", 10) / 1000;
-      if (thread !== main && this.nameOf(thread) === this.nameOf(main)) helpersUs += us;
-      else workUs += us;
+    for (const pid of this.pids) {
+      const main = String(pid);
+      for (const thread of readdirSync(`/proc/${main}/task`)) {
+        const us = Number.parseInt(threadFile(pid, thread, "schedstat") ?? "0", 10) / 1000;
+        if (thread !== main && this.nameOf(pid, thread) === this.nameOf(pid, main)) helpersUs += us;
+        else workUs += us;
+      }
     }
     return { workUs, helpersUs };
   }
 
-  private nameOf(thread: string): string {
-    if (!this.names.has(thread)) this.names.set(thread, threadFile(this.pid, thread, "comm") ?? "");
+  private nameOf(pid: number, thread: string): string {
+    if (!this.names.has(thread)) this.names.set(thread, threadFile(pid, thread, "comm") ?? "");
     return this.names.get(thread)!;
   }
 }

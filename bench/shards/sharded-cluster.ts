@@ -85,12 +85,22 @@ export class ShardedCluster {
   /** A run during which a leader has changed is repeated, because it has measured something else. */
   async withSteadyLeaders<T>(measure: (leaders: Leaders) => Promise<T>): Promise<T> {
     for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
-      const leaders = await this.settled();
+      const leaders = await this.settledAsLaidOut();
       const run = await measure(leaders);
       if (isDeepStrictEqual(leaders, await this.settled())) return run;
       say("a run is repeated, because a leader has changed");
     }
     throw new BasaltError("NOT_BALANCED", "The leaders keep changing.");
+  }
+
+  /** After an election, one node may lead two shards that should stay apart. */
+  private async settledAsLaidOut(): Promise<Leaders> {
+    const leaders = await this.settled();
+    if (this.layout.staysApart !== true || new Set(leaders).size === leaders.length) return leaders;
+    await this.setBalancer(true);
+    await this.settled(leaders.length);
+    await this.setBalancer(false);
+    return this.settled(leaders.length);
   }
 
   private async runOnce(load: Load, leaders: Leaders, seconds: number): Promise<LoadRun> {
@@ -185,7 +195,7 @@ export async function commandLoad(
   return { port: port!, otherPorts, ...(slots && { slots }), workload, clients, pipeline, keys };
 }
 
-async function slotsOf(nodePort: number): Promise<SlotRange[]> {
+export async function slotsOf(nodePort: number): Promise<SlotRange[]> {
   const reply = await asking(nodePort, (node) => node.ask("CLUSTER", "SLOTS"));
   // A range is [first, last, [host, port of its master, …], …].
   return (reply as [number, number, [string, number]][]).map(([first, last, [, port]]) => ({

@@ -23,6 +23,18 @@ test("a case sends the command after which it is named", () => {
   expect(wrong).toEqual([]);
 });
 
+test("the keys of a case take turns among the shards, in every size", () => {
+  const spread = { shards: 3, shardOf: (key: string) => Math.floor(Number(key.split(":")[2]) / 5) % 3 };
+  const gets = cases.filter(({ name }) => name === "get");
+  const shards = gets.map((each) =>
+    keysOf({ ...each, spread })
+      .map(spread.shardOf)
+      .join(""),
+  );
+  expect(shards).toEqual([`${"012".repeat(21)}0`, "01201201", "012"]);
+  expect(keysOf(gets[2]!)).toEqual(["string:100000:0"]);
+});
+
 describe("on a server", () => {
   const directory = temporaryDirectory("command-cases");
   let server: BasaltProcess;
