@@ -27,14 +27,28 @@ const MAX_GROWTH: Counts = {
   messages: 1.6,
   loggedBytes: 1.16,
 };
+/** With leaders apart, timing decides which clients share a transaction, and which entries share a sync. */
+const MAX_APART_GROWTH: Counts = {
+  ...MAX_GROWTH,
+  addonCalls: 1.6,
+  syncs: 1.6,
+  messages: 1.9,
+  loggedBytes: 1.6,
+};
 /** A stray sync or heartbeat in a slice does not count. */
 const NEGLIGIBLE = 0.02;
 
-export function exceeded(counts: Counts, recorded: Counts, isSameNode: boolean): Figure[] {
+export function exceeded(
+  counts: Counts,
+  recorded: Counts,
+  isSameNode: boolean,
+  areLeadersApart = false,
+): Figure[] {
+  const maxGrowth = areLeadersApart ? MAX_APART_GROWTH : MAX_GROWTH;
   return FIGURES.filter(
     (name) =>
       (isSameNode || name !== "allocatedBytes") &&
-      counts[name] > Math.max(recorded[name] * MAX_GROWTH[name], recorded[name] + NEGLIGIBLE),
+      counts[name] > Math.max(recorded[name] * maxGrowth[name], recorded[name] + NEGLIGIBLE),
   );
 }
 

@@ -1,11 +1,13 @@
-// The loads whose work is counted. One client sends a pipeline, and waits for all its replies. So the batches are the same on any machine.
+// The loads whose work is counted. Each client sends a pipeline, and waits until all have their replies. So the batches of a single client are the same on any machine.
 import { QUEUE_SCRIPT } from "../../shards/queue-loads";
 
 type Words = readonly string[];
 
 export interface CountedLoad {
-  /** Node 2 leads all three shards of the cluster. */
-  readonly on: "one node" | "leader" | "follower";
+  /** Node 2 leads all three shards of the cluster. With their leaders apart, each node leads one, and the clients use node 1. */
+  readonly on: "one node" | "leader" | "follower" | "leaders apart";
+  /** Default: one. */
+  readonly clients?: number;
   readonly pipeline: number;
   /** The requests that write the data, before anything is counted. */
   readonly data?: readonly Words[];
@@ -111,6 +113,63 @@ const VALUE_LOADS: Readonly<Record<string, CountedLoad>> = {
   info: { on: "one node", pipeline: 1, request: () => ["INFO"] },
 };
 
+/** Enough for a transaction of each client to cost several times the messages of a shared one. */
+const SHARING_CLIENTS = 8;
+const COLLECTIONS = 32;
+const QUEUES = times(6, (at) => `queue:${at}`);
+/** A coordinator would have to fetch several rows of each. */
+const scores = (name: string): Words[] =>
+  times(COLLECTIONS, (at) => [
+    "ZADD",
+    `${name}:${at}`,
+    ...members().flatMap((member, score) => [String(score), member]),
+  ]);
+
+/** These grow if rows travel to the client's node, or if each client has its own transaction. */
+const APART_LOADS: Readonly<Record<string, CountedLoad>> = {
+  "apart-pipeline": {
+    on: "leaders apart",
+    clients: SHARING_CLIENTS,
+    pipeline: 9,
+    data: scores("board"),
+    request: inTurn(
+      (turn) => ["HSET", `user:${turn % COLLECTIONS}`, "field", word(turn)],
+      (turn) => ["ZINCRBY", `board:${turn % COLLECTIONS}`, "1", `member:${turn % ELEMENTS}`],
+      (turn) => ["XADD", `events:${turn % COLLECTIONS}`, "MAXLEN", "5", `${turn + 1}-0`, "event", VALUE],
+    ),
+  },
+  "apart-multi": {
+    on: "leaders apart",
+    clients: SHARING_CLIENTS,
+    pipeline: 8,
+    data: scores("league"),
+    request: inTurn(
+      () => ["MULTI"],
+      ...times(6, (at) => (turn: number): Words => [
+        "ZINCRBY",
+        `league:${(turn * 6 + at) % COLLECTIONS}`,
+        "1",
+        `member:${turn % ELEMENTS}`,
+      ]),
+      () => ["EXEC"],
+    ),
+  },
+  "apart-mget": {
+    on: "leaders apart",
+    pipeline: 4,
+    data: times(KEYS, set),
+    request: (at) => ["MGET", ...times(10, (each) => get(at * 10 + each)[1]!)],
+  },
+  "apart-brpop": {
+    on: "leaders apart",
+    pipeline: 1,
+    request: inTurn(
+      (turn) => ["LPUSH", QUEUES.at(-1 - (turn % 4))!, VALUE],
+      () => ["BRPOP", ...QUEUES, "0"],
+    ),
+  },
+};
+
 export const COUNTED_LOADS: Readonly<Record<string, CountedLoad>> = {
   set: { on: "one node", pipeline: 1, request: set },
   get: { on: "one node", pipeline: 1, data: times(KEYS, set), request: get },
@@ -158,4 +217,5 @@ export const COUNTED_LOADS: Readonly<Record<string, CountedLoad>> = {
   "shards-script": { on: "leader", pipeline: 4, data: FIRST_SCRIPTS, request: script },
   "forwarded-set": { on: "follower", pipeline: 16, request: set },
   "forwarded-get": { on: "follower", pipeline: 16, data: times(KEYS, set), request: get },
+  ...APART_LOADS,
 };

@@ -36,7 +36,9 @@ export async function run(options: OptionsOf<typeof OPTIONS>, rig: Rig): Promise
     const nodes = (load.on === "one node" ? one : three)!;
     const before = recorded.loads[name];
     const missed = (counts: Counts): readonly string[] =>
-      before === undefined ? ["there is no record"] : exceeded(counts, before, recorded.node === NODE);
+      before === undefined
+        ? ["there is no record"]
+        : exceeded(counts, before, recorded.node === NODE, load.on === "leaders apart");
     // Timers and slow turns only add work, so the lowest slice is judged. The record has a usual one.
     const pick = options.has("record") ? median : (values: number[]): number => Math.min(...values);
     let counts = summary(await nodes.count(load, FIRST_SLICES), pick);

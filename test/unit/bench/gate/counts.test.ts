@@ -1,7 +1,7 @@
 // The arithmetic of the gate of counted work.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { FIGURES, exceeded } from "../../../../bench/gate/counts/limits";
+import { FIGURES, exceeded, summary } from "../../../../bench/gate/counts/limits";
 import { COUNTED_LOADS } from "../../../../bench/gate/counts/loads";
 import { charactersRun } from "../../../../bench/gate/counts/thread-counts";
 
@@ -33,6 +33,12 @@ test("each figure fails at a third more, messages at twice as many, and allocati
     expect(exceeded(counts, recorded, true)).toEqual([figure]);
     expect(exceeded(counts, recorded, false)).toEqual(figure === "allocatedBytes" ? [] : [figure]);
   }
+});
+
+test("loads with leaders apart may need a third more syncs, but not twice as many", () => {
+  const all = (count: number) => summary([], () => count);
+  expect(exceeded(all(4), all(3), true, true)).toEqual(["sourceCharacters", "allocatedBytes"]);
+  expect(exceeded(all(6), all(3), true, true)).toEqual(FIGURES);
 });
 
 test("every load has a record", () => {
