@@ -25,20 +25,12 @@ function lowerPriority(): void {
     setPriority(Number(thread), priority);
 }
 
-/** Why some of a command's output is missing, for example on a full disk. */
-let outputFailure: Error | undefined;
-
-function print(text: string): void {
+/** Returns the reason if the text is lost, for example on a full disk. */
+function print(text: string): Error | undefined {
   process.stdout.write(text);
   // Writes are synchronous, but their event `error` may come after the exit.
   const error: NodeJS.ErrnoException | null = process.stdout.errored;
-  if (error !== null && error.code !== "EPIPE" && error.code !== "ECONNRESET") outputFailure ??= error;
-}
-
-function exit(code: number): never {
-  if (outputFailure === undefined) process.exit(code);
-  REAL_PROCESS.complain(`The output could not be written: ${outputFailure.message}.`);
-  process.exit(code || 1);
+  return error === null || error.code === "EPIPE" || error.code === "ECONNRESET" ? undefined : error;
 }
 
 async function main(): Promise<number> {
@@ -47,7 +39,8 @@ async function main(): Promise<number> {
   const version = VERSION;
   // A backup often runs beside a node, whose clients come first.
   if (process.argv[2] === "backup") lowerPriority();
-  return runCommandLine(process.argv.slice(2), {
+  let outputFailure = undefined as Error | undefined;
+  const exitCode = await runCommandLine(process.argv.slice(2), {
     version: RELEASE,
     environment: process.env,
     isTerminal: process.stdout.isTTY,
@@ -57,7 +50,9 @@ async function main(): Promise<number> {
       for await (const line of createInterface({ input: process.stdin })) return line;
       return undefined;
     },
-    print,
+    print(text) {
+      outputFailure = print(text) ?? outputFailure;
+    },
     complain: (sentence) => REAL_PROCESS.complain(sentence),
     async serve(config, standby) {
       const logger = createLogger(config.logLevel);
@@ -86,14 +81,20 @@ async function main(): Promise<number> {
       return code;
     },
   });
+  if (outputFailure === undefined) return exitCode;
+  REAL_PROCESS.complain(`The output could not be written: ${outputFailure.message}.`);
+  return exitCode || 1;
 }
 
 // The reader of our output may exit first, as in `basalt help | head -1`. That is not an error.
 for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
 
-main().then(exit, (error: unknown) => {
-  REAL_PROCESS.complain(
-    `Basalt stopped because of an unexpected error: ${withoutLogins(String(error), process.argv)}`,
-  );
-  process.exit(ExitCode.failed);
-});
+main().then(
+  (code) => process.exit(code),
+  (error: unknown) => {
+    REAL_PROCESS.complain(
+      `Basalt stopped because of an unexpected error: ${withoutLogins(String(error), process.argv)}`,
+    );
+    process.exit(ExitCode.failed);
+  },
+);

@@ -324,7 +324,10 @@ function wasNotAdmitted(command: TransactionCommand): boolean {
 /** Each operation has the latest time of all groups, or else that of its own. A blind write has none. */
 function timesOf(command: TransactionCommand, operations: readonly Operation[]): NoteTimes {
   let division: Division | undefined;
-  around(command as { divide(): Division | undefined }, "divide", (divide) => (division = divide()));
+  around(command as { divide(): Division | undefined }, "divide", (divide) => {
+    division = divide();
+    return division;
+  });
   return (times) => {
     let at = 0;
     for (const operation of operations) {
