@@ -28,6 +28,8 @@ type WriteReply = (writer: ReplyWriter, position: number) => void;
 /** `alone`: none of the commands has run, and each has to take its own way. */
 export type SharedAnswer = WriteReply | "unknown" | "alone";
 
+/** Commands that need no rows from other nodes are quick, so more of them share a transaction. */
+const MAX_DIVIDED_COMMANDS = 512;
 const ASTERISK = 0x2a;
 
 export class Share implements Sharer {
@@ -46,9 +48,10 @@ export class Share implements Sharer {
     const commands = sent.flatMap((each) => each.queued ?? each);
     this.commands = commands;
     const bytes = commands.reduce((sum, { args }) => sum + args.buffer.length, 0);
-    this.size = Math.max(commands.length / MAX_SHARED_COMMANDS, bytes / MAX_SHARED_BYTES);
     this.onlyReads = commands.every((each) => each.command.isRead);
     this.way = this.chooseWay();
+    const maxCommands = this.way === "coordinator" ? MAX_SHARED_COMMANDS : MAX_DIVIDED_COMMANDS;
+    this.size = Math.max(commands.length / maxCommands, bytes / MAX_SHARED_BYTES);
   }
 
   private chooseWay(): Way {
