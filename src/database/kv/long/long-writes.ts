@@ -134,6 +134,7 @@ export class LongWrites {
     const { captured } = this.session.effects;
     // A stage may delete expired keys, and stays even if the write is dropped.
     if (captured !== undefined) this.evaluator.feeds.keep(captured);
+    this.evaluator.endings.judgedAt(this.session.stampMs);
     this.evaluator.batches.seal();
     if (!this.evaluator.available) return;
     this.session.effects.mark();

@@ -65,12 +65,15 @@ export class Endings {
     scope.statistics.expiredTotal += effects.expiredKeys;
     if (this.changes.isNeeded) effects.tellChanges(this.changes);
     if (effects.captured !== undefined) scope.feeds.keep(effects.captured);
-    const { open } = scope.overlay;
-    // A view that shows this batch judges expiry at its time or later. So no later evaluation may judge at an earlier
-    // time.
+    scope.overlay.open.isAwaited = true;
+    this.judgedAt(stampMs);
+  }
+
+  /** A view that shows the open batch judges expiry at this time or later. So no later evaluation may judge at an earlier one. */
+  judgedAt(stampMs: number): void {
+    const { open } = this.scope.overlay;
     open.judgedMs = Math.max(open.judgedMs, stampMs);
-    open.isAwaited = true;
-    scope.hlc.observe(stampMs, 0);
+    this.scope.hlc.observe(stampMs, 0);
   }
 
   /** The batch that the reply to an evaluation waits for, or 0. */

@@ -56,6 +56,22 @@ test("a long write becomes visible all at once at its end, and committed reads c
   expect([committed(node, KEY), stored(node, KEY), stored(node, "\x20other")]).toEqual(["new", "new", "too"]);
 });
 
+test("a view that shows a stage judges expiry at the time of its write, which may have deleted expired keys", () => {
+  const node = new KvNode();
+  put(node, KEY, "old");
+  const times: number[] = [];
+  node.evaluator.views.pin((view) => {
+    times.push(view!.nowMs);
+    view!.release();
+  });
+  node.clock.wall += 100;
+  run(node, function* (session) {
+    session.put(KEY, "staged");
+    yield node.evaluator.longWrites.stage;
+  });
+  expect(times).toEqual([node.clock.wall]);
+});
+
 test("writes that were evaluated earlier in the same turn go into a batch of their own", () => {
   const node = new KvNode();
   const before = node.group.lastIndex;
