@@ -189,10 +189,9 @@ export const SHARD_CANARIES: readonly ProcessCanary[] = [
       );
     },
   ),
-  inProcess("an EXEC shares its transaction with the commands behind it", ({ server }) => {
-    const name = Buffer.from("exec");
-    Object.assign(server.table.find(name, 0, name.length)!.spec, { group: "generic" });
-  }),
+  inProcess("the commands of a shared transaction run once more by themselves", ({ server }) =>
+    before(server.clientList, "add", (client) => Object.assign(client, { skip: () => undefined })),
+  ),
   inProcess("a read of a library ignores the lock of all keys", (process) =>
     process.eachReplica(({ evaluator }) => {
       for (const session of [evaluator.session, evaluator.longWrites.session])

@@ -4,7 +4,15 @@ import { Groups, attemptOf, preparing } from "./groups";
 const ATTEMPT = attemptOf(1);
 const FLAGS = { hasRead: false, locks: true, locksAll: false, isTentative: true, isWatch: false };
 const carrying = (command: string) =>
-  ({ kind: "read", attempt: ATTEMPT, keys: [], rows: [], ranges: [], ...FLAGS, commands: Buffer.from(command) }) as const;
+  ({
+    kind: "read",
+    attempt: ATTEMPT,
+    keys: [],
+    rows: [],
+    ranges: [],
+    ...FLAGS,
+    commands: Buffer.from(command),
+  }) as const;
 const PREPARE = { ...preparing(ATTEMPT, [1], []), hasRead: true, judgedMs: 0 };
 
 /** The key a is "1", and expires in 100 ms. */
