@@ -31,7 +31,7 @@ export class DataWaits {
 
   /** Calls `answer` when there is data for the command, with the key that has it. */
   await(
-    { attempt, keys, valueType, consumerGroup, isPop = false }: AwaitRequest,
+    { attempt, keys, valueType, consumerGroup }: AwaitRequest,
     answer: (readyKey: ByteString | undefined) => void,
   ): void {
     const { evaluator, scheduler } = this;
@@ -49,7 +49,7 @@ export class DataWaits {
     if (invitation?.serves(evaluator, awaited) === true) invitation.renew();
     else {
       invitation?.end();
-      invitation = new Invitation(evaluator, scheduler, attempt.node, awaited, !isPop);
+      invitation = new Invitation(evaluator, scheduler, attempt.node, awaited, true);
     }
     if (before !== undefined) this.commands.delete(before.attempt);
     const name = nameOf(attempt);

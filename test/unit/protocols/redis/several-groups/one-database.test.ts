@@ -110,8 +110,7 @@ describe("clients that wait for data are served in the order of their waiting", 
     }
     cluster.connect(3).call("RPUSH", A, 1, 2, 3, 4);
     cluster.pass(ELECTION_MS);
-    // As in one group, the clients of different nodes come for their elements in any order.
-    expect(clients.map((client) => client.taken()).sort()).toEqual([[[A, "1"]], [[A, "2"]], [[A, "3"]]]);
+    expect(clients.map((client) => client.taken())).toEqual([[[A, "1"]], [[A, "2"]], [[A, "3"]]]);
     expect(clients[0]!.call("LRANGE", A, 0, -1)).toEqual(["4"]);
   });
 
