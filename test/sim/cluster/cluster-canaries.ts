@@ -95,6 +95,14 @@ export const CLUSTER_CANARIES: readonly ProcessCanary[] = [
       );
     },
   ),
+  inProcess("pulses do not keep the follower of an idle group from voting", ({ group }) => {
+    const { promise } = group["work"].candidacy;
+    before(
+      promise,
+      "forbids",
+      () => promise.isHeld && Object.assign(promise, { isHeld: false, heartbeatTicks: 0 }),
+    );
+  }),
   inProcess("a group rests on although no more pulses come", ({ host }) => {
     const { pulses } = host["surroundings"];
     around(pulses, "received", (received, from, pulse, sentMs) => {

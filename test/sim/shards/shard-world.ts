@@ -300,8 +300,10 @@ export class ShardWorld extends SimulatedCluster {
         usesTrunks: swarm.has("trunks"),
         linksOf: (nodeId) => this.nodeOf(nodeId).process?.peers,
         sending: (batch) => {
-          for (const replica of this.nodeOf(batch.from).process?.replicas ?? [])
+          for (const replica of this.nodeOf(batch.from).process?.replicas ?? []) {
             replica.records.raft.claims.check(replica, batch, agenda.nowMs);
+            replica.records.raft.leases.sending(replica, batch);
+          }
         },
         admitted: (nodeId) => nodeOperator?.admitted(this.nodeOf(nodeId)),
         refused: (nodeId, by, reason) => {

@@ -27,10 +27,6 @@ export class ClaimChecks {
   /** By replica id. */
   private readonly claims = new Map<number, Claims>();
 
-  /** The group's term on each list of pulses, and in each pulse by its time and its receiver. */
-  private readonly listed = new Map<number, number | undefined>();
-  private readonly pulsed = new Map<number, number | undefined>();
-
   constructor(private readonly group: number) {}
 
   /** Must be called when a process is made, before it does anything. */
@@ -53,22 +49,11 @@ export class ClaimChecks {
   }
 
   check(replica: Replica, batch: PeerBatch, nowMs: number): void {
-    this.checkPulse(replica, batch);
     for (const { group, message } of batch.messages) {
       if (group !== this.group || message.from !== replica.group.replicaId) continue;
       this.checkClaim(replica, message);
       this.checkPromise(replica, message, nowMs - replica.process.startedMs);
     }
-  }
-
-  /** The answer to a pulse extends a lease. So its sender must still be in the leader's term. */
-  private checkPulse({ core }: Replica, { from, to, sentMs, pulse, pulseAnswer }: PeerBatch): void {
-    if (pulse?.groups)
-      this.listed.set(pulse.list, pulse.groups.find(({ group }) => group === this.group)?.term);
-    if (pulse) this.pulsed.set(sentMs + to * 1e7, this.listed.get(pulse.list));
-    if (pulseAnswer?.hasList !== true || pulseAnswer.exceptions.includes(this.group)) return;
-    const term = this.pulsed.get(pulseAnswer.pulseMs + from * 1e7) ?? core.term;
-    assert(term === core.term, "a node confirms only the pulses of its own term");
   }
 
   private claimsOf(nodeId: number): Claims {

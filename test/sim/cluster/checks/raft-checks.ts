@@ -3,9 +3,8 @@
 // - There is at most one leader in a term, and it has every entry that was committed before (leader completeness).
 // - If two logs hold an entry with the same index and term, they are equal up to there (log matching).
 // - A leader advances its commit index only to entries of its own term.
-// - Nodes keep their word (see claim-checks.ts).
+// - Nodes keep their word (claim-checks.ts), and leases are safe (lease-checks.ts).
 // - A log is never compacted beyond the state that is on disk.
-// - A lease has ended before another node leads.
 import { assert } from "../../../../src/base/primitives/index";
 import { EntryType } from "../../../../src/raft/core/index";
 import type { Entry } from "../../../../src/raft/core/index";
@@ -16,6 +15,7 @@ import { around, before } from "../../hooks";
 import { AppliedRows } from "../../storage/applied-rows";
 import { CommittedLog } from "../../checks/committed-log";
 import { ClaimChecks } from "./claim-checks";
+import { LeaseChecks, checkLeases, mayElect } from "./lease-checks";
 import type { Replica } from "../nodes/replica";
 
 interface KnownEntry {
@@ -32,6 +32,7 @@ interface Watched {
 export class RaftChecks {
   readonly committed: CommittedLog;
   readonly claims: ClaimChecks;
+  readonly leases = new LeaseChecks();
   /** The leader of each term. */
   readonly leaders = new Map<number, number>();
   /** Every entry by "index.term". All logs that hold the entry must be equal up to it. */
@@ -55,6 +56,7 @@ export class RaftChecks {
     this.watched.set(process, { leaderTerm: 0, committed: process.core.committed });
     this.checkDisk(process);
     this.claims.watch(process);
+    this.leases.watch(process);
     const { storage } = process;
     around(storage, "stepFlush", (stepFlush) => {
       const isDone = stepFlush();
@@ -103,9 +105,9 @@ export class RaftChecks {
   ran(process: Replica, all: (group: number) => readonly Replica[]): void {
     const watched = this.watched.get(process)!;
     const { core } = process;
+    const isNewOrStale = watched.leaderTerm !== core.term || core.term < this.latestTerm;
+    if (core.isLeader ? isNewOrStale : mayElect(process)) checkLeases(all(this.group));
     if (core.isLeader) {
-      // A lease can only meet a later leader when that one is elected, or when the holder runs.
-      if (watched.leaderTerm !== core.term || core.term < this.latestTerm) this.checkLeases(all(this.group));
       if (watched.leaderTerm !== core.term) {
         watched.leaderTerm = core.term;
         this.elected(process, core.term);
@@ -134,20 +136,6 @@ export class RaftChecks {
         held === this.committed.at(index)!.term,
         `leader completeness: the leader of term ${term} lacks entry ${index}, which was committed before`,
       );
-    }
-  }
-
-  /** While a node holds a lease, no other node may lead in a later term. */
-  private checkLeases(replicas: readonly Replica[]): void {
-    const leaders = replicas.filter(({ core }) => core.isLeader);
-    for (const holder of leaders) {
-      for (const other of leaders) {
-        assert(
-          other.core.term <= holder.core.term || !holder.group.hasLease,
-          `lease: node ${holder.node.nodeId} may read by its lease of term ${holder.core.term} ` +
-            `while node ${other.node.nodeId} leads in term ${other.core.term}`,
-        );
-      }
     }
   }
 
