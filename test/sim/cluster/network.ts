@@ -50,6 +50,8 @@ export class Network {
   readonly wires = new Set<{ readonly own: { readonly nodeId: number }; reset(): void }>();
   weather: Weather;
   isFlaky = false;
+  /** TCP loses no chunk silently. Here each loss costs two seconds, and chunks are tiny, so no deadline could be met. */
+  sparesSnapshots = false;
   /** How long 1,000 bytes of simulated TCP take on a slow link. */
   msPerKilobyte = 0;
   /** When each node last sent an urgent batch. */
@@ -138,8 +140,9 @@ export class Network {
     const { random, weather } = this;
     if (batch.lane === "urgent") this.urgentMs.set(batch.from, this.agenda.nowMs);
     const copies = random.chance(weather.duplicate) ? [copyOf(batch), batch] : [batch];
+    const loss = this.sparesSnapshots && batch.snapshot !== undefined ? 0 : weather.loss;
     for (const copy of copies) {
-      if (this.isCut(batch.from, batch.to) || random.chance(weather.loss)) {
+      if (this.isCut(batch.from, batch.to) || random.chance(loss)) {
         this.passages?.push({ batch: copy, sentMs: this.agenda.nowMs, arrivesMs: undefined });
         continue;
       }

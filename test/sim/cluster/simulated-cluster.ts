@@ -9,6 +9,7 @@ import type { RunRecords } from "./checks/run-records";
 import type { ClusterClients } from "./clients/cluster-clients";
 import type { ClusterFaults } from "./faults/cluster-faults";
 import type { Target } from "./faults/fault";
+import type { Network } from "./network";
 import type { ClusterNode } from "./nodes/cluster-node";
 import type { ClusterProcess } from "./nodes/cluster-process";
 import { EPOCH_MS } from "./nodes/node-clock";
@@ -60,6 +61,7 @@ export abstract class SimulatedCluster {
   readonly agenda = new Agenda();
   /** Node 1 comes first. */
   abstract readonly nodes: readonly ClusterNode[];
+  abstract readonly network: Network;
   abstract readonly clients: ClusterClients;
   abstract readonly records: RunRecords;
   abstract readonly faults: ClusterFaults;
@@ -119,6 +121,7 @@ export abstract class SimulatedCluster {
     await this.runUntil("all exports have ended", () => exporter?.hasEnded !== false);
     const broken = faults.breakOneForGood();
     this.kept = broken.nodeId;
+    this.network.sparesSnapshots = true;
     await this.runFor(this.random.pick([0, 2000]));
     clients.calm();
     const others = nodes.filter((each) => each !== broken);
