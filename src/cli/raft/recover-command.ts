@@ -143,6 +143,8 @@ function planText(plan: RecoveryPlan, archived: Archived): string {
     shards[0]!.fate === "rewound" &&
       "Shard 1 also has the users, settings and feeds, and the lists of tables and indexes. Their later changes are lost in all shards.",
     archiveText(archived, plan),
+    shards[0]!.fate === "rewound" &&
+      "If the lost nodes were replaced while the survivors were down, their cluster may still serve, and a recovery would make a second one.\nReplace the survivors instead (docs/cluster.md).",
     "The lost nodes can never return with their data. Make sure that they are off: together, they could serve clients of their own.",
   ];
   return `${paragraphs.filter((each) => each !== false).join("\n\n")}\n\n`;

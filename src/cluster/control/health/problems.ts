@@ -78,7 +78,8 @@ const NO_LEADER: Wording = {
 const NO_MAJORITY: Wording = {
   ...NO_LEADER,
   nextStep:
-    "A majority of its nodes must run. If they are lost for good, see docs/recovery.md, and run: basalt recover",
+    "A majority of its nodes must run. If they were replaced while this node was down, replace it, too (docs/cluster.md). " +
+    "If they are lost for good and no other node serves, see docs/recovery.md, and run: basalt recover",
 };
 const FEW_COPIES: Wording = {
   state: "degraded",

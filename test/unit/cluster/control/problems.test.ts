@@ -43,7 +43,9 @@ test.each<[string, Parameters<typeof judge>, string, RegExp]>([
 test("without a majority, the next step is a recovery and not a removal", () => {
   const { state, steps } = judge({ 2: { state: "lost" }, 3: { state: "lost" } }, { health: "unhealthy" });
   expect(state).toBe("unhealthy");
-  expect(steps).toMatch(/Start nodes 2, 3 again.*lost for good.*basalt recover/);
+  expect(steps).toMatch(
+    /Start nodes 2, 3 again.*were replaced.*lost for good and no other node serves.*basalt recover/,
+  );
   expect(steps).not.toContain("raft remove");
 });
 
