@@ -158,7 +158,8 @@ test.each(MAKERS)(
     await load.stop();
     await succeeds(start(replica.url, "--check"));
 
-    const marker = String((await basalt.call("GET", "basalt:import")).value);
+    let marker = "unchecked";
+    while (marker.includes("unchecked")) marker = String((await basalt.call("GET", "basalt:import")).value);
     await endsEqual(run, replica.url);
     await basalt.call("SET", "basalt:import", marker);
     for (const master of masters) await master.client.pipeline(["a", "b", "c"].map((key) => ["INCR", key]));

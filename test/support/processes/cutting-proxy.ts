@@ -48,6 +48,11 @@ export class CuttingProxy {
     for (const { client, target, isReplica } of this.passages) if (isReplica) target.unpipe(client);
   }
 
+  /** The other clients get no more replies on their current connections. */
+  holdOthers(): void {
+    for (const { client, target, isReplica } of this.passages) if (!isReplica) target.unpipe(client);
+  }
+
   releaseReplicas(): void {
     for (const { client, target, isReplica } of this.passages) if (isReplica) target.pipe(client);
   }

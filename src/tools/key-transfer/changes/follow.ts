@@ -103,7 +103,7 @@ class Follower {
       try {
         const doubt = await this.applyUntilEnd(this.group ?? this.groupFor(servers), applier);
         applier.refusals += this.series!.finish();
-        return await this.end({ ...applier.applied, refusals: applier.refusals }, doubt);
+        return await this.end(applier.outcome, doubt);
       } catch (error) {
         if (!(error instanceof CopyOutdated)) throw error;
         this.progress.say(`${error.message} All data are copied again.`);

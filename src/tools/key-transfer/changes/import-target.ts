@@ -72,8 +72,8 @@ export class ImportTarget {
     return this.with(async (connection) => void (await connection.demand("SET", MARKER, markerText(place))));
   }
 
-  /** The import has ended regularly. Keys expire from now on, and a later one begins anew. Returns false if Basalt has refused data. */
-  async finish({ defersFields, refusals }: ImportCheckpoint): Promise<boolean> {
+  /** The import has ended regularly. Keys expire from now on, and a later one begins anew. Returns false if Basalt may have refused data. */
+  async finish({ defersFields, refusals, isUnchecked = false }: ImportCheckpoint): Promise<boolean> {
     const { progress } = this;
     await this.with(async (connection) => {
       await endDeferral(connection, defersFields, (keys) => {
@@ -82,7 +82,11 @@ export class ImportTarget {
       await connection.demand("SELECT", 0);
       await connection.demand("DEL", MARKER);
     });
-    if (refusals === 0) return true;
+    if (isUnchecked)
+      progress.say(
+        "Basalt may differ from Redis: all changes have run, but some replies were lost. Compare both servers with --check, or import again.",
+      );
+    if (refusals === 0) return !isUnchecked;
     const what = refusals === 1 ? "1 key or change" : `${count(refusals)} keys or changes`;
     progress.say(`Basalt differs from Redis: it has refused ${what} of this import.`);
     return false;

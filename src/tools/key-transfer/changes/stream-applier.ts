@@ -10,6 +10,8 @@
 // Each master of a cluster has a stream of its own. Their keys are disjoint, so their changes may be mixed in any way.
 //
 // The marker also counts the keys and commands that Basalt has refused, so that a later run does not report success either.
+// A command can fail within EXEC, and only the reply tells that. So a transaction writes "unchecked" into the marker, and the next idle moment
+// removes the word. If a reply is lost with its connection or this process, the word stays.
 import { BasaltError } from "../../../base/primitives/index";
 import { ReplyError } from "../../../formats/resp/index";
 import type { Reply } from "../../../formats/resp/index";
@@ -41,6 +43,7 @@ export class StreamApplier {
   /** Commands in these groups that are left out. */
   private readonly refused = new WeakSet<SourceCommand>();
   private connection: RedisConnection | undefined;
+  private hasLostReplies = false;
   /** The place in the marker. */
   applied: ImportCheckpoint;
   /** Includes refusals that the marker does not count yet. */
@@ -55,6 +58,12 @@ export class StreamApplier {
     this.refusals = place.refusals;
     this.readers = place.streams.map(({ offset, database }) => new ChangeReader(offset, database));
     this.translator = new Translator({ ...options, isSharded: place.streams.length > 1 });
+    this.noteLostReplies(place);
+  }
+
+  /** The place in the marker, with the facts that only this process knows so far. */
+  get outcome(): ImportCheckpoint {
+    return { ...this.applied, refusals: this.refusals, isUnchecked: this.hasLostReplies };
   }
 
   /** The history of a stream has got another id, because another server has become its master. */
@@ -76,10 +85,12 @@ export class StreamApplier {
       await this.findPlace(connection);
       this.connection = connection;
     }
-    for (;;) {
+    for (let isIdle = true; ; isIdle = false) {
       if (this.groups.length === 0) this.groups.push(this.nextGroup());
       const group = this.groups[0]!;
-      if (group.length === 0 && this.refusals === this.applied.refusals) return void this.groups.shift();
+      const { refusals, isUnchecked = false } = this.applied;
+      const isOutdated = refusals !== this.refusals || (isIdle && isUnchecked !== this.hasLostReplies);
+      if (group.length === 0 && !isOutdated) return void this.groups.shift();
       await this.run(connection, group);
     }
   }
@@ -98,10 +109,17 @@ export class StreamApplier {
         `The key ${MARKER}, which notes how far Basalt has followed Redis, was changed by somebody else.`,
       );
     }
+    this.noteLostReplies(marker);
+    this.finishGroup({ ...marker, streams: next.streams });
+  }
+
+  /** The reply of the transaction that has written this marker will never be read. */
+  private noteLostReplies({ isUnchecked }: ImportCheckpoint): void {
+    if (isUnchecked !== true || this.hasLostReplies) return;
+    this.hasLostReplies = true;
     this.options.warn(
       "Warning: some changes have run, but their replies were lost, so a failure among them is not counted. Compare both sides with --check.",
     );
-    this.finishGroup({ ...marker, streams: next.streams });
   }
 
   private nextGroup(): StreamChange[] {
@@ -160,7 +178,7 @@ export class StreamApplier {
       sent++;
     }
     select(0);
-    const to = this.placeAfter(group);
+    const to = { ...this.placeAfter(group), isUnchecked: this.hasLostReplies || commands.size > 0 };
     requests.push(["SET", MARKER, markerText(to)], ["EXEC"], ["WATCH", MARKER]);
     const answers = await connection.pipeline(requests);
     const [outcome, watched] = answers.splice(-2);

@@ -90,8 +90,8 @@ async function replay(
       },
     });
     started ??= afterDumps();
-    const { applied, commandsApplied } = await started;
-    const isEqual = await target.finish(applied);
+    const { outcome, commandsApplied } = await started;
+    const isEqual = await target.finish(outcome);
     const what = commandsApplied === 1 ? "1 command is" : `${count(commandsApplied)} commands are`;
     progress.say(`${what} applied, after ${duration(progress.seconds)}.`);
     return isEqual;

@@ -162,6 +162,39 @@ test("a change that is too large is named, the others are applied, and a later r
   expect(await valueOf("GET", "counter")).toBe("2");
 }, 30_000);
 
+test("a lost reply may hide an error, so neither this run nor a later one reports success", async () => {
+  const { redis, url } = await source();
+  const toBasalt = new CuttingProxy(server.redisPort);
+  cleanUps.push(() => toBasalt.close());
+  const run = new ImportRun(Number((await toBasalt.open()).split(":")[1]), url, "--follow");
+  const marker = async (): Promise<string> => String(await valueOf("GET", "basalt:import"));
+  await run.says("Following the changes");
+  await redis.call("SET", "counter", "1");
+  while ((await valueOf("GET", "counter")) !== "1" || (await marker()).includes("unchecked")) await sleep(10);
+  // The reply to the marker's change has to pass first.
+  await sleep(200);
+  const atRest = await marker();
+  await basalt.call("SET", "counter", "no number");
+  toBasalt.holdOthers();
+  await redis.call("INCR", "counter");
+  while ((await marker()) === atRest) await sleep(10);
+  const unanswered = await marker();
+  toBasalt.cut();
+  expect(await run.end()).toEqual([1, false]);
+  expect(run.printed).toMatch(/may differ from Redis.*--check/);
+
+  // As if the first run had been killed at these moments.
+  for (const [left, code] of [
+    [unanswered, 1],
+    [atRest, 0],
+  ] as const) {
+    await basalt.call("MSET", "basalt:import", left, "counter", "1");
+    const later = new Import(url, "--follow");
+    await later.says("Redis goes on");
+    expect(await later.end()).toEqual([code, code === 0]);
+  }
+}, 30_000);
+
 test("all masters of a Redis Cluster are copied, but not while slots move", async () => {
   const [first, second] = [
     await source("--cluster-enabled", "yes"),

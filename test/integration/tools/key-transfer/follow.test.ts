@@ -143,10 +143,13 @@ test("a live Redis is followed exactly, although connections are cut and Basalt 
       ]);
     }
     interrupt();
-    expect([await ended, printed.split("\n").at(-2)]).toEqual([
-      0,
-      expect.stringContaining("has everything that"),
-    ]);
+    const code = await ended;
+    // A cut may have met a reply.
+    expect([code, printed.split("\n").at(-2)]).toEqual(
+      printed.includes("their replies were lost")
+        ? [1, expect.stringContaining("may differ")]
+        : [0, expect.stringContaining("has everything that")],
+    );
     const wanted = await contentOf(redis.port);
     expect(Object.keys(wanted).length).toBeGreaterThan(20);
     const found = await contentOf(basalt.redisPort);

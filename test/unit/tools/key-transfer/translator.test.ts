@@ -105,7 +105,7 @@ test.each(["FLUSHALL", "FLUSHDB", "RESTORE-ASKING k 0 v", "TRIMSLOTS RANGES 1 0 
   },
 );
 
-test.each(["abc 5 0", "abc 5 3 2", "abc 5 0,def 70 0 fields #12ab"])(
+test.each(["abc 5 0", "abc 5 3 2", "abc 5 3 2 unchecked fields", "abc 5 0,def 70 0 fields #12ab"])(
   "the marker `%s` is read as written",
   (text) => {
     expect(markerText(checkpointIn(text)!)).toBe(text);
