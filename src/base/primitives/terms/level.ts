@@ -7,6 +7,8 @@ export const Level = {
   probes: 10,
   /** The parameters `ts-*` among the shared settings. */
   seriesDefaults: 10,
+  /** More than one stopped archive can wait for its mark. */
+  stoppedArchives: 10,
   /** Transactions send their commands to the leaders, and a pop waits in several groups without a transaction. */
   carriedCommands: 10,
 } as const;

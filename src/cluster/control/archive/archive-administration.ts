@@ -7,7 +7,7 @@ import { Message, emptyValue, field, repeated } from "../administration/message"
 import type { ValueOf } from "../administration/message";
 import { refused } from "../administration/refusals";
 import { eventually } from "../membership/membership-change";
-import { SETTING_ROW, UNMARKED_ROW } from "./archive-rows";
+import { SETTING_ROW } from "./archive-rows";
 import type { ArchiveSetting } from "./archive-rows";
 import type { Archiving, ArchivingOptions } from "./archiving";
 import { claimPlace } from "./first-claim";
@@ -58,6 +58,10 @@ const MAX_KEEP_MS = 3650 * 24 * 3_600_000;
 const MAX_TEXT_LENGTH = 1024;
 const UNMARKED =
   "The archive does not know yet that it is stopped, so its standbys take this cluster for lost: promote none of them. The cluster keeps trying to tell it.";
+const ONLY_ONE_UNMARKED = refused(
+  "FAILED_PRECONDITION",
+  "An earlier archive does not know yet that it is stopped, and this cluster level can remember only one. The archive stays on. Repair the earlier store, or run: basalt upgrade finish",
+);
 const NOT_CONFIRMED = refused(
   "UNKNOWN",
   "The leader could not confirm the change. See: basalt archive status",
@@ -134,15 +138,17 @@ export class ArchiveAdministration {
       const last = await this.status();
       if ("refusal" in last || !last.value.isOn) return last;
       const { setting, stopped } = this.archiving;
-      const final = { ...last.value, isOn: false, isBehind };
-      if (setting !== undefined && stopped.unmarked !== undefined)
-        return this.stopSecond(setting, stopped.unmarked, final);
-      if (!(await UNMARKED_ROW.write(this.options.evaluator, setting))) return NOT_CONFIRMED;
+      if (setting === undefined) return NOT_CONFIRMED;
+      const outcome = await stopped.remember(setting);
+      if (outcome !== "remembered") return outcome === "lowLevel" ? ONLY_ONE_UNMARKED : NOT_CONFIRMED;
       const stored = await this.store(undefined);
       if ("refusal" in stored) return stored;
-      const isMarked = await this.awaitMark(isBehind ? WAIT_MS / 5 : STORE_WAIT_MS.start);
-      const notes = isMarked ? last.value.notes : [...last.value.notes, UNMARKED];
-      return { value: { ...final, notes } };
+      const limitMs = isBehind ? WAIT_MS / 5 : STORE_WAIT_MS.start;
+      await eventually(this.options.scheduler, limitMs, () => !stopped.isMarking(setting));
+      const warnings = stopped.unmarked.map(({ startedMs, target }) =>
+        startedMs === setting.startedMs ? UNMARKED : `${target}: ${UNMARKED}`,
+      );
+      return { value: { ...last.value, isOn: false, isBehind, notes: [...last.value.notes, ...warnings] } };
     });
   }
 
@@ -157,36 +163,6 @@ export class ArchiveAdministration {
     const { archiving } = this;
     archiving.poll();
     return archiving.setting === undefined || (await archiving.keeper?.passesNow(heldUpMs, limitMs)) === true;
-  }
-
-  /** The cluster can remember only one archive that lacks its mark, and that is `first`. */
-  private async stopSecond(
-    setting: ArchiveSetting,
-    first: ArchiveSetting,
-    final: ArchiveStatus,
-  ): Promise<Answer<ArchiveStatus>> {
-    const { archiving } = this;
-    archiving.keeper?.tenure.end();
-    const outcome = await archiving.stopped.markAndStop(setting, STORE_WAIT_MS.start);
-    if (outcome === undefined) return NOT_CONFIRMED;
-    archiving.poll();
-    if (outcome === "unmarked")
-      return refused(
-        "FAILED_PRECONDITION",
-        `Neither ${setting.target} nor the earlier ${first.target} can be marked as stopped, so their standbys could be promoted. The archive stays on. Try again when one of these stores works.`,
-      );
-    this.options.logger.info({}, "the archive is off");
-    return { value: { ...final, notes: [...final.notes, `${first.target}: ${UNMARKED}`] } };
-  }
-
-  private async awaitMark(limitMs: number): Promise<boolean> {
-    const { stopped } = this.archiving;
-    await eventually(
-      this.options.scheduler,
-      limitMs,
-      () => stopped.unmarked === undefined || stopped.problem !== "",
-    );
-    return stopped.unmarked === undefined;
   }
 
   private async change(make: () => Promise<Answer<ArchiveStatus>>): Promise<Answer<ArchiveStatus>> {

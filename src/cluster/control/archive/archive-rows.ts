@@ -33,10 +33,23 @@ export const UNMARKED_ROW = new GroupRow(
   SETTING.format(1),
   "The setting of a stopped archive",
 );
+/** Further such archives. Level 9 knows only the first. */
+export const MORE_UNMARKED_ROW = new GroupRow(
+  `${SETTING_ROW.key}\x02`,
+  SETTING.list().format(1),
+  "The settings of stopped archives",
+);
 
-/** The archive that the cluster writes, or still has to mark as stopped. */
+export function unmarkedArchivesOf(storage: Pick<Storage, "get">): ArchiveSetting[] {
+  const first = UNMARKED_ROW.read(storage);
+  const all = first === undefined ? [] : [first, ...(MORE_UNMARKED_ROW.read(storage) ?? [])];
+  // A stop notes its archive before it deletes the setting.
+  return all.filter(({ startedMs }) => startedMs !== SETTING_ROW.read(storage)?.startedMs);
+}
+
+/** An archive that the cluster writes, or still has to mark as stopped. */
 export function watchedArchiveOf(storage: Pick<Storage, "get">): ArchiveSetting | undefined {
-  return SETTING_ROW.read(storage) ?? UNMARKED_ROW.read(storage);
+  return SETTING_ROW.read(storage) ?? unmarkedArchivesOf(storage)[0];
 }
 
 /** A chain is a base and the segments that follow it without a hole. */

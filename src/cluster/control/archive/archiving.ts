@@ -108,7 +108,7 @@ export class Archiving extends Periodic {
       );
       this.archivers.set(replica.group, archiver);
     }
-    if (options.evaluator.available && this.keeper === undefined && !this.stopped.forbidsKeeper)
+    if (options.evaluator.available && this.keeper === undefined)
       this.windowKeeper = new WindowKeeper({ ...options, reportOf, switchState: this.switchState }, run);
     this.keeper?.watch();
   }

@@ -14,7 +14,6 @@ import { ALL_CHANGE_ROWS, changeKey, encodeChange, rowsOfCatalog } from "../cata
 import { storedCatalog, unplaced } from "../catalog/shard-catalog";
 import { NodeLevel } from "../level/node-level";
 import { chunkOf, encodeOperation } from "../moves/chunk";
-import { UNMARKED_ROW } from "./archive-rows";
 import { reopeningRows } from "./switch-state";
 
 export interface DirectoryRestore extends Destination {
@@ -38,7 +37,8 @@ export const FIELDS_OF_OLD_CLUSTER: readonly number[] = [
   archiveChain,
   plannedSwitch,
 ];
-const OF_OLD_CLUSTER = [...FIELDS_OF_OLD_CLUSTER.map(metaKey), UNMARKED_ROW.key];
+/** These are prefixes. That of the archive covers the stopped ones, too. */
+const OF_OLD_CLUSTER = FIELDS_OF_OLD_CLUSTER.map(metaKey);
 
 /** Resolves with the number of shards. Rejects with a BasaltError that names a file if it is missing or damaged. */
 export async function restoreDirectory(restore: DirectoryRestore): Promise<number> {

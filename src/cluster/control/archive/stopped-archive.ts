@@ -2,15 +2,18 @@
 // has taken the mark. If a standby has been promoted meanwhile, the cluster learns that here.
 import { existingWindow, writeWindow } from "../../../storage/archive-files/index";
 import type { OpenArchive } from "../../../storage/archive-files/index";
-import { BasaltError } from "../../../base/primitives/index";
+import { BasaltError, Level } from "../../../base/primitives/index";
+import { notReady } from "../../../database/kv/index";
+import type { GroupSession, NotReady } from "../../../database/kv/index";
 import type { Needs } from "../cluster-scope";
-import { eventually } from "../membership/membership-change";
 import { Tenure } from "../moves/tenure";
-import { SETTING_ROW, UNMARKED_ROW } from "./archive-rows";
+import { MORE_UNMARKED_ROW, SETTING_ROW, UNMARKED_ROW, unmarkedArchivesOf } from "./archive-rows";
 import type { ArchiveSetting } from "./archive-rows";
 import type { SwitchState } from "./switch-state";
 
-export interface StoppedArchiveOptions extends Needs<"evaluator" | "scheduler" | "storage" | "logger"> {
+export interface StoppedArchiveOptions extends Needs<
+  "evaluator" | "scheduler" | "storage" | "logger" | "level"
+> {
   readonly clusterId: () => string;
   readonly openArchive: OpenArchive;
 }
@@ -19,75 +22,69 @@ const RETRY_MS = 10_000;
 /** For a window that no keeper has taken yet. */
 const NO_KEEPER = { id: "none", term: 0, index: 0 };
 
+interface Marking {
+  readonly tenure: Tenure;
+  hasFailed: boolean;
+}
+
 export class StoppedArchive {
-  /** Why the last try has failed. Empty if none has. */
-  problem = "";
-  private work: { readonly startedMs: number; readonly tenure: Tenure } | undefined;
-  private directStop: Tenure | undefined;
+  /** By `startedMs`. Each store has its own, because one may be gone for good. */
+  private readonly markings = new Map<number, Marking>();
 
   constructor(
     private readonly options: StoppedArchiveOptions,
     private readonly switchState: SwitchState,
   ) {}
 
-  /** The setting of the archive that lacks its mark. */
-  get unmarked(): ArchiveSetting | undefined {
-    const { storage } = this.options;
-    const setting = UNMARKED_ROW.read(storage);
-    // A stop writes this row before it deletes the setting.
-    return setting?.startedMs === SETTING_ROW.read(storage)?.startedMs ? undefined : setting;
+  /** The archives that lack their marks. */
+  get unmarked(): readonly ArchiveSetting[] {
+    return unmarkedArchivesOf(this.options.storage);
   }
 
-  /** A keeper would remove the mark that `markAndStop` writes. */
-  get forbidsKeeper(): boolean {
-    return this.directStop?.isOver === false;
+  /** Its mark is still missing, and no try has failed. */
+  isMarking({ startedMs }: ArchiveSetting): boolean {
+    return (
+      this.unmarked.some((each) => each.startedMs === startedMs) &&
+      this.markings.get(startedMs)?.hasFailed !== true
+    );
   }
 
-  /**
-   * Stops an archive while an earlier one occupies the row. Nothing would remember this one, so its mark comes first.
-   * End the keeper before the call. Resolves with undefined if the leadership is lost.
-   */
-  markAndStop(setting: ArchiveSetting, limitMs: number): Promise<"stopped" | "unmarked" | undefined> {
-    const { evaluator, scheduler } = this.options;
+  /** Call this before the setting is deleted. Resolves with undefined if the leadership is lost. */
+  remember(setting: ArchiveSetting): Promise<"remembered" | "lowLevel" | undefined> {
+    const { evaluator, scheduler, level } = this.options;
     const tenure = new Tenure(evaluator, scheduler);
-    this.directStop = tenure;
-    let state = "marking" as "marking" | "marked" | "failed";
-    const mark = async (): Promise<void> => {
-      try {
-        while (state === "marking") if (await this.mark(setting, tenure)) state = "marked";
-      } catch (error) {
-        if (!(error instanceof BasaltError)) throw error;
-        state = "failed";
-      }
+    const mayAdd = this.unmarked.length > 0 && level.use(Level.stoppedArchives);
+    const add = (session: GroupSession): "remembered" | "lowLevel" | NotReady => {
+      const others = unmarkedBeside(setting, session);
+      if (others === notReady) return notReady;
+      if (others.length > 0 && !mayAdd) return "lowLevel";
+      putUnmarked(session, [...others, setting]);
+      return "remembered";
     };
-    const stop = async (): Promise<"stopped" | "unmarked"> => {
-      await eventually(scheduler, limitMs, () => state !== "marking" || tenure.isOver);
-      tenure.check();
-      if (state !== "marked") return "unmarked";
-      await tenure.evaluate((session) => session.delete(SETTING_ROW.key));
-      return tenure.viewing(() => Promise.resolve("stopped"));
-    };
-    void tenure.settle(mark());
-    return tenure.settle(stop()).finally(() => tenure.end());
+    return tenure.settle(tenure.evaluate(add));
   }
 
   poll(): void {
     const { evaluator, scheduler, clusterId } = this.options;
-    const setting = evaluator.available && clusterId() !== "" ? this.unmarked : undefined;
-    if (setting?.startedMs === this.work?.startedMs && this.work?.tenure.isOver !== true) return;
-    this.end();
-    if (setting === undefined) return;
-    const tenure = new Tenure(evaluator, scheduler);
-    this.work = { startedMs: setting.startedMs, tenure };
-    void tenure.settle(this.finish(setting, tenure));
+    const settings = evaluator.available && clusterId() !== "" ? this.unmarked : [];
+    for (const [startedMs, { tenure }] of this.markings) {
+      if (!settings.some((each) => each.startedMs === startedMs)) tenure.end();
+      if (tenure.isOver) this.markings.delete(startedMs);
+    }
+    for (const setting of settings) {
+      if (this.markings.has(setting.startedMs)) continue;
+      const marking = { tenure: new Tenure(evaluator, scheduler), hasFailed: false };
+      this.markings.set(setting.startedMs, marking);
+      void marking.tenure.settle(this.finish(setting, marking));
+    }
   }
 
   end(): void {
-    this.work?.tenure.end();
-    [this.work, this.problem] = [undefined, ""];
+    for (const { tenure } of this.markings.values()) tenure.end();
   }
 
-  private async finish(setting: ArchiveSetting, tenure: Tenure): Promise<void> {
+  private async finish(setting: ArchiveSetting, marking: Marking): Promise<void> {
+    const { tenure } = marking;
     const { clusterId, storage, logger } = this.options;
     const { target, endpoint, cluster } = setting;
     const isInUse = (current = SETTING_ROW.read(storage)): boolean =>
@@ -99,16 +96,15 @@ export class StoppedArchive {
       } catch (error) {
         if (!(error instanceof BasaltError)) throw error;
         tenure.check();
-        if (this.problem === "")
+        if (!marking.hasFailed)
           logger.warn({ target, problem: error.message }, "the archive does not know yet that it is stopped");
-        this.problem = error.message;
+        marking.hasFailed = true;
         await tenure.sleep(RETRY_MS);
       }
     }
     await tenure.evaluate((session) => {
-      const row = session.get(UNMARKED_ROW.key);
-      if (row === UNMARKED_ROW.encode(setting)) session.delete(UNMARKED_ROW.key);
-      return row;
+      const others = unmarkedBeside(setting, session);
+      return others === notReady ? notReady : putUnmarked(session, others);
     });
   }
 
@@ -127,4 +123,22 @@ export class StoppedArchive {
       files.close();
     }
   }
+}
+
+function unmarkedBeside({ startedMs }: ArchiveSetting, session: GroupSession): ArchiveSetting[] | NotReady {
+  const [first, more] = [session.get(UNMARKED_ROW.key), session.get(MORE_UNMARKED_ROW.key)];
+  if (first === notReady || more === notReady) return notReady;
+  if (typeof first !== "string") return [];
+  const all = [
+    UNMARKED_ROW.decode(first),
+    ...(typeof more === "string" ? MORE_UNMARKED_ROW.decode(more) : []),
+  ];
+  return all.filter((each) => each.startedMs !== startedMs);
+}
+
+function putUnmarked(session: GroupSession, [first, ...more]: readonly ArchiveSetting[]): void {
+  if (first === undefined) session.delete(UNMARKED_ROW.key);
+  else session.put(UNMARKED_ROW.key, UNMARKED_ROW.encode(first));
+  if (more.length === 0) session.delete(MORE_UNMARKED_ROW.key);
+  else session.put(MORE_UNMARKED_ROW.key, MORE_UNMARKED_ROW.encode(more));
 }

@@ -22,7 +22,7 @@ import type { Storage } from "../../../storage/engine/index";
 import type { Needs } from "../cluster-scope";
 import { GroupRow } from "../group-rows";
 import type { Tenure } from "../moves/tenure";
-import { SETTING_ROW, UNMARKED_ROW } from "./archive-rows";
+import { SETTING_ROW, unmarkedArchivesOf } from "./archive-rows";
 import type { ArchiveSetting } from "./archive-rows";
 
 const SWITCH = Layout.of({
@@ -136,7 +136,8 @@ export interface StartingNode extends Needs<"storage" | "readOnly" | "scheduler"
 
 /** A standby may have been promoted while this node was down, or its directory may be from before a switch. Call this before clients connect. */
 export async function holdWritesIfReplaced(node: StartingNode): Promise<void> {
-  await Promise.all([SETTING_ROW, UNMARKED_ROW].map((row) => holdIfSucceeded(node, row.read(node.storage))));
+  const settings = [SETTING_ROW.read(node.storage), ...unmarkedArchivesOf(node.storage)];
+  await Promise.all(settings.map((setting) => holdIfSucceeded(node, setting)));
 }
 
 async function holdIfSucceeded(node: StartingNode, setting: ArchiveSetting | undefined): Promise<void> {

@@ -13,7 +13,12 @@ import {
   writeWindow,
 } from "../../../../src/storage/archive-files/index";
 import { crc32c } from "../../../../src/base/primitives/index";
-import { CHAIN_ROW, SETTING_ROW, UNMARKED_ROW } from "../../../../src/cluster/control/archive/archive-rows";
+import {
+  CHAIN_ROW,
+  MORE_UNMARKED_ROW,
+  SETTING_ROW,
+  UNMARKED_ROW,
+} from "../../../../src/cluster/control/archive/archive-rows";
 import { MemoryObjects } from "../../../sim/storage/memory-objects";
 import { textOf, vectorsFolder } from "../../vectors";
 import { writeUnlinked } from "./old-segments";
@@ -101,6 +106,11 @@ test("the window's rest, mark, successor and bans have fixed names", async () =>
 test("the rows have fixed formats", () => {
   expect(UNMARKED_ROW.key).toBe(textOf(VECTORS.unmarkedKey));
   expect(UNMARKED_ROW.encode(VECTORS.setting.row)).toBe(textOf(VECTORS.setting.hex));
+  const { row, hex } = VECTORS.setting;
+  expect([MORE_UNMARKED_ROW.key, MORE_UNMARKED_ROW.encode([row, row])]).toEqual([
+    textOf("003802"),
+    textOf(hex) + textOf(hex).slice(1),
+  ]);
   expect(SETTING_ROW.encode(VECTORS.setting.row)).toBe(textOf(VECTORS.setting.hex));
   expect(SETTING_ROW.decode(textOf(VECTORS.setting.hex))).toEqual(VECTORS.setting.row);
   expect(CHAIN_ROW.encode(VECTORS.namedChain.row)).toBe(textOf(VECTORS.namedChain.hex));

@@ -54,27 +54,48 @@ test("both archives get their marks, also after a restart", () =>
     expect(notes).toEqual([expect.stringContaining("/first")]);
   }));
 
-test.each(["failing", "silent"] as const)("the second archive stays on while its store is %s", (state) =>
-  withTwoArchives(async (cluster, _, second) => {
-    await cluster.sleep(15_000);
-    second.state = state;
-    await expect(stop(cluster)).rejects.toThrow("stays on");
-    second.state = "well";
-    await cluster.sleep(1000);
-    expect(cluster.member(1).node!.cluster!.archiving.keeper).toBeDefined();
-    await stop(cluster);
-    expect(await second.isMarked()).toBe(true);
-  }),
+test.each(["failing", "silent"] as const)(
+  "the second archive stops while its store is %s, and each gets its mark by itself",
+  (state) =>
+    withTwoArchives(async (cluster, first, second) => {
+      await cluster.sleep(15_000);
+      second.state = state;
+      const { isOn, notes } = await stop(cluster);
+      expect([isOn, notes.length]).toEqual([false, 2]);
+      cluster.member(1).end("powerLoss");
+      second.state = "well";
+      await cluster.found();
+      await cluster.sleep(15_000);
+      expect([await first.isMarked(), await second.isMarked()]).toEqual([false, true]);
+      first.state = "well";
+      await cluster.sleep(15_000);
+      expect(await first.isMarked()).toBe(true);
+      expect(cluster.member(1).node!.cluster!.archiving.stopped.unmarked).toEqual([]);
+    }),
 );
 
-test("a node starts without writes if a standby of the first archive has been promoted", () =>
-  withTwoArchives(async (cluster, first) => {
-    const member = cluster.member(1);
-    member.end("powerLoss");
-    const { window, version } = await existingWindow(first.files);
-    await writeWindow(first.files, { ...window, successor: "ticket" }, version);
-    first.state = "well";
-    member.boot();
-    await cluster.until("it runs", () => member.node !== undefined);
-    expect(await cluster.send(member, "SET k 1")).toMatchObject({ code: "READONLY" });
+test("at level 9, the second archive stays on", () =>
+  withTwoArchives(async (cluster) => {
+    const { archiving } = cluster.member(1).node!.cluster!;
+    jest.spyOn(archiving["options"].level, "use").mockReturnValue(false);
+    await expect(stop(cluster)).rejects.toThrow(/stays on.*basalt upgrade finish/);
+    expect(archiving.setting?.target).toBe("/second");
   }));
+
+test.each(["first", "second"])(
+  "a node starts without writes if a standby of the %s archive has been promoted",
+  (which) =>
+    withTwoArchives(async (cluster, first, second) => {
+      const store = which === "first" ? first : second;
+      store.state = "failing";
+      if (store === second) await stop(cluster);
+      const member = cluster.member(1);
+      member.end("powerLoss");
+      const { window, version } = await existingWindow(store.files);
+      await writeWindow(store.files, { ...window, successor: "ticket" }, version);
+      store.state = "well";
+      member.boot();
+      await cluster.until("it runs", () => member.node !== undefined);
+      expect(await cluster.send(member, "SET k 1")).toMatchObject({ code: "READONLY" });
+    }),
+);
