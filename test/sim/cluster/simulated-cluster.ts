@@ -104,21 +104,14 @@ export abstract class SimulatedCluster {
   }
 
   /** All faults end, except for a new one. A write of all `keys` must then succeed through each other node, also if these restart. */
-  protected async serveBesideBrokenMachine(
-    keys: readonly string[],
-    valueBytes: number,
-    exporter?: Part,
-  ): Promise<void> {
+  protected async serveBesideBrokenMachine(keys: readonly string[], valueBytes: number): Promise<void> {
     const { agenda, clients, faults, nodes } = this;
     faults.calm();
-    // Each export locks all keys. On a slow network they pile up, and leave no time for a write.
-    exporter?.calm?.();
     this.swarm.hasDeadline = true;
     for (const node of nodes) this.startLater(node, 0);
     const isMember = ({ process }: ClusterNode): boolean =>
       process?.failure === undefined && process?.cluster.replicaControl.votingNodes.length === nodes.length;
     await this.runUntil("all nodes run", () => nodes.every(isMember) && this.isFounded);
-    await this.runUntil("all exports have ended", () => exporter?.hasEnded !== false);
     const broken = faults.breakOneForGood();
     this.kept = broken.nodeId;
     this.network.sparesSnapshots = true;

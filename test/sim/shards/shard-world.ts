@@ -106,7 +106,6 @@ export class ShardWorld extends SimulatedCluster {
   readonly archive: ShardArchive | undefined;
   readonly standby: ShardStandby | undefined;
   isAuditing = false;
-  private readonly exporter: Exporter | undefined;
   private readonly backups: ShardBackups | undefined;
   private readonly nodeOperator: ClusterOperator | undefined;
   private readonly forwarded = new ForwardedOperations();
@@ -173,7 +172,7 @@ export class ShardWorld extends SimulatedCluster {
     this.feeds = this.part("feed", (own) => new ShardFeeds(this, own));
     this.standby = this.part("standby", (own) => new ShardStandby(this, own));
     this.part("balancer", () => new ShardBalancer());
-    this.exporter = this.part("exports", (own) => new Exporter(this, own));
+    this.part("exports", (own) => new Exporter(this, own));
     if (this.part("upgrade", (own) => new RollingUpgrade(this, own)))
       for (const node of this.nodes) node.release = LOWEST_LEVEL;
     this.part("member-changes", (own) => new ClusterMembers(this, own));
@@ -372,7 +371,6 @@ export class ShardWorld extends SimulatedCluster {
         await this.serveBesideBrokenMachine(
           isSharded ? STRINGS : ["s0"],
           this.history["limits"].maxEffectsBytes > 2 * PACKET_BYTES ? PACKET_BYTES : 0,
-          this.exporter,
         );
       const ending = new ShardEnding(this);
       await ending.run();

@@ -12,6 +12,7 @@ import type { AskingClient } from "../path/forwarding/command-forwarder";
 import { GroupPins, release } from "./group-pins";
 import type { Freshness, GroupPinsOptions, PinnedGroup } from "./group-pins";
 import type { GroupView } from "./group-view";
+import { LockTurns } from "./lock-turns";
 
 /** How often all keys are locked in vain before the command fails. */
 const LOCKED_TRIES = 3;
@@ -56,9 +57,11 @@ const MAX_TRIES = 20;
 
 export class GroupReads {
   private readonly pins: GroupPins;
+  private readonly turns: LockTurns;
 
   constructor(private readonly options: GroupReadsOptions) {
     this.pins = new GroupPins(options);
+    this.turns = new LockTurns(options);
   }
 
   /**
@@ -187,7 +190,7 @@ export class GroupReads {
       const locks = placement.only === undefined && !client.acceptsStaleReads;
       if (apart === undefined || !locks || coordinator === undefined) return apart;
       release(apart);
-      const together = yield* this.pinLocked(client, new AllKeysLock(coordinator));
+      const together = yield* this.turns.run(this.pinLocked(client, new AllKeysLock(coordinator)));
       if (together !== undefined) return together;
     }
     return undefined;
