@@ -137,6 +137,7 @@ export { Release } from "./repair/release";
 export { askForRelease } from "./repair/release-request";
 export type { Introduce, ReleaseAnswer } from "./repair/release-request";
 export { GroupSites } from "./replicas/group-sites";
+export { livesElsewhere } from "./replicas/retirement";
 export { JoinPoint } from "./replicas/join-point";
 export { ReplicaAdministration } from "./replicas/replica-administration";
 export type { PlacedShard, PlacementMessage } from "./replicas/replica-administration";

@@ -1,8 +1,8 @@
 // The data side of a node: its Raft groups with their evaluators, their part in transactions, and the catalog that says which keys they own.
 //
 //   catalog ──changes──▶ groups (opens and deletes replicas) ──▶ sites ──▶ placement (the group of a key)
-import { machineCount } from "../../base/primitives/index";
-import type { Pacer } from "../../base/primitives/index";
+import { machineCount, reached } from "../../base/primitives/index";
+import type { Pacer, Scheduler } from "../../base/primitives/index";
 import {
   AbandonedSlots,
   Bans,
@@ -19,6 +19,7 @@ import {
   SharedRowCopies,
   TransactionGroups,
   TroubleKind,
+  livesElsewhere,
 } from "../../cluster/control/index";
 import type { OpenGroup } from "../../cluster/control/index";
 import type { GroupState } from "../../database/facade/index";
@@ -26,7 +27,11 @@ import { LeaderChanges, PeerCalls } from "../../database/dispatch/index";
 import { EvaluatorStatistics, NodeMemory, SweeperStatistics } from "../../database/kv/index";
 import type { NodeHost } from "../../raft/host/index";
 import { FIRST_GROUP } from "../../database/routing/index";
+import type { ReplicaSet } from "../../database/routing/index";
 import type { NodeOptions } from "./node-options";
+
+/** Only while a retired replica is kept. */
+const RETIREMENT_POLL_MS = 250;
 
 /** The parts that are built on top of the shards. */
 export interface ShardUsers {
@@ -62,6 +67,8 @@ export class NodeShards {
   private readonly sites: GroupSites;
   /** undefined if this node may open replicas from its start. */
   private readonly joinPoint: JoinPoint | undefined;
+  private readonly scheduler: Scheduler;
+  private cancelPoll: (() => void) | undefined;
   private isStopped = false;
 
   constructor(
@@ -74,6 +81,7 @@ export class NodeShards {
     const self = { node: config.nodeId, process: options.processNumber, connection: 0 };
     this.calls = new PeerCalls(self, new LeaderChanges(scheduler));
     const shared = { storage, clock, scheduler, logger, level: options.disk.level };
+    this.scheduler = scheduler;
     this.bans = new Bans(storage);
     this.reports = new ClusterReports(clock);
     this.times = new GroupTimes({
@@ -195,10 +203,18 @@ export class NodeShards {
     const { groups, version } = this.catalog.routes.catalog;
     this.groups.follow(groups, {
       mayOpen: this.joinPoint?.isReached ?? true,
-      mayRetire: this.bans.mayRetireBy(version),
+      mayRetire: (group, set) => this.bans.mayRetireBy(version) && this.mayRetireNow(group, set),
     });
     this.updateSites();
     this.placement.refresh();
+  }
+
+  private mayRetireNow(group: number, set: ReplicaSet): boolean {
+    if (livesElsewhere(set, this.reports.groupOf(group)?.leader ?? 0, this.calls.connectedNodes)) return true;
+    reached("a retired replica is kept");
+    this.cancelPoll?.();
+    this.cancelPoll = this.scheduler.after(RETIREMENT_POLL_MS, () => this.follow());
+    return false;
   }
 
   /** The copy of the catalog may lack groups: the first ones before they have their slots, and stored ones after a start. */
@@ -228,6 +244,7 @@ export class NodeShards {
   /** From now on, no part uses the storage. It has failed, or is about to close. */
   stop(): void {
     this.isStopped = true;
+    this.cancelPoll?.();
     this.joinPoint?.stop();
     this.rounds.stop();
     this.times.stop();

@@ -1,6 +1,6 @@
 // Finds the survivors of a cluster, and says what a recovery would do. Nothing is changed here.
 import { BasaltError, nodeOfReplica } from "../../../base/primitives/index";
-import { FIRST_GROUP, isRetired } from "../../../database/routing/index";
+import { FIRST_GROUP } from "../../../database/routing/index";
 import type { OperationMethods } from "../administration/operations";
 import { isSameDirectory } from "./bans";
 import type { Ban } from "./bans";
@@ -131,12 +131,9 @@ export function shardsOf(surveys: readonly Survey[]): ShardState[] {
   const byShard = new Map<number, Copy[]>();
   for (const copy of surveys.flatMap(({ copies }) => copies))
     byShard.set(copy.shard, [...(byShard.get(copy.shard) ?? []), copy]);
-  const keeping = new Set(surveys.filter(({ isUnfinished }) => isUnfinished).map(({ node }) => node));
   return places.map((place) => {
-    // A retired copy is deleted as soon as its node has this catalog, unless a recovery has begun there.
-    const copies = (byShard.get(place.shard) ?? []).filter(
-      (copy) => keeping.has(nodeOfCopy(copy)) || !isRetired(place, copy.replica),
-    );
+    // Retired copies count, too. Their nodes keep them while the shard is out of reach (replicas/retirement.ts).
+    const copies = byShard.get(place.shard) ?? [];
     if (canElect(copies))
       return {
         place,

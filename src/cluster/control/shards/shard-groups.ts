@@ -13,7 +13,7 @@ import type {
 } from "../../../database/kv/index";
 import type { NodeHost, RaftGroup } from "../../../raft/host/index";
 import { isRetired, replicaOn } from "../../../database/routing/index";
-import type { ShardGroup } from "../../../database/routing/index";
+import type { ReplicaSet, ShardGroup } from "../../../database/routing/index";
 import { packStrings, unpackStrings } from "../../../storage/engine/index";
 import { HeldReplicas } from "../replicas/held-replicas";
 import type { HeldReplica } from "../replicas/held-replicas";
@@ -65,6 +65,8 @@ export interface OpenGroup extends Replica {
 }
 
 type Founded = Pick<ShardGroup, "id" | "founders">;
+/** Asked for each open replica that the catalog has retired. */
+type MayRetire = (group: number, set: ReplicaSet) => boolean;
 
 /** The metadata with the ids of groups that were removed from this node. They are never used again. */
 const REMOVED = "removed groups";
@@ -143,20 +145,20 @@ export class ShardGroups {
   /** The catalog has changed: deletes removed groups and retired replicas, and opens new replicas. */
   follow(
     groups: readonly ShardGroup[],
-    { mayOpen, mayRetire }: Record<"mayOpen" | "mayRetire", boolean>,
+    { mayOpen, mayRetire }: { readonly mayOpen: boolean; readonly mayRetire: MayRetire },
   ): void {
     for (const { id, isRemoved } of groups) if (isRemoved && !this.removed.has(id)) this.remove(id);
     const existing = groups.filter(({ id }) => !this.removed.has(id));
-    if (mayRetire) this.retire(existing);
+    this.retire(existing, mayRetire);
     if (mayOpen) this.openWanted(existing);
   }
 
-  private retire(groups: readonly ShardGroup[]): void {
+  private retire(groups: readonly ShardGroup[], mayRetire: MayRetire): void {
     const retired = new Map<number, HeldReplica>();
     for (const { id, replicas } of groups) {
       const own = this.open.get(id)?.raft.replicaId;
       if (own === undefined || replicas === undefined || !isRetired(replicas, own)) continue;
-      retired.set(id, { generation: generationOfReplica(own), isRetired: true });
+      if (mayRetire(id, replicas)) retired.set(id, { generation: generationOfReplica(own), isRetired: true });
     }
     this.held.write(retired);
     for (const id of retired.keys()) {

@@ -30,27 +30,42 @@ async function loseAllBut(cluster: BareCluster, survivor: Member): Promise<void>
   await cluster.sleep(2000);
 }
 
+/** Moves the only copy of shard 2. Its old node logs the end of the move, but knows it as committed only after `reveal`. */
+async function moveUnnoticed(cluster: BareCluster) {
+  const survivor = cluster.leaderOf(2)!;
+  const other = cluster.members.find((each) => each !== survivor)!;
+  const { host, catalog, first } = survivor.node!.shards;
+  const key = NAMES.find((name) => catalog.routes.groupOf(slotOfString(name)) === 2)!;
+  await cluster.send(survivor, `SET ${key} kept`);
+  await lead(cluster, 1, other);
+  const unmute = mute(survivor, 2);
+  await other.inProcess((node) =>
+    node.cluster!.replicaControl.change(2, { add: other.nodeId, drop: survivor.nodeId }),
+  );
+  await cluster.until("the move has begun", () => isChanging(setOf(survivor)));
+  let { commitIndex } = first.raft.status;
+  around(host, "receive", (receive, batch) => {
+    for (const { group, message } of batch.messages)
+      if (group === 1) message.commit = Math.min(message.commit, commitIndex);
+    receive(batch);
+  });
+  unmute();
+  await cluster.until("the move has ended", () => !isChanging(setOf(other)));
+  const third = cluster.members.find((each) => each !== survivor && each !== other)!;
+  await lead(cluster, 1, third);
+  const reveal = async (): Promise<void> => {
+    commitIndex = Infinity;
+    await lead(cluster, 1, survivor);
+    await cluster.until("the copy is retired", () => !isChanging(setOf(survivor)));
+  };
+  return { survivor, other, key, reveal };
+}
+
+const ONE_COPY = { config: { shards: 2, replicas: 1 } };
+
 test("the last copy of a shard is kept, also after a restart, although the end of shard 1's log retires it", () =>
-  BareCluster.founded({ config: { shards: 2, replicas: 1 } }, async (cluster) => {
-    const survivor = cluster.leaderOf(2)!;
-    const other = cluster.members.find((each) => each !== survivor)!;
-    const { host, catalog, first } = survivor.node!.shards;
-    const key = NAMES.find((name) => catalog.routes.groupOf(slotOfString(name)) === 2)!;
-    await cluster.send(survivor, `SET ${key} kept`);
-    await lead(cluster, 1, other);
-    const unmute = mute(survivor, 2);
-    await other.inProcess((node) =>
-      node.cluster!.replicaControl.change(2, { add: other.nodeId, drop: survivor.nodeId }),
-    );
-    await cluster.until("the move has begun", () => isChanging(setOf(survivor)));
-    const { commitIndex } = first.raft.status;
-    around(host, "receive", (receive, batch) => {
-      for (const { group, message } of batch.messages)
-        if (group === 1) message.commit = Math.min(message.commit, commitIndex);
-      receive(batch);
-    });
-    unmute();
-    await cluster.until("the move has ended", () => !isChanging(setOf(other)));
+  BareCluster.founded(ONE_COPY, async (cluster) => {
+    const { survivor, key } = await moveUnnoticed(cluster);
     await loseAllBut(cluster, survivor);
     expect(isChanging(setOf(survivor))).toBe(true);
     await recover(cluster, survivor);
@@ -59,6 +74,43 @@ test("the last copy of a shard is kept, also after a restart, although the end o
     survivor.boot();
     await cluster.untilHealthy();
     expect(await cluster.send(survivor, `GET ${key}`)).toBe("kept");
+  }));
+
+test.each(["surveyNode", "beginRecovery"])(
+  "the last copy is kept although shard 1 retires it just before %s",
+  (step) =>
+    BareCluster.founded(ONE_COPY, async (cluster) => {
+      const { survivor, other, key, reveal } = await moveUnnoticed(cluster);
+      other.end("powerLoss");
+      await cluster.sleep(2000);
+      expect(isChanging(setOf(survivor))).toBe(true);
+      let revealed: Promise<void> | undefined;
+      const { shards } = await recover(cluster, survivor, async (address, name, request) => {
+        if (name === step) revealed ??= reveal();
+        await revealed;
+        return cluster.ask(address, name, request);
+      });
+      expect([shards[1]!.fate, await cluster.send(survivor, `GET ${key}`)]).toEqual(["rewound", "kept"]);
+    }),
+);
+
+test("a retired copy outlasts a restart, and is deleted when its shard is back", () =>
+  BareCluster.founded(ONE_COPY, async (cluster) => {
+    const { survivor, other, key, reveal } = await moveUnnoticed(cluster);
+    const hasCopy = (): boolean => survivor.node!.shards.groups.of(2) !== undefined;
+    await cluster.send(other, `SET ${key} newer`);
+    other.end("powerLoss");
+    await cluster.sleep(2000);
+    await reveal();
+    survivor.end("powerLoss");
+    survivor.boot();
+    await cluster.sleep(5000);
+    expect(hasCopy()).toBe(true);
+    expect(await cluster.send(survivor, `GET ${key}`)).toMatchObject({ code: "TRYAGAIN" });
+    other.boot();
+    await cluster.until("the copy is deleted", () => !hasCopy(), 5000);
+    await cluster.untilHealthy();
+    expect(await cluster.send(survivor, `GET ${key}`)).toBe("newer");
   }));
 
 test("a new shard is healthy although lost nodes have reported its id with a higher term", () =>
