@@ -3,22 +3,32 @@ import { assert } from "../../../src/base/primitives/index";
 import { notReady } from "../../../src/database/kv/index";
 import { MessageType } from "../../../src/raft/core/index";
 import { MemberLogs } from "../../../src/cluster/control/membership/member-logs";
+import { NOT_STARTED } from "../../../src/cluster/control/nodes/node-row";
+import { Release } from "../../../src/cluster/control/repair/release";
 import { u32String } from "../../../src/storage/engine/keys";
 import { Space } from "../../../src/storage/engine/row-kinds";
-import { inProcess } from "../canary";
+import { inProcess, needing, replacing } from "../canary";
 import { around, before } from "../hooks";
 import { OrderedMap } from "../storage/ordered-map";
 import { keepLostRows } from "../canaries";
 import { withRunEvaluations } from "./clients/shared-operations";
 import { EXACTLY_ONCE_CANARIES } from "./exactly-once-canaries";
 import { GROUP } from "./nodes/cluster-process";
-import type { ProcessCanary } from "../canary";
+import type { Canary } from "../canary";
 
 const SLOW_CHECK_MS = 4000;
 const HEADERS = String.fromCharCode(Space.header);
 const AFTER_HEADERS = String.fromCharCode(Space.header + 1);
 
-export const CLUSTER_CANARIES: readonly ProcessCanary[] = [
+/** The node stays a voter of its groups, and any directory may join with its id. */
+function forgetDirectory(this: Release, node: number): Promise<void> {
+  const { directory } = this["options"];
+  const row = directory.nodes.get(node);
+  if (row !== undefined) directory.tell({ ...row, incarnation: NOT_STARTED });
+  return Promise.resolve();
+}
+
+export const CLUSTER_CANARIES: readonly Canary[] = [
   ...EXACTLY_ONCE_CANARIES,
   inProcess("a vote is sent before it is on disk", ({ group }) => {
     const work = group["work"];
@@ -130,6 +140,14 @@ export const CLUSTER_CANARIES: readonly ProcessCanary[] = [
       hlc.observe = observe;
     });
   }),
+  ...needing("rejoins", [
+    replacing(
+      "an empty node takes the earlier one's place as a voter",
+      Release.prototype,
+      "release",
+      forgetDirectory,
+    ),
+  ]),
   {
     name: "a voter that has lost its data is let in",
     needs: ["new-nodes"],

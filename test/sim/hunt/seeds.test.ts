@@ -47,7 +47,8 @@ const CASES: readonly (readonly [world: string, feature: string, seeds: number, 
     "putBack, rival, wrongClock, lose, damage, hang, deny, joined files, reads of the standby",
   ],
   ["recovery", "", 16, "whole shards, rewound shards, empty shards, interrupted runs, runs at once, pause"],
-  ["volumes", "", 6, "lagging nodes, further nodes down, interrupted returns, second losses"],
+  ["cluster", "rejoins", 3, "rejoins, losses beside a lagging node, second losses"],
+  ["shards", "rejoins", 2, "rejoins"],
 ];
 
 test.each(CASES)(

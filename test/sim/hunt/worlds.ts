@@ -23,8 +23,6 @@ import { ShardWorld } from "../shards/shard-world";
 import { LONE_STANDBY_CANARIES, STANDBY_CANARIES } from "../standby/standby-canaries";
 import { COMMON_FEATURES } from "../swarm";
 import type { Features, Figures, Swarm } from "../swarm";
-import { VOLUME_CANARIES } from "../volumes/volume-canaries";
-import { VOLUME_FEATURES, VolumeWorld } from "../volumes/volume-world";
 import { NodeWorld } from "../world";
 
 export interface World {
@@ -76,13 +74,12 @@ export const WORLDS: readonly World[] = [
     OF_NODE,
     (swarm, sabotage) => new NodeWorld(swarm, sabotage),
   ),
-  world("cluster", 0.13, ONE_SHARD_FEATURES, [...CLUSTER_CANARIES, ...BROKEN_MACHINE_CANARIES], newCluster),
+  world("cluster", 0.15, ONE_SHARD_FEATURES, [...CLUSTER_CANARIES, ...BROKEN_MACHINE_CANARIES], newCluster),
   world("transactions", 0.22, TRANSACTION_FEATURES, OF_TRANSACTIONS, newCluster),
   world("moves", 0.14, MOVE_FEATURES, OF_MOVES, newCluster),
-  world("shards", 0.24, SHARD_FEATURES, OF_SHARDS, newCluster),
+  world("shards", 0.25, SHARD_FEATURES, OF_SHARDS, newCluster),
   world("archives", 0.03, ARCHIVE_FEATURES, OF_ARCHIVES, (swarm) => new ArchiveWorld(swarm)),
-  world("recovery", 0.09, RECOVERY_FEATURES, RECOVERY_CANARIES, (swarm) => new RecoveryWorld(swarm)),
-  world("volumes", 0.04, VOLUME_FEATURES, VOLUME_CANARIES, (swarm) => new VolumeWorld(swarm)),
+  world("recovery", 0.1, RECOVERY_FEATURES, RECOVERY_CANARIES, (swarm) => new RecoveryWorld(swarm)),
 ];
 
 export function worldNamed(name: string): World {

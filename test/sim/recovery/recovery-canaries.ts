@@ -3,10 +3,10 @@ import * as cluster from "../../../src/cluster/control/index";
 import { Bans } from "../../../src/cluster/control/recovery/bans";
 import * as copyChoice from "../../../src/cluster/control/recovery/copy-choice";
 import { NewReplicas } from "../../../src/cluster/control/replicas/new-replicas";
-import { replacing } from "../canary";
+import { needing, replacing } from "../canary";
 import type { MethodCanary } from "../canary";
 
-const { RecoveryRun } = cluster;
+const { Disputes, RecoveryRun } = cluster;
 
 export const RECOVERY_CANARIES: readonly MethodCanary[] = [
   replacing("a survivor lets the lost nodes connect", Bans.prototype, "has", () => false),
@@ -32,4 +32,12 @@ export const RECOVERY_CANARIES: readonly MethodCanary[] = [
     "recordOf",
     () => undefined,
   ),
+  ...needing("old-snapshot", [
+    replacing(
+      "a node does not notice that its leader has another history",
+      Disputes.prototype,
+      "note",
+      () => false,
+    ),
+  ]),
 ];

@@ -11,10 +11,13 @@ import { storedState } from "../standby/stored-state";
 import type { Features, Swarm } from "../swarm";
 import { BareCluster } from "./bare-cluster";
 import type { Member } from "./bare-cluster";
+import { forgetWrites, ownCopyOf, start } from "./forgotten-writes";
 import { GUEST_FEATURES, ScriptedWorld, randomOptions } from "./scripted-world";
 
 export const RECOVERY_FEATURES = {
   ...GUEST_FEATURES,
+  /** No node is lost, but one goes back to a snapshot of its volume. */
+  "old-snapshot": { chance: 0.2, excludes: Object.keys(GUEST_FEATURES) },
   moves: { chance: 0.4 },
   "replica-moves": { chance: 0.4 },
   "faults-before-the-loss": { chance: 0.5 },
@@ -41,7 +44,7 @@ export async function recover(
   return plan;
 }
 
-export class RecoveryWorld extends ScriptedWorld<BareCluster> {
+export class RecoveryWorld extends ScriptedWorld {
   private readonly lost: readonly Member[];
   private readonly survivors: readonly Member[];
   /** Values rise. Each key has one writer at a time. */
@@ -59,8 +62,12 @@ export class RecoveryWorld extends ScriptedWorld<BareCluster> {
 
   constructor(swarm: Swarm) {
     const random = swarm.random("shape");
-    const nodes = random.pick([2, 3, 3, 4, 5, 5, 6]);
-    const config = { shards: random.pick([1, 2, 3, 4, 4]), replicas: random.pick([1, 2, 3, 3, 3, 5]) };
+    const isRestore = swarm.has("old-snapshot");
+    const nodes = isRestore ? 3 : random.pick([2, 3, 3, 4, 5, 5, 6]);
+    const config = {
+      shards: random.pick(isRestore ? [1, 3] : [1, 2, 3, 4, 4]),
+      replicas: isRestore ? 3 : random.pick([1, 2, 3, 3, 3, 5]),
+    };
     super(swarm, new BareCluster({ ...randomOptions(swarm), nodes, config }));
     const members = random.shuffle([...this.cluster.members]);
     this.lost = members.splice(0, random.between(nodes >> 1, nodes - 1));
@@ -74,6 +81,7 @@ export class RecoveryWorld extends ScriptedWorld<BareCluster> {
   protected async script(): Promise<void> {
     const { cluster, survivors, lost } = this;
     await cluster.found();
+    if (this.swarm.has("old-snapshot")) return this.restoreOldSnapshot();
     const client = survivors[0]!.connect();
     assert((await client.send("FUNCTION", "LOAD", LIBRARY)) !== undefined, "the library is loaded");
     await this.writeAll(1);
@@ -108,6 +116,24 @@ export class RecoveryWorld extends ScriptedWorld<BareCluster> {
     await cluster.untilHealthy();
     await this.checkWork();
     await this.auditGuests();
+  }
+
+  /** A majority forgets writes, which Raft cannot prevent. The node that has the only true copy must keep it, and say so. */
+  private async restoreOldSnapshot(): Promise<void> {
+    const { cluster, random } = this;
+    const { holder, away, restored } = await forgetWrites(cluster, random.below(2));
+    await start(cluster, away, restored);
+    for (let count = random.pick([1, 10, 60]); count > 0; count--) await cluster.send(away, "INCR balance");
+    await start(cluster, holder);
+    this.faults.start();
+    await cluster.sleep(random.between(0, 3000));
+    await this.calm();
+    await cluster.until(
+      "the holder knows of the conflict",
+      () => holder.node?.cluster!.opponents.length === 2,
+      20_000,
+    );
+    await cluster.until("the holder has its copy", async () => (await ownCopyOf(holder)) === "100", 5000);
   }
 
   private async writeAll(value: number): Promise<void> {

@@ -1,4 +1,4 @@
-// The base of the worlds of recoveries and of lost volumes: an operator's script on a bare cluster, while the usual faults strike.
+// The base of the world of recoveries: an operator's script on a bare cluster, while the usual faults strike.
 import { errorText } from "../../../src/base/primitives/index";
 import type { SeededRandom } from "../../../src/base/primitives/index";
 import { ClusterFaults } from "../cluster/faults/cluster-faults";
@@ -30,7 +30,7 @@ export function randomOptions(swarm: Swarm): Pick<BareOptions, "seed" | "tuning"
   return { seed: swarm.seed, tuning, weather: { ...randomWeather(random), late: 0, loss: 0 } };
 }
 
-export abstract class ScriptedWorld<Cluster extends BareCluster> {
+export abstract class ScriptedWorld {
   protected readonly faults: ClusterFaults;
   protected readonly random: SeededRandom;
   /** The script has taken these down, so nothing else starts them. */
@@ -41,7 +41,7 @@ export abstract class ScriptedWorld<Cluster extends BareCluster> {
 
   constructor(
     protected readonly swarm: Swarm,
-    protected readonly cluster: Cluster,
+    protected readonly cluster: BareCluster,
   ) {
     const { agenda, members, network } = cluster;
     this.random = swarm.random("script");

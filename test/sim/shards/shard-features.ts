@@ -21,7 +21,9 @@ export const ONE_SHARD_FEATURES = {
   "one-shard": { chance: 1 },
   "five-nodes": { chance: 0.2 },
   /** Nodes lose their disks and are replaced, and a further one may join. */
-  "new-nodes": { chance: 0.3 },
+  "new-nodes": { chance: 0.4 },
+  /** They have --rejoin, so they come back empty and need no operator. */
+  rejoins: { chance: 0.35, needs: ["new-nodes"] },
   /** Nodes leave the group and come back. */
   "member-changes": { chance: 0.3, excludes: ["new-nodes"] },
   /** Nodes of two levels run side by side. */
@@ -101,7 +103,8 @@ export const SHARD_FEATURES = {
   standby: { chance: 0.65, needs: ["archive"] },
   /** Five nodes keep three copies of each group, and these move. */
   replicas: { chance: 0.3 },
-  "new-nodes": { chance: 0.15 },
+  "new-nodes": { chance: 0.22 },
+  rejoins: { chance: 0.4, needs: ["new-nodes"] },
   upgrade: { chance: 0.15, excludes: ["new-nodes", "standby"] },
   /** With fewer than three copies, a lost node would take a group with it. */
   "new-factors": { chance: 0.6, needs: ["replicas"], excludes: ["new-nodes"] },

@@ -204,6 +204,7 @@ export class ShardWorld extends SimulatedCluster {
       cluster: new Map(ids.map((id) => [id, addressOfNode(id)])),
       shards: this.firstShards,
       ...(swarm.has("replicas") && { replicas: FIRST_FACTOR }),
+      ...(swarm.has("rejoins") && { rejoin: "yes" as const }),
       ...this.bank.config,
       ...(swarm.has("balancer") && EAGER_LIMITS),
     };

@@ -1,4 +1,4 @@
-// Real servers with --rejoin. test/sim/volumes/ has the dangerous schedules.
+// Real servers with --rejoin. test/unit/cluster/control/start/volumes.test.ts has the dangerous schedules.
 import { childrenOf } from "../../../../bench/measure/process-usage";
 import { eventually } from "../../../support/cluster/deadlines";
 import { withCluster } from "../../../support/cluster/process-cluster";

@@ -40,7 +40,7 @@ export class RaftChecks {
   /** For each committed entry, at index - 1: the term in which it was first known to be committed. */
   private readonly committedBy: number[] = [];
   /** The indexes of committed configuration changes, in rising order. */
-  private readonly changes: number[] = [];
+  readonly changes: number[] = [];
   /** The latest term that had a leader. */
   private latestTerm = 0;
   private readonly watched = new WeakMap<Replica, Watched>();

@@ -5,7 +5,7 @@
 //   the operator          removes the node, and lets it join again with an empty directory
 //   the node              gets a snapshot or the log as a learner, and then a vote
 //
-// A node whose files are only damaged needs no operator. It asks for its removal itself.
+// A node with --rejoin, or whose files are only damaged, needs no operator. It asks for its removal itself.
 import { assert } from "../../../../src/base/primitives/index";
 import type { BasaltError } from "../../../../src/base/primitives/index";
 import { LOG_ENDS } from "../../../../src/cluster/control/nodes/log-ends";
@@ -27,7 +27,13 @@ const COPY = "copy";
 const PASSING = ["NODE_UNREACHABLE", "NO_LEADER"];
 
 export class ClusterOperator extends Actor {
-  readonly figures = { "new nodes": 0, "lost disks": 0 };
+  readonly figures = {
+    "new nodes": 0,
+    "lost disks": 0,
+    rejoins: 0,
+    "losses beside a lagging node": 0,
+    "second losses": 0,
+  };
   /** The node whose disk was lost, until it has a vote again. */
   private lost: ClusterNode | undefined;
   /** Whether that node is being removed. It may not start meanwhile, because it could join again by itself. */
@@ -69,12 +75,14 @@ export class ClusterOperator extends Actor {
   /** A node could not become a member, so its process ends. The operator starts it again if that may help. */
   expelled(node: ClusterNode, error: BasaltError): void {
     const { world } = this;
-    if (!PASSING.includes(error.code) && node !== this.lost) throw error;
+    const isPassing =
+      PASSING.includes(error.code) || (error.code === "CLUSTER_EXISTS" && world.swarm.has("rejoins"));
+    if (!isPassing && node !== this.lost) throw error;
     world.agenda.after(0, () => {
       if (!node.isUp) return;
       world.note(`n${node.nodeId}: exits: ${error.message}`);
       node.crash("kill");
-      if (PASSING.includes(error.code)) world.startLater(node, AGAIN_MS);
+      if (isPassing) world.startLater(node, AGAIN_MS);
     });
   }
 
@@ -103,7 +111,11 @@ export class ClusterOperator extends Actor {
 
   private awaitVote(node: ClusterNode): void {
     const { world } = this;
-    if (node.process?.cluster.replicaControl.votingNodes.includes(node.nodeId) !== true || !this.isSafe)
+    if (
+      node === this.lost ||
+      node.process?.cluster.replicaControl.votingNodes.includes(node.nodeId) !== true ||
+      !this.isSafe
+    )
       return world.agenda.after(AGAIN_MS, () => this.awaitVote(node));
     world.note(`n${node.nodeId}: has a vote`);
     for (const [id, { raft }] of world.records.groups) this.safeIndexes.set(id, raft.committed.lastIndex);
@@ -116,6 +128,7 @@ export class ClusterOperator extends Actor {
     const { random, world } = this;
     const node = random.pick(world.nodes);
     if (!this.isSafe || !node.isUp) return;
+    if (world.swarm.has("rejoins")) return world.agenda.begin(() => this.rejoin(node));
     if (random.chance(0.3)) return this.damageFiles(node);
     const [loss, disk] = this.diskAfterLoss(node);
     world.note(`n${node.nodeId}: loses its disk and comes back with ${loss}`);
@@ -127,6 +140,60 @@ export class ClusterOperator extends Actor {
     const awayMs = random.chance(0.5) ? random.between(5, 400) : random.between(...LONG_ABSENCE_MS);
     world.startLater(node, awayMs);
     world.agenda.after(random.pick([0, awayMs + 100, awayMs + 1000, awayMs + 4000]), () => this.remove(node));
+  }
+
+  /** If one node lags, another may have the only copy of the latest writes, and be down as well. */
+  private async rejoin(node: ClusterNode): Promise<void> {
+    const { random, world, figures } = this;
+    const { agenda, network, nodes } = world;
+    const [lagging, down] = random.shuffle(this.othersThan(node));
+    this.joining = node;
+    if (random.chance(0.5)) {
+      world.note(`n${lagging!.nodeId}: lags`);
+      figures["losses beside a lagging node"]++;
+      for (const { nodeId } of nodes) network.cut(nodeId, lagging!.nodeId);
+      await agenda.sleep(random.between(200, 2500));
+      for (const { nodeId } of nodes) network.heal(nodeId, lagging!.nodeId);
+    }
+    if (random.chance(0.4)) this.cutPower(down!, 4000);
+    this.loseVolume(node);
+    this.isRemoving = random.chance(0.15);
+    if (this.isRemoving) return this.remove(node);
+    while (random.chance(0.5)) {
+      await agenda.sleep(random.between(0, 2500));
+      if (random.chance(0.6)) this.cutPower(node, 10);
+      else {
+        figures["second losses"]++;
+        this.loseVolume(node);
+      }
+    }
+    this.awaitVote(node);
+  }
+
+  private cutPower(node: ClusterNode, maxMs: number): void {
+    this.world.note(`n${node.nodeId}: loses power`);
+    if (node.isUp) node.crash("powerLoss");
+    this.world.startLater(node, this.random.between(1, maxMs));
+  }
+
+  private loseVolume(node: ClusterNode): void {
+    const { nodeId } = node;
+    this.cutPower(node, 400);
+    this.world.note(`n${nodeId}: loses its volume`);
+    [node.disk, this.lost] = [new MemoryDisk(), node];
+    node.onMember = (): void => {
+      [node.onMember, this.lost] = [undefined, undefined];
+      this.figures.rejoins++;
+      for (const [id, { raft }] of this.world.records.groups) {
+        raft.claims.forget(nodeId);
+        for (const { status, replicaConfiguration } of this.world.replicasOf(id).map(({ group }) => group))
+          if (status.leading && status.appliedIndex >= (raft.changes.at(-1) ?? 0))
+            assert(
+              !replicaConfiguration.voters.includes(nodeId),
+              `empty node ${nodeId} has a vote in group ${id}`,
+            );
+      }
+    };
   }
 
   private damageFiles(node: ClusterNode): void {

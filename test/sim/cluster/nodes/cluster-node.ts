@@ -31,6 +31,8 @@ export class ClusterNode {
   /** The present process, also while it waits until a cluster adds it. */
   private basis: ProcessBasis | undefined;
   process: ClusterProcess | undefined;
+  /** A process is about to start with the directory of a member. */
+  onMember: (() => void) | undefined;
   private starts = 0;
   /** The node and its clients cannot reach each other. */
   isCutFromClients = false;
@@ -89,6 +91,7 @@ export class ClusterNode {
     const parts = { storage, level, clock, scheduler: life, logger: SILENT, loadIntroduce };
     try {
       const start = await clusterStart(config, parts);
+      if (start.kind === "member") this.onMember?.();
       const random = this.random.fork();
       this.process = new ClusterProcess(this, basis, start, ++this.starts, random, surroundings);
       this.process.threads.arrange();

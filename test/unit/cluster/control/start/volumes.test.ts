@@ -1,9 +1,9 @@
 // Schedules of lost volumes that few seeds reach.
-import { KNOWN_CLUSTER } from "../../../src/cluster/control/start/known-cluster";
-import { ReplyError } from "../../../src/formats/resp/index";
-import { BareCluster } from "../recovery/bare-cluster";
-import type { Member } from "../recovery/bare-cluster";
-import { recover } from "../recovery/recovery-world";
+import { KNOWN_CLUSTER } from "../../../../../src/cluster/control/start/known-cluster";
+import { ReplyError } from "../../../../../src/formats/resp/index";
+import { BareCluster } from "../../../../sim/recovery/bare-cluster";
+import type { Member } from "../../../../sim/recovery/bare-cluster";
+import { recover } from "../../../../sim/recovery/recovery-world";
 import { PodCluster } from "./pod-cluster";
 
 function withPods(

@@ -1,9 +1,9 @@
 // A simulated cluster whose nodes start as the chart's pods do: always with the same options and --rejoin, whatever their directories hold.
-import { assert } from "../../../src/base/primitives/index";
-import { BareCluster, Member } from "../recovery/bare-cluster";
-import type { BareOptions } from "../recovery/bare-cluster";
-import { PASSING_EXITS } from "../recovery/scripted-world";
-import { MemoryDisk } from "../storage/memory-disk";
+import { assert } from "../../../../../src/base/primitives/index";
+import { BareCluster, Member } from "../../../../sim/recovery/bare-cluster";
+import type { BareOptions } from "../../../../sim/recovery/bare-cluster";
+import { PASSING_EXITS } from "../../../../sim/recovery/scripted-world";
+import { MemoryDisk } from "../../../../sim/storage/memory-disk";
 
 export class PodCluster extends BareCluster {
   private clusterId: string | undefined;
