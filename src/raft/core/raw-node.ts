@@ -145,6 +145,11 @@ export class RawNode {
     if (this.raft.state === StateType.leader) becomeFollower(this.raft, this.raft.term, NO_NODE);
   }
 
+  /** A leader sends heartbeats now. */
+  beat(): void {
+    step(this.raft, localMessage(MessageType.beat, NO_NODE));
+  }
+
   /** The host knows by other means that the leader has just been alive. This counts like a heartbeat. */
   heardLeader(): void {
     if (this.raft.state === StateType.follower) this.raft.electionElapsed = 0;

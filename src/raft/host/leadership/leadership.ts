@@ -95,6 +95,9 @@ export class Leadership {
       this.term = node.term;
       this.firstIndex = node.lastIndex;
       this.lease.begin(this.replicaId, this.configuration);
+      // Without a lease, the commands that have waited for this election would each need a stand-in.
+      node.beat();
+      this.scope.wake();
       // Clients wait until the first entry is applied.
       this.scope.surroundings.storage.hurryApply?.();
       return;

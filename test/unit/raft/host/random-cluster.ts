@@ -290,7 +290,9 @@ export class RandomCluster {
 
   private checkLog(machine: Machine, node: HostNode, commitIndex: number): void {
     if (machine.checked >= commitIndex) return;
-    for (const entry of node.storage.readEntries(GROUP, machine.checked + 1, commitIndex + 1, 1 << 30)) {
+    // Followers may commit an entry before their leader has written it. It is checked later.
+    const last = Math.min(commitIndex, node.storage.readLogState(GROUP).lastIndex);
+    for (const entry of node.storage.readEntries(GROUP, machine.checked + 1, last + 1, 1 << 30)) {
       const text = `${entry.term} ${entry.type} ${Buffer.from(entry.payload).toString("hex")}`;
       this.log[entry.index] ??= text;
       const known = this.log[entry.index];

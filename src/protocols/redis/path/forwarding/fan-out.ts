@@ -104,7 +104,7 @@ export class FanOut {
         run.fail(ERR_NOT_PROPOSED);
         continue;
       }
-      if (run.isShared) client.standInRequests = STAND_IN_REQUESTS;
+      if (run.needsStandIn) client.standInRequests = STAND_IN_REQUESTS;
       run.dropReplied();
       client.replies.send();
       hold();

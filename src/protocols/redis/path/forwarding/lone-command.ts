@@ -55,7 +55,7 @@ export class LoneCommand {
     this.life.wait("forwarded", start, () => {
       // A script may return the same error, but it never waits.
       const wait = command.mayBlock && !run.isShared ? waitOfReply(run.replies) : undefined;
-      if (run.isShared ? run.outcome !== "done" : wait !== undefined)
+      if (wait !== undefined || (run.outcome !== "done" && run.needsStandIn))
         client.standInRequests = STAND_IN_REQUESTS;
       arrived(run, wait);
     });

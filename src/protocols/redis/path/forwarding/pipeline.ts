@@ -183,7 +183,7 @@ export class Pipeline {
     if (this.open !== undefined) runs.push(this.open);
     this.open = undefined;
     this.bytes = 0;
-    if (refused.isShared) client.standInRequests = STAND_IN_REQUESTS;
+    if (refused.needsStandIn) client.standInRequests = STAND_IN_REQUESTS;
     if (outcome === "severalGroups") client.handedBack = refused.commands[0];
     // If the leader has run something, it has probably refused the rest only to limit the length of its answer, or of its receipts.
     const mayRepeatNow = refused.isBehind || (outcome !== "noLeader" && outcome !== "stateLost");

@@ -71,6 +71,11 @@ export class Run {
     return this.commands.length - this.replied;
   }
 
+  /** For a run with commands that have not run. A missing leader says nothing about them, and would send all clients to stand-ins at once. */
+  get needsStandIn(): boolean {
+    return this.isShared && this.outcome !== "noLeader";
+  }
+
   /** Prepares to send the commands without a reply again. */
   dropReplied(): void {
     const { command, length, replied } = this;

@@ -36,6 +36,9 @@ export class SharedService implements RequestServer {
     const { client, command: bytes, count, furtherTickets = [], ticket } = request;
     if (bytes[0] !== FORMAT || count > MAX_RUNS || bytes.length <= count * CONTEXT_BYTES)
       return done({ kind: "notSent" });
+    // Declined runs would turn to stand-ins, in vain.
+    if (!this.placement.all.some(({ evaluator }) => evaluator?.available === true))
+      return done({ kind: "notSent" });
     const tickets = ticket === undefined ? [] : [ticket, ...furtherTickets];
     const byTicket = tickets.map((each) => this.writesOf(client, each));
     const evaluation = this.evaluationFor(request);

@@ -102,6 +102,7 @@ test("a request that arrives after its inquiry does not run", () => {
   const messages = holdBack(cluster, "requests");
   const clients = sendEach(cluster, [["INCR", "counter"]]);
   cluster.settle();
+  tap(cluster);
   messages[0]!.lose();
   expect(repliesOf(cluster, clients)).toEqual([1]);
   const done = jest.fn();
@@ -321,6 +322,7 @@ describe("runs", () => {
       ["INCR", "counter"],
     ]);
     expect(repliesOf(cluster, clients)).toEqual([]);
+    tap(cluster);
     messages[0]!.lose();
     expect(repliesOf(cluster, clients)).toEqual(["value", 1]);
   });
@@ -434,4 +436,18 @@ describe("a client that waits for each reply", () => {
       expect(connection["isEndSent"]).toBe(true);
     },
   );
+});
+
+test.each([
+  [["GET", "key"], "value"],
+  [["SET", "key", "value"], "OK"],
+])("a client that has sent %j during a handover goes on sharing requests", (words, reply) => {
+  const { cluster, messages } = ledByOne();
+  const client = cluster.connect(2);
+  cluster.node(1).host.groups[0]!.transferLeadership(3);
+  client.send(...words);
+  expect(repliesOf(cluster, [client])).toEqual([reply]);
+  expect(client.call(...words)).toEqual(reply);
+  expect(messages.some(({ answer }) => answer?.kind === "notSent")).toBe(true);
+  expect(kindsOf(messages.filter(({ request }) => !request.isInquiry))).not.toContain("usual");
 });
