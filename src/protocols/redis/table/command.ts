@@ -254,46 +254,6 @@ const CHANGING_FIRST_GROUP: ReadonlySet<string> = new Set([
   "ft.config|set",
 ]);
 
-function blank<Row>(fields: readonly (keyof Row)[]): object {
-  return Object.fromEntries(fields.map((name) => [name, undefined]));
-}
-
-const BLANK_SPEC = blank<CommandSpec>([
-  "name",
-  "arity",
-  "flags",
-  "keys",
-  "findKeys",
-  "keyCountAt",
-  "keyAccess",
-  "keyNotes",
-  "keySpecifications",
-  "tips",
-  "categories",
-  "group",
-  "module",
-  "function",
-  "subcommands",
-]);
-const BLANK_FUNCTION = blank<EvaluatedFunction<never>>([
-  "kind",
-  "run",
-  "short",
-  "holdsHeaders",
-  "usesUnnamedKeys",
-  "onlyReads",
-  "preparesWrite",
-  "sharesGroup",
-  "targetDatabase",
-  "mayWait",
-  "popWait",
-  "withoutLeader",
-  "askFirst",
-  "inParts",
-  "runOverGroups",
-  "coversCluster",
-]);
-
 /** A command or subcommand of a running server: its row of the table, and its statistics. */
 export class Command<Context = never> {
   readonly spec: CommandSpec<Context>;
@@ -442,10 +402,48 @@ export class Command<Context = never> {
   }
 }
 
-/** Rows and their functions have dozens of shapes. Under a mixed load, V8 would search a table for each field that is read. */
+/**
+ * Rows and their functions have dozens of shapes. Under a mixed load, V8 would search a table for each field that is read. Only a literal
+ * always has the same shape: that of a spread changes after a few calls.
+ */
 function inOneShape<Context>(spec: CommandSpec<Context>): CommandSpec<Context> {
-  const definition = Object.assign({ ...BLANK_FUNCTION }, spec.function);
-  return Object.assign({ ...BLANK_SPEC }, spec, { function: definition });
+  const blankFunction: Record<keyof EvaluatedFunction<Context>, unknown> = {
+    kind: undefined,
+    run: undefined,
+    short: undefined,
+    holdsHeaders: undefined,
+    usesUnnamedKeys: undefined,
+    onlyReads: undefined,
+    preparesWrite: undefined,
+    sharesGroup: undefined,
+    targetDatabase: undefined,
+    mayWait: undefined,
+    popWait: undefined,
+    withoutLeader: undefined,
+    askFirst: undefined,
+    inParts: undefined,
+    runOverGroups: undefined,
+    coversCluster: undefined,
+  };
+  const blankSpec: Record<keyof CommandSpec, unknown> = {
+    name: undefined,
+    arity: undefined,
+    flags: undefined,
+    keys: undefined,
+    findKeys: undefined,
+    keyCountAt: undefined,
+    keyAccess: undefined,
+    keyNotes: undefined,
+    keySpecifications: undefined,
+    tips: undefined,
+    categories: undefined,
+    group: undefined,
+    module: undefined,
+    function: undefined,
+    subcommands: undefined,
+    pollMs: undefined,
+  };
+  return Object.assign(blankSpec, spec, { function: Object.assign(blankFunction, spec.function) });
 }
 
 function namesOneKey({

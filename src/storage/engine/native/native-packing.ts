@@ -108,7 +108,8 @@ export function unpackEntries(packed: Buffer, firstIndex: number): StoredEntry[]
     const end = at + packed.readUInt32LE(head + 12);
     entries.push({
       index: firstIndex + entry,
-      term: packed.readDoubleLE(head),
+      // A boxed double would change the shape of all Raft messages, and V8 would drop their code (perf-reports/latency.md).
+      term: Math.trunc(packed.readDoubleLE(head)),
       type: packed.readUInt32LE(head + 8),
       payload: packed.subarray(at, end),
     });
