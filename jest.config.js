@@ -8,6 +8,8 @@ process.env.BASALT_DYNAMODB_PORT = "off";
 process.env.BASALT_ROUTER_PORT = "off";
 process.env.BASALT_MANAGER_PORT = "off";
 process.env.BASALT_MANAGER_METRICS_PORT = "off";
+// Each node of each cluster would spend seconds on it.
+process.env.BASALT_REHEARSE = "no";
 // AWS's SDK must never look for credentials on the network.
 process.env.AWS_EC2_METADATA_DISABLED = "true";
 // It would print a note about future versions of Node in every test.

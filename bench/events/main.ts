@@ -6,7 +6,7 @@ import { STEADY_LOAD, STEADY_RATE } from "../load/index";
 import { latenciesIn, loadSecondsAt, runCourse } from "./course";
 import type { Course } from "./course";
 import { backup, base, compression, expiry, index, move } from "./data-events";
-import { failover, rollingRestart, snapshot } from "./node-events";
+import { failover, handover, rollingRestart, snapshot } from "./node-events";
 
 /** The last two leave nodes that have not compiled their code yet. */
 const EVENTS = {
@@ -17,6 +17,7 @@ const EVENTS = {
   snapshot,
   index,
   expiry,
+  handover,
   failover,
   restart: rollingRestart,
 };

@@ -9,6 +9,7 @@ import { CALL_MS, SHARDS } from "./stage";
 import type { Stage } from "./stage";
 
 const NEW_NODE = 4;
+const AROUND_HANDOVER_MS = { before: 1000, after: 5000 };
 const AFTER_FAILOVER_MS = 10_000;
 /** Too short for the leaders to follow the clients. */
 const BEFORE_KILL_MS = 500;
@@ -59,6 +60,22 @@ export const snapshot: ClusterEvent = {
     );
     await rig.ended(newNodes.get(stage)!);
     await cluster.setBalancer(true);
+  },
+};
+
+/** The successor has not led under load. The balancer is off, because it would bring the leaders back. */
+export const handover: ClusterEvent = {
+  title: "six seconds around a handover",
+  async run({ stage: { cluster, entrance }, begin }) {
+    await cluster.setBalancer(false);
+    begin();
+    await sleep(AROUND_HANDOVER_MS.before);
+    await asking(entrance.port, (node) => node.ask("FAILOVER", "TO", "127.0.0.1", String(cluster.ports[0])));
+    await sleep(AROUND_HANDOVER_MS.after);
+  },
+  async finish({ stage }) {
+    await stage.untilGathered(stage.cluster.members[0]);
+    await stage.cluster.setBalancer(true);
   },
 };
 

@@ -111,10 +111,10 @@ export class Stage {
     }
   }
 
-  /** The node of the clients leads all shards. */
-  untilGathered(): Promise<void> {
-    const id = this.cluster.members.indexOf(this.entrance) + 1;
-    return this.until("the leaders follow the clients", async () => {
+  /** Waits until one node leads all shards. */
+  untilGathered(node = this.entrance): Promise<void> {
+    const id = this.cluster.members.indexOf(node) + 1;
+    return this.until(`node ${id} leads all shards`, async () => {
       const { shards } = await this.admin.call(this.address, "getHealth", {}, CALL_MS);
       return shards.every(({ leader }) => leader === id);
     });

@@ -91,6 +91,8 @@ interface GateRun {
 }
 
 export async function run(options: Options, rig: Rig): Promise<number> {
+  // A rehearsal would add seconds of work to each cluster.
+  rig.environment["BASALT_REHEARSE"] = "no";
   const form = formOf(options);
   const repeat = options.integer("repeat", 1, 1000);
   const file = options.text("json");

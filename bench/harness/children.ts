@@ -9,7 +9,7 @@ interface Stoppable {
 }
 
 /** Environment variables that would change how a measured server behaves. Children do not inherit them. */
-const FOREIGN_SETTINGS = /^(BASALT_|NODE_OPTIONS$)/;
+const FOREIGN_SETTINGS = /^(BASALT_(?!REHEARSE$)|NODE_OPTIONS$)/;
 
 function printError(error: unknown): void {
   process.stderr.write(`${inspect(error)}\n`);

@@ -1,4 +1,5 @@
 // Starts the servers, clusters, generators and directories of a benchmark. All of them end with the rig.
+import { setTimeout as sleep } from "node:timers/promises";
 import { execFile, spawn } from "node:child_process";
 import type { PromiseWithChild } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -13,6 +14,9 @@ import type { DataDirectory } from "../measure/index";
 import { RunningCluster, ServerProcess, basaltCluster, etcdCluster, serverKinds } from "../servers/index";
 import type { ClusterKind, ClusterLayout, ServerKind, ServerProgram } from "../servers/index";
 import { Children } from "./children";
+
+/** A new cluster stays idle for this long. Otherwise its nodes would rehearse later, while another server is measured. */
+const REHEARSAL_SECONDS = 20;
 
 /** This file is compiled to build/bench/harness/rig.js. */
 export const ROOT = join(__dirname, "../../..");
@@ -76,8 +80,14 @@ export class Rig extends Children {
   }
 
   /** Resolves when shard 1 has a leader. */
-  async cluster(layout: ClusterLayout = {}, basalt: ServerProgram = this.basalt): Promise<RunningCluster> {
-    return this.members(await basaltCluster(basalt, layout));
+  async cluster(
+    layout: ClusterLayout = {},
+    basalt: ServerProgram = this.basalt,
+    idleSeconds = REHEARSAL_SECONDS,
+  ): Promise<RunningCluster> {
+    const cluster = await this.members(await basaltCluster(basalt, layout));
+    if (this.environment["BASALT_REHEARSE"] !== "no") await sleep(1000 * idleSeconds);
+    return cluster;
   }
 
   async etcd(): Promise<RunningCluster> {

@@ -29,6 +29,8 @@ export interface Findings {
   readonly rounds: Results<ServerName, Round>;
   /** The first load of the new cluster. */
   readonly start: LatencyTrace;
+  /** The age of the cluster when that load began. */
+  readonly idleSeconds: number;
   /** Requests per second in each repetition, by the title of their load. */
   readonly throughput: ReadonlyMap<string, Results<ServerName, number>>;
   readonly stacks: FoldedStacks;
@@ -85,11 +87,11 @@ export function msText(ms: number): string {
   return ms.toFixed(ms < 10 ? 2 : ms < 100 ? 1 : 0);
 }
 
-export function startSentence({ start, rounds }: Findings): string {
+export function startSentence({ start, idleSeconds, rounds }: Findings): string {
   const p99Ms = (trace: LatencyTrace): number => trace.latencies({ command: "SET" }).percentileMs(99);
   const later = compared(rounds, "cluster", ({ trace }) => p99Ms(trace)).value;
   const [first, seconds] = [p99Ms(start), Number(start.seconds.toFixed(1))];
-  return `In the cluster's first ${seconds} s, p99 of SET was ${msText(first)} ms: ${(first / later).toFixed(1)} × as high as later.`;
+  return `First ${seconds} s of load on a ${Math.round(idleSeconds)} s old cluster: SET p99 was ${msText(first)} ms: ${(first / later).toFixed(1)} × the usual.`;
 }
 
 /** Warnings about missing or weak figures. */

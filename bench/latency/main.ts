@@ -28,9 +28,9 @@ export const OPTIONS = {
 
 const ROUNDS = 5;
 const STEPS = {
-  start: { title: "a new cluster's first seconds", loadSeconds: 10, fixedSeconds: 4 },
-  warmUp: { title: "writing keys and warming up", loadSeconds: 26, fixedSeconds: 5 },
-  rounds: { title: "latency at a steady rate", loadSeconds: 45, fixedSeconds: 1 },
+  start: { title: "a new cluster's first seconds", loadSeconds: 30, fixedSeconds: 4 },
+  warmUp: { title: "writing keys and warming up", loadSeconds: 20, fixedSeconds: 5 },
+  rounds: { title: "latency at a steady rate", loadSeconds: 36, fixedSeconds: 1 },
   profile: { title: "flame graph", loadSeconds: 4, fixedSeconds: 1 },
   strings: { title: "throughput", loadSeconds: 22, fixedSeconds: 2 },
   applications: { title: "applications", loadSeconds: 34, fixedSeconds: 5 },
@@ -68,7 +68,9 @@ async function measure(
   rig: Rig,
   timetable: Timetable<keyof typeof STEPS>,
 ): Promise<Omit<Findings, "setting">> {
-  const { cluster, start } = await timetable.run("start", (seconds) => startCluster(rig, seconds));
+  const { cluster, start, idleSeconds } = await timetable.run("start", (seconds) =>
+    startCluster(rig, seconds),
+  );
   const redisVersion = rig.kinds.redis.version();
   const node = await rig.server(withSampler(rig.basalt));
   const redis = redisVersion === undefined ? undefined : await rig.server(rig.kinds.redis);
@@ -104,21 +106,23 @@ async function measure(
     ...(await timetable.run("strings", (seconds) => ratesOf(stringLoads(keys), servers, seconds, rig))),
     ...(await timetable.run("applications", (seconds) => ratesOf(APPLICATIONS, servers, seconds, rig))),
   ]);
-  return { redisVersion, keys, rounds, start, throughput, stacks, scale: timetable.lowestScale };
+  return { redisVersion, keys, rounds, start, idleSeconds, throughput, stacks, scale: timetable.lowestScale };
 }
 
-/** Starts the README's cluster, and puts it under the steady load as soon as it serves. Its clients use node 2. */
+/** Starts the README's cluster, and puts it under the steady load for the last third of `seconds`. Its clients use node 2. */
 async function startCluster(
   rig: Rig,
   seconds: number,
-): Promise<Pick<Findings, "start"> & { cluster: Server }> {
-  const { ports, pids } = await rig.cluster({ flags: ["--shards", 3] });
+): Promise<Pick<Findings, "start" | "idleSeconds"> & { cluster: Server }> {
+  const beganMs = performance.now();
+  const { ports, pids } = await rig.cluster({ flags: ["--shards", 3] }, rig.basalt, (2 * seconds) / 3);
   const port = ports[1]!;
   // The reply needs every shard.
   await asking(port, (node) => node.ask("DBSIZE"));
   const generator = await rig.connected({ ...STEADY_LOAD, port, mayMiss: true });
-  const { trace } = await generator.tracedLoop(seconds, STEADY_RATE);
-  return { cluster: { port, pids }, start: trace };
+  const idleSeconds = (performance.now() - beganMs) / 1000;
+  const { trace } = await generator.tracedLoop(seconds / 3, STEADY_RATE);
+  return { cluster: { port, pids }, start: trace, idleSeconds };
 }
 
 async function roundOn(

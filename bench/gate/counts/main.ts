@@ -20,6 +20,8 @@ export const OPTIONS = {
 } as const;
 
 export async function run(options: OptionsOf<typeof OPTIONS>, rig: Rig): Promise<number> {
+  // A rehearsal would add seconds of work to each cluster.
+  rig.environment["BASALT_REHEARSE"] = "no";
   const required = options.has("require") ? [resolve(options.text("require")!)] : [];
   const setting = { rig, required };
   const recorded = JSON.parse(readFileSync(RECORDED, "utf8")) as Recorded;

@@ -17,4 +17,5 @@ export type { Introduction, IntroductionPurpose } from "./introductions";
 export { NodeLinks } from "./node-links";
 export type { NodeLinksOptions } from "./node-links-options";
 export { CLIENT_OPTIONS, MAX_MESSAGE_BYTES } from "./transport/peer-service";
+export { openGrpcPort } from "./transport/peer-port";
 export { channelCredentials } from "./transport/tls";

@@ -4,5 +4,5 @@ export type { NodeWith, ProtocolMaker } from "./assemble-node";
 export type { NodeNetwork } from "./cluster/links";
 export type { DiskReading } from "./disk-space-monitor";
 export type { Node } from "./node";
-export type { DamageState, NodeDisk, NodeTuning } from "./node-options";
+export type { DamageState, NodeDisk, NodeOptions, NodeTuning } from "./node-options";
 export { defaultMinFreeBytes } from "./disk-space-monitor";

@@ -272,14 +272,14 @@ export class Node {
   }
 
   /** Hands over leadership, finishes the commands under way, and closes the storage. Rejects if the storage has failed. */
-  async stop(): Promise<void> {
+  async stop({ handsOver = true } = {}): Promise<void> {
     const { cluster, database } = this;
     const { scheduler, disk } = this.options;
     this.isStopping = true;
     for (const protocol of this.database.protocols) protocol.stop?.();
     const archiving = this.builtControl?.archiving;
     if (archiving !== undefined) archiving.lastWrites.isStopping = true;
-    await cluster?.leave(database);
+    if (handsOver) await cluster?.leave(database);
     await database.close();
     if (archiving?.setting !== undefined) await archiving.lastWrites.save();
     this.access.audit.stop();

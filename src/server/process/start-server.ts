@@ -1,30 +1,21 @@
 // Runs a node in this process: gives it the real clock, disk and network, and opens its ports.
-import { statfs } from "node:fs/promises";
-import { randomInt } from "node:crypto";
 import type { Server } from "node:net";
 import * as path from "node:path";
-import { archiveOpener } from "../../storage/archive-files/index";
-import { loadAddon } from "../../storage/addon/index";
-import { SeededRandom, coreOf } from "../../base/primitives/index";
-import type { Clock, Scheduler, Tracer } from "../../base/primitives/index";
+import { coreOf } from "../../base/primitives/index";
 import { NodeLevel, addressOf, clusterStart, routesPage, grpcPortOf } from "../../cluster/control/index";
-import type { NodeActivity, WhileWaiting } from "../../cluster/control/index";
+import type { NodeActivity } from "../../cluster/control/index";
 import { mirrorUrlOf, VERSION } from "../../base/config/index";
 import type { ServerConfig } from "../../base/config/index";
-import { assembleNode } from "../assembly/index";
 import type { DiskReading, NodeDisk, NodeTuning } from "../assembly/index";
 import type { Logger, Metrics } from "../../base/observability/index";
 import { listenOnPath } from "../../protocols/listeners/index";
 import type { FullNode } from "../protocol-wiring/index";
-import { allProtocols } from "../protocol-wiring/index";
-import { OutputBlockPool } from "../../formats/resp/index";
 import { openNativeStorage } from "../../storage/engine/index";
 import type { NativeStorageOptions, Storage } from "../../storage/engine/index";
 import { ApiPorts } from "./api-ports/api-ports";
-import { readArchivedItems } from "./archived-items";
 import { CertificateExpiry } from "./certificate-expiry";
 import { LOOPBACK, withPrivatePeers } from "./cores/core-config";
-import { coresForRedis, metricsOfCores, whyCoresAreNotReady } from "./cores/one-server";
+import { metricsOfCores, whyCoresAreNotReady } from "./cores/one-server";
 import type { AskCores } from "./cores/one-server";
 import { apiConnectionsWithin, clientsWithin, openFilesLimit, tablesIn } from "./descriptor-limit";
 import { DiskReserve } from "./disks/disk-reserve";
@@ -33,7 +24,7 @@ import { TableScrubber } from "./disks/table-scrubber";
 import { EventLoopScheduler, SystemClock } from "./event-loop";
 import { loadIntroduce, loadNetwork, meetingPortOf } from "./grpc-network";
 import { checkStart } from "./start-check";
-import { defaultMemory, feedShare, inFlightShare, memoryShares, searchShare } from "./memory/memory-budget";
+import { memoryShares } from "./memory/memory-budget";
 import { governorOf } from "./memory/process-memory";
 import { startMetricsServer } from "./metrics/metrics-server";
 import type { MetricsServer, MetricsServerOptions } from "./metrics/metrics-server";
@@ -48,7 +39,9 @@ import { openMirror } from "./mirror/open-mirror";
 import { controlsOf } from "./node-controls";
 import type { NodeControls } from "./node-controls";
 import { servePasswordResets } from "./password-resets";
-import { REAL_PROCESSOR } from "./processor";
+import { readDisk, realNode } from "./real-node";
+import type { Surroundings } from "./real-node";
+import { rehearse } from "./rehearsal/rehearsal";
 import { NodeRouter } from "./router/node-router";
 import { standbyStateOf } from "./standby/directory-role";
 import type { OtlpTracer } from "./traces/otlp-tracer";
@@ -90,19 +83,6 @@ type OpenStorage = (options: NativeStorageOptions) => Storage;
 
 /** Makes the standby of a node whose directory is that of one. */
 type Follow = (node: FullNode) => { start(): Promise<void>; stop(): Promise<void> };
-
-interface Surroundings {
-  readonly config: ServerConfig;
-  readonly logger: Logger;
-  readonly clock: Clock;
-  readonly scheduler: Scheduler;
-  readonly tracer: Tracer | undefined;
-  readonly askCores: AskCores | undefined;
-  readonly tuning: NodeTuning;
-  readonly mayFollow: boolean;
-  readonly expiry: CertificateExpiry;
-  readonly whileWaiting: WhileWaiting;
-}
 
 /** Tests pass `openStorage` to replace RocksDB. */
 export async function startServer(
@@ -170,6 +150,7 @@ export async function startServer(
   let metrics: Metrics | undefined;
   let metricsServer: MetricsServer | undefined;
   let standby: ReturnType<Follow> | undefined;
+  let rehearsal: Promise<void> | undefined;
   const stop = async (): Promise<void> => {
     if (node.storageFailure === undefined) await Promise.race([standby?.stop(), node.failed]);
     mirror?.stop();
@@ -184,6 +165,7 @@ export async function startServer(
     await apis.close();
     if (node.whyNotReady() === undefined) await node.access.audit.flush();
     await node.stop().finally(() => tracer?.stop());
+    await rehearsal;
   };
   try {
     governor.start();
@@ -233,6 +215,7 @@ export async function startServer(
     scrubber.start();
     repair.follow(node);
     router.cluster.announce(announced("router", config.core !== undefined) ?? 0);
+    rehearsal = rehearse(node, surroundings, stopping.signal);
   } catch (error) {
     // Report why the node could not start, not a later error of the cleanup.
     await stop().catch(() => undefined);
@@ -308,7 +291,7 @@ async function openNode(
 ): Promise<FullNode> {
   const { config, logger } = surroundings;
   const { nodeId, fsync, dataDir } = config;
-  const { cacheBytes, writeBufferBytes, hotRowsBytes } = memoryShares(config);
+  const { cacheBytes, writeBufferBytes } = memoryShares(config);
   const users = configuredUsers(config, logger);
   warnOfMisplacedCheckpoints(dataDir, logger);
   const reserve = new DiskReserve(dataDir, logger);
@@ -321,35 +304,9 @@ async function openNode(
     const disk = await diskOf({ storage, repair, reserve }, surroundings, openStorage);
     const isClosed = disk.start.kind === "member" && disk.start.isAlone && grpcPortOf(config, true) === "off";
     const withPeers = isClosed && config.core !== undefined ? withPrivatePeers(config) : config;
-    const redisProcess = {
-      fittingClients: clientsWithin(openFilesLimit(), tablesIn(config.dataDir), Infinity),
-      pool: new OutputBlockPool(),
-      cores: surroundings.askCores && coresForRedis(config, surroundings.askCores),
-      version: VERSION,
-      dataDirectory: path.resolve((config.core?.server ?? config).dataDir),
-      searchDirectory: path.resolve(dataDir, "search"),
-      searchBytes: searchShare(config),
-      memoryBytes: config.memory ?? defaultMemory(),
-      allocator: loadAddon().allocator,
-      shutdown,
-    };
-    const machine = {
-      ...surroundings,
-      config: withPeers,
-      random: new SeededRandom(randomInt(2 ** 47)),
-      processNumber: randomInt(2 ** 47),
-      processor: REAL_PROCESSOR,
-      disk,
-      standby,
-      network: standby === undefined ? await loadNetwork(withPeers, disk.start, surroundings) : undefined,
-      certificates: () => surroundings.expiry.state,
-      hotRowsBytes,
-      maxInFlightBytes: inFlightShare(config),
-      feedBytes: feedShare(config),
-      users,
-      openArchive: archiveOpener(redisProcess.dataDirectory),
-    };
-    return assembleNode(machine, allProtocols(redisProcess, readArchivedItems));
+    const network =
+      standby === undefined ? await loadNetwork(withPeers, disk.start, surroundings) : undefined;
+    return realNode(surroundings, { config: withPeers, disk, network, standby, users }, shutdown);
   } catch (error) {
     await storage.close();
     throw error;
@@ -385,12 +342,6 @@ async function diskOf(
   const readSpace = (): Promise<DiskReading> => readDisk(config.dataDir);
   const keepReserve = (reading: DiskReading): void => reserve.adjust(reading, storage.memory().memtableBytes);
   return { storage, level, start, readSpace, keepReserve, damage: () => repair.state };
-}
-
-/** Reads the disk that holds `directory`. A thread of Node's pool waits for it, not the JavaScript thread. */
-export async function readDisk(directory: string): Promise<DiskReading> {
-  const { bavail, blocks, bsize } = await statfs(directory);
-  return { freeBytes: bavail * bsize, totalBytes: blocks * bsize };
 }
 
 function monitored(

@@ -22,6 +22,7 @@ export function settingsOf(given: StartOptions): Settings {
     dynamodbPort: defined.some(([key]) => key.endsWith("Port")) ? "off" : "0",
     // The usual default is half of the machine, which only two servers could have.
     memory: "256MiB",
+    rehearse: "no",
     logLevel: log === undefined ? "silent" : "info",
   };
   return {

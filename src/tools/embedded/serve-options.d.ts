@@ -155,6 +155,8 @@ export interface ServeOptions {
   readonly socketLayer?: "native" | "epoll" | "net" | undefined;
   /** threads that receive and send for Redis clients */
   readonly ioThreads?: number | undefined;
+  /** in a cluster, use spare time after the start to compile the code of a leader */
+  readonly rehearse?: boolean | "yes" | "no" | undefined;
   /** password of Redis's default user */
   readonly requirepass?: string | undefined;
   /** file that has the value of --requirepass, so that no process list shows it */

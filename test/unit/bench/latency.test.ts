@@ -29,6 +29,7 @@ function findings(redis: Round[] | undefined): Findings {
   const rates = new Map([...rounds.keys()].map((name) => [name, [name === "redis" ? 1_000_000 : 500_000]]));
   return {
     redisVersion: redis && "8.8.0",
+    idleSeconds: 20,
     keys: 1000,
     rounds,
     start: round(3).trace,

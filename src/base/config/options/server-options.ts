@@ -285,6 +285,11 @@ export const serverOptions = {
     "threads that receive and send for Redis clients",
     "1 from four cores, 3 from eight",
   ),
+  rehearse: option(
+    yesNoKind,
+    "yes",
+    "in a cluster, use spare time after the start to compile the code of a leader",
+  ),
   requirepass: option(passwordKind, "", "password of Redis's default user"),
   requirepassFile: secretFileOption("requirepass"),
   aclfile: optional(

@@ -24,6 +24,7 @@ describe("defaults", () => {
   test("without options, serve uses the documented defaults, and every port that nothing serves yet is closed", () => {
     expect(load([])).toEqual({
       alwaysMaster: "no",
+      rehearse: "yes",
       certificateWarning: 1_209_600,
       redisTlsClientsUser: "off",
       rejoin: "no",

@@ -1,7 +1,7 @@
 // Tests when a disk counts as short of space, with readings that the test provides.
 import { settingsWith } from "../../../../src/database/facade/settings/live-settings";
 import { DiskSpaceMonitor } from "../../../../src/server/assembly/disk-space-monitor";
-import { readDisk } from "../../../../src/server/process/start-server";
+import { readDisk } from "../../../../src/server/process/real-node";
 import { TestScheduler } from "../../database/kv/kv-node";
 
 const GiB = 2 ** 30;

@@ -1,0 +1,69 @@
+// Node 3 of a real cluster rehearses.
+import { existsSync, readdirSync } from "node:fs";
+import { join } from "node:path";
+import { eventually } from "../../../support/cluster/deadlines";
+import { ProcessCluster } from "../../../support/cluster/process-cluster";
+
+let cluster: ProcessCluster;
+let flags: string[] = [];
+
+const scratch = () => join(cluster.directoryOf(3), "rehearsal");
+const until = (problem: string, isSo: () => boolean) =>
+  eventually(100_000, problem, () => isSo() || undefined);
+const untilLogged = (text: RegExp) =>
+  until(`the log lacks ${text}`, () => text.test(cluster.processOf(3).output));
+const untilBegun = () => until("there is no scratch node", () => existsSync(join(scratch(), "3", "data")));
+
+async function restartWith(...given: string[]) {
+  if (cluster.running.includes(3)) await cluster.kill(3);
+  flags = given;
+  await cluster.start(3);
+}
+
+beforeAll(async () => {
+  cluster = await ProcessCluster.found({ flagsOf: () => flags });
+});
+afterAll(() => cluster.close());
+
+test("a rehearsal ends, and leaves no key, statistic, file or socket", async () => {
+  const other = await cluster.connect(1);
+  const keys = await other.send("DBSIZE");
+  await restartWith("--rehearse", "yes");
+  await untilLogged(/rehears/);
+  const { output, pid } = cluster.processOf(3);
+  expect(output).toContain("this node has rehearsed");
+  expect(existsSync(scratch())).toBe(false);
+  const descriptors = (of: number) => readdirSync(`/proc/${of}/fd`).length;
+  await until("descriptors stay open", () => descriptors(pid) < descriptors(cluster.processOf(1).pid) + 10);
+  const client = await cluster.connect(3);
+  const info = await client.send("INFO", "everything");
+  expect(info).toContain("total_connections_received:1\r\n");
+  expect(info).not.toMatch(/cmdstat_[gs]et/);
+  expect(await client.send("DBSIZE")).toBe(keys);
+  await Promise.all([client.close(), other.close()]);
+});
+
+test("a node serves during its rehearsal, and a stop deletes the scratch nodes", async () => {
+  await restartWith("--rehearse", "yes");
+  await untilBegun();
+  const client = await cluster.connect(3);
+  expect(await client.send("SET", "key", "value")).toBe("OK");
+  await client.close();
+  await cluster.stop(3);
+  expect(existsSync(scratch())).toBe(false);
+  expect(cluster.logOf(3)).not.toContain("the rehearsal has failed");
+});
+
+test("the start after a crash deletes them, also with --rehearse no", async () => {
+  await restartWith("--rehearse", "yes");
+  await untilBegun();
+  await restartWith("--rehearse", "no");
+  await until("the files stay", () => !existsSync(scratch()));
+  expect(cluster.surprises).toEqual([]);
+});
+
+test("a node with little memory says why it does not rehearse", async () => {
+  await restartWith("--rehearse", "yes", "--memory", "64MiB");
+  await untilLogged(/rehears/);
+  expect(cluster.processOf(3).output).toContain('"lacking":"memory"');
+});
