@@ -156,7 +156,9 @@ class LocalCluster {
     );
     return new Promise((resolve) => {
       child.once("error", (error) => this.line.complain(`Node ${node.id} cannot start: ${error.message}.`));
-      child.once("close", (code, signal) => {
+      child.once("close", (status, signal) => {
+        // For a process that never began, the status is a negative error number.
+        const code = child.pid === undefined ? ExitCode.cannotStart : status;
         this.processes.delete(node.id);
         if (!this.isStopping && code === ExitCode.cannotStart) this.endWithout(node);
         else if (!this.isStopping) {

@@ -22,19 +22,31 @@ export const readArchivedItems: ReadArchivedItems = async function* (place, tabl
   const foreign = Object.entries(process.env).filter(([name]) => !name.startsWith("BASALT_"));
   // A process that is killed cannot delete its own files.
   const TMPDIR = await mkdtemp(join(tmpdir(), "basalt-table-"));
-  const child = spawn(process.execPath, [MAIN, "restore", place.target, ...flags], {
-    env: { ...Object.fromEntries(foreign), TMPDIR },
+  try {
+    yield* restoredItems([place.target, ...flags], { ...Object.fromEntries(foreign), TMPDIR }, signal);
+  } finally {
+    await rm(TMPDIR, { recursive: true, force: true });
+  }
+};
+
+async function* restoredItems(
+  words: readonly string[],
+  env: NodeJS.ProcessEnv,
+  signal: AbortSignal,
+): AsyncGenerator<Item[]> {
+  const child = spawn(process.execPath, [MAIN, "restore", ...words], {
+    env,
     stdio: ["ignore", "pipe", "pipe"],
   });
+  // A child that has not started may have no pipes.
+  await once(child, "spawn");
   const kill = (): void => void (child.kill("SIGKILL"), child.stdout.destroy());
   signal.addEventListener("abort", kill);
   let said = "";
   child.stderr.setEncoding("utf8").on("data", (text: string) => {
     said = (said + text).slice(-2000);
   });
-  const closed = once(child, "close").catch((error: unknown) => {
-    said = String(error);
-  });
+  const closed = once(child, "close");
   try {
     signal.throwIfAborted();
     let rest = "";
@@ -48,6 +60,5 @@ export const readArchivedItems: ReadArchivedItems = async function* (place, tabl
   } finally {
     kill();
     await closed;
-    await rm(TMPDIR, { recursive: true, force: true });
   }
-};
+}

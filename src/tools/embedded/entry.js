@@ -42,6 +42,9 @@ function build(script, report) {
     const child = spawn(script, { env, stdio: ["ignore", "pipe", "pipe"] });
     const fail = (text, cause) =>
       reject(failure("BUILD_FAILED", `Basalt could not be built.\n${text}`, cause));
+    child.on("error", (error) => fail(error.message, error));
+    // A child that has not started may have no pipes.
+    if (child.pid === undefined) return;
     const said = [];
     let folder = "";
     child.stdout.setEncoding("utf8").on("data", (text) => (folder += text));
@@ -51,7 +54,6 @@ function build(script, report) {
       if (isStep(line)) report(line);
       said.push(line);
     });
-    child.on("error", (error) => fail(error.message, error));
     child.on("close", (code, signal) => {
       if (code === 0) resolve(folder.trimEnd());
       else fail(said.join("\n") || `${script} has ended with ${signal ?? code}.`);

@@ -2,6 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { spawnSync } from "node:child_process";
 import {
   apiConnectionsWithin,
   clientsWithin,
@@ -47,4 +48,20 @@ test("only table files are counted, and a missing directory has none", () => {
 test("the ports of other APIs get the descriptors that Redis leaves, but always a few", () => {
   const limits = [undefined, 1_000_000, 12_512, 10_512];
   expect(limits.map((limit) => apiConnectionsWithin(limit, 0, 10_000))).toEqual([10_000, 10_000, 2000, 64]);
+});
+
+test("the restore of a table fails without ending the node if no descriptor is left for its process", () => {
+  const script = `
+    const { readArchivedItems } = require(${JSON.stringify(require.resolve("../../../../src/server/process/archived-items"))});
+    const { closeSync, openSync } = require("node:fs");
+    const files = [];
+    require("node:assert").throws(() => { for (;;) files.push(openSync("/dev/null")); });
+    closeSync(files.pop());
+    readArchivedItems({ target: "absent", endpoint: "", keyFile: "" }, "table", 0, new AbortController().signal).next().catch(({ code }) => {
+      for (const file of files) closeSync(file);
+      console.log(code);
+    });`;
+  expect(
+    spawnSync("prlimit", ["--nofile=100", process.execPath, "-e", script], { encoding: "utf8" }),
+  ).toMatchObject({ status: 0, stdout: "EMFILE\n", stderr: "" });
 });
