@@ -106,7 +106,7 @@ export function exportCommand(): Subcommand {
     argument: "FILE",
     misused: misuseOf("export"),
     async run(call, given) {
-      const { options, onInterrupt = () => undefined } = call;
+      const { options, onInterrupt } = call;
       const [mode, progress] = [modeOf(call.switches), new ProgressLine(call)];
       if (!isRedisAddress(given)) {
         if (mode !== "copy") throw notLive(`--${mode}`, given);
@@ -145,7 +145,7 @@ function modeOf(switches: ReadonlySet<string>): Mode {
 }
 
 async function importRedis(given: string, mode: Mode, call: ImportCall): Promise<boolean> {
-  const { options, onInterrupt = () => undefined } = call;
+  const { options, onInterrupt } = call;
   const { connections, copyBy, masterName, masterUser, masterPassword } = options;
   if (
     options.key !== undefined ||

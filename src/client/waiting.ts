@@ -3,7 +3,7 @@
 /** Rejects with the signal's reason as soon as it aborts. `work` itself goes on, because other callers may share it. */
 export async function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return work;
-  let stop = (): void => {};
+  let stop!: () => void;
   const aborted = new Promise<void>((resolve) => {
     stop = resolve;
   });

@@ -52,13 +52,12 @@ export class LeaderChanges {
 
   /** Calls `giveUp` a moment after another node than `node`, which owes an answer, has begun to lead. The result cancels that. */
   whenReplaced(site: Pick<Site, "leader">, node: number, giveUp: () => void): () => void {
-    let cancel = (): void => undefined;
     const check = (): void => {
       if (site.leader === 0 || site.leader === node) return;
       cancel();
       cancel = this.scheduler.after(HANDOVER_MS, giveUp);
     };
-    cancel = this.watch(check);
+    let cancel = this.watch(check);
     check();
     return () => cancel();
   }

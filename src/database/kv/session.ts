@@ -61,6 +61,7 @@ type OfOneGroup =
   | "beforeRowChange"
   | "begin"
   | "beginWith"
+  | "deleteRange"
   | "effects"
   | "lifecycle"
   | "mayHaveRows"

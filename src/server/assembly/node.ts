@@ -47,7 +47,7 @@ export class Node {
   /** Set at once when the storage fails. `failed` waits until the clients have their error replies. */
   storageFailure: Error | undefined;
   /** Resolves `failed`. */
-  fail: (error: Error) => void = () => undefined;
+  fail!: (error: Error) => void;
   private readonly crashes: CrashCount;
   private lone: Cluster | undefined;
   private ports: RedisPorts = { plain: undefined, tls: undefined };

@@ -130,7 +130,7 @@ export async function startServer(
     scheduler: new EventLoopScheduler(),
     whileWaiting: waitingProbes(config, certificates, logger),
   };
-  let requestStop = (): void => undefined;
+  let requestStop!: () => void;
   const stopRequested = new Promise<void>((resolve) => {
     requestStop = resolve;
   });

@@ -145,7 +145,7 @@ async function holdIfSucceeded(node: StartingNode, setting: ArchiveSetting | und
   if (setting?.cluster !== clusterId || readOnly.isAll) return;
   try {
     const files = await node.openArchive(setting);
-    let cancel = (): void => undefined;
+    let cancel: () => void;
     const silence = new Promise<undefined>((resolve) => {
       cancel = scheduler.after(START_WAIT_MS, () => resolve(undefined));
     });

@@ -146,7 +146,7 @@ export async function archivedOf({
       return unread(error.message);
     }
   };
-  let cancel = (): void => undefined;
+  let cancel: () => void;
   const silence = new Promise<Archived>((resolve) => {
     cancel = scheduler.after(STORE_WAIT_MS, () => resolve(unread("Its store does not answer.")));
   });

@@ -23,7 +23,7 @@ export interface ReleaseRequest {
   readonly processNumber: number;
   readonly introduce: Introduce;
   /** Syncs the stage `asked`. */
-  readonly willAsk: () => void;
+  readonly willAsk?: () => void;
 }
 
 /** Asks one node after the other, once. Throws BasaltError NODE_REMOVED if an administrator has removed this node. */
@@ -40,7 +40,7 @@ export async function askForRelease(request: ReleaseRequest): Promise<ReleaseAns
       if (!hasAsked) {
         // Later, a removal could be the answer to this node's own request.
         await introduce(address, "meet", introduction);
-        willAsk();
+        willAsk?.();
         hasAsked = true;
       }
       const answer = await introduce(address, "join", { ...introduction, start, repair: "release" });

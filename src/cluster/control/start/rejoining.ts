@@ -67,7 +67,7 @@ export class Rejoining {
     if (earlier === undefined || earlier.incarnation === NOT_STARTED || this.isSelf(earlier)) return;
     const { node, incarnation } = earlier;
     const record = { node, incarnation, clusterId, addresses: [address] };
-    const answer = await askForRelease({ record, processNumber: 0, introduce, willAsk: () => undefined });
+    const answer = await askForRelease({ record, processNumber: 0, introduce });
     if (answer.kind === "released") return;
     const reason =
       answer.kind === "refused" ? answer.reason : `The shards are removing the earlier node ${node}.`;

@@ -71,7 +71,7 @@ export class Relays {
 
   private join(caller: Wire, target: Wire, first: Buffer): void {
     let isIdle = false;
-    let cancelWatch = (): void => undefined;
+    let cancelWatch: () => void;
     const end = (): void => {
       cancelWatch();
       this.open.delete(end);

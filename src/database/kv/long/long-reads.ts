@@ -5,7 +5,7 @@
 // A reply that leaves out an expired key depends on the time. That time is logged before any part of the reply is sent.
 // Otherwise a later leader with a slower clock could show the key again. Every entry carries a clock value, so while
 // others write, the time is usually logged already. Then the read need not wait for a long write under way.
-import { assert, reached } from "../../../base/primitives/index";
+import { reached } from "../../../base/primitives/index";
 import type { Clock, Scheduler } from "../../../base/primitives/index";
 import type { RowStorage } from "../../../storage/engine/index";
 import { effectsNotProposed } from "../batches/batch";
@@ -51,34 +51,8 @@ export interface LongReadScope {
   logTime(): number;
 }
 
-/**
- * The evaluator of a stale read. It asks for no leadership, and logs no time, because the reply promises nothing about later
- * ones.
- */
-function staleReadScope({ clock, scheduler, storage, views }: LongReadScope): LongReadScope {
-  const pinApplied = (nowMs?: number): PinnedView => views.pinApplied(nowMs);
-  return {
-    clock,
-    scheduler,
-    storage,
-    available: true,
-    busy: false,
-    releasedSequence: 0,
-    // So no time is ever logged.
-    committedClockMs: Infinity,
-    views: { pin: (ready) => ready(storage.hasFailed === true ? undefined : pinApplied()), pinApplied },
-    whenIdle: (resume) => resume(),
-    waitFor: () => assert(false, "a stale read waits for no batch"),
-    logTime: () => 0,
-  };
-}
-
 export class LongReads {
-  private readonly stale: LongReadScope;
-
-  constructor(private readonly evaluator: LongReadScope) {
-    this.stale = staleReadScope(evaluator);
-  }
+  constructor(private readonly evaluator: LongReadScope) {}
 
   /**
    * Runs a read over several turns. `done` receives the sequence that the reply waits for.
@@ -92,7 +66,7 @@ export class LongReads {
     done: (sequence: number) => void,
     isStale = false,
   ): LongRead {
-    const read = new LongRead(isStale ? this.stale : this.evaluator, client, done);
+    const read = new LongRead(this.evaluator, client, isStale, done);
     read.start(start);
     return read;
   }
@@ -109,6 +83,8 @@ export class LongRead implements StepScope {
   constructor(
     private readonly evaluator: LongReadScope,
     private readonly client: LongReadClient,
+    /** It asks for no leadership, and logs no time, because the reply promises nothing about later ones. */
+    private readonly isStale: boolean,
     /** Receives 0 when the reply is complete, or `effectsNotProposed`. */
     private readonly done: (sequence: number) => void,
   ) {
@@ -118,7 +94,7 @@ export class LongRead implements StepScope {
 
   start(steps: (reader: PinnedReader) => Steps): void {
     const { client, evaluator } = this;
-    evaluator.views.pin((view) => {
+    const pinned = (view: PinnedView | undefined): void => {
       if (view === undefined) return this.done(effectsNotProposed);
       const reader = new PinnedReader(new OwnedView(view), (announcement) => client.announce(announcement));
       this.reader = reader;
@@ -126,7 +102,9 @@ export class LongRead implements StepScope {
       if (client.hasLeft) return this.ended();
       this.runner = new StepRunner(this, steps(reader));
       this.runner.advance();
-    });
+    };
+    if (this.isStale) pinned(evaluator.storage.hasFailed === true ? undefined : evaluator.views.pinApplied());
+    else evaluator.views.pin(pinned);
   }
 
   /** The client has left. Counts under way answer immediately, and the read ends at its next step. */
@@ -163,7 +141,7 @@ export class LongRead implements StepScope {
 
   /** Calls `next` when the written part of the reply may be sent. */
   private logTimeIfNeeded(reader: PinnedReader, next: () => void): void {
-    if (!reader.needsFixedTime || this.timeIsLogged) return next();
+    if (!reader.needsFixedTime || this.timeIsLogged || this.isStale) return next();
     const { evaluator } = this;
     if (reader.nowMs <= evaluator.committedClockMs) return next();
     if (!evaluator.available) return this.fail();

@@ -13,8 +13,8 @@ export interface StepScope {
   turnBegins?(): void;
   /** The turn's millisecond is used up. */
   turnEnds?(): void;
-  /** Loads the rows that reads have missed. `loads` counts the loads in a row, this one included. */
-  load(loads: number, arrived: () => void): void;
+  /** Loads the rows that reads have missed. `loads` counts the loads in a row, this one included. Absent if the steps load their own. */
+  load?(loads: number, arrived: () => void): void;
   /** The command can pause here. `resume` continues it, immediately or later; without that call it has been dropped. */
   pause(request: StepRequest, resume: () => void): void;
   /** The generator has ended, or `mustEnd` has ended it. */
@@ -59,6 +59,7 @@ export class StepRunner {
       if (step.done === true) return scope.ended();
       const request = step.value;
       if (request === "load") {
+        assert(scope.load !== undefined, "these steps load their own rows");
         scope.load(++this.loads, this.later());
         return;
       }

@@ -238,11 +238,6 @@ export class SpanningSession<Group extends SpannedGroup = SpannedGroup> implemen
     session.delete(this.rowIn(session, key));
   }
 
-  deleteRange(lower: ByteString, upper: ByteString): void {
-    const session = this.ofRow(lower);
-    session.deleteRange(this.rowIn(session, lower), this.rowIn(session, upper));
-  }
-
   deleteGarbage(lower: ByteString, upper: ByteString): void {
     const session = this.ofRow(lower);
     session.deleteGarbage(this.rowIn(session, lower), this.rowIn(session, upper));

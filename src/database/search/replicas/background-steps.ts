@@ -1,6 +1,6 @@
 // Runs the generators of search outside any command, a millisecond at a time.
 
-import { BasaltError, assert } from "../../../base/primitives/index";
+import { BasaltError } from "../../../base/primitives/index";
 import type { Clock, Scheduler } from "../../../base/primitives/index";
 import { StepRunner } from "../../kv/index";
 import type { Steps } from "../../kv/index";
@@ -27,21 +27,13 @@ class BackgroundScope {
     return this.surroundings.isStopped();
   }
 
-  turnBegins = nothing;
-  turnEnds = nothing;
-  ended = nothing;
-
-  load(): void {
-    assert(false, "background steps load their own rows");
+  ended(): void {
+    // No command waits for these steps.
   }
 
   pause(_request: unknown, resume: () => void): void {
     resume();
   }
-}
-
-function nothing(): void {
-  // No command waits for these steps.
 }
 
 /** The steps load their rows by `PinnedReader.during`. */

@@ -67,7 +67,7 @@ function eventOf(effect: Effect): string {
   return isHeader && decodeValueHeader(effect.value).versionMs === 0 ? "set" : UNKNOWN_EVENT;
 }
 
-function applyEffect(session: Session, effect: Effect, commitTime: HlcTime): void {
+function applyEffect(session: GroupSession, effect: Effect, commitTime: HlcTime): void {
   switch (effect.kind) {
     case "put":
       if (needsKeyStamp(effect.key))

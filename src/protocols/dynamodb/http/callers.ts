@@ -72,13 +72,13 @@ function* signerOf(
  */
 export function callerFor(
   user: User,
-  login: Pick<ApiLogin, "hasUser" | "denied"> & Partial<Pick<ApiLogin, "audit">>,
+  login: Pick<ApiLogin, "denied"> & Partial<Pick<ApiLogin, "audit" | "hasUser">>,
   headers: LoginHeaders,
 ): Caller {
   return {
     endpoint: headers.host ?? "",
     region: regionOf(headers.authorization),
-    hasUser: (name) => login.hasUser(utf8Bytes(name)),
+    hasUser: (name) => login.hasUser?.(utf8Bytes(name)) === true,
     audit: (event) => login.audit?.(user, { ...event, via: "dynamodb" }, headers),
     authorize(action, access, table) {
       if (user.allowsAll) return;

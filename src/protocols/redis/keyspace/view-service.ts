@@ -74,7 +74,6 @@ export class ViewService {
     const isFull = this.views.size >= MAX_VIEWS;
     if (site === undefined || evaluator === undefined || isFull || this.isStopped || this.views.get(name))
       return answer(null);
-    let endWait = (): void => undefined;
     const open: OpenView = {
       site,
       evaluator,
@@ -93,7 +92,7 @@ export class ViewService {
         endWait();
         answer(null);
       });
-      endWait = evaluator.views.whenApplied(point.index, () => {
+      const endWait = evaluator.views.whenApplied(point.index, () => {
         cancelTimeout();
         if (open.isClosed) return answer(null);
         open.view = new OwnedView(evaluator.views.pinApplied(point.nowMs));

@@ -102,11 +102,7 @@ function tableRunner(
     logger.error({ err, action }, "a statement has failed"),
   );
   return ({ action, body, user, address, timeoutMs = DEFAULT_TIMEOUT_MS }, done) => {
-    const caller = callerFor(
-      user,
-      { denied: (call) => access.denied(call, address), hasUser: () => false },
-      {},
-    );
+    const caller = callerFor(user, { denied: (call) => access.denied(call, address) }, {});
     // A call that ends within its start has written nothing, because a write waits for its commit.
     let mayHaveWritten = (): boolean => false;
     const cancelTimer = scope.scheduler.after(timeoutMs, () => {

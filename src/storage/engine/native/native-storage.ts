@@ -128,7 +128,7 @@ export class NativeStorage implements Storage {
   private lastLoad = 0;
   private failure: BasaltError | undefined;
   private closing: Promise<void> | undefined;
-  private onClosed: () => void = () => undefined;
+  private onClosed: (() => void) | undefined;
   /** A failure that the listener was not told of, because the storage was closing. */
   private failureAtClose: BasaltError | undefined;
 
@@ -507,7 +507,7 @@ export class NativeStorage implements Storage {
       case Event.closed:
         this.phase = "closed";
         this.engine.finishClose();
-        this.onClosed();
+        this.onClosed?.();
         break;
       default:
         assert(false, "the addon sends only known events");

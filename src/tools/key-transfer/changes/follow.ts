@@ -38,7 +38,7 @@ export interface FollowOptions {
   readonly source: SourceOptions;
   readonly target: ReplacingOptions;
   /** Calls its argument when the user wants to end the command. */
-  readonly onInterrupt: (handler: () => void) => void;
+  readonly onInterrupt: ((handler: () => void) => void) | undefined;
 }
 
 /** Returns whether Basalt has everything that Redis had when the user ended the command. */
@@ -71,7 +71,7 @@ class Follower {
     private readonly progress: ProgressLine,
   ) {
     this.target = new ImportTarget(options.target, progress);
-    options.onInterrupt(() => {
+    options.onInterrupt?.(() => {
       this.isInterrupted = true;
       this.group?.wakeUp();
     });

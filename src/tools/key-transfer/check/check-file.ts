@@ -30,7 +30,6 @@ export function checkFile(path: string, target: TargetOptions, progress: Progres
     try {
       if ((await checkBackup(files, progress)).commands > 0) throw badOption(NO_FINAL_VALUES);
       await readBackup(files, {
-        commands: () => Promise.resolve(),
         dump: (pieces) =>
           eachRecord(pieces, new RdbFileReader("load"), async (record) => {
             if (record.kind === "function") await basalt.compareLibraries([record.code]);

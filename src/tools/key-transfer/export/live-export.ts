@@ -38,7 +38,7 @@ export interface ExportOptions {
   readonly leftOut: readonly LeftOut[];
   readonly feedBytes: number | undefined;
   /** Calls its argument when the user wants to end the command. */
-  readonly onInterrupt: (handler: () => void) => void;
+  readonly onInterrupt: ((handler: () => void) => void) | undefined;
 }
 
 /** Returns whether a comparison has found that the target has everything. */
@@ -78,7 +78,7 @@ class LiveExport {
   async run(): Promise<boolean> {
     const { options, progress } = this;
     if (options.mode === "follow")
-      options.onInterrupt(() => {
+      options.onInterrupt?.(() => {
         this.isInterrupted = true;
       });
     let isComplete: boolean;

@@ -21,7 +21,7 @@ export interface BackupVisitor {
   /** Reads a dump, and returns the bytes of the last piece that follow it. */
   dump(pieces: Pieces): Promise<Buffer>;
   /** Reads to the end of the file. */
-  commands(pieces: Pieces, file: BackupFile): Promise<void>;
+  commands?(pieces: Pieces, file: BackupFile): Promise<void>;
 }
 
 export interface CheckedBackup {
@@ -49,7 +49,7 @@ async function readFile(file: BackupFile, pieces: FilePieces, visitor: BackupVis
     const filler = dumps > 0 ? (FILLER.exec(head)?.[0].length ?? 0) : 0;
     pieces.putBack(bytes.subarray(filler));
     if (filler > 0) continue;
-    if (COMMANDS.test(head)) return visitor.commands(pieces.next, file);
+    if (COMMANDS.test(head)) return visitor.commands?.(pieces.next, file);
     const isCutShort = bytes.length < HEAD_BYTES && /^(REDIS|VALKEY)/.test(head);
     if (dumpVersion(bytes) === undefined && !isCutShort) {
       const problem =

@@ -32,7 +32,7 @@ export function importFile(
       load.expect(backup);
       hasCommands = backup.commands > 0;
       if (hasCommands) return await replay(files, backup, { options, progress, load, deferral });
-      await readBackup(files, { dump: (pieces) => load.addDump(pieces), commands: () => Promise.resolve() });
+      await readBackup(files, { dump: (pieces) => load.addDump(pieces) });
       return await load.finish();
     } catch (error) {
       if (load.stored > 0) progress.say(`${load.storedText}. The import can be repeated.`);

@@ -7,7 +7,7 @@ import { assert } from "../../../../src/base/primitives/index";
 import type { ByteString, SeededRandom } from "../../../../src/base/primitives/index";
 import { prefixEnd } from "../../../../src/base/primitives/index";
 import { notReady } from "../../../../src/database/kv/index";
-import type { NotReady, Session } from "../../../../src/database/kv/index";
+import type { GroupSession, NotReady, Session } from "../../../../src/database/kv/index";
 import {
   Space,
   ValueEncoding,
@@ -158,7 +158,7 @@ export interface Run {
  */
 export function runScript(
   script: readonly Action[],
-  session: Session,
+  session: GroupSession,
   latest: Map<ByteString, ByteString>,
 ): Run | NotReady {
   const run: Run = { answers: [], changes: [] };

@@ -155,10 +155,6 @@ class LocalScope implements StepScope {
     return this.client.isClosed;
   }
 
-  load(): void {
-    assert(false, "a command without an evaluation loads nothing");
-  }
-
   pause(_request: unknown, resume: () => void): void {
     resume();
   }
