@@ -1,7 +1,7 @@
 // A new leader of group 1 takes a job over.
 import { SLOT_COUNT } from "../../../../src/base/primitives/index";
 import { JobRun } from "../../../../src/cluster/control/jobs/job-run";
-import { KeySet } from "../../../../src/database/routing/index";
+import { KeySet, RouteEngine } from "../../../../src/database/routing/index";
 
 const routesOf = (...routes: (readonly [start: number, end: number, group: number])[]) => ({
   catalog: { routes: routes.map(([start, end, group]) => ({ start, end, group })), orderedRoutes: [] },
@@ -25,4 +25,18 @@ test("a move begins with the keys of the current catalog, because they become it
   await expect(run.run()).rejects.toThrow("enough");
   const plan = { sourceKeys: KeySet.ofSlots(0, 100), targetKeys: KeySet.ofSlots(100, SLOT_COUNT) };
   expect(ask.mock.calls).toEqual([[1, "drive", expect.objectContaining(plan)]]);
+});
+
+test("a job whose target was removed fails, and moves nothing", async () => {
+  const legs = [{ source: 1, target: 2, keys: KeySet.ofSlots(5, 6) }];
+  const job = { request: { kind: "move" }, legs, moved: [], totalKeys: 0 };
+  const update = async (_id: number, change: (...given: object[]) => object) =>
+    Object.assign(job, change(job, { balancerGroups: [] }));
+  const scope = {
+    catalog: { isCurrent: true, routes: new RouteEngine() },
+    clock: { wallMs: () => 1 },
+    logger: { error: jest.fn() },
+  };
+  await new JobRun(scope as never, { jobs: new Map([[1, job]]), update } as never, 1).run();
+  expect(job).toMatchObject({ state: "failed", failure: "shard 2 was removed", moved: [] });
 });

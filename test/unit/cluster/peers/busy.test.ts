@@ -8,6 +8,7 @@ import {
   PEER_SERVICE,
   passBytes,
 } from "../../../../src/cluster/peers/transport/peer-service";
+import { Watchdog } from "../../../../src/cluster/peers/busy/watchdog";
 import { startPair, stopNodes } from "./linked-node";
 
 const pem = (name: string): string => join(__dirname, `../../../../../test/support/certificates/${name}.pem`);
@@ -56,4 +57,17 @@ test("a sign counts only from a connected node of the cluster that knows the sec
   for (const node of ["3", "two", "2"]) expect(await call("open sesame", "cluster-1", node)).toBe(Status.OK);
   client.close();
   expect(one.arrivals.busy).toEqual([2]);
+});
+
+test("a watchdog whose thread fails says so, and the node goes on", async () => {
+  const warn = jest.fn();
+  const routes = () => ({ targets: [{ address: "", headers: {} }], tls: undefined });
+  const watchdog = new Watchdog({ routes, logger: { warn } as never });
+  watchdog["update"]();
+  watchdog["thread"]!.emit("error", new Error("no memory"));
+  await watchdog.stop();
+  expect(warn).toHaveBeenCalledWith(
+    { problem: "no memory" },
+    expect.stringContaining("the watchdog has failed"),
+  );
 });

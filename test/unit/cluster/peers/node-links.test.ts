@@ -1,6 +1,8 @@
 // Starting and stopping.
 import { setTimeout as sleep } from "node:timers/promises";
+import { LANES_MISSING, PeerDialling } from "../../../../src/cluster/peers/connecting/peer-dialling";
 import { batchOf, eventually, outcomeOf, requestOf, startNode, startPair, stopNodes } from "./linked-node";
+import { BareCluster } from "../../../sim/recovery/bare-cluster";
 
 afterEach(stopNodes);
 
@@ -42,3 +44,18 @@ test("a removed node is disconnected and not called again", async () => {
 function isLasting(resource: string): boolean {
   return resource !== "Immediate" && resource !== "TickObject";
 }
+
+test("a link that stalls twice stays cut for longer than an election, and then connects again", () =>
+  BareCluster.founded({ nodes: 2 }, async (cluster) => {
+    const check = jest.spyOn(PeerDialling.prototype, "check");
+    await cluster.until("the link is checked", () => check.mock.calls.length > 0);
+    const dialling = check.mock.contexts[0] as PeerDialling;
+    const { node, urgent } = dialling["options"];
+    for (const isConnected of [true, false]) {
+      await cluster.member(3 - node).inProcess(async () => dialling.giveUp(LANES_MISSING));
+      await cluster.sleep(2000);
+      expect(urgent.isConnected).toBe(isConnected);
+    }
+    await cluster.sleep(1000);
+    expect(urgent.isConnected).toBe(true);
+  }));

@@ -85,3 +85,13 @@ test("the state of a stream expires when its reader is silent", () => {
   jest.advanceTimersByTime(60);
   expect(done.mock.calls).toEqual([["silent"]]);
 });
+
+test("a node without a network sends nothing, and says so after the call has returned", () => {
+  const { scheduler, done } = setUp();
+  const calls = new PeerCalls({ node: 1, process: 1, connection: 0 }, new LeaderChanges(scheduler));
+  calls.send(2, { service, input: part("a"), timeoutMs: 50 }, done);
+  calls.links.requestTransaction(2, 1, {} as never, done);
+  expect([calls.links.tell(2, Buffer.of(1)), done.mock.calls]).toEqual([false, []]);
+  jest.advanceTimersByTime(1);
+  expect(done.mock.calls).toEqual([["notRun"], [{ kind: "notSent" }]]);
+});

@@ -1,5 +1,7 @@
 // The spans of a command that another node runs, or that waits.
 import type { Span, Tracer } from "../../../../src/base/primitives/index";
+import { OtlpTracer } from "../../../../src/server/process/traces/otlp-tracer";
+import { createLogger } from "../../../../src/base/observability/index";
 import { RedisCluster } from "../../protocols/redis/redis-cluster";
 import { ELECTION_MS } from "../../raft/host/host-cluster";
 
@@ -49,4 +51,23 @@ test("a lost leadership fails the span of a commit, and a wait for a leader has 
   expect(cluster.connect(1).call("GET", "k")).toMatch(/^(TRYAGAIN|CLUSTERDOWN)/);
   expect(ends).toMatchObject({ "SET/commit": "the leadership was lost", "GET/wait for leader": "ok" });
   expect(Object.values(ends)).not.toContain("open");
+});
+
+test("a span passes its trace on under an id of its own, and a failure to send the last spans is only logged", async () => {
+  const logger = createLogger("silent");
+  const [warn, err] = [jest.spyOn(logger, "warn"), new Error("no receiver")];
+  // No span ends, so nothing is sent.
+  const tracer = new OtlpTracer({
+    endpoint: new URL("http://127.0.0.1:1"),
+    oneIn: 0,
+    nodeId: 1,
+    version: "0",
+    logger,
+  });
+  expect(tracer.join("serve", `00-${"a".repeat(32)}-${"b".repeat(16)}-01`)!.traceparent).toMatch(
+    /^00-a{32}-(?!b{16})[0-9a-f]{16}-01$/,
+  );
+  jest.spyOn(tracer["provider"], "shutdown").mockRejectedValue(err);
+  await tracer.stop();
+  expect(warn.mock.calls).toEqual([[{ err }, "the last spans are lost"]]);
 });

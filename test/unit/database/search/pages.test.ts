@@ -2,6 +2,7 @@
 import { SeededRandom } from "../../../../src/base/primitives/index";
 import type { Reply } from "../../../../src/formats/resp/index";
 import { PAGE } from "../../../../src/database/search/cluster/cluster-queries";
+import { Aggregation, tooLarge } from "../../../../src/database/search/index";
 import { newShardedCluster } from "../../protocols/redis/redis-cluster";
 
 interface Item {
@@ -157,3 +158,13 @@ test.each(["FT.DROPINDEX i DD", "FT.DROP i"])(
     expect([own.call("KEYS *"), own.call("FT._LIST")]).toEqual([["d:text"], []]);
   },
 );
+
+test("a late window whose earlier rows are too large for one answer is reached page by page", () => {
+  const line = "FT.AGGREGATE i * LOAD 1 @__key SORTBY 2 @__key ASC LIMIT 500 20";
+  Object.assign(PAGE, { rows: 90 });
+  const askShards = jest.spyOn(Aggregation.prototype, "askShards" as never).mockImplementationOnce(() => {
+    throw tooLarge();
+  });
+  expect(call(line).slice(1)).toEqual(ITEMS.slice(500, 520).map(({ key }) => ["__key", key]));
+  expect(askShards.mock.calls.length).toBeGreaterThan(5);
+});

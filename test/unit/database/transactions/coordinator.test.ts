@@ -18,6 +18,7 @@ import {
   elementPrefix,
   encodeValueHeader,
 } from "../../../../src/storage/engine/index";
+import { ReadSet } from "../../../../src/database/transactions/coordinator/read-set";
 import { TestClock, TestScheduler } from "../kv/kv-node";
 
 type Kind = TransactionRequest["kind"];
@@ -472,4 +473,23 @@ describe("keys that a command has not named", () => {
     });
     expect(groups.ended).toBe("committed");
   });
+});
+
+test("an attempt whose rows are outdated after every run is given up, and only the last run takes effect", () => {
+  const groups = new Groups();
+  jest.spyOn(ReadSet.prototype, "isOutdated", "get").mockImplementation(() => runs <= 30);
+  let runs = 0;
+  groups.run(
+    commandOf([A, B], (session) => {
+      runs++;
+      for (const key of [A, B]) set(session, key, `run ${runs}`);
+    }),
+  );
+  jest.restoreAllMocks();
+  const attempts = new Set(groups.of("read").map(({ attempt }) => attempt.number));
+  expect(attempts.size).toBeGreaterThan(3);
+  expect([groups.ended, groups.of("prepare").map(({ effects }) => effects.includes("run 31"))]).toEqual([
+    "committed",
+    [true, true],
+  ]);
 });

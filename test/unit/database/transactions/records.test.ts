@@ -12,8 +12,9 @@ import {
   preparedRows,
   takesPart,
 } from "../../../../src/database/transactions/group/records";
+import { CopiedRecords } from "../../../../src/database/transactions/index";
 import { textOf, vectorsFolder } from "../../vectors";
-import { attemptOf } from "./groups";
+import { attemptOf, putting } from "./groups";
 
 interface Row {
   readonly key: string;
@@ -127,4 +128,19 @@ test("a group takes part in a transaction until every replica has forgotten it",
   // Group 2 is the home. Group 3 waits for the outcome, or has to answer.
   expect([2, 3, 4].map((group) => isBusy(group, { 3: prepared }))).toEqual([true, true, false]);
   expect([2, 3, 4].map((group) => isBusy(group, { 2: [outcome] }))).toEqual([true, true, false]);
+});
+
+test("a standby counts a transaction as open, with its latest time, until all groups have prepared", () => {
+  const copies = new CopiedRecords();
+  const prepare = (group: number, ms: number) => {
+    copies.load({ scan: () => ({ keys: [], values: [], done: true }) }, group);
+    const effects = encodeEffects([putting("key", "value")]);
+    const record = { attempt: attemptOf(1), participants: [1, 2, 3], read: [], expiresMs: 0, effects };
+    for (const row of preparedRows({ ...record, time: { ms, counter: 0 } })) copies.change(group, ...row);
+    const { happened, open } = copies.unended();
+    return [happened.map((each) => each.group), open.map((time) => time?.ms)];
+  };
+  expect(prepare(1, 20)).toEqual([[], [20]]);
+  expect(prepare(2, 10)).toEqual([[], [20]]);
+  expect(prepare(3, 30)).toEqual([[1, 2, 3], []]);
 });

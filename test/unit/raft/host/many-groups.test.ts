@@ -1,6 +1,7 @@
 // Tests a node with many Raft groups: groups without work are left alone, they share messages, and a group can be removed
 // without disturbing the others.
 import type { PeerBatch, SnapshotEvent } from "../../../../src/raft/host/index";
+import { ReadyGroups } from "../../../../src/raft/host/ready-groups";
 import { MemoryDisk } from "../../../sim/storage/memory-disk";
 import { ELECTION_MS, HostCluster, TICK_MS } from "./host-cluster";
 import { GROUP, HostNode } from "./host-node";
@@ -189,4 +190,13 @@ describe("removing a group", () => {
     }
     expect(isReceived).toEqual(new Set([true, false]));
   });
+});
+
+test("a group that is closed while it collects effects does not hear of the next sync", () => {
+  const groups = new ReadyGroups({} as never);
+  const [closed, open] = [{ logSynced: jest.fn() }, { logSynced: jest.fn() }];
+  for (const group of [closed, open]) groups.collects(group as never);
+  groups.remove(closed as never);
+  groups.synced();
+  expect([closed, open].map(({ logSynced }) => logSynced.mock.calls.length)).toEqual([0, 1]);
 });

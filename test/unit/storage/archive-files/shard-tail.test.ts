@@ -118,3 +118,15 @@ test("a missing file matters only after the position", async () => {
   expect(await log.read(after({ index: 2, ms: 20 }))).toEqual(["3/1"]);
   await expect(log.read(after({ index: 1, ms: 10 }))).rejects.toThrow(/entries 2 to 2/);
 });
+
+test("a tail whose files fail to close has given its batch, and ends quietly", async () => {
+  const [log, tail] = [new Log(), after()];
+  await log.upload(BATCH);
+  const load = tail.load.bind(tail);
+  jest.spyOn(tail, "load").mockImplementationOnce(load).mockResolvedValueOnce(false);
+  expect(await log.read(tail)).toEqual(["1/1"]);
+  const close = jest.spyOn(tail["pages"]!, "return").mockRejectedValue(new Error("the store is away"));
+  tail.close();
+  await new Promise(setImmediate);
+  expect(close).toHaveBeenCalledTimes(1);
+});

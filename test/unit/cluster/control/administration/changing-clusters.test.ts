@@ -27,6 +27,7 @@ function manage(member: Member, line: string, body: object = {}, params: object 
   });
 }
 
+const membershipOf = ({ node }: Member) => node!.cluster!["network"]["options"].membership;
 const followersOf = (cluster: BareCluster): Member[] =>
   cluster.running.filter((each) => each !== cluster.leaderOf(1));
 
@@ -235,4 +236,48 @@ test("the leader names its own shard while that has not let a node leave", () =>
     expect(JSON.stringify(answer)).toContain("is still a member of shard 2.");
     paused.mockRestore();
     await cluster.remove(id);
+  }));
+
+test("a follower that is to add a shard names the leader's address", () =>
+  BareCluster.founded({}, async (cluster) => {
+    const answer = await followersOf(cluster)[0]!.inProcess((node) =>
+      node.cluster!.administered.shards.found(),
+    );
+    expect(answer).toMatchObject({
+      refusal: { reason: expect.stringContaining(cluster.leaderOf(1)!.address) },
+    });
+  }));
+
+test("a node may raise its level by itself only until another one begins to join", () =>
+  BareCluster.founded({ nodes: 1 }, async (cluster) => {
+    const first = cluster.member(1);
+    const { level } = first.node!.options.disk;
+    expect(level.isAlone()).toBe(true);
+    const row = {
+      node: 2,
+      incarnation: 5,
+      address: "n2:7379",
+      redisAddress: "",
+      isRemoved: false,
+      isLeaving: false,
+      becomesVoter: false,
+    };
+    await first.inProcess(async () => {
+      const joined = membershipOf(first).join(row);
+      expect(level.isAlone()).toBe(false);
+      await joined;
+    });
+  }));
+
+test("a shard awaits the node to which its copy moves, until that has it", () =>
+  BareCluster.founded({ config: { shards: 2, replicas: 1 } }, async (cluster) => {
+    const leader = cluster.leaderOf(1)!;
+    const { placed } = membershipOf(leader)["options"];
+    const from = cluster.leaderOf(2)!.nodeId;
+    const target = followersOf(cluster).find(({ nodeId }) => nodeId !== from)!;
+    expect(placed.groupsAwaiting(target.nodeId)).toEqual([]);
+    await cluster.ask(leader.address, "moveReplica", { shard: 2, from, to: target.nodeId });
+    expect(placed.groupsAwaiting(target.nodeId)).toEqual([2]);
+    await cluster.until("the copy is complete", () => placed.groupsAwaiting(target.nodeId).length === 0);
+    expect(target.node!.shards.groups.of(2)!.raft.configuration.voters).toContain(target.nodeId);
   }));

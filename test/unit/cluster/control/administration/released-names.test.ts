@@ -5,8 +5,9 @@ import { join } from "node:path";
 import { Namespace, Service, Type, parse } from "protobufjs";
 import { MANAGER_ROUTES } from "../../../../../src/protocols/http/manager/operation-routes";
 import { statusOf } from "../../../../../src/protocols/http/server/route";
-import { protoFiles } from "../../../../../src/cluster/control/index";
+import { OPERATIONS, protoFiles } from "../../../../../src/cluster/control/index";
 import { schemaText } from "../../../../../src/cluster/peers/index";
+import type { AdminOperation } from "../../../../../src/cluster/control/index";
 import type { Schema } from "../../../../integration/docs/client-source";
 
 type Facts = readonly [subject: string, facts: string[]];
@@ -46,4 +47,9 @@ test("every released service, message and route keeps its names, numbers and typ
     return missing.map((fact) => `${subject}: ${fact}`);
   });
   expect(lost).toEqual([]);
+});
+
+test("the audit log has one name for both operations that resume writes", () => {
+  const { resumeWrites, cancelSwitch }: Readonly<Record<string, AdminOperation>> = OPERATIONS;
+  expect(resumeWrites.audit!({}, {})).toEqual(cancelSwitch.audit!({}, {}));
 });

@@ -247,3 +247,18 @@ describe("splitting and merging", () => {
     },
   );
 });
+
+test("a step that is refused in every round is audited once", async () => {
+  const cluster = clusterOf(4, 4);
+  const start = jest.spyOn(cluster, "start").mockResolvedValue("no room" as never);
+  const audit = jest.spyOn(cluster.balancer.log, "audit");
+  const counts = () => [
+    start.mock.calls.length,
+    audit.mock.calls.filter(([, error]) => error === "no room").length,
+  ];
+  await cluster.pass(MINUTE);
+  const [tries, entries] = counts();
+  await cluster.pass(10);
+  expect(counts()[0]).toBeGreaterThan(tries!);
+  expect([entries! > 0, counts()[1]]).toEqual([true, entries]);
+});

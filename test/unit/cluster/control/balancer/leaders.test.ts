@@ -417,3 +417,13 @@ describe("a pin", () => {
     expect(await stepsWithin(cluster, 11 * MINUTE)).toBe(0);
   });
 });
+
+test("shards that are no longer used together lead on several nodes once a trial has shown the gain", async () => {
+  const cluster = await started({}, 6, 4);
+  cluster.clients = [{ entrances: ALL_NODES, wanted: LIGHT, spanning: 1 }];
+  await cluster.pass(2 * MINUTE);
+  expect([nodesThatLead(cluster), setsOf(cluster).size]).toEqual([1, 1]);
+  cluster.clients = [{ entrances: ALL_NODES, wanted: HEAVY }];
+  await cluster.pass(2 * MINUTE);
+  expect(nodesThatLead(cluster)).toBeGreaterThan(1);
+});

@@ -234,3 +234,17 @@ test("an address is written down although one long write follows another", () =>
   expect(node.evaluator.busy).toBe(true);
   expect(directory.nodes.get(3)).toEqual(ROW);
 });
+
+test("a restore fails if the dismissal of the other nodes is not committed, and keeps their addresses", async () => {
+  const node = new KvNode();
+  const { storage, evaluator } = node;
+  evaluator.beginLatest().put(nodeRowKey(3), NODE_ROW.encode(ROW));
+  evaluator.finish();
+  directoryOf(node);
+  wait(node);
+  const dismissed = dismissOthers({ storage, evaluator, group: GROUP }, 1);
+  node.loadAll();
+  evaluator.leadership.following();
+  await expect(dismissed).rejects.toThrow("The disk failed");
+  expect(storedNodes(storage)).toEqual([ROW]);
+});

@@ -1,7 +1,7 @@
 // Operations whose rows lie in one group, on its leader.
 import { ELEMENT_MAX_BYTES, loaded } from "../../../../../src/database/kv/index";
 import type { Steps } from "../../../../../src/database/kv/index";
-import { notInMemory } from "../../../../../src/storage/engine/index";
+import { Space, notInMemory } from "../../../../../src/storage/engine/index";
 import { ELECTION_MS, TICK_MS } from "../../../raft/host/host-cluster";
 import {
   OperationCluster,
@@ -159,4 +159,15 @@ test("an operation that throws leaves nothing behind", () => {
   expect(() => cluster.start(1, failing)).toThrow("a damaged row");
   cluster.run(1, putting({ a2: "1" }));
   expect(valuesOf(cluster.run(1, getting("a")))).toEqual([null]);
+});
+
+test("a count whose view is lost with the leadership is tried again", () => {
+  const cluster = new OperationCluster();
+  const pin = jest
+    .spyOn(cluster.evaluator(1).views, "pin")
+    .mockImplementationOnce((ready) => ready(undefined));
+  const counting = operationOf("read", [{ group: 1 }], function* (rows) {
+    return (yield* rows.count([{ space: Space.item, id: 1 }])).counts.length;
+  });
+  expect([cluster.run(1, counting), pin.mock.calls.length]).toEqual([1, 2]);
 });

@@ -257,3 +257,16 @@ test("the room that small groups leave goes to the others", () => {
   expect(bytesPerSlot(85, sizes, (group) => (group === 2 ? 2 : 1))).toBe(25);
   expect(bytesPerSlot(90, [...sizes, { group: 3, bytes: 91, canEvict: false }], () => 1)).toBeLessThan(0);
 });
+
+test("a full node takes writes again as soon as it has keys to evict", async () => {
+  const cache = new Cache();
+  cache.fill(names("k"));
+  await cache.shrink(0.5, "noeviction");
+  expect(cache.client.call("SET", "new", VALUE)).toBe(OOM);
+  expect(
+    cache.client.pipeline(["CONFIG", "SET", "maxmemory-policy", "allkeys-lru"], ["SET", "new", VALUE]),
+  ).toEqual(["OK", "OK"]);
+  const { dataLimit } = cache.node.server.database;
+  dataLimit.changed();
+  expect(dataLimit.isFull).toBe(false);
+});

@@ -99,3 +99,11 @@ test("unfinished handshakes are limited in number and time, and do not keep a cl
   client.end();
   await listener.close();
 });
+
+test("a client that was refused gets no command run", () => {
+  const node = new ConnectionNode({ maxClients: 1 });
+  const [first, refused] = [node.client(), node.client()];
+  refused.send("PING");
+  first.send("PING");
+  expect([first.text(), refused.text()]).toEqual(["+PONG\r\n", "-ERR max number of clients reached\r\n"]);
+});

@@ -189,3 +189,22 @@ test.each([1, 2, 3])("replies and messages behave as in a simple model (seed %i)
   }
   expect(sent).toBeGreaterThan(1000);
 });
+
+test.each([
+  ["release", ["reply", "message"]],
+  ["lose", ["reply"]],
+] as const)("a message that arrives within a reply: after %s, the client gets %j", (end, expected) => {
+  const stream = new Stream();
+  const {
+    replies,
+    groups: [, group],
+  } = stream;
+  replies.beginReply();
+  replies.writer.simple("reply");
+  stream.push("message", group, 1);
+  group[end](1);
+  replies.answered(GET, 0, 0);
+  replies.settle();
+  replies.send();
+  expect(stream.taken()).toEqual(expected);
+});

@@ -380,3 +380,25 @@ test("a busy sender needs only a few rows, which go a minute after its last requ
   cluster.pass(ELECTION_MS);
   expect([client.taken(), client.call("GET", "n")]).toEqual([[ERR_LEADER_LOST], "51"]);
 });
+
+test("a long write whose stand-in is cut off is taken back, and then runs once", () => {
+  const { cluster, client } = ledBy1("a stand-in");
+  const { evaluator, server } = cluster.node(1);
+  client.call("RPUSH", "list", ...Array.from({ length: 6000 }, (_, at) => at));
+  const run = evaluator.longWrites.run.bind(evaluator.longWrites);
+  const runs = jest.spyOn(evaluator.longWrites, "run").mockImplementationOnce((steps, ...rest) =>
+    run(
+      function* (session) {
+        for (const request of steps(session)) {
+          server.clientList.disconnect();
+          yield request;
+        }
+      },
+      ...rest,
+    ),
+  );
+  expect([(client.call("LPOP", "list", 5500) as Reply[]).length, client.call("LLEN", "list")]).toEqual([
+    5500, 500,
+  ]);
+  expect(runs).toHaveBeenCalledTimes(2);
+});

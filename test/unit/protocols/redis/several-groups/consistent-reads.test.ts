@@ -8,7 +8,10 @@ import type { RedisCluster } from "../redis-cluster";
 
 const LONG = "x".repeat(2_000_000);
 
-test("a long read does not show a write without a transaction that was acknowledged before it", () => {
+test.each([
+  ["MGET", "{b}long", "{b}first", "{b}second"],
+  ["EVAL_RO", "return redis.call('MGET', KEYS[1], '{b}first', '{b}second')", "1", "{b}long"],
+])("a long %s does not show a write without a transaction that was acknowledged before it", (...words) => {
   const cluster = newShardedCluster();
   const { evaluator, transactions } = cluster.node(1);
   const [reader, writer] = [cluster.connect(1), cluster.connect(1)];
@@ -18,7 +21,7 @@ test("a long read does not show a write without a transaction that was acknowled
   const keys = [{ database: 0, userKey: "{b}other", isWritten: true }];
   const earlier = new KeyLock({ attempt: attemptOf(1), keys, locksAll: false, expiresMs: 0 });
   evaluator.locks.add(earlier);
-  reader.send("MGET", "{b}long", "{b}first", "{b}second");
+  reader.send(...words);
   cluster.pass(TICK_MS);
   const request = transactions.request.bind(transactions);
   transactions.request = (node, group, message, done): void => {

@@ -106,3 +106,23 @@ test.each([0, 1])("a command whose keys a move divides on its way still runs (po
   cluster.pass(ELECTION_MS);
   expect(client.taken()).toEqual(["OK", "OK", "2"]);
 });
+
+test("a refused part of a pipeline waits while its key's new group has no leader", () => {
+  const cluster = newShardedCluster();
+  const [own, moved, other] = GROUPS.map((group) =>
+    Array.from({ length: 30 }, (_, at) => `key ${at}`).find((key) => slotOfString(key) % 3 === group - 1)!,
+  ) as [string, string, string];
+  const client = cluster.connect(1);
+  client.call("MSET", own, 1, moved, 2, other, 3);
+  const leader = jest.spyOn(cluster.node(1).server.placement.all[0]!, "leader", "get").mockReturnValue(0);
+  cluster.forwarding.intercept = (message) => {
+    moveSlot(cluster, moved, 1);
+    message.pass();
+  };
+  client.sendAll(["GET", other], ["GET", moved], ["GET", other]);
+  cluster.pass(4 * TICK_MS);
+  expect(client.taken()).toEqual(["3"]);
+  leader.mockRestore();
+  cluster.pass(2000);
+  expect(client.taken()).toEqual([null, "3"]);
+});

@@ -219,3 +219,38 @@ test("a view that comes after its client has left is released", () => {
   cluster.pass(10 * TICK_MS);
   expect(node.host.storage.statistics()["pinnedSnapshots"]).toBe(0);
 });
+
+test("a staged value waits for a long write of its source's group, and still needs no transaction", () => {
+  const scene = new Scene().begin("RENAME", FROM, TO);
+  const { longWrites, scheduler } = scene.node.evaluators[1]!;
+  const ended = jest.fn();
+  longWrites.run(function* () {
+    yield (resume) => void scheduler.after(40 * TICK_MS, resume);
+  }, ended);
+  expect([scene.reply(), ended.mock.calls.length]).toEqual(["OK", 1]);
+  expect([scene.other.call("SCARD", TO), scene.transactions]).toEqual([COUNT, 0]);
+});
+
+describe.each([
+  ["another", TO],
+  ["the same", keyOf(2, "to")],
+])("with its target in %s group", (_, target) => {
+  test.each([["SUNIONSTORE"], ["ZUNIONSTORE", 2]])(
+    "%s tells of a missing source as it does for small values",
+    (name, ...count) => {
+      const { cluster, other } = new Scene();
+      const [listener, small] = [cluster.connect(1), keyOf(2, "small")];
+      other.call("SADD", small, "m");
+      other.call("CONFIG", "SET", "notify-keyspace-events", "Em");
+      listener.call("SUBSCRIBE", "__keyevent@0__:keymiss");
+      for (const source of [small, FROM]) {
+        other.call(name, target, ...count, source, keyOf(2, "absent"));
+        cluster.pass(TICK_MS);
+        expect([source, listener.taken().map((message) => (message as string[])[2])]).toEqual([
+          source,
+          [keyOf(2, "absent")],
+        ]);
+      }
+    },
+  );
+});

@@ -1,6 +1,6 @@
 // Tests the listener that uses Node's `net`. An error of a running listener must not end the process.
 import * as net from "node:net";
-import { listenNet } from "../../../../../src/protocols/redis/sockets/net-sockets";
+import { listenNet, unixServer } from "../../../../../src/protocols/redis/sockets/net-sockets";
 import { OutputBlockPool } from "../../../../../src/formats/resp/index";
 
 const handler = { chunk: () => undefined, drained: () => undefined, closed: () => undefined };
@@ -23,4 +23,10 @@ test("a port in use is refused, and errors of a running listener are ignored", a
   const second = listenNet("127.0.0.1", listener.port, new OutputBlockPool(), () => handler);
   await expect(second).rejects.toMatchObject({ code: "LISTEN_FAILED" });
   await listener.close();
+});
+
+test("the server of a Unix socket outlives an error, too", () => {
+  expect(
+    unixServer("/socket", new OutputBlockPool(), () => handler).emit("error", new Error("no buffer space")),
+  ).toBe(true);
 });

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { SeededRandom } from "../../../../../src/base/primitives/index";
 import type { SocketHandler } from "../../../../../src/protocols/redis/sockets/socket-layer";
 import { OutputBlockPool } from "../../../../../src/formats/resp/index";
+import { EventLoopScheduler } from "../../../../../src/server/process/event-loop";
 import { RecordingServer, listenWith, turns, until } from "./recording-sockets";
 import type { Behaviour, Client, RecordingHandler } from "./recording-sockets";
 
@@ -407,4 +408,41 @@ describe("the native layer", () => {
     expect(message).toBe("chunk");
     expect(await worker.terminate()).toBe(1);
   });
+});
+
+test("a native socket that has ended is closed after ten seconds if its peer stays", async () => {
+  const server = await RecordingServer.listen("native");
+  const client = await server.client();
+  const [handler, after] = [server.handlerOf(client), jest.spyOn(EventLoopScheduler.prototype, "after")];
+  handler.socket.end();
+  await until(() => client.hasEnded);
+  expect(handler.closedTimes).toBe(0);
+  after.mock.calls.findLast(([delayMs]) => delayMs === 10_000)![1]();
+  await until(() => handler.closedTimes > 0);
+  await closeAll(server, [client]);
+});
+
+test("a native listener that had no descriptor left accepts its waiting client later", async () => {
+  const script = `
+    const { RecordingServer } = require(${JSON.stringify(join(__dirname, "recording-sockets"))});
+    const { closeSync, openSync } = require("node:fs");
+    RecordingServer.listen("native").then(async (server) => {
+      const files = [];
+      require("node:assert").throws(() => { for (;;) files.push(openSync("/dev/null")); });
+      closeSync(files.pop());
+      const { prototype } = server.scheduler.constructor;
+      const { after } = prototype;
+      prototype.after = function (...given) {
+        console.log("paused with " + server.handlers.length);
+        for (const file of files.splice(0)) closeSync(file);
+        return after.apply(this, given);
+      };
+      await server.client();
+      console.log("accepted");
+      process.exit();
+    });`;
+  const { stdout } = await promisify(execFile)("prlimit", ["--nofile=100", process.execPath, "-e", script], {
+    timeout: 30_000,
+  });
+  expect(stdout).toBe("paused with 0\naccepted\n");
 });

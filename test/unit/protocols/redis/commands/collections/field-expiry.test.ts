@@ -1,9 +1,10 @@
 // Fields of hashes that expire. The clock moves only when a test moves it. test/long/current-servers.test.ts compares the replies with those of
 // Redis and Valkey.
 import { SeededRandom } from "../../../../../../src/base/primitives/index";
-import { Sweeper } from "../../../../../../src/database/kv/index";
+import { NO_CLIENT, Sweeper, liveHashOf, loaded } from "../../../../../../src/database/kv/index";
 import type { Reply } from "../../../../../../src/formats/resp/index";
-import { Space } from "../../../../../../src/storage/engine/index";
+import { Space, nameSubKey } from "../../../../../../src/storage/engine/index";
+import { elementsOf } from "../../../../../../src/protocols/redis/commands/strings/string-values";
 import { RedisNode } from "../../redis-node";
 import type { CommandClient, RedisNodeOptions } from "../../redis-node";
 
@@ -263,4 +264,35 @@ test("scans among very many changed fields that are not applied miss none, and f
   expect(hashes.ask("EXISTS h")).toBe(1);
   hashes.node.advance(1);
   expect(hashes.ask("EXISTS h")).toBe(0);
+});
+
+test("the reader of a hash hides its expired fields, and shows all else as it is", () => {
+  const { node } = new Hashes().fill(200);
+  node.advance(100);
+  const done = jest.fn();
+  node.kv.evaluator.longReads.run(
+    NO_CLIENT,
+    function* (all) {
+      const header = (yield* loaded(() => all.header(0, "h")))!;
+      const hash = { database: 0, key: "h", header };
+      const { reader, isFiltered } = yield* loaded(() => liveHashOf(all, hash));
+      const bytesOf = (name: string) =>
+        loaded(() => reader.bytes(elementsOf(0, "h", header) + nameSubKey(name)));
+      expect([isFiltered, yield* bytesOf("f1"), yield* bytesOf("kept")]).toEqual([
+        true,
+        null,
+        Buffer.from("kept"),
+      ]);
+      expect(yield* loaded(() => reader.header(reader.database(0), "h"))).toEqual(header);
+      expect([reader.isHeaderReady(0, "h"), reader.bytesRead, reader.expireFields(hash)]).toEqual([
+        true,
+        all.bytesRead,
+        header,
+      ]);
+      expect(yield* reader.countKeys(0, "live")).toBe(1);
+    },
+    done,
+  );
+  for (let turn = 0; turn < 50; turn++) node.turn();
+  expect(done.mock.calls).toEqual([[0]]);
 });

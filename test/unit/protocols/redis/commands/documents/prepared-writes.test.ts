@@ -215,3 +215,18 @@ test("a client that leaves while its command computes changes nothing, and holds
   expect(scene.other.call("JSON.NUMINCRBY", "k", "$.items[-1].price", 10)).toBe("[11]");
   expect(scene.node.kv.storage.statistics()["pinnedSnapshots"]).toBe(0);
 });
+
+test("two commands on one key that both begin before either computes run one after the other", () => {
+  const scene = new Scene(["JSON.SET", "k", "$", DOCUMENT]);
+  const { longWrites } = scene.node.kv.evaluator;
+  const run = jest.spyOn(longWrites, "run").mockImplementationOnce(() => undefined);
+  scene.other.send(INCREMENT);
+  while (run.mock.calls.length === 0) scene.node.turn();
+  scene.begin(INCREMENT);
+  longWrites.run(...run.mock.calls[0]!);
+  expect([scene.slow, scene.other].map((client) => String(scene.replyOf(client)).slice(-3))).toEqual([
+    ",2]",
+    ",3]",
+  ]);
+  expect([scene.other.call(...LAST_PRICE), scene.node.server.preparations.size]).toEqual(["[3]", 0]);
+});
