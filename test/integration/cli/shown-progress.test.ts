@@ -8,10 +8,12 @@ import { BACKUP, RESTORE } from "../../../src/cli/backup/backup-commands";
 import type { Subcommand } from "../../../src/cli/subcommand";
 import { encodeCommand } from "../../../src/formats/resp/index";
 import { ProgressLine } from "../../../src/tools/terminal/index";
+import { ARCHIVE } from "../../../src/cli/archive/archive-command";
 import { runnerOf } from "../../unit/cli/runner";
 import { BasaltProcess, temporaryDirectory } from "../../support/processes/basalt-process";
 import { RedisClient } from "../../support/processes/redis-client";
 import { ExportRun, ImportRun } from "../../support/processes/transfer-run";
+import { windowReaches } from "../../support/processes/archive-commands";
 
 const directory = temporaryDirectory("progress");
 const pathOf = (name: string): string => join(directory.path, name);
@@ -87,4 +89,24 @@ test("a row that is too large for one message survives a backup and its restore"
   expect(await run(RESTORE, target)).toEqual(ended(0, /B checked\n[^]*B restored\n/));
   expect(call.mock.calls.map(([, name]) => name)).toContain("uploadPiece");
   expect((await after.send("HGET", "hash", "field")) === value).toBe(true);
+});
+
+test("the check of an archive and its restore show their progress, but not within JSON", async () => {
+  const [{ ports }, redis] = await start();
+  const run = async (command: Subcommand, ...words: string[]) => {
+    const print = jest.fn<void, [string]>();
+    return [
+      await runnerOf("command", command)(words, { environment: {}, print, complain: print }),
+      print.mock.calls.join(""),
+    ];
+  };
+  const [address, archive] = [`127.0.0.1:${ports["admin"]}`, pathOf("archive")];
+  await redis.send("SET", "key", "value");
+  await run(ARCHIVE, "start", archive, "--address", address);
+  await windowReaches(address, Date.now());
+  expect(await run(ARCHIVE, "verify", archive)).toEqual(ended(0, /B checked\n/));
+  expect(await run(ARCHIVE, "verify", archive, "--json")).toEqual(ended(0, /^\{[^]*\}\n$/));
+  expect(await run(RESTORE, archive, "--at", "latest", "--dir", pathOf("restored"))).toEqual(
+    ended(0, /B read\n/),
+  );
 });

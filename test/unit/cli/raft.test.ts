@@ -3,6 +3,7 @@ import { RAFT } from "../../../src/cli/raft/raft";
 import { RaftState } from "../../../src/base/primitives/index";
 import type { StatusResponse } from "../../../src/cluster/control/index";
 import type { Answer } from "../../../src/cluster/peers/index";
+import { ClusterCalls } from "../../../src/tools/admin-client/index";
 import { FakeAdministration, FakeReplicas, startAdminNode } from "../protocols/grpc/admin-node";
 import { stopNodes } from "../cluster/peers/linked-node";
 import { runnerOf } from "./runner";
@@ -272,4 +273,18 @@ describe("check", () => {
     );
     expect(code).toBe(1);
   });
+});
+
+test("a transfer of all shards leaves out those of which the node has no copy", async () => {
+  const cluster = await FakeCluster.start(3);
+  const shards = [
+    [1, 2],
+    [1, 3],
+  ].map((voters, at) => ({ shard: at + 1, voters, leader: 1, isEverywhere: false, address: "" }));
+  jest.spyOn(ClusterCalls.prototype, "placement").mockResolvedValueOnce({ shards } as never);
+  expect(await cluster.run(1, "transfer", "2")).toMatchObject({
+    code: 0,
+    printed: expect.stringContaining("Node 2 leads 1 of 2 shards now."),
+  });
+  expect(cluster.asked).toEqual([[["transfer", 1, expect.anything()]], [], []]);
 });

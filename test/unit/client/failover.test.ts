@@ -5,6 +5,7 @@ import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Client } from "../../../src/client/index";
+import { SagaLease } from "../../../src/client/saga-lease";
 import { eventually } from "../../support/cluster/deadlines";
 
 type Script = (response: ServerResponse, request: IncomingMessage) => void;
@@ -206,4 +207,12 @@ test("a value that JSON would turn into null is not sent", async () => {
   for (const param of [NaN, undefined as never])
     await expect(new Client({ routers: address }).query("SET a", [param])).rejects.toThrow(/cannot be sent/);
   expect(seen).toEqual([]);
+});
+
+test("a saga's lease that cannot be given back is left to expire", async () => {
+  const extend = jest.fn(() => Promise.reject(new Error("no node answers")));
+  const lease = new SagaLease({ extend } as never, 60_000, performance.now(), undefined);
+  lease.stop();
+  await lease.release();
+  expect(extend.mock.calls).toEqual([[0, expect.anything()]]);
 });

@@ -161,6 +161,7 @@ test("without --address, a closed first default leads to the second; taken ports
 });
 
 test("a port that a core has opened is traced to Basalt, too", async () => {
-  const { ports } = await start("with cores", 2);
-  expect(runningBasaltOn("127.0.0.1", [ports["admin"]])).toContain("Basalt is already running");
+  const { ports, redisPort } = await start("with cores", 2);
+  const [low, high] = [ports["admin"]!, redisPort].sort((one, other) => one - other);
+  expect(runningBasaltOn("127.0.0.1", [high, low])).toContain(`has the ports ${low}, ${high}.`);
 });

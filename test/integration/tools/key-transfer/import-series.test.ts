@@ -317,3 +317,12 @@ test(
   },
   LIMIT_MS,
 );
+
+test("--follow copies a change of the newest sample that is smaller than IGNORE allows", async () => {
+  await source.write("TS.ADD calm 10 1 DUPLICATE_POLICY LAST IGNORE 2 0.5");
+  const follow = await following();
+  await source.write("TS.MADD calm 10 5 calm 10 1.25");
+  await follow.end();
+  expect(await send(basalt.redisPort, "TS.GET calm")).toContain("1.25");
+  await expectEqualData();
+});

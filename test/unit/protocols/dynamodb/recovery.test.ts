@@ -1,19 +1,20 @@
 // Point-in-time recovery, over an archive that the test plays. test/integration/cluster/control/archive has a real one.
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { Task, itemRow } from "../../../../src/protocols/dynamodb/store/index";
-import type { Item } from "../../../../src/protocols/dynamodb/store/index";
+import type { Item, TableArchive } from "../../../../src/protocols/dynamodb/store/index";
 import { TableCluster, indexRequest, tableRequest } from "./table-cluster";
 
 const FITTING = { pk: { S: "a" }, g: { S: "x" } };
 /** It was written before the index was added. */
 const UNFIT = { pk: { S: "b" }, g: { N: "1" } };
 
+let archive: TableArchive;
 let cluster: TableCluster;
 let past: { isOn: boolean; isHeld: boolean; damage?: Error; readers: number; failures: unknown[] };
 
 beforeEach(() => {
   past = { isOn: true, isHeld: false, readers: 0, failures: [] };
-  const archive = {
+  archive = {
     windows: () => Promise.resolve(past.isOn ? [{ fromMs: 0, toMs: 2 ** 42 }] : undefined),
     async *items(): AsyncGenerator<Item[]> {
       past.readers++;
@@ -140,4 +141,14 @@ test("a restore may change the projection of an index, but not its key", async (
   expect(cluster.ok("DescribeTable", { TableName: "copy" })["Table"]).toMatchObject({
     GlobalSecondaryIndexes: [indexRequest("global", ["g:S", "KEYS_ONLY"])],
   });
+});
+
+test("a reader of the archive that fails to close is reported, and the table is restored", async () => {
+  const error = new Error("its files cannot be deleted");
+  const pages = { next: async () => ({ done: true, value: undefined }), return: () => Promise.reject(error) };
+  jest.spyOn(archive, "items").mockReturnValue({ [Symbol.asyncIterator]: () => pages } as never);
+  await turn(true);
+  await restore();
+  await passUntil(() => isActive() && past.failures.length > 0);
+  expect(past.failures).toEqual([error]);
 });

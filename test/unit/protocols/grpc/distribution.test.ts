@@ -6,6 +6,7 @@ import { AdminClient } from "../../../../src/tools/admin-client/index";
 import { CLIENT_OPTIONS } from "../../../../src/cluster/peers/transport/peer-service";
 import { definitionOf, readSchema } from "../../../../src/cluster/peers/admin/schema-file";
 import { split } from "../../../../src/database/routing/index";
+import { kvServer } from "../../../../src/protocols/grpc/index";
 import { KvNode } from "../../database/kv/kv-node";
 import { stopNodes } from "../../cluster/peers/linked-node";
 import { FakeAdministration, FakeReplicas, distributionOf, startAdminNode } from "./admin-node";
@@ -222,4 +223,30 @@ test("a slow watcher gets the changes that it has missed in one delta", async ()
   expect(send.mock.calls.slice(1)).toMatchObject([
     [{ delta: { previousVersion: version + 1, version: version + 3 } }],
   ]);
+});
+
+test("a watch on the port goes on when its full stream has drained", async () => {
+  ({ address } = await startAdminNode(new FakeAdministration(), "", {}, new FakeReplicas(), distribution));
+  const { routes } = distribution.catalog;
+  const afterVersion = routes.catalog.version;
+  for (let count = 0; count < 40; count++) {
+    const { id, start } = routes.catalog.routes.find((each) => each.end - each.start > 100)!;
+    await change(id, start + 1);
+  }
+  const resume = jest.spyOn(CatalogStream.prototype, "resume");
+  const events = await watch({ afterVersion, maxBatchSize: 3 }, 40);
+  expect(events.at(-1)).toMatchObject({ delta: { version: afterVersion + 40 } });
+  expect(resume).toHaveBeenCalled();
+});
+
+test("a watch on the kv port sends the changes that it held back when its call has drained", async () => {
+  const server = kvServer({ keys: {}, distribution, clock: node.clock } as never);
+  const call = { send: jest.fn(() => false), whenDrained: jest.fn<void, [() => void]>(), owns: jest.fn() };
+  server["methods"].get("/Distribution/WatchCatalog")!.serve(call as never, Buffer.alloc(0));
+  const { id, start } = distribution.catalog.routes.catalog.routes.find((each) => each.end - each.start > 1)!;
+  await change(id, start + 1);
+  expect(call.send).toHaveBeenCalledTimes(1);
+  call.whenDrained.mock.calls[0]![0]();
+  expect(call.send).toHaveBeenCalledTimes(2);
+  await server.close();
 });

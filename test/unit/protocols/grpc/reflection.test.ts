@@ -1,6 +1,9 @@
 // Server reflection, as tools use it that know nothing else about this server.
 import { credentials } from "@grpc/grpc-js";
 import type { ServiceClientConstructor, ServiceError } from "@grpc/grpc-js";
+import { Duplex } from "node:stream";
+import { once } from "node:events";
+import { reflectionServices } from "../../../../src/protocols/grpc/reflection-service";
 import { GrpcReflection } from "grpc-js-reflection-client";
 import { stopNodes } from "../../cluster/peers/linked-node";
 import { FakeAdministration, startAdminNode } from "./admin-node";
@@ -74,4 +77,24 @@ test("a file is found only by its name", async () => {
   );
   const described = await reflection.getDescriptorByFileName("distribution.proto");
   expect(described.getPackageObject()).toHaveProperty("Distribution");
+});
+
+test("a caller that does not read gets no further answer until it does", async () => {
+  const unread: (() => void)[] = [];
+  const stream = new Duplex({
+    objectMode: true,
+    highWaterMark: 1,
+    read: jest.fn(),
+    write: (_answer, _encoding, done) => unread.push(done),
+  });
+  const [serve] = Object.values(reflectionServices([])[0]!.implementation) as unknown as [
+    (stream: Duplex) => void,
+  ];
+  serve(stream);
+  for (let count = 0; count < 3; count++) stream.push({ listServices: "" });
+  for (const waiting of [2, 1, 0]) {
+    await once(stream, "pause");
+    expect([unread.length, stream.readableLength]).toEqual([1, waiting]);
+    process.nextTick(unread.pop()!);
+  }
 });

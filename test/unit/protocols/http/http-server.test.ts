@@ -7,6 +7,7 @@ import pino from "pino";
 import { HttpServer, exactly, oneOf, route } from "../../../../src/protocols/http/server/index";
 import type { Call, HttpLogin, Route } from "../../../../src/protocols/http/server/index";
 import { HTTP_LIMITS } from "../../../../src/protocols/listeners/index";
+import { managerMetricsServer } from "../../../../src/protocols/http/index";
 
 interface Guest {
   readonly name: string;
@@ -132,4 +133,24 @@ test("the description has every route with its schemas", async () => {
 test("a route without a right cannot be registered", async () => {
   const routes = [{ ...echo, right: undefined as never }];
   await expect(HttpServer.create({ ...options, routes })).rejects.toThrow("declares a right");
+});
+
+test("a login that fails unexpectedly refuses the request, and keeps the reason to itself", async () => {
+  jest.spyOn(login, "authorize").mockImplementationOnce(() => Promise.reject(new Error("a secret detail")));
+  const [status, body] = await send("POST", "/echo/7");
+  expect([status, JSON.stringify(body)]).toEqual([500, expect.not.stringContaining("secret")]);
+});
+
+test("metrics that cannot be gathered get an error, not silence", async () => {
+  const metrics = await managerMetricsServer(
+    { text: () => Promise.reject(new Error("failed")) } as never,
+    options,
+  );
+  jest.spyOn(server, "serve").mockImplementationOnce((socket) => metrics.serve(socket, login as never));
+  expect(
+    await rawReplyTo(
+      "GET /metrics HTTP/1.1\r\nhost: a\r\nauthorization: Bearer good\r\nconnection: close\r\n\r\n",
+    ),
+  ).toMatch(/^HTTP\/1.1 500/);
+  await metrics.close();
 });

@@ -180,3 +180,9 @@ test("a router without seeds finds the nodes in its mirror, once that answers", 
   await proxy.routes.start();
   expect(proxy.routes.choose("2", false, [])).toBe(nodes[1].url);
 });
+
+test("the router is alive although no node answers", async () => {
+  const { client } = await start();
+  for (const node of nodes) node.stop();
+  expect(await client.call("/health")).toMatchObject({ status: 200 });
+});

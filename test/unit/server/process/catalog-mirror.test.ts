@@ -1,6 +1,10 @@
 // When a node writes to its mirror. test/long/router/catalog-mirror.test.ts has the real stores.
 import { CatalogMirror } from "../../../../src/server/process/mirror/catalog-mirror";
 import type { MirrorEntry } from "../../../../src/server/process/mirror/mirror-store";
+import { startRouter } from "../../../../src/server/process/index";
+import { EtcdStore } from "../../../../src/server/process/mirror/etcd-store";
+import { loadOptions, routerOptions } from "../../../../src/base/config/index";
+import { createLogger } from "../../../../src/base/observability/index";
 
 beforeEach(() => void jest.useFakeTimers());
 afterEach(() => void jest.useRealTimers());
@@ -84,4 +88,19 @@ test("a stop closes the store, and ends all writes and warnings", async () => {
   change();
   mirror.stop();
   expect([await writtenIn(70), store.close.mock.calls.length, logger.warn.mock.calls]).toEqual([[], 1, []]);
+});
+
+test("a router whose mirror cannot be read says so", async () => {
+  jest.useRealTimers();
+  jest.spyOn(EtcdStore.prototype, "routes").mockRejectedValue(new Error("no quorum"));
+  const flags = Object.entries({
+    catalogMirror: "etcd://127.0.0.1:1",
+    routerPort: "0",
+    routerMetricsPort: "off",
+  }).map(([key, text]) => ({ key, text, place: key }));
+  const logger = createLogger("silent");
+  const warn = jest.spyOn(logger, "warn");
+  const router = await startRouter(loadOptions(routerOptions, { flags, environment: {} }, jest.fn()), logger);
+  await router.stop();
+  expect(warn.mock.calls[0]![0]).toEqual({ problem: expect.stringContaining("cannot be read: no quorum") });
 });

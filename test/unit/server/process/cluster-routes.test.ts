@@ -4,6 +4,11 @@ import { ClusterReports } from "../../../../src/cluster/control/index";
 import type { ServerConfig } from "../../../../src/base/config/index";
 import type { FullNode } from "../../../../src/server/protocol-wiring/index";
 import { ClusterRoutes } from "../../../../src/server/process/router/cluster-routes";
+import { nodeBackend } from "../../../../src/server/process/router/node-backend";
+import { CommandRequests } from "../../../../src/protocols/redis/index";
+import { Task } from "../../../../src/protocols/dynamodb/store/index";
+import { BareCluster } from "../../../sim/recovery/bare-cluster";
+import { serverConfigWith } from "../../../support/server-config";
 
 interface Setting {
   /** Of nodes 1, 2, 3 … */
@@ -60,3 +65,49 @@ test.each<[string, Setting, number | undefined]>([
     undefined,
   ],
 ])("a node chooses %s", (_, setting, expected) => expect(replicaFor(setting)).toBe(expected));
+
+test("the routes name the nodes of a placed shard in order, and no lost one as current", () =>
+  BareCluster.founded({ config: { shards: 2, replicas: 2 } }, async (cluster) => {
+    const { node, nodeId, clock } = cluster.leaderOf(2)!;
+    const routes = new ClusterRoutes(node!, serverConfigWith({ nodeId }), clock);
+    const { voters } = node!.shards.placement.nodesOf(2)!;
+    const replicas = voters.map(String).sort();
+    expect(routes.all.shards[1]).toEqual({
+      id: "2",
+      leader: String(nodeId),
+      replicas,
+      current_replicas: replicas,
+    });
+    const lost = voters.find((each) => each !== nodeId)!;
+    cluster.member(lost).end("kill");
+    await cluster.until("the shard has no leader", () => routes.all.shards[1]!.leader === null);
+    await cluster.sleep(10_000);
+    expect(routes.all.shards[1]!.current_replicas).not.toContain(String(lost));
+  }));
+
+test("the router answers an overloaded node with 429", () =>
+  BareCluster.founded({ nodes: 1 }, async (cluster) => {
+    const done = jest.fn();
+    jest.spyOn(CommandRequests.prototype, "run").mockImplementationOnce((_request, answer) => {
+      answer({ kind: "failed", reason: "overloaded", error: "busy" } as never);
+      return jest.fn();
+    });
+    nodeBackend(cluster.member(1).node!, {} as never, {} as never, cluster.logger).runCommands(
+      { commands: [["GET", "k"]] } as never,
+      done,
+    );
+    expect(done.mock.calls).toMatchObject([[{ status: 429 }]]);
+  }));
+
+test("a statement that fails unexpectedly is logged, and its client does not get the details", () =>
+  BareCluster.founded({ nodes: 1 }, async (cluster) => {
+    const [done, error, err] = [jest.fn(), jest.fn(), new Error("a secret detail")];
+    const node = cluster.member(1).node!;
+    jest.spyOn(Task.prototype, "start").mockImplementationOnce((_flow, _done, failed) => failed(err));
+    const request = { action: "ExecuteStatement", body: {}, user: node.database.access.users.defaultUser };
+    nodeBackend(node, {} as never, {} as never, { error } as never).runOnTables(request as never, done);
+    expect(done.mock.calls).toMatchObject([
+      [{ status: 503, message: expect.not.stringContaining("secret") }],
+    ]);
+    expect(error).toHaveBeenCalledWith({ err, action: "ExecuteStatement" }, "a statement has failed");
+  }));

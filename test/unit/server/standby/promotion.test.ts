@@ -51,3 +51,16 @@ test("a standby knows its first claim if that arrives after a second one and a r
     await regions.until(() => isPromoted(standby));
     expect(await takesWrites(standby.lone)).toBe(true);
   }));
+
+test("a standby that meets an unexpected error stops its node, and cannot be promoted", () =>
+  LoneRegions.run(1, async (regions) => {
+    const machine = await regions.addStandby();
+    const error = new TypeError("unexpected");
+    const fail = jest.spyOn(machine.running!.node, "fail").mockImplementation(() => undefined);
+    jest.spyOn(machine.running!.standby!["watch"], "read").mockRejectedValue(error);
+    await regions.until(() => fail.mock.calls.length > 0);
+    expect([fail.mock.calls, await regions.promote(machine)]).toEqual([
+      [[error]],
+      expect.stringContaining("stops"),
+    ]);
+  }));

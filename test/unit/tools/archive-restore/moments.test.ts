@@ -1,6 +1,10 @@
 // The times that people write, and the moments of an archive that they mean.
 import { execFileSync } from "node:child_process";
 import { momentAt } from "../../../../src/tools/archive-restore/moments";
+import { ArchiveFiles, existingWindow, listingOf } from "../../../../src/storage/archive-files/index";
+import { momentBefore } from "../../../../src/cluster/control/index";
+import { LoneRegions } from "../../../sim/standby/lone-regions";
+import { MemoryObjects } from "../../../sim/storage/memory-objects";
 
 describe("--at", () => {
   const NOON = Date.UTC(2026, 11, 28, 12);
@@ -91,3 +95,29 @@ describe("--at", () => {
     ]);
   });
 });
+
+test("the moment before a refused flush does not go back to an earlier flush", () =>
+  LoneRegions.run(1, async (regions) => {
+    const { primary } = regions;
+    await regions.pause(3000);
+    await primary.send("FLUSHALL");
+    await regions.pause(3000);
+    await primary.inProcess(({ access }) =>
+      access.audit.record({ user: "ada", via: "redis", action: "database.flush_all", error: "NOPERM" }),
+    );
+    await regions.pause(3000);
+    const files = new ArchiveFiles(new MemoryObjects(regions.objects), "/archive");
+    const before = async (wanted: string) =>
+      (await momentBefore(files, (await existingWindow(files)).window, wanted))!;
+    const entries = await primary.inProcess(({ access }) => access.audit.read({ limit: 10 }));
+    const [flush, refusal] = [
+      await before("database.flush_all"),
+      await before(entries!.find(({ error }) => error === "NOPERM")!.id),
+    ];
+    expect(refusal.moment.ms - flush.moment.ms).toBeGreaterThan(2900);
+    // Pruning leaves a hole at the beginning of the log, which is no gap after the entry.
+    const { segments } = await listingOf(files, 1);
+    for (const { name } of segments.filter(({ lastMs }) => lastMs < flush.moment.ms))
+      regions.objects.delete(name);
+    expect((await before("database.flush_all")).hasGapAfter).toBe(false);
+  }));

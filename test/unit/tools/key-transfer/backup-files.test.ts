@@ -1,12 +1,12 @@
 // Finds and unpacks the files of a backup of Redis.
 import { execFileSync } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
+import { ReadStream, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { withBackupFiles } from "../../../../src/tools/key-transfer/files/backup-files";
-import { through } from "../../../../src/tools/key-transfer/files/unpacking";
+import { through, unpacked } from "../../../../src/tools/key-transfer/files/unpacking";
 import { temporaryDirectory } from "../../../support/processes/basalt-process";
 
 const directory = temporaryDirectory("backup-files");
@@ -75,4 +75,12 @@ test("an archive needs room in TMPDIR", async () => {
   const archive = written("archive", tarOf(["dump.rdb"]));
   process.env["TMPDIR"] = join(directory.path, "absent");
   expect(await found(archive)).toMatch(/^The input cannot be stored in .*absent: /);
+});
+
+test("a compressed file whose disk fails is reported as unreadable", async () => {
+  const path = written("failing.gz", gzipSync("content"));
+  jest.spyOn(ReadStream.prototype, "_read").mockImplementationOnce(function (this: ReadStream) {
+    this.destroy(new Error("bad sector"));
+  });
+  await expect(text(unpacked(path, "dump"))).rejects.toThrow("The file dump cannot be read: bad sector.");
 });

@@ -1,6 +1,6 @@
 // The parts of a live export that need no server.
 import { ChangedKeys } from "../../../../src/tools/key-transfer/export/changed-keys";
-import { entriesIn } from "../../../../src/tools/key-transfer/export/export-feed";
+import { ENTRIES_A_READ, entriesIn } from "../../../../src/tools/key-transfer/export/export-feed";
 import { markerText, checkpointIn } from "../../../../src/tools/key-transfer/export/marker";
 import { recipientWith } from "../../../../src/tools/key-transfer/export/redis-recipient";
 import type { Abilities } from "../../../../src/tools/key-transfer/export/redis-recipient";
@@ -15,6 +15,9 @@ import {
   writeExpiringHash,
 } from "../../../../src/formats/rdb/index";
 import type { KeyRecord } from "../../../../src/formats/rdb/index";
+import { Mirror } from "../../../../src/tools/key-transfer/export/mirror";
+import { ExportReport } from "../../../../src/tools/key-transfer/export/export-report";
+import { ReplyError } from "../../../../src/formats/resp/index";
 import { runnerOf } from "../../cli/runner";
 
 describe("the marker", () => {
@@ -165,4 +168,31 @@ test.each([
     complain: print,
   });
   expect([code === 0, printed]).toEqual([false, expect.stringContaining(complaint)]);
+});
+
+test("an export that cannot keep up says how far it is behind, and that it may not trim the feed", async () => {
+  const said: string[] = [];
+  const progress = {
+    say: (text: string) => said.push(text),
+    show: (_: unknown, text: () => string) => said.push(text()),
+  };
+  const entries = Array(ENTRIES_A_READ).fill({
+    id: `${Date.now() - 7_200_000}-5`,
+    event: { kind: "mark", text: "" },
+  }) as object[];
+  const parts = {
+    feed: { exists: () => true, read: () => entries, trimming: () => [] },
+    source: {
+      dataLimit: () => 1000,
+      libraries: () => [],
+      trim: (_: unknown, refused: (error: ReplyError) => void) => refused(new ReplyError("NOPERM")),
+    },
+    target: { replaceLibraries: () => [], evictions: () => 0, settle: () => [], note: jest.fn() },
+    report: new ExportReport(progress as never),
+  };
+  await new Mirror(parts as never, checkpointIn("1 export-5d41402abc4b 0-0 - 0 00000001")!).round();
+  expect(said.slice(1)).toEqual([
+    "Warning: the copied entries stay in the feed: NOPERM",
+    expect.stringMatching(/^Following: .*, 2 ?h.* behind$/),
+  ]);
 });

@@ -23,8 +23,16 @@ import {
 import { redirected } from "../../../../src/tools/key-transfer/redis-address";
 import { connectToLeader } from "../../../../src/tools/key-transfer/redis-connection";
 import { encodeCommand } from "../../../../src/formats/resp/index";
+import { ExportSource } from "../../../../src/tools/key-transfer/export/export-source";
+import { receiveDumps } from "../../../../src/tools/key-transfer/servers/upstream";
+import { SeriesFollower } from "../../../../src/tools/key-transfer/series/series-follower";
+import { DumpLoad } from "../../../../src/tools/key-transfer/dump-reading";
+import { RdbType } from "../../../../src/formats/rdb/index";
+import { WHOLE } from "../../../../src/tools/key-transfer/series/changed-series";
+import { Upstreams } from "../../../../src/tools/key-transfer/changes/upstreams";
 import { temporaryDirectory } from "../../../support/processes/basalt-process";
 import { ScriptedServer } from "../../bench/load/scripted-server";
+import { RedisNode } from "../../protocols/redis/redis-node";
 
 const OK = "+OK\r\n";
 const databases = new DatabaseMap(undefined);
@@ -350,4 +358,112 @@ test("a connection that is reset gives that as the reason", async () => {
   await once(server, "listening");
   const address = redisAddress(`127.0.0.1:${(server.address() as AddressInfo).port}`);
   await expect(RedisConnection.open(address).finally(() => server.close())).rejects.toThrow("ECONNRESET");
+});
+
+test("a server that never completes the handshake counts as unreachable", async () => {
+  const server = createServer((socket) => socket.resume()).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const timers = jest.spyOn(globalThis, "setTimeout");
+  const opening = RedisConnection.open(
+    redisAddress(`rediss://127.0.0.1:${(server.address() as AddressInfo).port}`),
+  );
+  await once(server, "connection");
+  clearTimeout(timers.mock.results[0]!.value as NodeJS.Timeout);
+  timers.mock.calls[0]![0]();
+  await expect(opening).rejects.toMatchObject({
+    code: "UNREACHABLE",
+    message: expect.stringContaining("it does not answer"),
+  });
+  server.close();
+});
+
+test("an export that loses its watched connection closes the others, which might wait for ever", async () => {
+  const replies: Record<string, string | undefined> = {
+    INFO: "$18\r\nbasalt_version:1\r\n\r\n",
+    FUNCTION: "",
+    ECHO: undefined,
+  };
+  const source = await ExportSource.open(await serve(([name]) => (name! in replies ? replies[name!] : OK)));
+  const outcomes = await Promise.allSettled([source.libraries(), source.connection.call("ECHO", "")]);
+  expect(outcomes).toMatchObject([{ status: "rejected" }, { status: "rejected" }]);
+});
+
+test("while dumps arrive, the progress shows the bytes of all masters", async () => {
+  const link = { isReceivingFile: true, received: { history: "h", offset: 1 } };
+  const upstreams = [100, 200].map((bytes) => ({ connect: () => link, queue: { bytes, check: jest.fn() } }));
+  const show = jest.spyOn(progress, "show").mockImplementation(() => {
+    link.isReceivingFile = false;
+  });
+  expect(await receiveDumps(upstreams as never, progress)).toEqual([link.received, link.received]);
+  expect(show.mock.calls[0]![1]()).toBe("Receiving the data: 300 B");
+});
+
+test("a follower of series closes its first connection to a master if the second one fails", async () => {
+  const address = await serve(([name]) => (name === "PEXPIRETIME" ? undefined : OK));
+  const source = { masterOf: () => 0, masters: [{ address }] };
+  const follower = new SeriesFollower(source as never, { address, databases, connections: 1 }, progress);
+  const open = jest.spyOn(RedisConnection, "open");
+  follower.changed.add({ database: 0, name: "series", fromMs: 0 });
+  expect([await follower.copyChanges(), follower.changed.isEmpty]).toEqual([0, false]);
+  const connections = await Promise.all(
+    open.mock.results.map(({ value }) => value as Promise<RedisConnection>),
+  );
+  expect(new Set(connections.map(({ isLost }) => isLost))).toEqual(new Set([true]));
+});
+
+test("a stream that is stored page by page is named if it loses the ids of its producers", async () => {
+  const client = new RedisNode().connect();
+  client.call("XADD", "stream", "IDMP", "producer", "id", "*", "field", "value");
+  const payload = Buffer.from(client.call("DUMP", "stream") as string, "latin1");
+  const say = jest.spyOn(progress, "say");
+  const load = new DumpLoad(
+    { address: await serve(() => OK), databases, connections: 1, maxPayloadBytes: 1 },
+    progress,
+  );
+  await load.add({
+    kind: "key",
+    key: { database: 0, name: "stream", expiryMs: 0, type: RdbType.stream5, payload },
+  });
+  load.close();
+  expect(say).toHaveBeenCalledWith(
+    expect.stringMatching(/^Warning: the stream "stream" .* loses the ids of its producers/),
+  );
+});
+
+test("a series that Basalt refuses at each change is named once", async () => {
+  const client = new RedisNode().connect();
+  client.call("TS.ADD", "series", 1, 1);
+  const dump = client.call("DUMP", "series") as string;
+  const replies: Record<string, string> = {
+    "TS.INFO": "*4\r\n+labels\r\n*0\r\n+rules\r\n*0\r\n",
+    PEXPIRETIME: ":-1\r\n",
+    DUMP: `$${dump.length}\r\n${dump}\r\n`,
+    RESTORE: "-ERR refused\r\n",
+  };
+  const address = await serve(([name]) => replies[name!] ?? OK);
+  const follower = new SeriesFollower(
+    { masterOf: () => 0, masters: [{ address }] } as never,
+    { address, databases, connections: 1 },
+    progress,
+  );
+  const say = jest.spyOn(progress, "say");
+  for (const refusals of [1, 0]) {
+    follower.changed.add({ database: 0, name: "series", fromMs: WHOLE });
+    expect(await follower.copyChanges()).toBe(refusals);
+  }
+  follower.close();
+  expect(say.mock.calls).toEqual([['Not stored: "series" in database 0: ERR refused']]);
+});
+
+test("a source whose masters cannot be listed is asked again, and the end of the import names the reason", async () => {
+  const intervals = jest.spyOn(globalThis, "setInterval");
+  const refresh = jest.fn(() => Promise.reject(new Error("no sentinel answers")));
+  const upstreams = new Upstreams({ masters: [], refresh } as never, progress);
+  upstreams.close();
+  for (const asked of [1, 2]) {
+    intervals.mock.calls[0]![0]();
+    await new Promise(setImmediate);
+    expect(refresh).toHaveBeenCalledTimes(asked);
+  }
+  expect(await upstreams.newestOffsets()).toBe("no sentinel answers");
 });

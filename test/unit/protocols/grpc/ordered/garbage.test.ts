@@ -106,3 +106,17 @@ test("the collector does not wait for the locks of transactions, which under loa
   cluster.collect();
   expect(cluster.store.collector.deletedRowsTotal).toBe(3);
 });
+
+test("a page that fails holds up no other group, and the next pass collects it", () => {
+  const cluster = new OrderedCluster();
+  for (const key of ["a", "c", "a", "c"]) cluster.write(key, "value");
+  cluster.jump(2 * RETENTION_MS);
+  jest.spyOn(cluster.runners.get(3)!, "run").mockImplementationOnce((_operation, _input, _options, done) => {
+    done({ kind: "unknown" });
+    return { cancel: () => undefined };
+  });
+  for (const left of [1, 0]) {
+    cluster.collect();
+    expect(cluster.rowsIn(Space.orderedVersion)).toBe(left);
+  }
+});
