@@ -4,7 +4,9 @@
 
 #include "harness/harness.h"
 #include "harness/sample-engine.h"
+#include "log/log-store.h"
 #include "reads/range-walks.h"
+#include "wal/references.h"
 
 using namespace basalt;
 using namespace basalt_test;
@@ -391,4 +393,35 @@ TEST(TheFirstHeadersOfEachSlotAreSampled) {
   samples.next_slot = 99;
   CHECK(SampleSlots(engine.engine().instances(), request, stop, &samples).ok() && samples.done);
   CHECK(samples.slots.size() == 1 && samples.slots[0].slot == 100);
+}
+
+TEST(ALogWithDamagedRowsIsRefused) {
+  TemporaryDirectory directory;
+  SampleEngine engine(SmallOptions(directory.path()));
+  const Instances& instances = engine.engine().instances();
+  const LogStore store(&instances);
+  const auto put = [&](ColumnFamilyHandle* family, const std::string& key, const std::string& value) {
+    rocksdb::WriteOptions unlogged;
+    unlogged.disableWAL = true;
+    CHECK(instances.log()->Put(unlogged, family, key, value).ok());
+  };
+  const auto says = [](const Outcome& outcome, const char* text) {
+    return !outcome.ok() && outcome.message().find(text) != std::string::npos;
+  };
+  HardState state;
+  LogBounds bounds;
+  put(instances.raft_state, StateKey(1, StateField::kHardState), "x");
+  CHECK(says(store.ReadHardState(1, &state), "shard 1 is damaged (its hard state)"));
+  put(instances.raft_state, StateKey(2, StateField::kTruncation), "x");
+  CHECK(says(store.ReadBounds(2, &bounds), "its truncation record"));
+  put(instances.raft_log, LogKey(3, 2), "x");
+  CHECK(says(store.ReadBounds(3, &bounds), "its beginning is missing"));
+  put(instances.raft_log, LogKey(4, 1), EncodeEntryReference({Address{1} << 40, 100}));
+  CHECK(says(store.ReadBounds(4, &bounds), "The raft log cannot be read"));
+}
+
+TEST(HeldEntriesBeginAgainAfterAJump) {
+  HeldEntries held;
+  for (const uint64_t index : {1, 2, 9}) held.Append(HeldEntry{index, 1, {}, "payload", nullptr, 0});
+  CHECK(held.Find(2) == nullptr && held.Find(9)->index == 9 && held.bytes() == 7);
 }

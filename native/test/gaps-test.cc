@@ -81,6 +81,26 @@ TEST(GapsArePassedOnceWhileRowsComeAndGo) {
   }
 }
 
+TEST(GapsFollowSingleWritesAndBackwardSeeks) {
+  Data data;
+  for (int at = 0; at < 100; at++) data.Delete(KeyAt(at));
+  data.Write();
+  CHECK(data.Read(data.database, false).empty());
+  rocksdb::WriteOptions unlogged;
+  unlogged.disableWAL = true;
+  for (const int at : {10, 50, 90}) CHECK(data.database->Put(unlogged, data.family, KeyAt(at), "").ok());
+  CHECK(data.database->Delete(unlogged, data.family, KeyAt(50)).ok());
+  CHECK(data.Read(data.database, false) == (Keys{KeyAt(10), KeyAt(90)}));
+  const rocksdb::Slice upper = "2";
+  rocksdb::ReadOptions options;
+  options.iterate_upper_bound = &upper;
+  const std::unique_ptr<rocksdb::Iterator> rows(data.database->NewIterator(options, data.family));
+  for (const int at : {9, 10, 11, 50, 89, 90, 99, 100000}) {
+    rows->SeekForPrev(KeyAt(at));
+    CHECK(at < 10 ? !rows->Valid() : rows->Valid() && rows->key() == KeyAt(at < 90 ? 10 : 90));
+  }
+}
+
 TEST(GapsHideNoIngestedRow) {
   Data data;
   for (int at = 0; at < 100; at++) data.Delete(KeyAt(at));

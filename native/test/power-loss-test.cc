@@ -255,3 +255,20 @@ TEST(AFailingDataDiskFailsTheEngine) {
     CHECK(!engine.Write(OperationsOf(2)));
   }
 }
+
+TEST(NoKindOfWriteEscapesTheFaults) {
+  TemporaryDirectory directory;
+  const std::string path = directory.path() + "/file";
+  FaultFileSystem files(FaultOptions{directory.path()});
+  const rocksdb::IOOptions options;
+  const rocksdb::DataVerificationInfo checksum;
+  std::unique_ptr<rocksdb::FSWritableFile> file, reused;
+  CHECK(files.NewWritableFile(path, {}, &file, nullptr).ok());
+  CHECK(file->Append("bytes", options, checksum, nullptr).ok());
+  CHECK(file->PositionedAppend("x", 0, options, nullptr).IsNotSupported());
+  CHECK(file->PositionedAppend("x", 0, options, checksum, nullptr).IsNotSupported());
+  CHECK(files.ReuseWritableFile(path + "2", path, {}, &reused, nullptr).IsNotSupported());
+  CHECK(files.DeleteFile(path + "2", options, nullptr).IsPathNotFound());
+  files.SetFault(FaultKind::kNoSpace, "file");
+  CHECK(file->Append("more", options, checksum, nullptr).IsNoSpace() && file->GetFileSize(options, nullptr) == 5);
+}
