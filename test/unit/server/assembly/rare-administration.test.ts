@@ -251,7 +251,7 @@ describe("an archive", () => {
 
   test("for which the log cannot wait gets a gap, and goes on from a new base", () => {
     const { store, archiveFor } = newStore();
-    const tuning = { host: { compaction: { ...SHORT_LOG, keepEntries: 5 } } };
+    const tuning = { host: { compaction: { ...SHORT_LOG, keepEntries: 5 }, maxLogBytes: 200_000 } };
     return inCluster({ archiveFor, tuning, nodes: 2, config: { shards: 1 } }, async (cluster, leader) => {
       await cluster.ask(leader.address, "startArchive", { ...PLACE, maxWaitingBytes: 1 << 20 });
       await cluster.sleep(3000);

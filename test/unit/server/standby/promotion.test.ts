@@ -6,11 +6,13 @@ test("a repeated promotion keeps the ticket that the first one has written into 
   LoneRegions.run(1, async (regions) => {
     const standby = await regions.addStandby();
     regions.primary.losePower();
-    const last = regions.objects.get("window");
     standby.link.requestMs = 400;
+    // The store goes away with the write itself. A moment later, a poll could have read the ticket.
+    around(regions.objects, "set", (set, name, bytes) => {
+      if (name === "window") standby.link.mood = "away";
+      return set(name, bytes);
+    });
     const first = regions.promote(standby);
-    await regions.until(() => regions.objects.get("window") !== last);
-    standby.link.mood = "away";
     expect(await first).toMatch(/If the write has arrived after all/);
     const second = regions.promote(standby);
     await regions.pause(100);
