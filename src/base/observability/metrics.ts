@@ -4,6 +4,8 @@
 // follow Prometheus: counters end in `_total`, and units are part of the name (`_seconds`, `_bytes`).
 import type * as PromClient from "prom-client";
 import { LatencyHistogram } from "../primitives/index";
+import type { Scheduler } from "../primitives/index";
+import { EventLoopDelay } from "./event-loop-delay";
 import { samplesOf } from "./histogram-export";
 import type { HistogramUnit, Labels, Sample } from "./histogram-export";
 
@@ -21,8 +23,8 @@ const COSTLY_DEFAULTS = [
   "nodejs_active_resources_total",
 ];
 
-/** Interval at which the event loop's delay is sampled. */
-const DELAY_SAMPLE_MS = 20;
+/** prom-client's sampler of the event loop's delay cannot be turned off. `EventLoopDelay` replaces it. */
+const UNUSED_SAMPLE_MS = 3_600_000;
 
 /** The series of a family that exist at a scrape. */
 export type Series<T = number | boolean> = Iterable<readonly [labels: Labels, value: T]>;
@@ -57,12 +59,20 @@ export class Metrics {
   /**
    * Adds prom-client's metrics of the process and its event loop (`process_…`, `nodejs_…`). Call it once per process.
    */
-  addProcessMetrics(): void {
+  addProcessMetrics(polls?: Scheduler["polls"]): void {
     this.library.collectDefaultMetrics({
       register: this.registry,
-      eventLoopMonitoringPrecision: DELAY_SAMPLE_MS,
+      eventLoopMonitoringPrecision: UNUSED_SAMPLE_MS,
     });
     for (const name of COSTLY_DEFAULTS) this.registry.removeSingleMetric(name);
+    for (const { name } of this.registry.getMetricsAsArray())
+      if (/^nodejs_eventloop_lag_.+_seconds$/.test(name)) this.registry.removeSingleMetric(name);
+    const delay = new EventLoopDelay();
+    delay.resume();
+    this.figures("nodejs_eventloop_lag_", "Delay of the event loop, while the node is not idle", () =>
+      delay.take(),
+    );
+    if (polls !== undefined) polls.onChange = (isIdle) => (isIdle ? delay.pause() : delay.resume());
   }
 
   /** A name that ends in `_total` makes a counter, and any other a gauge. `labels` are those of the metrics that have one series. */

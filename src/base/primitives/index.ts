@@ -23,6 +23,7 @@ export { Layout, StoredFormat } from "./bytes/layout";
 export type { LaidOut } from "./bytes/layout";
 export { Pacer } from "./time/pacer";
 export { Periodic } from "./time/periodic";
+export { IDLE_POLL_MS, IDLE_PULSE_MS, Polls, isIdle, nextPoll } from "./time/polls";
 export { Xxh3 } from "./bytes/xxh3";
 export { xxhash32 } from "./bytes/xxhash";
 export { WordCopier, copyBytes, copyWords, textOf, writeText } from "./bytes/short-bytes";

@@ -5,7 +5,7 @@
 
 interface Sample {
   readonly lastIndex: number;
-  readonly atMs: number;
+  atMs: number;
 }
 
 /** With two samples per second, a lag of more than five minutes is shown as five minutes. */
@@ -17,6 +17,12 @@ export class LogTimes {
   add(lastIndex: number, atMs: number): void {
     this.samples.push({ lastIndex, atMs });
     if (this.samples.length > MAX_SAMPLES) this.samples.shift();
+  }
+
+  /** An idle node skips samples. Without this call, the next entry would seem as old as the last sample. */
+  unchangedUntil(atMs: number): void {
+    const newest = this.samples.at(-1);
+    if (newest !== undefined) newest.atMs = Math.max(newest.atMs, atMs);
   }
 
   /** Drops the samples that `msBehind` does not need for `index` or a higher one. */

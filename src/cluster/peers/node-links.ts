@@ -1,6 +1,6 @@
 // The network between the nodes of a cluster: Raft batches, and commands that clients have sent to another node than the
 // leader. Several lanes lead to each node, each with a queue of its own.
-import { machineOf } from "../../base/primitives/index";
+import { machineOf, nextPoll } from "../../base/primitives/index";
 import type { ClientName, ForwardAnswer, ForwardedRequest, PeerLinks } from "../../database/dispatch/index";
 import type { TransactionOutcome, TransactionRequest } from "../../database/transactions/index";
 import type { LaneName } from "../messages/index";
@@ -169,11 +169,13 @@ export class NodeLinks implements PeerTransport, PeerLinks {
 
   private checkLater(): void {
     if (this.isClosed) return;
-    this.cancelCheck = this.wires.after(CHECK_EVERY_MS, () => {
-      this.checkLater();
-      for (const peer of this.peers.values()) peer.check();
-    });
+    this.cancelCheck = nextPoll(this.wires, this.check, CHECK_EVERY_MS);
   }
+
+  private readonly check = (): void => {
+    this.checkLater();
+    for (const peer of this.peers.values()) peer.check();
+  };
 
   /** undefined unless the node is connected, and without a relay as far as this node knows. */
   private directAddressOf(peer: Peer | undefined): string | undefined {

@@ -1,5 +1,5 @@
 // Another node of the cluster, with its lanes. It notices when they fall silent.
-import { Level } from "../../base/primitives/index";
+import { IDLE_PULSE_MS, Level } from "../../base/primitives/index";
 import type { LaneName } from "../messages/index";
 import { CommandLane } from "./lanes/command-lane";
 import { Departures } from "./lanes/departures";
@@ -13,11 +13,11 @@ import type { RouteOptions } from "./connecting/route";
 import { TransactionLane } from "./lanes/transaction-lane";
 
 /** `check` is called this often. Checks are counted, not time, so a pause of this node does not count as silence of the other. */
-export const CHECK_EVERY_MS = 250;
-const SILENT_CHECKS = 5;
+export const CHECK_EVERY_MS = IDLE_PULSE_MS;
+const SILENT_CHECKS = 7;
 /** For lanes that fail to connect although the urgent one has. It is longer than a handshake may take. */
-const UNCONNECTED_CHECKS = 16;
-const PADDING_CHECKS = 20;
+const UNCONNECTED_CHECKS = 20;
+const PADDING_CHECKS = 25;
 
 export class Peer {
   readonly urgent: RaftLane;
@@ -29,6 +29,9 @@ export class Peer {
   private dialling: PeerDialling | undefined;
   /** Since `commands` has connected. */
   private checks = 0;
+  /** Both are as of the last check. */
+  private connections = 0;
+  private wasConnected = false;
   private isReporting = false;
   private isClosed = false;
 
@@ -62,7 +65,12 @@ export class Peer {
   }
 
   get isConnected(): boolean {
-    return this.lanes.every((lane) => lane.isConnected);
+    return (
+      this.urgent.isConnected &&
+      this.bulk.isConnected &&
+      this.commands.isConnected &&
+      this.transactions.isConnected
+    );
   }
 
   /** Only the node that opens the streams knows this. */
@@ -91,6 +99,12 @@ export class Peer {
   /** Gives up connections that swallow packets. `commands` stands for the trunk. */
   check(): void {
     const { urgent, commands, dialling } = this;
+    // A node that has connected again may have missed messages.
+    const { connections } = commands.statistics;
+    if (connections !== this.connections || this.isConnected !== this.wasConnected)
+      this.reach.wires.polls?.stir();
+    this.connections = connections;
+    this.wasConnected = this.isConnected;
     if (!urgent.isConnected) return this.excuse();
     dialling?.check();
     urgent.check();
@@ -99,9 +113,9 @@ export class Peer {
     if (urgent.highestLevel >= Level.probes && this.checks % PADDING_CHECKS === 1) commands.sendPadding();
     const limit = commands.isConnected ? SILENT_CHECKS : UNCONNECTED_CHECKS;
     if (urgent.silentChecks < SILENT_CHECKS && commands.silentChecks < limit) return;
-    // A cut silences both trunks within two checks of each other.
+    // A cut silences both trunks within three checks of each other.
     const stalled = commands.isConnected ? LARGE_PACKETS_LOST : LANES_MISSING;
-    const reason = urgent.silentChecks <= 1 ? stalled : "Nothing has arrived for more than a second.";
+    const reason = urgent.silentChecks <= 2 ? stalled : "Nothing has arrived for more than a second.";
     dialling?.giveUp(reason);
     for (const lane of this.lanes) lane.disconnect(reason);
   }

@@ -1,4 +1,5 @@
 // The database of a node, as every protocol gets it: its groups, transactions over them, users and settings. It knows no protocol.
+import { nextPoll } from "../../base/primitives/index";
 import type { TableCommand, UserFile, UserSource } from "../access/index";
 import type {
   Clock,
@@ -73,7 +74,7 @@ export interface DatabaseOptions {
   readonly configuredUsers?: UserSource | undefined;
 }
 
-const TICK_MS = 100;
+const [TICK_MS, IDLE_TICK_MS] = [100, 1000];
 
 /** These are no broadcasts, so the statistics leave them out. */
 const ONLY_FOR_THIS_NODE = new Set<string | undefined>([
@@ -264,12 +265,14 @@ export class Database {
   }
 
   private scheduleTick(): void {
-    this.cancelTick = this.options.scheduler.after(TICK_MS, () => {
-      this.scheduleTick();
-      if (this.broadcasts.areWanted) this.replaceLostMessages();
-      for (const protocol of this.protocols) protocol.tick?.();
-    });
+    this.cancelTick = nextPoll(this.options.scheduler, this.tick, TICK_MS, IDLE_TICK_MS);
   }
+
+  private readonly tick = (): void => {
+    this.scheduleTick();
+    if (this.broadcasts.areWanted) this.replaceLostMessages();
+    for (const protocol of this.protocols) protocol.tick?.();
+  };
 
   /** A node also misses messages while it is not connected. */
   private replaceLostMessages(): void {

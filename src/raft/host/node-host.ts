@@ -30,6 +30,7 @@ import type { SnapshotLimits } from "./snapshots/snapshot-limits";
 import type { SnapshotMessage } from "./snapshots/snapshot-message";
 import { Newcomer } from "./leadership/newcomer";
 import type { NewcomerRecord } from "./leadership/newcomer";
+import { TICK_MS, Ticker } from "./ticker";
 import { NodeTime } from "./time/node-time";
 import { PeerClocks } from "./time/peer-clocks";
 import { Timekeeper } from "./time/timekeeper";
@@ -68,7 +69,6 @@ export interface NodeHostOptions {
   readonly failed: (error: Error) => void;
 }
 
-const TICK_MS = 50;
 /**
  * In ticks: the election timeout, the time between heartbeats, and how much shorter the leader's lease is than the
  * election timeout. lease.ts shows why that margin is needed. All nodes of a cluster must use the same values, because
@@ -105,7 +105,7 @@ export class NodeHost implements StorageListener {
   private hasFailed = false;
   /** Whether this node is the only voter of all its groups. undefined if that has to be found out again. */
   private isAlone: boolean | undefined;
-  private cancelTick: (() => void) | undefined;
+  private readonly ticker: Ticker;
 
   constructor(private readonly options: NodeHostOptions) {
     this.storage = options.storage;
@@ -145,6 +145,15 @@ export class NodeHost implements StorageListener {
       timing: DEFAULT_TIMING,
       groupOf: (id) => groupOf(id)?.rest,
       sender: { sendNow: (to, part) => this.outbox.sendNow(to, part), probe },
+    });
+    this.ticker = new Ticker({
+      clock,
+      scheduler,
+      random,
+      pulses: this.pulses,
+      tick: () => this.tick(),
+      skips: (ticks) => this.incoming.ageParts(ticks),
+      needsTicks: () => !this.timekeeper.followDrift() || this.ticking.size > 0 || this.incoming.needsTicks,
     });
     this.surroundings = {
       nodeId,
@@ -270,7 +279,7 @@ export class NodeHost implements StorageListener {
       group.start();
       this.wakeGroup(group);
     }
-    this.scheduleTick();
+    this.ticker.start();
   }
 
   /** The machine's wall clock minus the node's time. 0 while they agree. */
@@ -285,7 +294,7 @@ export class NodeHost implements StorageListener {
 
   stop(): void {
     this.stopped = true;
-    this.cancelTick?.();
+    this.ticker.stop();
     this.outbox.appends.end();
     this.incoming.end();
   }
@@ -359,6 +368,7 @@ export class NodeHost implements StorageListener {
 
   applied(group: number, index: number): void {
     this.isProcessing = true;
+    this.options.scheduler.polls?.stir();
     this.groups.get(group)?.applied(index);
     this.process();
   }
@@ -386,19 +396,10 @@ export class NodeHost implements StorageListener {
 
   // ──────────────────────────────────────────────────────────────────────────────────────────────────────────────────
 
-  private scheduleTick(): void {
-    this.cancelTick = this.options.scheduler.after(TICK_MS, () => {
-      if (this.stopped) return;
-      this.budget.tick();
-      this.pulses.tick();
-      this.tickGroups();
-      this.incoming.tick();
-      this.scheduleTick();
-    });
-  }
-
-  private tickGroups(): void {
+  private tick(): void {
     const { ticking, clocks, groups } = this;
+    this.budget.tick();
+    this.pulses.tick();
     // A leader whose clock is wrong hands leadership over.
     if (clocks.hasChanged()) for (const group of groups.values()) ticking.add(group);
     this.confirmTime();
@@ -406,6 +407,7 @@ export class NodeHost implements StorageListener {
     if (first !== undefined) this.timekeeper.tick(first.configuration);
     this.surroundings.silentLeaders.tick();
     for (const group of ticking) if (group.tick()) ticking.delete(group);
+    this.incoming.tick();
   }
 
   /** The first group speaks for the cluster. But while it has no majority, another group with several voters must be able to work. */
@@ -419,6 +421,7 @@ export class NodeHost implements StorageListener {
   private wakeGroup(group: WorkingGroup): void {
     this.ticking.add(group);
     this.ready.add(group);
+    this.options.scheduler.polls?.stir();
     this.wake();
   }
 

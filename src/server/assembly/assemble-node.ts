@@ -19,7 +19,7 @@ import type {
 } from "../../database/facade/index";
 import { NodeHost } from "../../raft/host/index";
 import { LeaderWaits, NodeReceipts, Operations, Receiver } from "../../database/dispatch/index";
-import { BasaltError, Pacer, assert } from "../../base/primitives/index";
+import { BasaltError, Pacer, assert, isIdle } from "../../base/primitives/index";
 import { AllKeysLock } from "../../database/transactions/index";
 import { Cluster } from "./cluster/cluster";
 import { NO_NETWORK } from "./cluster/links";
@@ -45,6 +45,9 @@ type Makers = Readonly<Record<string, ProtocolMaker>>;
 export type NodeWith<M extends Makers> = Node & {
   readonly [Name in keyof M]: M[Name] extends ProtocolMaker<infer P> ? P : never;
 };
+
+/** With this much free space, the reserve on the disk changes only after writes. */
+const AMPLE_BYTES = 4 * 2 ** 30;
 
 interface Above {
   protocols: readonly Protocol[];
@@ -110,6 +113,7 @@ export function assembleNode<M extends Makers>(machine: NodeOptions, makers: M):
     const protocols = Object.fromEntries(made.map(([name, protocol]) => [name, protocol.attach(node)]));
     database.protocols.push(...Object.values(protocols));
     above.protocols = database.protocols;
+    watchActivity(node, above);
     return Object.assign(node, protocols) as NodeWith<M>;
   } catch (error) {
     shards.stop();
@@ -117,13 +121,30 @@ export function assembleNode<M extends Makers>(machine: NodeOptions, makers: M):
   }
 }
 
+function requestsOf({ protocols, node }: Above): number {
+  return protocols.reduce(
+    (sum, each) => sum + (each.requestsTotal ?? 0),
+    node?.operations.requestsTotal ?? 0,
+  );
+}
+
+/** The Raft host and the links stir the node themselves. */
+function watchActivity({ options, shards, diskHealth }: Node, above: Above): void {
+  const { polls } = options.scheduler;
+  if (polls === undefined) return;
+  shards.reports.onNews = () => polls.stir();
+  let requests = 0;
+  polls.isBusy = () => {
+    const before = requests;
+    requests = requestsOf(above);
+    const neverRests = options.standby !== undefined || !shards.host.time.isConfirmed;
+    return requests !== before || diskHealth?.isProbeLate === true || neverRests;
+  };
+}
+
 function newPacer({ config, clock, processor }: NodeOptions, above: Above): Pacer {
   return new Pacer(clock, {
-    requests: () =>
-      above.protocols.reduce(
-        (sum, each) => sum + (each.requestsTotal ?? 0),
-        above.node?.operations.requestsTotal ?? 0,
-      ),
+    requests: () => requestsOf(above),
     requestsPerSecondElsewhere: () => above.node?.shards.reports.requestsPerSecondBeside(config.nodeId) ?? 0,
     busyMs: () => processor?.busyMs() ?? 0,
     idleMs: () => processor?.idleMs() ?? 0,
@@ -190,10 +211,12 @@ function newDiskMonitor(
     unflushedBytes: () => storage.memory().memtableBytes,
     reclaimDeletions: (roomBytes) => storage.reclaimDeletions(roomBytes),
     measured: (reading) => {
+      const isActive = !isIdle(scheduler);
       // The reserve is a file, and the JavaScript thread would wait for it.
-      if (above.node?.diskHealth?.isPrompt !== false) keepReserve?.(reading);
-      above.cluster?.space.measured();
-      storage.setPace?.(pacer.restPerWork);
+      if ((isActive || reading.freeBytes < AMPLE_BYTES) && above.node?.diskHealth?.isPrompt !== false)
+        keepReserve?.(reading);
+      above.cluster?.space.measured(isActive ? "always" : "if changed");
+      storage.setPace?.(isActive ? pacer.restPerWork : 0);
     },
     scheduler,
     logger,

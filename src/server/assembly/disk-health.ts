@@ -6,7 +6,7 @@
 //
 // If all disks become slow, the others' reports say so before the 2 s are over, and nothing happens. The load of a leader can make its
 // disk slow, and would then make the next leader's slow. So each relapse doubles the 5 s.
-import { BasaltError, Periodic } from "../../base/primitives/index";
+import { BasaltError, Periodic, isIdle } from "../../base/primitives/index";
 import type { Clock, Scheduler } from "../../base/primitives/index";
 import { SILENT_MS, TroubleKind } from "../../cluster/control/index";
 import type { DiskDelays, HeardReport, Trouble } from "../../cluster/control/index";
@@ -53,7 +53,8 @@ export class DiskHealth extends Periodic {
   private isStuck = false;
   private lastLongestMs = 0;
   private probesMs: readonly [number, number] = [0, 0];
-  private isProbing = false;
+  /** When the running probe began. */
+  private probeBeganMs: number | undefined;
   private probeFails = false;
   private polls = 0;
   /** When the comparison with the others last agreed with `isSlow`. */
@@ -62,7 +63,7 @@ export class DiskHealth extends Periodic {
   private recoveryMs = MIN_RECOVERY_MS;
 
   constructor(private readonly options: DiskHealthOptions) {
-    super(options.scheduler, POLL_MS);
+    super(options.scheduler, POLL_MS, POLLS_PER_PROBE * POLL_MS);
     this.agreedMs = options.clock.monotonicMs();
   }
 
@@ -74,6 +75,12 @@ export class DiskHealth extends Periodic {
   /** The disk has answered promptly until now, so the JavaScript thread may risk to wait for it. */
   get isPrompt(): boolean {
     return !isNotable(this.delays) && this.pendingMs < NOTABLE.longestMs;
+  }
+
+  get isProbeLate(): boolean {
+    return (
+      this.probeBeganMs !== undefined && this.options.clock.monotonicMs() - this.probeBeganMs >= POLL_MS / 2
+    );
   }
 
   /** The disk does not answer, while others do. */
@@ -97,13 +104,15 @@ export class DiskHealth extends Periodic {
   }
 
   protected poll(): void {
-    const { self, reports } = this.options;
+    const { self, reports, scheduler } = this.options;
     const { pendingMs } = this;
     const others = [...reports.values()].flatMap((report) =>
       report.node !== self && this.isAnswering(report) ? (report.delays ?? []) : [],
     );
     this.measure(pendingMs);
-    const isProbeDue = ++this.polls % POLLS_PER_PROBE === 0 || [this.delays, ...others].some(isNotable);
+    const isAnyNotable = [this.delays, ...others].some(isNotable);
+    const isProbeDue = ++this.polls % POLLS_PER_PROBE === 0 || isAnyNotable || isIdle(scheduler);
+    if (isAnyNotable || this.lastLongestMs >= NOTABLE.longestMs) scheduler.polls?.stir();
     if (isProbeDue && others.length > 0) this.beginProbe();
     const faster = others.filter((other) => isFarWorse(this.delays, other)).length;
     this.judge(faster > 0 && 2 * faster >= others.length);
@@ -129,10 +138,10 @@ export class DiskHealth extends Periodic {
   }
 
   private beginProbe(): void {
-    if (this.isProbing) return;
-    this.isProbing = true;
+    if (this.probeBeganMs !== undefined) return;
+    this.probeBeganMs = this.options.clock.monotonicMs();
     this.options.times.probe((ms, failure) => {
-      this.isProbing = false;
+      this.probeBeganMs = undefined;
       this.probesMs = [this.probesMs[1], ms];
       if (failure !== undefined && !this.probeFails)
         this.options.logger.warn({ failure }, "the disk cannot be probed");

@@ -4,7 +4,7 @@
 // been handled. All phases of a turn's end run there, without another pass through the event loop. A turn that input begins on an idle
 // thread ends earlier, with that input (perf-reports/latency.md).
 import { performance } from "node:perf_hooks";
-import { TurnEndTasks } from "../../base/primitives/index";
+import { Polls, TurnEndTasks } from "../../base/primitives/index";
 import type { Clock, Scheduler, TurnPhase } from "../../base/primitives/index";
 
 /** A busy thread begins its next turn sooner than this. */
@@ -21,6 +21,9 @@ export class SystemClock implements Clock {
 }
 
 export class EventLoopScheduler implements Scheduler {
+  readonly polls: Polls = new Polls(new SystemClock(), (delayMs, run) =>
+    this.after(delayMs, () => (this.polls.isIdle ? this.handleInput(run) : run())),
+  );
   private readonly tasks = new TurnEndTasks();
   private scheduled = false;
   private endedMs = 0;

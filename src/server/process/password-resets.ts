@@ -1,26 +1,29 @@
 // Carries out the requests of `basalt reset-password`. The new password goes through group 1 like any change of a user, so all nodes get it.
 import { constants } from "node:fs";
 import { open, rm } from "node:fs/promises";
-import { setTimeout as sleep } from "node:timers/promises";
 import { utf8Of } from "../../database/access/index";
-import { errorText } from "../../base/primitives/index";
+import { errorText, nextPoll } from "../../base/primitives/index";
 import { RESET_FORMAT, replaceFile, resetFilesIn, syncFolder } from "../../base/config/index";
 import type { ResetAnswer, ResetRequest } from "../../base/config/index";
 import type { Node } from "../assembly/index";
 import type { Logger } from "../../base/observability/index";
 
-const POLL_MS = 500;
+const [POLL_MS, IDLE_MS] = [500, 2000];
 const MAX_REQUEST_BYTES = 4096;
 
-/** Polls for requests until `stopped` aborts. */
+/** Polls for requests until `stopped` aborts. The promise may then never resolve. */
 export async function servePasswordResets(
   node: Node,
   directory: string,
   logger: Logger,
   stopped: AbortSignal,
 ): Promise<void> {
+  let cancel: (() => void) | undefined;
+  stopped.addEventListener("abort", () => cancel?.());
   for (let lastProblem = ""; !stopped.aborted;) {
-    await sleep(POLL_MS, undefined, { ref: false });
+    await new Promise<void>((resolve) => {
+      cancel = nextPoll(node.options.scheduler, resolve, POLL_MS, IDLE_MS);
+    });
     const problem = await serve(node, directory, logger, stopped).then(() => "", errorText);
     if (problem !== "" && problem !== lastProblem && !stopped.aborted)
       logger.warn(

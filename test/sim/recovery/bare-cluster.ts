@@ -147,6 +147,7 @@ export class Member extends LoneMachine {
     const { agenda, random, network } = this.cluster;
     const surroundings = { agenda, random, network: () => network };
     const wires: Wires = {
+      polls: life.polls,
       after: (delayMs, task) => life.after(delayMs, task),
       afterTurn: (task) => life.after(0, task),
       atTurnEnd: (phase, task) => life.atTurnEnd(phase, task),

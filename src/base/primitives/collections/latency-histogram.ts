@@ -50,10 +50,11 @@ export class LatencyHistogram {
 
   add(other: LatencyHistogram): void {
     if (other.count === 0) return;
-    if (this.counts === NO_COUNTS) this.counts = NO_COUNTS.slice();
-    other.counts.forEach((count, bucket) => {
-      this.counts[bucket]! += count;
-    });
+    if (this.counts === NO_COUNTS) this.counts = other.counts.slice();
+    else
+      other.counts.forEach((count, bucket) => {
+        this.counts[bucket]! += count;
+      });
     this.count += other.count;
     this.sum += other.sum;
     this.max = Math.max(this.max, other.max);
@@ -62,6 +63,7 @@ export class LatencyHistogram {
   /** The values that were recorded after an earlier copy was made. After a reset, that is all of them. */
   since(earlier: LatencyHistogram): LatencyHistogram {
     const later = new LatencyHistogram();
+    if (this.count === earlier.count && this.sum === earlier.sum) return later;
     later.add(this);
     if (earlier.counts.some((count, bucket) => count > this.counts[bucket]!)) return later;
     earlier.counts.forEach((count, bucket) => {

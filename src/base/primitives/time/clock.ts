@@ -39,4 +39,19 @@ export interface Scheduler {
   handleInput?(task: () => void): void;
   /** Runs `task` once after `delayMs`; the returned function cancels it. */
   after(delayMs: number, task: () => void): () => void;
+  /** Without it, each poll has its own timer, and the node is never idle. */
+  readonly polls?: PollTimer | undefined;
+}
+
+/** polls.ts explains it. */
+export interface PollTimer {
+  readonly isIdle: boolean;
+  /** Is asked before polls run, about events that do not call `stir`. */
+  isBusy: () => boolean;
+  /** Is called before the first polls after a change of `isIdle`. */
+  onChange: ((isIdle: boolean) => void) | undefined;
+  /** Something has happened. This is cheap enough for each request. */
+  stir(): void;
+  /** Use `nextPoll`. */
+  add(task: () => void, intervalMs: number, idleMs: number): () => void;
 }

@@ -1,5 +1,6 @@
-// Background work that runs at an interval, from `start` until `stop`. The interval begins when a run has ended, so runs never overlap.
+// Background work that runs at an interval, from `start` until `stop`. The next run is planned when one has ended, so runs never overlap.
 import type { Scheduler } from "./clock";
+import { nextPoll } from "./polls";
 
 export abstract class Periodic {
   protected isStopped = false;
@@ -8,6 +9,8 @@ export abstract class Periodic {
   constructor(
     private readonly timers: Scheduler,
     protected intervalMs: number,
+    /** The interval on an idle node, if it is another one. */
+    protected idleMs?: number,
   ) {}
 
   protected abstract poll(): Promise<void> | void;
@@ -23,10 +26,12 @@ export abstract class Periodic {
 
   private pollLater(): void {
     if (this.isStopped) return;
-    this.cancelPoll = this.timers.after(this.intervalMs, () => {
-      const run = this.poll();
-      if (run === undefined) this.pollLater();
-      else void run.then(() => this.pollLater());
-    });
+    this.cancelPoll = nextPoll(this.timers, this.pollNow, this.intervalMs, this.idleMs);
   }
+
+  private readonly pollNow = (): void => {
+    const run = this.poll();
+    if (run === undefined) this.pollLater();
+    else void run.then(() => this.pollLater());
+  };
 }

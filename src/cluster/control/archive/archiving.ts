@@ -1,6 +1,6 @@
 // Continuous backup on one node. It follows the setting, gives each group that it leads an archiver, and answers the other nodes.
 import type { LogPoint } from "../../../storage/archive-files/index";
-import { BasaltError, Periodic } from "../../../base/primitives/index";
+import { BasaltError, IDLE_POLL_MS, Periodic } from "../../../base/primitives/index";
 import { jsonCodec } from "../../../database/dispatch/index";
 import type { CallHandler } from "../../../database/dispatch/index";
 import type { ClusterScope } from "../cluster-scope";
@@ -89,6 +89,7 @@ export class Archiving extends Periodic {
   /** Starts and ends work as the setting and the leaderships demand. */
   poll(): void {
     const { options, setting } = this;
+    this.idleMs = setting === undefined ? IDLE_POLL_MS : POLL_MS;
     if (setting?.startedMs !== this.run?.setting.startedMs) this.endRun();
     if (!this.isStopped) this.stopped.poll();
     if (setting === undefined) return this.dropForeignRows();

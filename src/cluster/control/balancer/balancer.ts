@@ -1,5 +1,5 @@
 // Runs the planner on the leader of group 1, and starts its steps. The catalog and the jobs carry them to their end.
-import { Periodic } from "../../../base/primitives/index";
+import { IDLE_POLL_MS, Periodic } from "../../../base/primitives/index";
 import type { Needs } from "../cluster-scope";
 import { SILENT_MS } from "../reports/cluster-reports";
 import type { BalancedCluster } from "./balanced-cluster";
@@ -36,7 +36,7 @@ export class Balancer extends Periodic {
   private inChargeSinceMs: number | undefined;
 
   constructor(private readonly options: BalancerOptions) {
-    super(options.scheduler, MIN_ROUND_MS);
+    super(options.scheduler, MIN_ROUND_MS, IDLE_POLL_MS);
     this.log = new BalancerLog(options);
     this.demand = new ClientDemand(options);
   }

@@ -1,5 +1,5 @@
 // Builds the balancer and the health checks of one node, and runs them.
-import { Periodic } from "../../../base/primitives/index";
+import { IDLE_POLL_MS, Periodic } from "../../../base/primitives/index";
 import type { ClusterScope } from "../cluster-scope";
 import { FailoverHistory } from "../health/failover-history";
 import { foundedLevelOf } from "../level/node-level";
@@ -44,7 +44,7 @@ export class Balancing extends Periodic {
   private isToBeTurnedOn: boolean;
 
   constructor(private readonly options: BalancingOptions) {
-    super(options.scheduler, UPKEEP_MS);
+    super(options.scheduler, UPKEEP_MS, IDLE_POLL_MS);
     const { self, evaluator, config, clock, balancerTuning } = options;
     const settings = new BalancerSettings(options);
     this.settings = settings;

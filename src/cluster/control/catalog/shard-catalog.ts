@@ -3,6 +3,7 @@
 //   leader of group 1 ──change 7──▶ rows of group 1 ──applied on each node──▶ its RouteEngine
 //
 // Without a leader of group 1, the copy just stays as it is.
+import { IDLE_POLL_MS, nextPoll } from "../../../base/primitives/index";
 import type { Scheduler } from "../../../base/primitives/index";
 import type { Evaluator } from "../../../database/kv/index";
 import { RouteEngine } from "../../../database/routing/index";
@@ -105,7 +106,12 @@ export class ShardCatalog {
 
   private refreshed(index: number, done: () => void): void {
     this.readAtIndex = index;
-    this.cancel = this.options.scheduler.after(REFRESH_MS, () => this.refresh(() => undefined));
+    this.cancel = nextPoll(
+      this.options.scheduler,
+      () => this.refresh(() => undefined),
+      REFRESH_MS,
+      IDLE_POLL_MS,
+    );
     done();
   }
 }

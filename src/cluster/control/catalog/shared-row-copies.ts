@@ -1,5 +1,5 @@
 // Gives each new group that this node leads its copy of the rows that every group has (shared-rows.ts).
-import { Periodic } from "../../../base/primitives/index";
+import { IDLE_POLL_MS, Periodic } from "../../../base/primitives/index";
 import { loaded } from "../../../database/kv/index";
 import type { Steps } from "../../../database/kv/index";
 import { presentGroups } from "../../../database/routing/index";
@@ -23,7 +23,7 @@ export class SharedRowCopies extends Periodic {
   private settledCatalog: Catalog | undefined;
 
   constructor(private readonly options: SharedRowCopiesOptions) {
-    super(options.scheduler, POLL_MS);
+    super(options.scheduler, POLL_MS, IDLE_POLL_MS);
   }
 
   /** Whether this node's replicas of all groups in the catalog have their copies. */

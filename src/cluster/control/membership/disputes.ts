@@ -4,7 +4,13 @@
 //
 // Often only one node has the evidence, so it sends the other an *objection*. It does so, too, if the other is an old copy (member-logs.ts).
 // That one then ends, before it can help a node that knows nothing to begin a second history.
-import { BasaltError, Periodic, generationOfReplica, nodeOfReplica } from "../../../base/primitives/index";
+import {
+  BasaltError,
+  IDLE_POLL_MS,
+  Periodic,
+  generationOfReplica,
+  nodeOfReplica,
+} from "../../../base/primitives/index";
 import type { Introduction } from "../../peers/index";
 import type { Hello } from "../../messages/index";
 import { FIRST_GROUP } from "../../../database/routing/index";
@@ -52,7 +58,7 @@ export class Disputes extends Periodic {
 
   /** Throws BasaltError CORRUPT_METADATA. */
   constructor(private readonly options: DisputesOptions) {
-    super(options.scheduler, POLL_MS);
+    super(options.scheduler, POLL_MS, IDLE_POLL_MS);
     this.milestones = new StoredMilestones(options);
     const commits = new WeakMap(options.replicas.map(({ raft }) => [raft, raft.status.commitIndex]));
     this.isReplayed = () =>

@@ -1,6 +1,6 @@
 // Makes sure that no member takes part with an old copy of its directory. cluster/control/nodes/log-ends.ts explains it for one group; this file does it for
 // all groups of the node.
-import { Periodic, generationOfReplica, nodeOfReplica } from "../../../base/primitives/index";
+import { IDLE_POLL_MS, Periodic, generationOfReplica, nodeOfReplica } from "../../../base/primitives/index";
 import type { Needs } from "../cluster-scope";
 import { LogEnds, unappliedLogEnds } from "../nodes/log-ends";
 import type { LogEnd } from "../nodes/log-ends";
@@ -33,7 +33,7 @@ export class MemberLogs extends Periodic {
   private readonly endsAtStart: WeakMap<Replica, readonly LogEnd[]>;
 
   constructor(private readonly options: MemberLogsOptions) {
-    super(options.scheduler, WRITE_EVERY_MS);
+    super(options.scheduler, WRITE_EVERY_MS, IDLE_POLL_MS);
     this.endsAtStart = new WeakMap(
       options.replicas.map((replica) => [replica, unappliedLogEnds(options.storage, replica.group)]),
     );

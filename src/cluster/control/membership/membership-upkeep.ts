@@ -9,7 +9,7 @@
 //
 // A group that is on some nodes only follows its replica set instead (`../replicas/`). It is polled here, too, so that the two ways
 // never change one group at the same time.
-import { Periodic, machineOf } from "../../../base/primitives/index";
+import { IDLE_POLL_MS, Periodic, machineOf } from "../../../base/primitives/index";
 import type { Needs } from "../cluster-scope";
 import { NOT_STARTED, departureRow, isFurtherCore } from "../nodes/node-row";
 import type { NodeDirectory } from "../nodes/node-directory";
@@ -51,7 +51,7 @@ export class MembershipUpkeep extends Periodic {
   private leadership = { term: 0, afterIndex: 0 };
 
   constructor(private readonly options: UpkeepOptions) {
-    super(options.scheduler, POLL_MS);
+    super(options.scheduler, POLL_MS, IDLE_POLL_MS);
   }
 
   /** Whether all groups except group 1 have removed the node, so that none of them will let it in again. */

@@ -6,7 +6,7 @@
 //   node 3 ──"3 is at c:2"──▶ the address of --join ──"1 is at a:2, 2 is at b:2"──▶ node 3 dials both, and the leader logs its hello
 //
 // A node that the cluster has given up learns that here, also if it still has a majority of the old members around it.
-import { BasaltError, Periodic } from "../../../base/primitives/index";
+import { BasaltError, IDLE_POLL_MS, Periodic } from "../../../base/primitives/index";
 import type { Introduction } from "../../peers/index";
 import type { Needs } from "../cluster-scope";
 import type { NodeRow } from "./node-row";
@@ -35,7 +35,7 @@ export class MemberSearch extends Periodic {
   private readonly asked = new Set<string>();
 
   constructor(private readonly options: MemberSearchOptions) {
-    super(options.scheduler, FIRST_MS);
+    super(options.scheduler, FIRST_MS, IDLE_POLL_MS);
   }
 
   /** The members to which this node is connected. */

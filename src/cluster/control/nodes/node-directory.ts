@@ -4,7 +4,7 @@
 // Each node tells its addresses when it connects. The leader of group 1 writes them down if they are new:
 //
 //   node 3 ──hello: "3 is at c:7379"──▶ node 1, the leader ──row──▶ group 1 ──applied──▶ the directories of all nodes
-import { BasaltError, prefixEnd } from "../../../base/primitives/index";
+import { BasaltError, IDLE_POLL_MS, nextPoll, prefixEnd } from "../../../base/primitives/index";
 import type { Scheduler } from "../../../base/primitives/index";
 import type { Storage } from "../../../storage/engine/index";
 import type { Evaluator } from "../../../database/kv/index";
@@ -95,10 +95,11 @@ export class NodeDirectory {
     // A node that was removed may still be connected, and repeat its address.
     if (isOutdated(row, this.told.get(row.node)?.row)) return;
     this.told.set(row.node, { row, isFresh: this.options.evaluator.available });
+    this.options.scheduler.polls?.stir();
   }
 
   private scheduleRefresh(): void {
-    this.cancel = this.options.scheduler.after(REFRESH_MS, () => this.refresh());
+    this.cancel = nextPoll(this.options.scheduler, () => this.refresh(), REFRESH_MS, IDLE_POLL_MS);
   }
 
   private refresh(): void {

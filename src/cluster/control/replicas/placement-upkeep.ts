@@ -1,6 +1,6 @@
 // Keeps the replica sets in line with the nodes and the replication factor, on the leader of group 1. It also retires the leaving
 // replicas of groups that have confirmed their members.
-import { Periodic, generationOfReplica, nodeOfReplica } from "../../../base/primitives/index";
+import { IDLE_POLL_MS, Periodic, generationOfReplica, nodeOfReplica } from "../../../base/primitives/index";
 import {
   FIRST_GROUP,
   changedSet,
@@ -45,12 +45,13 @@ export class PlacementUpkeep extends Periodic {
   private restingFacts = "";
 
   constructor(private readonly options: PlacementUpkeepOptions) {
-    super(options.scheduler, POLL_MS);
+    super(options.scheduler, POLL_MS, IDLE_POLL_MS);
   }
 
   confirm(group: number, epoch: number): void {
     if (epoch > (this.confirmed.get(group) ?? 0)) this.confirmed.set(group, epoch);
     this.restingFacts = "";
+    this.options.scheduler.polls?.stir();
   }
 
   /** A recovery may take a group back to its earlier members. Any other group repeats its confirmation. */

@@ -3,8 +3,8 @@
 // Example: node 2 reports group 7 in term 4. Then node 3 reports it in term 5, so node 3 leads. Node 2 has not noticed, and
 // reports term 4 again. That changes nothing: the highest term wins.
 import type { Clock } from "../../../base/primitives/index";
-import { decodeReport, isReport } from "./report-format";
-import type { LedGroup, NodeReport } from "./report-format";
+import { cachingReportLayout, decodeReport, isReport, senderOfReport } from "./report-format";
+import type { LedGroup, NodeReport, ReportLayout } from "./report-format";
 
 /** A node whose latest report is older than this leads nothing. */
 export const SILENT_MS = 3500;
@@ -25,6 +25,11 @@ export interface ReportedGroup extends LedGroup {
 }
 
 export class ClusterReports {
+  /** Is called when a node is silent, or reports a change, requests or trouble. */
+  onNews: (() => void) | undefined;
+  private readonly layouts = new Map<number, ReportLayout>();
+  /** The lists of groups that were taken after the last change of a leader. Taking them again would change nothing. */
+  private taken = new WeakSet<readonly LedGroup[]>();
   private readonly byNode = new Map<number, HeardReport>();
   private readonly byGroup = new Map<number, ReportedGroup>();
   /** The next report of these groups counts, whatever its term. */
@@ -59,15 +64,24 @@ export class ClusterReports {
   /** Returns false if the message is no report. */
   receive(message: Buffer): boolean {
     if (!isReport(message)) return false;
-    const report = decodeReport(message);
-    if (report !== undefined) this.add(report);
+    const node = senderOfReport(message);
+    if (node === undefined) return true;
+    if (!this.layouts.has(node)) this.layouts.set(node, cachingReportLayout());
+    const report = decodeReport(message, this.layouts.get(node));
+    if (report === undefined) return true;
+    if (report.groups !== this.byNode.get(node)?.groups) this.onNews?.();
+    this.add(report);
     return true;
   }
 
   add(report: NodeReport): void {
     const { node } = report;
     const before = this.byNode.get(node);
-    this.byNode.set(node, { ...report, heardMs: this.clock.monotonicMs() });
+    this.byNode.set(node, Object.assign({}, report, { heardMs: this.clock.monotonicMs() }));
+    const { arrivals, troubles = [], isShort, isStopping } = report;
+    if (arrivals !== undefined || troubles.length > 0 || isShort || isStopping) this.onNews?.();
+    if (report.groups === before?.groups && this.taken.has(report.groups)) return;
+    this.taken.add(report.groups);
     const changed: number[] = [];
     for (const led of report.groups) {
       const known = this.byGroup.get(led.group);
@@ -98,19 +112,23 @@ export class ClusterReports {
   expire(): void {
     const oldestMs = this.clock.monotonicMs() - SILENT_MS;
     for (const { node, groups, heardMs } of this.byNode.values()) {
-      if (heardMs < oldestMs) this.tell(this.depose(node, groups));
+      if (heardMs >= oldestMs) continue;
+      this.onNews?.();
+      this.tell(this.depose(node, groups));
     }
   }
 
   /** After a recovery, a group may have a lower term than a lost node has reported. So may a new group that gets a forgotten id. */
   allowLowerTerms(): void {
     for (const group of this.byGroup.keys()) this.rewound.add(group);
+    this.taken = new WeakSet();
   }
 
   /** The node has left the cluster. */
   forgetNode(node: number): void {
     const groups = this.byNode.get(node)?.groups ?? [];
     this.byNode.delete(node);
+    this.layouts.delete(node);
     this.tell(this.depose(node, groups));
   }
 
@@ -127,6 +145,8 @@ export class ClusterReports {
   }
 
   private tell(groups: readonly number[]): void {
-    if (groups.length > 0) for (const changed of this.watchers) changed(groups);
+    if (groups.length === 0) return;
+    this.taken = new WeakSet();
+    for (const changed of this.watchers) changed(groups);
   }
 }

@@ -20,6 +20,8 @@ export interface MeterOptions extends Needs<"self" | "isConnected"> {
 const BUSY_SIZE_MS = 5000;
 const IDLE_SIZE_MS = 60_000;
 const IDLE_AFTER_MS = 120_000;
+/** Compactions change little in a smaller group. */
+const SMALL_BYTES = 64 * 1024;
 
 export class GroupMeter {
   readonly term: number;
@@ -45,13 +47,14 @@ export class GroupMeter {
     this.commits.add(status.commitIndex, sampledMs);
   }
 
-  /** Call this every second. */
-  sample(nowMs: number): void {
+  /** Call this every second, unless the node is idle. Nothing has happened between the last call and `sinceMs`. */
+  sample(nowMs: number, sinceMs: number): void {
+    this.commits.unchangedUntil(sinceMs);
     const { raft, evaluator } = this.group;
     const { commitIndex } = raft.status;
     const { rowsTotal } = evaluator;
     this.rowsPerSecond = Math.round(
-      ((rowsTotal - this.rowsTotal) * 1000) / Math.max(1, nowMs - this.sampledMs),
+      ((rowsTotal - this.rowsTotal) * 1000) / Math.max(1, nowMs - Math.max(sinceMs, this.sampledMs)),
     );
     this.rowsTotal = rowsTotal;
     this.sampledMs = nowMs;
@@ -62,8 +65,8 @@ export class GroupMeter {
     this.commits.add(commitIndex, nowMs);
     this.commits.forgetBefore(Math.min(...matches.map(([, match]) => match)));
     if (commitIndex !== this.written.index) this.written = { index: commitIndex, atMs: nowMs };
-    if (nowMs - this.sizedMs < (nowMs - this.written.atMs > IDLE_AFTER_MS ? IDLE_SIZE_MS : BUSY_SIZE_MS))
-      return;
+    const settledMs = this.written.atMs + (this.bytes < SMALL_BYTES ? BUSY_SIZE_MS : IDLE_AFTER_MS);
+    if (nowMs - this.sizedMs < (this.sizedMs >= settledMs ? IDLE_SIZE_MS : BUSY_SIZE_MS)) return;
     this.sizedMs = nowMs;
     estimateSize(this.options.storage, raft.id, (bytes) => {
       this.bytes = bytes;

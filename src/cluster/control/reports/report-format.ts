@@ -1,6 +1,6 @@
 // The message in which a node reports on itself and on the groups that it leads. README.md in this folder has the layout.
 import { Layout } from "../../../base/primitives/index";
-import type { LaidOut } from "../../../base/primitives/index";
+import type { ByteReader, ByteString, LaidOut } from "../../../base/primitives/index";
 import type { Trouble } from "../health/troubles";
 
 const KIND = 0x18;
@@ -48,12 +48,16 @@ const DISK_DELAYS = Layout.of({
 });
 export type DiskDelays = LaidOut<typeof DISK_DELAYS>;
 
-const REPORT = Layout.of({
+const SENDER = Layout.of({
   /** "" if the node has none. */
   zone: Layout.utf8(Layout.u8),
   node: varint,
-})
-  .andBits(varint, {
+});
+const BEGINNING = SENDER.format(KIND, 1);
+const GROUPS = LED_GROUP.list(varint);
+
+const reportWith = (groups: typeof GROUPS) =>
+  SENDER.andBits(varint, {
     /** Less than `min-free-disk` is free. */
     isShort: 1,
     /** The node is about to stop, so it takes no leadership. */
@@ -64,30 +68,58 @@ const REPORT = Layout.of({
     hasDelays: 32,
     hasMaps: 64,
   })
-  .and({
-    /** Both are 0 if the disk is not measured. */
-    diskBytes: varint,
-    freeBytes: varint,
-    /** The share of the time in which the JavaScript thread has worked. */
-    busyPercent: varint,
-    /** The idle cores of its machine. */
-    spareCores: varint,
-    /** The share of its Redis commands that may have keys in several shards. */
-    multiKeyPercent: varint,
-    uptimeSeconds: varint,
-    groups: LED_GROUP.list(varint),
-  })
-  .andIf(({ hasRouter }) => hasRouter, { routerPort: varint })
-  .andIf(({ hasTroubles }) => hasTroubles, {
-    troubles: Layout.of<Trouble>({ kind: varint, value: varint }).list(varint),
-  })
-  .andIf(({ hasArrivals }) => hasArrivals, { arrivals: ARRIVALS })
-  .andIf(({ hasDelays }) => hasDelays, { delays: DISK_DELAYS })
-  .andIf(({ hasMaps }) => hasMaps, {
-    /** How often the node has told a client the leader of each slot, since it started. */
-    mapsShown: varint,
-  })
-  .format(KIND, 1);
+    .and({
+      /** Both are 0 if the disk is not measured. */
+      diskBytes: varint,
+      freeBytes: varint,
+      /** The share of the time in which the JavaScript thread has worked. */
+      busyPercent: varint,
+      /** The idle cores of its machine. */
+      spareCores: varint,
+      /** The share of its Redis commands that may have keys in several shards. */
+      multiKeyPercent: varint,
+      uptimeSeconds: varint,
+      groups,
+    })
+    .andIf(({ hasRouter }) => hasRouter, { routerPort: varint })
+    .andIf(({ hasTroubles }) => hasTroubles, {
+      troubles: Layout.of<Trouble>({ kind: varint, value: varint }).list(varint),
+    })
+    .andIf(({ hasArrivals }) => hasArrivals, { arrivals: ARRIVALS })
+    .andIf(({ hasDelays }) => hasDelays, { delays: DISK_DELAYS })
+    .andIf(({ hasMaps }) => hasMaps, {
+      /** How often the node has told a client the leader of each slot, since it started. */
+      mapsShown: varint,
+    })
+    .format(KIND, 1);
+const REPORT = reportWith(GROUPS);
+export type ReportLayout = typeof REPORT;
+
+/** For the reports of one node. While its groups stay the same, they are not encoded or decoded again, and remain the same array. */
+export function cachingReportLayout(): ReportLayout {
+  let last = { groups: [] as readonly LedGroup[], bytes: GROUPS.encode([]) };
+  const encode = (groups: readonly LedGroup[]): ByteString => {
+    if (groups !== last.groups) last = { groups, bytes: GROUPS.encode(groups) };
+    return last.bytes;
+  };
+  const read = (reader: ByteReader): readonly LedGroup[] => {
+    const message = reader.bytes as Buffer;
+    const start = message.length - reader.remaining;
+    if (message.toString("latin1", start, start + last.bytes.length) === last.bytes) {
+      reader.skip(last.bytes.length);
+      return last.groups;
+    }
+    const groups = GROUPS.read(reader);
+    if (!reader.failed)
+      last = { groups, bytes: message.toString("latin1", start, message.length - reader.remaining) };
+    return groups;
+  };
+  return reportWith(new Layout(encode, read));
+}
+
+export function senderOfReport(message: Buffer): number | undefined {
+  return BEGINNING.ofMessage(message)?.node;
+}
 
 /** `routerPort` is absent or 0 if that port is closed. `troubles` are absent or empty if there are none. So are the later fields. */
 export type NodeReport = Omit<
@@ -95,15 +127,15 @@ export type NodeReport = Omit<
   "hasRouter" | "hasTroubles" | "hasArrivals" | "hasDelays" | "hasMaps"
 >;
 
-export function encodeReport(report: NodeReport): Buffer {
+export function encodeReport(report: NodeReport, layout = REPORT): Buffer {
   const { routerPort = 0, troubles = [] } = report;
-  return REPORT.toMessage({
-    ...report,
+  return layout.toMessage({
     hasRouter: routerPort > 0,
     hasTroubles: troubles.length > 0,
     hasArrivals: report.arrivals !== undefined,
     hasDelays: report.delays !== undefined,
     hasMaps: (report.mapsShown ?? 0) > 0,
+    ...report,
   });
 }
 
@@ -112,8 +144,8 @@ export function isReport(message: Buffer): boolean {
 }
 
 /** Returns undefined if the message is cut short or has a later format. Bytes after the last field are skipped. */
-export function decodeReport(message: Buffer): NodeReport | undefined {
-  const decoded = REPORT.ofMessage(message);
+export function decodeReport(message: Buffer, layout = REPORT): NodeReport | undefined {
+  const decoded = layout.ofMessage(message);
   if (decoded === undefined) return undefined;
   const {
     hasRouter: _router,

@@ -1,12 +1,12 @@
 // Broadcasts this node's report every second, and right after it has won an election.
-import { Periodic } from "../../../base/primitives/index";
+import { IDLE_POLL_MS, Periodic, isIdle } from "../../../base/primitives/index";
 import type { Needs } from "../cluster-scope";
 import type { Trouble } from "../health/troubles";
 import type { Arrivals } from "./arrivals";
 import { GroupMeter } from "./group-meter";
 import type { MeterOptions, MeteredGroup } from "./group-meter";
-import { encodeReport } from "./report-format";
-import type { DiskDelays, ReportedArrivals } from "./report-format";
+import { cachingReportLayout, encodeReport } from "./report-format";
+import type { DiskDelays, LedGroup, ReportedArrivals } from "./report-format";
 
 export interface ReportedDisk {
   readonly isShort: boolean;
@@ -42,6 +42,9 @@ const GATHER_MS = 2;
 
 export class Reporter extends Periodic {
   private meters = new Map<MeteredGroup, GroupMeter>();
+  private readonly layout = cachingReportLayout();
+  private groups: readonly LedGroup[] = [];
+  private sampledMs = 0;
   private isStarted = false;
   private cancelExtra: (() => void) | undefined;
   private startedMs = 0;
@@ -74,6 +77,7 @@ export class Reporter extends Periodic {
     this.cancelExtra ??= this.options.scheduler.after(GATHER_MS, () => {
       this.cancelExtra = undefined;
       this.followLeadership();
+      this.reportGroups();
       this.send();
     });
   }
@@ -98,15 +102,20 @@ export class Reporter extends Periodic {
       multiKeyPercent: percent(now.multiKey - before.multiKey, now.all - before.all),
     };
     this.arrivals = this.options.arrivals.take(now.atMs - before.atMs);
-    this.followLeadership();
-    for (const meter of this.meters.values()) meter.sample(now.atMs);
+    if (!isIdle(this.options.scheduler) || now.atMs - this.sampledMs >= IDLE_POLL_MS) {
+      this.sampledMs = now.atMs;
+      this.followLeadership();
+      for (const meter of this.meters.values()) meter.sample(now.atMs, before.atMs);
+      this.reportGroups();
+    }
     this.send();
     this.options.reports.expire();
   }
 
   private measure(): Reporter["totals"] {
-    const { clock, processor, commandCounts } = this.options;
-    this.totals = { atMs: clock.monotonicMs(), busyMs: processor.busyMs(), ...commandCounts() };
+    const { clock, processor, commandCounts, scheduler } = this.options;
+    const { all, multiKey } = isIdle(scheduler) ? this.totals : commandCounts();
+    this.totals = { atMs: clock.monotonicMs(), busyMs: processor.busyMs(), all, multiKey };
     return this.totals;
   }
 
@@ -120,6 +129,10 @@ export class Reporter extends Periodic {
     };
     const led = replicas.filter(({ raft }) => raft.status.leading);
     this.meters = new Map(led.map((group) => [group, meterOf(group)]));
+  }
+
+  private reportGroups(): void {
+    this.groups = [...this.meters.values()].map((meter) => meter.report());
   }
 
   private send(): void {
@@ -136,7 +149,7 @@ export class Reporter extends Periodic {
       ...this.shares,
       spareCores: processor.spareCores(),
       uptimeSeconds: Math.floor((clock.monotonicMs() - this.startedMs) / 1000),
-      groups: [...this.meters.values()].map((meter) => meter.report()),
+      groups: this.groups,
       routerPort: this.routerPort,
       troubles: this.options.troubles(),
       ...(this.arrivals && { arrivals: this.arrivals }),
@@ -144,7 +157,7 @@ export class Reporter extends Periodic {
       ...(mapsShown > 0 && { mapsShown }),
     };
     reports.add(report);
-    tell(encodeReport(report));
+    tell(encodeReport(report, this.layout));
   }
 }
 

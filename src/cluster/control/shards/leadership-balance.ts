@@ -6,7 +6,7 @@
 //   node 1 leads 1, 2, 3      node 2 none     node 3 none     node 1 hands group 3 to node 2
 //   node 1 leads 1, 2         node 2 leads 3  node 3 none     node 1 hands group 2 to node 3
 //   each node leads one group                                 balanced
-import { Periodic } from "../../../base/primitives/index";
+import { IDLE_POLL_MS, Periodic } from "../../../base/primitives/index";
 import type { RaftGroup } from "../../../raft/host/index";
 import type { Handovers } from "../balancer/handovers";
 import type { Needs } from "../cluster-scope";
@@ -33,7 +33,7 @@ export class LeadershipBalance extends Periodic {
   private candidate = 0;
 
   constructor(private readonly options: LeadershipBalanceOptions) {
-    super(options.scheduler, POLL_MS);
+    super(options.scheduler, POLL_MS, IDLE_POLL_MS);
   }
 
   protected poll(): void {

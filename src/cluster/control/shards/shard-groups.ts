@@ -1,12 +1,11 @@
 // The Raft groups of this node, each with its evaluator. Groups 2 and up come and go while the node runs, as the catalog says.
 import { MAX_GENERATION, generationOfReplica, replicaIdOf } from "../../../base/primitives/index";
 import type { Clock, Pacer } from "../../../base/primitives/index";
-import { Evaluator, LightLoad, Sweeper, idlePause } from "../../../database/kv/index";
+import { Evaluator, LightLoad, Sweeper } from "../../../database/kv/index";
 import type {
   EvaluatorLimits,
   EvaluatorStatistics,
   NodeMemory,
-  SharedPause,
   Site,
   StandbyState,
   SweeperStatistics,
@@ -79,13 +78,11 @@ export class ShardGroups {
   private readonly newcomers: NewReplicas;
   /** Groups whose data are being deleted. */
   private readonly deleting = new Set<number>();
-  private readonly idle: SharedPause;
   private readonly load = new LightLoad();
   private isSweeping = false;
   private isExpiring = true;
 
   constructor(private readonly options: ShardGroupsOptions) {
-    this.idle = idlePause(options.scheduler);
     const removed = options.storage.readMetadata(REMOVED);
     this.removed = options.transactions.removed;
     for (const id of unpackStrings(removed ?? "")) this.removed.add(Number(id));
@@ -258,7 +255,6 @@ export class ShardGroups {
       },
       isHeld,
       statistics: sweeperStatistics,
-      idle: this.idle,
       pacer: options.pacer,
     });
     sweeper.expires = this.isExpiring;

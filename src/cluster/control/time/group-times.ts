@@ -1,5 +1,13 @@
 // Watches the times of a node's groups, and resets a time that is far ahead. README.md in this folder has the rules.
-import { ERA_MS, LAST_ERA, Layout, Periodic, eraOf, timeInEra } from "../../../base/primitives/index";
+import {
+  ERA_MS,
+  IDLE_POLL_MS,
+  LAST_ERA,
+  Layout,
+  Periodic,
+  eraOf,
+  timeInEra,
+} from "../../../base/primitives/index";
 import type { Eras } from "../../../base/primitives/index";
 import type { Evaluator } from "../../../database/kv/index";
 import type { Logger } from "../../../base/observability/index";
@@ -47,7 +55,7 @@ export class GroupTimes extends Periodic implements Eras {
   private lastEra = { era: 0, sinceMs: -Infinity };
 
   constructor(private readonly options: GroupTimesOptions) {
-    super(options.scheduler, POLL_MS);
+    super(options.scheduler, POLL_MS, IDLE_POLL_MS);
   }
 
   /** The groups that this node leads, and whose time is far ahead. A group that has healed itself counts until group 1 follows. */

@@ -1,8 +1,5 @@
 // The JavaScript thread's orders to the watchdog's thread. That thread loads this file, so it imports nothing.
 
-/** The JavaScript thread notes the time this often, and the watchdog reads it as often. */
-export const BEAT_MS = 50;
-
 /** How to send signs. Each of these messages replaces the one before. */
 export interface SignRoutes {
   /** The connected nodes, at "host:port". */

@@ -5,11 +5,13 @@ import { readFileSync, writeSync } from "node:fs";
 import { connect } from "node:http2";
 import type { ClientHttp2Session } from "node:http2";
 import { parentPort, workerData } from "node:worker_threads";
-import { BEAT_MS, nowMs } from "./watchdog-orders";
+import { nowMs } from "./watchdog-orders";
 import type { SignRoutes } from "./watchdog-orders";
 
-/** The last heartbeat may have left 100 ms before the last beat. So the first sign has 200 ms to arrive before an election can begin. */
-const BUSY_AFTER_MS = 100;
+/** Counts from when a beat is due. The last heartbeat may have left 200 ms before that, so the first sign has 200 ms to arrive before an election can begin. */
+const BUSY_AFTER_MS = 50;
+/** While the JavaScript thread is busy. */
+const POLL_MS = 50;
 /** Then the thread counts as hung. Lanes end after five to ten seconds without an answer to their pings, so more would not help. */
 const MAX_BUSY_MS = 5000;
 /** A thread that waits for this long is not busy, but blocked, most likely by a disk. Other nodes should then take over. */
@@ -36,8 +38,8 @@ class Signs {
   private blockedMs = 0;
   private hasComplained = false;
 
-  /** `lastBeat` is one number in shared memory: `nowMs()` at the last beat of the JavaScript thread. */
-  constructor(private readonly lastBeat: BigInt64Array) {}
+  /** `nextBeat` is one number in shared memory: the `nowMs()` by which the JavaScript thread will write it again. */
+  constructor(private readonly nextBeat: BigInt64Array) {}
 
   setRoutes(routes: SignRoutes): void {
     this.routes = routes;
@@ -48,15 +50,22 @@ class Signs {
     }
   }
 
-  sendIfBusy(): void {
+  readonly watch = (): void => {
     const now = nowMs();
-    const busyMs = now - Atomics.load(this.lastBeat, 0);
+    const busyMs = now - Atomics.load(this.nextBeat, 0);
     if (busyMs < BUSY_AFTER_MS) {
       this.blockedMs = 0;
       this.hasComplained = false;
-      return;
+      // A timer may be a millisecond early.
+      setTimeout(this.watch, BUSY_AFTER_MS - Number(busyMs) + 1);
+    } else {
+      this.sendSigns(now, busyMs);
+      setTimeout(this.watch, POLL_MS);
     }
-    this.blockedMs = Math.max(0, this.blockedMs + (isMainThreadWaiting() ? BEAT_MS : -BEAT_MS));
+  };
+
+  private sendSigns(now: bigint, busyMs: bigint): void {
+    this.blockedMs = Math.max(0, this.blockedMs + (isMainThreadWaiting() ? POLL_MS : -POLL_MS));
     if (this.blockedMs > MAX_BLOCKED_MS) return this.complain(busyMs);
     if (busyMs > MAX_BUSY_MS || now - this.lastSign < SIGN_EVERY_MS) return;
     this.lastSign = now;
@@ -104,7 +113,7 @@ class Signs {
 function main(): void {
   const signs = new Signs(workerData as BigInt64Array);
   parentPort?.on("message", (routes: SignRoutes) => signs.setRoutes(routes));
-  setInterval(() => signs.sendIfBusy(), BEAT_MS);
+  signs.watch();
 }
 
 main();

@@ -2,56 +2,70 @@
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { Worker } from "node:worker_threads";
-import { errorText } from "../../../base/primitives/index";
+import type { Scheduler } from "../../../base/primitives/index";
+import {
+  IDLE_POLL_MS,
+  IDLE_PULSE_MS,
+  Periodic,
+  errorText,
+  isIdle,
+  nextPoll,
+} from "../../../base/primitives/index";
 import type { Logger } from "../../../base/observability/index";
-import { BEAT_MS, nowMs } from "./watchdog-orders";
+import { nowMs } from "./watchdog-orders";
 import type { SignRoutes } from "./watchdog-orders";
 
+const BEAT_MS = 100;
 const ROUTES_EVERY_MS = 1000;
 
 export interface WatchdogOptions {
   readonly routes: () => SignRoutes;
   readonly logger: Logger;
+  readonly scheduler: Scheduler;
 }
 
-export class Watchdog {
-  private readonly lastBeat = new BigInt64Array(new SharedArrayBuffer(BigInt64Array.BYTES_PER_ELEMENT));
-  private readonly updates = setInterval(() => this.update(), ROUTES_EVERY_MS).unref();
-  private beats: NodeJS.Timeout | undefined;
+export class Watchdog extends Periodic {
+  private readonly nextBeat = new BigInt64Array(new SharedArrayBuffer(BigInt64Array.BYTES_PER_ELEMENT));
+  private cancelBeat: (() => void) | undefined;
   /** It starts when there is another node. */
   private thread: Worker | undefined;
   private routes: SignRoutes | undefined;
 
-  constructor(private readonly options: WatchdogOptions) {}
+  constructor(private readonly options: WatchdogOptions) {
+    super(options.scheduler, ROUTES_EVERY_MS, IDLE_POLL_MS);
+  }
 
-  async stop(): Promise<void> {
-    clearInterval(this.updates);
-    clearInterval(this.beats);
+  async close(): Promise<void> {
+    this.stop();
+    this.cancelBeat?.();
     await this.thread?.terminate();
   }
 
-  private update(): void {
+  protected poll(): void {
     const routes = this.options.routes();
     if (this.thread === undefined && routes.targets.length === 0) return;
     if (isDeepStrictEqual(routes, this.routes)) return;
     this.routes = routes;
     try {
-      this.thread ??= this.start();
+      this.thread ??= this.startThread();
       this.thread.postMessage(routes);
     } catch (error) {
       this.failed(error);
     }
   }
 
-  private start(): Worker {
-    const { lastBeat } = this;
-    const beat = (): void => void Atomics.store(lastBeat, 0, nowMs());
-    beat();
-    const thread = new Worker(join(__dirname, "watchdog-thread.js"), { workerData: lastBeat });
+  private startThread(): Worker {
+    if (this.cancelBeat === undefined) this.beat();
+    const thread = new Worker(join(__dirname, "watchdog-thread.js"), { workerData: this.nextBeat });
     thread.on("error", (error) => this.failed(error)).unref();
-    this.beats = setInterval(beat, BEAT_MS).unref();
     return thread;
   }
+
+  private readonly beat = (): void => {
+    const { scheduler } = this.options;
+    Atomics.store(this.nextBeat, 0, nowMs() + BigInt(isIdle(scheduler) ? IDLE_PULSE_MS : BEAT_MS));
+    this.cancelBeat = nextPoll(scheduler, this.beat, BEAT_MS, IDLE_PULSE_MS);
+  };
 
   private failed(error: unknown): void {
     const problem = errorText(error);

@@ -26,9 +26,9 @@ export interface Relay {
   readonly address: string;
 }
 
-/** In checks, of which there are four a second. */
-const PROBE_CHECKS = 8;
-const LONGEST_HOLD_CHECKS = 240;
+/** In checks, of which there are five a second. */
+const PROBE_CHECKS = 10;
+const LONGEST_HOLD_CHECKS = 300;
 
 export class Route {
   /** undefined for the direct link. */

@@ -14,6 +14,8 @@ const PART_BYTES = 4 * 1024 * 1024;
 const MAX_FRAME_BYTES = 160 * 1024 * 1024;
 const MAX_REUSED_BYTES = 512 * 1024;
 
+/** A sign of life follows this many whole intervals between checks without a frame. */
+const SIGN_CHECKS = 2;
 const SIGN_OF_LIFE = Buffer.alloc(0);
 const NOISE = new SeededRandom(1);
 /** A frame that is longer than a jumbo packet, also if a tunnel compresses it. */
@@ -36,8 +38,7 @@ export class LaneStream {
   private received: Buffer[] = [];
   private receivedBytes = 0;
   private hasEnded = false;
-  /** Since the last `check`. */
-  private hasWritten = false;
+  private checksToSign = 1;
   private checkedChunks = 0;
 
   constructor(
@@ -64,7 +65,7 @@ export class LaneStream {
       const message = this.nextMessage();
       if (message === undefined) return;
       this.unwrittenBytes += message.length;
-      this.hasWritten = true;
+      this.checksToSign = SIGN_CHECKS + 1;
       this.call.write(message, () => {
         this.unwrittenBytes -= message.length;
         this.pump();
@@ -72,10 +73,12 @@ export class LaneStream {
     }
   }
 
-  /** Sends an empty frame if no other has left since the last call. Returns whether anything has arrived since then. */
+  /** Sends an empty frame if no other has left lately. Returns whether anything has arrived since the last call. */
   check(): boolean {
-    if (!this.hasWritten && this.unwrittenBytes === 0) this.call.write(SIGN_OF_LIFE);
-    this.hasWritten = false;
+    if (--this.checksToSign === 0) {
+      this.checksToSign = SIGN_CHECKS;
+      if (this.unwrittenBytes === 0) this.call.write(SIGN_OF_LIFE);
+    }
     const before = this.checkedChunks;
     this.checkedChunks = this.call.chunksTotal();
     return this.checkedChunks !== before;

@@ -2,6 +2,8 @@
 // Node opens each connection and carries its hellos. Then the addon takes the socket over.
 import { EventEmitter } from "node:events";
 import { Socket } from "node:net";
+import type { Scheduler } from "../../../base/primitives/index";
+import { isIdle } from "../../../base/primitives/index";
 import { SocketEventKind, SocketSetLimit, loadAddon } from "../../../storage/addon/index";
 import type { NativeSocketSet } from "../../../storage/addon/index";
 import type { TrunkWire } from "./wires";
@@ -14,7 +16,10 @@ export class AddonWires {
   /** Exists only while there are wires, because it keeps the process alive. */
   private native: NativeSocketSet | undefined;
 
-  constructor(private readonly threads: number) {}
+  constructor(
+    private readonly threads: number,
+    private readonly scheduler?: Scheduler,
+  ) {}
 
   /** Returns undefined while Node holds bytes of the connection, or if the process has no file descriptor left. */
   takeOver(socket: TrunkWire): TrunkWire | undefined {
@@ -39,18 +44,26 @@ export class AddonWires {
       new Int32Array(0),
       new Uint8Array(0),
       (count, ...slabs) => {
-        const { events } = this;
-        // A later set uses the same ids.
-        for (let at = 0; at < count * EVENT_WORDS && native === this.native; at += EVENT_WORDS) {
-          const wire = this.wires.get(events[at]!);
-          const what = events[at + 1]!;
-          if (what >= 0) wire?.emit("data", slabs[what]!.subarray(events[at + 2], events[at + 3]));
-          else wire?.tell(what);
-        }
+        const { scheduler } = this;
+        const deliver = (): void => this.deliver(native, count, slabs);
+        // On an idle node, no other input would share the turn.
+        if (scheduler?.handleInput !== undefined && isIdle(scheduler)) scheduler.handleInput(deliver);
+        else deliver();
       },
       options,
     );
     return native;
+  }
+
+  private deliver(native: NativeSocketSet, count: number, slabs: readonly Buffer[]): void {
+    const { events } = this;
+    // A later set uses the same ids.
+    for (let at = 0; at < count * EVENT_WORDS && native === this.native; at += EVENT_WORDS) {
+      const wire = this.wires.get(events[at]!);
+      const what = events[at + 1]!;
+      if (what >= 0) wire?.emit("data", slabs[what]!.subarray(events[at + 2], events[at + 3]));
+      else wire?.tell(what);
+    }
   }
 
   private forget(id: number): void {

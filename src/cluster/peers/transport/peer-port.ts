@@ -23,17 +23,28 @@ export interface PortUser extends Pick<AcceptorOptions, "identity" | "admission"
 
 export type OpenPort = (options: NodeLinksOptions, user: PortUser) => PeerPort;
 
-export const openGrpcPort: OpenPort = ({ introduced, services = [], tls, limits, logger }, user) => {
+export const openGrpcPort: OpenPort = (
+  { introduced, services = [], tls, limits, logger, scheduler },
+  user,
+) => {
   // This room logs or throws every failure. Without this line, gRPC would also write it to standard error.
   setLogVerbosity(logVerbosity.NONE);
   const { identity, signTargets } = user;
   const strangerLimits = { ...STRANGER_LIMITS, ...limits?.strangers };
   const acceptor = new Acceptor({ ...user, introduced, strangerLimits, services, tls });
-  const watchdog = new Watchdog({ routes: () => signRoutes(signTargets(), identity, tls), logger });
+  const watchdog = new Watchdog({
+    routes: () => signRoutes(signTargets(), identity, tls),
+    logger,
+    scheduler,
+  });
   return {
-    listen: (host, port) => acceptor.listen(host, port),
+    async listen(host, port) {
+      const opened = await acceptor.listen(host, port);
+      watchdog.start();
+      return opened;
+    },
     introduce: (address, purpose, introduction) =>
       introduce(address, purpose, introduction, { ...identity, tls }),
-    close: async () => void (await Promise.all([acceptor.close(), watchdog.stop()])),
+    close: async () => void (await Promise.all([acceptor.close(), watchdog.close()])),
   };
 };

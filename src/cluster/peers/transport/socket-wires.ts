@@ -19,9 +19,11 @@ export const SYSTEM_TIMERS: Omit<Timers, "atTurnEnd"> = {
 };
 
 export function socketWires({ tls, ioThreads, scheduler }: NodeLinksOptions): Wires {
-  const addon = tls === undefined && ioThreads !== undefined ? new AddonWires(ioThreads) : undefined;
+  const addon =
+    tls === undefined && ioThreads !== undefined ? new AddonWires(ioThreads, scheduler) : undefined;
   return {
     ...SYSTEM_TIMERS,
+    polls: scheduler.polls,
     atTurnEnd: (phase, task) => scheduler.atTurnEnd(phase, task),
     takeOver: (wire) => addon?.takeOver(wire),
     connect(address) {

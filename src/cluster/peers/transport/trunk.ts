@@ -1,6 +1,6 @@
 // A trunk is one connection for the busy lanes of two nodes. All their messages of a turn leave in one write, without HTTP/2.
 // README.md has the format, and perf-reports/replication.md the gain.
-import { RingQueue, getU32, putU32 } from "../../../base/primitives/index";
+import { RingQueue, getU32, nextPoll, putU32 } from "../../../base/primitives/index";
 import { MAX_MESSAGE_BYTES } from "./peer-service";
 import type { LaneCall, MessageListener, TrunkWire, TrunkWires, Wire } from "./wires";
 
@@ -16,8 +16,8 @@ const CONTINUES = 0x80;
 const HEADER_BYTES = 5;
 /** A write takes this much from each channel, so a long message delays the other lanes only by parts. */
 const SHARE_BYTES = 1024 * 1024;
-const SIGN_EVERY_MS = 2500;
-const MAX_MISSED_SIGNS = 3;
+const SIGN_EVERY_MS = 2000;
+const MAX_MISSED_SIGNS = 4;
 /** For the reason to reach the other side. */
 const LINGER_MS = 200;
 const MAX_REASON_BYTES = 1000;
@@ -116,11 +116,12 @@ export class Trunk {
   }
 
   private signLater(): () => void {
-    return this.wires.after(SIGN_EVERY_MS, () => {
+    const sign = (): void => {
       if (this.missedSigns++ === MAX_MISSED_SIGNS) return this.end("It does not answer pings.");
       this.cancelSign = this.signLater();
       this.write(CONTROL, NO_BYTES, undefined);
-    });
+    };
+    return nextPoll(this.wires, sign, SIGN_EVERY_MS);
   }
 
   // ── Sending ───────────────────────────────────────────────────────────────────────────────────────────────────────

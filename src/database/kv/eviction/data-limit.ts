@@ -3,6 +3,7 @@
 // A leader measures its groups (live-size.ts), and tells the other nodes. Above the limit, it also tells them the ranks of its keys. So each
 // node knows the size of the whole database, the part of the excess that its groups must evict (ranks.ts), and whether commands that
 // add data must be refused. If clients add data faster than it is evicted, their writes wait.
+import { isIdle, nextPoll } from "../../../base/primitives/index";
 import type { EvictionPolicy, Scheduler } from "../../../base/primitives/index";
 import type { Evaluator } from "../evaluator";
 import type { Placement, Site } from "../placement";
@@ -129,7 +130,11 @@ export class DataLimit {
 
   private tick(): void {
     const { settings, scheduler } = this.options;
-    this.cancel = scheduler.after(TICK_MS, () => this.tick());
+    const tick = (): void => this.tick();
+    const mayRest = isIdle(scheduler) && this.usedBytes <= settings.maxDataBytes;
+    this.cancel = mayRest
+      ? nextPoll(scheduler, tick, TICK_MS, TICKS_A_SECOND * TICK_MS)
+      : scheduler.after(TICK_MS, tick);
     this.followLeaders();
     const isPressed = this.usedBytes > settings.maxDataBytes;
     for (const { size } of this.evictors.values()) size.tick(isPressed);

@@ -5,6 +5,7 @@
 //
 // While there are clients, turns are short and the pacer puts rests between them. That lasts only while the keys with an expiry become
 // fewer. So writers cannot add them faster than they are deleted. Storage does not count fields with an expiry, so for these the data must shrink.
+import { IDLE_POLL_MS, nextPoll } from "../../../base/primitives/index";
 import type { ByteString } from "../../../base/primitives/index";
 import { EXPIRY_KINDS, Space, databaseOfKey, userKeyOfHeader } from "../../../storage/engine/index";
 import type { ExpiringPage, ExpiringRequest, Tally } from "../../../storage/engine/index";
@@ -85,11 +86,15 @@ export class Expirer {
     return this.known.tallies.filter(({ id }) => this.evaluator.databases.logical(id) >= 0);
   }
 
-  private schedule(delayMs: number): void {
+  /** `idleMs`: an idle node may wait this long. A write or an election ends that wait. */
+  private schedule(delayMs: number, idleMs = delayMs): void {
     if (this.stopped) return;
-    const { idle, scheduler } = this.scope;
+    const { scheduler } = this.scope;
     const turn = (): void => this.evaluator.whenFree(() => this.turn());
-    this.cancel = delayMs >= IDLE_MS ? idle.after(turn) : scheduler.after(delayMs, turn);
+    this.cancel =
+      delayMs < IDLE_MS
+        ? scheduler.after(delayMs, turn)
+        : nextPoll(scheduler, turn, IDLE_MS, idleMs < IDLE_POLL_MS ? IDLE_MS : IDLE_POLL_MS);
   }
 
   private get isWorking(): boolean {
@@ -101,7 +106,7 @@ export class Expirer {
     if (!evaluator.available || this.scope.isHeld()) {
       searches.length = 0;
       this.dueHashes.clear();
-      return this.schedule(IDLE_MS);
+      return this.schedule(IDLE_MS, evaluator.available ? IDLE_MS : Infinity);
     }
     if (evaluator.congested) return evaluator.whenRelieved(() => this.schedule(0));
     if (this.checks.loading > 0) return this.schedule(TURN_PAUSE_MS);

@@ -1,7 +1,6 @@
 // The options of both parts of a sweeper: sweeper.ts and expirer.ts.
 import type { Pacer, Scheduler } from "../../../base/primitives/index";
 import type { Storage } from "../../../storage/engine/index";
-import { SharedPause } from "./shared-pause";
 
 /** All groups of a node may share one object. */
 export class SweeperStatistics {
@@ -18,8 +17,6 @@ export interface SweeperOptions {
   readonly storage: Storage;
   readonly scheduler: Scheduler;
   readonly group: number;
-  /** Shared by all sweepers of a node. By default, the sweeper has its own. */
-  readonly idle?: SharedPause;
   /** Without it, expiry never gives way to clients. */
   readonly pacer?: Pacer | undefined;
   /** The most rows to examine per second in the search for garbage. Expiry has no such limit. */
@@ -30,7 +27,3 @@ export interface SweeperOptions {
 
 /** A sweeper without work polls this often. So a key that expires sooner after its write is at most this late. */
 export const IDLE_MS = 500;
-
-export function idlePause(scheduler: Scheduler): SharedPause {
-  return new SharedPause(scheduler, IDLE_MS);
-}

@@ -9,7 +9,7 @@
 // returns to them twice a second. While a pass finds nothing, it goes slowly, because it would never end on a busy node. After a pass
 // that found nothing the sweeper rests until something has changed (garbage-pass.ts).
 import type { ByteString } from "../../../base/primitives/index";
-import { prefixEnd } from "../../../base/primitives/index";
+import { IDLE_POLL_MS, isIdle, nextPoll, prefixEnd } from "../../../base/primitives/index";
 import {
   DATABASE_SPACES,
   Space,
@@ -25,13 +25,12 @@ import { CandidateChecks } from "./candidate-checks";
 import { Expirer } from "./expirer";
 import { GarbagePass, hasCandidates } from "./garbage-pass";
 import { deleteOrphans } from "./orphans";
-import type { SharedPause } from "./shared-pause";
-import { IDLE_MS, SweeperStatistics, idlePause } from "./sweeper-options";
+import { IDLE_MS, SweeperStatistics } from "./sweeper-options";
 import type { SweeperOptions } from "./sweeper-options";
 
 /** Pause between two steps of a pass. */
 const STEP_MS = 100;
-/** The longest rest. If the rule for resting were ever wrong, garbage would still be found after this time. */
+/** The longest rest, unless the node is idle. If the rule for resting were ever wrong, garbage would still be found after this time. */
 const REST_MAX_MS = 60_000;
 /** A step after one without candidates examines this share of the rows that the rate allows, or so many rows. */
 const SLOW_SHARE = 1 / 100;
@@ -57,19 +56,16 @@ export class Sweeper {
   /** If false, expired keys stay until a command meets them. */
   expires = true;
   readonly statistics: SweeperStatistics;
-  private readonly idle: SharedPause;
 
   constructor(
     private readonly evaluator: Evaluator,
     private readonly options: SweeperOptions,
   ) {
-    this.idle = options.idle ?? idlePause(options.scheduler);
     this.statistics = options.statistics ?? new SweeperStatistics();
     const isHeld = (): boolean => this.stopped || options.isHeld?.() === true;
     this.checks = new CandidateChecks(evaluator, isHeld);
     this.expirer = new Expirer(evaluator, {
       ...options,
-      idle: this.idle,
       statistics: this.statistics,
       isHeld: () => isHeld() || !this.expires,
       appliedIndex: () => this.appliedIndex,
@@ -110,7 +106,7 @@ export class Sweeper {
   private schedule(delayMs: number): void {
     if (this.stopped) return;
     const step = (): void => this.step();
-    this.cancel = delayMs === IDLE_MS ? this.idle.after(step) : this.options.scheduler.after(delayMs, step);
+    this.cancel = nextPoll(this.options.scheduler, step, delayMs, IDLE_POLL_MS);
   }
 
   private step(): void {
@@ -146,11 +142,13 @@ export class Sweeper {
 
   private search(from: ByteString | undefined, isFast: boolean, then: (garbage: Garbage) => void): void {
     const { evaluator } = this;
-    const { storage, group, rowsPerSecond } = this.options;
+    const { storage, group, rowsPerSecond, scheduler } = this.options;
     const allowed = Math.max(1, Math.floor((rowsPerSecond * STEP_MS) / 1000));
-    const maxRows = isFast
-      ? allowed
-      : Math.min(allowed, Math.max(SLOW_MIN_ROWS, Math.floor(allowed * SLOW_SHARE)));
+    // An idle node takes a hundredth of the steps, so full ones keep the slow rate.
+    const maxRows =
+      isFast || isIdle(scheduler)
+        ? allowed
+        : Math.min(allowed, Math.max(SLOW_MIN_ROWS, Math.floor(allowed * SLOW_SHARE)));
     storage.findGarbage(group, { from, maxRows, databases: evaluator.databases.all() }, (garbage) =>
       evaluator.whenFree(() => {
         if (this.stopped) return;

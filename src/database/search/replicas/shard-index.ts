@@ -176,8 +176,10 @@ export class ShardIndex implements FeedOwner {
       !this.backlog.isEmpty ||
       this.builtShare < 1 ||
       isOutdated
-    )
+    ) {
+      this.surroundings.scheduler.polls?.stir();
       this.work();
+    }
   }
 
   /** Closes the index for good. `done` is called when its files are saved or deleted. */

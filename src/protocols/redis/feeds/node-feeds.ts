@@ -1,6 +1,6 @@
 // The feeds on one node: a carrier for each outbox of the groups that it leads, and the upkeep of the streams that lie in these groups.
 import type { User } from "../../../database/access/index";
-import { assert, bytesOf } from "../../../base/primitives/index";
+import { assert, bytesOf, isIdle } from "../../../base/primitives/index";
 import type { ByteString, Clock, Scheduler } from "../../../base/primitives/index";
 import type { Database, FeedFailure, FeedReport, Feeds } from "../../../database/facade/index";
 import type { LeaderChanges, Operation, OperationRunner, Operations } from "../../../database/dispatch/index";
@@ -124,7 +124,7 @@ export class NodeFeeds implements CarrierScope, Feeds {
     }
     const parts: GroupPart[] = [];
     const feeds = new Map<ByteString, Feed>();
-    const isCheck = this.ticks++ % TICKS_A_CHECK === 0;
+    const isCheck = this.ticks++ % TICKS_A_CHECK === 0 || isIdle(this.database.options.scheduler);
     for (const { evaluator } of this.database.options.placement.all) {
       if (evaluator?.available !== true || evaluator.feeds.list.isEmpty) continue;
       if (!this.isHeld) evaluator.streamRescue.resume();

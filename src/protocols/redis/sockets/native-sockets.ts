@@ -104,6 +104,7 @@ export class NativeSockets implements SocketGroup {
   private readonly deliver = (count: number, ...slabs: Buffer[]): void => {
     if (this.scheduler.handleInput === undefined) this.handle(count, slabs);
     else this.scheduler.handleInput(() => this.handle(count, slabs));
+    this.scheduler.polls?.stir();
   };
 
   /** An event has four words: the socket, the kind of event or a chunk's slab, start, end. */

@@ -1,5 +1,6 @@
 // The pulses from one other node to this one. They stand for the heartbeats of the groups that the other node leads and
 // this one follows.
+import { IDLE_PULSE_MS } from "../../../base/primitives/index";
 import type { Clock } from "../../../base/primitives/index";
 import type { NodeId, Term } from "../../core/index";
 import { mayAwaitBusyLeader } from "../leadership/busy-signs";
@@ -15,6 +16,9 @@ export interface FollowingGroup {
   resume(ticks: number): void;
 }
 
+/** The next check may come one idle interval later, which must be before the election timeout can end. */
+const OVERDUE_MS = IDLE_PULSE_MS + 50;
+
 export class IncomingPulses {
   private list = 0;
   /** The groups on the list in which this node follows the other one, and all others. */
@@ -25,6 +29,8 @@ export class IncomingPulses {
   ticks = 0;
   /** The last pulse with the present list. */
   heardMs = 0;
+  /** The last sign that the other node is busy. */
+  private excusedMs = 0;
   /** A pulse to answer at the end of this turn. */
   private unanswered: { readonly list: number; readonly pulseMs: number } | undefined;
 
@@ -45,7 +51,18 @@ export class IncomingPulses {
 
   /** The other node is busy. Its next pulse may take a whole election timeout from now. */
   awaitNext(): void {
-    if (mayAwaitBusyLeader(this.heardMs, this.clock.monotonicMs())) this.ticksSincePulse = 0;
+    const nowMs = this.clock.monotonicMs();
+    if (!mayAwaitBusyLeader(this.heardMs, nowMs)) return;
+    this.ticksSincePulse = 0;
+    this.excusedMs = nowMs;
+  }
+
+  areSteady(nowMs: number): boolean {
+    return this.list === 0 || nowMs - this.heardMs < OVERDUE_MS;
+  }
+
+  countMissedTicks(ticksSince: (ms: number) => number): void {
+    this.ticksSincePulse = ticksSince(Math.max(this.heardMs, this.excusedMs));
   }
 
   /**

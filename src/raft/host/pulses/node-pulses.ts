@@ -30,6 +30,30 @@ export class NodePulses {
     for (const pulses of this.outgoing.values()) pulses.tick(isDue);
   }
 
+  // ── Without ticks ──────────────────────────────────────────────────────────────────────────────────────────────────
+
+  get hasPeers(): boolean {
+    return this.outgoing.size + this.incoming.size > 0;
+  }
+
+  /** Whether all pulses and answers come in time, so that no timeout needs ticks. */
+  areSteady(nowMs: number): boolean {
+    for (const pulses of this.incoming.values()) if (!pulses.areSteady(nowMs)) return false;
+    for (const pulses of this.outgoing.values()) if (!pulses.areSteady(nowMs)) return false;
+    return true;
+  }
+
+  send(): void {
+    for (const pulses of this.outgoing.values()) pulses.sendIfWanted();
+  }
+
+  /** Call this just before the first tick. `untilMs` must not lie in the future, or a promise would end too soon. */
+  countMissedTicks(untilMs: number, tickMs: number): void {
+    const ticksSince = (ms: number): number => Math.max(0, Math.floor((untilMs - ms) / tickMs));
+    for (const pulses of [...this.incoming.values(), ...this.outgoing.values()])
+      pulses.countMissedTicks(ticksSince);
+  }
+
   // ── Messages ───────────────────────────────────────────────────────────────────────────────────────────────────────
 
   /** Any message has come from this node. */

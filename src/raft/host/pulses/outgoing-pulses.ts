@@ -22,6 +22,8 @@ interface Listed {
 
 /** After this many ticks without an answer, the groups send their own heartbeats again. */
 const TIMEOUT_TICKS = 5;
+/** With slower answers, a lease could end between two pulses of an idle node. */
+const MAX_ROUND_TRIP_MS = 150;
 
 export class OutgoingPulses {
   private readonly listed = new Map<number, Listed>();
@@ -34,6 +36,9 @@ export class OutgoingPulses {
   private isKnown = true;
   /** When the newest answered pulse was sent. */
   private answeredMs = 0;
+  private roundTripMs = 0;
+  /** When the first pulse after the last answer was sent. */
+  private unansweredMs = Infinity;
   private ticksSinceAnswer = 0;
   private ticksSinceContact = 0;
 
@@ -98,6 +103,23 @@ export class OutgoingPulses {
     }
     this.answeredMs = Math.max(this.answeredMs, pulseMs);
     this.ticksSinceAnswer = 0;
+    this.roundTripMs = this.clock.monotonicMs() - pulseMs;
+    this.unansweredMs = Infinity;
+  }
+
+  areSteady(nowMs: number): boolean {
+    if (this.restingWithout.size > 0) return false;
+    if (this.listed.size === 0) return !this.mustTellEnd;
+    return Math.max(this.roundTripMs, nowMs - this.unansweredMs) < MAX_ROUND_TRIP_MS;
+  }
+
+  countMissedTicks(ticksSince: (ms: number) => number): void {
+    const missed = Math.min(ticksSince(this.unansweredMs), TIMEOUT_TICKS - 1);
+    this.ticksSinceAnswer = Math.max(this.ticksSinceAnswer, missed);
+  }
+
+  sendIfWanted(): void {
+    if (this.listed.size > 0 || this.mustTellEnd) this.send();
   }
 
   /** `isDue`: it is time for a pulse. */
@@ -109,8 +131,8 @@ export class OutgoingPulses {
       this.listed.clear();
       this.isChanged = true;
       if (isDue && this.restingWithout.size > 0) this.sender.probe(this.to);
-    } else if (isDue && (this.listed.size > 0 || this.mustTellEnd)) {
-      this.send();
+    } else if (isDue) {
+      this.sendIfWanted();
     }
   }
 
@@ -132,6 +154,7 @@ export class OutgoingPulses {
     const groups = this.isKnown
       ? undefined
       : Array.from(this.listed.values(), ({ group, term }) => ({ group: group.id, term }));
+    if (this.unansweredMs === Infinity) this.unansweredMs = this.clock.monotonicMs();
     this.sender.sendNow(this.to, { pulse: { list: this.list, groups } });
   }
 }

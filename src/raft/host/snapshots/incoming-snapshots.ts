@@ -175,11 +175,21 @@ export class IncomingSnapshots {
     if (transfer?.phase === "opening" || transfer?.phase === "receiving") {
       if (++transfer.silentTicks >= KEPT_PARTS_TICKS) this.stop(transfer, "the leader does not continue it");
     }
-    if (++this.ticks % POLL_PARTS_TICKS !== 0) return;
+    this.ageParts(1);
+  }
+
+  ageParts(passedTicks: number): void {
+    this.ticks += passedTicks;
+    if (this.ticks < POLL_PARTS_TICKS) return;
+    this.ticks -= POLL_PARTS_TICKS;
     for (const [group, ticks] of this.parts) {
       if (ticks + POLL_PARTS_TICKS < KEPT_PARTS_TICKS) this.parts.set(group, ticks + POLL_PARTS_TICKS);
       else this.deleteParts(group);
     }
+  }
+
+  get needsTicks(): boolean {
+    return this.transfer !== undefined;
   }
 
   /** The node stops. A later process can continue the transfer. */

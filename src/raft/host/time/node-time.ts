@@ -10,6 +10,8 @@ import type { Clock } from "../../../base/primitives/index";
 export const MAX_OFFSET_MS = 500;
 /** Small steps make the time run faster or slower by at most this share. */
 const SLEW_RATE = 0.1;
+/** As much as one tick may slew. */
+const MAX_DRIFT_MS = 5;
 
 /** A wall clock, as the anchor that would make the node's time equal to it. The true anchor lies between both values. */
 export interface Reading {
@@ -76,6 +78,15 @@ export class NodeTime implements Clock {
     this.anchorMs = this.isKnown ? Math.max(this.anchorMs, anchorMs) : anchorMs;
     reached("the clocks of a starting majority disagree");
     this.phase = "estimated";
+  }
+
+  /** Moves to the machine's clock if that is very near, and returns whether it is. The time without ticks allows no larger step later. */
+  followDrift(): boolean {
+    const offsetMs = this.offsetOf(this.readMachine());
+    this.followedMs = this.machine.monotonicMs();
+    if (Math.abs(offsetMs) > MAX_DRIFT_MS) return false;
+    this.anchorMs += offsetMs;
+    return true;
   }
 
   /**

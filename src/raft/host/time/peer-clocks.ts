@@ -46,6 +46,8 @@ export class PeerClocks {
   private readonly times = new Map<NodeId, { readonly anchorMs: number; readonly atMs: number }>();
   private readonly startedMs: number;
   private far = "";
+  /** A far clock was measured after the last call of `hasChanged`. */
+  private hasMeasuredFar = false;
 
   constructor(
     private readonly nodeId: NodeId,
@@ -63,6 +65,7 @@ export class PeerClocks {
     // The other clock was read at some moment between `echoMs` and now.
     const lowMs = wallMs - this.clock.wallMs();
     this.measured.set(from, { lowMs, highMs: lowMs + (nowMs - echoMs), atMs: nowMs, wallMs });
+    this.hasMeasuredFar ||= this.isFar(from);
     if (timeMs !== undefined) this.times.set(from, { anchorMs: timeMs - nowMs, atMs: nowMs });
   }
 
@@ -84,6 +87,10 @@ export class PeerClocks {
     return this.far !== "";
   }
 
+  get areAllNear(): boolean {
+    return this.far === "" && !this.hasMeasuredFar;
+  }
+
   /** The send time of the last message batch from this node, to be echoed; 0 if there was none. */
   latestFrom(node: NodeId): number {
     return this.latest.get(node) ?? 0;
@@ -92,7 +99,7 @@ export class PeerClocks {
   /** True if a quorum of clocks agree, and this node's certainly differs too much from them. Without such a quorum, no clock is better. */
   isOff(configuration: ConfState): boolean {
     const { voters, votersOutgoing } = configuration;
-    if (this.measured.size === 0) return false;
+    if (this.areAllNear) return false;
     const far = new Map<NodeId, Reading>();
     for (const id of [...voters, ...votersOutgoing]) {
       if (this.isFar(nodeOfReplica(id))) far.set(id, this.readingOf(nodeOfReplica(id))!);
@@ -102,6 +109,8 @@ export class PeerClocks {
 
   /** Whether a clock has become wrong or right, compared with this node's, since the last call. */
   hasChanged(): boolean {
+    if (this.areAllNear) return false;
+    this.hasMeasuredFar = false;
     const before = this.far;
     this.far = [...this.measured.keys()].filter((id) => this.isFar(id)).join();
     return this.far !== before;
@@ -110,7 +119,9 @@ export class PeerClocks {
   private isFar(id: NodeId): boolean {
     const measurement = this.measured.get(id);
     if (id === this.nodeId || measurement === undefined) return false;
-    if (this.clock.monotonicMs() - measurement.atMs > MAX_AGE_MS) return false;
-    return measurement.lowMs > MAX_OFFSET_MS || measurement.highMs < -MAX_OFFSET_MS;
+    const { lowMs, highMs, atMs } = measurement;
+    return (
+      (lowMs > MAX_OFFSET_MS || highMs < -MAX_OFFSET_MS) && this.clock.monotonicMs() - atMs <= MAX_AGE_MS
+    );
   }
 }

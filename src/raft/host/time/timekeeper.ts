@@ -82,6 +82,12 @@ export class Timekeeper {
     if (wasWrong !== (offsetMs !== 0)) tell({ kind: wasWrong ? "clockIsRight" : "clockIsWrong", offsetMs });
   }
 
+  /** Replaces `tick` on an idle node. Returns false if the clocks need ticks. */
+  followDrift(): boolean {
+    const { time, peers } = this.options;
+    return time.isConfirmed && this.clockErrorMs === 0 && peers.areAllNear && time.followDrift();
+  }
+
   /** Takes the latest time that has certainly come, if only one clock is wrong. The nodes thereby arrive at the same one. */
   private estimate(): void {
     if (this.disputed === undefined) return;

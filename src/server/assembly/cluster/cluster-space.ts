@@ -74,10 +74,10 @@ export class ClusterSpace implements DiskSpace, DiskRoom {
   }
 
   /** This node's disk was measured. */
-  measured(): void {
+  measured(tells: "always" | "if changed" = "always"): void {
     this.judgeCluster();
     this.judgeSelf();
-    this.tell("always");
+    this.tell(tells);
   }
 
   /** Returns false if the message is no report about a disk. */

@@ -1,4 +1,5 @@
 // The parts of a node that only a cluster needs. A node that has always been alone, and whose gRPC port is closed, has none.
+import { IDLE_POLL_MS, nextPoll } from "../../../base/primitives/index";
 import type { ByteString, Tracer } from "../../../base/primitives/index";
 import {
   ARCHIVE_SERVICE,
@@ -362,6 +363,7 @@ export class Cluster {
     const { advertiseHost } = this.options.config;
     this.network.redisAddress = redisAddressOf(advertiseHost, ports);
     await this.network.listen(database);
+    this.options.scheduler.polls?.stir();
     for (const part of this.periodic) part.start();
     this.watch();
   }
@@ -416,11 +418,12 @@ export class Cluster {
   private watch(): void {
     const { scheduler, clock } = this.options;
     const { first } = this;
+    this.logTimes.unchangedUntil(clock.monotonicMs() - WATCH_EVERY_MS);
     this.logTimes.add(first.status.lastIndex, clock.monotonicMs());
     this.peerLevels.refresh();
     this.firstLevel.share(this.options.replicas[0]!.evaluator);
     this.log.poll();
     this.standing.poll();
-    this.cancelWatch = scheduler.after(WATCH_EVERY_MS, () => this.watch());
+    this.cancelWatch = nextPoll(scheduler, () => this.watch(), WATCH_EVERY_MS, IDLE_POLL_MS);
   }
 }

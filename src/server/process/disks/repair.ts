@@ -1,6 +1,6 @@
 // Replaces damaged files by the copies on other nodes. cluster/control/repair/README.md explains the stages, and why no vote is forgotten.
 import { asBasaltError, loadAddon } from "../../../storage/addon/index";
-import { BasaltError, errorText } from "../../../base/primitives/index";
+import { BasaltError, IDLE_POLL_MS, errorText, nextPoll } from "../../../base/primitives/index";
 import type { Clock, Scheduler } from "../../../base/primitives/index";
 import { askForRelease } from "../../../cluster/control/index";
 import type {
@@ -176,7 +176,8 @@ export class Repair {
   follow(node: Node): void {
     this.poll(node).then(
       () => {
-        if (this.isFollowing) this.cancel = this.options.scheduler.after(POLL_MS, () => this.follow(node));
+        if (this.isFollowing)
+          this.cancel = nextPoll(this.options.scheduler, () => this.follow(node), POLL_MS, IDLE_POLL_MS);
       },
       (error: Error) => node.fail(error),
     );
@@ -223,6 +224,7 @@ export class Repair {
   /** The background check has found damage. The node goes on meanwhile. */
   found(reason: string): void {
     if (this.mayAsk || this.lasting !== undefined) return;
+    this.options.scheduler.polls?.stir();
     if (!this.note(reason, 0))
       this.lasting = `${reason} No other node has a copy. Save what can be read (basalt export), or ${RESTORE}.`;
     this.options.logger.error(this.whyDamaged);

@@ -8,7 +8,7 @@
 // governor therefore gives the first back, and starts the second.
 //
 // If all that is not enough for five seconds, it logs a warning. It logs the next one only after the process has fitted for a while.
-import { Periodic } from "../../../base/primitives/index";
+import { IDLE_POLL_MS, Periodic } from "../../../base/primitives/index";
 import type { Clock, Scheduler } from "../../../base/primitives/index";
 
 const MIB = 2 ** 20;
@@ -78,11 +78,13 @@ export class MemoryGovernor extends Periodic {
     const aimBytes = memoryBytes + RUNTIME_BYTES - HEADROOM_BYTES;
     const ownBytes = process.ownBytes();
     this.intervalMs = aimBytes - ownBytes > FAR_BYTES ? FAR_INTERVAL_MS : NEAR_INTERVAL_MS;
+    this.idleMs = this.intervalMs === FAR_INTERVAL_MS ? IDLE_POLL_MS : FAR_INTERVAL_MS;
     this.reportExcess(ownBytes);
     // The allocator's figures are not free, and matter only near the limit.
     const freeBytes = ownBytes > aimBytes - HEADROOM_BYTES ? process.freeBytes() : 0;
     this.divide(aimBytes - (ownBytes - freeBytes));
     if (ownBytes <= aimBytes) return;
+    this.options.scheduler.polls?.stir();
     this.collect(ownBytes - freeBytes, aimBytes + HEADROOM_BYTES / 2);
     if (process.freeBytes() > HEADROOM_BYTES / 4) this.release();
   }

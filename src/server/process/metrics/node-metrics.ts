@@ -36,7 +36,7 @@ export function nodeMetrics(
 ): Metrics {
   const { shards, redis, cluster } = node;
   const metrics = new Metrics();
-  metrics.addProcessMetrics();
+  metrics.addProcessMetrics(node.options.scheduler.polls);
   addRedisMetrics(metrics, redis);
   addApiMetrics(metrics, node, apis);
   addFeedMetrics(metrics, redis.feeds);

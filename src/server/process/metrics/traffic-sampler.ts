@@ -3,7 +3,7 @@
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { hostname } from "node:os";
-import { LatencyHistogram } from "../../../base/primitives/index";
+import { LatencyHistogram, isIdle, nextPoll } from "../../../base/primitives/index";
 import type { Clock } from "../../../base/primitives/index";
 import { TRAFFIC_SERIES } from "../../../cluster/control/index";
 import type { TrafficSample, TrafficSeries } from "../../../cluster/control/index";
@@ -26,14 +26,15 @@ interface Series {
   waitMs: number;
 }
 
-const COPY_SECONDS = 3;
+const [COPY_SECONDS, IDLE_COPY_SECONDS] = [3, 30];
 const BOOT_ID = "/proc/sys/kernel/random/boot_id";
 
 export class TrafficSampler {
   private readonly series: Readonly<Record<TrafficSeries, Series>>;
   private readonly disk: string;
   private second: number;
-  private timer: NodeJS.Timeout | undefined;
+  private cancel: (() => void) | undefined;
+  private redisLatencyUs = new LatencyHistogram();
 
   constructor(
     private readonly node: FullNode,
@@ -58,11 +59,11 @@ export class TrafficSampler {
       if (servesConsole) this.copyOthers();
       this.start(servesConsole);
     };
-    this.timer = setTimeout(tick, 1500 - (this.clock.wallMs() % 1000)).unref();
+    this.cancel = nextPoll(this.node.options.scheduler, tick, 1000);
   }
 
   stop(): void {
-    clearTimeout(this.timer);
+    this.cancel?.();
   }
 
   private sample(): void {
@@ -83,7 +84,8 @@ export class TrafficSampler {
 
   private copyOthers(): void {
     const management = this.node.cluster?.management;
-    if (this.second % COPY_SECONDS === 0) management?.keepTraffic("traffic");
+    const seconds = isIdle(this.node.options.scheduler) ? IDLE_COPY_SECONDS : COPY_SECONDS;
+    if (this.second % seconds === 0) management?.keepTraffic("traffic");
     if (this.second % TRAFFIC_SERIES.trafficByMinute.step === COPY_SECONDS)
       management?.keepTraffic("trafficByMinute");
   }
@@ -117,7 +119,11 @@ export class TrafficSampler {
     const { redis } = this.node;
     const latencyUs = new LatencyHistogram();
     let errors = redis.accounting.errors.total;
-    for (const command of redis.table.everyCommand) latencyUs.add(command.latencyUs);
+    if (!isIdle(this.node.options.scheduler)) {
+      this.redisLatencyUs = new LatencyHistogram();
+      for (const command of redis.table.everyCommand) this.redisLatencyUs.add(command.latencyUs);
+    }
+    latencyUs.add(this.redisLatencyUs);
     // The router's calls begin in lower case. They count as the Redis commands that they run.
     const isOwn = (method: unknown): boolean => !/^[a-z]/.test(String(method));
     for (const [{ method }, durationUs] of this.calls.durations())

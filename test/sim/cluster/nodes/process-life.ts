@@ -1,7 +1,7 @@
 // Decides when a process runs. After its death nothing happens in it any more. While it is suspended (SIGSTOP), all its
 // work waits in order. Everything that a process does is posted here, including the work of its threads, so a
 // suspension stops them, too.
-import { TurnEndTasks } from "../../../../src/base/primitives/index";
+import { Polls, TurnEndTasks } from "../../../../src/base/primitives/index";
 import type { Scheduler, SeededRandom, TurnPhase } from "../../../../src/base/primitives/index";
 import type { Agenda } from "../agenda";
 import type { NodeClock } from "./node-clock";
@@ -12,6 +12,7 @@ export type Source = "own" | "peers" | "clients";
 const SOURCES: readonly Source[] = ["own", "peers", "clients"];
 
 export class ProcessLife implements Scheduler {
+  readonly polls: Polls;
   isDead = false;
   isStopped = false;
   /** The last event in which the process has run. */
@@ -31,7 +32,10 @@ export class ProcessLife implements Scheduler {
     private readonly timersLateMs: number,
     /** Called after everything that the process does. */
     private readonly ran: () => void,
-  ) {}
+  ) {
+    // Few runs are quiet for five seconds.
+    this.polls = new Polls(clock, (delayMs, run) => this.after(delayMs, run), 2000);
+  }
 
   /** The process does something after a delay of true time. */
   post(delayMs: number, run: () => void, source: Source = "own"): void {

@@ -51,6 +51,7 @@ export class WiredLinks extends NodeLinks {
       };
     };
     const wires: Wires = {
+      polls: life.polls,
       after: (delayMs, task) => life.after(delayMs, task),
       afterTurn: soon,
       atTurnEnd: (phase, task) => life.atTurnEnd(phase, task),

@@ -1,4 +1,6 @@
 // Tests the text that Prometheus reads: counters, gauges, histograms and the storage's figures.
+import { setTimeout as sleep } from "node:timers/promises";
+import { EventLoopDelay } from "../../../../src/base/observability/event-loop-delay";
 import { LatencyHistogram } from "../../../../src/base/primitives/index";
 import { Metrics, byLabel } from "../../../../src/base/observability/index";
 
@@ -126,4 +128,17 @@ test("series that are computed at the scrape appear and change with their source
   ]);
   expect(lines(text, "basalt_bytes")).toEqual(['basalt_bytes{owner="heap"} 2']);
   expect(lines(text, "basalt_time_seconds_count")).toEqual(['basalt_time_seconds_count{command="get"} 1']);
+});
+
+test("the delay of the event loop is not sampled in a pause, and its maximum outlasts one", async () => {
+  const delay = new EventLoopDelay();
+  delay.resume();
+  while (delay["samples"].count === 0) await sleep(20);
+  delay.pause();
+  delay.resume();
+  delay.pause();
+  await sleep(70);
+  const { maxSeconds, p99Seconds } = delay.take();
+  expect(maxSeconds).toBeGreaterThan(0);
+  expect(p99Seconds).toBe(0);
 });

@@ -31,6 +31,7 @@ interface Timer {
 }
 
 export class TestScheduler implements Scheduler {
+  polls: Scheduler["polls"];
   private readonly tasks = new TurnEndTasks();
   private timers: Timer[] = [];
   private nowMs = 0;

@@ -2,7 +2,7 @@
 // has not given them to the new group. Nobody serves these slots.
 //
 // The leader of group 1 undoes the release by giving their routes new ids. No slot changes its owner, so moves need not wait for this.
-import { Periodic } from "../../../../base/primitives/index";
+import { IDLE_POLL_MS, Periodic } from "../../../../base/primitives/index";
 import { reassign } from "../../../../database/routing/index";
 import type { Route } from "../../../../database/routing/index";
 import type { Storage } from "../../../../storage/engine/index";
@@ -20,7 +20,7 @@ export class AbandonedSlots extends Periodic {
   private readonly cleared = new Set<number>();
 
   constructor(private readonly options: AbandonedSlotsOptions) {
-    super(options.scheduler, POLL_MS);
+    super(options.scheduler, POLL_MS, IDLE_POLL_MS);
   }
 
   protected poll(): void {

@@ -1,6 +1,6 @@
 // Runs background jobs in the groups that this node leads. A job runs when a table has changed, when this node has begun to lead, and
 // at its interval. All progress is in the rows, so the next leader goes on where this one has stopped.
-import { Periodic, assert } from "../../../../base/primitives/index";
+import { IDLE_POLL_MS, Periodic, assert } from "../../../../base/primitives/index";
 import { FIRST_GROUP } from "../../../../database/routing/index";
 import { notInMemory } from "../../../../storage/engine/index";
 import type { Storage } from "../../../../storage/engine/index";
@@ -71,7 +71,9 @@ export class Jobs extends Periodic {
 
   protected poll(): void {
     // A cluster that never had a table pays one read for each poll.
-    if (this.revisionIn(FIRST_GROUP) === 0) return;
+    const hadTables = this.revisionIn(FIRST_GROUP) > 0;
+    this.idleMs = hadTables ? POLL_MS : IDLE_POLL_MS;
+    if (!hadTables) return;
     const groups = this.options.ledGroups();
     for (const group of this.states.keys()) if (!groups.includes(group)) this.leave(group);
     const nowMs = this.scope.clock.monotonicMs();
