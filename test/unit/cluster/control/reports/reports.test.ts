@@ -4,7 +4,11 @@ import { join } from "node:path";
 import { Arrivals } from "../../../../../src/cluster/control/reports/arrivals";
 import { ClusterReports } from "../../../../../src/cluster/control/reports/cluster-reports";
 import type { MeteredGroup } from "../../../../../src/cluster/control/reports/group-meter";
-import { decodeReport, encodeReport } from "../../../../../src/cluster/control/reports/report-format";
+import {
+  cachingReportLayout,
+  decodeReport,
+  encodeReport,
+} from "../../../../../src/cluster/control/reports/report-format";
 import type { NodeReport } from "../../../../../src/cluster/control/reports/report-format";
 import { Reporter } from "../../../../../src/cluster/control/reports/reporter";
 import { vectorsFolder } from "../../../vectors";
@@ -51,8 +55,23 @@ test("the highest term leads, until its node gives the group up or falls silent"
   time.pass(4000);
   reports.expire();
   expect(leaders).toEqual([2, 3, 0, 3, 0]);
+  // The same groups as before the silence count again.
+  tell(3, 5);
+  expect(leaders.at(-1)).toBe(3);
   expect(reports.receive(Buffer.of(2, 0))).toBe(false);
 });
+
+test.each(VECTORS)(
+  "the groups of node $report.node are decoded once, also after a cut message",
+  ({ message, report }) => {
+    const [bytes, layout] = [Buffer.from(message, "hex"), cachingReportLayout()];
+    for (let end = 0; end < bytes.length; end++)
+      expect(decodeReport(bytes.subarray(0, end), layout)).toBeUndefined();
+    expect(decodeReport(bytes, layout)).toEqual(report);
+    expect(decodeReport(bytes, layout)!.groups).toBe(decodeReport(bytes, layout)!.groups);
+    expect(encodeReport(report, layout)).toEqual(bytes);
+  },
+);
 
 function leader() {
   const time = new ManualTime();
