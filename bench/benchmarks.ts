@@ -21,6 +21,7 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
   shards: { title: "Three shards against one", load: () => import("./shards/main.js") },
   scaling: { title: "Scaling with capped threads", load: () => import("./scaling/main.js") },
   groups: { title: "Many shards, busy and idle", load: () => import("./groups/main.js") },
+  idle: { title: "Idle nodes", load: () => import("./idle/main.js") },
   reshard: { title: "Moving keys between shards", load: () => import("./reshard/main.js") },
   dynamodb: { title: "The DynamoDB API", load: () => import("./dynamodb/main.js") },
   http: { title: "The HTTP router, traces and the console", load: () => import("./http/main.js") },

@@ -4,17 +4,19 @@ import { join, resolve } from "node:path";
 import { ROOT, median, say } from "../../harness/index";
 import type { OptionsOf, Rig } from "../../harness/index";
 import { CountedNodes } from "./counted-nodes";
+import { countIdleWakeUps } from "./idle-load";
 import { FIGURES, exceeded, rounded, summary } from "./limits";
 import type { Counts, Recorded } from "./limits";
 import { COUNTED_LOADS } from "./loads";
 
 const RECORDED = join(ROOT, "bench/counts.json");
 const NODE = Number.parseInt(process.versions.node, 10);
+const LOADS = [...Object.keys(COUNTED_LOADS), "idle"];
 const [FIRST_SLICES, THOROUGH_SLICES] = [1, 7];
 
 export const SUMMARY = "Counts the work for each request, and compares it with bench/counts.json.";
 export const OPTIONS = {
-  load: { placeholder: "L[,L…]", meaning: `only some of ${Object.keys(COUNTED_LOADS).join(", ")}` },
+  load: { placeholder: "L[,L…]", meaning: `only some of ${LOADS.join(", ")}` },
   record: { meaning: "write the counts to bench/counts.json" },
   require: { placeholder: "FILE", meaning: "a script that each node loads first, to test the gate" },
 } as const;
@@ -29,7 +31,8 @@ export async function run(options: OptionsOf<typeof OPTIONS>, rig: Rig): Promise
   say(
     `| for a request; against the record | ${FIGURES.join(" | ")} |\n|---|${"---:|".repeat(FIGURES.length)}`,
   );
-  for (const name of options.list("load", Object.keys(COUNTED_LOADS)) ?? Object.keys(COUNTED_LOADS)) {
+  const names = options.list("load", LOADS) ?? LOADS;
+  for (const name of names.filter((each) => each !== "idle")) {
     const load = COUNTED_LOADS[name]!;
     if (load.on === "one node") one ??= await CountedNodes.one(setting);
     else three ??= await CountedNodes.three(setting);
@@ -57,6 +60,7 @@ export async function run(options: OptionsOf<typeof OPTIONS>, rig: Rig): Promise
     writeFileSync(RECORDED, `${JSON.stringify({ node: NODE, loads }, undefined, 2)}\n`);
     return 0;
   }
+  if (names.includes("idle")) failures.push(...(await countIdleWakeUps(rig)));
   if (recorded.node !== NODE)
     say(`Allocations are not judged, because the record is of Node ${recorded.node}.`);
   say(
