@@ -9,6 +9,7 @@ import {
   passBytes,
 } from "../../../../src/cluster/peers/transport/peer-service";
 import { Watchdog } from "../../../../src/cluster/peers/busy/watchdog";
+import { EventLoopScheduler } from "../../../../src/server/process/event-loop";
 import { startPair, stopNodes } from "./linked-node";
 
 const pem = (name: string): string => join(__dirname, `../../../../../test/support/certificates/${name}.pem`);
@@ -62,10 +63,10 @@ test("a sign counts only from a connected node of the cluster that knows the sec
 test("a watchdog whose thread fails says so, and the node goes on", async () => {
   const warn = jest.fn();
   const routes = () => ({ targets: [{ address: "", headers: {} }], tls: undefined });
-  const watchdog = new Watchdog({ routes, logger: { warn } as never });
-  watchdog["update"]();
+  const watchdog = new Watchdog({ routes, logger: { warn } as never, scheduler: new EventLoopScheduler() });
+  watchdog["poll"]();
   watchdog["thread"]!.emit("error", new Error("no memory"));
-  await watchdog.stop();
+  await watchdog.close();
   expect(warn).toHaveBeenCalledWith(
     { problem: "no memory" },
     expect.stringContaining("the watchdog has failed"),
