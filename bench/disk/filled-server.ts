@@ -10,6 +10,7 @@ import type { ServerKind, ServerProcess } from "../servers/index";
 import type { DiskLoad } from "./loads";
 
 export const VALUE_BYTES = 1024;
+const RATE_SECONDS = 5;
 const COLD_EVERY_MS = 500;
 const [QUIET_WINDOW_MS, QUIET_LIMIT_MS] = [1000, 20_000];
 
@@ -38,6 +39,20 @@ export class FilledServer {
   async warm(): Promise<void> {
     for (const file of tableFiles(this.server.pid))
       await finished(createReadStream(file, { highWaterMark: 2 ** 22 }).resume());
+  }
+
+  /** Runs 90 % reads at half their highest rate, and returns that half. */
+  async keepBusy(seconds: number): Promise<number> {
+    const workload = "mostly-get";
+    const { speed } = await this.measure(
+      { title: "the highest rate", workload },
+      Math.min(seconds, RATE_SECONDS),
+    );
+    const rate = Math.ceil(speed / 2);
+    this.server.resume();
+    await (await this.rig.connected({ ...this.data, workload, seed: ++this.runs })).openLoop(seconds, rate);
+    this.server.suspend();
+    return rate;
   }
 
   async measure(load: DiskLoad, seconds: number): Promise<Sample> {

@@ -1,7 +1,8 @@
 // Data that is larger than memory, compared with Kvrocks. Both sync.
 //
-// Reads are measured after some quiet minutes, in which Basalt moves the values into its tables.
+// Reads are measured after some minutes, in which Basalt moves the values into its tables.
 import { setTimeout as sleep } from "node:timers/promises";
+import { BasaltError } from "../../src/base/primitives/index";
 import { against, inTurns, installed, say, table, thousands } from "../harness/index";
 import type { Cell, Comparison, OptionsOf, Report, Rig, Sample } from "../harness/index";
 import { workloads } from "../load/index";
@@ -26,6 +27,7 @@ export const OPTIONS = {
   seconds: { placeholder: "S", meaning: "length of a run", fallback: "2" },
   repeat: { placeholder: "N", meaning: "runs of each load; the servers take turns", fallback: "5" },
   "quiet-seconds": { placeholder: "S", meaning: "pause before the disk space is read", fallback: "300" },
+  busy: { meaning: "for strings: during that pause, Basalt gets 90 % reads at half their highest rate" },
   fresh: { meaning: "also measure the reads just after filling" },
   alone: { meaning: "measure only Basalt" },
 } as const;
@@ -36,6 +38,8 @@ export async function run(options: OptionsOf<typeof OPTIONS>, rig: Rig, report: 
   const keys = Math.ceil(options.integer("keys", 1000, 1e9) * (type?.keysShare ?? 1));
   const [seconds, repetitions] = [options.number("seconds", 0.1, 600), options.integer("repeat", 1, 100)];
   const quietSeconds = options.number("quiet-seconds", 0, 86_400);
+  const isBusy = options.has("busy");
+  if (isBusy && type !== undefined) throw new BasaltError("BAD_OPTION", "--busy needs --type strings.");
   const basalt = withFlags(rig.basalt, ...BASALT_FLAGS.split(" "));
   const kvrocks = options.has("alone")
     ? undefined
@@ -50,7 +54,7 @@ The loads began ${quietSeconds} s after filling, and a run took ${seconds} s. "C
   const servers = new Map([["Basalt", await FilledServer.start(rig, basalt, keys, preload)]]);
   if (kvrocks !== undefined) servers.set("Kvrocks", await FilledServer.start(rig, kvrocks, keys, preload));
   const full = [...servers.keys()];
-  if (type === undefined)
+  if (type === undefined && !isBusy)
     servers.set(TENTH, await FilledServer.start(rig, basalt, Math.ceil(keys / 10), preload));
 
   const results = new Map<string, readonly Sample[]>();
@@ -83,7 +87,12 @@ The loads began ${quietSeconds} s after filling, and a run took ${seconds} s. "C
   for (const load of options.has("fresh") ? reads : [])
     await measure({ ...load, title: `just filled: ${load.title}` }, full);
   for (const { server } of servers.values()) server.resume();
-  await sleep(quietSeconds * 1000);
+  if (isBusy) {
+    const rate = await servers.get("Basalt")!.keepBusy(quietSeconds);
+    report.add(
+      `Until then, Basalt had ${thousands(rate)} requests a second, 90 % of them reads. Kvrocks had none.`,
+    );
+  } else await sleep(quietSeconds * 1000);
   for (const { server } of servers.values()) server.suspend();
   const spaces = full.map((side) => directoryBytes(servers.get(side)!.server.dataDir));
   for (const load of reads) await measure(load, load.distribution === undefined ? [...servers.keys()] : full);

@@ -193,6 +193,21 @@ TEST(SegmentsHandTheirValuesToTheTablesWhenLittleIsWritten) {
   for (int key = 0; key < kKeys; key++) CHECK(engine.Read(KeyOf(key)) == ValueOf(key, 2) && copy.Read(KeyOf(key)) == ValueOf(key, 1));
 }
 
+TEST(SegmentsHandOldValuesToTheTablesUnderSteadyWrites) {
+  constexpr int kOldKeys = 10 * kKeys;
+  constexpr int kKeysInTick = 3 * kSegmentBytes / 2 / kValueBytes;
+  TemporaryDirectory directory;
+  SampleEngine engine(SmallSegments(directory.path()));
+  for (int key = 0; key < kOldKeys; key++) CHECK(engine.Write({Put(KeyOf(key), ValueOf(key, 1))}));
+  CompactLog(&engine);
+  for (int tick = 0; Figure(&engine, "segmentInlinedBytesTotal") < kOldKeys * kValueBytes / 2; tick++) {
+    CHECK(tick < 1000);
+    for (int key = 0; key < kKeysInTick; key++) CHECK(engine.Write({Put(KeyOf(key), ValueOf(key, 2))}));
+    engine.engine().ReclaimDeletions(UINT32_MAX);
+  }
+  for (int key = 0; key < kOldKeys; key++) CHECK(engine.Read(KeyOf(key)) == ValueOf(key, key < kKeysInTick ? 2 : 1));
+}
+
 TEST(SegmentsInlineValuesWithoutUndoingAWrite) {
   std::mt19937_64 random(Seed("inlining"));
   TemporaryDirectory directory;

@@ -25,8 +25,12 @@ constexpr uint64_t kQuietRows = 1000;
  */
 constexpr uint64_t kLoadedRows = 10'000;
 constexpr int kTicksBetweenEstimates = 6;
-/** Values are inlined after this many ticks, each with less than a segment of log. */
+/** Values are inlined after this many calm ticks. A tick is calm with less than a segment of log, or within both limits below. */
 constexpr int kCalmTicks = 3;
+/** Writing as much as the segments hold must take this many ticks. Most of their values are then old, and will stay. */
+constexpr uint64_t kTicksOfTurnover = 32;
+/** A paced pass holds a table for long. With more rows, tables could pile up above it and stall the writes. */
+constexpr uint64_t kMaxCalmRows = 64 * 1024;
 /** Fewer segments are not worth it. */
 constexpr uint64_t kSegmentsBeforeInlining = 8;
 
@@ -59,12 +63,13 @@ std::vector<DeletedRange> RangesBetween(std::vector<uint32_t> groups) {
 bool Reclaimer::Tick(uint64_t room_bytes) {
   // A move deletes its source piece by piece, and each compaction in between would rewrite the pieces that are left.
   const uint64_t logged = statistics_->log_bytes - logged_at_tick_;
+  calm_bytes_ = std::min(instances_->segments.FileBytes() / kTicksOfTurnover, kBusyLogBytes);
+  calm_ticks_ = IsCalm() ? std::min(calm_ticks_ + 1, kCalmTicks) : 0;
   logged_at_tick_ += logged;
   const bool is_busy = logged > kBusyLogBytes;
-  calm_ticks_ = logged < segment_bytes_ ? std::min(calm_ticks_ + 1, kCalmTicks) : 0;
   room_bytes_ = room_bytes;
   const uint64_t sequence = instances_->data()->GetLatestSequenceNumber();
-  const uint64_t rows = sequence - std::exchange(sequence_at_tick_, sequence);
+  const uint64_t rows = sequence - sequence_at_tick_.exchange(sequence);
   const bool is_quiet = rows < kQuietRows && !is_busy;
   is_quiet_ = is_quiet;
   is_loaded_ = rows > kLoadedRows;
@@ -81,6 +86,12 @@ bool Reclaimer::Tick(uint64_t room_bytes) {
     Request(Work::kRanges);
   }
   return true;
+}
+
+bool Reclaimer::IsCalm() const {
+  const uint64_t logged = statistics_->log_bytes;
+  if (logged < logged_at_tick_ + segment_bytes_) return true;
+  return logged < logged_at_tick_ + calm_bytes_ && instances_->data()->GetLatestSequenceNumber() < sequence_at_tick_ + kMaxCalmRows;
 }
 
 void Reclaimer::Request(Work work) {
@@ -162,10 +173,7 @@ void Reclaimer::CompactRiddledRange() {
 
 void Reclaimer::InlineValues() {
   if (calm_ticks_ < kCalmTicks || instances_->segments.FileBytes() < kSegmentsBeforeInlining * segment_bytes_) return;
-  const auto should_stop = [this] {
-    const bool is_calm = calm_ticks_ == kCalmTicks && statistics_->log_bytes < logged_at_tick_ + segment_bytes_;
-    return !is_calm || is_urgent_ || stopping_ || events_->failed();
-  };
+  const auto should_stop = [this] { return calm_ticks_ < kCalmTicks || !IsCalm() || is_urgent_ || stopping_ || events_->failed(); };
   CheckRead(inliner_.Run({is_quiet_, room_bytes_, should_stop}));
 }
 

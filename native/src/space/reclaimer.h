@@ -1,8 +1,8 @@
 // Frees the disk space of rows that were deleted or overwritten.
 //
 // RocksDB frees that space when it compacts, and it compacts when much is written. Deletions write little, and an idle
-// node writes nothing. So the reclaimer estimates the dead bytes in the tables, and compacts when that pays. While little is
-// written, it also has values compressed (space/value-inliner.h).
+// node writes nothing. So the reclaimer estimates the dead bytes in the tables, and compacts when that pays. It also has old
+// values compressed (space/value-inliner.h).
 //
 // Threads: the work runs on a thread of its own. One other thread makes all calls.
 #pragma once
@@ -50,6 +50,8 @@ class Reclaimer {
  private:
   enum class Work : uint8_t { kNone, kRanges, kRowsUnderLoad, kRows, kAll };
 
+  /** Whether the writes since the last tick allow values to be inlined. */
+  bool IsCalm() const;
   void Request(Work work);
   void Run();
   /** Returns false if it should run again, even if nothing more is written. */
@@ -72,7 +74,6 @@ class Reclaimer {
 
   /** Only Tick uses these. */
   int postponed_ticks_ = 0;
-  uint64_t sequence_at_tick_ = 0;
   /** As of the last estimate on a quiet node. */
   uint64_t sequence_at_estimate_ = 0;
   int ticks_since_estimate_ = 0;
@@ -84,6 +85,8 @@ class Reclaimer {
   std::atomic<bool> is_loaded_{false};
   std::atomic<bool> is_quiet_{false};
   std::atomic<uint64_t> logged_at_tick_{0};
+  std::atomic<uint64_t> sequence_at_tick_{0};
+  std::atomic<uint64_t> calm_bytes_{0};
   std::atomic<uint64_t> room_bytes_{0};
   /** The ticks in a row before which little was logged. */
   std::atomic<int> calm_ticks_{0};

@@ -29,10 +29,9 @@ bool ValueInliner::Step(Pass* pass) {
   properties_.clear();
   status_ = instances_->data()->GetPropertiesOfAllTables(instances_->key_values, &properties_);
   // Level 0 goes first, while the tables below it are still small.
-  if (pass->takes_all_levels && MoveLevel0Down(family)) return true;
+  if (pass->takes_level_0 && MoveLevel0Down(family)) return true;
   std::set<uint64_t> passed;
-  const size_t highest = pass->takes_all_levels ? 1 : family.levels.size() - 1;
-  for (size_t level = family.levels.size() - 1; level >= highest; level--) {
+  for (size_t level = family.levels.size() - 1; level >= 1; level--) {
     for (const Table& table : family.levels[level].files) {
       if (!status_.ok() || pass->should_stop()) return false;
       const uint64_t bytes = passed_.contains(table.file_number) ? 0 : ReferredBytes(table);

@@ -1,4 +1,4 @@
-// Moves values of moderate size from their segments into the tables, while little is written. The collector then frees the segments.
+// Moves values of moderate size from their segments into the tables, when most of them are old. The collector then frees the segments.
 //
 // A value in a segment is cheap to write, but it is not compressed, and it costs a second read (perf-reports/rows.md). The
 // samples of a table tell how much it refers to. Each table that refers to enough is rewritten once, in its own level.
@@ -17,8 +17,8 @@ namespace basalt {
 class ValueInliner {
  public:
   struct Pass {
-    /** Rows in higher levels will be compacted again. So they are worth it only on a node that is quiet. */
-    bool takes_all_levels;
+    /** Only for a quiet node. Under load, RocksDB soon compacts that level by itself. */
+    bool takes_level_0;
     /** The disk space that the pass may take. */
     uint64_t room_bytes;
     std::function<bool()> should_stop;
