@@ -12,7 +12,7 @@ import type { Features, Swarm } from "../swarm";
 import { BareCluster } from "./bare-cluster";
 import type { Member } from "./bare-cluster";
 import { forgetWrites, ownCopyOf, start } from "./forgotten-writes";
-import { GUEST_FEATURES, ScriptedWorld, randomOptions } from "./scripted-world";
+import { GUEST_FEATURES, PASSING_EXITS, ScriptedWorld, randomOptions } from "./scripted-world";
 
 export const RECOVERY_FEATURES = {
   ...GUEST_FEATURES,
@@ -124,13 +124,23 @@ export class RecoveryWorld extends ScriptedWorld {
     const { holder, away, restored } = await forgetWrites(cluster, random.below(2));
     await start(cluster, away, restored);
     for (let count = random.pick([1, 10, 60]); count > 0; count--) await cluster.send(away, "INCR balance");
+    // Until it knows a write of the second history as committed, it is merely an old copy, and may end as one.
+    const mayEnd = (await ownCopyOf(restored)) === "0";
+    const hasEnded = (member: Member): boolean =>
+      mayEnd && member === restored && member.exit?.code === "OLD_COPY";
     await start(cluster, holder);
     this.faults.start();
     await cluster.sleep(random.between(0, 3000));
-    await this.calm();
+    const isWell = (member: Member): boolean =>
+      member.exit === undefined || PASSING_EXITS.includes(member.exit.code) || hasEnded(member);
+    assert(cluster.members.every(isWell), "no node of either history ends");
+    await this.calm(hasEnded);
     await cluster.until(
       "the holder knows of the conflict",
-      () => holder.node?.cluster!.opponents.length === 2,
+      () =>
+        [away, restored].every(
+          (each) => hasEnded(each) || holder.node?.cluster!.opponents.includes(each.nodeId),
+        ),
       20_000,
     );
     await cluster.until("the holder has its copy", async () => (await ownCopyOf(holder)) === "100", 5000);

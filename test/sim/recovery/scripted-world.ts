@@ -112,7 +112,7 @@ export abstract class ScriptedWorld {
   }
 
   /** Ends the faults, and waits until the nodes run that they have taken down. */
-  protected async calm(): Promise<void> {
+  protected async calm(isExcused = (_member: Member) => false): Promise<void> {
     const { cluster } = this;
     this.note("calm");
     this.faults.calm();
@@ -122,7 +122,9 @@ export abstract class ScriptedWorld {
       this.revive(member);
     }
     await cluster.until("the nodes have started", () =>
-      cluster.members.every((member) => this.keptDown.has(member) || member.node !== undefined),
+      cluster.members.every(
+        (member) => this.keptDown.has(member) || isExcused(member) || member.node !== undefined,
+      ),
     );
   }
 

@@ -3,6 +3,7 @@ import { Disputes } from "../../../src/cluster/control/index";
 import { MILESTONES } from "../../../src/cluster/control/membership/stored-milestones";
 import type { Hello } from "../../../src/cluster/messages/index";
 import { textOf } from "../../unit/vectors";
+import { before } from "../hooks";
 import { BareCluster } from "./bare-cluster";
 import type { BareOptions, Member } from "./bare-cluster";
 import { forgetWrites, ownCopyOf, start } from "./forgotten-writes";
@@ -103,6 +104,23 @@ test("a holder that judges an old hello does not end a node of the second histor
     expect([restored.exit, opponentsOf(restored)]).toEqual([undefined, [holder.nodeId]]);
     heard.mockRestore();
     await expectDispute(cluster, holder, "1");
+  }));
+
+test("an old copy that does not know the second history as committed ends, and both histories stay", () =>
+  BareCluster.founded({}, async (cluster) => {
+    const { holder, away, restored } = await forgetWrites(cluster);
+    await start(cluster, restored);
+    const { host, first } = restored.node!.shards;
+    first.raft["work"].candidacy.tickCore = () => undefined;
+    before(host, "receive", ({ messages }) => {
+      for (const { message } of messages) message.commit = 0;
+    });
+    await start(cluster, away);
+    expect(await cluster.send(away, "INCR balance")).toBe(1);
+    await start(cluster, holder);
+    await cluster.sleep(5000);
+    expect([restored.exit?.code, opponentsOf(holder)]).toEqual(["OLD_COPY", [away.nodeId]]);
+    expect([await ownCopyOf(holder), await ownCopyOf(away)]).toEqual(["100", "1"]);
   }));
 
 test("an old copy that meets the holder first ends, and nothing is lost", () =>
