@@ -17,6 +17,8 @@ export interface MembershipOptions extends Needs<"replicas" | "scheduler" | "log
   readonly directory: Pick<NodeDirectory, "nodes" | "tell" | "has" | "reaches">;
   readonly upkeep: Pick<MembershipUpkeep, "hasLeftOthers" | "isPromoting">;
   readonly placed: PlacedGroups;
+  /** The rows of the first members that have neither a stored row nor told their addresses. */
+  readonly unheardFounders?: () => readonly NodeRow[];
 }
 
 const READ_TIMEOUT_MS = 5000;
@@ -129,6 +131,18 @@ export class Membership {
       );
   }
 
+  /** A first member can be lost before its row is stored. Without a row it could not leave, and no node could join. */
+  async noteUnheardFounders(): Promise<void> {
+    const { directory, unheardFounders } = this.options;
+    const missing = (): readonly NodeRow[] =>
+      unheardFounders?.().filter(({ node }) => isMember(this.first.configuration, node)) ?? [];
+    if (missing().length === 0) return;
+    const { lastIndex, term } = this.first.status;
+    const isCurrent = await this.soon(() => directory.reaches(lastIndex), READ_TIMEOUT_MS);
+    const { status } = this.first;
+    if (isCurrent && status.leading && status.term === term) for (const row of missing()) directory.tell(row);
+  }
+
   /** Empty if the address is not known. */
   addressOf(node: number): string {
     return this.options.directory.nodes.get(node)?.address ?? "";
@@ -181,8 +195,10 @@ export class Membership {
   private async leaveGroups(node: number): Promise<Refused | undefined> {
     const { directory, replicas, upkeep, placed } = this.options;
     // The row of a first member is written after the first election. Written after the removal, it would keep the id taken.
-    if (!directory.nodes.has(node) && isMember(this.first.configuration, node))
+    if (!directory.nodes.has(node) && isMember(this.first.configuration, node)) {
+      await this.noteUnheardFounders();
       await this.soon(() => directory.nodes.has(node), READ_TIMEOUT_MS);
+    }
     if (this.first.failed) return STOPPED;
     const known = directory.nodes.get(node);
     if (known === undefined || known.isRemoved) return undefined;

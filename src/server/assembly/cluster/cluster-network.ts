@@ -142,6 +142,17 @@ export class ClusterNetwork {
     return this.record?.founders ?? new Map();
   }
 
+  /** See `MembershipOptions`. Nobody dials port 0, and a hello corrects the row. */
+  get unheardFounders(): readonly NodeRow[] {
+    const { config, directory } = this.options;
+    return [...this.founders]
+      .filter(([node]) => !directory.nodes.has(node) && directory.latestAddressOf(node) === "")
+      .map(([node, incarnation]) => {
+        const address = config.cluster?.get(node) ?? "unknown:0";
+        return { ...NEW_MEMBER, node, incarnation, address, redisAddress: "" };
+      });
+  }
+
   /** The address that other nodes are given. */
   get address(): string {
     const { config, port } = this.options;
@@ -325,6 +336,7 @@ export class ClusterNetwork {
     }
     // The new node needs the addresses of all members. A young leader has not written them down yet.
     if (!status.leading || !configuration.voters.every((id) => directory.nodes.has(id))) {
+      if (status.leading) await membership.noteUnheardFounders();
       throw new BasaltError("NO_LEADER", "The cluster has no leader that is ready. Try again later.");
     }
     if (other.repair === "release") return this.released(other);

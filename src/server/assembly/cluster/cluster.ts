@@ -164,7 +164,12 @@ export class Cluster {
     this.replication = placed;
     this.replicaControl = placed.control;
     const upkeep = new MembershipUpkeep({ ...shared, placed });
-    const membership: Membership = new Membership({ ...shared, upkeep, placed });
+    const membership: Membership = new Membership({
+      ...shared,
+      upkeep,
+      placed,
+      unheardFounders: () => this.network.unheardFounders,
+    });
     const groupOf = (id: number): RaftGroup | undefined =>
       replicas.find((replica) => replica.group === id)?.raft;
     const { level } = options;

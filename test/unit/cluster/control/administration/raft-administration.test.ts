@@ -34,6 +34,7 @@ class AdministeredCluster extends HostCluster {
       logger,
       directory: {
         isLeaving: () => false,
+        noteUnheardFounders: () => Promise.resolve(),
         followed: async () => undefined,
         leave: () => this.whileLeaving().then(() => this.holding),
         addressOf: (other) => this.addresses.get(other) ?? "",
