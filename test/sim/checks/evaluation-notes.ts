@@ -17,6 +17,8 @@ import type { Operation, Order } from "./history";
 export interface NotedProcess {
   /** The operation that this connection is running. For a stand-in, the operation of the client that it represents. */
   operationOf(connection: ClientLoop): Operation;
+  /** The connection on which the client of a forwarded operation waits for it. */
+  originOf?(operation: Operation): ClientLoop | undefined;
   readonly epoch: number;
   /** The last batch that storage has applied. */
   readonly appliedSequence: number;
@@ -202,7 +204,8 @@ export class EvaluationNotes {
     if (connection.awaited === undefined) return false;
     const operation = this.process.operationOf(connection as ClientLoop);
     // What was certain under an earlier leader stays so.
-    const isCertain = (connection as ClientLoop).router.waits.blocked?.["hasFoundNothing"] === true;
+    const origin = this.process.originOf?.(operation) ?? (connection as ClientLoop);
+    const isCertain = origin.router.waits.blocked?.["hasFoundNothing"] === true;
     const wasWaiting = isCertain || this.waitingIn.get(operation) === this.process.epoch;
     this.waitingIn.set(operation, this.process.epoch);
     return wasWaiting && !session.hasWritten;

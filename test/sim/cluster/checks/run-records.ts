@@ -24,7 +24,7 @@ export class RunRecords {
   readonly history: ClusterHistory;
 
   constructor(
-    private readonly world: SimulatedCluster,
+    readonly world: SimulatedCluster,
     limits: NodeLimits,
   ) {
     for (let id = 1; id <= MOST_GROUPS; id++)

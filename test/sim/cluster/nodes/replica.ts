@@ -82,6 +82,11 @@ export class Replica implements NotedProcess {
     return this.process.operationOf(connection);
   }
 
+  originOf(operation: Operation): ClientLoop | undefined {
+    const links = this.run.world.processes.flatMap((process) => process.links);
+    return links.find(({ operations, runningAt }) => operations[runningAt] === operation)?.connection;
+  }
+
   expiredAhead(database: number, userKey: string, nowMs: number, order: Order): void {
     const logical = logicalDatabase(this.evaluator, database);
     if (logical !== undefined) this.run.history.swept(logical, userKey, nowMs, order);
