@@ -9,7 +9,10 @@ test("random faults never lead to two logs, two leases or an outdated confirmed 
   for (let seed = FIRST; seed < FIRST + SEEDS; seed++) {
     try {
       const cluster = new RandomCluster(seed);
-      cluster.run(30_000);
+      for (const ms of [2000, 2000, 26_000]) {
+        cluster.lull();
+        cluster.run(ms);
+      }
       expect(cluster.recover()).toBe(undefined);
       for (const [name, count] of Object.entries({ ...cluster.counts, committed: cluster.committed })) {
         sums[name] = (sums[name] ?? 0) + count;

@@ -7,7 +7,7 @@
 // - A confirmed read sees everything that was committed when it was requested.
 //
 // This file is shared by tests and holds no test.
-import { SeededRandom } from "../../../../src/base/primitives/index";
+import { Polls, SeededRandom } from "../../../../src/base/primitives/index";
 import { ConfChangeTransition, ConfChangeType, Message } from "../../../../src/raft/core/index";
 import type { ConfChangeSingle } from "../../../../src/raft/core/quorum/conf-change";
 import type { PeerBatch } from "../../../../src/raft/host/index";
@@ -17,6 +17,7 @@ import { GROUP, HostNode } from "./host-node";
 const NODES = 5;
 const FIRST_VOTERS = [1, 2, 3];
 const EPOCH_MS = 1_700_000_000_000;
+const LULL_MS = 3000;
 const CALM_MS = 60_000;
 
 class Machine {
@@ -46,6 +47,8 @@ export class RandomCluster {
     leases: 0,
     /** Steps in which an idle leader rested. */
     rests: 0,
+    /** Steps with faults in which a leader had no ticks at all. */
+    idle: 0,
   };
   private readonly random: SeededRandom;
   private readonly machines: Machine[] = [];
@@ -74,19 +77,32 @@ export class RandomCluster {
     for (const endMs = this.nowMs + ms; this.nowMs < endMs;) this.step();
   }
 
-  /**
-   * Ends all faults. The group must then commit an entry on all voters. Returns a description if it does not, else
-   * undefined.
-   */
-  recover(): string | undefined {
+  /** Lets the nodes become idle, and often cuts the leader off then. The clocks keep their speeds. */
+  lull(): void {
+    this.endFaults();
+    this.quietUntilMs = this.nowMs + LULL_MS + this.random.below(2000);
+    this.run(LULL_MS);
+    this.calm = false;
+    if (this.random.chance(0.5)) this.leaderIsCutOff();
+  }
+
+  private endFaults(): void {
     this.calm = true;
     this.cuts.clear();
     for (const machine of this.machines) {
       if (machine.node === undefined) this.start(machine);
       machine.stoppedUntilMs = 0;
-      machine.rate = 1;
       machine.offsetMs = 0;
     }
+  }
+
+  /**
+   * Ends all faults. The group must then commit an entry on all voters. Returns a description if it does not, else
+   * undefined.
+   */
+  recover(): string | undefined {
+    this.endFaults();
+    for (const machine of this.machines) machine.rate = 1;
     let proposed = 0;
     for (const endMs = this.nowMs + CALM_MS; this.nowMs < endMs;) {
       this.step();
@@ -187,6 +203,10 @@ export class RandomCluster {
       transport: { send: (batch) => this.send(batch) },
     });
     node.clock.monotonic = this.random.between(1, 100_000);
+    const polls = new Polls(node.clock, (delayMs, run) => node.scheduler.after(delayMs, run), 600);
+    const poll = (): void => void polls.add(poll, 200, 200);
+    node.scheduler.polls = polls;
+    poll();
     machine.node = node;
     machine.unspentMs = 0;
     machine.checked = 0;
@@ -264,11 +284,13 @@ export class RandomCluster {
       const { status, hasLease } = node.group;
       if (status.leading) this.checkLeader(machine.id, status.term);
       if (status.leading && node.host["ticking"].size === 0) this.counts.rests++;
+      if (status.leading && !this.calm && node.scheduler.polls!.isIdle) this.counts.idle++;
       if (status.leading && hasLease) {
         this.counts.leases++;
         leaseTerm = leaseTerm === 0 ? status.term : Math.min(leaseTerm, status.term);
       }
-      this.checkLog(machine, node, status.commitIndex);
+      // Followers may commit an entry before their leader has written it.
+      this.checkLog(machine, node, Math.min(status.commitIndex, node.storage.readLogState(GROUP).lastIndex));
     }
     if (leaseTerm === 0) return;
     for (const { id, node } of this.machines) {
