@@ -104,7 +104,9 @@ export class StandIn implements Caller, Runner<ForwardedRequest> {
     const command = client.server.table.resolve(args);
     if (command === undefined) return this.takeFromNode();
     client.lastCommand = command.name;
-    const refusal = leaderRefusalOf(client, command, args);
+    // The client's node has answered QUEUED long ago. EXEC checks rights, disk space and read-only shards, and its reply reaches the client.
+    const isQueued = client.transaction.isOpen && command.name !== "exec";
+    const refusal = isQueued ? undefined : leaderRefusalOf(client, command, args);
     const error = refusal ?? place(client, command);
     if (error === undefined) admission.admit(command);
     else if (refusal === undefined) admission.refuse(command, error);

@@ -183,3 +183,25 @@ test("a command over several groups adds no data if the disk of one of their lea
   expect(client.call("MSET", A, 1, C, 1)).toBe("OK");
   expect(client.call("DEL", A, B)).toBe(1);
 });
+
+test.each([1, 2, 3])(
+  "EXEC on node %i skips only the commands that its user has lost since they were queued",
+  (node) => {
+    const cluster = newShardedCluster();
+    const [client, administrator] = [cluster.connect(node), cluster.connect(1)];
+    const setRules = (...rules: string[]) => {
+      administrator.send("ACL", "SETUSER", "ada", ...rules);
+      cluster.pass(ELECTION_MS);
+    };
+    for (const counter of [B, A]) {
+      setRules("on", "nopass", "~*", "+@all");
+      for (const words of [["AUTH", "ada", ""], ["MULTI"], ["SET", B, "7"], ["INCR", counter]])
+        client.call(...words);
+      setRules("-set");
+      expect(client.call("EXEC")).toEqual([
+        expect.objectContaining({ message: expect.stringMatching(/^NOPERM ACLs rules changed/) }),
+        1,
+      ]);
+    }
+  },
+);
