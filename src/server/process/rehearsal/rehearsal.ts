@@ -1,7 +1,7 @@
-// Decides when a node rehearses, and for how long. README.md explains why it does.
+// Decides whether and when a node rehearses. README.md explains why it does.
+import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { residentMemory } from "../../../base/observability/index";
 import { errorText } from "../../../base/primitives/index";
@@ -10,14 +10,11 @@ import { openFilesLimit } from "../descriptor-limit";
 import { defaultMemory } from "../memory/memory-budget";
 import { readDisk } from "../real-node";
 import type { Surroundings } from "../real-node";
+import { Pace } from "./pace";
 
-/** Of the whole process. V8 goes on compiling for a moment after the end. */
-const CPU_MS = 8000;
 /** Clients that come at once should not meet the start of a rehearsal. The pause doubles each time that clients interrupt one. */
 const FIRST_CALM_SECONDS = 2;
-/** The pacer asks for longer rests if clients leave less than a core idle. */
-const MAX_REST_PER_WORK = 2;
-/** With the limits of `scripts/node`, V8 would need over twice the time for the code of a cluster (perf-reports/latency.md). */
+/** With the limits of `scripts/node`, V8 would need over twice the time for the code of a cluster (perf-reports/latency.md). A node that is never calm gains, too. */
 const LESS_INLINING = ["--max-inlined-bytecode-size=200", "--max-inlined-bytecode-size-cumulative=450"];
 const NEEDED_MEMORY_BYTES = 128 * 2 ** 20;
 const NEEDED_OPEN_FILES = 4096;
@@ -35,23 +32,25 @@ export async function rehearse(
   if (node.cluster === undefined || config.core !== undefined || (start.kind === "member" && start.isAlone))
     return;
   try {
+    // An assertion of a scratch node ends the process, and must not do so at every start.
+    const hasCrashed = existsSync(directory);
     await rm(directory, { recursive: true, force: true });
     if (config.rehearse === "no") return;
     for (const flag of LESS_INLINING) setFlagsFromString(flag);
-    let usedMs = 0;
-    for (let calmSeconds = FIRST_CALM_SECONDS; usedMs < CPU_MS; calmSeconds *= 2) {
-      await untilCalm(node, calmSeconds, stopping);
+    if (hasCrashed)
+      return logger.info("this node does not rehearse, because its last process ended during a rehearsal");
+    const pace = new Pace(node, stopping);
+    let pipelines = 0;
+    for (let calmSeconds = FIRST_CALM_SECONDS; !pace.isOver; calmSeconds *= 2) {
+      await pace.untilCalm(calmSeconds);
       const lacking = await lackingRoom(surroundings);
       if (lacking !== undefined) return logger.info({ lacking }, "this node does not rehearse");
-      const beganMs = cpuMs();
       const { play } = await import("./play.js");
-      await play(surroundings, directory, {
-        goesOn: () => !stopping.aborted && isCalm(node) && usedMs + cpuMs() - beganMs < CPU_MS,
-        restMs: (workMs) => node.database.options.pacer!.restMs(workMs),
-      }).finally(() => rm(directory, { recursive: true, force: true }));
-      usedMs += cpuMs() - beganMs;
+      pipelines += await play(surroundings, directory, pace).finally(() =>
+        rm(directory, { recursive: true, force: true }),
+      );
     }
-    logger.info({ cpuMs: Math.round(usedMs) }, "this node has rehearsed");
+    logger.info({ pipelines, cpuMs: Math.round(pace.usedMs) }, "the rehearsal is over");
   } catch (error) {
     if (!stopping.aborted)
       logger.warn(
@@ -61,31 +60,9 @@ export async function rehearse(
   }
 }
 
-async function untilCalm(node: FullNode, seconds: number, signal: AbortSignal): Promise<void> {
-  for (
-    let left = seconds;
-    left > 0;
-    left = isCalm(node) && node.whyNotReady() === undefined ? left - 1 : seconds
-  )
-    await sleep(1000, undefined, { signal });
-}
-
-function isCalm({ database, diskHealth, monitor }: FullNode): boolean {
-  return (
-    database.options.pacer!.restPerWork <= MAX_REST_PER_WORK &&
-    diskHealth?.isPrompt !== false &&
-    monitor?.isShort !== true
-  );
-}
-
 async function lackingRoom({ config }: Surroundings): Promise<string | undefined> {
   if ((openFilesLimit() ?? Infinity) < NEEDED_OPEN_FILES) return "file descriptors";
   if (residentMemory().ownBytes + NEEDED_MEMORY_BYTES > (config.memory ?? defaultMemory())) return "memory";
   const { freeBytes } = await readDisk(config.dataDir);
   return freeBytes < NEEDED_DISK_BYTES + (config.minFreeDisk ?? 0) ? "disk space" : undefined;
-}
-
-function cpuMs(): number {
-  const { user, system } = process.cpuUsage();
-  return (user + system) / 1000;
 }

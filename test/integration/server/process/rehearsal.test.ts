@@ -31,7 +31,7 @@ test("a rehearsal ends, and leaves no key, statistic, file or socket", async () 
   await restartWith("--rehearse", "yes");
   await untilLogged(/rehears/);
   const { output, pid } = cluster.processOf(3);
-  expect(output).toContain("this node has rehearsed");
+  expect(output).toMatch(/"pipelines":[1-9].*the rehearsal is over/);
   expect(existsSync(scratch())).toBe(false);
   const descriptors = (of: number) => readdirSync(`/proc/${of}/fd`).length;
   await until("descriptors stay open", () => descriptors(pid) < descriptors(cluster.processOf(1).pid) + 10);
@@ -54,11 +54,12 @@ test("a node serves during its rehearsal, and a stop deletes the scratch nodes",
   expect(cluster.logOf(3)).not.toContain("the rehearsal has failed");
 });
 
-test("the start after a crash deletes them, also with --rehearse no", async () => {
+test("the start after a crash deletes them, and does not try again", async () => {
   await restartWith("--rehearse", "yes");
   await untilBegun();
-  await restartWith("--rehearse", "no");
-  await until("the files stay", () => !existsSync(scratch()));
+  await restartWith("--rehearse", "yes");
+  await untilLogged(/ended during a rehearsal/);
+  expect(existsSync(scratch())).toBe(false);
   expect(cluster.surprises).toEqual([]);
 });
 
