@@ -2,6 +2,7 @@
 import { readFileSync, readdirSync } from "node:fs";
 import * as path from "node:path";
 import * as base from "../../../src/base/primitives/index";
+import * as marks from "../../../src/base/primitives/marks";
 import type { Swarm } from "../swarm";
 
 const SOURCE = path.join(__dirname, "../../../../src");
@@ -14,6 +15,12 @@ export class RunMarks {
   /** The product calls this object until the next one is created. */
   constructor(private readonly swarm: Swarm) {
     Object.assign(base, { rarely: this.rarely.bind(this), reached: this.reached.bind(this) });
+    // The mark of idle nodes lies in the same room, so it bypasses the door. It has an ambush only in runs with lulls.
+    const reached = (name: string): void => {
+      if (swarm.has("lulls")) this.reached(name);
+      else this.figures[name] = 1;
+    };
+    Object.assign(marks, { reached });
   }
 
   private rarely(name: string): boolean {
