@@ -120,6 +120,13 @@ export const CLUSTER_CANARIES: readonly Canary[] = [
       pulses["incoming"].get(from)!.tick = (): void => undefined;
     });
   }),
+  ...needing("lulls", [
+    inProcess("an idle follower counts too many missed ticks", ({ host }) =>
+      around(host["surroundings"].pulses, "countMissedTicks", (count, untilMs, tickMs) =>
+        count(untilMs + 500, tickMs),
+      ),
+    ),
+  ]),
   inProcess("a read is answered one batch too early", ({ evaluator }) => {
     around(evaluator, "finish", (finish) => {
       const hasWritten = evaluator.session.hasWritten;

@@ -49,6 +49,8 @@ const CASES: readonly (readonly [world: string, feature: string, seeds: number, 
   ["recovery", "", 16, "whole shards, rewound shards, empty shards, interrupted runs, runs at once, pause"],
   ["cluster", "rejoins", 3, "rejoins, losses beside a lagging node, second losses"],
   ["shards", "rejoins", 2, "rejoins"],
+  ["cluster", "lulls", 2, "lulls with all nodes idle, an idle node is stirred"],
+  ["shards", "lulls", 2, "lulls with all nodes idle, an idle node is stirred"],
 ];
 
 test.each(CASES)(

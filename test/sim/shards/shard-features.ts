@@ -30,6 +30,8 @@ export const ONE_SHARD_FEATURES = {
   upgrade: { chance: 0.15, excludes: ["new-nodes", "member-changes"] },
   /** At the end one machine stays broken, and the others must serve. */
   "broken-machine": { chance: 0.7, excludes: ["new-nodes", "member-changes"] },
+  /** Clients and faults pause until the nodes are idle. */
+  lulls: { chance: 0.17 },
 } satisfies Features;
 
 const SEVERAL_SHARDS = {
@@ -111,6 +113,7 @@ export const SHARD_FEATURES = {
   /** Otherwise a run in which keys or replicas move has fewer clients, and ends after a few moves. */
   long: { chance: 0.1 },
   "broken-machine": { chance: 0.6, excludes: ["searches", "feed", "standby", "new-nodes", "new-factors"] },
+  lulls: { chance: 0.27, excludes: ["searches", "feed", "standby"] },
 } satisfies Features;
 
 export type ShardFeature = keyof (typeof SHARD_FEATURES & typeof ONE_SHARD_FEATURES & typeof MOVE_FEATURES);

@@ -36,6 +36,7 @@ import type { Workload } from "../workload/workload";
 import { AccessChecks } from "./access-checks";
 import { Crowds } from "./crowds";
 import { Exporter } from "./exporter";
+import { Lulls } from "./lulls";
 import { OutcomeChecks } from "./outcome-checks";
 import { Resharder } from "./resharder";
 import { RollingUpgrade } from "./rolling-upgrade";
@@ -368,6 +369,7 @@ export class ShardWorld extends SimulatedCluster {
       this.compareEvery(COMPARE_MS);
       await this.runFor(mainMs);
       if (isShort) await this.awaitMoves(LONGEST_SHORT_MS * (swarm.has("many-moves") ? 2 : 1) - mainMs);
+      await this.part("lulls", (own) => new Lulls(this, own))?.run();
       if (swarm.has("broken-machine"))
         await this.serveBesideBrokenMachine(
           isSharded ? STRINGS : ["s0"],

@@ -82,6 +82,8 @@ export interface ClientsSurroundings {
 }
 
 export class ClusterClients {
+  /** Clients keep their connections, but send nothing. */
+  isPaused = false;
   private readonly all: readonly Client[];
   /** Connections that their clients have given up. Their servers may still hold them open. */
   private abandoned: ClusterLink[] = [];
@@ -139,6 +141,7 @@ export class ClusterClients {
       if (!this.allAnswered) this.actLater(client, thinkMs);
       return;
     }
+    if (this.isPaused) return this.actLater(client, PAUSE_MS);
     if (client.link === undefined) {
       this.connect(client);
       return this.actLater(client, client.link === undefined ? PAUSE_MS : thinkMs);

@@ -68,6 +68,12 @@ export class ClusterFaults {
     this.later(this.times.fraction() * ms, () => this.strike("aimed"));
   }
 
+  /** One fault strikes at once. Only ambushes and aimed faults follow it. */
+  strikeAfterCalm(): void {
+    this.isCalm = false;
+    this.strike("aimed");
+  }
+
   /** Call this after a calm, while all nodes run. The machine that it returns stays broken until the next calm. */
   breakOneForGood(): Target {
     const node = this.victim(this.times)!;
