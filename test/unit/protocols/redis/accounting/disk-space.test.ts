@@ -81,7 +81,9 @@ test("in a cluster, the disk of the leader decides, whichever node the client us
   expect(follower.call("GET", "a")).toBe("1");
   follower.call("MULTI");
   expect(follower.call("SET", "a", 2)).toBe("QUEUED");
-  expect(follower.call("EXEC")).toBe("EXECABORT Transaction discarded because of previous errors.");
+  expect(follower.call("EXEC")).toMatch(
+    /^EXECABORT Transaction discarded because of: OOM .* the leader has less/,
+  );
   expect(follower.call("DEL", "a")).toBe(1);
 });
 

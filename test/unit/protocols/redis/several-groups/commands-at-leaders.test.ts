@@ -114,11 +114,11 @@ test("the slow log has carried commands, and MONITOR shows a pop once", () => {
   expect(monitor.taken()).toEqual([expect.stringContaining("BLPOP")]);
 });
 
-test("a right that is lost after QUEUED aborts the EXEC", () => {
+test("a right that is lost after QUEUED fails only its command, as in Redis", () => {
   const { cluster, run } = begin();
   run("ACL SETUSER u on nopass +@all ~*; AUTH u any; MULTI; INCR A; DECR B");
   run("ACL SETUSER u -decr", cluster.connect(2));
-  expect(String(run("EXEC"))).toMatch(/^EXECABORT/);
+  expect(run("EXEC")).toEqual([[1, expect.objectContaining({ message: expect.stringMatching(/^NOPERM/) })]]);
   expect(run("GET B")).toEqual([null]);
 });
 
