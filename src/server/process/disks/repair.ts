@@ -47,6 +47,8 @@ export class Repair {
   private isOpening = true;
   private isFollowing = true;
   private hasStopped = false;
+  /** As of the last poll. */
+  private wasComplete = false;
   private isUnwritable = false;
   private cancel: (() => void) | undefined;
 
@@ -198,7 +200,10 @@ export class Repair {
     if (standing === undefined || node.storageFailure !== undefined) return;
     // The main thread would wait for the disk.
     if (node.diskHealth?.isPrompt !== false) this.remember(standing.record);
-    if (this.stage === "joining" && standing.isComplete) {
+    // Reports leave at the same moments as polls. Without this delay, health could miss a short repair.
+    const { wasComplete } = this;
+    this.wasComplete = this.stage === "joining" && standing.isComplete;
+    if (wasComplete && this.wasComplete) {
       this.write({ ...this.record!, damage: undefined });
       this.options.logger.info("the repair is complete: this node has its data again");
     }
