@@ -10,11 +10,14 @@ import type { LeaderWaits, Wait } from "./leader-waits";
 /** A refusal that comes sooner has not followed a stop of the leader. An election timeout is at least 500 ms. */
 const SLOW_MS = 400;
 const MAX_INTERRUPTIONS = 2;
+/** On a busy machine, one handover causes several slow refusals. So a further one in the same term counts less. */
+const WEIGHT_IN_SAME_TERM = 1 / 4;
 
 /** The retries of one request, or of a connection's requests, one after another. */
 export class Retries {
   private interruptions = 0;
   private lastRequest = 0;
+  private lastTerm: number | undefined;
 
   /** `request` tells a connection's requests apart. */
   constructor(
@@ -27,14 +30,18 @@ export class Retries {
    * `startedMs`, monotonic, is given if a leader has begun this try.
    */
   next(site: Site | undefined, startedMs?: number): Wait | undefined {
-    return startedMs !== undefined && this.isInterruptedTooOften(startedMs) ? undefined : this.waits.of(site);
+    return startedMs !== undefined && this.isInterruptedTooOften(site, startedMs)
+      ? undefined
+      : this.waits.of(site);
   }
 
-  private isInterruptedTooOften(startedMs: number): boolean {
+  private isInterruptedTooOften(site: Site | undefined, startedMs: number): boolean {
     if (this.waits.options.clock.monotonicMs() - startedMs < SLOW_MS) return false;
     const request = this.request();
     if (request !== this.lastRequest) this.interruptions = 0;
     this.lastRequest = request;
-    return ++this.interruptions > MAX_INTERRUPTIONS;
+    this.interruptions += this.interruptions > 0 && site?.term === this.lastTerm ? WEIGHT_IN_SAME_TERM : 1;
+    this.lastTerm = site?.term;
+    return Math.floor(this.interruptions) > MAX_INTERRUPTIONS;
   }
 }

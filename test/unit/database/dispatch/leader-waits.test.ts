@@ -1,5 +1,5 @@
 // A request without a leader waits for an event, and for ten seconds at most.
-import { LeaderChanges, LeaderWaits } from "../../../../src/database/dispatch/index";
+import { LeaderChanges, LeaderWaits, Retries } from "../../../../src/database/dispatch/index";
 import { EventLoopScheduler } from "../../../../src/server/process/event-loop";
 
 function setUp(leader: number) {
@@ -56,4 +56,17 @@ test("background work asks again after an election, and not before", async () =>
   await jest.advanceTimersByTimeAsync(1);
   expect([await answer, await isLed, ask.mock.calls.length]).toEqual(["answer", true, 2]);
   expect(jest.getTimerCount()).toBe(0);
+});
+
+test.each([
+  ["a new term each time", 3, 1],
+  ["the same term", 9, 0],
+])("slow refusals in %s end a request after %i tries", (_, tries, termStep) => {
+  const { site, waits } = setUp(2);
+  const retries = new Retries(waits);
+  const goesOn = Array.from({ length: tries }, () => {
+    site.term += termStep;
+    return retries.next(site, Date.now() - 1000) !== undefined;
+  });
+  expect(goesOn.indexOf(false)).toBe(tries - 1);
 });
