@@ -44,10 +44,12 @@ export class FilledServer {
   /** Runs 90 % reads at half their highest rate, and returns that half. */
   async keepBusy(seconds: number): Promise<number> {
     const workload = "mostly-get";
-    const { speed } = await this.measure(
-      { title: "the highest rate", workload },
-      Math.min(seconds, RATE_SECONDS),
-    );
+    const once = (): Promise<Sample> =>
+      this.measure({ title: "the highest rate", workload }, Math.min(seconds, RATE_SECONDS));
+    // The first run meets cold code, and the disk is still busy with the other server's data.
+    await this.warm();
+    await once();
+    const { speed } = await once();
     const rate = Math.ceil(speed / 2);
     this.server.resume();
     await (await this.rig.connected({ ...this.data, workload, seed: ++this.runs })).openLoop(seconds, rate);
