@@ -208,6 +208,31 @@ TEST(SegmentsHandOldValuesToTheTablesUnderSteadyWrites) {
   for (int key = 0; key < kOldKeys; key++) CHECK(engine.Read(KeyOf(key)) == ValueOf(key, key < kKeysInTick ? 2 : 1));
 }
 
+TEST(SegmentsAreCollectedDuringInliningIfSpaceIsShort) {
+  struct ShortOfSpace : rocksdb::FileSystemWrapper {
+    using FileSystemWrapper::FileSystemWrapper;
+    const char* Name() const override { return "ShortOfSpace"; }
+    rocksdb::IOStatus GetFreeSpace(const std::string&, const rocksdb::IOOptions&, uint64_t* bytes, rocksdb::IODebugContext*) override {
+      *bytes = 8 << 20;
+      return rocksdb::IOStatus::OK();
+    }
+  };
+  constexpr int kOldKeys = 10 * kKeys;
+  TemporaryDirectory directory;
+  EngineOptions options = SmallSegments(directory.path());
+  options.file_system = std::make_shared<ShortOfSpace>(rocksdb::FileSystem::Default());
+  SampleEngine engine(options);
+  engine.engine().instances().is_inlining = true;
+  for (int key = 0; key < kOldKeys; key++) CHECK(engine.Write({Put(KeyOf(key), ValueOf(key, 1))}));
+  for (int key = 0; key < kOldKeys; key++) {
+    if (key % 4 != 0) engine.Submit({Delete(KeyOf(key))});
+  }
+  CHECK(engine.Write({}));
+  CompactLog(&engine);
+  WaitForSize(&engine, kOldKeys * kValueBytes * 2 / 3);
+  for (int key = 0; key < kOldKeys; key += 4) CHECK(engine.Read(KeyOf(key)) == ValueOf(key, 1));
+}
+
 TEST(SegmentsInlineValuesWithoutUndoingAWrite) {
   std::mt19937_64 random(Seed("inlining"));
   TemporaryDirectory directory;

@@ -173,8 +173,12 @@ void Reclaimer::CompactRiddledRange() {
 
 void Reclaimer::InlineValues() {
   if (calm_ticks_ < kCalmTicks || instances_->segments.FileBytes() < kSegmentsBeforeInlining * segment_bytes_) return;
-  const auto should_stop = [this] { return calm_ticks_ < kCalmTicks || !IsCalm() || is_urgent_ || stopping_ || events_->failed(); };
-  CheckRead(inliner_.Run({is_quiet_, room_bytes_, should_stop}));
+  // A pass does not count what clients write meanwhile.
+  const uint64_t room_bytes = room_bytes_;
+  const auto should_stop = [this, room_bytes] {
+    return calm_ticks_ < kCalmTicks || !IsCalm() || room_bytes_ < room_bytes / 2 || is_urgent_ || stopping_ || events_->failed();
+  };
+  CheckRead(inliner_.Run({is_quiet_, room_bytes, should_stop}));
 }
 
 void Reclaimer::CheckRead(const Status& status) {

@@ -179,7 +179,7 @@ std::pair<SegmentHandle, double> SegmentCollector::Choose() const {
   }
   const double wanted = std::max(static_cast<double>(kFreeGarbage * segment_bytes_), live * kGarbagePerLiveByte);
   const double allowed = is_quiet() ? static_cast<double>(segment_bytes_) : wanted;
-  const bool wants_space = garbage > std::min(allowed, static_cast<double>(room_bytes_ / 4)) && !instances_->is_inlining;
+  const bool wants_space = garbage > static_cast<double>(room_bytes_ / 4) || (garbage > allowed && !instances_->is_inlining);
   const double max_share = wants_space ? kCostlyShare : kCheapShare;
   // An estimate may be too low by chance. Its segment is then emptied later, when that costs less.
   return {least_share <= max_share ? emptiest : nullptr, std::min(max_share + 0.1, least_share + 0.25)};
