@@ -189,6 +189,9 @@ export class StreamApplier {
     } else if (outcome instanceof ReplyError && outcome.code === "EXECABORT") {
       const trouble = answers.find((answer) => answer instanceof ReplyError && PASSING.has(answer.code));
       if (trouble instanceof ReplyError) throw passing(trouble.message);
+      // A follower queues all commands. Only EXEC reaches the leader, and brings its reason back.
+      const [, reason = "", code = ""] = /because of: ((\w+) .*)/.exec(outcome.message) ?? [];
+      if (PASSING.has(code)) throw passing(reason);
       if (this.refuseFailed(commands, answers) === 0) throw cannotApply(outcome.message);
     } else if (outcome instanceof ReplyError && outcome.code === "ERR" && commands.size > 0) {
       this.narrow(group, outcome.message);

@@ -199,6 +199,7 @@ test("an export to a file ends if the server refuses SYNC and keeps the connecti
 
 test.each([
   ["a full server", "-OOM full\r\n", "-EXECABORT discarded\r\n", "OOM full"],
+  ["a full leader", "+QUEUED\r\n", "-EXECABORT Transaction discarded because of: OOM full\r\n", "OOM full"],
   ["an unknown outcome", "+QUEUED\r\n", "-UNKNOWN perhaps\r\n", "UNKNOWN perhaps"],
   ["a touched marker", "+QUEUED\r\n", "*-1\r\n", "the transaction was not run"],
 ])("a change is tried again after %s, and is not left out", async (_, INCR, EXEC, reason) => {
