@@ -23,9 +23,9 @@ def group(id, term, size, rows, leaderless, *replicas):
     return varints(id, term, size, rows, leaderless, len(replicas)) + b"".join(each[0] for each in replicas), value
 
 
-def report(node, zone, short, stopping, disk, free, busy, cores, multi, uptime, *groups, router=0, troubles=(), arrivals=None, delays=None, maps=0):
-    message = bytes([0x18, 1, len(zone)]) + zone.encode() + varints(node, short + 2 * stopping + 4 * (router > 0) + 8 * bool(troubles) + 16 * bool(arrivals) + 32 * bool(delays) + 64 * bool(maps), disk, free, busy, cores, multi, uptime, len(groups))
-    value = {"node": node, "zone": zone, "isShort": short, "isStopping": stopping, "diskBytes": disk, "freeBytes": free}
+def report(node, zone, short, stopping, disk, free, busy, cores, multi, uptime, *groups, router=0, troubles=(), arrivals=None, delays=None, maps=0, rehearsed=False):
+    message = bytes([0x18, 1, len(zone)]) + zone.encode() + varints(node, short + 2 * stopping + 4 * (router > 0) + 8 * bool(troubles) + 16 * bool(arrivals) + 32 * bool(delays) + 64 * bool(maps) + 128 * rehearsed, disk, free, busy, cores, multi, uptime, len(groups))
+    value = {"node": node, "zone": zone, "isShort": short, "isStopping": stopping, "hasRehearsed": rehearsed, "diskBytes": disk, "freeBytes": free}
     value |= {"busyPercent": busy, "spareCores": cores, "multiKeyPercent": multi, "uptimeSeconds": uptime, "groups": [each[1] for each in groups]}
     message += b"".join(each[0] for each in groups)
     if router:
@@ -58,4 +58,5 @@ print(json.dumps([
     report(4, "", False, False, 0, 0, 90, 0, 0, 5, troubles=[(4, 1)], arrivals=(70000, 300, 20, 2, [(3, 60000), (4000, 9000)])),
     report(5, "", False, False, 0, 0, 0, 0, 0, 5, troubles=[(18, 0)], delays=(40, 3100)),
     report(6, "", False, False, 0, 0, 0, 0, 0, 5, delays=(1, 1), maps=300),
+    report(7, "", False, False, 0, 0, 0, 0, 0, 20, rehearsed=True),
 ], indent=2))

@@ -368,6 +368,7 @@ export class ModelCluster implements BalancedCluster {
         groups,
         isShort: false,
         isStopping: false,
+        hasRehearsed: false,
         uptimeSeconds: this.seconds,
         freeBytes: Math.max(0, node.diskBytes - (used.get(node.node) ?? 0)),
         busyPercent: Math.min(100, Math.round((100 * load) / FULL_LOAD + served.busyPercentOf(node.node))),

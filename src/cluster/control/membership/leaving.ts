@@ -89,11 +89,14 @@ function msUntilSuccessor(report: GroupReport, node: LeavingNode): number {
   return leastMs === Infinity ? 0 : Math.ceil(leastMs);
 }
 
-/** The best voter. If possible, it is ready, and is not the one that has just failed to take over. */
+/** The best voter. If possible, it has rehearsed, is ready, and is not the one that has just failed to take over. */
 function successor(report: GroupReport, failed: number | undefined, node: LeavingNode): Answer<number> {
   const { voters } = report.configuration;
   const others = voters.filter((id) => id !== failed);
   const ready = others.filter((id) => msUntilReady(id, node) === 0);
-  const answers = [ready, others].filter(({ length }) => length > 0).map((ids) => bestAmong(ids, report));
+  const warm = ready.filter((id) => node.reports.nodes.get(id)?.hasRehearsed === true);
+  const answers = [warm, ready, others]
+    .filter(({ length }) => length > 0)
+    .map((ids) => bestAmong(ids, report));
   return answers.find((answer) => "value" in answer) ?? bestAmong(voters, report);
 }

@@ -67,6 +67,8 @@ const reportWith = (groups: typeof GROUPS) =>
     hasArrivals: 16,
     hasDelays: 32,
     hasMaps: 64,
+    /** Its code is compiled for leading (server/process/rehearsal). */
+    hasRehearsed: 128,
   })
     .and({
       /** Both are 0 if the disk is not measured. */

@@ -45,6 +45,7 @@ export class Reporter extends Periodic {
   private readonly layout = cachingReportLayout();
   private groups: readonly LedGroup[] = [];
   private sampledMs = 0;
+  hasRehearsed = false;
   private isStarted = false;
   private cancelExtra: (() => void) | undefined;
   private startedMs = 0;
@@ -144,6 +145,7 @@ export class Reporter extends Periodic {
       zone,
       isShort: disk.isShort,
       isStopping: this.isStopping,
+      hasRehearsed: this.hasRehearsed,
       diskBytes: disk.totalBytes ?? 0,
       freeBytes: disk.freeBytes ?? 0,
       ...this.shares,

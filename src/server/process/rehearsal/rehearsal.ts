@@ -50,6 +50,7 @@ export async function rehearse(
         rm(directory, { recursive: true, force: true }),
       );
     }
+    node.cluster.reporter.hasRehearsed = true;
     logger.info({ pipelines, cpuMs: Math.round(pace.usedMs) }, "the rehearsal is over");
   } catch (error) {
     if (!stopping.aborted)

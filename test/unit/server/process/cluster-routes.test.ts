@@ -40,6 +40,7 @@ function replicaFor({ zones, lagsMs, reportAgeMs = 0 }: Setting): number | undef
       zone,
       isShort: false,
       isStopping: false,
+      hasRehearsed: false,
       groups: at === 1 ? [led] : [],
     });
   nowMs += reportAgeMs;

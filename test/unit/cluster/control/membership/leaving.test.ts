@@ -46,6 +46,7 @@ const REPORT = {
   zone: "",
   isShort: false,
   isStopping: false,
+  hasRehearsed: false,
   diskBytes: 0,
   freeBytes: 0,
   busyPercent: 0,
@@ -73,6 +74,15 @@ test.each([2, 3])("node %i is passed over if it stops, too", async (stopping) =>
   reports.add({ ...REPORT, node: stopping, uptimeSeconds: 60, isStopping: true });
   await leave(cluster, 1, { reports });
   expect(leader.group.leader).toBe(5 - stopping);
+});
+
+test.each([2, 3])("node %i takes over if only it has rehearsed", async (warm) => {
+  const cluster = new HostCluster();
+  const leader = cluster.lead(1);
+  const reports = new ClusterReports(leader.clock);
+  for (const node of [2, 3]) reports.add({ ...REPORT, node, uptimeSeconds: 60, hasRehearsed: node === warm });
+  await leave(cluster, 1, { reports });
+  expect(leader.group.leader).toBe(warm);
 });
 
 test("a leadership that comes while the clients leave is handed over, too", async () => {
