@@ -1,5 +1,5 @@
 // How an evaluator is made: the parts that it uses, and its limits.
-import type { Clock, Scheduler } from "../../base/primitives/index";
+import type { Clock, Pacer, Scheduler } from "../../base/primitives/index";
 import type { RowStorage } from "../../storage/engine/index";
 import type { LightLoad } from "./batches/light-load";
 import type { EvaluatorStatistics } from "./evaluator-statistics";
@@ -12,6 +12,8 @@ export interface EvaluatorOptions extends Partial<EvaluatorLimits> {
   readonly storage: RowStorage;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
+  /** Stretches `lingerMs`. */
+  readonly pacer?: Pacer;
   /** Shared by all groups of the node. */
   readonly memory: NodeMemory;
   /** By default, the group has its own. */

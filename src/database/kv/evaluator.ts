@@ -162,6 +162,7 @@ export class Evaluator {
       group: raft,
       clock,
       scheduler,
+      pacer: options.pacer,
       hlc: this.hlc,
       overlay: this.overlay,
       awaiting: this.awaiting,

@@ -258,7 +258,7 @@ export class RedisServer implements PathServer, Protocol {
     this.tracer = options.tracer;
     this.leaderWaits = options.leaderWaits;
     this.coordinator = database.coordinator;
-    this.sharedTransactions = new SharedTransactions(clock, scheduler);
+    this.sharedTransactions = new SharedTransactions(clock, scheduler, database.options.pacer);
     this.carriedParts = new CarriedParts(() =>
       this.clientList.sharedStandIn({ node: nodeId, process: 0, connection: 0 }),
     );

@@ -139,6 +139,8 @@ export interface GroupSurroundings {
   readonly holdOf?: ((group: number) => LogHold | undefined) | undefined;
   /** Queues a message to another member. `mayWait`: the message is for a spare follower. */
   send(group: number, message: Message, mayWait: boolean): void;
+  /** Queues the messages that have waited. */
+  releaseHeld(group: number): void;
   readonly snapshots: SnapshotSurroundings;
   readonly pulses: NodePulses;
   readonly silentLeaders: SilentLeaders;

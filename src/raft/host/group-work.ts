@@ -371,7 +371,8 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
     // The lease counts from this stamp, so it must be taken before the message can leave.
     if (message.type === MessageType.heartbeat) message.stamp = this.surroundings.clock.monotonicMs();
     if (message.type === MessageType.snap) this.outgoing.begin(message);
-    else this.surroundings.send(this.id, message, this.spare.mayWait(message));
+    else
+      this.surroundings.send(this.id, message, this.spare.mayWait(message) && !this.leadership.isHandingOver);
   }
 
   /** Applies a committed membership change. */

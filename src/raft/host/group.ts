@@ -185,7 +185,10 @@ export class RaftGroup implements GroupHandle {
    * `to` is not another voter or is among the `slowVoters` of the report.
    */
   transferLeadership(to: NodeId): boolean {
-    return !this.failed && this.leadership.transfer(memberOn(this.replicaConfiguration, to));
+    if (this.failed || !this.leadership.transfer(memberOn(this.replicaConfiguration, to))) return false;
+    // The successor needs all entries, and nobody is served until it has them.
+    this.work.surroundings.releaseHeld(this.id);
+    return true;
   }
 }
 

@@ -49,7 +49,7 @@ export interface NodeHostOptions {
   /** Asked before each compaction of a group's log. */
   readonly holdOf?: (group: number) => LogHold | undefined;
   /** Snapshots are sent more slowly while it has background work rest. */
-  readonly pacer?: Pick<Pacer, "restPerWork">;
+  readonly pacer?: Pacer;
   readonly snapshotLimits?: Partial<SnapshotLimits>;
   /** Hears how transfers of snapshots begin and end. */
   readonly snapshotEvent?: (event: SnapshotEvent) => void;
@@ -114,7 +114,7 @@ export class NodeHost implements StorageListener {
     this.ready = new ReadyGroups(this.log);
     this.clocks = new PeerClocks(nodeId, clock);
     this.time = new NodeTime(clock);
-    this.outbox = new Outbox(nodeId, transport, clock, scheduler, this.clocks, this.time);
+    this.outbox = new Outbox(nodeId, transport, clock, scheduler, this.clocks, this.time, options.pacer);
     const probe = (to: NodeId): void => {
       this.outbox.probe(to);
       this.wake();
@@ -178,6 +178,7 @@ export class NodeHost implements StorageListener {
         restore: (group, snapshot, state, done) => this.incoming.restore(group, snapshot, state, done),
       },
       send: (group, message, mayWait) => this.outbox.appends.add(group, message, mayWait),
+      releaseHeld: (group) => this.outbox.appends.release(group),
       probeClock: (node: NodeId) => this.outbox.probe(node),
       wake: (group) => this.wakeGroup(group),
       get logIsBusy() {

@@ -26,6 +26,8 @@ const MAX_SAMPLE_MS = 1000;
 /** Several nodes may share a machine, and clients suffer long before it is full. */
 const SHARE_OF_SPARE = 1 / 3;
 const REST_PER_WORK = { least: 1, most: 10 };
+/** Waits grow while fewer than 0.75 cores are spare. */
+const STRETCH = { fromRest: 3, most: 3 };
 /** A step that has waited for an election has not worked all that time. */
 const MAX_REST_MS = 500;
 
@@ -48,6 +50,15 @@ export class Pacer {
     const atMs = this.clock.monotonicMs();
     if (atMs - this.sample.atMs >= SAMPLE_MS) this.measure(atMs);
     return this.sample.restPerWork;
+  }
+
+  /**
+   * Lengthens a wait for more work, up to threefold, as the processors fill up. Work then comes more slowly, and a fixed wait would end before
+   * it. That would cause more messages and syncs just when there is no time for them.
+   */
+  stretch(waitMs: number): number {
+    const fullness = (this.restPerWork - STRETCH.fromRest) / (REST_PER_WORK.most - STRETCH.fromRest);
+    return Math.round(waitMs * (1 + (STRETCH.most - 1) * Math.max(0, fullness)));
   }
 
   /** Returns how long to wait after a step that has worked for this long. */

@@ -237,6 +237,7 @@ export class ShardGroups {
     const evaluator = new Evaluator(raft, {
       ...shared,
       rounds,
+      pacer: options.pacer,
       load: this.load,
       ...options.evaluatorOptions?.(ownClock),
     });

@@ -4,6 +4,7 @@
 //
 // seal-timing.ts decides when a batch is sealed. The open batches of several groups can be joined in a round (rounds/group-rounds.ts).
 import { RingQueue, assert } from "../../../base/primitives/index";
+import type { Pacer } from "../../../base/primitives/index";
 import type { GroupHandle } from "../../../raft/host/index";
 import type { Databases } from "../databases";
 import type { EvaluatorLimits, EvaluatorOptions } from "../evaluator-options";
@@ -37,6 +38,7 @@ export interface BatchOwner extends ReleaseSource, RoundOwner {
 interface PipelineParts extends RoundParts {
   readonly group: GroupHandle;
   readonly awaiting: Awaiting;
+  readonly pacer: Pacer | undefined;
 }
 
 /** The effects of a round also lie in the entry of its part, and then in that of its end. */

@@ -6,7 +6,7 @@
 //   batches    7         8 in a round    9 in a round      10
 //   entries    7         part 8          end 8, part 9     end 9    10
 import { RingQueue } from "../../../base/primitives/index";
-import type { Scheduler } from "../../../base/primitives/index";
+import type { Pacer, Scheduler } from "../../../base/primitives/index";
 import type { GroupHandle } from "../../../raft/host/index";
 import { PAYLOAD_HEADER_BYTES } from "../../../storage/engine/index";
 import type { EvaluatorLimits } from "../evaluator-options";
@@ -21,6 +21,7 @@ import { latestOperations } from "./latest-operations";
 export interface ProposalScope {
   readonly group: GroupHandle;
   readonly scheduler: Scheduler;
+  readonly pacer?: Pacer | undefined;
   readonly hlc: HybridClock;
   readonly limits: EvaluatorLimits;
 }
@@ -131,7 +132,8 @@ export class Proposals {
   endLater(): void {
     const { unended, scope } = this;
     if (unended === undefined || this.awaitsRound) return;
-    this.cancelLingering ??= scope.scheduler.after(scope.limits.lingerMs, () => {
+    const { lingerMs } = scope.limits;
+    this.cancelLingering ??= scope.scheduler.after(scope.pacer?.stretch(lingerMs) ?? lingerMs, () => {
       this.cancelLingering = undefined;
       if (this.unended === unended) this.end();
       else this.endLater();

@@ -3,7 +3,7 @@
 // A batch is sealed at the end of the turn. If the log thread is busy then, the batch stays open until that thread is free,
 // so one entry holds everything that was evaluated in the meantime. It also stays open while many operations wait for their
 // commit, or while no client waits for it.
-import type { Clock, RingQueue, Scheduler } from "../../../base/primitives/index";
+import type { Clock, Pacer, RingQueue, Scheduler } from "../../../base/primitives/index";
 import type { GroupHandle } from "../../../raft/host/index";
 import type { EvaluatorLimits } from "../evaluator-options";
 import type { Overlay } from "../rows/overlay";
@@ -29,6 +29,7 @@ interface TimingScope {
   readonly group: GroupHandle;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
+  readonly pacer: Pacer | undefined;
   readonly overlay: Overlay;
   readonly limits: EvaluatorLimits;
   readonly owner: { readonly available: boolean; readonly busy: boolean };
@@ -73,7 +74,7 @@ export class SealTiming {
   };
 
   holdsBack(): boolean {
-    const { group, limits, overlay, proposals, scheduler } = this.scope;
+    const { group, limits, overlay, pacer, proposals, scheduler } = this.scope;
     const { open } = overlay;
     if (proposals.isBlocked) return true;
     if (group.logIsBusy) {
@@ -82,7 +83,10 @@ export class SealTiming {
       return true;
     }
     if (open.isAwaited || open.isEmpty || limits.lingerMs === 0) return this.collectsMore;
-    this.cancelLingering ??= scheduler.after(limits.lingerMs, this.lingered);
+    this.cancelLingering ??= scheduler.after(
+      pacer?.stretch(limits.lingerMs) ?? limits.lingerMs,
+      this.lingered,
+    );
     return true;
   }
 

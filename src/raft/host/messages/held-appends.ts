@@ -9,7 +9,7 @@
 // Entries for a *spare* follower (spare-followers.ts) leave at every third beat, together with those of all other groups. So that node syncs
 // once for many batches. They leave sooner if their group has committed nothing for a beat, because a needed follower may have died.
 // The first entries after a pause go to all followers at once.
-import type { Scheduler } from "../../../base/primitives/index";
+import type { Pacer, Scheduler } from "../../../base/primitives/index";
 import { MessageType } from "../../core/index";
 import type { Message } from "../../core/index";
 
@@ -36,6 +36,7 @@ export class HeldAppends {
   constructor(
     private readonly scheduler: Scheduler,
     private readonly outbox: { collect(group: number, message: Message): void; flush(): void },
+    private readonly pacer: Pacer | undefined,
   ) {}
 
   /** Passes a message on to the outbox, now or later. `isSpare`: no commit needs the message. */
@@ -59,7 +60,12 @@ export class HeldAppends {
     if (isNotice || (isSpare && isBeating && bytes < MAX_HELD_BYTES))
       this.held.push({ group, message, bytes, skipsBeat });
     else this.outbox.collect(group, message);
-    if (isNotice || isSpare) this.cancelBeat ??= this.scheduler.after(FIRST_BEAT_MS, this.beat);
+    if (isNotice || isSpare) this.cancelBeat ??= this.beatAfter(FIRST_BEAT_MS);
+  }
+
+  release(group: number): void {
+    for (const each of this.held) if (each.group === group) this.outbox.collect(group, each.message);
+    this.held = this.held.filter((each) => each.group !== group);
   }
 
   /** Drops the messages that are held back. */
@@ -73,9 +79,13 @@ export class HeldAppends {
     return at < 0 ? undefined : this.held.splice(at, 1)[0];
   }
 
+  private beatAfter(ms: number): () => void {
+    return this.scheduler.after(this.pacer?.stretch(ms) ?? ms, this.beat);
+  }
+
   private readonly beat = (): void => {
     const { held, outbox } = this;
-    this.cancelBeat = held.length > 0 ? this.scheduler.after(BEAT_MS, this.beat) : undefined;
+    this.cancelBeat = held.length > 0 ? this.beatAfter(BEAT_MS) : undefined;
     const isDue = ++this.beats % BEATS_FOR_ENTRIES === 0;
     this.held = [];
     for (const each of held) {

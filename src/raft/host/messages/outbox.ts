@@ -1,7 +1,7 @@
 // Collects messages to other nodes during a turn. Each node gets one message batch per lane, with the messages of all
 // groups.
 import { nodeOfReplica } from "../../../base/primitives/index";
-import type { Clock, Scheduler } from "../../../base/primitives/index";
+import type { Clock, Pacer, Scheduler } from "../../../base/primitives/index";
 import type { Message, NodeId } from "../../core/index";
 import { HeldAppends } from "./held-appends";
 import type { NodeTime } from "../time/node-time";
@@ -29,8 +29,9 @@ export class Outbox {
     scheduler: Scheduler,
     private readonly clocks: PeerClocks,
     private readonly time: NodeTime,
+    pacer: Pacer | undefined,
   ) {
-    this.appends = new HeldAppends(scheduler, this);
+    this.appends = new HeldAppends(scheduler, this, pacer);
   }
 
   collect(group: number, message: Message): void {

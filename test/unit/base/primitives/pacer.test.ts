@@ -51,3 +51,12 @@ test("rests end with the clients", () => {
   time.pass(200);
   expect(pacer.restMs(1)).toBe(0);
 });
+
+test.each([
+  [{ perSecond: 20, idleCores: 0 }, 10],
+  [{ idleCores: 1 }, 10],
+  [{ idleCores: 0.5 }, 16],
+  [{ idleCores: 0 }, 30],
+])("with %j, a wait of 10 ms for more work takes %i ms", (load, waitMs) => {
+  expect(pacerUnder(load).pacer.stretch(10)).toBe(waitMs);
+});

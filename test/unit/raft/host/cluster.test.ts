@@ -53,8 +53,8 @@ test("one turn's messages of all groups travel in one batch per node and lane", 
 
 describe("while entries follow each other", () => {
   /** Ten entries are committed, one after another, and no time passes. Node 3 answers after node 2. */
-  function busyCluster(voters = [1, 2, 3]) {
-    const cluster = new HostCluster(voters);
+  function busyCluster(voters = [1, 2, 3], options = {}) {
+    const cluster = new HostCluster(voters, options);
     const leader = cluster.lead(1);
     cluster.pass(4 * TICK_MS);
     cluster.sent = [];
@@ -101,6 +101,17 @@ describe("while entries follow each other", () => {
     expect(messages.slice(1).map(({ message }) => message.entries.length)).toEqual([30, 30]);
   });
 
+  test("on full processors, slow commits send a spare follower no more messages", () => {
+    const pacer = { restPerWork: 10, stretch: (ms: number) => 3 * ms };
+    const { cluster, write, batchesTo, passOnLeader } = busyCluster([1, 2, 3], { pacer });
+    cluster.sent = [];
+    for (let commits = 0; commits < 6; commits++) {
+      write();
+      passOnLeader(25);
+    }
+    expect(batchesTo(3).length).toBeLessThanOrEqual(2);
+  });
+
   test("the spare follower takes the place of one that dies", () => {
     const { cluster, write, passOnLeader } = busyCluster();
     const { group } = cluster.node(1);
@@ -126,11 +137,11 @@ describe("while entries follow each other", () => {
     expect([write(), write(), write()].at(-1)).toBe(group.status.commitIndex);
   });
 
-  test("a spare follower can take over the leadership", () => {
+  test("a spare follower takes over the leadership without a wait", () => {
     const { cluster, write } = busyCluster();
     const last = write();
     cluster.node(1).group.transferLeadership(3);
-    cluster.pass(2 * TICK_MS);
+    cluster.settle();
     expect(cluster.leaders).toEqual([cluster.node(3)]);
     expect(cluster.node(3).group.status.commitIndex).toBeGreaterThan(last);
   });

@@ -8,7 +8,7 @@
 // Clients whose commands can run together stand in one *line*. Its next transaction usually begins when the last one has ended, and its clients have had a moment to
 // send again. It begins earlier if it is full or has waited too long, unless it would only wait for the other's keys. A client that is alone never waits.
 import { BusyMap, countWithin } from "../../../../base/primitives/index";
-import type { ByteString, Clock, Scheduler } from "../../../../base/primitives/index";
+import type { ByteString, Clock, Pacer, Scheduler } from "../../../../base/primitives/index";
 
 /** The wait for clients that may send again is at most this part of the time that their last transaction took. */
 const GATHERING_SHARE = 1 / 2;
@@ -53,6 +53,7 @@ export class SharedTransactions {
   constructor(
     private readonly clock: Clock,
     private readonly scheduler: Scheduler,
+    private readonly pacer: Pacer | undefined,
   ) {}
 
   /** Whether clients of this node are in transactions, or were a moment ago. */
@@ -71,6 +72,10 @@ export class SharedTransactions {
     this.schedule(line);
   }
 
+  private get maxWaitMs(): number {
+    return this.pacer?.stretch(MAX_WAIT_MS) ?? MAX_WAIT_MS;
+  }
+
   private schedule(line: Line): void {
     const isIdle = line.running.size === 0;
     if (line.isScheduled) return;
@@ -78,7 +83,7 @@ export class SharedTransactions {
       line.isScheduled = true;
       this.scheduler.atTurnEnd("evaluate", () => this.advance(line));
     } else
-      line.cancelTimer ??= this.scheduler.after(isIdle ? line.gatheringMs : MAX_WAIT_MS, () =>
+      line.cancelTimer ??= this.scheduler.after(isIdle ? line.gatheringMs : this.maxWaitMs, () =>
         this.advance(line),
       );
   }
@@ -88,7 +93,7 @@ export class SharedTransactions {
     line.isScheduled = false;
     this.stopTimer(line);
     while (this.beginNext(line) && line.size >= 1);
-    if (waiting.length > 0) line.cancelTimer = this.scheduler.after(MAX_WAIT_MS, () => this.advance(line));
+    if (waiting.length > 0) line.cancelTimer = this.scheduler.after(this.maxWaitMs, () => this.advance(line));
     else if (running.size === 0 && this.lines.get(name) === line) this.lines.delete(name);
   }
 
@@ -124,7 +129,7 @@ export class SharedTransactions {
       line.running.delete(running);
       line.expected = line.waiting.length + sharers.length;
       const tookMs = this.clock.monotonicMs() - beganMs;
-      line.gatheringMs = Math.ceil(GATHERING_SHARE * Math.min(tookMs, MAX_WAIT_MS));
+      line.gatheringMs = Math.ceil(GATHERING_SHARE * Math.min(tookMs, this.maxWaitMs));
       if (line.running.size === 0) this.stopTimer(line);
       this.schedule(line);
     });
