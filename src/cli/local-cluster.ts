@@ -4,6 +4,7 @@ import type { ChildProcess } from "node:child_process";
 import { createWriteStream } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import type { Readable } from "node:stream";
 import {
   DEFAULT_API_PORTS,
   badOption,
@@ -148,12 +149,8 @@ class LocalCluster {
       env: this.line.environment,
     });
     this.processes.set(node.id, child);
-    const log = createWriteStream(node.logFile, { flags: "a" });
-    child.stdout.pipe(log);
-    createInterface({ input: child.stdout }).on("line", (text) => this.read(node, text));
-    createInterface({ input: child.stderr }).on("line", (text) =>
-      this.line.complain(`Node ${node.id}: ${text}`),
-    );
+    // Without file descriptors, the process has not started and has no pipes.
+    if (child.pid !== undefined) this.relay(node, child.stdout, child.stderr);
     return new Promise((resolve) => {
       child.once("error", (error) => this.line.complain(`Node ${node.id} cannot start: ${error.message}.`));
       child.once("close", (status, signal) => {
@@ -171,6 +168,16 @@ class LocalCluster {
         resolve(signal === null ? (code ?? ExitCode.failed) : ExitCode.stopped);
       });
     });
+  }
+
+  private relay(node: LocalNode, stdout: Readable, stderr: Readable): void {
+    const log = createWriteStream(node.logFile, { flags: "a" });
+    stdout.pipe(log).on("error", (error) => {
+      this.line.complain(`The log of node ${node.id} cannot be written: ${error.message}.`);
+      stdout.resume();
+    });
+    createInterface({ input: stdout }).on("line", (text) => this.read(node, text));
+    createInterface({ input: stderr }).on("line", (text) => this.line.complain(`Node ${node.id}: ${text}`));
   }
 
   /** A node has said why it cannot start. A new cluster needs all of its first members, so the others would wait for ever. */

@@ -54,6 +54,8 @@ export class NodeProcess {
     this.child = child;
     this.background = new Background(child);
     this.ended = this.background.ended.then((startError) => this.end(startError));
+    // Without file descriptors, the process has not started and has no pipes.
+    if (child.pid === undefined) return;
     child.on("message", (answer: Answer) => this.waiting.get(answer.id)?.(answer));
     createInterface({ input: child.stdout! }).on("line", surroundings.log);
     child.stderr!.setEncoding("utf8").on("data", (text: string) => {
@@ -69,7 +71,7 @@ export class NodeProcess {
     name: Name,
     argument?: Parameters<NodeCalls[Name]>[0],
   ): Promise<Awaited<ReturnType<NodeCalls[Name]>>> {
-    if (this.state === "down") throw await this.ended;
+    if (this.state === "down" || this.child.pid === undefined) throw await this.ended;
     const call: Call = { id: ++this.lastId, name, argument };
     const answered = new Promise<Answer>((resolve) => this.waiting.set(call.id, resolve));
     // If the channel is closed, the end of the process answers the call.

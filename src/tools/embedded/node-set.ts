@@ -73,7 +73,9 @@ export class NodeSet {
   }
 
   private async end(how: "stop" | "kill"): Promise<void> {
-    await Promise.all(this.nodes.map(({ process }) => process[how]()));
+    // A node whose start was refused has no process.
+    const living = this.nodes.filter(({ state }) => state !== "down");
+    await Promise.all(living.map(({ process }) => process[how]()));
     this.ports.release();
     await this.folder?.remove();
   }

@@ -40,10 +40,11 @@ export class TemporaryFolder {
       env: { PATH: `/usr/bin:/bin:${process.env["PATH"]}` },
     });
     const keeper = new Background(child);
+    if (child.pid === undefined) throw noFolder((await keeper.ended)!.message);
     const complaint = keeper.ended.then(collect(child.stderr));
     const made = new Promise<Buffer>((named) => child.stdout.once("data", named));
     const line = await keeper.waitFor(Promise.race([made, complaint]));
-    if (typeof line === "string") throw failure("NO_FOLDER", `Basalt has no temporary folder: ${line}`);
+    if (typeof line === "string") throw noFolder(line);
     return new TemporaryFolder(line.toString().trimEnd(), child.stdin, keeper, complaint);
   }
 
@@ -55,10 +56,14 @@ export class TemporaryFolder {
   }
 }
 
-function collect(stream: Readable): (startError: Error | undefined) => string {
+function noFolder(reason: string): Error {
+  return failure("NO_FOLDER", `Basalt has no temporary folder: ${reason}`);
+}
+
+function collect(stream: Readable): () => string {
   let text = "";
   stream.setEncoding("utf8").on("data", (piece: string) => {
     text += piece;
   });
-  return (startError) => startError?.message ?? text.trim();
+  return () => text.trim();
 }

@@ -51,7 +51,9 @@ export class Channel<Remote extends Calls> {
         else if ("error" in answer) reject(new BasaltError("CORE_FAILED", answer.error));
       };
       this.waiting.set(id, settle);
-      this.endpoint.send!({ id, name, argument }, handle as SendHandle, {}, (error) => {
+      if (!this.isOpen) return settle({ id, error: GONE });
+      // A process that could not start may have no channel. Its event `close` then fails the call.
+      this.endpoint.send?.({ id, name, argument }, handle as SendHandle, {}, (error) => {
         if (error !== null) this.close();
       });
     });

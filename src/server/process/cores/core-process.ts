@@ -46,7 +46,9 @@ export class CoreProcess {
     child.on("error", (error) => failing(error.message));
     // The core has applied the log level, which CONFIG SET may change, and has serialized its errors.
     const log = logger.child({ core }, { level: "trace", serializers: { err: (error: unknown) => error } });
-    createInterface({ input: child.stdout! }).on("line", (line) => relay(line, log));
+    // Without file descriptors, the process has not started and has no pipes.
+    if (child.pid !== undefined)
+      createInterface({ input: child.stdout! }).on("line", (line) => relay(line, log));
     this.ended = new Promise((resolve) => {
       this.resolveEnded = resolve;
     });

@@ -50,13 +50,10 @@ export async function* through(
 ): AsyncGenerator<Buffer, void, void> {
   const child = spawn(program, words, { stdio: "pipe" });
   let complaint = "";
-  child.stderr.setEncoding("utf8").on("data", (text: string) => {
-    complaint = (complaint + text).slice(-500);
-  });
   const failure = new Promise<Error | undefined>((resolve) => {
     input.once("error", (error) => {
       resolve(error);
-      child.kill();
+      if (child.pid !== undefined) child.kill();
     });
     child.once("error", (error) => {
       resolve(
@@ -65,9 +62,14 @@ export async function* through(
     });
     child.once("close", (code) => resolve(code === 0 ? undefined : notUnpacked(name, program, complaint)));
   });
-  // A program that stops reading tells why by its exit code.
-  input.pipe(child.stdin).on("error", () => undefined);
   try {
+    // Without file descriptors, the process has not started and has no pipes.
+    if (child.pid === undefined) throw (await failure)!;
+    child.stderr.setEncoding("utf8").on("data", (text: string) => {
+      complaint = (complaint + text).slice(-500);
+    });
+    // A program that stops reading tells why by its exit code.
+    input.pipe(child.stdin).on("error", () => undefined);
     yield* child.stdout as AsyncIterable<Buffer>;
     const error = await failure;
     if (error !== undefined) throw error;
