@@ -167,7 +167,8 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
     const clockIsOff = this.candidacy.tick(this.leadership.isAnnounced);
     if (this.rest.isFollowing) return !this.candidacy.needsTicks;
     this.candidacy.tickCore();
-    if (!this.outgoing.isIdle) this.outgoing.tick(this.progress);
+    // If the core has just stepped down, the end of the leadership will stop the transfers.
+    if (this.node.isLeader && !this.outgoing.isIdle) this.outgoing.tick(this.progress);
     this.leadership.tick(clockIsOff || this.candidacy.standsBack);
     if (clockIsOff) this.candidacy.probeClocks();
     if (this.hasReady || clockIsOff) this.wake();

@@ -251,6 +251,17 @@ test("a member that is removed during the transfer deletes what it has received"
   expect(events.at(-1)).toMatchObject({ kind: "stopped" });
 });
 
+test("a leader that loses its majority during the transfer gives that as the reason", () => {
+  const { cluster, events } = withLaggingMember();
+  cluster.heal();
+  cluster.arrives = ({ snapshot }) => snapshot?.kind !== "chunk";
+  passUntil(cluster, () => kinds(events, "sending") === 1);
+  cluster.isolate(1);
+  const stopped = () => events.find(({ kind, node }) => kind === "stopped" && node === 3);
+  passUntil(cluster, () => stopped() !== undefined);
+  expect(stopped()!.reason).toBe("this node no longer leads");
+});
+
 test("a dead member does not keep the log from being compacted, and its snapshot is deleted", () => {
   const { cluster, events, leader } = withLaggingMember();
   cluster.heal();
