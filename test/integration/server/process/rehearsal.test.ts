@@ -1,11 +1,12 @@
 // Node 3 of a real cluster rehearses.
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, readdirSync, statfsSync } from "node:fs";
 import { join } from "node:path";
 import { eventually } from "../../../support/cluster/deadlines";
 import { ProcessCluster } from "../../../support/cluster/process-cluster";
 
 let cluster: ProcessCluster;
 let flags: string[] = [];
+let launcher: string[] = [];
 
 const scratch = () => join(cluster.directoryOf(3), "rehearsal");
 const until = (problem: string, isSo: () => boolean) =>
@@ -21,7 +22,13 @@ async function restartWith(...given: string[]) {
 }
 
 beforeAll(async () => {
-  cluster = await ProcessCluster.found({ flagsOf: () => flags });
+  cluster = await ProcessCluster.found({
+    flagsOf: () => flags,
+    places: { hostOf: () => "127.0.0.1", launcherOf: () => launcher },
+  });
+});
+afterEach(() => {
+  launcher = [];
 });
 afterAll(() => cluster.close());
 
@@ -54,6 +61,26 @@ test("a node serves during its rehearsal, and a stop deletes the scratch nodes",
   expect(cluster.logOf(3)).not.toContain("the rehearsal has failed");
 });
 
+test("busy clients interrupt a rehearsal, which begins again when they have left", async () => {
+  await restartWith("--rehearse", "yes");
+  await untilBegun();
+  // These requests keep the node's thread busy, however many cores the machine has.
+  const load = async (): Promise<void> => {
+    const client = await cluster.connect(3);
+    while (existsSync(scratch())) {
+      const replies = await Promise.all(
+        Array.from({ length: 100 }, () => client.send("COMMAND", "LIST", "FILTERBY", "PATTERN", "*etrang?")),
+      );
+      expect(new Set(replies.flat())).toEqual(new Set(["getrange", "setrange"]));
+    }
+    await client.close();
+  };
+  await Promise.all([load(), load(), load(), load()]);
+  await untilBegun();
+  expect(cluster.processOf(3).output).not.toMatch(/rehears/);
+  await cluster.stop(3);
+});
+
 test("the start after a crash deletes them, and does not try again", async () => {
   await restartWith("--rehearse", "yes");
   await untilBegun();
@@ -67,4 +94,20 @@ test("a node with little memory says why it does not rehearse", async () => {
   await restartWith("--rehearse", "yes", "--memory", "64MiB");
   await untilLogged(/rehears/);
   expect(cluster.processOf(3).output).toContain('"lacking":"memory"');
+});
+
+test("a node with little disk space above its reserve says why it does not rehearse", async () => {
+  const { bavail, bsize } = statfsSync(cluster.directoryOf(3));
+  await restartWith("--rehearse", "yes", "--min-free-disk", String(bavail * bsize - 2 ** 30));
+  await untilLogged(/rehears/);
+  expect(cluster.processOf(3).output).toContain('"lacking":"disk space"');
+  expect(existsSync(scratch())).toBe(false);
+});
+
+test("a node with few file descriptors says why it does not rehearse", async () => {
+  launcher = ["prlimit", "--nofile=4095"];
+  await restartWith("--rehearse", "yes");
+  await untilLogged(/rehears/);
+  expect(cluster.processOf(3).output).toContain('"lacking":"file descriptors"');
+  expect(existsSync(scratch())).toBe(false);
 });
