@@ -10,6 +10,7 @@ import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../../../support/
 import { KvClient } from "../../../support/processes/kv-client";
 import type { KvClientOptions } from "../../../support/processes/kv-client";
 import { RedisClient } from "../../../support/processes/redis-client";
+import { withCluster } from "../../../support/cluster/process-cluster";
 
 const directory = temporaryDirectory("kv-port");
 const servers: BasaltProcess[] = [];
@@ -163,3 +164,15 @@ test("a node that stops under load answers every call truthfully, and exits clea
   const acknowledged = answers.flatMap(({ status }, at) => (status === "OK" ? [`k${at}`] : []));
   expect(kv!.map(({ key }) => key)).toEqual(acknowledged.sort());
 });
+
+test("a follower refuses SplitRange, and names the leader", () =>
+  withCluster({ size: 2, shards: 1, flags: ["--kv-port", "0"] }, async (cluster) => {
+    const leader = await cluster.leader();
+    const client = connect(cluster.processOf(3 - leader));
+    const { catalogVersion, routes } = await client.call("Distribution/ListRoutes");
+    const split = { expectedCatalogVersion: catalogVersion, routeId: routes![0]!.routeId, splitKey: "m" };
+    expect(await client.call("Distribution/SplitRange", split)).toEqual({
+      status: "FAILED_PRECONDITION",
+      details: `Node ${leader} leads the shard. Send the request to it.`,
+    });
+  }));

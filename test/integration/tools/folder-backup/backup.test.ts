@@ -13,6 +13,7 @@ import { MetaField, Space, metaKey } from "../../../../src/storage/engine/index"
 import { textOf, vectorsFolder } from "../../../unit/vectors";
 import { basalt } from "../../../support/processes/archive-commands";
 import { BasaltProcess, temporaryDirectory } from "../../../support/processes/basalt-process";
+import { dynamoDbAt } from "../../../support/processes/dynamodb-client";
 import { freePorts } from "../../../support/processes/free-ports";
 import { RedisClient } from "../../../support/processes/redis-client";
 import { runnerOf } from "../../../unit/cli/runner";
@@ -182,6 +183,32 @@ test("on a node without a port for other nodes, the restored users, password and
     await client.close();
   } finally {
     await lone.kill();
+  }
+});
+
+test("a restore brings back a table and its items", async () => {
+  const folder = join(directory.path, "with a table");
+  const start = (name: string) =>
+    BasaltProcess.start({
+      directory: join(directory.path, name),
+      flags: ["--admin-port", "0", "--dynamodb-port", "0"],
+    });
+  const [source, target] = await Promise.all([start("source"), start("target")]);
+  const [before, after] = [dynamoDbAt(source.ports["dynamodb"]!), dynamoDbAt(target.ports["dynamodb"]!)];
+  const [TableName, Item] = ["people", { name: { S: "ada" }, born: { N: "1815" } }];
+  try {
+    await before.createTable({
+      TableName,
+      KeySchema: [{ AttributeName: "name", KeyType: "HASH" }],
+      AttributeDefinitions: [{ AttributeName: "name", AttributeType: "S" }],
+      BillingMode: "PAY_PER_REQUEST",
+    });
+    await before.putItem({ TableName, Item });
+    expect(await basalt("backup", folder, "--address", `127.0.0.1:${source.ports["admin"]}`)).toMatch(/^0 /);
+    expect(await basalt("restore", folder, "--address", `127.0.0.1:${target.ports["admin"]}`)).toMatch(/^0 /);
+    expect((await after.scan({ TableName })).Items).toEqual([Item]);
+  } finally {
+    await Promise.all([source.kill(), target.kill()]);
   }
 });
 

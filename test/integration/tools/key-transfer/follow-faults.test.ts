@@ -278,3 +278,24 @@ test.each(DAMAGES)("a source with %s changes nothing", async (_, damage, complai
     expect(await valueOf("GET", "own")).toBe("ours");
   }
 });
+
+test("Ctrl-C ends an import whose dump is still arriving, and nothing is deleted", async () => {
+  await basalt.call("SET", "own", "ours");
+  const mock = createServer((socket) => {
+    socket.on("data", (request) => {
+      if (!request.includes("PSYNC")) return void socket.write(request.includes("ACK") ? "" : "+OK\r\n");
+      socket.write(`+FULLRESYNC ${"a".repeat(40)} 0\r\n$1000\r\nREDIS0011`);
+      run.interrupt();
+    });
+  });
+  await new Promise<void>((resolve) => void mock.listen(0, "127.0.0.1", resolve));
+  cleanUps.push(() => mock.close());
+  const run = new Import(
+    `redis://127.0.0.1:${(mock.address() as AddressInfo).port}`,
+    "--follow",
+    "--replace-all",
+    "yes",
+  );
+  expect(await run.outcome()).toEqual([1, expect.stringContaining("The copy is not complete")]);
+  expect(await valueOf("GET", "own")).toBe("ours");
+});

@@ -1,4 +1,7 @@
 // The watchdog's signs, between nodes that share this thread. A sign that is sent while the thread is blocked arrives afterwards.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { text } from "node:stream/consumers";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Client, Metadata, credentials, status as Status } from "@grpc/grpc-js";
@@ -70,5 +73,24 @@ test("a watchdog whose thread fails says so, and the node goes on", async () => 
   expect(warn).toHaveBeenCalledWith(
     { problem: "no memory" },
     expect.stringContaining("the watchdog has failed"),
+  );
+});
+
+test("the watchdog says once that the main thread is blocked", async () => {
+  // The beat was due a minute ago. The main thread waits for the end of its input.
+  const script = `
+    const workerData = new BigInt64Array(new SharedArrayBuffer(8)).fill(process.hrtime.bigint() / 1000000n - 60000n);
+    new worker_threads.Worker(process.argv[1], { workerData, execArgv: [] });
+    process.stdin.resume().on("end", () => process.exit());`;
+  const child = spawn(process.execPath, [
+    "-e",
+    script,
+    require.resolve("../../../../src/cluster/peers/busy/watchdog-thread"),
+  ]);
+  await once(child.stderr, "readable");
+  await sleep(200);
+  child.stdin.end();
+  expect(await text(child.stderr)).toMatch(
+    /^Basalt's main thread has been blocked for \d\d seconds. Check this node's disk.\n$/,
   );
 });

@@ -1,16 +1,18 @@
 // A data directory gains and loses cores, and keeps its data through crashes.
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { mkdirSync, cpSync, renameSync } from "node:fs";
+import { mkdirSync, cpSync, renameSync, writeFileSync } from "node:fs";
 import { nodeOfCore } from "../../../../../src/base/primitives/index";
 import { readSample } from "../../../cluster/control/level/sample-data";
 import { RedisClient } from "../../../../support/processes/redis-client";
 import { BasaltProcess, REPOSITORY } from "../../../../support/processes/basalt-process";
+import type { BasaltOptions } from "../../../../support/processes/basalt-process";
 import {
   CoreServers,
   basalt,
   coresOf,
   expectKeys,
+  hasEnded,
   isReady,
   killWhole,
   send,
@@ -102,6 +104,38 @@ test("a core that cannot start again ends the server with an error", async () =>
   process.kill(coresOf(server)[1]!.pid, "SIGKILL");
   expect((await server.exited).code).toBe(70);
   await until("the server gives no reason", () => /Core 2: .*lost its folder/.test(server.output));
+});
+
+/** A new server whose second core runs this code first. */
+function withFault(name: string, code: string): BasaltOptions {
+  const file = servers.pathOf(`${name}.js`);
+  writeFileSync(file, `if (process.argv[2] === "2") ${code};`);
+  return {
+    ...servers.options(name, 2),
+    environment: { NODE_OPTIONS: `${process.env["NODE_OPTIONS"] ?? ""} --require ${file}` },
+  };
+}
+
+test("an uncaught error in a core ends the server, and the log has its stack", async () => {
+  const server = await BasaltProcess.start(
+    withFault("uncaught", 'process.on("SIGUSR2", () => { throw new RangeError("planted"); })'),
+  );
+  process.kill(coresOf(server)[1]!.pid, "SIGUSR2");
+  expect((await server.exited).code).toBe(70);
+  await until("the server gives no reason", () => server.output.includes("Core 2: "));
+  expect(server.output).toContain("Core 2: planted");
+  expect(JSON.parse(/^.*"unexpected error".*$/m.exec(server.output)![0])).toMatchObject({
+    core: 2,
+    err: { type: "RangeError", stack: expect.stringContaining("uncaught.js") },
+  });
+});
+
+test("a second core that ends during its start stops the first one, and the server does not start", async () => {
+  const { code, output } = await BasaltProcess.startRefused(
+    withFault("unstarted", 'process.on("message", () => process.exit(9))'),
+  );
+  expect([code, output]).toEqual([1, expect.stringContaining("Core 2: Its process has ended (code 9).")]);
+  expect(hasEnded(Number(/"pid":(\d+).*a core has started/.exec(output)![1]))).toBe(true);
 });
 
 test("a directory of the first release grows", async () => {

@@ -1,6 +1,6 @@
 // Commands and pipelines over several groups that one node leads.
 import { slotOfString } from "../../../../../src/base/primitives/index";
-import { readPendingPart } from "../../../../../src/database/kv/index";
+import { notReady, readPendingPart } from "../../../../../src/database/kv/index";
 import { readOldHeads } from "../../../../../src/database/kv/rounds/round-rows";
 import { gatherLeaders, newGatheredCluster } from "../../../protocols/redis/redis-cluster";
 import type { RedisCluster } from "../../../protocols/redis/redis-cluster";
@@ -297,3 +297,21 @@ test("subscribers of other nodes hear the events of a round in their order", () 
   cluster.pass(ELECTION_MS);
   expect(subscriber.taken().map((message) => (message as string[])[2])).toEqual([A, B, C, A, B]);
 });
+
+test("a read over several groups can ask for the latest view, but cannot claim all keys", () => {
+  const { evaluator, evaluators, server } = newGatheredCluster().node(1);
+  evaluator.beginCommitted();
+  expect(evaluator.invite(evaluators[1]!, server.placement)).toBe(true);
+  const session = evaluator.activeSession;
+  expect([session.claimAllKeys(), session.latestNeeded]).toEqual([false, false]);
+  expect([session.inLatestView(), session.latestNeeded]).toEqual([notReady, true]);
+});
+
+test.each(["ACL SETUSER ada on", "CONFIG SET slowlog-max-len 7", "FUNCTION FLUSH", "SCRIPT FLUSH"])(
+  "%s, which needs all keys, may follow writes to several groups in MULTI",
+  (line) => {
+    const client = newGatheredCluster().connect(1);
+    for (const words of [["MULTI"], ["INCR", A], ["INCR", B], line.split(" ")]) client.call(...words);
+    expect(client.call("EXEC")).toEqual([1, 1, "OK"]);
+  },
+);

@@ -15,6 +15,7 @@ import {
 } from "../../../../../src/storage/engine/index";
 import type { Garbage, SlotSample } from "../../../../../src/storage/engine/index";
 import { hashedSubKey } from "../../../../../src/storage/engine/keys";
+import { flipByte, largestFile } from "../../../../support/processes/flipped-bytes";
 import { put } from "../log-builder";
 import type { TestOperation } from "../log-builder";
 import { GROUP, NativeNode, TemporaryDirectory } from "./native-node";
@@ -189,3 +190,33 @@ test("the elements of a damaged header are no garbage, and the storage fails", a
   await expect(node.until(() => false)).rejects.toMatchObject({ code: "CORRUPT_ROW" });
   expect(found).not.toHaveBeenCalled();
 }, 10_000);
+
+test.each<[string, (done: () => void) => void]>([
+  [
+    "garbage",
+    (done) => node.storage.findGarbage(GROUP, { from: undefined, maxRows: 10_000, databases: [0] }, done),
+  ],
+  [
+    "samples",
+    (done) =>
+      node.storage.sampleSlots(GROUP, { database: 0, fromSlot: 0, toSlot: 16_384, maxRows: 10_000 }, done),
+  ],
+])(
+  "a search for %s that cannot read a table has no result, and the storage fails",
+  async (_, search) => {
+    const keys = Array.from({ length: 2000 }, (__, at) => `k${at}`);
+    await node.write(
+      ...keys.map((key) => header(0, key, 1)),
+      ...keys.map((key) => element(0, key, 1, "field")),
+    );
+    await node.flush();
+    await node.storage.close();
+    flipByte(largestFile(directory.path, "a table of the data")!, 0.2);
+    node = new NativeNode({ directory: directory.path, nodeId: 1 });
+    const found = jest.fn();
+    search(found);
+    await expect(node.until(() => false)).rejects.toThrow("A read of applied data failed");
+    expect(found).not.toHaveBeenCalled();
+  },
+  10_000,
+);

@@ -1,11 +1,12 @@
 // Tests that large deletions and compacted log entries free their disk space, although nothing is written afterwards.
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { SeededRandom } from "../../../../../src/base/primitives/index";
+import { HIGHEST_LEVEL, SeededRandom } from "../../../../../src/base/primitives/index";
+import { NodeLevel } from "../../../../../src/cluster/control/index";
 import { LogBatch } from "../../../../../src/storage/engine/index";
 import { eventually, pause } from "../../../../support/cluster/deadlines";
 import { put, remove, removeRange } from "../log-builder";
-import { GROUP, NativeNode, TemporaryDirectory, row } from "./native-node";
+import { GROUP, NativeNode, TEST_ADDON, TemporaryDirectory, row } from "./native-node";
 
 const MEGABYTE = 1_000_000;
 /** RocksDB moves tables to a lower level when there are six. */
@@ -211,6 +212,37 @@ test("a removed group frees the space of its rows and of its log, also after a r
       return usedBytes() < 5 * MEGABYTE ? true : undefined;
     });
     expect(node.storage.groups()).toEqual([]);
+  } finally {
+    await node.storage.close();
+    directory.remove();
+  }
+});
+
+test("values that are not in the page cache move from segments into tables unchanged", async () => {
+  const directory = new TemporaryDirectory();
+  // With faults, each read that may not wait is refused.
+  const node = new NativeNode({
+    directory: directory.path,
+    nodeId: 1,
+    addonPath: TEST_ADDON,
+    testFaults: { seed: 1 },
+  });
+  new NodeLevel(node.storage, { info: jest.fn() }).begin(HIGHEST_LEVEL);
+  // Inlining begins at 64 MiB of segments.
+  const keys = Array.from({ length: 20_000 }, (_, at) => row(`key${at}`));
+  const valueOf = (key: string): string => key.padEnd(4000, "v");
+  try {
+    for (let at = 0; at < keys.length; at += 500)
+      await node.write(...keys.slice(at, at + 500).map((key) => put(key, valueOf(key))));
+    await node.flush();
+    node.batch.clear();
+    node.batch.compact(GROUP, node.appliedIndex, node.term);
+    node.storage.submitLog(node.batch);
+    await eventually(FREED_MS, "the values are not inlined", () => {
+      node.storage.reclaimDeletions(2 ** 32);
+      return node.storage.statistics()["segmentInlinedBytesTotal"]! > 40 * MEGABYTE || undefined;
+    });
+    expect(keys.filter((key) => node.get(key) !== valueOf(key))).toEqual([]);
   } finally {
     await node.storage.close();
     directory.remove();
