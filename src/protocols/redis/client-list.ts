@@ -130,9 +130,10 @@ export class ClientList {
   }
 
   newRepetition(commands: readonly KeptCommand[], ownRetries: Retries): Runner {
-    const { author, database, protocol, seesAllShards, user } = commands[0]!;
+    const { author, database, hasWaited, protocol, seesAllShards, user } = commands[0]!;
     const repetition = new DetachedClient("", this.ownParts(true));
     Object.assign(repetition.client, { author, database, ownRetries, seesAllShards, user });
+    Object.assign(repetition.client, { hasWaited, isWaitCertain: hasWaited });
     repetition.client.reply.protocol = protocol;
     return repetition;
   }

@@ -152,6 +152,7 @@ export class BlockedCommand implements KeyWaiter {
     client.readyKey = undefined;
     client.runsAgain = false;
     client.hasWaited = false;
+    client.isWaitCertain = false;
     this.waitsAt?.keyWaits.delete(this);
     stopAsking?.();
   }
@@ -171,6 +172,7 @@ export class BlockedCommand implements KeyWaiter {
     client.runsAgain = true;
     // If leadership was lost, the stream that the command has seen may never have existed.
     client.hasWaited ||= this.hasFoundNothing || client.readyKey !== undefined;
+    client.isWaitCertain ||= this.hasFoundNothing;
     resume();
   }
 

@@ -123,6 +123,8 @@ export class ClientState {
   missedKey: (() => void) | undefined = undefined;
   /** The blocking command has found nothing before. */
   hasWaited = false;
+  /** The command has found nothing in committed data, so `hasWaited` outlasts a lost leadership. */
+  isWaitCertain = false;
   /** The keys of the present command lie in several groups. */
   spansGroups = false;
   /** The present command has reached for keys of other groups. It will be taken back, and a transaction will run it again. */

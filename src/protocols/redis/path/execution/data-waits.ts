@@ -43,6 +43,13 @@ export class DataWaits {
     this.ask(command, ask);
   }
 
+  /** The command has found nothing, and runs again at once. Others can see its effects, so its wait has begun. */
+  beginRunning(command: Command, wait: RemoteWait): void {
+    this.blockedBy(command, wait).foundNothing();
+    this.client.runsAgain = true;
+    this.client.hasWaited = true;
+  }
+
   /** Lets the blocked command wait for the answer to `ask`. */
   ask(command: Command, ask: Ask): void {
     this.client.missedKey = undefined;

@@ -43,7 +43,8 @@ export class LoneCommand {
     const { transaction } = client;
     if (this.life.endsAtHome(command, run.node)) return;
     // A blocking command that finds data at once needs no stand-in.
-    const isOrdinary = command.mayBlock && client.unblock === undefined && !transaction.hasWatched;
+    const isOrdinary =
+      command.mayBlock && client.unblock === undefined && !client.hasWaited && !transaction.hasWatched;
     if (!isExec && !this.isWatch) run.watched = isOrdinary ? "dropped" : "any";
     else if (transaction.watchedAt === run.node) run.watched = "kept";
     if (isExec) run.queued = transaction.queued;

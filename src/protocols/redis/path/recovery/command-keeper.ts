@@ -46,6 +46,7 @@ export class CommandKeeper {
       queued: undefined,
       hasWatched: false,
       mayBlock,
+      hasWaited: this.client.isWaitCertain,
       site,
       database,
       protocol,

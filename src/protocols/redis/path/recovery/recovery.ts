@@ -168,7 +168,7 @@ export class Recovery implements ReleaseSource {
   }
 }
 
-function mayFollow(next: KeptCommand, { author, database, protocol, user }: KeptCommand): boolean {
+function mayFollow(next: KeptCommand, { author, database, hasWaited, protocol, user }: KeptCommand): boolean {
   const hasSameState = next.database === database && next.protocol === protocol && next.user === user;
-  return hasSameState && next.author === author && !next.hasWatched;
+  return hasSameState && next.author === author && !next.hasWatched && !hasWaited && !next.hasWaited;
 }

@@ -38,6 +38,7 @@ export interface KeptCommand {
   readonly queued: readonly { readonly args: Arguments }[] | undefined;
   readonly hasWatched: boolean;
   readonly mayBlock: boolean;
+  readonly hasWaited: boolean;
   readonly site: Site;
   readonly database: number;
   readonly protocol: 2 | 3;

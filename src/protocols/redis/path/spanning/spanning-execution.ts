@@ -113,8 +113,12 @@ export class SpanningExecution {
     };
     this.suspend(spanning, start, (answer) => {
       // The command has found no data, but has had effects, such as creating a consumer. Only a run without effects can wait.
-      if (command.mayBlock && typeof answer === "object" && waitOfReply(answer.reply) !== undefined)
+      const begun = command.mayBlock && typeof answer === "object" ? waitOfReply(answer.reply) : undefined;
+      if (begun !== undefined) {
+        this.waiting = earlier;
+        this.waits.beginRunning(command, begun);
         return this.transactAlone(command);
+      }
       if (answer !== "waiting") return this.reply(command, answer);
       const { wait } = spanning;
       spanning.drop();

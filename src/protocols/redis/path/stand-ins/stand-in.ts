@@ -82,7 +82,7 @@ export class StandIn implements Caller, Runner<ForwardedRequest> {
       client.author = request.author;
       client.readyKey = request.readyKey;
       // MONITOR has shown such a command when it began to wait.
-      client.runsAgain = request.readyKey !== undefined;
+      client.runsAgain = request.hasWaited || request.readyKey !== undefined;
       client.hasWaited = request.hasWaited;
       client.user = server.access.userOfOtherNode(request.user);
     }

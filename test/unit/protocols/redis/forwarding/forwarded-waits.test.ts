@@ -1,5 +1,5 @@
 // A blocked client of a follower gets the same reply as one of the leader.
-import { TICK_MS } from "../../../raft/host/host-cluster";
+import { ELECTION_MS, TICK_MS } from "../../../raft/host/host-cluster";
 import { RedisCluster, newShardedCluster } from "../redis-cluster";
 
 const CASES = [
@@ -64,4 +64,50 @@ test("a client that waits for streams of several groups gets the news that one i
   expect(waiter.call("XREADGROUP", "GROUP", "g", "c", "BLOCK", 0, "STREAMS", "a", "foo", ">", ">")).toMatch(
     /^NOGROUP No such key 'foo'/,
   );
+});
+
+test("a client that has created its consumer in several groups has begun to wait", () => {
+  const cluster = newShardedCluster();
+  const [writer, waiter, monitor] = [cluster.connect(1), cluster.connect(2), cluster.connect(2)];
+  for (const key of ["a", "foo"]) writer.call("XGROUP", "CREATE", key, "g", "$", "MKSTREAM");
+  monitor.call("MONITOR");
+  // The first transaction creates the consumer. The second one, which would wait, is late.
+  const coordinator = cluster.node(2).server.coordinator!;
+  const run = coordinator.run.bind(coordinator);
+  let goOn: (() => void) | undefined;
+  jest.spyOn(coordinator, "run").mockImplementationOnce((command, ended) =>
+    run(command, (end) => {
+      goOn = () => ended(end);
+    }),
+  );
+  const read = "XREADGROUP GROUP g c BLOCK 0 STREAMS a foo > >".split(" ");
+  waiter.send(...read);
+  cluster.pass(10 * TICK_MS);
+  expect(writer.call("XINFO", "CONSUMERS", "foo", "g")).toHaveLength(1);
+  writer.call("DEL", "foo");
+  goOn!();
+  cluster.pass(10 * TICK_MS);
+  expect(waiter.taken()).toEqual(["UNBLOCKED the stream key no longer exists"]);
+  expect(monitor.taken().filter((line) => String(line).includes("XREADGROUP"))).toHaveLength(1);
+  expect(waiter.call(...read)).toMatch(/^NOGROUP No such key 'foo'/);
+});
+
+test("a command has still waited when it runs again because its reply was lost with the leadership", () => {
+  const cluster = new RedisCluster();
+  cluster.lead(1);
+  const [writer, waiter] = [cluster.connect(1), cluster.connect(1)];
+  writer.call("XGROUP", "CREATE", "s", "g", "$", "MKSTREAM");
+  const read = "XREADGROUP GROUP g c BLOCK 0 STREAMS s >".split(" ");
+  waiter.sendAll(read, read);
+  cluster.pass(2 * TICK_MS);
+  cluster.hosts.isolate(1);
+  writer.send("XADD", "s", "NOMKSTREAM", "*", "f", "v");
+  cluster.pass(3 * ELECTION_MS);
+  expect(cluster.connect(2).call("DEL", "s")).toBe(1);
+  cluster.hosts.heal();
+  cluster.pass(2 * ELECTION_MS);
+  expect(waiter.taken()).toEqual([
+    "UNBLOCKED the stream key no longer exists",
+    expect.stringMatching(/^NOGROUP No such key/),
+  ]);
 });
