@@ -7,7 +7,7 @@ import type { AllKeysLock, LockEvent } from "../../../database/transactions/inde
 import type { Needs } from "../cluster-scope";
 import type { Pinned } from "./backup-calls";
 
-export interface CutOptions extends Needs<"self" | "catalog" | "ask" | "clock" | "scheduler"> {
+export interface CutOptions extends Needs<"self" | "catalog" | "sites" | "ask" | "clock" | "scheduler"> {
   readonly newLock: () => AllKeysLock;
 }
 
@@ -36,6 +36,8 @@ export async function cutAllGroups(id: string, options: CutOptions): Promise<Cut
       const isWhole =
         groups !== undefined &&
         [...groups.keys()].join() === before &&
+        // The lock takes all sites. A new cluster has them before this node's catalog does, which then gives all keys to group 1.
+        options.sites.every(({ group }) => groups.has(group)) &&
         coverOnce([...groups.values()].map(({ keys }) => keys));
       if (isWhole && (await new Promise<LockEvent>((told) => lock.unlock(told))) === "held")
         return { backup, groups };

@@ -49,6 +49,29 @@ test("a request to pin that comes again after the cut leaves the backup at its m
     );
   }));
 
+test("a backup has all shards, although its node has not yet heard that the slots are distributed", () => {
+  const cluster = new BareCluster();
+  return cluster.run(async () => {
+    for (const member of cluster.members) {
+      member.config = { cluster: cluster.addresses, shards: 3 };
+      member.boot();
+    }
+    await cluster.until("all nodes run", () => cluster.running.length === 3);
+    const late = cluster.member(3);
+    const { catalog, placement } = late.node!.shards;
+    let goOn: (() => void) | undefined;
+    around(catalog, "refresh", (refresh, done) => {
+      if (goOn === undefined) goOn = () => refresh(done);
+      else refresh(done);
+    });
+    expect(await cluster.send(cluster.member(1), MSET)).toBe("OK");
+    expect(placement.hasRoutes).toBe(false);
+    late.life!.after(500, goOn!);
+    const { shards } = await cluster.ask(late.address, "beginBackup", { id: "backup" });
+    expect(shards.map(({ shard }) => shard)).toEqual([1, 2, 3]);
+  });
+});
+
 describe("a restore", () => {
   test("that meets a late write keeps it, and opens all shards again", () =>
     inCluster({}, async (cluster, leader) => {
